@@ -3,7 +3,7 @@ import { UsageError } from '@kubelab/terminal';
 import { Command } from 'commander';
 import {
   adaptQuotedCommands,
-  clusterOptionsFirst,
+  hoistClusterOptions,
   isClusterName,
   namedDataDirectory,
   stateDirectory,
@@ -51,7 +51,7 @@ export function createProgram(baseHost: CommandHost, exit: (code: number) => voi
     program,
     run: async (args: readonly string[]): Promise<number> => {
       try {
-        await program.parseAsync(clusterOptionsFirst(args), { from: 'user' });
+        await program.parseAsync(hoistClusterOptions(args), { from: 'user' });
       } catch (error) {
         throw await withRemedies(baseHost, program.opts(), error);
       }

@@ -50,14 +50,14 @@ export async function kubelabInTab(host: TabHost, args: readonly string[]): Prom
     exitCode = await work;
   });
   const commandNames = program.commands.map((command) => command.name());
-  const [first = 'help', ...rest] = args;
+  const [commandName = 'help', ...rest] = args;
   try {
-    if (first !== 'help' && !first.startsWith('-') && !commandNames.includes(first))
+    if (commandName !== 'help' && !commandName.startsWith('-') && !commandNames.includes(commandName))
       throw new UsageError(
-        `'${first}' is not available in a browser tab. Available commands: ${commandNames.join(', ')}.\nThe other commands need a real cluster.`,
+        `'${commandName}' is not available in a browser tab. Available commands: ${commandNames.join(', ')}.\nThe other commands need a real cluster.`,
         2,
       );
-    await program.parseAsync(first === 'help' ? [...rest, '--help'] : args, { from: 'user' });
+    await program.parseAsync(commandName === 'help' ? [...rest, '--help'] : args, { from: 'user' });
     return exitCode;
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 2;

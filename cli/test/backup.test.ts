@@ -227,9 +227,9 @@ t.test('after a signal at any step, a restore is undone or finished', async (t) 
 
 t.test('revisions grow, even if all disks are lost or the clock goes back', async (t) => {
   const nowMs = Date.parse(manifest.created);
-  const first = nextRevision(500, nowMs);
-  t.ok(nextRevision(500, nowMs + 60_000) > first + 60 * 50_000, 'a minute of writes later');
-  t.ok(nextRevision(first, 0) > first);
+  const firstRevision = nextRevision(500, nowMs);
+  t.ok(nextRevision(500, nowMs + 60_000) > firstRevision + 60 * 50_000, 'a minute of writes later');
+  t.ok(nextRevision(firstRevision, 0) > firstRevision);
 });
 
 const cluster = { port: 7443, nodes: 1, hollowNodes: 0, dataDirectory: '/new' };

@@ -125,10 +125,10 @@ t.test('static pods need a kubelet, and can restart etcd when it is down', async
 t.test(
   'kubectl uses an apiserver until there is an endpoint; a container can publish the page',
   async (t) => {
-    const first = withInstance(empty, requireInstance(empty, 'apiserver-0'));
-    t.equal(kubectlAddress(first).port, 10_444);
-    t.equal(kubectlAddress(withInstance(first, requireInstance(empty, 'endpoint-0'))).port, 10_443);
-    const flags = flagsByHand(first, requireInstance(empty, 'dashboard-0'), {
+    const apiserverOnlyCluster = withInstance(empty, requireInstance(empty, 'apiserver-0'));
+    t.equal(kubectlAddress(apiserverOnlyCluster).port, 10_444);
+    t.equal(kubectlAddress(withInstance(apiserverOnlyCluster, requireInstance(empty, 'endpoint-0'))).port, 10_443);
+    const flags = flagsByHand(apiserverOnlyCluster, requireInstance(empty, 'dashboard-0'), {
       root: '/checkout',
       pageHost: '0.0.0.0',
     });

@@ -60,10 +60,10 @@ for (const [name, cluster] of Object.entries({ processes, containers }))
     const { lines, sleep, serve, command, run } = setUp(cluster);
     await run(async () => {
       await serve();
-      const first = command('backup', 0, () => sleep(5_000));
+      const runningBackup = command('backup', 0, () => sleep(5_000));
       await sleep(1_000);
       await command('restore', 0);
-      await Promise.all([first, command('add', 10_000)]);
+      await Promise.all([runningBackup, command('add', 10_000)]);
     });
     t.strictSame(lines, [refusal, "waiting for 'kubelab backup'", 'backup done', 'add done']);
   });

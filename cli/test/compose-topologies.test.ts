@@ -76,8 +76,8 @@ t.test('no change alters a service that stays, so Compose recreates none', async
 
 t.test('the topology file adds services, and keeps removed ones for Docker to delete', async (t) => {
   const grown = applyChanges(defaults, add('kubelet', { cpu: '1' }), add('etcd-raft'));
-  const first = topologyFile(file, grown, parseTopologyServices(file, ''));
-  const { services, volumes } = parseCompose(first);
+  const grownFileText = topologyFile(file, grown, parseTopologyServices(file, ''));
+  const { services, volumes } = parseCompose(grownFileText);
   t.strictSame(Object.keys(services), [
     'set-up',
     'supervisor',
@@ -91,7 +91,7 @@ t.test('the topology file adds services, and keeps removed ones for Docker to de
   t.hasProps(volumes, ['node-3', 'pki-node-3', 'etcd-raft-3']);
 
   const shrunk = applyChanges(grown, remove('node-1'), remove('etcd-raft-3'), add('kubelet', { cpu: '2' }));
-  const second = parseCompose(topologyFile(file, shrunk, parseTopologyServices(file, first))).services;
+  const second = parseCompose(topologyFile(file, shrunk, parseTopologyServices(file, grownFileText))).services;
   t.match(second['etcd-raft-3'], { profiles: ['removed'], image: String });
   t.strictSame(second.supervisor, services.supervisor, 'the supervisor service is unchanged');
   t.ok(second['node-1'].command.includes('--node-cpu=2'), 'a re-added node has its new size');

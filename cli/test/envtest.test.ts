@@ -36,7 +36,7 @@ t.test('the etcd and kube-apiserver replacements behave as envtest expects', asy
   t.teardown(stop);
   const json = async (line: string, body?: object) => JSON.parse((await call(line, body)).text);
   await startEtcd();
-  const first = await startApiserver();
+  const firstApiserver = await startApiserver();
   await until('the namespace exists', async () => (await call(`GET ${core}`)).code === 200);
   for (const path of [
     '/api/v1/serviceaccounts',
@@ -70,7 +70,7 @@ t.test('the etcd and kube-apiserver replacements behave as envtest expects', asy
     roleRef: { apiGroup, kind: 'Role', name: 'writer' },
     subjects: [{ apiGroup, kind: 'User', name: 'ada' }],
   });
-  t.equal(await first.stop(), 0);
+  t.equal(await firstApiserver.stop(), 0);
 
   writeFileSync(join(directory, 'tokens.csv'), 'secret,ada,1\n');
   const policy = {
@@ -134,7 +134,7 @@ t.test('environment variables add controllers and nodes', async (t) => {
   const untilGone = (path: string) =>
     until(`${path} is gone`, async () => (await call(`GET ${path}`)).code === 404);
   await startEtcd();
-  const first = await startApiserver(['--feature-gates=Foo=true', '--authorization-mode=AlwaysAllow'], {
+  const firstApiserver = await startApiserver(['--feature-gates=Foo=true', '--authorization-mode=AlwaysAllow'], {
     KUBELAB_ENVTEST_CONTROLLERS: 'garbage-collector,namespace',
   });
   t.equal((await call(`POST ${core}/configmaps`, named('orphan', { ownerReferences }), '')).code, 201);
@@ -143,8 +143,8 @@ t.test('environment variables add controllers and nodes', async (t) => {
   t.equal((await call('DELETE /api/v1/namespaces/shop')).code, 200);
   await untilGone('/api/v1/namespaces/shop');
   await t.rejects(startApiserver(), /serves one apiserver at a time/);
-  await first.stop();
-  t.match(first.errorOutput(), 'warning: --feature-gates has no effect in kubelab');
+  await firstApiserver.stop();
+  t.match(firstApiserver.errorOutput(), 'warning: --feature-gates has no effect in kubelab');
   t.strictSame(
     readdirSync(directory).filter((name) => name.startsWith('kubelab')),
     [],

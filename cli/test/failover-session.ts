@@ -195,8 +195,8 @@ export async function inSession<T>(
 
 export function runCase(setup: Setup) {
   return inSession(setup, async (session, writes) => {
-    const [first] = session.test.cases;
-    if (first === undefined) throw new Error('expected a case');
-    return { ...(await new CaseRun(session, first).run()), writes };
+    const [firstCase] = session.test.cases;
+    if (firstCase === undefined) throw new Error('expected a case');
+    return { ...(await new CaseRun(session, firstCase).run()), writes };
   });
 }

@@ -134,24 +134,24 @@ t.test(
         ...[...text.matchAll(/- name: (kubelab\S*)\n +context:/g)].map(([, name]) => name),
       ];
     };
-    const [first, second, third] = [
+    const [firstCheckout, second, third] = [
       checkout('one', 21_100),
       checkout('two', 21_110),
       checkout('three', 21_100),
     ];
-    t.equal(await first.merge(), 'kubelab');
+    t.equal(await firstCheckout.merge(), 'kubelab');
     t.match(warnings, [
       /^warning: other users can read .*config, which now contains the administrator's key: chmod 600/,
     ]);
     chmodSync(path, 0o600);
     warnings.length = 0;
-    t.equal(await first.merge(), 'kubelab', 'a killed cluster reuses its context');
+    t.equal(await firstCheckout.merge(), 'kubelab', 'a killed cluster reuses its context');
     t.strictSame(warnings, []);
     t.equal(await second.merge(), 'kubelab-2');
     t.match(warnings, [/has a context kubelab for another cluster, so this one is named kubelab-2/]);
     t.strictSame(contexts(), ['kubelab-2', 'kubelab', 'kubelab-2']);
     t.equal(await third.merge(), 'kubelab', 'a new cluster on the same port takes over the context');
-    await first.unmerge();
+    await firstCheckout.unmerge();
     t.strictSame(
       contexts(),
       ['kubelab', 'kubelab-2', 'kubelab'],

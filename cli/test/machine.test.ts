@@ -115,13 +115,13 @@ t.test('doctor gives advice for each failed check', async (t) => {
     translatesAddresses: false,
     missingForIpv6: ['IPv6'],
   };
-  const [first, ...others] = findingsOf({
+  const [containersFinding, ...others] = findingsOf({
     containers,
     clusterHasProcesses: true,
     lowPorts: false,
     kubectl: undefined,
   });
-  t.match(first, { subject: 'containers', ok: true, text: /^run with built-in, in a user namespace/ });
+  t.match(containersFinding, { subject: 'containers', ok: true, text: /^run with built-in, in a user namespace/ });
   t.strictSame(
     others.filter(({ ok, advice }) => ok || advice.length === 0),
     [],

@@ -2,7 +2,7 @@ import t from 'tap';
 import {
   clusterFlag,
   clusterNameOf,
-  clusterOptionsFirst,
+  hoistClusterOptions,
   isClusterName,
   namedDataDirectory,
   withClusterFlag,
@@ -31,16 +31,16 @@ t.test('commands suggested in messages get the --name or --data flag of the sele
 });
 
 t.test('--data and --name work in any position, but not among the arguments of kubectl', async (t) => {
-  t.strictSame(clusterOptionsFirst(['status', '--name', 'a', '-o', 'json']), [
+  t.strictSame(hoistClusterOptions(['status', '--name', 'a', '-o', 'json']), [
     '--name',
     'a',
     'status',
     '-o',
     'json',
   ]);
-  t.strictSame(clusterOptionsFirst(['down', '--data=/x', '--wipe']), ['--data=/x', 'down', '--wipe']);
-  t.strictSame(clusterOptionsFirst(['kubectl', 'get', '--name', 'a']), ['kubectl', 'get', '--name', 'a']);
-  t.strictSame(clusterOptionsFirst(['--name', 'a', 'kubectl', 'run', '--data', 'b']), [
+  t.strictSame(hoistClusterOptions(['down', '--data=/x', '--wipe']), ['--data=/x', 'down', '--wipe']);
+  t.strictSame(hoistClusterOptions(['kubectl', 'get', '--name', 'a']), ['kubectl', 'get', '--name', 'a']);
+  t.strictSame(hoistClusterOptions(['--name', 'a', 'kubectl', 'run', '--data', 'b']), [
     '--name',
     'a',
     'kubectl',
@@ -48,8 +48,8 @@ t.test('--data and --name work in any position, but not among the arguments of k
     '--data',
     'b',
   ]);
-  t.strictSame(clusterOptionsFirst(['status', '--data']), ['--data', 'status']);
-  t.strictSame(clusterOptionsFirst(['trace', '--from', 'kubectl', '--name', 'a']), [
+  t.strictSame(hoistClusterOptions(['status', '--data']), ['--data', 'status']);
+  t.strictSame(hoistClusterOptions(['trace', '--from', 'kubectl', '--name', 'a']), [
     '--name',
     'a',
     'trace',

@@ -126,7 +126,7 @@ t.test('cluster.json keeps the topology, and has format 1 if the topology is unc
     addition('node', { memory: '1Gi', label: ['a=b'], taint: ['c:NoSchedule'] }),
   );
   const { cluster } = beginChange(node.cluster, addition('scheduler', { program: 'mine' }, ['--v=2']));
-  const results = stored(baseCluster).then(async (first) => [first, await stored(cluster)]);
+  const results = stored(baseCluster).then(async (baseResult) => [baseResult, await stored(cluster)]);
   await simulation.run({ untilMs: 10_000 });
   const [first, second] = await results;
   t.strictSame([first?.format, second?.format], [1, 2]);

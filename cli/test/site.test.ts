@@ -27,7 +27,7 @@ t.test('custom labs and exercises change the build id, and unused files are not 
   });
   const folder = join(directory, 'new/site');
   await writeSite(host, folder, {});
-  const first = buildOf(folder);
+  const firstBuildId = buildOf(folder);
   writeFileSync(join(folder, 'CNAME'), '');
   writeFileSync(join(folder, 'assets/slides.pdf'), '');
   await writeSite(host, folder, {
@@ -35,8 +35,8 @@ t.test('custom labs and exercises change the build id, and unused files are not 
     exercises: join(root, 'examples/exercises'),
     play: false,
   });
-  t.not(buildOf(folder), first);
-  t.notOk(existsSync(join(folder, `assets/worker-${first}.js`)));
+  t.not(buildOf(folder), firstBuildId);
+  t.notOk(existsSync(join(folder, `assets/worker-${firstBuildId}.js`)));
   t.ok(existsSync(join(folder, 'CNAME')));
   t.ok(existsSync(join(folder, 'assets/slides.pdf')));
   t.equal(statSync(join(folder, 'index.html')).mode & 0o044, 0o044 & ~process.umask(), 'world-readable');

@@ -57,10 +57,10 @@ t.test('the options reach the components, and later starts keep the values of om
 t.test('strict mode reaches the components, is remembered, and can be turned off', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('cli');
-  const first = { ...baseCluster, ...chooseTuning(flagsOf('--strict', '--endpoint-delay', '2s'), undefined) };
+  const initialCluster = { ...baseCluster, ...chooseTuning(flagsOf('--strict', '--endpoint-delay', '2s'), undefined) };
   const stored = world.disk
     .makeDirectory('/data')
-    .then(() => writeCluster(world, first))
+    .then(() => writeCluster(world, initialCluster))
     .then(() => readCluster(world, '/data'));
   await simulation.run({ untilMs: 10_000 });
   const cluster = { ...baseCluster, ...chooseTuning(flagsOf(), await stored) };

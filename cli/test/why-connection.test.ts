@@ -167,8 +167,8 @@ const problemCases: readonly (readonly [title: string, to: string, Partial<Conne
 ];
 t.test('the result also reports problems other than NetworkPolicies', async (t) => {
   for (const [title, to, changed, expected] of problemCases) {
-    const [first = '', ...rest] = explain(to, { policies: [], ...changed });
-    t.match(first, /^default\/web-0 cannot connect to /, title);
+    const [headline = '', ...rest] = explain(to, { policies: [], ...changed });
+    t.match(headline, /^default\/web-0 cannot connect to /, title);
     t.match(rest.join('\n'), expected, title);
   }
 });

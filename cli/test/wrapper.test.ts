@@ -180,9 +180,9 @@ esac`;
 
 t.test('common commands run in the idle container of the project that Compose selects', async (t) => {
   const { home, kubelab, recorded } = withIdleContainer(t);
-  const first = kubelab(['kubectl', 'apply', '-f', '-']);
-  t.has(first.result, { status: 3, stdout: 'piped', stderr: '' });
-  t.strictSame(first.calls, ['ps', 'exec']);
+  const firstRun = kubelab(['kubectl', 'apply', '-f', '-']);
+  t.has(firstRun.result, { status: 3, stdout: 'piped', stderr: '' });
+  t.strictSame(firstRun.calls, ['ps', 'exec']);
   t.match(
     recorded()[1],
     /^exec --interactive --workdir \/work .* abc node \S+ --data \/state kubectl apply -f -$/,

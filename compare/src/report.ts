@@ -44,22 +44,22 @@ export function outcomeLines(outcome: Outcome, { self, show }: { self: boolean; 
 
 /** Removes duplicates, because the same difference usually appears in many objects and snapshots. */
 function withoutRepetitions(differences: readonly Difference[]): Difference[] {
-  const first = new Map<string, Difference>();
+  const firstByKey = new Map<string, Difference>();
   for (const difference of differences) {
     const key = JSON.stringify([difference.path.slice(2), difference.expected, difference.actual]);
-    if (!first.has(key)) first.set(key, difference);
+    if (!firstByKey.has(key)) firstByKey.set(key, difference);
   }
-  return [...first.values()];
+  return [...firstByKey.values()];
 }
 
 /** Shortens both values to the part around their first difference. */
 function excerpts({ expected, actual }: Difference): string[] {
-  const [first, second] = [textOf(expected), textOf(actual)];
+  const [expectedText, second] = [textOf(expected), textOf(actual)];
   let common = 0;
-  while (common < first.length && first[common] === second[common]) common += 1;
+  while (common < expectedText.length && expectedText[common] === second[common]) common += 1;
   const start = Math.max(0, common - valueLengthMax / 2);
   const end = start + valueLengthMax;
-  return [first, second].map(
+  return [expectedText, second].map(
     (text) => `${start > 0 ? '...' : ''}${text.slice(start, end)}${text.length > end ? '...' : ''}`,
   );
 }

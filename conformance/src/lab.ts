@@ -22,7 +22,7 @@ export interface RequestTarget {
 }
 
 const waitLimitMs = 30_000;
-const pollFirstMs = 30;
+const pollMsMin = 30;
 const pollLastMs = 500;
 
 /**
@@ -230,7 +230,7 @@ export class Lab {
     limitMs = waitLimitMs,
   ): Promise<void> {
     const endMs = performance.now() + limitMs;
-    for (let pauseMs = pollFirstMs; ; pauseMs = Math.min(pauseMs * 1.5, pollLastMs)) {
+    for (let pauseMs = pollMsMin; ; pauseMs = Math.min(pauseMs * 1.5, pollLastMs)) {
       const problem = await check().catch((error: unknown) => {
         if (error instanceof Refusal) return error.message;
         throw error;

@@ -131,11 +131,11 @@ function wantsContainers({ area, needs }: Behaviour): boolean {
  * cluster.
  */
 async function runOnTemporaryClusters(): Promise<Result> {
-  const first = await runInContainers(chosen.filter(wantsContainers));
-  const rest = chosen.filter((behaviour) => findOutcome(first, behaviour) === undefined);
+  const containerOutcomes = await runInContainers(chosen.filter(wantsContainers));
+  const rest = chosen.filter((behaviour) => findOutcome(containerOutcomes, behaviour) === undefined);
   const cluster = await startCluster({ nodes: 2, kubernetesVersion: versionText(newestVersion) });
   const { version, outcomes } = await check(cluster.kubeconfig.path, rest).finally(() => cluster.stop());
-  const all = [...first, ...outcomes];
+  const all = [...containerOutcomes, ...outcomes];
   return { version, outcomes: chosen.flatMap((behaviour) => findOutcome(all, behaviour) ?? []) };
 }
 

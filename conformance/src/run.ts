@@ -61,9 +61,9 @@ export async function runBehaviours(
 }
 
 /** A check that passes only when it is repeated keeps the reason of its first failure. */
-export function afterRetry(first: Outcome | undefined, latest: Outcome): Outcome {
-  if (first === undefined || latest.state !== 'passes') return latest;
-  return { ...latest, state: 'second try', note: first.note };
+export function afterRetry(firstOutcome: Outcome | undefined, latest: Outcome): Outcome {
+  if (firstOutcome === undefined || latest.state !== 'passes') return latest;
+  return { ...latest, state: 'second try', note: firstOutcome.note };
 }
 
 async function runOne(

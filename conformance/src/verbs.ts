@@ -65,9 +65,9 @@ export async function checkEveryVerb(lab: Lab, sample: Sample): Promise<void> {
   const { plural, status } = sample;
   const labelSelector = `lab=${lab.id}`;
   await checkDiscovery(lab, sample);
-  const first = await createSample(lab, sample, 0);
-  const { name } = first.metadata;
-  expect(await lab.read(plural, name), { metadata: { uid: first.metadata.uid } });
+  const firstObject = await createSample(lab, sample, 0);
+  const { name } = firstObject.metadata;
+  expect(await lab.read(plural, name), { metadata: { uid: firstObject.metadata.uid } });
   const { resourceVersion } = (await lab.list(plural, { labelSelector })).metadata;
   const watch = await lab.watch(plural, { labelSelector, resourceVersion });
   const second = await createSample(lab, sample, 1);

@@ -38,9 +38,9 @@ const isRepairedAfter = (command: string): ClusterTest => ({
     await shell(cluster, command);
     const onlyCommand = async () => {
       const { stdout } = await cluster.wrapper(['status']);
-      const [first, ...others] = stdout.match(/docker compose [^']+/g) ?? [];
-      if (first === undefined || others.length > 0) throw new Error(stdout);
-      return first;
+      const [suggestion, ...others] = stdout.match(/docker compose [^']+/g) ?? [];
+      if (suggestion === undefined || others.length > 0) throw new Error(stdout);
+      return suggestion;
     };
     await shell(cluster, await until('status prints one command', onlyCommand, { timeoutMs: waitTimeoutMs }));
     await t.resolves(untilRecovered(cluster));

@@ -72,13 +72,13 @@ const rows: readonly (readonly [name: string, fields: object, code: number, outp
 export async function checkGuards(t: Test): Promise<void> {
   const folder = await scratchFolder(t);
   const file = join(folder, 'test.json');
-  const first = {
+  const setupScenario = {
     cluster: { nodes: 1 },
     manifests: [join(failoverExamples, 'web/naive-app.yaml')],
     client: script(''),
     timeout: '2m',
   };
-  await writeFile(file, JSON.stringify({ ...base, ...first }));
+  await writeFile(file, JSON.stringify({ ...base, ...setupScenario }));
   const kept = runInBackground(process.execPath, [
     kubelabEntry,
     'test',

@@ -94,8 +94,8 @@ export class Connection {
 
   static async open(kubeconfig: string): Promise<Connection> {
     const config = new KubeConfig();
-    const [first = '', ...others] = kubeconfig.split(delimiter).filter((path) => path !== '');
-    config.loadFromFile(first);
+    const [firstPath = '', ...others] = kubeconfig.split(delimiter).filter((path) => path !== '');
+    config.loadFromFile(firstPath);
     for (const path of others) {
       const extraConfig = new KubeConfig();
       extraConfig.loadFromFile(path);

@@ -69,8 +69,8 @@ export function writeLoad(create: (name: string) => Promise<void>, prefix: strin
 /** Returns the time from `sinceMs` to the end of the first successful attempt that started later. */
 export function outageMs(load: Load, sinceMs: number): number {
   const after = load.attempts.filter((attempt) => attempt.startedMs >= sinceMs && attempt.ok);
-  const [first] = after;
-  return first === undefined ? Number.POSITIVE_INFINITY : first.endedMs - sinceMs;
+  const [firstSuccess] = after;
+  return firstSuccess === undefined ? Number.POSITIVE_INFINITY : firstSuccess.endedMs - sinceMs;
 }
 
 export async function namesOf(kubectl: Kubectl, ...args: readonly string[]): Promise<Set<string>> {

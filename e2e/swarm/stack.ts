@@ -21,8 +21,8 @@ const directory = requireEnv('KUBELAB_SWARM_DIRECTORY');
 const checkout = join(directory, 'checkout');
 export const kubeconfig = join(checkout, '.kubelab/swarm/kubeconfig');
 
-export const first = new Machine(1, checkout);
-export const machines = [first, new Machine(2, checkout), new Machine(3, checkout)];
+export const firstMachine = new Machine(1, checkout);
+export const machines = [firstMachine, new Machine(2, checkout), new Machine(3, checkout)];
 
 /**
  * Boots the machines, and loads the kubelab image on each. This replaces the `docker build` and `ssh` steps
@@ -46,7 +46,7 @@ export async function prepareMachines(): Promise<void> {
 }
 
 export async function formSwarm(): Promise<void> {
-  const output = await first.type(commandsWith('docker swarm init'));
+  const output = await firstMachine.type(commandsWith('docker swarm init'));
   const join = output.match(/docker swarm join --token .*/g)?.at(-1);
   if (join === undefined) throw new Error(`Docker printed no command to join:\n${output}`);
   for (const machine of machines.slice(1)) await machine.type(join);

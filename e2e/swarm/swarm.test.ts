@@ -15,7 +15,7 @@ import { startNameServer } from './name-server.js';
 import {
   callApi,
   describeMachines,
-  first,
+  firstMachine,
   formSwarm,
   kubeconfig,
   kubectl,
@@ -65,7 +65,7 @@ async function readyPods(machine: Machine): Promise<Map<string, unknown>> {
 function untilPodsOn(running: readonly Machine[]): Promise<string[]> {
   const nodes: unknown[] = running.map(nodeOf);
   const areReady = async () => {
-    const pods = await readyPods(running[0] ?? first);
+    const pods = await readyPods(running[0] ?? firstMachine);
     if (pods.size === replicas && [...pods.values()].every((node) => nodes.includes(node)))
       return [...pods.keys()];
     throw new Error(`ready are: ${[...pods].join(' ')}`);
@@ -106,7 +106,7 @@ const serviceClientScript = `(async () => {
 /** Waits until each service has its task, and each component and each node is ready. */
 async function untilClusterReady(): Promise<void> {
   const areRunning = async () => {
-    const lines = await first.run('docker', 'service', 'ls', '--format', '{{.Name}} {{.Replicas}}');
+    const lines = await firstMachine.run('docker', 'service', 'ls', '--format', '{{.Name}} {{.Replicas}}');
     const missing = lines.split('\n').filter((line) => line !== '' && !line.endsWith(' 1/1'));
     if (missing.length > 0) throw new Error(missing.join(', '));
     return true;
@@ -166,31 +166,31 @@ step('the commands of docs/tasks/swarm.md start a cluster on three machines', as
   await prepareMachines();
   await formSwarm();
   const startMs = performance.now();
-  await first.type(commandsWith('kubelab=1 HOST-1'));
+  await firstMachine.type(commandsWith('kubelab=1 HOST-1'));
   await untilClusterReady();
   t.comment(`the cluster is ready after ${secondsSince(startMs)}`);
-  await kubectl(first, 'apply', '--filename', 'examples/echo.yaml');
-  await kubectl(first, 'create', 'ingress', 'echo', '--default-backend=echo:80');
+  await kubectl(firstMachine, 'apply', '--filename', 'examples/echo.yaml');
+  await kubectl(firstMachine, 'create', 'ingress', 'echo', '--default-backend=echo:80');
   await untilServed(machines);
-  t.strictSame([...(await readyPods(first)).values()].sort(), machines.map(nodeOf), 'each node has a pod');
+  t.strictSame([...(await readyPods(firstMachine)).values()].sort(), machines.map(nodeOf), 'each node has a pod');
 });
 
 step('the web page has a link, and the rules of "Access" close the ports to other machines', async (t) => {
-  const link = (await first.type(commandsWith('kubelab.mjs dashboard'))).trim();
+  const link = (await firstMachine.type(commandsWith('kubelab.mjs dashboard'))).trim();
   t.match(link, /^https:\/\/127.0.0.1:6498\/login\?token=/);
-  const page = `https://${first.address}:6498/`;
+  const page = `https://${firstMachine.address}:6498/`;
   const open = () => sendRequest(credentialsOf(kubeconfig), page, { servername: 'localhost' });
   await t.resolves(open(), 'the dashboard responds');
-  await first.type(commandsWith('DOCKER-USER'));
-  await Promise.all([t.rejects(open(), /no answer/), t.rejects(callApi(first, '/version'), /no answer/)]);
-  t.match(await first.type(commandsWith('kubectl get nodes')), /node-3 +Ready/, 'local access still works');
-  await first.run('iptables', '--flush', 'DOCKER-USER');
+  await firstMachine.type(commandsWith('DOCKER-USER'));
+  await Promise.all([t.rejects(open(), /no answer/), t.rejects(callApi(firstMachine, '/version'), /no answer/)]);
+  t.match(await firstMachine.type(commandsWith('kubectl get nodes')), /node-3 +Ready/, 'local access still works');
+  await firstMachine.run('iptables', '--flush', 'DOCKER-USER');
 });
 
 for (const victim of machines.toReversed().filter(({ number }) => !isBrief || number !== 2)) {
   step(`machine ${victim.number} fails and returns, under writes`, async (t) => {
     const others = machines.filter((machine) => machine !== victim);
-    const [survivor = first] = others;
+    const [survivor = firstMachine] = others;
     const writers = startWriters(`without-${victim.number}`);
     t.teardown(() => Promise.all([...writers.values()].map((load) => load.stop())));
     await untilWriting(writers, machines);
@@ -223,9 +223,9 @@ for (const victim of machines.toReversed().filter(({ number }) => !isBrief || nu
 }
 
 step('with namespace.yml, pods are containers', async (t) => {
-  await first.type(commandsWith('namespace.yml'));
+  await firstMachine.type(commandsWith('namespace.yml'));
   const haveSwitched = async () => {
-    const nodes = (await callApi(first, '/api/v1/nodes')).items();
+    const nodes = (await callApi(firstMachine, '/api/v1/nodes')).items();
     return nodes.every((node) =>
       /^namespace:/.test(String(node.at('status.nodeInfo.containerRuntimeVersion'))),
     );
@@ -233,7 +233,7 @@ step('with namespace.yml, pods are containers', async (t) => {
   await until('all nodes have the namespace runtime', haveSwitched, waitOptions);
   await untilServed(machines);
   for (const pod of await untilPodsOn(machines)) {
-    const hostname = await kubectl(first, 'exec', pod, '--', 'node', '--print', 'os.hostname()');
+    const hostname = await kubectl(firstMachine, 'exec', pod, '--', 'node', '--print', 'os.hostname()');
     t.equal(hostname.trim(), pod, 'a pod has its own host name');
   }
 });

@@ -103,10 +103,10 @@ t.test('create, read, list, replace, delete', async (t) => {
     body: { ...created, data: { a: '2' } },
   });
   t.strictSame(replaced.data, { a: '2' });
-  const first = await core().listNamespacedConfigMap({ namespace, limit: 1 });
-  const rest = await core().listNamespacedConfigMap({ namespace, _continue: first.metadata?._continue });
-  t.equal(first.items.length, 1);
-  t.equal(first.metadata?.remainingItemCount, rest.items.length);
+  const firstPage = await core().listNamespacedConfigMap({ namespace, limit: 1 });
+  const rest = await core().listNamespacedConfigMap({ namespace, _continue: firstPage.metadata?._continue });
+  t.equal(firstPage.items.length, 1);
+  t.equal(firstPage.metadata?.remainingItemCount, rest.items.length);
   const gone = await core().deleteNamespacedConfigMap({ namespace, name: 'cm' });
   t.match(gone, { status: 'Success', details: { name: 'cm', kind: 'configmaps' } });
 });
@@ -358,21 +358,21 @@ t.test('a Lease elects one leader, and a new leader when the first stops renewin
     ['a', 'b', 'c'].map((who) => leases.createNamespacedLease({ namespace, body: body(who) })),
   );
   t.equal(tries.filter(({ status }) => status === 'fulfilled').length, 1, 'one of three candidates wins');
-  const first = await leases.readNamespacedLease({ namespace, name });
-  const leader = first.spec?.holderIdentity;
+  const initialLease = await leases.readNamespacedLease({ namespace, name });
+  const leader = initialLease.spec?.holderIdentity;
   await sleep(1_100);
-  t.ok(new Date(String(first.spec?.renewTime)).getTime() + 1_000 < Date.now(), 'the Lease has expired');
+  t.ok(new Date(String(initialLease.spec?.renewTime)).getTime() + 1_000 < Date.now(), 'the Lease has expired');
   const takeOver = (who: string) =>
     leases.replaceNamespacedLease({
       namespace,
       name,
-      body: { ...first, spec: { ...body(who).spec, leaseTransitions: 1 } },
+      body: { ...initialLease, spec: { ...body(who).spec, leaseTransitions: 1 } },
     });
   const others = ['a', 'b', 'c'].filter((who) => who !== leader);
   const taken = await Promise.allSettled(others.map(takeOver));
   t.equal(taken.filter(({ status }) => status === 'fulfilled').length, 1, 'only one candidate takes over');
   const renewal = await errorResponseOf(
-    leases.replaceNamespacedLease({ namespace, name, body: { ...first, spec: body(String(leader)).spec } }),
+    leases.replaceNamespacedLease({ namespace, name, body: { ...initialLease, spec: body(String(leader)).spec } }),
   );
   t.equal(renewal.code, 409, 'the former leader cannot renew the Lease');
   const now = await leases.readNamespacedLease({ namespace, name });

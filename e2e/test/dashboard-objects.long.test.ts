@@ -281,8 +281,8 @@ t.test('logs can be followed and searched; a command runs in a terminal', { time
   const seen = (await page.locator('.o-log-line').allTextContents()).map(
     (text) => /line \d+$/.exec(text)?.[0],
   );
-  const [first = ''] = seen;
-  const numbers = seen.map((_, index) => `line ${Number(first.slice(5)) + index}`);
+  const [firstLine = ''] = seen;
+  const numbers = seen.map((_, index) => `line ${Number(firstLine.slice(5)) + index}`);
   t.strictSame(seen, numbers, 'no line is lost or repeated');
 
   await page.getByRole('searchbox', { name: 'Find' }).fill('LINE ');

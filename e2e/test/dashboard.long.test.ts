@@ -46,13 +46,13 @@ t.test('the cluster starts, and its login link opens the dashboard', async (t) =
 
 t.test('requests without credentials, with a used link or from other origins are refused', async (t) => {
   const url = await signInLink();
-  const first = await fetch(url, { redirect: 'manual' });
-  t.equal(first.status, 303);
-  t.match(first.headers.get('set-cookie'), /; HttpOnly; SameSite=Strict/);
+  const loginResponse = await fetch(url, { redirect: 'manual' });
+  t.equal(loginResponse.status, 303);
+  t.match(loginResponse.headers.get('set-cookie'), /; HttpOnly; SameSite=Strict/);
   t.equal((await fetch(url, { redirect: 'manual' })).status, 403, 'the link works only once');
   for (const path of ['/api/v1/pods', '/dashboard/session', '/dashboard/traces'])
     t.equal((await fetch(`${origin}${path}`)).status, 401, path);
-  const cookie = first.headers.get('set-cookie')?.split(';')[0] ?? '';
+  const cookie = loginResponse.headers.get('set-cookie')?.split(';')[0] ?? '';
   const post = (headers: Record<string, string>) =>
     fetch(`${origin}/dashboard/call`, {
       method: 'POST',

@@ -11,10 +11,10 @@ import { until } from '../src/run.js';
  * is killed.
  */
 const port = 16_643;
-const first = testCluster({ port, nodes: 1, config: minimal });
+const firstCluster = testCluster({ port, nodes: 1, config: minimal });
 const second = testCluster({ port, nodes: 1, config: minimal });
 t.teardown(async () => {
-  await first.remove();
+  await firstCluster.remove();
   await second.remove();
 });
 
@@ -30,8 +30,8 @@ const isAlive = (pid: number): boolean => {
 t.test('the cluster stops with the process that it is bound to, and frees its ports', async (t) => {
   const owner = spawn('sleep', ['600']);
   t.teardown(() => owner.kill());
-  await first.up('--until-exit-of', String(owner.pid));
-  const kubectl = first.kubectl();
+  await firstCluster.up('--until-exit-of', String(owner.pid));
+  const kubectl = firstCluster.kubectl();
   await kubectl('create', 'deployment', 'web', '--image=kubelab/echo');
   await kubectl('rollout', 'status', 'deployment/web', '--timeout=60s');
   const address = await kubectl('get', 'pods', '-o=jsonpath={.items[0].status.podIP}');
@@ -40,7 +40,7 @@ t.test('the cluster stops with the process that it is bound to, and frees its po
     timeoutMs: 60_000,
   });
   const { pid: podPid }: { pid: number } = JSON.parse(body);
-  const running = await first.components();
+  const running = await firstCluster.components();
   const pids = [podPid, ...running.flatMap(({ pid }) => (pid === null ? [] : [pid]))];
   t.ok(pids.length > 5 && pids.every(isAlive));
 
@@ -48,7 +48,7 @@ t.test('the cluster stops with the process that it is bound to, and frees its po
   // Start again immediately, like the second attempt of a killed test.
   await second.up();
   t.strictSame(pids.filter(isAlive), [], 'no component and no pod of the first cluster is left');
-  t.notOk(existsSync(join(first.dataDirectory, 'supervisor.pid')), 'the supervisor shut down cleanly');
+  t.notOk(existsSync(join(firstCluster.dataDirectory, 'supervisor.pid')), 'the supervisor shut down cleanly');
   await until(
     'the new cluster is ready',
     async () => (await second.components()).every(({ ready }) => ready),

@@ -71,8 +71,8 @@ function privilegedTest(name: string, body: (t: Test) => Promise<void>): void {
 privilegedTest("without forwarding, root's cluster has a network of its own, and keeps it", async (t) => {
   const lab = await createMachine(t);
   const { data, inside: runInside, kubelab, stored: readClusterConfig } = lab;
-  const first = await kubelab('up', ...flags);
-  t.match(first.stderr, /^note: not available here: host access to pod IPs.* doctor' for details/m);
+  const firstStart = await kubelab('up', ...flags);
+  t.match(firstStart.stderr, /^note: not available here: host access to pod IPs.* doctor' for details/m);
   t.match((await kubelab('doctor')).stdout, /^no {2}pod addresses .*\n.*net\.ipv4\.ip_forward=1/m);
   t.match(readClusterConfig(), { runtime: 'namespace', placement: 'namespaces' });
   t.match(await runExample(lab), 'echo-');

@@ -7,12 +7,12 @@ const [busy = '', unresponsive = '', down = ''] = (['busy', 'unresponsive', 'dow
   (reason) => describeMissing([{ name: 'history-0', reason }]),
 );
 
-/** Counts how often `retryOnTimeout` runs a kubelab command whose first run returns `first`. */
-async function attemptsOf(line: string, first: Partial<Result>): Promise<number> {
+/** Counts how often `retryOnTimeout` runs a kubelab command whose first run returns `firstResult`. */
+async function attemptsOf(line: string, firstResult: Partial<Result>): Promise<number> {
   let attempts = 0;
   await retryOnTimeout(line.split(' '), async () => {
     attempts += 1;
-    return { code: 0, stdout: '', stderr: '', ...(attempts === 1 ? first : {}) };
+    return { code: 0, stdout: '', stderr: '', ...(attempts === 1 ? firstResult : {}) };
   });
   return attempts;
 }

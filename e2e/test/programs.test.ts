@@ -84,11 +84,11 @@ t.test(
       cacheFile: statSync(join(folder, 'part.cjs.cache')).ino,
     });
     const limited = () => start('--heap-growing-percent=50', 'main.js', '2500');
-    const first = limited();
+    const firstRun = limited();
     const withoutFlags = start('main.js', '0');
-    t.not(first.tag, withoutFlags.tag, 'the flag is in effect after the start');
-    t.equal(withoutFlags.cacheFile, first.cacheFile, 'the cache file is reused, not replaced');
-    t.equal(limited().cacheFile, first.cacheFile);
+    t.not(firstRun.tag, withoutFlags.tag, 'the flag is in effect after the start');
+    t.equal(withoutFlags.cacheFile, firstRun.cacheFile, 'the cache file is reused, not replaced');
+    t.equal(limited().cacheFile, firstRun.cacheFile);
   },
 );
 

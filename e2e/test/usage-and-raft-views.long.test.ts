@@ -87,9 +87,9 @@ t.test(
     await page.setViewportSize(screen);
     await open('#/raft');
     const timers = page.locator('.raft-follower .raft-timer-left');
-    const first = (await timers.first().textContent()) ?? '';
-    t.match(first, /^\d\.\d\d s remaining$/);
-    await timers.first().filter({ hasNotText: first }).waitFor();
+    const firstTimerText = (await timers.first().textContent()) ?? '';
+    t.match(firstTimerText, /^\d\.\d\d s remaining$/);
+    await timers.first().filter({ hasNotText: firstTimerText }).waitFor();
     const term = Number(await page.locator('.raft-leader .raft-facts dd').first().textContent());
     const showsLaterTerm = async () =>
       (await page.locator('.cell-new-term').allTextContents()).some(

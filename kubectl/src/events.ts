@@ -20,8 +20,8 @@ export function oldestFirst<T extends EventFields>(events: readonly T[]): T[] {
 export function eventAge(event: EventFields, nowMs: number): string {
   const count = event.series?.count ?? event.count ?? 1;
   const last = formatAge(nowMs - lastSeenMs(event));
-  const first = formatAge(
+  const firstSeenAge = formatAge(
     nowMs - Date.parse(event.eventTime ?? event.firstTimestamp ?? event.lastTimestamp ?? ''),
   );
-  return count > 1 ? `${last} (x${count} over ${first})` : first;
+  return count > 1 ? `${last} (x${count} over ${firstSeenAge})` : firstSeenAge;
 }

@@ -202,9 +202,9 @@ export class Session {
    * more errors follow. This matches kubectl.
    */
   shortenErrors(): void {
-    const [first, more] = this.errors;
-    if (first && !more)
-      this.errors[0] = new KubectlError(first.text, { prefix: '', amongOthers: first.message });
+    const [firstError, more] = this.errors;
+    if (firstError && !more)
+      this.errors[0] = new KubectlError(firstError.text, { prefix: '', amongOthers: firstError.message });
   }
 
   usageError(message: string): KubectlError {

@@ -16,11 +16,11 @@ export type ClaimSubnet = (address: Address) => Promise<(() => void) | undefined
  * machine. When all subnets are taken, clusters share them.
  */
 export async function takeSubnet({ random }: Pick<World, 'random'>, claim: ClaimSubnet): Promise<Subnet> {
-  const first = random.int(subnetCount);
+  const firstSubnet = random.int(subnetCount);
   for (let step = 0; step < subnetCount; step += 1) {
-    const subnet = (first + step) % subnetCount;
+    const subnet = (firstSubnet + step) % subnetCount;
     const release = await claim(subnetClaimAddress(subnet));
     if (release !== undefined) return { ...addressesInSubnet(subnet), release };
   }
-  return { ...addressesInSubnet(first), release: () => undefined };
+  return { ...addressesInSubnet(firstSubnet), release: () => undefined };
 }

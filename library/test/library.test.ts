@@ -121,8 +121,8 @@ t.test('a stopped cluster frees its memory, although its Cluster object is still
     const { heapUsed, arrayBuffers } = process.memoryUsage();
     return heapUsed + arrayBuffers;
   };
-  const first = await startCluster(); // Loads the code before the measurement.
-  await first.stop();
+  const warmUpCluster = await startCluster(); // Loads the code before the measurement.
+  await warmUpCluster.stop();
   const before = await usedBytes();
   const cluster = await startCluster();
   for (let index = 0; index < 12; index += 1) {
@@ -154,11 +154,11 @@ t.test('many embedded clusters are independent', async (t) => {
       5,
       'the four default namespaces and the one created above',
     );
-  const [first, second] = clusters;
-  if (first === undefined || second === undefined) throw new Error('not started');
+  const [firstCluster, second] = clusters;
+  if (firstCluster === undefined || second === undefined) throw new Error('not started');
   const otherKubeconfig: Kubeconfig = second.kubeconfig;
   t.equal(
-    (await call(first, 'GET', '/api/v1/namespaces', undefined, otherKubeconfig)).code,
+    (await call(firstCluster, 'GET', '/api/v1/namespaces', undefined, otherKubeconfig)).code,
     401,
     "another cluster's certificate",
   );

@@ -87,9 +87,9 @@ function globToRegExpSource(pattern) {
  * Folders of a package and its dependencies. Optional dependencies for other platforms are not installed, so
  * they are skipped.
  */
-function packagesOf(first) {
+function packagesOf(rootPackage) {
   const packageFolders = new Set();
-  const waiting = [first];
+  const waiting = [rootPackage];
   for (let name = waiting.pop(); name !== undefined; name = waiting.pop()) {
     const path = `node_modules/${name}`;
     const manifestPath = join(root, path, 'package.json');

@@ -134,9 +134,9 @@ function linesOf(fileName) {
   const { sources, mappings } = JSON.parse(readFileSync(path, 'utf8'));
   const lines = [];
   for (const segments of decode(mappings)) {
-    const first = segments.find((segment) => segment.length > 1);
-    if (first === undefined) lines.push(0, 0);
-    else lines.push(first[1], first[2] + 1);
+    const firstSegment = segments.find((segment) => segment.length > 1);
+    if (firstSegment === undefined) lines.push(0, 0);
+    else lines.push(firstSegment[1], firstSegment[2] + 1);
   }
   return { files: sources.map((source) => relative(root, resolve(dirname(path), source))), lines };
 }

@@ -104,13 +104,13 @@ const sample = async () => {
   const busy = metrics.find(({ name }) => name === 'TaskDuration')?.value ?? 0;
   return { drawn, busyMs: busy * 1_000, atMs: performance.now() };
 };
-const first = await sample();
+const startSample = await sample();
 await page.waitForTimeout(measuredMs);
 const last = await sample();
-const seconds = (last.atMs - first.atMs) / 1_000;
-const frames = last.drawn - first.drawn;
+const seconds = (last.atMs - startSample.atMs) / 1_000;
+const frames = last.drawn - startSample.drawn;
 const shown = await page.locator('.view-head .badge').first().textContent();
 console.log(
-  `topology: ${(frames / seconds).toFixed(1)} frames/s at ${shown}; ${((last.busyMs - first.busyMs) / frames).toFixed(2)} ms of the page's thread a frame`,
+  `topology: ${(frames / seconds).toFixed(1)} frames/s at ${shown}; ${((last.busyMs - startSample.busyMs) / frames).toFixed(2)} ms of the page's thread a frame`,
 );
 await browser.close();

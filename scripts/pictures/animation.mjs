@@ -27,7 +27,7 @@ try {
   await page.locator('.command:enabled').first().waitFor();
   await press('kubectl create');
   await page.locator('.pod-ready').nth(2).waitFor();
-  const firstPods = await readyPods();
+  const initialPodUids = await readyPods();
   await press(/^Hide$/);
   await press('Close the guide');
   await page.getByLabel('Speed').selectOption('0.1');
@@ -37,7 +37,7 @@ try {
   await page.locator('[data-component=node-1]').dispatchEvent('click');
   await press('Kill the whole node');
   await press('Close the details');
-  await record(async () => (await readyPods()).some((uid) => !firstPods.includes(uid)));
+  await record(async () => (await readyPods()).some((uid) => !initialPodUids.includes(uid)));
   await record((ms) => ms > 3_000);
   execFileSync('img2webp', ['-kmax', '0', '-lossy', '-q', '50', ...frames.flat(), '-o', output]);
 } finally {

@@ -30,7 +30,7 @@ export async function runTests(files, options) {
   const tree = new ProcessTree();
   /** @type {(groups: string[][], mayRetry: boolean) => Promise<string[]>} */
   const failuresOf = async (groups, mayRetry) => {
-    const first = results.length;
+    const firstResultIndex = results.length;
     await runGroups(groups, { ...options, tree, live: files.length === 1 }, (reported) => {
       if (tree.isInterrupted) return;
       const result = applySkipPolicy(reported, options.env);
@@ -39,7 +39,7 @@ export async function runTests(files, options) {
     });
     // ProcessTree exits the runner when the last child has stopped.
     if (tree.isInterrupted) await new Promise(() => {});
-    return results.slice(first).flatMap(({ ok, file }) => (ok ? [] : [file]));
+    return results.slice(firstResultIndex).flatMap(({ ok, file }) => (ok ? [] : [file]));
   };
   const failed = new Set(await failuresOf(grouped(files, options), again > 0));
   const retries = failed.size <= again;
@@ -124,6 +124,6 @@ function grouped(files, { groupOf, setUpOf = () => undefined, isolate, jobs }) {
   });
   split.sort((a, b) => b.length - a.length);
   // The first jobs start immediately, with groups that need no setup.
-  const first = split.filter((group) => !group.some(setUpOf)).slice(0, jobs);
-  return [...new Set([...first, ...split])];
+  const initialGroups = split.filter((group) => !group.some(setUpOf)).slice(0, jobs);
+  return [...new Set([...initialGroups, ...split])];
 }

@@ -227,10 +227,10 @@ async function runManySeeds(from: number, count: number): Promise<boolean> {
   for (const seed of crashed) process.stderr.write(`seed ${seed}: its process crashed or timed out\n`);
   const failureCount = failed + crashed.length;
   if (json) return failureCount === 0;
-  const [first] = failures;
-  if (first !== undefined && !values['no-shrink']) {
-    print(`\nthe shortest schedule with which seed ${first.seed} fails:\n`);
-    printTimeline(await shrinkFailure(await runSeed({ seed: first.seed }), undefined));
+  const [firstFailure] = failures;
+  if (firstFailure !== undefined && !values['no-shrink']) {
+    print(`\nthe shortest schedule with which seed ${firstFailure.seed} fails:\n`);
+    printTimeline(await shrinkFailure(await runSeed({ seed: firstFailure.seed }), undefined));
   }
   if (undecided > 0) print(`${undecided} parts of histories were too long to decide`);
   print(

@@ -49,8 +49,8 @@ export async function runSeeds<R extends { readonly violation?: object | undefin
     finished = !onResult(result);
     if (finished) for (const child of children) child.kill();
   };
-  const runWorker = async (first: number) => {
-    for (let seed = first; seed < range.from + range.count && !finished; ) {
+  const runWorker = async (firstSeed: number) => {
+    for (let seed = firstSeed; seed < range.from + range.count && !finished; ) {
       const child = startWorker({ ...range, from: seed, count: range.from + range.count - seed, jobs });
       children.add(child);
       seed = await readResults(child, seed, jobs, recordResult);

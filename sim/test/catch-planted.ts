@@ -27,12 +27,12 @@ const triesMax = 60;
  * Violations of other properties do not count, because a bug in the simulation itself could cause them.
  */
 export async function catchPlanted(t: Test, plantedBug: StoreBug): Promise<void> {
-  const { seed: first, property } = exposingSeeds[plantedBug];
-  for (let seed = first; seed < first + triesMax; seed += 1) {
+  const { seed: firstSeed, property } = exposingSeeds[plantedBug];
+  for (let seed = firstSeed; seed < firstSeed + triesMax; seed += 1) {
     const { violation } = await runSeed({ seed, plantedBug });
     if (violation?.property !== property) continue;
     t.pass(`seed ${seed} violates ${property}: ${violation.message}`);
     return;
   }
-  t.fail(`none of ${triesMax} seeds from ${first} on violates ${property}`);
+  t.fail(`none of ${triesMax} seeds from ${firstSeed} on violates ${property}`);
 }

@@ -7,14 +7,14 @@ import { runClusterSeed } from '../src/kubernetes/run.js';
 const minutes = 1;
 
 t.test('a cluster under faults keeps its invariants, converges, and replays identically', async (t) => {
-  const first = await runClusterSeed({ seed: 2, minutes });
-  if (first.violation !== undefined) t.comment(first.story.join('\n'));
-  t.strictSame(first.violation, undefined, 'every property holds');
-  const { faults, clients } = first.schedule;
+  const firstRun = await runClusterSeed({ seed: 2, minutes });
+  if (firstRun.violation !== undefined) t.comment(firstRun.story.join('\n'));
+  t.strictSame(firstRun.violation, undefined, 'every property holds');
+  const { faults, clients } = firstRun.schedule;
   t.ok(faults.length > 0 && clients.length > 0, 'the schedule has faults and clients');
   const lines: string[] = [];
   const again = await runClusterSeed({ seed: 2, minutes, record: (text) => void lines.push(text) });
-  t.strictSame([again.hash, again.story], [first.hash, first.story], 'a recorded replay is identical');
+  t.strictSame([again.hash, again.story], [firstRun.hash, firstRun.story], 'a recorded replay is identical');
   checkRecording(t, lines.join(''), faults.length);
 });
 

@@ -151,18 +151,18 @@ t.test('no node becomes NotReady after an etcd outage', async (t) => {
 });
 
 t.test('a crashed leader is replaced immediately, a paused leader within 20 s', async (t) => {
-  const first = scene.active;
-  scene.cluster.crash(first);
-  const replaced = () => scene.active !== '' && scene.active !== first;
+  const firstLeader = scene.active;
+  scene.cluster.crash(firstLeader);
+  const replaced = () => scene.active !== '' && scene.active !== firstLeader;
   const killed = await scene.secondsUntil('another instance leads', replaced);
   t.ok(killed < 1, `killed: after ${killed} s`);
-  scene.cluster.restart(first);
+  scene.cluster.restart(firstLeader);
   await scene.pass(20);
   const second = scene.active;
   scene.simulation.pause(second);
   const pausedSeconds = await scene.secondsUntil(
     'the standby leads',
-    () => scene.cluster.role(first) === 'active',
+    () => scene.cluster.role(firstLeader) === 'active',
   );
   t.ok(pausedSeconds > 10 && pausedSeconds <= 20, `paused: after ${pausedSeconds} s`);
   scene.simulation.resume(second);

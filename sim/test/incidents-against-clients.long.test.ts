@@ -16,9 +16,9 @@ await t.test('a lost quorum is reported, and waiting for a restart is not counte
     { action: 'kill', role: 'follower', gapMs: 3_000, lastsMs: 14_000 },
   ]);
   t.strictSame(disagreements(truth, incidents), []);
-  const [first, second] = incidents;
+  const [firstIncident, second] = incidents;
   t.ok(
-    (first?.recoveredMs ?? Number.NaN) - (first?.startMs ?? 0) < 1_000,
+    (firstIncident?.recoveredMs ?? Number.NaN) - (firstIncident?.startMs ?? 0) < 1_000,
     'the first incident keeps its recovery time',
   );
   t.match(second, {
@@ -27,7 +27,7 @@ await t.test('a lost quorum is reported, and waiting for a restart is not counte
       noticed: /^API reads and writes stalled for 1\d\.\d s/,
     },
     notes: [/no quorum for 13\.0 s/, /wait 13\.0 s for etcd-raft-\d to be brought back/],
-    overlapping: [{ id: first?.id }],
+    overlapping: [{ id: firstIncident?.id }],
   });
   const waited = (incident: Incident) =>
     waitedMs(timelineRows(incident, { all: true }), incident.recoveredMs ?? 0);

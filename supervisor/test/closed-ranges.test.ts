@@ -19,40 +19,40 @@ import {
 } from './two-machines.js';
 
 async function testContainerCluster(t: Test) {
-  const { first, second, leaving } = await twoMachines(t);
+  const { firstMachine, second, leaving } = await twoMachines(t);
   const { clusterCidr, serviceCidr, loadBalancerCidr } = containerRanges;
   const addresses = [clusterCidr, serviceCidr, loadBalancerCidr].map((range) =>
     range.replace('0.0/16', '2.7'),
   );
   t.equal(leaving(...addresses), 3, 'the counter works');
   const withoutCapabilities = `setpriv --bounding-set=-net_admin --inh-caps=-all '${closeScript}'`;
-  t.throws(() => first.run(withoutCapabilities), 'a component without NET_ADMIN has to wait');
-  first.run(`'${closeScript}'; ${withoutCapabilities}`);
+  t.throws(() => firstMachine.run(withoutCapabilities), 'a component without NET_ADMIN has to wait');
+  firstMachine.run(`'${closeScript}'; ${withoutCapabilities}`);
   t.equal(leaving(...addresses), 0);
   t.equal(leaving('198.51.100.1'), 1, 'other networks are still reached');
-  first.run('ip route add 10.244.2.0/24 via 192.0.2.2');
+  firstMachine.run('ip route add 10.244.2.0/24 via 192.0.2.2');
   t.equal(leaving('10.244.2.7'), 0, 'nothing leaves through a node that has just started');
   second.run(`'${closeScript}'; ip route add 10.244.2.7 via 192.0.2.254`);
   t.equal(leaving('10.244.2.7', '10.244.2.8'), 1, 'a pod that has a route can forward its packets');
 }
 
 async function testIcmpErrors(t: Test) {
-  const { router, first, second, leaving } = await twoMachines(t);
+  const { router, firstMachine, second, leaving } = await twoMachines(t);
   countIcmpErrors(router);
-  first.run(
+  firstMachine.run(
     `'${closeScript}'; ip addr add 10.244.1.5 dev lo; ip route add 10.244.2.0/24 via 192.0.2.2 src 10.244.1.5`,
   );
   t.ok(leaving('10.244.2.7') > 0, 'the counter works');
-  for (const { run } of [first, second]) run(sysctlsOf('docker-compose.yml'));
-  first.run(`ip route flush type unreachable; '${closeScript}'`);
+  for (const { run } of [firstMachine, second]) run(sysctlsOf('docker-compose.yml'));
+  firstMachine.run(`ip route flush type unreachable; '${closeScript}'`);
   t.equal(leaving('10.244.2.8', '10.244.2.9'), 0);
   second.run(`'${closeScript}'; ip route add 10.244.2.7 via 192.0.2.254`);
   t.equal(leaving('10.244.2.7'), 1, 'a node that has started forwards the packets');
 }
 
 async function testInterruptedScript(t: Test) {
-  const { first, second, leaving } = await twoMachines(t);
-  first.run(`'${closeScript}'; ip route add 10.244.2.0/24 via 192.0.2.2`);
+  const { firstMachine, second, leaving } = await twoMachines(t);
+  firstMachine.run(`'${closeScript}'; ip route add 10.244.2.0/24 via 192.0.2.2`);
   // Stops the script right after it has installed its rules.
   second.run(`sysctl -w net.ipv4.ip_forward=1
     sh -c 'nft() { command nft "$@"; kill -KILL $$; }; . "$0"' '${closeScript}' || nft list table ip kubelab-hops`);
@@ -60,9 +60,9 @@ async function testInterruptedScript(t: Test) {
 }
 
 async function testResponsePackets(t: Test) {
-  const { router, first, second, leaving } = await twoMachines(t);
+  const { router, firstMachine, second, leaving } = await twoMachines(t);
   countIcmpErrors(router);
-  first.run(`${sysctlsOf('docker-compose.yml')}; '${closeScript}'
+  firstMachine.run(`${sysctlsOf('docker-compose.yml')}; '${closeScript}'
     ip addr add 10.244.1.5 dev lo; ip route add 192.0.2.2 dev eth0 src 10.244.1.5`);
   t.equal(leaving('192.0.2.2'), 1, 'the counter works');
   second.run(sysctlsOf('docker-compose.yml'));
@@ -70,9 +70,9 @@ async function testResponsePackets(t: Test) {
 }
 
 async function testOtherNetworks(t: Test) {
-  const { first, second, leavingFrom } = await twoMachines(t);
+  const { firstMachine, second, leavingFrom } = await twoMachines(t);
   for (const [machine, script] of [
-    [first, closeScript],
+    [firstMachine, closeScript],
     [second, join(closeScript, '../compose/raise-ttl.sh')],
   ] as const) {
     machine.run(sysctlsOf('docker-compose.yml'));
@@ -83,35 +83,35 @@ async function testOtherNetworks(t: Test) {
 }
 
 async function testSwarm(t: Test) {
-  const { router, first, second, leaving } = await twoMachines(t);
+  const { router, firstMachine, second, leaving } = await twoMachines(t);
   countIcmpErrors(router);
-  for (const { run } of [first, second]) run(sysctlsOf('deploy/swarm/stack.yml'));
-  first.run(`'${closeScript}'; ip addr add 10.244.1.5 dev lo
+  for (const { run } of [firstMachine, second]) run(sysctlsOf('deploy/swarm/stack.yml'));
+  firstMachine.run(`'${closeScript}'; ip addr add 10.244.1.5 dev lo
     ip route add 10.244.2.0/24 via 192.0.2.2 src 10.244.1.5`);
   t.equal(leaving('10.244.2.7'), 0, 'nothing leaks through a container that has not run the script');
   second.run(sysctlsOf('deploy/swarm/namespace.yml'));
   t.ok(leaving('10.244.2.8') > 0, 'packets leak with namespace.yml, as docs/reference/ports.md documents');
   second.run(`${sysctlsOf('deploy/swarm/stack.yml')}; '${closeScript}'; ip addr add 10.244.2.7 dev lo
     ip route add 10.244.1.0/24 via 192.0.2.1`);
-  t.throws(() => first.run('echo >/dev/tcp/10.244.2.7/9'), /refused/, 'pods that are processes are reached');
+  t.throws(() => firstMachine.run('echo >/dev/tcp/10.244.2.7/9'), /refused/, 'pods that are processes are reached');
 }
 
 async function testDocumentedRoute(t: Test) {
-  const { first, leaving } = await twoMachines(t);
+  const { firstMachine, leaving } = await twoMachines(t);
   const firstAndLast = ['10.128.0.2', '10.167.15.2'];
   t.equal(leaving(...firstAndLast), 2, 'the counter works');
-  first.run(/`sudo (ip route .*?)`/.exec(readProjectFile('docs/reference/ports.md'))?.[1] ?? 'false');
+  firstMachine.run(/`sudo (ip route .*?)`/.exec(readProjectFile('docs/reference/ports.md'))?.[1] ?? 'false');
   t.equal(leaving(...firstAndLast), 0);
 }
 
 async function testProcessCluster(t: Test) {
-  const { first, leaving, leavingFrom } = await twoMachines(t);
+  const { firstMachine, leaving, leavingFrom } = await twoMachines(t);
   const real = createRealWorld({ host: 'test' });
   const run: World['processes']['run'] = (options) =>
     real.processes.run({
       ...options,
       command: 'nsenter',
-      args: [first.flag, options.command, ...options.args],
+      args: [firstMachine.flag, options.command, ...options.args],
     });
   const world = { ...real, processes: { ...real.processes, run } };
   const cluster: ClusterOptions = {
@@ -123,7 +123,7 @@ async function testProcessCluster(t: Test) {
     ipFamilies: 'ipv4,ipv6',
   };
   const sameRangesCluster = { ...cluster, port: 6444 };
-  const routes = () => first.run('ip route show type unreachable; ip -6 route show type unreachable');
+  const routes = () => firstMachine.run('ip route show type unreachable; ip -6 route show type unreachable');
   for (const starting of [cluster, sameRangesCluster]) await closeRanges(world, starting);
   await releaseRanges(world, sameRangesCluster);
   t.equal(
@@ -143,11 +143,11 @@ async function testProcessCluster(t: Test) {
   t.equal(routes(), '');
 
   const mixed = { ...cluster, hollowNodes: 259 };
-  const rules = first.run('ip rule add priority 9 from 10.64.0.0/16 table 9; ip rule');
+  const rules = firstMachine.run('ip rule add priority 9 from 10.64.0.0/16 table 9; ip rule');
   for (const starting of [mixed, mixed]) await closeRanges(world, starting);
   t.equal(leaving('10.128.0.2'), 1, 'host programs can still reach the hollow pod range');
   const pod = await namespace(t);
-  first.run(`ip link add pod up type veth peer name eth0 netns ${pod.pid}; ip addr add 10.64.1.1/24 dev pod`);
+  firstMachine.run(`ip link add pod up type veth peer name eth0 netns ${pod.pid}; ip addr add 10.64.1.1/24 dev pod`);
   pod.run(`ip link set eth0 up; ip addr add 10.64.1.2/24 dev eth0; ip route add default via 10.64.1.1
     echo >/dev/tcp/10.64.1.1/9 || :`);
   t.equal(
@@ -157,7 +157,7 @@ async function testProcessCluster(t: Test) {
   );
   t.equal(leavingFrom(pod, ['10.129.3.2']), 1, 'no hollow node has this address');
   await releaseRanges(world, mixed);
-  t.equal(first.run('ip rule'), rules);
+  t.equal(firstMachine.run('ip rule'), rules);
 }
 
 if (spawnSync('unshare', ['--net', 'nft', 'list', 'tables']).status === 0) {

@@ -27,18 +27,18 @@ export async function namespace(t: Test) {
  * drops every outbound packet.
  */
 export async function twoMachines(t: Test) {
-  const [router, first, second] = await Promise.all([namespace(t), namespace(t), namespace(t)]);
+  const [router, firstMachine, second] = await Promise.all([namespace(t), namespace(t), namespace(t)]);
   router.run(`ip link add lan up type bridge; ip addr add 192.0.2.254/24 dev lan
     ip link add out up type bridge; ip route add default dev out
     nft 'table ip test { chain out { type filter hook forward priority 0; oifname "out" counter drop; }; }'`);
-  for (const [at, { pid, run }] of [first, second].entries()) {
+  for (const [at, { pid, run }] of [firstMachine, second].entries()) {
     router.run(`ip link add port${at} up master lan type veth peer name eth0 netns ${pid}`);
     run(`ip link set lo up; ip link set eth0 up; ip addr add 192.0.2.${at + 1}/24 dev eth0
       ip route add default via 192.0.2.254`);
   }
   const packetCount = () => Number(/packets (\d+)/.exec(router.run('nft list table ip test'))?.[1]);
   /** Sends a datagram to each address, and returns how many leaked to the router's external interface. */
-  const leavingFrom = ({ run }: typeof first, addresses: readonly string[]) => {
+  const leavingFrom = ({ run }: typeof firstMachine, addresses: readonly string[]) => {
     const before = packetCount();
     run(addresses.map((address) => `echo >/dev/udp/${address}/9 || :`).join('\n'));
     return packetCount() - before;
@@ -46,13 +46,13 @@ export async function twoMachines(t: Test) {
   // The bridge's ports need a moment until they forward. A refused TCP connection proves that packets pass in
   // both directions.
   for (const [{ run }, to] of [
-    [first, 2],
-    [first, 254],
+    [firstMachine, 2],
+    [firstMachine, 254],
     [second, 254],
   ] as const)
     run(`echo >/dev/tcp/192.0.2.${to}/9 || :`);
-  const leaving = (...addresses: readonly string[]) => leavingFrom(first, addresses);
-  return { router, first, second, leaving, leavingFrom };
+  const leaving = (...addresses: readonly string[]) => leavingFrom(firstMachine, addresses);
+  return { router, firstMachine, second, leaving, leavingFrom };
 }
 
 /**

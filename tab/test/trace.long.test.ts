@@ -55,12 +55,12 @@ t.test('a write is decoded in API, etcd, Raft and watch messages', async (t) => 
   const all = parseMessages(
     await traced('--bodies --all -o json', () => sh('kubectl scale deploy/web --replicas=2')),
   );
-  const first = (kind: string) =>
+  const findScaleMessage = (kind: string) =>
     all.find((message) => message.kind === kind && JSON.stringify(message).includes('"replicas":2'));
   const writes = [{ object: 'Deployment default/web', changes: ['spec.replicas 1 -> 2'] }];
   for (const kind of ['PATCH', 'store.txn', 'store.watch', 'watch deployments MODIFIED'])
-    t.has(first(kind), { writes }, kind);
-  t.match(first('AppendEntries'), {
+    t.has(findScaleMessage(kind), { writes }, kind);
+  t.match(findScaleMessage('AppendEntries'), {
     body: {
       term: Number,
       prevIndex: Number,

@@ -190,8 +190,8 @@ class Connection {
   }
 
   #finishResponse(): void {
-    const [first = Buffer.alloc(0)] = this.#bodyChunks;
-    const body = this.#bodyChunks.length > 1 ? Buffer.concat(this.#bodyChunks) : first;
+    const [firstChunk = Buffer.alloc(0)] = this.#bodyChunks;
+    const body = this.#bodyChunks.length > 1 ? Buffer.concat(this.#bodyChunks) : firstChunk;
     this.#bodyChunks = [];
     this.#inBody = false;
     const handler = this.#handler;

@@ -26,15 +26,15 @@ function logLineText(number: number): string {
 }
 
 function batchOf(
-  first: number,
+  firstLine: number,
   startMs: number,
 ): { readonly head: LinesMessage; readonly payload: Uint8Array } {
-  const batch = first / batchLines;
+  const batch = firstLine / batchLines;
   const pod = `web-7d4f8c9b65-${batch % podCount}`;
   const fromMs = startMs + Math.floor(batch / podCount) * batchMs;
   let lines = '';
   for (let line = 0; line < batchLines; line++)
-    lines += `${linePrefix(fromMs + line * (batchMs / batchLines), 'o')}${logLineText(first + line)}\n`;
+    lines += `${linePrefix(fromMs + line * (batchMs / batchLines), 'o')}${logLineText(firstLine + line)}\n`;
   const origin = {
     namespace: 'bench',
     pod,
@@ -44,7 +44,7 @@ function batchOf(
     labels: { app: 'web', 'pod-template-hash': '7d4f8c9b65' },
     restarts: 0,
   };
-  const cursor = { position: `${first}-0-${first}-0-${first}`, number: batch + 1 };
+  const cursor = { position: `${firstLine}-0-${firstLine}-0-${firstLine}`, number: batch + 1 };
   const head = {
     type: 'lines',
     id: pod,
@@ -84,8 +84,8 @@ export async function fill(
   });
   try {
     const stream = await connection;
-    for (let first = from; first < to; first += batchLines) {
-      if (!stream.send(batchOf(first, startMs))) throw new Error('history-0 has ended the stream');
+    for (let firstLine = from; firstLine < to; firstLine += batchLines) {
+      if (!stream.send(batchOf(firstLine, startMs))) throw new Error('history-0 has ended the stream');
       await stream.writable();
     }
     const end: KubeletMessage = { type: 'end', id: 'all' };

@@ -93,12 +93,12 @@ async function measureAlternately(candidates: readonly Candidate[], rounds: numb
 
 function formatTable(rows: readonly Row[]): string[] {
   const lines = rows.map(({ title, side, values }) => {
-    const first = rows.find((row) => row.title === title)?.values ?? values;
+    const baselineValues = rows.find((row) => row.title === title)?.values ?? values;
     const figures = [
       median(values),
       Math.min(...values),
       Math.max(...values),
-      median(values) / median(first),
+      median(values) / median(baselineValues),
     ];
     return [title, side, ...figures.map((figure) => figure.toFixed(2))];
   });

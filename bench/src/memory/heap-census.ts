@@ -68,7 +68,7 @@ class HeapGraph {
   readonly #nodeFields: readonly string[];
   readonly #edgeWidth: number;
   /** The position of each node's first edge, followed by the end of the table. */
-  readonly #firstEdges: number[] = [0];
+  readonly #edgeOffsets: number[] = [0];
 
   constructor(data: HeapSnapshot) {
     this.#data = data;
@@ -77,7 +77,7 @@ class HeapGraph {
     let position = 0;
     for (let node = 0; node < data.nodes.length / this.#nodeFields.length; node += 1) {
       position += this.#field(node, 'edge_count') * this.#edgeWidth;
-      this.#firstEdges.push(position);
+      this.#edgeOffsets.push(position);
     }
   }
 
@@ -99,8 +99,8 @@ class HeapGraph {
   /** `name` is only meaningful for properties and context variables. */
   forEachEdge(node: number, visit: (type: string, name: string, target: number) => void): void {
     const { edges, strings, snapshot } = this.#data;
-    const end = this.#firstEdges[node + 1] ?? 0;
-    for (let edgeOffset = this.#firstEdges[node] ?? end; edgeOffset < end; edgeOffset += this.#edgeWidth) {
+    const end = this.#edgeOffsets[node + 1] ?? 0;
+    for (let edgeOffset = this.#edgeOffsets[node] ?? end; edgeOffset < end; edgeOffset += this.#edgeWidth) {
       const type = snapshot.meta.edge_types[0][edges[edgeOffset] ?? 0] ?? '';
       visit(type, strings[edges[edgeOffset + 1] ?? 0] ?? '', (edges[edgeOffset + 2] ?? 0) / this.#nodeFields.length);
     }

@@ -53,11 +53,11 @@ export async function writeSyntheticHistory(
   writePodLogs(recording, resetDirectory('logs-quiet'), pastMs);
   // Only the first incident's file is written. Because that incident is still open, history-0 rebuilds all
   // later incidents from the `steps` folder.
-  const first = decodeBlocks(readFileSync(`${recording.directory}/incidents/1.incident`)).flatMap(
+  const incidentChunks = decodeBlocks(readFileSync(`${recording.directory}/incidents/1.incident`)).flatMap(
     ({ head, body }) =>
       encodeBlock(backdateHead(head, pastMs), Buffer.from(backdateText(body.toString(), pastMs))),
   );
-  writeFileSync(`${resetDirectory('incidents')}/1.incident`, Buffer.concat(first));
+  writeFileSync(`${resetDirectory('incidents')}/1.incident`, Buffer.concat(incidentChunks));
 }
 
 async function repeatEpisode(
@@ -95,11 +95,11 @@ function backdateHead(head: BlockHead, agoMs: number): BlockHead {
 function writePodLogs({ pods, episodeFromMs }: Recording, directory: string, pastMs: number): void {
   const count = (pods * pastMs) / logEveryMs;
   const timeOf = (order: number) => episodeFromMs - pastMs + Math.floor((order * pastMs) / count);
-  for (let first = 0; first < count; first += blocksPerSegment) {
-    const length = Math.min(blocksPerSegment, count - first);
-    const blocks = Array.from({ length }, (_, index) => logBlock(first + index, timeOf(first + index), pods));
-    const number = String(first / blocksPerSegment + 1).padStart(10, '0');
-    const name = `${number}-${timeOf(first)}-${timeOf(first + length - 1)}.segment`;
+  for (let firstBlock = 0; firstBlock < count; firstBlock += blocksPerSegment) {
+    const length = Math.min(blocksPerSegment, count - firstBlock);
+    const blocks = Array.from({ length }, (_, index) => logBlock(firstBlock + index, timeOf(firstBlock + index), pods));
+    const number = String(firstBlock / blocksPerSegment + 1).padStart(10, '0');
+    const name = `${number}-${timeOf(firstBlock)}-${timeOf(firstBlock + length - 1)}.segment`;
     writeFileSync(`${directory}/${name}`, Buffer.concat(blocks.flat()));
   }
 }

@@ -159,12 +159,12 @@ class Driver {
     const { clock } = this.#world;
     const startedMs = clock.monotonicMs();
     const loop = async (store: Store) => {
-      for (let first = this.#next; first < keys; first = this.#next) {
+      for (let firstIndex = this.#next; firstIndex < keys; firstIndex = this.#next) {
         this.#next += fillBatch;
-        const count = Math.min(fillBatch, keys - first);
+        const count = Math.min(fillBatch, keys - firstIndex);
         const success = Array.from({ length: count }, (_, n) => ({
           type: 'put' as const,
-          key: this.#key(first + n),
+          key: this.#key(firstIndex + n),
           value: this.#value,
         }));
         await store.txn({ compare: [], success, failure: [] });

@@ -93,22 +93,22 @@ export function withWrapper(line: string, wrapper: string | undefined): string {
  * line. The arguments of the command `kubectl` and those after `--` belong to other programs. `image load`
  * keeps its own `--name` if the value cannot be a cluster's name, such as `web:2`.
  */
-export function clusterOptionsFirst(args: readonly string[]): string[] {
-  const first: string[] = [];
+export function hoistClusterOptions(args: readonly string[]): string[] {
+  const clusterArgs: string[] = [];
   const rest: string[] = [];
   for (let index = 0; index < args.length; index += 1) {
     const argument = args[index] ?? '';
     const isKubectl = argument === 'kubectl' && rest.length === 0;
-    if (argument === '--' || isKubectl) return [...first, ...rest, ...args.slice(index)];
+    if (argument === '--' || isKubectl) return [...clusterArgs, ...rest, ...args.slice(index)];
     const name = argument === '--name' ? args[index + 1] : /^--name=(.*)/.exec(argument)?.[1];
     const namesImage =
       rest[0] === 'image' && rest[1] === 'load' && name !== undefined && !isClusterName(name);
     if (namesImage || !/^--(data|name)(=|$)/.test(argument)) rest.push(argument);
-    else if (argument.includes('=') || index + 1 >= args.length) first.push(argument);
+    else if (argument.includes('=') || index + 1 >= args.length) clusterArgs.push(argument);
     else {
       index += 1;
-      first.push(argument, args[index] ?? '');
+      clusterArgs.push(argument, args[index] ?? '');
     }
   }
-  return [...first, ...rest];
+  return [...clusterArgs, ...rest];
 }

@@ -129,11 +129,11 @@ function scenarioOf(name: string, operations: readonly Operation[]): Scenario {
  * Counts from 1, and returns 0 if all steps are equal. In a transcript, each step ends with a record labelled
  * `step N`.
  */
-function firstDifferingStep({ expected, differences: [first] }: Outcome): number {
-  if (first === undefined) return 0;
+function firstDifferingStep({ expected, differences: [firstDifference] }: Outcome): number {
+  if (firstDifference === undefined) return 0;
   const labels = Object.keys(expected);
   return (
-    labels.slice(0, labels.indexOf(first.path[0] ?? '')).filter((label) => label.startsWith('step ')).length +
+    labels.slice(0, labels.indexOf(firstDifference.path[0] ?? '')).filter((label) => label.startsWith('step ')).length +
     1
   );
 }

@@ -75,8 +75,8 @@ export const garbage: readonly Behaviour[] = [
   }),
   check('a ReplicationController deleted in the foreground goes after its pods', async (lab) => {
     await createController(lab);
-    const [first] = (await lab.list('pods')).items;
-    const { name = '' } = first?.metadata ?? {};
+    const [firstPod] = (await lab.list('pods')).items;
+    const { name = '' } = firstPod?.metadata ?? {};
     await lab.patch('pods', name, { metadata: { finalizers: ['example.com/lab'] } });
     await lab.remove('replicationcontrollers', 'web', { propagationPolicy: 'Foreground' });
     await lab.untilList('pods', app, hasLength(1));

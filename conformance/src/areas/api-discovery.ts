@@ -125,13 +125,13 @@ export const discovery: readonly Behaviour[] = [
           .map((name) => lab.create('podtemplates', { metadata: { name }, template: template('one') })),
       );
     const pages = await listPages(lab, 'podtemplates', 17);
-    const [first] = pages;
+    const [firstPage] = pages;
     let remaining = names.length;
     for (const { items, metadata } of pages) {
       remaining -= items.length;
       expect(items.length, Math.min(17, items.length + remaining), 'items of a chunk');
       expect(metadata, {
-        resourceVersion: first?.metadata.resourceVersion,
+        resourceVersion: firstPage?.metadata.resourceVersion,
         remainingItemCount: remaining || absent,
       });
     }
@@ -146,8 +146,8 @@ export const discovery: readonly Behaviour[] = [
       for (const name of names)
         await lab.create('podtemplates', { metadata: { name }, template: template('one') });
       const path = lab.path('podtemplates');
-      const first = await lab.list('podtemplates', { limit: 1 });
-      const oldToken = first.metadata.continue;
+      const firstPage = await lab.list('podtemplates', { limit: 1 });
+      const oldToken = firstPage.metadata.continue;
       let newToken: unknown;
       await lab.wait(
         async () => {

@@ -86,10 +86,10 @@ const kinds = ['mutating', 'validating'] as const;
 const conditionChecks = kinds.flatMap((kind) => [
   check(`${kind} webhooks keep their matchConditions`, async (lab) => {
     const plural = `${kind}webhookconfigurations`;
-    const first = [{ name: 'first', expression: "object.metadata.name != 'a'" }];
-    const second = [...first, { name: 'second', expression: "request.operation == 'CREATE'" }];
-    await lab.create(plural, webhook(lab, first));
-    expect(await lab.read(plural), { webhooks: [{ matchConditions: first }] });
+    const initialConditions = [{ name: 'first', expression: "object.metadata.name != 'a'" }];
+    const second = [...initialConditions, { name: 'second', expression: "request.operation == 'CREATE'" }];
+    await lab.create(plural, webhook(lab, initialConditions));
+    expect(await lab.read(plural), { webhooks: [{ matchConditions: initialConditions }] });
     await lab.replace(plural, lab.id, (current) => ({ ...current, ...webhook(lab, second) }));
     expect(await lab.read(plural), { webhooks: [{ matchConditions: second }] });
   }),

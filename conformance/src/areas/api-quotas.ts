@@ -50,10 +50,10 @@ async function checkCounted(lab: Lab, resource: string, plural: string, hard = '
 /** Checks that a pod is charged to only one of two quotas with opposite scopes. */
 async function checkScopes(
   lab: Lab,
-  [first, second]: [string, string],
+  [firstScope, second]: [string, string],
   pods: [Manifest, Manifest],
 ): Promise<void> {
-  await createQuota(lab, { pods: '5' }, { name: 'first', scopes: [first] });
+  await createQuota(lab, { pods: '5' }, { name: 'first', scopes: [firstScope] });
   await createQuota(lab, { pods: '5' }, { name: 'second', scopes: [second] });
   await Promise.all([untilUsed(lab, { pods: '0' }, 'first'), untilUsed(lab, { pods: '0' }, 'second')]);
   const quotaNames = ['first', 'second'];

@@ -18,11 +18,11 @@ const labelSelector = 'group in (a, b)';
 
 export const watches: readonly Behaviour[] = [
   check('a watch goes on from the last event seen', async (lab) => {
-    const first = await lab.watch('configmaps', { labelSelector });
+    const firstWatch = await lab.watch('configmaps', { labelSelector });
     await createConfigMap(lab, 'one');
     await setStep(lab, 'one', 1);
-    const { object } = await first.until({ type: 'MODIFIED', object: { data: { step: '1' } } });
-    first.close();
+    const { object } = await firstWatch.until({ type: 'MODIFIED', object: { data: { step: '1' } } });
+    firstWatch.close();
     await setStep(lab, 'one', 2);
     await lab.remove('configmaps', 'one');
     const { resourceVersion } = object.metadata;
@@ -76,7 +76,7 @@ export const watches: readonly Behaviour[] = [
     expect(watch.summary, ['ADDED one', 'DELETED one', 'ADDED one', 'MODIFIED one', 'DELETED one']);
   }),
   check('watches from different versions tell the same order', async (lab) => {
-    const first = await lab.watch('configmaps', { labelSelector });
+    const firstWatch = await lab.watch('configmaps', { labelSelector });
     const work = async (name: string) => {
       await createConfigMap(lab, name);
       for (let value = 1; value < 6; value += 1) await setStep(lab, name, value);
@@ -85,8 +85,8 @@ export const watches: readonly Behaviour[] = [
     await Promise.all(['one', 'two', 'three'].map(work));
     await createConfigMap(lab, 'last');
     const last = { type: 'ADDED', object: { metadata: { name: 'last' } } };
-    await first.until(last);
-    const versions = first.events.map(({ object }) => object.metadata.resourceVersion);
+    await firstWatch.until(last);
+    const versions = firstWatch.events.map(({ object }) => object.metadata.resourceVersion);
     for (const index of [0, 5, 10, 15]) {
       const later = await lab.watch('configmaps', { labelSelector, resourceVersion: versions[index] });
       await later.until(last);

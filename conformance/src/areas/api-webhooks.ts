@@ -200,12 +200,12 @@ const denialChecks: readonly Behaviour[] = [
   }),
   check('a webhook with an unknown certificate fails closed', async (lab) => {
     const { webhooks } = await install(lab, 'validating', [{ answer: () => ({}) }]);
-    const [first] = webhooks as { clientConfig: { url: string } }[];
+    const [firstWebhook] = webhooks as { clientConfig: { url: string } }[];
     const name = `${lab.id}-closed`;
-    const clientConfig = { url: first?.clientConfig.url };
+    const clientConfig = { url: firstWebhook?.clientConfig.url };
     await lab.create('validatingwebhookconfigurations', {
       metadata: { name },
-      webhooks: [{ ...first, name: 'closed.example.com', clientConfig, failurePolicy: 'Fail' }],
+      webhooks: [{ ...firstWebhook, name: 'closed.example.com', clientConfig, failurePolicy: 'Fail' }],
     });
     let count = 0;
     await lab.wait(async () => {
@@ -311,8 +311,8 @@ function conversion(lab: Lab): object {
 }
 
 function twoVersions(more: object = {}, secondFields: object = {}) {
-  const first = { name: 'v1', schema: object({ size: string }), ...more };
-  return [first, { name: 'v2', schema: object({ spec: object({ size: string }) }), ...secondFields }];
+  const v1Version = { name: 'v1', schema: object({ size: string }), ...more };
+  return [v1Version, { name: 'v2', schema: object({ spec: object({ size: string }) }), ...secondFields }];
 }
 
 const conversions: readonly Behaviour[] = [

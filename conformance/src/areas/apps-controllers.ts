@@ -352,15 +352,15 @@ export const daemonSets: readonly Behaviour[] = [
   ),
   check("a DaemonSet's revisions are objects of their own", async (lab) => {
     const { metadata } = await createDaemonSet(lab, { nodeSelector: { lab: 'none' } });
-    const [first] = await lab.untilList('controllerrevisions', 'app=web', [{ revision: 1 }]);
-    const { name = '' } = first?.metadata ?? {};
+    const [firstRevision] = await lab.untilList('controllerrevisions', 'app=web', [{ revision: 1 }]);
+    const { name = '' } = firstRevision?.metadata ?? {};
     const change = { metadata: { labels: { [lab.id]: 'patched' } } };
     expect(await lab.patch('controllerrevisions', name, change), change);
     const ownerReferences = [
       { apiVersion: 'apps/v1', kind: 'DaemonSet', name: 'web', uid: metadata.uid, controller: true },
     ];
     const second = { name: 'second', labels: { app: 'web' }, ownerReferences };
-    await lab.create('controllerrevisions', { metadata: second, revision: 2, data: first?.data });
+    await lab.create('controllerrevisions', { metadata: second, revision: 2, data: firstRevision?.data });
     await setTemplate(lab, 'daemonsets', stepEnvPatch('two'));
     await lab.untilList('controllerrevisions', 'app=web', including({ revision: 3 }));
     await lab.remove('controllerrevisions', 'second').catch(() => undefined);

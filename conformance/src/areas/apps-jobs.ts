@@ -219,16 +219,16 @@ export const cronJobs: readonly Behaviour[] = [
   }),
   cronCheck('CronJob Forbid waits for its Job', async (lab) => {
     await createCronJob(lab, 'Forbid');
-    const [first] = await lab.untilList('jobs', undefined, [{}]);
+    const [firstJob] = await lab.untilList('jobs', undefined, [{}]);
     await sleepUntilNextMinute(lab);
-    expect((await lab.list('jobs')).items, [{ metadata: { uid: first?.metadata.uid } }]);
+    expect((await lab.list('jobs')).items, [{ metadata: { uid: firstJob?.metadata.uid } }]);
   }),
   cronCheck('CronJob Replace ends its Job for the next', async (lab) => {
     await createCronJob(lab, 'Replace');
-    const [first] = await lab.untilList('jobs', undefined, [{}]);
+    const [firstJob] = await lab.untilList('jobs', undefined, [{}]);
     await sleepUntilNextMinute(lab, 0);
     await lab.untilList('jobs', undefined, [
-      { metadata: { uid: (uid: string) => uid !== first?.metadata.uid } },
+      { metadata: { uid: (uid: string) => uid !== firstJob?.metadata.uid } },
     ]);
   }),
   cronCheck('CronJob Allow runs Jobs side by side', async (lab) => {

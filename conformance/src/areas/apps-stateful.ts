@@ -143,14 +143,14 @@ const sets: readonly Behaviour[] = [
   check('a StatefulSet updates its pods and goes back', async (lab) => {
     await createStatefulSet(lab);
     const { status } = await untilReady(3)(lab);
-    const first = fieldAt(status, 'currentRevision');
+    const firstRevision = fieldAt(status, 'currentRevision');
     await setStep(lab, 'two');
     await untilSteps(lab, ['two', 'two', 'two']);
-    const second = await untilReady(3, { currentRevision: (revision: unknown) => revision !== first })(lab);
+    const second = await untilReady(3, { currentRevision: (revision: unknown) => revision !== firstRevision })(lab);
     expect(fieldAt(second, 'status.updateRevision'), fieldAt(second, 'status.currentRevision'));
     await setStep(lab, null);
     await untilSteps(lab, [undefined, undefined, undefined]);
-    await untilReady(3, { currentRevision: first, updateRevision: first })(lab);
+    await untilReady(3, { currentRevision: firstRevision, updateRevision: firstRevision })(lab);
   }),
 ];
 

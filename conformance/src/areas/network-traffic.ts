@@ -80,10 +80,10 @@ async function reachesEveryNode(lab: Lab, protocol: 'HTTP' | 'UDP', client: obje
 const hostNetwork = { hostNetwork: true };
 
 async function checkSharedHostPort(lab: Lab): Promise<void> {
-  const [first] = await readyNodes(lab);
-  const spec = { nodeName: first?.metadata.name };
+  const [firstNode] = await readyNodes(lab);
+  const spec = { nodeName: firstNode?.metadata.name };
   const hostPort = 54_323;
-  const address = addressOf(first);
+  const address = addressOf(firstNode);
   const portAt = (hostIP: string) => ({ hostPort, hostIP });
   await Promise.all([
     startServer(lab, 'local', { app: 'local' }, spec, portAt('127.0.0.1')),
@@ -138,10 +138,10 @@ async function checkNamedPorts(lab: Lab): Promise<void> {
   const start = (name: string, port: string, containerPort: number) =>
     startServer(lab, name, { side: 'server' }, {}, { name: port, containerPort });
   const pods = await Promise.all([start('first', 'one', 8_080), start('second', 'two', 8_081)]);
-  const [first, second] = pods.map((pod) => fieldAt(pod, 'status.podIP'));
+  const [firstPodIp, second] = pods.map((pod) => fieldAt(pod, 'status.podIP'));
   const subset = (ip: unknown, name: string, port: number) =>
     including({ addresses: [{ ip }], ports: [{ name, port }] });
-  await untilEndpoints(lab, subset(first, 'one', 8_080));
+  await untilEndpoints(lab, subset(firstPodIp, 'one', 8_080));
   await untilEndpoints(lab, subset(second, 'two', 8_081));
   const ip = fieldAt(created, 'spec.clusterIP');
   await Promise.all([
@@ -170,11 +170,11 @@ async function checkNodePorts(lab: Lab): Promise<void> {
       untilResponds(lab, `http://${addressOf(node)}:${port}/`, /^(one|two) /, `client-${index}`),
     );
   await Promise.all(requested);
-  const first = `${addressOf(nodes[0])}:${port}`;
-  expect((await respondingNames(lab, first, 'kept')).size, 1, 'pods with affinity');
+  const firstNodeAddress = `${addressOf(nodes[0])}:${port}`;
+  expect((await respondingNames(lab, firstNodeAddress, 'kept')).size, 1, 'pods with affinity');
   await lab.patch('services', 'web', { spec: { sessionAffinity: 'None' } });
   await lab.sleep(1_000);
-  expect((await respondingNames(lab, first, 'spread')).size, 2, 'pods without affinity');
+  expect((await respondingNames(lab, firstNodeAddress, 'spread')).size, 2, 'pods without affinity');
 }
 
 export const traffic: readonly Behaviour[] = [

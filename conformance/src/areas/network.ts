@@ -193,8 +193,8 @@ async function checkManualSlices(lab: Lab, podNames: readonly [string, string]):
     { name: 'two', port: 81, targetPort: 8_081 },
   ];
   const created = await service(lab, { ports: servicePorts });
-  const [first, second = first] = addresses;
-  await lab.create('endpointslices', manualSlice('one', first, 8_080));
+  const [firstIp, second = firstIp] = addresses;
+  await lab.create('endpointslices', manualSlice('one', firstIp, 8_080));
   await lab.create('endpointslices', manualSlice('two', second, 8_081));
   const ip = fieldAt(created, 'spec.clusterIP');
   await Promise.all([

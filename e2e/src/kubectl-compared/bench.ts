@@ -148,7 +148,7 @@ export class ResettableCluster {
   }
 
   async #restoreInitialObjects(): Promise<void> {
-    for (const object of this.#initialObjects.filter((first) => !this.#baselineObjects.has(keyOf(first)))) {
+    for (const object of this.#initialObjects.filter((initial) => !this.#baselineObjects.has(keyOf(initial)))) {
       const { kind, metadata, status } = object;
       for (const owner of metadata.ownerReferences ?? [])
         owner.uid = this.#baselineObjects.get(`${owner.kind} default/${owner.name}`)?.metadata.uid ?? '';

@@ -220,8 +220,8 @@ export function flagCases(): Case[] {
       .filter((flag) => !sharedFlags.test(flag))
       .map((flag) => flagVariants(title, flag));
     const paired = flags.map((all) => all.filter((flag, index) => index === 0 || flag.startsWith('--dry-run')));
-    const pairs = paired.flatMap((firsts, index) =>
-      firsts.flatMap((first) =>
+    const pairs = paired.flatMap((firstVariants, index) =>
+      firstVariants.flatMap((first) =>
         paired
           .slice(index + 1)
           .flat()

@@ -80,12 +80,12 @@ function evaluatePipeline(pipeline: Pipeline, scope: Scope): unknown {
 }
 
 function evaluateCommand(
-  [first, ...operands]: readonly Operand[],
+  [firstOperand, ...operands]: readonly Operand[],
   piped: readonly unknown[],
   scope: Scope,
 ): unknown {
-  if (first === undefined) throw badTemplate('a command is empty');
-  const { head, fields } = first;
+  if (firstOperand === undefined) throw badTemplate('a command is empty');
+  const { head, fields } = firstOperand;
   const args = [
     ...operands.map((operand) => () => evaluateCommand([operand], [], scope)),
     ...piped.map((value) => () => value),

@@ -152,18 +152,18 @@ async function watch(session: Session, [target, ...more]: readonly Target[], pri
   if (name !== undefined) await readTarget(session, target);
   const fieldSelector = name === undefined ? target.fieldSelector : `metadata.name=${name}`;
   const listed = { kind, namespace, labelSelector, fieldSelector };
-  const first = await (printer === undefined
+  const initialList = await (printer === undefined
     ? readTable(session, listed).then((table) => ({
         ...table,
         rows: sortedBy(session.args.text('sort-by'), table.rows),
       }))
     : readTarget(session, listed));
-  if (!session.args.has('watch-only')) show(first);
+  if (!session.args.has('watch-only')) show(initialList);
   const query = {
     labelSelector,
     fieldSelector,
     watch: 'true',
-    resourceVersion: first.metadata.resourceVersion,
+    resourceVersion: initialList.metadata.resourceVersion,
   };
   const headers: Record<string, string> = printer === undefined ? { accept: tableAccept } : {};
   for await (const line of session.lines({

@@ -23,7 +23,7 @@ const urgentTimes = { leaseDurationMs: 3_000, renewPeriodMs: 1_000 } as const;
  * The first attempts in a new cluster fail because the namespace is missing, or because another instance
  * created the lease.
  */
-const firstPauseStepMs = 50;
+const initialRetryStepMs = 50;
 /** Time limit for releasing the lease, because the apiservers may have stopped too. */
 const releaseDeadlineMs = 5_000;
 const namespace = 'kube-system';
@@ -100,7 +100,7 @@ export class LeaderElector {
   #leading: AbortController | undefined;
   #hasLed = false;
   #renewedMs = 0;
-  #firstPauseMs = 0;
+  #initialRetryDelayMs = 0;
   #observed: { readonly version: string; readonly atMs: number } | undefined;
   #lease: Lease | undefined;
   /** The last holder that this instance has seen, even if that holder has released the lease. */
@@ -186,8 +186,8 @@ export class LeaderElector {
   #pauseMs(): number {
     const { retryPeriodMs } = electionTimes;
     if (this.#lease === undefined) {
-      this.#firstPauseMs = Math.min(retryPeriodMs, this.#firstPauseMs + firstPauseStepMs);
-      return this.#firstPauseMs;
+      this.#initialRetryDelayMs = Math.min(retryPeriodMs, this.#initialRetryDelayMs + initialRetryStepMs);
+      return this.#initialRetryDelayMs;
     }
     const leftMs = this.#heldByAnother() ? this.#untilExpiryMs() : 0;
     const isShort = this.#leaseDurationMs() <= urgentTimes.leaseDurationMs;

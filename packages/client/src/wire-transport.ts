@@ -112,15 +112,15 @@ async function openStream(client: WireClient, request: ApiRequest, deadlineMs: n
   const { signal, trace } = request;
   const stream = client.openStream('api.stream', messageOf(request), { deadlineMs, signal, trace });
   const iterator = stream[Symbol.asyncIterator]();
-  let first: IteratorResult<StreamMessage>;
+  let firstMessage: IteratorResult<StreamMessage>;
   try {
-    first = await iterator.next();
+    firstMessage = await iterator.next();
   } catch (error) {
     throw error instanceof WireError ? asApiError(error) : error;
   }
-  if (first.done === true)
+  if (firstMessage.done === true)
     throw statusErrors.serviceUnavailable('the apiserver ended the stream before it began');
-  const { head, payload, trace: firstTrace } = first.value;
+  const { head, payload, trace: firstTrace } = firstMessage.value;
   const chunks = async function* () {
     if (payload.byteLength > 0) yield { bytes: payload, trace: firstTrace };
     try {

@@ -13,8 +13,8 @@ const event = (message: string, subject = 'web', reason = 'Failed') => ({ subjec
 t.test('a repeated event increases its count', async (t) => {
   const correlator = new EventCorrelator();
   const generateName = nameGenerator();
-  const first = correlator.correlate(event('no'), 0, generateName);
-  t.strictSame([first.message, first.record.count, first.record.name], ['no', 1, 'event-1']);
+  const firstResult = correlator.correlate(event('no'), 0, generateName);
+  t.strictSame([firstResult.message, firstResult.record.count, firstResult.record.name], ['no', 1, 'event-1']);
   const second = correlator.correlate(event('no'), 1_000, generateName);
   t.strictSame([second.record.count, second.record.name], [2, 'event-1']);
   const other = correlator.correlate(event('no', 'web', 'Pulled'), 1_000, generateName);
@@ -62,8 +62,8 @@ t.test(
     const correlator = new EventCorrelator();
     const generateName = nameGenerator();
     const written = (atMs: number) => !correlator.correlate(event('again'), atMs, generateName).dropped;
-    const first = Array.from({ length: 40 }, () => written(0)).filter(Boolean);
-    t.equal(first.length, 25);
+    const initialBurst = Array.from({ length: 40 }, () => written(0)).filter(Boolean);
+    t.equal(initialBurst.length, 25);
     t.equal(written(299_000), false);
     t.equal(written(300_000), true);
     t.equal(written(300_001), false);

@@ -89,15 +89,15 @@ t.test('an Event names its object and its source, and has the time in its name',
   recorder.record({ ...pod, metadata }, { fieldPath: 'spec', ...pulled });
   recorder.record({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'system:node' } }, pulled);
   await pass(1);
-  const [first, second] = api.list('events');
-  t.hasStrict(first, {
+  const [podEvent, second] = api.list('events');
+  t.hasStrict(podEvent, {
     ...pulled,
     involvedObject: { kind: 'Pod', fieldPath: 'spec', ...metadata },
     source: { component: 'kubelet', host: 'node-1' },
     reportingInstance: 'node-1',
     count: 1,
   });
-  t.equal(BigInt(first?.metadata.name.replace('web.', '0x') ?? 0) / 1_000_000n, BigInt(nowMs));
+  t.equal(BigInt(podEvent?.metadata.name.replace('web.', '0x') ?? 0) / 1_000_000n, BigInt(nowMs));
   t.match(second?.metadata, { namespace: 'default', name: /^[0-9a-f-]{36}$/ });
   t.equal(api.writes.length, 2);
 });

@@ -80,7 +80,7 @@ async function startTwoElectors(options: Partial<ElectionOptions> = {}) {
 t.test('the holder renews without reading, and a standby reads from the cache', async (t) => {
   let observations = 0;
   const { election, a, b } = await startTwoElectors({ observed: () => observations++ });
-  const first = election.lease?.spec;
+  const initialSpec = election.lease?.spec;
   await election.pass(17_000);
   t.strictSame(
     [a.calls(), b.calls(), observations],
@@ -91,9 +91,9 @@ t.test('the holder renews without reading, and a standby reads from the cache', 
     holderIdentity: 'a',
     leaseDurationSeconds: 15,
     leaseTransitions: 0,
-    acquireTime: first?.acquireTime,
+    acquireTime: initialSpec?.acquireTime,
   });
-  t.not(election.lease?.spec?.renewTime, first?.renewTime);
+  t.not(election.lease?.spec?.renewTime, initialSpec?.renewTime);
 });
 
 t.test('a holder that cannot renew stops before a standby takes over', async (t) => {

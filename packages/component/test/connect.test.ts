@@ -70,8 +70,8 @@ t.test('a second connection resumes the TLS session', async (t) => {
     connection.close(1000, 'done');
     return connection.peer.commonName;
   };
-  const first = await connectAndGetPeer(tls);
-  t.equal(await connectAndGetPeer(tls), first, 'a resumed session reports the same peer name');
+  const firstPeerName = await connectAndGetPeer(tls);
+  t.equal(await connectAndGetPeer(tls), firstPeerName, 'a resumed session reports the same peer name');
   await connectAndGetPeer({ ...tls });
   t.strictSame(resumed, [false, true, false], 'a different credentials object starts a new session');
 });

@@ -58,10 +58,10 @@ export function pipe(plan: Plan): { readonly reader: Variable; readonly writer: 
 export const killOnParentExit = (plan: Plan) => plan.attempt('prctl', PR.SET_PDEATHSIG, SIG.KILL);
 
 /**
- * Closes all descriptors from `first` up. This does nothing before Linux 5.9, which is harmless because the
+ * Closes all descriptors from `firstDescriptor` up. This does nothing before Linux 5.9, which is harmless because the
  * kubelet passes no further descriptors.
  */
-export const closeFrom = (plan: Plan, first: number) => plan.attempt('close_range', first, 0xffffffff);
+export const closeFrom = (plan: Plan, firstDescriptor: number) => plan.attempt('close_range', firstDescriptor, 0xffffffff);
 
 /**
  * Adds flags to a mount. It keeps the existing flags, which a user namespace may not drop

@@ -61,13 +61,13 @@ export function setCapabilities(
   sets: Pick<Process['capabilities'], 'effective' | 'permitted'>,
 ): void {
   const version3 = 0x20080522;
-  const maskWord = (names: readonly string[], first: number) =>
+  const maskWord = (names: readonly string[], firstBit: number) =>
     capabilityNames
-      .slice(first, first + 32)
+      .slice(firstBit, firstBit + 32)
       .reduce((bits, name, bit) => bits + (names.includes(name) ? 2 ** bit : 0), 0);
-  const data = [0, 32].flatMap((first) => [
-    maskWord(sets.effective, first),
-    maskWord(sets.permitted, first),
+  const data = [0, 32].flatMap((firstBit) => [
+    maskWord(sets.effective, firstBit),
+    maskWord(sets.permitted, firstBit),
     0,
   ]);
   const address = plan.memory(new Uint8Array(Uint32Array.from(data).buffer));

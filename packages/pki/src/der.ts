@@ -26,12 +26,12 @@ interface Element {
 export function elements(der: Uint8Array): Element[] {
   const parsedElements: Element[] = [];
   for (let offset = 0; offset < der.length; ) {
-    const [tag = 0, first = 0] = der.subarray(offset, offset + 2);
-    const lengthBytes = first < 0x80 ? 0 : first & 0x7f;
+    const [tag = 0, firstLengthByte = 0] = der.subarray(offset, offset + 2);
+    const lengthBytes = firstLengthByte < 0x80 ? 0 : firstLengthByte & 0x7f;
     const digits = der.subarray(offset + 2, offset + 2 + lengthBytes);
-    const length = first < 0x80 ? first : digits.reduce((sum, digit) => sum * 256 + digit, 0);
+    const length = firstLengthByte < 0x80 ? firstLengthByte : digits.reduce((sum, digit) => sum * 256 + digit, 0);
     const start = offset + 2 + lengthBytes;
-    if (first === 0x80 || start + length > der.length) throw new Error('an element is cut off');
+    if (firstLengthByte === 0x80 || start + length > der.length) throw new Error('an element is cut off');
     parsedElements.push({ tag, body: der.subarray(start, start + length) });
     offset = start + length;
   }

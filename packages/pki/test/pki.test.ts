@@ -71,10 +71,10 @@ t.test('a certificate is reissued if its subject or hosts change, or if it is ab
       await ensurePki(world, directory, [{ ...request, ...changed }]);
       return read(world, 'node-1.crt');
     };
-    const first = await ensure();
-    t.equal(await ensure(), first, 'kept');
+    const originalPem = await ensure();
+    t.equal(await ensure(), originalPem, 'kept');
     const other = await ensure({ commonName: 'system:node:node-2' });
-    t.not(other, first, 'another name');
+    t.not(other, originalPem, 'another name');
     const grouped = await ensure({ organizations: ['system:nodes', 'more'] });
     t.not(grouped, other, 'another group');
     const fewer = await ensure({ hosts: ['node-1'] });
@@ -88,10 +88,10 @@ t.test('a certificate is reissued if its subject or hosts change, or if it is ab
 t.test('certificates and keys that do not match, or are not PEM, are replaced', async (t) => {
   await inWorld(async (world) => {
     await ensurePki(world, directory, [request, { ...request, name: 'node-2' }]);
-    const first = await read(world, 'node-1.crt');
+    const originalPem = await read(world, 'node-1.crt');
     await world.disk.writeFileAtomic(`${directory}/node-1.key`, await read(world, 'node-2.key'));
     await ensurePki(world, directory, [request]);
-    t.not(await read(world, 'node-1.crt'), first);
+    t.not(await read(world, 'node-1.crt'), originalPem);
     await world.disk.writeFileAtomic(`${directory}/node-1.crt`, 'garbage');
     await ensurePki(world, directory, [request]);
     t.match(await read(world, 'node-1.crt'), /BEGIN CERTIFICATE/);

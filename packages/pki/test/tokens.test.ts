@@ -61,21 +61,21 @@ t.test('after a key rotation, tokens of the previous key are still accepted', as
     const read = async (name: string) => Buffer.from(await world.disk.readFile(`/pki/${name}`)).toString();
     const keys = async () => serviceAccountKeys(await read('sa.key'), await read('sa.pub'));
     await ensurePki(world, '/pki', []);
-    const first = await keys();
-    const token = signToken(first.signingKey, 'i', claims);
+    const originalKeys = await keys();
+    const token = signToken(originalKeys.signingKey, 'i', claims);
     await ensurePki(world, '/pki', []);
     t.strictSame(
       (await keys()).publicKeys.map(({ kid }) => kid),
-      [first.signingKey.kid],
+      [originalKeys.signingKey.kid],
       'a restart keeps the keys',
     );
     await world.disk.remove('/pki/sa.key');
     await ensurePki(world, '/pki', []);
     const second = await keys();
-    t.not(second.signingKey.kid, first.signingKey.kid);
+    t.not(second.signingKey.kid, originalKeys.signingKey.kid);
     t.strictSame(
       second.publicKeys.map(({ kid }) => kid),
-      [second.signingKey.kid, first.signingKey.kid],
+      [second.signingKey.kid, originalKeys.signingKey.kid],
     );
     t.ok(verifyJwt(second.publicKeys, token), 'a token of the previous key still verifies');
     t.match(await read('sa.pub'), /^-----BEGIN PUBLIC KEY-----/);

@@ -67,12 +67,12 @@ export async function withUserFacingErrors<T>(
  * loopback proxy address refers to the node and not to the user's machine.
  */
 export function messageForUser({ hostsFolders, shownFolder }: RegistryFolders, message: string): string {
-  const [first = userFolder] = hostsFolders;
+  const [firstFolder = userFolder] = hostsFolders;
   if (shownFolder === undefined)
     return message
       .split(userFolder)
-      .join(hostsFolders.find((path) => path.endsWith('/kubelab/certs.d')) ?? first);
-  const shown = message.split(userFolder).join(first).split(`${first}/`).join(`${shownFolder}/`);
+      .join(hostsFolders.find((path) => path.endsWith('/kubelab/certs.d')) ?? firstFolder);
+  const shown = message.split(userFolder).join(firstFolder).split(`${firstFolder}/`).join(`${shownFolder}/`);
   const [, scheme, host = '', port = '', variable] =
     /the proxy (\w+):\/\/(\S+?)(:\d+)? of (\w+)/.exec(message) ?? [];
   if (!isLoopback(host)) return shown;

@@ -21,7 +21,7 @@ const manifestTypes = [
   'application/vnd.docker.distribution.manifest.v2+json',
 ].join(', ');
 const redirectsMax = 5;
-const firstPauseMs = 250;
+const initialBackoffMs = 250;
 
 export interface RegistryClientOptions {
   readonly world: World;
@@ -113,8 +113,8 @@ export class RegistryClient {
     const response = await this.#request(`blobs/${digest}`, {
       headers: { 'accept-encoding': 'identity', ...range },
     });
-    const [, first] = /^bytes (\d+)-/.exec(response.headers['content-range'] ?? '') ?? [];
-    const start = response.status === 206 ? Number(first ?? offset) : 0;
+    const [, rangeStart] = /^bytes (\d+)-/.exec(response.headers['content-range'] ?? '') ?? [];
+    const start = response.status === 206 ? Number(rangeStart ?? offset) : 0;
     return { start, chunks: response.body, close: () => response.discard() };
   }
 
@@ -248,10 +248,10 @@ export class RegistryClient {
    * configured extra headers go only to the original host.
    */
   async #send(host: RegistryHost, requestedUrl: URL, request: RegistryRequest): Promise<FinalResponse> {
-    const first = this.#withScheme(host, requestedUrl);
+    const initialUrl = this.#withScheme(host, requestedUrl);
     try {
-      return await this.#followRedirects(first, (url) => {
-        const isSameOrigin = url.origin === first.origin;
+      return await this.#followRedirects(initialUrl, (url) => {
+        const isSameOrigin = url.origin === initialUrl.origin;
         const authorization = this.#authorizations.get(authorizationKey(host, url));
         return {
           method: request.method ?? 'GET',
@@ -275,13 +275,13 @@ export class RegistryClient {
     }
   }
 
-  /** Requests `first`, and follows its redirects. */
+  /** Requests `initialUrl`, and follows its redirects. */
   async #followRedirects(
-    first: URL,
+    initialUrl: URL,
     requestFor: (url: URL) => Pick<HttpRequest, 'method' | 'headers' | 'tls'>,
   ): Promise<FinalResponse> {
     const { http, signal } = this.#options;
-    let url = first;
+    let url = initialUrl;
     for (let redirects = 0; ; redirects += 1) {
       const { method, headers, tls } = requestFor(url);
       const response = await http.send({ method, url, headers: { ...agentHeader, ...headers }, tls, signal });
@@ -293,7 +293,7 @@ export class RegistryClient {
         throw new RegistryError('unavailable', `${url.host} redirects more than ${redirectsMax} times`);
       url = new URL(location, url);
       if (!/^https?:$/.test(url.protocol))
-        throw new RegistryError('unavailable', `${first.host} redirects to an address that is not HTTP`);
+        throw new RegistryError('unavailable', `${initialUrl.host} redirects to an address that is not HTTP`);
     }
   }
 }
@@ -310,12 +310,12 @@ function mayRetry({ status, headers }: HttpResponse): boolean {
 /** Follows Retry-After (seconds or a date), else doubles the pause with each attempt. */
 function retryDelayMs(response: HttpResponse | undefined, attempt: number, { clock, random }: World): number {
   const after = response?.headers['retry-after'];
-  if (after === undefined) return firstPauseMs * 2 ** (attempt - 1) * (1 + random.next());
+  if (after === undefined) return initialBackoffMs * 2 ** (attempt - 1) * (1 + random.next());
   const requestedMs = /^\d+$/.test(after) ? Number(after) * 1000 : Date.parse(after) - clock.nowMs();
   if (requestedMs > retryAfterMsMax)
     throw new RegistryError(
       'unavailable',
       `the registry asks to try again in ${Math.round(requestedMs / 1000)} s`,
     );
-  return Number.isFinite(requestedMs) ? Math.max(0, requestedMs) : firstPauseMs;
+  return Number.isFinite(requestedMs) ? Math.max(0, requestedMs) : initialBackoffMs;
 }

@@ -85,11 +85,11 @@ function isExempt(host: string, port: string, entry: string): boolean {
 /** IPv4 only. */
 function isInCidr(host: string, cidr: string): boolean {
   const [network = '', length = ''] = cidr.split('/');
-  const [address, first] = [ipv4ToNumber(host), ipv4ToNumber(network)];
+  const [address, networkAddress] = [ipv4ToNumber(host), ipv4ToNumber(network)];
   const bits = Number(length);
-  if (address === undefined || first === undefined || !(bits >= 0 && bits <= 32)) return false;
+  if (address === undefined || networkAddress === undefined || !(bits >= 0 && bits <= 32)) return false;
   const size = 2 ** (32 - bits);
-  return Math.floor(address / size) === Math.floor(first / size);
+  return Math.floor(address / size) === Math.floor(networkAddress / size);
 }
 
 function ipv4ToNumber(address: string): number | undefined {

@@ -227,10 +227,10 @@ async function fetchBlobs(
   const results = await Promise.allSettled(Array.from({ length: downloadsMax }, work));
   // Report the failure that came first. It cancelled the other downloads, whose errors add no information.
   const errors = results.flatMap((result) => (result.status === 'rejected' ? [result.reason] : []));
-  const [first = undefined] = errors.filter((error) => error !== failed.signal.reason);
+  const [firstError = undefined] = errors.filter((error) => error !== failed.signal.reason);
   if (errors.length === 0) return;
-  for (const arrival of arrived.values()) arrival.reject(first ?? errors[0]);
-  throw first ?? errors[0];
+  for (const arrival of arrived.values()) arrival.reject(firstError ?? errors[0]);
+  throw firstError ?? errors[0];
 }
 
 /** A promise that is settled from outside. A rejection that nobody awaits is ignored. */

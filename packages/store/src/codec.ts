@@ -186,8 +186,8 @@ function readTxn(reader: ByteReader, depth: number): TxnRequest {
 
 export function encodeTxn(request: TxnRequest): Uint8Array {
   // Estimates the size from the first operation: most transactions have one value and little else.
-  const [first] = request.success;
-  const writer = new ByteWriter(256 + (first?.type === 'put' ? first.value.byteLength : 0));
+  const [firstOperation] = request.success;
+  const writer = new ByteWriter(256 + (firstOperation?.type === 'put' ? firstOperation.value.byteLength : 0));
   writeTxn(writer, request);
   return writer.finish();
 }

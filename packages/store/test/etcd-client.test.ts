@@ -49,15 +49,15 @@ const describeEvents = ({ events }: WatchResponse) =>
   events.map(({ type, kv }) => `${type} ${text(kv.key)}=${text(kv.value)}@${kv.modRevision}`);
 
 t.test('written values can be read at any revision, with their versions', async (t) => {
-  const first = await put('/a/1', 'one');
+  const firstPut = await put('/a/1', 'one');
   const second = await put('/a/1', 'two');
   await put('/a/2', 'other');
-  t.equal(second.header.revision, first.header.revision + 1);
-  t.match(first.header.clusterId, /^[0-9a-f]{16}$/);
+  t.equal(second.header.revision, firstPut.header.revision + 1);
+  t.match(firstPut.header.clusterId, /^[0-9a-f]{16}$/);
   const range = { key: bytes('/a/'), rangeEnd: prefixEnd(bytes('/a/')) };
   const now = await store.range({ ...range, limit: 1 });
   t.match([now.count, now.more, text(now.kvs[0]?.value), now.kvs[0]?.version], [2, true, 'two', 2]);
-  const earlier = await store.range({ ...range, revision: first.header.revision });
+  const earlier = await store.range({ ...range, revision: firstPut.header.revision });
   t.strictSame(
     earlier.kvs.map((kv) => text(kv.value)),
     ['one'],

@@ -92,8 +92,8 @@ t.test('clients without a certificate of the CA, and servers of another CA, are 
 t.test('members are killed and restarted: no event is lost, repeated or out of order', async (t) => {
   const watch = store.watch({ key: bytes('/f/'), rangeEnd: prefixEnd(bytes('/f/')) });
   const responses = watch[Symbol.asyncIterator]();
-  const first = await responses.next();
-  const started: WatchResponse | undefined = first.value;
+  const firstResult = await responses.next();
+  const started: WatchResponse | undefined = firstResult.value;
   let written = 0;
   let stop = false;
   let slowestMs = 0;

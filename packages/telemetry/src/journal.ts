@@ -105,9 +105,9 @@ export function createJournal(clock: Pick<Clock, 'nowMs'>, isKept: boolean): Jou
 
 class LaneQueue {
   readonly #bytesMax: number;
-  /** By number, from `#first` to `#next - 1`. */
+  /** By number, from `#firstNumber` to `#next - 1`. */
   readonly #entries = new Map<number, Entry>();
-  #first = 1;
+  #firstNumber = 1;
   #next = 1;
   #acknowledged = 0;
   #bytes = 0;
@@ -120,11 +120,11 @@ class LaneQueue {
     this.#entries.set(this.#next, entry);
     this.#next += 1;
     this.#bytes += entry.bytes;
-    while (this.#bytes > this.#bytesMax && this.#entries.size > 1) this.#dropFirst();
+    while (this.#bytes > this.#bytesMax && this.#entries.size > 1) this.#dropOldest();
   }
 
   read(after: number, bytesMax: number): JournalBatch | undefined {
-    const start = Math.max(after + 1, this.#first);
+    const start = Math.max(after + 1, this.#firstNumber);
     const entries: Entry[] = [];
     for (let bytes = 0; bytes < bytesMax; ) {
       const entry = this.#entries.get(start + entries.length);
@@ -144,12 +144,12 @@ class LaneQueue {
 
   acknowledge(last: number): void {
     this.#acknowledged = Math.max(this.#acknowledged, Math.min(last, this.#next - 1));
-    while (this.#first <= this.#acknowledged) this.#dropFirst();
+    while (this.#firstNumber <= this.#acknowledged) this.#dropOldest();
   }
 
-  #dropFirst(): void {
-    this.#bytes -= this.#entries.get(this.#first)?.bytes ?? 0;
-    this.#entries.delete(this.#first);
-    this.#first += 1;
+  #dropOldest(): void {
+    this.#bytes -= this.#entries.get(this.#firstNumber)?.bytes ?? 0;
+    this.#entries.delete(this.#firstNumber);
+    this.#firstNumber += 1;
   }
 }

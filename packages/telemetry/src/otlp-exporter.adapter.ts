@@ -92,12 +92,12 @@ export function exportSpans(options: ExporterOptions): { readonly dropped: numbe
 
 /** Creates an ExportTraceServiceRequest. All spans belong to one component. */
 function toExportRequest(batch: readonly SpanRecord[]): object {
-  const [first] = batch;
+  const [firstSpan] = batch;
   const resource = {
     attributes: attributesOf({
       'service.namespace': 'kubelab',
-      'service.name': first?.component ?? '',
-      'service.instance.id': first?.instance ?? '',
+      'service.name': firstSpan?.component ?? '',
+      'service.instance.id': firstSpan?.instance ?? '',
     }),
   };
   return {

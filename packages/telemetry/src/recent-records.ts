@@ -18,13 +18,13 @@ interface Pack<T> {
 export class RecentRecords<T> {
   readonly #countMax: number;
   readonly #bytesMax: number;
-  /** A ring: `#count` records from `#first` on. */
+  /** A ring: `#count` records from `#oldestIndex` on. */
   readonly #ring: (T | undefined)[] = [];
   /** The size of each record in the ring. */
   readonly #sizes: number[] = [];
   /** Compressed records that are older than all records in the ring, oldest first. */
   readonly #packs: Pack<T>[] = [];
-  #first = 0;
+  #oldestIndex = 0;
   #count = 0;
   #bytes = 0;
 
@@ -35,7 +35,7 @@ export class RecentRecords<T> {
 
   add(record: T, bytes: number): void {
     if (this.#count === this.#countMax) this.#dropOldest();
-    const index = (this.#first + this.#count) % this.#countMax;
+    const index = (this.#oldestIndex + this.#count) % this.#countMax;
     this.#ring[index] = record;
     this.#sizes[index] = bytes;
     this.#count += 1;
@@ -59,7 +59,7 @@ export class RecentRecords<T> {
     this.#packs.push({ unpack: packRecords(this.#ringRecords()), count: this.#count, bytes: this.#bytes });
     this.#ring.length = 0;
     this.#sizes.length = 0;
-    this.#first = 0;
+    this.#oldestIndex = 0;
     this.#count = 0;
     this.#bytes = 0;
     this.#dropOldPacks();
@@ -81,7 +81,7 @@ export class RecentRecords<T> {
   #ringRecords(): T[] {
     const records: T[] = [];
     for (let index = 0; index < this.#count; index += 1) {
-      const retained = this.#ring[(this.#first + index) % this.#countMax];
+      const retained = this.#ring[(this.#oldestIndex + index) % this.#countMax];
       if (retained !== undefined) records.push(retained);
     }
     return records;
@@ -89,9 +89,9 @@ export class RecentRecords<T> {
 
   #dropOldest(): void {
     if (this.#packs.length > 0) this.#packs.length = 0;
-    this.#bytes -= this.#sizes[this.#first] ?? 0;
-    this.#ring[this.#first] = undefined;
-    this.#first = (this.#first + 1) % this.#countMax;
+    this.#bytes -= this.#sizes[this.#oldestIndex] ?? 0;
+    this.#ring[this.#oldestIndex] = undefined;
+    this.#oldestIndex = (this.#oldestIndex + 1) % this.#countMax;
     this.#count -= 1;
   }
 }

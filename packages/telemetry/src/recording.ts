@@ -267,11 +267,11 @@ export class RecordingReader {
 /** Parses a whole recording. Throws RecordingError. */
 export function parseRecording(text: string): Recording {
   const reader = new RecordingReader();
-  const first = reader.push(text);
+  const leadingEntries = reader.push(text);
   const { entries: last, truncated } = reader.end();
   const { header } = reader;
   if (header === undefined) throw new RecordingError(1, 'the file is empty, not a recording');
-  return { header, entries: [...first, ...last].sort((a, b) => a.t - b.t), truncated };
+  return { header, entries: [...leadingEntries, ...last].sort((a, b) => a.t - b.t), truncated };
 }
 
 function tryParseJson(line: string): unknown {

@@ -122,11 +122,11 @@ t.test('setting the wall clock changes only later spans', async (t) => {
 t.test('joinTrace nests spans under their parents, and lists orphans separately', async (t) => {
   const tracer = tracerOf();
   const root = rootTraceparent(world.random, 1);
-  const first = tracer.adopt('root', 'server', root, undefined);
+  const rootSpan = tracer.adopt('root', 'server', root, undefined);
   const child = tracer.start('child', 'internal', root);
   tracer.start('grandchild', 'internal', child?.traceparent)?.end();
   child?.end();
-  first?.end();
+  rootSpan?.end();
   tracer.start('lost', 'internal', childTraceparent(root, world.random))?.end();
   const { roots, orphans } = joinTrace([...tracer.spans(), ...tracer.spans()]);
   t.strictSame(

@@ -151,9 +151,9 @@ export class ByteReader {
   }
 
   bigUint(): bigint {
-    const first = this.u8();
-    if (first < 0x80) return first === 0 ? 0n : BigInt(first);
-    let value = BigInt(first & 0x7f);
+    const firstByte = this.u8();
+    if (firstByte < 0x80) return firstByte === 0 ? 0n : BigInt(firstByte);
+    let value = BigInt(firstByte & 0x7f);
     for (let shift = 7n; ; shift += 7n) {
       const byte = this.u8();
       value |= BigInt(byte & 0x7f) << shift;

@@ -6,8 +6,8 @@ export class Changing<T> {
   #current: T;
   readonly #listeners = new Set<(value: T) => void>();
 
-  constructor(first: T) {
-    this.#current = first;
+  constructor(initialValue: T) {
+    this.#current = initialValue;
   }
 
   get current(): T {

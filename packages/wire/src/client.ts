@@ -16,7 +16,7 @@ import {
   WireError,
   type WireStream,
 } from './contract.js';
-import { firstConnection } from './first-connection.js';
+import { raceConnections } from './first-connection.js';
 import { limits } from './limits.js';
 import { MachineDownError } from './machine-down.js';
 import { labelOf } from './session.js';
@@ -234,7 +234,7 @@ class Client implements WireClient {
         signal: controller.signal,
       };
       const reached = this.#options.overlapsAttempts
-        ? await firstConnection(world, [...new Set([address, ...addresses])], options)
+        ? await raceConnections(world, [...new Set([address, ...addresses])], options)
         : { address, connection: await world.network.connect({ address, ...options }) };
       this.#address = reached.address;
       this.dialError = undefined;

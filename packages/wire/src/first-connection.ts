@@ -7,7 +7,7 @@ const staggerMs = 100;
  * Connects to the first address that responds, with overlapping attempts as in RFC 8305. If all fail, it
  * rejects with the first address's error.
  */
-export async function firstConnection(
+export async function raceConnections(
   { network, timers }: Pick<World, 'network' | 'timers'>,
   addresses: readonly Address[],
   options: Omit<ConnectOptions, 'address'>,

@@ -45,8 +45,8 @@ function combineFaults(all: readonly LinkFault[], kind: string): LinkFault | und
   const matching = all.filter(
     ({ kinds }) => kinds === undefined || kinds.some((kindPrefix) => matchesKind(kind, kindPrefix)),
   );
-  const [first, ...rest] = matching;
-  if (first === undefined || rest.length === 0) return first;
+  const [firstFault, ...rest] = matching;
+  if (firstFault === undefined || rest.length === 0) return firstFault;
   const sum = (field: 'delayMs' | 'jitterMs') => matching.reduce((ms, fault) => ms + (fault[field] ?? 0), 0);
   const combinedRate = (field: 'lossRate' | 'duplicateRate' | 'reorderRate') =>
     1 - matching.reduce((unaffected, fault) => unaffected * (1 - (fault[field] ?? 0)), 1);

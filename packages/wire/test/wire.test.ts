@@ -232,14 +232,14 @@ t.test('a stopping server refuses new requests and finishes accepted ones', asyn
       ['b', await hosts.serve(b, [named(b)])],
     ]);
     const client = hosts.dial(c, ['a', 'b']);
-    const first = String((await client.request('who', message(null))).head);
+    const firstServer = String((await client.request('who', message(null))).head);
     const watch = client.openStream('watch', message(null));
     const inFlight = client.request('who', message(null));
     await c.world.timers.sleep(50);
-    const stopped = servers.get(first)?.close();
+    const stopped = servers.get(firstServer)?.close();
     await t.rejects(watch[Symbol.asyncIterator]().next(), { code: 'unavailable', retryable: true });
-    t.equal((await inFlight).head, first, 'the stopping server responds');
-    t.not((await client.request('who', message(null))).head, first);
+    t.equal((await inFlight).head, firstServer, 'the stopping server responds');
+    t.not((await client.request('who', message(null))).head, firstServer);
     await stopped;
   });
 });

@@ -39,13 +39,13 @@ function reach(host: string): Promise<string | undefined> {
 
 const dead = Array.from({ length: 16 }, (_, index) => reach(`dead-${index}`));
 // Lookups of live names must finish while the lookups of dead names are still pending.
-const first = await Promise.race([Promise.all([reach('alive'), reach('listed')]), ...dead]);
+const firstResult = await Promise.race([Promise.all([reach('alive'), reach('listed')]), ...dead]);
 const failures = [...new Set(await Promise.all(dead))];
 // dead-0 has timed out before, so it gets a shorter timeout than a new name.
 const failsFirst = await Promise.race(['dead-new', 'dead-0'].map((name) => reach(name).then(() => name)));
 Object.assign(zone, { 'dead-0': 5, alive: 6 });
 const seen = {
-  first,
+  first: firstResult,
   failures,
   failsFirst,
   restarted: await reach('dead-0'),

@@ -58,11 +58,11 @@ t.test('a holder that is stopped (SIGSTOP) keeps its folder lock', async (t) => 
 t.test('the former holder of a deleted folder does not release the lock of its successor', async (t) => {
   const directory = `${t.testdir()}/data`;
   mkdirSync(directory);
-  const first = await disk.lock(directory, noWait);
+  const firstLock = await disk.lock(directory, noWait);
   await disk.remove(directory);
   mkdirSync(directory);
   const second = await disk.lock(directory, noWait);
-  await first.release();
+  await firstLock.release();
   await t.rejects(disk.lock(directory, noWait), { code: 'inUse' });
   await second.release();
   await (await disk.lock(directory, noWait)).release();
@@ -70,9 +70,9 @@ t.test('the former holder of a deleted folder does not release the lock of its s
 
 t.test('a waiting process gets the folder when its holder exits', async (t) => {
   const directory = t.testdir();
-  const first = await disk.lock(directory, noWait);
+  const firstLock = await disk.lock(directory, noWait);
   const second = disk.lock(directory, { ...noWait, waitMs: 60_000 });
-  await first.release();
+  await firstLock.release();
   t.equal((await second).unsupported, undefined);
   await (await second).release();
 });

@@ -31,9 +31,9 @@ t.test("pop() returns the smallest item, and the heap reports each item's curren
           heap.push(item);
           expected.push(item);
         } else if (step === 'pop') {
-          const first = heap.pop();
-          if (first?.value !== expected.map((item) => item.value).sort((a, b) => a - b)[0]) return false;
-          expected = expected.filter((item) => item !== first);
+          const poppedItem = heap.pop();
+          if (poppedItem?.value !== expected.map((item) => item.value).sort((a, b) => a - b)[0]) return false;
+          expected = expected.filter((item) => item !== poppedItem);
         } else if (chosen !== undefined) {
           if (heap.removeAt(chosen.position) !== chosen) return false;
           expected = expected.filter((item) => item !== chosen);

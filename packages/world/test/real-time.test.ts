@@ -14,17 +14,17 @@ t.test('a timer of more than 24 days does not fire immediately', async (t) => {
 });
 
 t.test('one-second intervals fire together, even if they were started at different times', async (t) => {
-  const first: number[] = [];
+  const firstTickTimes: number[] = [];
   const second: number[] = [];
-  const firstTimer = realTimers.setInterval(() => first.push(performance.now()), 1_000);
+  const firstTimer = realTimers.setInterval(() => firstTickTimes.push(performance.now()), 1_000);
   await realTimers.sleep(300);
   const other = realTimers.setInterval(() => second.push(performance.now()), 1_000);
-  while (first.length < 3 || second.length < 2) await realTimers.sleep(20);
+  while (firstTickTimes.length < 3 || second.length < 2) await realTimers.sleep(20);
   firstTimer.cancel();
   other.cancel();
-  const apartMs = Math.abs((first.at(-1) ?? 0) - (second.at(-1) ?? 0)) % 1_000;
+  const apartMs = Math.abs((firstTickTimes.at(-1) ?? 0) - (second.at(-1) ?? 0)) % 1_000;
   t.ok(Math.min(apartMs, 1_000 - apartMs) < 200, `${apartMs} ms apart`);
-  const counts = [first.length, second.length];
+  const counts = [firstTickTimes.length, second.length];
   await realTimers.sleep(1_600);
-  t.strictSame([first.length, second.length], counts, 'cancelled');
+  t.strictSame([firstTickTimes.length, second.length], counts, 'cancelled');
 });

@@ -58,9 +58,9 @@ async function faultyRun(seed: number): Promise<{ hash: string; received: string
 }
 
 t.test('the same seed always gives the same run, and a different seed gives a different run', async (t) => {
-  const first = await faultyRun(7);
-  t.strictSame(await faultyRun(7), first);
-  t.not((await faultyRun(8)).hash, first.hash);
+  const firstRun = await faultyRun(7);
+  t.strictSame(await faultyRun(7), firstRun);
+  t.not((await faultyRun(8)).hash, firstRun.hash);
 });
 
 t.test('timers fire in the order of their time, then of their creation', async (t) => {

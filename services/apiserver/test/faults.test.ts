@@ -196,12 +196,12 @@ async function testWatches(t: Test): Promise<void> {
 
   await t.test('a watch stays paused until every holdWatch fault is healed', async (t) => {
     const watch = await startWatch(server, { resourceVersion: await revision() });
-    const first = inject(t, { effect: 'holdWatch' });
+    const firstFault = inject(t, { effect: 'holdWatch' });
     inject(t, { effect: 'holdWatch' }).heal();
     await create('held-twice');
     await revision();
     t.strictSame(watch.text(), []);
-    first.heal();
+    firstFault.heal();
     await watch.ended;
     t.strictSame(watch.text(), ['ERROR undefined']);
   });

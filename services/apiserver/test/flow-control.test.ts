@@ -127,13 +127,13 @@ function levelOf(type: 'Queue' | 'Reject', limit: number) {
 
 t.test('without queues, one request too many is rejected', async (t) => {
   const { refusals, ask } = levelOf('Reject', 2);
-  const first = ask('jane');
+  const releaseFirst = ask('jane');
   ask('jane');
   t.throws(() => ask('jane'), { code: 429, status: { details: { retryAfterSeconds: 1 } } });
   t.strictSame(refusals, ['concurrency-limit']);
-  if (!(first instanceof Promise)) {
-    first();
-    first();
+  if (!(releaseFirst instanceof Promise)) {
+    releaseFirst();
+    releaseFirst();
   }
   ask('jane');
   t.throws(() => ask('jane'), { code: 429 }, 'releasing twice frees a seat only once');

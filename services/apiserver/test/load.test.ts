@@ -57,11 +57,11 @@ t.test('events bypass the queue only while its reader waits, so they keep their 
 t.test('concurrent reads share a revision request, unless it is already in flight', async (t) => {
   const responses: ((revision: number) => void)[] = [];
   const check = new RevisionCheck(() => new Promise((resolve) => responses.push(resolve)));
-  const first = check.current();
+  const firstRead = check.current();
   const [second, third] = [check.current(), check.current()];
   t.equal(responses.length, 1);
   responses[0]?.(5);
-  t.equal(await first, 5);
+  t.equal(await firstRead, 5);
   await new Promise((resolve) => setImmediate(resolve));
   t.equal(responses.length, 2, 'later callers wait for a second request');
   responses[1]?.(7);

@@ -87,11 +87,11 @@ function requireSelectors(fault: TrafficFault): void {
  */
 function requireLinks(pairs: readonly Link[], field: string, { mayBeEmpty = false } = {}): readonly Link[] {
   const linked = pairs.filter(({ from, to }) => areLinked(from, to));
-  const [first] = pairs;
+  const [firstPair] = pairs;
   if (linked.length === 0 && !mayBeEmpty)
     throw new FaultError(
       `fault.${field}`,
-      first === undefined ? 'there is no link between these components' : whyNotLinked(first.from, first.to),
+      firstPair === undefined ? 'there is no link between these components' : whyNotLinked(firstPair.from, firstPair.to),
     );
   return linked;
 }

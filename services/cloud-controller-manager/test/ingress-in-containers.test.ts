@@ -79,12 +79,12 @@ t.test('while Ingresses are served, an unresponsive leader is replaced within fi
       isUrgent: () => isUrgent,
       lead: aborted,
     });
-  const [first, second] = [elector('first', () => isCutOff), elector('second', () => false)];
-  first.start();
-  await cluster.until('the first leads', () => first.isLeader);
+  const [firstElector, second] = [elector('first', () => isCutOff), elector('second', () => false)];
+  firstElector.start();
+  await cluster.until('the first leads', () => firstElector.isLeader);
   second.start();
   isUrgent = true;
-  first.hurry();
+  firstElector.hurry();
   await cluster.advance(electionTimes.leaseDurationMs);
   t.notOk(second.isLeader);
   isCutOff = true;

@@ -116,11 +116,11 @@ t.test('a late request of a former leader does not resize a set that its success
     await cluster.patch(deploymentKind, 'web', { spec: { replicas } });
   }
   await cluster.advance(1_000);
-  const [first] = requests;
+  const [firstPatch] = requests;
   const [set] = await cluster.list<ReplicaSet>(replicaSetKind);
   t.equal(set?.spec?.replicas, 7);
   const target = { namespace: 'default', name: set?.metadata.name ?? '' };
-  const late = cluster.client.for<ReplicaSet>(replicaSetKind).patch(target, 'json', first);
+  const late = cluster.client.for<ReplicaSet>(replicaSetKind).patch(target, 'json', firstPatch);
   await t.rejects(late, /rejected our request/);
 });
 
@@ -277,14 +277,14 @@ t.test('a ReplicaSet name collision increments collisionCount', async (t) => {
   const cluster = await start(t);
   await cluster.create(deploymentKind, deployment(1));
   await cluster.until('1', () => isDone(cluster));
-  const [first] = await sets(cluster);
+  const [originalSet] = await sets(cluster);
   await cluster.delete(deploymentKind, 'web', { propagationPolicy: 'Foreground' });
   await cluster.until('gone', async () => (await sets(cluster)).length === 0);
   const other = { 'not-web': 'x' };
   await cluster.create(replicaSetKind, {
     apiVersion: 'apps/v1',
     kind: 'ReplicaSet',
-    metadata: { name: first?.metadata.name ?? '', namespace: 'default' },
+    metadata: { name: originalSet?.metadata.name ?? '', namespace: 'default' },
     spec: { replicas: 0, selector: { matchLabels: other }, template: template(other) },
   });
   await cluster.create(deploymentKind, deployment(1));

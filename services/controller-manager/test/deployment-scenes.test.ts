@@ -245,8 +245,8 @@ t.test('a failed ReplicaSet creation records an Event; creating an empty set doe
 });
 
 t.test('an annotation rolls a Deployment back', async (t) => {
-  const first = newSet(deployment({ replicas: 0, template: templateOf('old') }), []);
-  const latest = newSet(deployment({ replicas: 0 }), [first]);
+  const firstSet = newSet(deployment({ replicas: 0, template: templateOf('old') }), []);
+  const latest = newSet(deployment({ replicas: 0 }), [firstSet]);
   for (const [revision, image, event] of [
     ['0', 'old', 'to revision 1'],
     ['2', 'new', 'the same template'],
@@ -256,7 +256,7 @@ t.test('an annotation rolls a Deployment back', async (t) => {
     const scene = new Scene(
       deploymentController,
       deployment({ replicas: 0 }, {}, { annotations }),
-      first,
+      firstSet,
       latest,
     );
     t.strictSame(await scene.run(), ['PUT deployments/web']);

@@ -69,10 +69,10 @@ t.test('an unready pod uses up the budget; unmanaged pods do not count towards e
   await cluster.create(deploymentKind, deployment(3));
   await cluster.create(disruptionBudgetKind, budget({ maxUnavailable: 1 }));
   await cluster.until('allowed', async () => (await status(cluster))?.disruptionsAllowed === 1);
-  const [first] = await cluster.pods();
+  const [firstPod] = await cluster.pods();
   const now = new Date(cluster.world.clock.nowMs()).toISOString().replace(/\.\d+/, '');
   const unready = { status: { conditions: [{ type: 'Ready', status: 'False', lastTransitionTime: now }] } };
-  await cluster.patch(podKind, first?.metadata.name ?? '', unready, 'status');
+  await cluster.patch(podKind, firstPod?.metadata.name ?? '', unready, 'status');
   await cluster.until('used up', async () => (await status(cluster))?.disruptionsAllowed === 0);
   const spec = { containers: [{ name: 'main', image: 'node:1' }] };
   await cluster.create(podKind, {

@@ -263,11 +263,11 @@ const slice = (name: string, endpoints: Endpoint[]): EndpointSlice => ({
 const range = (from: number, to: number) =>
   Array.from({ length: to - from }, (_, index) => endpoint(String(from + index)));
 t.test('as few slices as possible are written', async (t) => {
-  const first = slice('a', range(0, 3));
+  const sliceA = slice('a', range(0, 3));
   const second = slice('b', range(3, 5));
   const plan = (desiredEndpoints: Endpoint[]) => {
     const { create, update, remove } = planSlices(
-      [first, second],
+      [sliceA, second],
       [{ addressType: 'IPv4', ports: [], endpoints: desiredEndpoints }],
       3,
       () => true,

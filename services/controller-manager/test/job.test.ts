@@ -119,11 +119,11 @@ t.test(
     await cluster.create(jobKind, job({ completionMode: 'Indexed', completions: 3, parallelism: 3 }));
     await cluster.until('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
     t.match(await status(cluster), { completedIndexes: '0-2', succeeded: 3, failed: 1 });
-    const first = (await cluster.pods()).find((pod) => index(pod) === 0);
-    t.match(first?.metadata.name, /^work-0-[a-z0-9]{5}$/);
-    t.equal(first?.spec?.hostname, 'work-0');
-    t.match(first?.spec?.containers[0]?.env, [{ name: 'JOB_COMPLETION_INDEX' }]);
-    t.equal(first?.metadata.labels?.['batch.kubernetes.io/job-completion-index'], '0');
+    const firstPod = (await cluster.pods()).find((pod) => index(pod) === 0);
+    t.match(firstPod?.metadata.name, /^work-0-[a-z0-9]{5}$/);
+    t.equal(firstPod?.spec?.hostname, 'work-0');
+    t.match(firstPod?.spec?.containers[0]?.env, [{ name: 'JOB_COMPLETION_INDEX' }]);
+    t.equal(firstPod?.metadata.labels?.['batch.kubernetes.io/job-completion-index'], '0');
   },
 );
 
@@ -218,8 +218,8 @@ t.test('podReplacementPolicy Failed waits for the old pod to terminate', async (
   const cluster = await start(t, () => ({ readyAfterMs: 100, stopAfterMs: 20_000 }));
   await cluster.create(jobKind, job({ podReplacementPolicy: 'Failed' }));
   await cluster.until('1 active', async () => (await status(cluster))?.ready === 1);
-  const [first] = await cluster.pods();
-  await cluster.delete(podKind, first?.metadata.name ?? '');
+  const [firstPod] = await cluster.pods();
+  await cluster.delete(podKind, firstPod?.metadata.name ?? '');
   await cluster.advance(10_000);
   t.equal((await cluster.pods()).length, 1);
   t.match(await status(cluster), { terminating: 1 });

@@ -126,11 +126,11 @@ t.test(
       return all.filter(({ metadata }) => metadata.namespace === 'team').map(({ metadata }) => metadata);
     };
     await cluster.until('made', async () => (await accounts()).length === 1, 10_000);
-    const [first] = await accounts();
-    t.equal(first?.name, 'default');
+    const [originalAccount] = await accounts();
+    t.equal(originalAccount?.name, 'default');
     const target = { namespace: 'team', name: 'default' };
     await cluster.act(() => cluster.client.for(serviceAccountKind).delete(target));
-    await cluster.until('made again', async () => (await accounts())[0]?.uid !== first?.uid, 10_000);
+    await cluster.until('made again', async () => (await accounts())[0]?.uid !== originalAccount?.uid, 10_000);
 
     const account = {
       apiVersion: 'v1',

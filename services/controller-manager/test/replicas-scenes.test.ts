@@ -30,8 +30,8 @@ for (const [kind, controller, availableField] of [
     spec: { minReadySeconds: 5, ...workload },
   });
   const owner = ownerWith();
-  const start = (first = owner) =>
-    new Scene(controller, first, head('Node', 'a'), ...revisionsOf(owner, 'new'));
+  const start = (initialOwner = owner) =>
+    new Scene(controller, initialOwner, head('Node', 'a'), ...revisionsOf(owner, 'new'));
   const pod = (name: string, node = 'a') =>
     podInState('Ready', name, { ...ownedBy(owner), ...ofRevision('new') }, node);
 

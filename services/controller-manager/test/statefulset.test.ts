@@ -53,9 +53,9 @@ t.test('OrderedReady starts pods one after the other, and removes the last one f
   await cluster.until('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
   const creationOrder = [...new Set(cluster.podHistory.map((pod) => pod.metadata.name))];
   t.strictSame(creationOrder, ['db-0', 'db-1', 'db-2']);
-  const [first] = await cluster.pods();
-  t.match(first?.spec, { hostname: 'db-0', subdomain: 'db' });
-  t.match(first?.metadata.labels, {
+  const [firstPod] = await cluster.pods();
+  t.match(firstPod?.spec, { hostname: 'db-0', subdomain: 'db' });
+  t.match(firstPod?.metadata.labels, {
     'statefulset.kubernetes.io/pod-name': 'db-0',
     'apps.kubernetes.io/pod-index': '0',
     'controller-revision-hash': /^db-/,

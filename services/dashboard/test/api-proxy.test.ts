@@ -54,9 +54,9 @@ async function startApiserver(t: Test, name: string, { certPem: cert, keyPem: ke
  */
 async function start(t: Test) {
   const tls = await certificate();
-  const first = await startApiserver(t, 'first', tls);
+  const firstServer = await startApiserver(t, 'first', tls);
   const second = await startApiserver(t, 'second', tls);
-  const apiservers = new Changing<readonly Address[]>([first.address, second.address]);
+  const apiservers = new Changing<readonly Address[]>([firstServer.address, second.address]);
   const proxy = createApiProxy({
     apiservers,
     tls,
@@ -77,12 +77,12 @@ async function start(t: Test) {
   const sendRequest = async () => (await get('/')).text();
   t.equal(await sendRequest(), 'first');
   /** Resolves when the first apiserver holds a request that it will never complete. */
-  const pauseFirst = () => new Promise<void>((resolve) => (first.state.held = resolve));
-  return { proxy, port, get, sendRequest, pauseFirst, apiservers, first, second };
+  const pauseFirst = () => new Promise<void>((resolve) => (firstServer.state.held = resolve));
+  return { proxy, port, get, sendRequest, pauseFirst, apiservers, firstServer, second };
 }
 
 t.test('open requests to an unresponsive apiserver are aborted, and sent to another one', async (t) => {
-  const { proxy, port, get, sendRequest, pauseFirst, first } = await start(t);
+  const { proxy, port, get, sendRequest, pauseFirst, firstServer } = await start(t);
   const headers = { connection: 'Upgrade', upgrade: 'websocket' };
   const upgraded = await new Promise<{ readonly name: string; readonly ended: Promise<void> }>((resolve) =>
     request({ host, port, path: '/', headers })
@@ -97,7 +97,7 @@ t.test('open requests to an unresponsive apiserver are aborted, and sent to anot
   const held = pauseFirst();
   const waiting = sendRequest();
   await held;
-  proxy.leave(first.address);
+  proxy.leave(firstServer.address);
   await upgraded.ended;
   await t.rejects(watch.text(), 'an interrupted watch fails instead of ending normally');
   t.equal(await waiting, 'second');

@@ -41,10 +41,10 @@ t.test('an object revision is read from etcd, or from the history service after 
 });
 
 t.test('change and trace lists include their backward-compatible fields', async (t) => {
-  const first = { name: 'PUT pods', instance: 'apiserver-0', about: '/api/v1/pods', user: 'ada' };
+  const firstSpan = { name: 'PUT pods', instance: 'apiserver-0', about: '/api/v1/pods', user: 'ada' };
   const { sources, requests } = open(t, {
     changes: { changes: [{ revision: 9, trace: `00-${traceId}-b7ad6b7169203331-01` }], more: 0 },
-    traces: { traces: [{ traceId, spans: 3, first }] },
+    traces: { traces: [{ traceId, spans: 3, first: firstSpan }] },
   });
   t.has(await handleHistory(sources, 'changes', { after: 8, name: 'web' }), {
     revision: 9,

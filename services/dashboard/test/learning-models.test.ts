@@ -89,12 +89,12 @@ t.test('the transcript keeps the latest commands and the end of long output', as
     { id: 1, type: 'edit', name: 'web.yaml', text: '' },
     { id: 1, type: 'exit', code: 130 },
   );
-  const [first] = events.reduce(withShellEvent, []);
+  const [oldestRun] = events.reduce(withShellEvent, []);
   t.strictSame(
-    first?.output.map(({ text }) => [text.length, text.slice(-3)]),
+    oldestRun?.output.map(({ text }) => [text.length, text.slice(-3)]),
     [[outputLengthMax, 'end']],
   );
-  t.equal(first?.edit, undefined, 'an interrupted command closes its editor');
+  t.equal(oldestRun?.edit, undefined, 'an interrupted command closes its editor');
 });
 
 t.test('the prompt completes words, and detects watches and unfinished commands', async (t) => {

@@ -135,12 +135,12 @@ t.test('Table rows are parsed, sorted by column and searched', async (t) => {
 t.test('a collection keeps the latest version of each key, sorted, up to its limit', async (t) => {
   const items = new Collection<{ key: string; value?: number }>(3);
   items.replace([{ key: 'b' }, { key: 'a' }]);
-  const first = items.items();
+  const initialItems = items.items();
   t.strictSame(
-    first.map(({ key }) => key),
+    initialItems.map(({ key }) => key),
     ['a', 'b'],
   );
-  t.equal(items.items(), first, 'the same array while nothing changes');
+  t.equal(items.items(), initialItems, 'the same array while nothing changes');
   items.set({ key: 'b', value: 2 });
   items.set({ key: 'c' });
   items.set({ key: 'd' });

@@ -170,10 +170,10 @@ t.test('a replacement pod is reported as a move from the lost pod once it is sch
 
 t.test('scaling to zero and back is not a pod move, but is reported as a Service outage', async (t) => {
   const moves = new PodMoves();
-  const first = pod('web-a', 'node-1');
+  const originalPod = pod('web-a', 'node-1');
   const scaledTo = (desired: number, ...pods: PodCell[]) =>
-    moves.look(pods, 0, [{ uid: first.owner, desired }]).length;
-  t.strictSame([scaledTo(1, first), scaledTo(0), scaledTo(1, pod('web-b', 'node-2'))], [0, 0, 0]);
+    moves.look(pods, 0, [{ uid: originalPod.owner, desired }]).length;
+  t.strictSame([scaledTo(1, originalPod), scaledTo(0), scaledTo(1, pod('web-b', 'node-2'))], [0, 0, 0]);
   t.equal(scaledTo(1, pod('web-c', 'node-1')), 1, 'a lost pod is replaced');
   const activity = new ActivityLog();
   for (const [index, serves] of [false, true, false, true].entries())

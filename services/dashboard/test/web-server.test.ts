@@ -128,8 +128,8 @@ t.test('a WebSocket sends the session as a subprotocol, which the response does 
   const ws = new WebSocket(`ws://${host}:${port}/dashboard/live`, ['v1.page.kubelab.dev', bearer], {
     origin,
   });
-  const [first] = await once(ws, 'message');
-  t.match(JSON.parse(String(first)), { user: 'kubernetes-admin' });
+  const [firstFrame] = await once(ws, 'message');
+  t.match(JSON.parse(String(firstFrame)), { user: 'kubernetes-admin' });
   t.equal(ws.protocol, 'v1.page.kubelab.dev');
   ws.send('{"edge":["a",{"toString":1}]}');
   const [code] = await once(ws, 'close');

@@ -88,7 +88,7 @@ async function startBoth(api = new FakeApi()) {
       close: () => {},
     };
   };
-  const peersOfFirst = new Changing<Record<string, Address>>({ 'dns-1': { host: 'dns-1', port: 1 } });
+  const peersOfDns0 = new Changing<Record<string, Address>>({ 'dns-1': { host: 'dns-1', port: 1 } });
   const start = (name: string, peers: MayChange<Record<string, Address>>) => {
     const world = simulation.world(name);
     const { client, services, slices } = api;
@@ -108,11 +108,11 @@ async function startBoth(api = new FakeApi()) {
     return publisher;
   };
   const servers = [
-    start('dns-0', peersOfFirst),
+    start('dns-0', peersOfDns0),
     start('dns-1', { 'dns-0': { host: 'dns-0', port: 1 } }),
   ] as const;
   await advance(10);
-  return { api, servers, ends, silent, peersOfFirst };
+  return { api, servers, ends, silent, peersOfDns0 };
 }
 
 t.test('DNS servers create their Service and add themselves to it', async (t) => {
@@ -159,12 +159,12 @@ t.test('an unresponsive server is removed, but is not removed again after it add
 });
 
 t.test('a removed peer is taken out of the endpoints, and a new peer is watched', async (t) => {
-  const { api, servers, ends, peersOfFirst } = await startBoth();
+  const { api, servers, ends, peersOfDns0 } = await startBoth();
   const slice = api.slicesByName.get('kube-dns-dns-1');
   await servers[1].stop();
   if (slice !== undefined) api.write(slice);
   await advance(10);
-  peersOfFirst.set({ 'dns-2': { host: 'dns-2', port: 1 } });
+  peersOfDns0.set({ 'dns-2': { host: 'dns-2', port: 1 } });
   await advance(10);
   t.strictSame(api.ready(), ['dns-0']);
   t.ok(ends.has('dns-2'));

@@ -213,11 +213,11 @@ t.test('DNS faults affect only the selected names', async (t) => {
   ]);
   t.ok(world.clock.monotonicMs() - beforeMs >= 99);
   const unresponsive = await startWithFault({ answer: 'none' });
-  const first = await Promise.race([
+  const raceResult = await Promise.race([
     queryUdp(unresponsive.address, message),
     world.timers.sleep(100).then(() => 'none'),
   ]);
-  t.equal(first, 'none');
+  t.equal(raceResult, 'none');
   t.match(unresponsive.telemetry.messages.recent(), [
     { key: 'web.shop.svc.cluster.local no answer', bytes: 0 },
   ]);

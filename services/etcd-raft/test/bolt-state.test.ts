@@ -185,7 +185,7 @@ t.test('writes and compactions do not affect a snapshot that is being read', asy
   for (let i = 0; i < 3_000; i += 1) apply(state, [put(`k${i % 500}`, `${i}`.repeat(40))]);
   const whole = await concatChunks((await saveState(state, nextTurn)).chunks);
   const { chunks } = await saveState(state, nextTurn);
-  const first = Buffer.from((await chunks.next()).value ?? new Uint8Array(0));
+  const firstChunk = Buffer.from((await chunks.next()).value ?? new Uint8Array(0));
   state.store.compact(state.store.revision);
   apply(state, [put('later', 'x')]);
   const compacted = state.store.physicallyCompacted();
@@ -193,7 +193,7 @@ t.test('writes and compactions do not affect a snapshot that is being read', asy
   const { versions } = state.store.counts;
   t.equal(versions, 3_001, 'nothing is freed while the snapshot is read');
   const rest = await concatChunks(chunks);
-  t.ok(Buffer.concat([first, rest]).equals(whole));
+  t.ok(Buffer.concat([firstChunk, rest]).equals(whole));
   await compacted;
   t.equal(state.store.counts.versions, 501);
 });

@@ -9,8 +9,8 @@ import { bytes, EtcdCluster, put, text } from './server/etcd-cluster.js';
 
 const start = { index: 0, term: 0 };
 /** Creates Raft log entries of 1 KiB each. A compressed block normally holds 128 to 512 such entries. */
-const kibEntries = (first: number, count: number) =>
-  makeEntries(first, 1, new Array<Uint8Array>(count).fill(Buffer.alloc(1024, 'entry')));
+const kibEntries = (firstIndex: number, count: number) =>
+  makeEntries(firstIndex, 1, new Array<Uint8Array>(count).fill(Buffer.alloc(1024, 'entry')));
 
 function packedLog(recovered: readonly Entry[]) {
   const log = new RaftLog(start, recovered, recovered.length, recovered.length);
@@ -53,11 +53,11 @@ t.test('a compressed log returns the same results as an uncompressed log', async
   let packedSteps = 0;
   for (let term = 1; term <= 200; term += 1) {
     const data = Array.from({ length: 4 }, () => new Uint8Array(random.int(20)).fill(random.int(256)));
-    const first = between(plain.commit, plain.lastIndex) + 1;
-    const entries = makeEntries(first, term, data).map((entry) =>
+    const firstIndex = between(plain.commit, plain.lastIndex) + 1;
+    const entries = makeEntries(firstIndex, term, data).map((entry) =>
       random.int(4) === 0 ? { ...entry, headBytes: 0 } : entry,
     );
-    const applied = between(plain.applied, first + 3);
+    const applied = between(plain.applied, firstIndex + 3);
     const compacted = between(plain.snapshot.index, applied);
     for (const log of [plain, packed]) {
       log.merge(entries);

@@ -313,23 +313,23 @@ t.test('a topology change affects no earlier incident', async (t) => {
     ...stall(seconds, seconds + 10),
     ...victims.map((name) => step(seconds + 10, name, 'component.ready')),
   ];
-  const first = (records: StepRecord[], present: string[]) =>
+  const firstIncident = (records: StepRecord[], present: string[]) =>
     reports(records, [], { components: present })[0];
   const more = ['etcd-raft-3', 'etcd-raft-4', 'apiserver-2', 'scheduler-2'];
   const all = [...components, ...more];
   const each = (seconds: number, kind: StepKind) => more.map((name) => step(seconds, name, kind));
   const growth = [...each(100, 'component.added'), ...each(102, 'component.ready')];
-  const small = first(failure(0), components);
+  const small = firstIncident(failure(0), components);
   t.match(small?.effect, { failure: /lost its quorum/, noticed: /stalled for 10\.0 s/ });
-  t.strictSame(first([...failure(0), ...growth], all), small);
+  t.strictSame(firstIncident([...failure(0), ...growth], all), small);
   t.strictSame(
-    first([...failure(0), ...each(5, 'component.added')], all),
+    firstIncident([...failure(0), ...each(5, 'component.added')], all),
     small,
     'added components do not count until they are ready',
   );
-  const large = first(failure(120), all);
+  const large = firstIncident(failure(120), all);
   t.notMatch(large?.effect?.failure, /quorum/);
-  t.strictSame(first([...growth, ...failure(120), ...each(180, 'component.removed')], components), large);
+  t.strictSame(firstIncident([...growth, ...failure(120), ...each(180, 'component.removed')], components), large);
 });
 
 t.test('a single write between two failures ends the first outage', async (t) => {

@@ -135,11 +135,11 @@ t.test('a response is limited to 4 MiB of JSON', async (t) => {
   const { position } = await queryHistory();
   await write(originOf('binary'), 1, numbered(100, '\x01'.repeat(10_000)));
   const newest = await queryHistory();
-  const first = await queryHistory({ after: position });
+  const oldestPage = await queryHistory({ after: position });
   // Each control character takes 6 bytes in JSON, so 69 of the 100 lines fit.
-  t.strictSame([newest.lines.length, first.lines.length], [69, 69]);
+  t.strictSame([newest.lines.length, oldestPage.lines.length], [69, 69]);
   t.equal((await queryHistory({ before: newest.older })).lines.length, 31);
-  t.equal((await queryHistory({ after: first.position })).lines.length, 31);
+  t.equal((await queryHistory({ after: oldestPage.position })).lines.length, 31);
 });
 
 t.test('the histogram counts all matching lines, whatever the limit is', async (t) => {

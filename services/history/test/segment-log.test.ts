@@ -65,8 +65,8 @@ await t.test('blocks are found by their time, and removed when they are too old'
 await t.test('after a power cut the blocks are intact, and the cursor is at the last block', async (t) => {
   for (const seed of range(1, 30)) {
     const { simulation, open } = setUp(seed);
-    const first = await open();
-    for (const number of range(1, 10 + seed)) await first.append(number);
+    const logBeforeCrash = await open();
+    for (const number of range(1, 10 + seed)) await logBeforeCrash.append(number);
     simulation.crash('history-0');
     const { log, append, numbers } = await open();
     const last = log.cursor('a')?.last ?? 0;

@@ -127,16 +127,16 @@ t.test('a client with session affinity stays with its backend', async (t) => {
   const port = await freePort();
   proxy.apply([listener(port, backends, 60_000)]);
   await proxy.settled();
-  const first = await backendNameAt(port);
-  t.strictSame([await backendNameAt(port), await backendNameAt(port)], [first, first]);
+  const firstBackend = await backendNameAt(port);
+  t.strictSame([await backendNameAt(port), await backendNameAt(port)], [firstBackend, firstBackend]);
   proxy.apply([
     listener(
       port,
-      backends.filter(({ name }) => name !== first),
+      backends.filter(({ name }) => name !== firstBackend),
       60_000,
     ),
   ]);
-  t.not(await backendNameAt(port), first, 'the client moves when its backend is removed');
+  t.not(await backendNameAt(port), firstBackend, 'the client moves when its backend is removed');
 });
 
 t.test('connections skip a backend that refuses them, and are reset if all backends refuse', async (t) => {

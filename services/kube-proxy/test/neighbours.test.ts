@@ -49,8 +49,8 @@ t.test('when a kube-proxy exits, another on the machine immediately takes over i
   const boundCount = () => proxies.reduce((sum, { proxy }) => sum + proxy.bound().length, 0);
   t.equal(boundCount(), listeners.length);
   while (proxies.length > 1) {
-    const [first, ...others] = proxies;
-    first?.end();
+    const [firstProxy, ...others] = proxies;
+    firstProxy?.end();
     const startMs = world.clock.monotonicMs();
     proxies = others;
     while (boundCount() < listeners.length && world.clock.monotonicMs() - startMs < 5_000)

@@ -167,14 +167,14 @@ t.test('terminating endpoints are used if none is ready, for each traffic policy
     '10.96.0.9:80 1.2',
     '0.0.0.0:30080 1.1',
   ]);
-  const [first] = desiredListeners({
+  const [firstListener] = desiredListeners({
     services: [service({})],
     slices: [slice([terminating, unready, endpoint('1.2', 'node-2')])],
     nodeName: 'node-1',
     nodePortHosts: [],
   });
   t.strictSame(
-    first?.serving?.map(({ host }) => host),
+    firstListener?.serving?.map(({ host }) => host),
     ['1.1', '1.2'],
     'existing UDP flows may stay with terminating endpoints',
   );

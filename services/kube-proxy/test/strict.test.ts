@@ -77,9 +77,9 @@ t.test('a retransmitted SYN goes to the same endpoint, even without a conntrack 
         neighbours: new Map(),
         pinsHandshakes,
       });
-    const first = tableChange('ip proxy', undefined, tableTo(dead)).apply;
+    const initialRules = tableChange('ip proxy', undefined, tableTo(dead)).apply;
     const change = tableChange('ip proxy', tableTo(dead), tableTo(healthy)).apply;
-    const args = [...unshareFlags, 'bash', '-c', handshakeScript, 'bash', first, change];
+    const args = [...unshareFlags, 'bash', '-c', handshakeScript, 'bash', initialRules, change];
     const { stdout } = await promisify(execFile)('unshare', args, { env, timeout: 25_000 });
     return stdout.match(/10\.[\d.]+/g)?.sort();
   };

@@ -82,9 +82,9 @@ t.test('pods stopped with their node always restart immediately; failing pods st
 });
 
 t.test('after a node restart, a pod runs its init containers again, even in a moved folder', async (t) => {
-  const [first, second] = [freshDirectory(), freshDirectory()];
+  const [oldDirectory, second] = [freshDirectory(), freshDirectory()];
   const api = new PodApi();
-  let kubelet = await startKubelet(first, api);
+  let kubelet = await startKubelet(oldDirectory, api);
   t.teardown(() => kubelet.destroy());
   const name = `moved-${world.random.int(1_000_000_000)}`;
   const mounted = { volumeMounts: [{ name: 'data', mountPath: '/data' }], workingDir: '/data' };
@@ -99,7 +99,7 @@ t.test('after a node restart, a pod runs its init containers again, even in a mo
   };
   t.equal(await filesAt(0), 'filled\n');
   await kubelet.stop();
-  kubelet = await startKubelet(first, api);
+  kubelet = await startKubelet(oldDirectory, api);
   await kubelet.runtime.StopContainer(`uid-${name}_main_0`, 0);
   t.equal(await filesAt(1), 'filled\n');
   t.equal(
@@ -108,13 +108,13 @@ t.test('after a node restart, a pod runs its init containers again, even in a mo
     'a kubelet restart alone does not rerun init containers',
   );
   await kubelet.stop();
-  await stopAllPods(world, { dataDirectory: `${first}/node` });
+  await stopAllPods(world, { dataDirectory: `${oldDirectory}/node` });
   t.notOk(await world.disk.exists(`/dev/shm/kubelab-uid-${name}`), 'the in-memory volume is removed');
-  await world.disk.rename(first, second);
+  await world.disk.rename(oldDirectory, second);
   kubelet = await startKubelet(second, api);
   t.equal(await filesAt(2), 'filled\n');
   t.equal(status()?.initContainerStatuses?.[0]?.restartCount, 1);
-  t.notOk(await world.disk.exists(first), 'the old data directory is not recreated');
+  t.notOk(await world.disk.exists(oldDirectory), 'the old data directory is not recreated');
   await kubelet.stop();
   api.remove('pods', `default/${name}`);
   kubelet = await startKubelet(second, api);
@@ -132,8 +132,8 @@ t.test('a new pause process increments the attempt of its sandbox', async (t) =>
   );
   const podIdentity = { id: 'u', uid: 'u', name: 'web', namespace: 'default', annotations: {} };
   const sandbox = { ...podIdentity, hostNetwork: false, ip: '10.0.0.2', directory: dataDirectory, createdAtMs: 0 };
-  const first = await inventory.saveSandbox({ ...sandbox, pause: { pid: 7, startToken: 'a' } });
-  const same = await inventory.saveSandbox(first);
+  const initialSandbox = await inventory.saveSandbox({ ...sandbox, pause: { pid: 7, startToken: 'a' } });
+  const same = await inventory.saveSandbox(initialSandbox);
   const next = await inventory.saveSandbox({ ...same, pause: { pid: 7, startToken: 'b' } });
-  t.strictSame([first.attempt, same.attempt, next.attempt], [1, 1, 2]);
+  t.strictSame([initialSandbox.attempt, same.attempt, next.attempt], [1, 1, 2]);
 });

@@ -143,8 +143,8 @@ t.test('nodes are registered, and their lease renewals are spread evenly over ti
   await cluster.pass(minute);
   t.ok(cluster.nodes.registered);
   t.equal(cluster.api.list('nodes').length, 200);
-  const [first] = cluster.api.list('leases');
-  t.ok(first);
+  const [firstLease] = cluster.api.list('leases');
+  t.ok(firstLease);
   const before = cluster.api.writes.length;
   const perSecond: number[] = [];
   for (let second = 0; second < 20; second += 1) {
@@ -376,14 +376,14 @@ t.test('a node cleans up a pod whose same-named replacement is on another node o
 });
 
 t.test('a restarted hollow kubelet keeps the addresses, runs and restarts of its pods', async (t) => {
-  const first = startFleet(2);
-  first.add('web');
-  first.add('ends', { annotations: { 'hollow.kubelab.dev/run-duration': '60s' } });
-  await first.pass(5_000);
-  const before = first.pod('web')?.status;
-  first.stop();
-  await first.pass(10_000);
-  const second = startFleet(2, { on: first });
+  const originalCluster = startFleet(2);
+  originalCluster.add('web');
+  originalCluster.add('ends', { annotations: { 'hollow.kubelab.dev/run-duration': '60s' } });
+  await originalCluster.pass(5_000);
+  const before = originalCluster.pod('web')?.status;
+  originalCluster.stop();
+  await originalCluster.pass(10_000);
+  const second = startFleet(2, { on: originalCluster });
   second.add('new');
   await second.pass(5_000);
   t.strictSame(second.pod('web')?.status, before);

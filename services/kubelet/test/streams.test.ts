@@ -204,11 +204,11 @@ t.test('exec commands are stopped when their container stops or their client dis
 t.test('a restarted kubelet kills the exec commands of the previous process', async (t) => {
   const directory = freshDirectory();
   const api = new PodApi();
-  const first = await startKubelet(directory, api);
+  const firstKubelet = await startKubelet(directory, api);
   api.putPod(shellPod('again', 'sleep 60'));
   await eventually('it runs', () => api.pod('again')?.status?.phase === 'Running');
   const { caller } = call(
-    first,
+    firstKubelet,
     'kubelet.exec',
     execRequest('again', ['sh', '-c', 'echo $$; exec sleep 60']),
   );
@@ -216,7 +216,7 @@ t.test('a restarted kubelet kills the exec commands of the previous process', as
     await eventually('the command prints its pid', () => caller.receivedText(channels.stdout) || undefined),
   );
   const reference = await world.processes.reference(pid);
-  await first.stop();
+  await firstKubelet.stop();
   const second = await startKubelet(directory, api);
   t.teardown(() => second.destroy());
   if (reference === undefined) throw new Error('the command did not run');
@@ -272,9 +272,9 @@ t.test('attach to a container with a terminal uses the terminal', async (t) => {
     { stdin: true, tty: true },
   );
   const options = { uid: 'uid-term', container: 'main', stdin: true, stdout: true, tty: true };
-  const first = call(kubelet, 'kubelet.attach', options);
-  first.caller.go();
-  await first.served;
+  const firstAttach = call(kubelet, 'kubelet.attach', options);
+  firstAttach.caller.go();
+  await firstAttach.served;
   const { caller, served } = call(kubelet, 'kubelet.attach', options);
   caller.sendText(channels.resize, '{"Width":101,"Height":41}');
   caller.sendText(channels.stdin, 'x\n');

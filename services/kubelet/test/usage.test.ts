@@ -89,7 +89,7 @@ t.test('the usage of pods and of the node is computed from two samples', async (
   const input = {
     before,
     now,
-    firstLooks: [{ id: 'brief_main_0', pod: namesOf('brief'), cpuNanoSeconds: 3e9, memoryBytes: 70 }],
+    initialSamples: [{ id: 'brief_main_0', pod: namesOf('brief'), cpuNanoSeconds: 3e9, memoryBytes: 70 }],
     podIdentities: ['steady', 'restarted', 'crashing', 'done'].map(namesOf),
     pods: [boundPod('steady', 'Running'), boundPod('done', 'Succeeded')],
     allocatable: { cpu: '4', memory: '4k' },
@@ -103,9 +103,9 @@ t.test('the usage of pods and of the node is computed from two samples', async (
   });
   t.has(node.values, { cpu: 1, memory: 370, received: 200, restarts: 2, pods: 3 });
   t.has(node.values, { cpuUnrequested: 2.5, memoryUnrequested: 3_000, cpuUnused: 3, memoryUnused: 3_630 });
-  const first = ratesOf({ ...input, before: undefined }).node.values;
+  const firstSampleValues = ratesOf({ ...input, before: undefined }).node.values;
   t.strictSame(
-    [first.cpu, first.received, first.restarts],
+    [firstSampleValues.cpu, firstSampleValues.received, firstSampleValues.restarts],
     [undefined, undefined, 0],
     'the first sample has no rates',
   );

@@ -91,9 +91,9 @@ export class EventWriter {
       return;
     }
     const event = this.#buildEvent(pod, input, nowMs);
-    const first = { event, trace: input.trace, count: 1, lastMs: nowMs, writtenMs: nowMs };
-    if (mayRepeat && this.#repeatable.size < repeatableMax) this.#repeatable.set(key, first);
-    this.#enqueue(first);
+    const newSeries = { event, trace: input.trace, count: 1, lastMs: nowMs, writtenMs: nowMs };
+    if (mayRepeat && this.#repeatable.size < repeatableMax) this.#repeatable.set(key, newSeries);
+    this.#enqueue(newSeries);
   }
 
   #buildEvent(pod: Pod, { reason, note, related }: EventInput, nowMs: number): KubeObject {

@@ -190,8 +190,8 @@ export class Scheduler {
   async lead(signal: AbortSignal): Promise<void> {
     await this.#informers.whenSynced();
     const { world, configuration } = this.#dependencies;
-    const [first] = this.#profiles.values();
-    const compare = first?.plugins.queueSort[0]?.compare;
+    const [firstProfile] = this.#profiles.values();
+    const compare = firstProfile?.plugins.queueSort[0]?.compare;
     if (compare === undefined || signal.aborted) return;
     const queue = new SchedulingQueue({
       world,

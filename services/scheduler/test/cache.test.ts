@@ -37,14 +37,14 @@ t.test('an assumed pod uses its resources until it is observed, forgotten or exp
 t.test('a binding that fails late does not affect a later pod of the same name', async (t) => {
   const cache = new SchedulerCache();
   cache.putNode(node('a'));
-  const first = info('db-0', withRequests('1'));
+  const oldPod = info('db-0', withRequests('1'));
   const { metadata, ...rest } = pod('db-0', withRequests('2'));
   const second = createPodInfo({ ...rest, metadata: { ...metadata, uid: 'another' } });
-  cache.assume(first, 'a');
+  cache.assume(oldPod, 'a');
   cache.removePod('default/db-0');
   cache.assume(second, 'a');
-  cache.forget(first);
-  cache.finishBinding(first, 0);
+  cache.forget(oldPod);
+  cache.finishBinding(oldPod, 0);
   t.equal(cache.node('a')?.milliCpu, 2_000);
   t.strictSame(cache.expire(1e9), []);
 });
@@ -133,10 +133,10 @@ t.test('counts by topology domain follow changes of nodes and pods', async (t) =
 t.test('a snapshot caches the counts of the 256 most recently used queries', async (t) => {
   const snapshot = new Snapshot();
   const count = (index: number) => snapshot.count({ ...byZone, key: `query-${index}` });
-  const [first, second] = Array.from({ length: 256 }, (_, index) => count(index));
-  t.equal(count(0), first);
+  const [oldPod, second] = Array.from({ length: 256 }, (_, index) => count(index));
+  t.equal(count(0), oldPod);
   count(256);
-  t.equal(count(0), first);
+  t.equal(count(0), oldPod);
   t.not(count(1), second);
 });
 

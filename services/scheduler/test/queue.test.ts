@@ -132,14 +132,14 @@ t.test('a pod that is deleted while it is scheduled is not added again', async (
 t.test('finishing the attempt for a deleted pod does not affect a later pod of that name', async (t) => {
   const { queue, add } = setUp();
   add(pod('db-0'));
-  const first = queue.tryTake();
+  const oldPod = queue.tryTake();
   queue.remove('default/db-0');
   const { metadata, ...rest } = pod('db-0');
   add({ ...rest, metadata: { ...metadata, uid: 'another' } });
   const second = queue.tryTake();
-  if (first === undefined || second === undefined) throw new Error('nothing to take');
-  queue.done(first.info);
-  queue.unschedulable(first, first.info, new Set());
+  if (oldPod === undefined || second === undefined) throw new Error('nothing to take');
+  queue.done(oldPod.info);
+  queue.unschedulable(oldPod, oldPod.info, new Set());
   queue.unschedulable(second, second.info, new Set(['NodeResourcesFit']));
   t.strictSame(queue.sizes, { active: 0, backoff: 0, unschedulable: 1, gated: 0 });
 });
@@ -167,9 +167,9 @@ t.test('activate ends the backoff', async (t) => {
 
 t.test('take() waits for a pod, and returns undefined once the queue is closed', async (t) => {
   const { queue, add } = setUp();
-  const first = queue.take();
+  const firstTake = queue.take();
   add(pod('p'));
-  t.equal((await first)?.info.key, 'default/p');
+  t.equal((await firstTake)?.info.key, 'default/p');
   const second = queue.take();
   queue.close();
   t.equal(await second, undefined);

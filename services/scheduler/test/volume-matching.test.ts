@@ -163,8 +163,8 @@ t.test('pods on a node share a disk only if both are read-only, and never share 
     ];
     const podDisks = [disk('read', true), disk('read', false), disk('written', true), disk('free', false)];
     t.strictSame(
-      podDisks.map((first) =>
-        feasibleNodes(cluster({ nodes, pods }), pod('p', { volumes: [first, disk('own', false)] })),
+      podDisks.map((diskUnderTest) =>
+        feasibleNodes(cluster({ nodes, pods }), pod('p', { volumes: [diskUnderTest, disk('own', false)] })),
       ),
       [readers, 'b', 'b', 'ab'],
     );

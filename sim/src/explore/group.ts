@@ -275,9 +275,9 @@ export class RaftGroup {
   #finishWrite(member: Member): void {
     const { writing } = member;
     if (writing === undefined) return;
-    const [first] = writing.entries;
-    if (first !== undefined)
-      member.entries = [...member.entries.slice(0, first.index - 1), ...writing.entries];
+    const [firstEntry] = writing.entries;
+    if (firstEntry !== undefined)
+      member.entries = [...member.entries.slice(0, firstEntry.index - 1), ...writing.entries];
     member.hardState = writing.hardState ?? member.hardState;
     member.writing = undefined;
     member.raft.persisted(writing);

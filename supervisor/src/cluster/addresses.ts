@@ -72,10 +72,10 @@ export function routedRanges(cluster: ClusterOptions): string[] {
 /** Returns the fewest ranges that cover the pods of hollow nodes. Each node has a /24 from 10.128.0.0 on. */
 export function hollowRanges({ hollowNodes }: Pick<ClusterOptions, 'hollowNodes'>): string[] {
   const ranges: string[] = [];
-  for (let first = 0; first < hollowNodes; ) {
-    const bits = Math.floor(Math.log2(hollowNodes - first));
-    ranges.push(`10.${128 + Math.floor(first / 256)}.${first % 256}.0/${24 - bits}`);
-    first += 2 ** bits;
+  for (let firstNode = 0; firstNode < hollowNodes; ) {
+    const bits = Math.floor(Math.log2(hollowNodes - firstNode));
+    ranges.push(`10.${128 + Math.floor(firstNode / 256)}.${firstNode % 256}.0/${24 - bits}`);
+    firstNode += 2 ** bits;
   }
   return ranges;
 }
@@ -93,6 +93,6 @@ export function withIpv6IfDualStack(
 
 /** Returns the index of the subnet that a cluster with this base port uses. The default port gives 0. */
 export function subnetOf(port: number): number {
-  const spanOf = (first: number) => Math.floor(first / (portSpan + 1));
+  const spanOf = (basePort: number) => Math.floor(basePort / (portSpan + 1));
   return (((spanOf(port) - spanOf(defaultPort)) % subnetCount) + subnetCount) % subnetCount;
 }

@@ -86,8 +86,8 @@ export function reachableAddress(options: ClusterOptions, instance: Instance, po
  */
 export function kubectlAddress(options: ClusterOptions): Address {
   const all = instancesOf(topologyOf(options));
-  const first = (kind: ComponentKind) => all.find(({ description }) => description.kind === kind);
-  const [endpoint, apiserver] = [first('endpoint'), first('apiserver')];
+  const firstOfKind = (kind: ComponentKind) => all.find(({ description }) => description.kind === kind);
+  const [endpoint, apiserver] = [firstOfKind('endpoint'), firstOfKind('apiserver')];
   if (endpoint !== undefined) return reachableAddress(options, endpoint, 'api');
   return apiserver === undefined ? local(options.port) : reachableAddress(options, apiserver, 'secure');
 }

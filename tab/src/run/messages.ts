@@ -92,19 +92,19 @@ export class Messages {
     { from, to, data, sentAtMs, arrivesAtMs, isDatagram }: Flight,
   ): PendingMessage | null {
     const frames = [...decodeFrames(data)].filter(({ frame }) => 'message' in frame || 'error' in frame);
-    const [first] = frames;
-    if (first === undefined) return null;
+    const [firstFrame] = frames;
+    if (firstFrame === undefined) return null;
     const latestMs = this.#cluster.simulation.startMs + sentAtMs;
     const label =
-      first.frame.type === 'datagram'
-        ? describeRaftMessage(first.frame.method, first.frame.message)
+      firstFrame.frame.type === 'datagram'
+        ? describeRaftMessage(firstFrame.frame.method, firstFrame.frame.message)
         : this.#cluster
             .telemetryOf(from)
             ?.messages.recent()
             .findLast(
-              (record) => record.to === to && record.bytes === first.bytes && record.timeMs <= latestMs,
+              (record) => record.to === to && record.bytes === firstFrame.bytes && record.timeMs <= latestMs,
             );
-    const { kind, key } = label ?? { kind: first.frame.type, key: '' };
+    const { kind, key } = label ?? { kind: firstFrame.frame.type, key: '' };
     const more = frames.length > 1 ? ` and ${frames.length - 1} more` : '';
     const fields = { id, from, to, bytes: data.length, sentAtMs, arrivesAtMs, isDatagram };
     return { ...fields, kind, key: key + more, ...(isDatagram && { raft: parseRaftLabel(key) }) };

@@ -10,7 +10,7 @@ export const defaultServer = 'https://kubernetes.default.svc';
 export const ownUser = 'kubernetes-admin';
 const kubeconfigPath = '/.kube/config';
 
-export const firstKubeconfig = `apiVersion: v1
+export const defaultKubeconfig = `apiVersion: v1
 clusters:
 - cluster:
     server: ${defaultServer}
@@ -42,7 +42,7 @@ export class Kubeconfig {
     this.path = pathOf(task, task.env.get('KUBECONFIG') || kubeconfigPath);
     try {
       const fields = parseYaml(
-        task.system.files.read(this.path) ?? (this.path === kubeconfigPath ? firstKubeconfig : ''),
+        task.system.files.read(this.path) ?? (this.path === kubeconfigPath ? defaultKubeconfig : ''),
       );
       this.fields = isObject(fields) ? fields : { apiVersion: 'v1', kind: 'Config' };
     } catch (error) {

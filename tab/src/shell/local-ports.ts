@@ -3,7 +3,7 @@ import { ConnectError, type Server } from '../pods/network/contract.js';
 import type { System, Task } from '../pods/system/contract.js';
 import { onAbort } from '../pods/system/task.js';
 
-const firstFreePort = 40_000;
+const dynamicPortBase = 40_000;
 
 interface Listener {
   readonly http: NonNullable<Server['http']>;
@@ -19,7 +19,7 @@ export class LocalPorts {
    * same port is stopped, because tutorials assume that the user has stopped it in its own terminal.
    */
   listen({ signal }: Task, requestedPort: number, listener: Listener): number {
-    const port = requestedPort || Math.max(firstFreePort, ...this.#listeners.keys()) + 1;
+    const port = requestedPort || Math.max(dynamicPortBase, ...this.#listeners.keys()) + 1;
     this.#listeners.get(port)?.stop();
     this.#listeners.set(port, listener);
     onAbort(signal, () => this.#listeners.get(port) === listener && this.#listeners.delete(port));

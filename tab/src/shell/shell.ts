@@ -18,7 +18,7 @@ import {
 } from '../pods/system/task.js';
 import { complete } from './complete.js';
 import { help } from './help.js';
-import { firstKubeconfig } from './kubeconfig.js';
+import { defaultKubeconfig } from './kubeconfig.js';
 import { kubectl } from './kubectl.js';
 import { kubelab } from './kubelab.js';
 import { LocalPorts } from './local-ports.js';
@@ -69,7 +69,7 @@ export function startShell(context: ShellEnvironment): Shell {
   const ports = new LocalPorts();
   // These folders are on a disk of their own, which the dashboard's editor does not list.
   const node = {
-    disk: new Map([['.kube/config', firstKubeconfig]]),
+    disk: new Map([['.kube/config', defaultKubeconfig]]),
     mounts: ['/.kube', '/tmp'].map((path) => ({ containerPath: path, hostPath: path })),
   };
   const history: string[] = [];

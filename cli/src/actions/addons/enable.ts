@@ -27,7 +27,7 @@ export async function enable(
   name: AddonName,
   options: EnableOptions,
 ): Promise<void> {
-  const { usesGatewayApi = false, ranWith, firstStep } = catalogue[name];
+  const { usesGatewayApi = false, ranWith, usageHint } = catalogue[name];
   if (options.definitions !== undefined && !usesGatewayApi)
     throw new UsageError(`${name} needs no CRDs; omit --definitions`, 2);
   await withApi(host, dataDirectory, async (client, inContainers) => {
@@ -47,7 +47,7 @@ export async function enable(
       return host.terminal.print(`${name} is enabled; 'kubelab addons list' shows when it is ready.`);
     await untilReady(host, client, { name, addonObjects, timeoutMs: options.timeout });
     host.terminal.print(`${name} is ready: ${await urlOrHint(host, client, name, inContainers)}`);
-    host.terminal.print(firstStep);
+    host.terminal.print(usageHint);
   });
 }
 

@@ -51,9 +51,9 @@ export async function chaosReport(
         continue;
       }
       const { injectedAtMs } = record;
-      const [first, ...rest] = report.text;
+      const [headline, ...rest] = report.text;
       return print({ ...report, injectedAtMs }, [
-        `${first} (fault ${id}, ${dateText(injectedAtMs)})`,
+        `${headline} (fault ${id}, ${dateText(injectedAtMs)})`,
         ...rest,
       ]);
     }

@@ -43,14 +43,14 @@ async function follow(
   host: CommandHost,
   client: WireClient,
   options: VerdictOptions,
-  first: VerdictReport,
+  initialReport: VerdictReport,
 ): Promise<VerdictReport> {
   const stream = client.openStream(
     liveMethods.follow,
     { head: {}, payload: noBytes },
     { deadlineMs: Number.POSITIVE_INFINITY },
   );
-  let last = first;
+  let last = initialReport;
   let interrupted = false;
   host.onInterrupt(async () => {
     interrupted = true;
@@ -164,8 +164,8 @@ export function verdictLines(terminal: Terminal, report: VerdictReport): string[
 
 /** Formats the report of a fault as text. */
 export function reportLines(text: readonly string[]): string[] {
-  const [first = '', ...rest] = text;
-  return [first, ...rest.map((line) => `  ${line}`)];
+  const [headline = '', ...rest] = text;
+  return [headline, ...rest.map((line) => `  ${line}`)];
 }
 
 export function reportOf(head: unknown): VerdictReport {

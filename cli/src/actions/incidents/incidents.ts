@@ -43,11 +43,11 @@ export async function incidents(
     throw new UsageError(`cannot save ${path}: there is no folder ${dirname(path)}`);
   const print = async (history: HistoryClient): Promise<void> => {
     if (id === undefined && !follow) return list(host, history, output);
-    const first = await history.query<Incident>('incident', {
+    const initialIncident = await history.query<Incident>('incident', {
       id: id ?? (await nextIncident(host, history)),
     });
-    const incident = follow ? await printLive(host, history, first, options) : first;
-    const requestedId = first.requestedId ?? incident.requestedId;
+    const incident = follow ? await printLive(host, history, initialIncident, options) : initialIncident;
+    const requestedId = initialIncident.requestedId ?? incident.requestedId;
     if (requestedId !== undefined)
       terminal.progress(`incident ${requestedId} was merged into incident ${incident.id}`);
     printWarnings(terminal, incident.freshness, output);
@@ -111,15 +111,15 @@ async function list({ terminal }: CommandHost, history: HistoryClient, output: s
 function printLive(
   host: CommandHost,
   history: HistoryClient,
-  first: Incident,
+  initialIncident: Incident,
   { output, all }: IncidentsOptions,
 ): Promise<Incident> {
   const { terminal } = host;
-  if (output === 'text') terminal.print(titleLine(terminal, first));
-  return followIncident(host, history, first, (row) => {
+  if (output === 'text') terminal.print(titleLine(terminal, initialIncident));
+  return followIncident(host, history, initialIncident, (row) => {
     const step = all ? row.step : withoutRuleNames(row.step);
     const lines =
-      output === 'json' ? [JSON.stringify(row.step)] : stepLines(terminal, first, { ...row, step });
+      output === 'json' ? [JSON.stringify(row.step)] : stepLines(terminal, initialIncident, { ...row, step });
     for (const line of lines) terminal.print(line);
   });
 }

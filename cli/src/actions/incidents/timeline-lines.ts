@@ -143,14 +143,14 @@ export function stepLines(
   }
   const waited = wait && `${waitText(wait)} ${wait.setting} ${settingText(wait)}`;
   const more = folded.length === 0 ? undefined : `and ${foldedText(folded, startMs)}`;
-  const [first, ...rest] = [
+  const [firstLine, ...rest] = [
     ...painted,
     ...wrapText(width, waited).map((text) => styled(terminal, 'yellow', text)),
     ...wrapText(width, more).map((text) => styled(terminal, 'dim', text)),
   ];
   const who = componentName(terminal, step.instance, widths.who);
   return [
-    `${styled(terminal, step.isMain ? 'bold' : 'dim', prefix)}  ${who}  ${first}`,
+    `${styled(terminal, step.isMain ? 'bold' : 'dim', prefix)}  ${who}  ${firstLine}`,
     ...rest.map((text) => `${' '.repeat(widths.indent)}${text}`),
   ];
 }

@@ -32,11 +32,11 @@ export async function traceReplay(host: CommandHost, options: ReplayOptions): Pr
   const player = new Player(host.terminal, header.startedAtMs, { ...options, routine });
   const { clock, timers } = host.world;
   const beganMs = clock.monotonicMs();
-  const [first] = entries;
+  const [firstEntry] = entries;
   for (const entry of entries) {
     const lines = player.lines(entry);
     if (lines.length === 0) continue;
-    const dueMs = beganMs + (entry.t - (first?.t ?? 0)) / options.speed;
+    const dueMs = beganMs + (entry.t - (firstEntry?.t ?? 0)) / options.speed;
     const waitMs = dueMs - clock.monotonicMs();
     if (waitMs > batchWindowMs) await pause(timers, waitMs, stop.signal);
     if (stop.signal.aborted) return 0;

@@ -7,13 +7,13 @@ import { componentName } from '../component-text.js';
  * the time, then the total time of each component.
  */
 export function causalPathLines(terminal: Terminal, title: string, path: readonly PathStep[]): string[] {
-  const [first] = path;
-  if (first === undefined) return [];
+  const [firstStep] = path;
+  if (firstStep === undefined) return [];
   const totalMs = path.reduce((sum, { tookMs }) => sum + tookMs, 0);
   const width = Math.max(...path.map(({ span }) => span.instance.length));
   const longestMs = Math.max(...path.map(({ tookMs }) => tookMs), 1);
   const lines = path.map(({ span, tookMs }) => {
-    const offsetText = (span.startMs - first.span.startMs).toFixed(1).padStart(9);
+    const offsetText = (span.startMs - firstStep.span.startMs).toFixed(1).padStart(9);
     const bar = '█'.repeat(Math.round((tookMs / longestMs) * barWidth)).padEnd(barWidth);
     const times = `${styled(terminal, 'dim', offsetText)} ${tookMs.toFixed(1).padStart(8)} ms`;
     const name = styled(terminal, 'bold', span.name);

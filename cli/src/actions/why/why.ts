@@ -131,9 +131,9 @@ function nodeListText(nodes: readonly string[], more: number): string {
  * so a row adds up to its total.
  */
 function scoreLines(terminal: Terminal, { scores, node }: DecisionRecord): string[] {
-  const [first] = scores;
-  if (first === undefined) return [];
-  const heads = first.plugins.map(({ name, weight }) => (weight === 1 ? name : `${name} x${weight}`));
+  const [firstScore] = scores;
+  if (firstScore === undefined) return [];
+  const heads = firstScore.plugins.map(({ name, weight }) => (weight === 1 ? name : `${name} x${weight}`));
   const rows = scores.map((score) => [
     score.node,
     String(score.total),

@@ -13,7 +13,7 @@ interface Addon {
   readonly configMaps?: Readonly<Record<string, readonly string[]>>;
   readonly usesGatewayApi?: boolean;
   /** Printed below the add-on's URL. */
-  readonly firstStep: string;
+  readonly usageHint: string;
 }
 
 /** The add-ons that `kubelab addons enable` can install. Their manifests are in deploy/addons. */
@@ -21,7 +21,7 @@ export const catalogue: Readonly<Record<AddonName, Addon>> = {
   prometheus: {
     description: 'metrics of apiservers, kubelets and annotated pods',
     ranWith: "conda-forge's Prometheus 2.34.0",
-    firstStep:
+    usageHint:
       'Its /targets page lists what it scrapes. To add a pod, set the annotations prometheus.io/scrape and prometheus.io/port.',
   },
   grafana: {
@@ -37,18 +37,18 @@ export const catalogue: Readonly<Record<AddonName, Addon>> = {
         'monitoring/grafana/boards/kubelab-nodes.json',
       ],
     },
-    firstStep: 'Its dashboards are empty unless the prometheus add-on is also enabled.',
+    usageHint: 'Its dashboards are empty unless the prometheus add-on is also enabled.',
   },
   logs: {
     description: 'pod logs: syslog-ng on each node, and VictoriaLogs',
     ranWith: "Debian's syslog-ng 4.8.1 outside of a pod, and VictoriaLogs 1.26.0 built from its source",
-    firstStep: 'Its /select/vmui page accepts queries such as: namespace:default error',
+    usageHint: 'Its /select/vmui page accepts queries such as: namespace:default error',
   },
   traefik: {
     description: 'the Gateway API, with a Gateway for all namespaces',
     ranWith: "conda-forge's Traefik 3.7.1",
     usesGatewayApi: true,
-    firstStep: 'It serves HTTPRoutes with parentRefs: [{ name: traefik, namespace: kube-system }]',
+    usageHint: 'It serves HTTPRoutes with parentRefs: [{ name: traefik, namespace: kube-system }]',
   },
 };
 

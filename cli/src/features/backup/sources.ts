@@ -93,11 +93,11 @@ export async function listVolumes(
     kind === 'etcd-raft' && name === (member ?? name) ? [listen] : [],
   );
   const store = connectStore(host.wireContext('kubelab'), { addresses, tls: knownCluster.tls });
-  const first = Buffer.from(volumesPrefix);
-  const range = { rangeEnd: prefixEnd(first), revision, serializable: true, limit: volumesPerPage };
+  const prefixKey = Buffer.from(volumesPrefix);
+  const range = { rangeEnd: prefixEnd(prefixKey), revision, serializable: true, limit: volumesPerPage };
   const volumes: PersistentVolume[] = [];
   try {
-    for (let key = first; ; ) {
+    for (let key = prefixKey; ; ) {
       const { kvs, more } = await store.range({ key, ...range });
       volumes.push(...kvs.flatMap(({ value }) => parseStoredObject<PersistentVolume>(value) ?? []));
       const last = kvs.at(-1);

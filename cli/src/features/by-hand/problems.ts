@@ -79,9 +79,9 @@ export function dependencyProblem(
 ): string | undefined {
   for (const kind of kinds) {
     const all = facts.components.filter((component) => component.kind === kind);
-    const [first] = all;
-    if (first !== undefined && !all.some(isRunning))
-      return `${dependent} needs ${kind === 'etcd-raft' ? 'etcd' : `an ${kind}`}, which is not running: '${restartCommand(first)}'`;
+    const [firstInstance] = all;
+    if (firstInstance !== undefined && !all.some(isRunning))
+      return `${dependent} needs ${kind === 'etcd-raft' ? 'etcd' : `an ${kind}`}, which is not running: '${restartCommand(firstInstance)}'`;
   }
   return kinds.length === 0 ? undefined : quorumProblem(facts);
 }

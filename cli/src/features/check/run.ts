@@ -222,8 +222,8 @@ export class Check {
    * keys. All begin with the first revision of this check.
    */
   async #startWatchers(stop: AbortSignal): Promise<Promise<void>[]> {
-    const first = this.#connectStore('first');
-    const { header } = await first.range({ key: new TextEncoder().encode(this.#prefix), countOnly: true });
+    const store = this.#connectStore('first');
+    const { header } = await store.range({ key: new TextEncoder().encode(this.#prefix), countOnly: true });
     const dependencies = {
       world: this.#world,
       recorder: this.#recorder,

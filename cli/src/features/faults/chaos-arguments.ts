@@ -19,11 +19,11 @@ import { UsageError } from '@kubelab/terminal';
  * with their options, to a fault. Throws UsageError.
  */
 export function parseFaultArguments(words: readonly string[], options: FaultOptions): Fault {
-  const [first = '', ...rest] = words;
-  const kind = canonicalName(faultKinds, first);
+  const [faultName = '', ...rest] = words;
+  const kind = canonicalName(faultKinds, faultName);
   if (kind !== 'api') refuseApiOptions(options);
   try {
-    const type = typeNamed(first);
+    const type = typeNamed(faultName);
     const fields = { kind: type.kind, ...type.command.fields(rest, options), duration: options.duration };
     const given = Object.entries(fields).filter(([, value]) => value !== undefined);
     return parseFault(Object.fromEntries(given), type.kind === kind ? kind : 'fault');
@@ -38,9 +38,9 @@ export function parseFaultArguments(words: readonly string[], options: FaultOpti
  * may pass them. In all other cases, throws UsageError.
  */
 export function ignoredFlags(words: readonly string[], options: FaultOptions): string[] {
-  const [first = '', ...rest] = words;
+  const [faultName = '', ...rest] = words;
   const fault = parseFaultArguments(words, options);
-  const { command } = typeNamed(first);
+  const { command } = typeNamed(faultName);
   const isolatesNodes = fault.kind === 'isolate' && parsePlacementTarget(fault.target)?.is !== 'pods';
   const implied = ['duration', ...(isolatesNodes || fault.kind === 'powerOff' ? ['wholeNode'] : [])];
   const fieldsWith = (given: FaultOptions) => JSON.stringify(command.fields(rest, given));

@@ -65,7 +65,7 @@ async function engineAccess(
 async function tlsOfKubeconfig(host: CommandHost, file: string): Promise<TlsMaterial> {
   const path = host.resolvePath(file);
   const config = parseUserFile(path, await readUserBytes(host.world.disk, path), parseFirstDocument);
-  const first = (list: string, part: string): Readonly<Record<string, unknown>> => {
+  const firstEntry = (list: string, part: string): Readonly<Record<string, unknown>> => {
     const all: unknown = isRecord(config) ? config[list] : undefined;
     const [entry]: unknown[] = Array.isArray(all) ? all : [];
     const value = isRecord(entry) ? entry[part] : undefined;
@@ -75,9 +75,9 @@ async function tlsOfKubeconfig(host: CommandHost, file: string): Promise<TlsMate
     if (typeof value === 'string') return Buffer.from(value, 'base64').toString();
     throw new UsageError(`${path} has no ${field}: use the kubeconfig that kubelab wrote`);
   };
-  const user = first('users', 'user');
+  const user = firstEntry('users', 'user');
   return {
-    caPem: pem(first('clusters', 'cluster')['certificate-authority-data'], 'certificate-authority-data'),
+    caPem: pem(firstEntry('clusters', 'cluster')['certificate-authority-data'], 'certificate-authority-data'),
     certPem: pem(user['client-certificate-data'], 'client-certificate-data'),
     keyPem: pem(user['client-key-data'], 'client-key-data'),
     identity: { commonName: 'kubernetes-admin', organizations: [] },

@@ -38,17 +38,17 @@ export async function nextIncident(host: Host, history: HistoryClient): Promise<
 export async function followIncident(
   host: Host,
   history: HistoryClient,
-  first: Incident,
+  initialIncident: Incident,
   show: (row: TimelineRow) => void,
 ): Promise<Incident> {
   const shown: IncidentStep[] = [];
   // The main causal chain is not known while the incident is ongoing, because each step can change it.
-  const isMainChainKnown = first.state !== 'ongoing';
+  const isMainChainKnown = initialIncident.state !== 'ongoing';
   const warn = delayWarner(host);
   for (
-    let incident = first;
+    let incident = initialIncident;
     ;
-    incident = await queryAfterPause(host, history, 'incident', { id: first.id })
+    incident = await queryAfterPause(host, history, 'incident', { id: initialIncident.id })
   ) {
     const numbers = new Map<number, number>();
     const unmatched = new Set(shown);

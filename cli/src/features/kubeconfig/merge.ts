@@ -101,8 +101,8 @@ export function currentContext(text: string): string | undefined {
 /** Reads the first cluster and user of the kubeconfig that kubelab wrote. */
 export function entryOf(name: string, kubeconfig: string): KubeconfigEntry {
   const document = parseKubeconfig(kubeconfig);
-  const first = (list: string, field: string) => fieldOf(document.items(list)[0], field);
-  return { name, cluster: first('clusters', 'cluster'), user: first('users', 'user') };
+  const firstItemField = (list: string, field: string) => fieldOf(document.items(list)[0], field);
+  return { name, cluster: firstItemField('clusters', 'cluster'), user: firstItemField('users', 'user') };
 }
 
 function parseKubeconfig(text: string): YamlEditor {

@@ -76,8 +76,8 @@ export async function withChangeSession(
 }
 
 export function parseChangeState(text = ''): ChangeState | undefined {
-  const [first, second, ...names] = text.split('.');
-  const action = (['add', 'remove', 'replace', 'finish'] as const).find((known) => known === first);
+  const [actionText, second, ...names] = text.split('.');
+  const action = (['add', 'remove', 'replace', 'finish'] as const).find((known) => known === actionText);
   const stage = (['follow', 'leave', 'followed'] as const).find((known) => known === second);
   return action && stage && { action, stage, names };
 }

@@ -71,10 +71,10 @@ function countText(
 }
 
 function compareFields(expected: readonly State[], actual: State, object: string): Difference[] {
-  const [first = new Set<string>(), second = first] = expected.map(
+  const [firstPaths = new Set<string>(), second = firstPaths] = expected.map(
     (state) => new Set(state.fields(object).keys()),
   );
-  const randomKeys = randomPrefixes(first, second);
+  const randomKeys = randomPrefixes(firstPaths, second);
   return pathsOf([...expected, actual], object).flatMap((path): Difference[] => {
     const values = expected.map((state) => state.fields(object).get(path));
     const actualValue = actual.fields(object).get(path);
@@ -128,14 +128,14 @@ function compareRandomValues(
     const values = references.map((run) => valueAt(run, location) ?? '');
     if (isConstant(values) || !values.every((value) => distinctive.test(value))) continue;
     const key = values.join('\n');
-    const first = firstLocations.get(key) ?? location;
-    firstLocations.set(key, first);
-    if (location.moment === 'before' || valueAt(actual, first) === valueAt(actual, location)) continue;
+    const firstLocation = firstLocations.get(key) ?? location;
+    firstLocations.set(key, firstLocation);
+    if (location.moment === 'before' || valueAt(actual, firstLocation) === valueAt(actual, location)) continue;
     const { object, path } = location;
     const text =
-      first.moment === 'before'
+      firstLocation.moment === 'before'
         ? 'has a new value; without faults it keeps the value from the previous step'
-        : `differs from ${first.object} ${first.path}; without faults they are equal`;
+        : `differs from ${firstLocation.object} ${firstLocation.path}; without faults they are equal`;
     differences.push({ in: 'match', object, path, text: `${object} ${path} ${text}` });
   }
   return differences;

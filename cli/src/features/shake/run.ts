@@ -325,10 +325,10 @@ class ScenarioRun {
   #isAsExpected(): boolean {
     if (this.#injector !== undefined) return this.#differences().length === 0;
     const { step, changes } = this.#recorder;
-    const first = this.#baseline.runs[0]?.entries.filter(
+    const firstRunChanges = this.#baseline.runs[0]?.entries.filter(
       (entry) => entry.step === step && entry.is === 'change',
     );
-    return first !== undefined && changes >= first.length;
+    return firstRunChanges !== undefined && changes >= firstRunChanges.length;
   }
 
   #differences(): Difference[] {

@@ -129,12 +129,12 @@ class Search {
         2,
       );
     if (failed !== undefined) return;
-    const [first] = this.#baseline.runs;
-    if (!first?.entries.some((entry) => entry.is === 'write' && entry.hadEffect))
+    const [firstRun] = this.#baseline.runs;
+    if (!firstRun?.entries.some((entry) => entry.is === 'write' && entry.hadEffect))
       throw new UsageError(
         withOutput(
           'the operator changed no object in this scenario, so there is nothing to compare; if it is slow, add a wait step',
-          first?.output,
+          firstRun?.output,
         ),
         2,
       );
@@ -148,8 +148,8 @@ class Search {
   }
 
   async #recordBaseline(stages: readonly Stage[]): Promise<Baseline> {
-    const first = await this.#withRun(new Baseline(stages, [], this.#options.ignores));
-    return failedRun(first) === undefined ? this.#withRun(first) : first;
+    const singleRunBaseline = await this.#withRun(new Baseline(stages, [], this.#options.ignores));
+    return failedRun(singleRunBaseline) === undefined ? this.#withRun(singleRunBaseline) : singleRunBaseline;
   }
 
   async #withRun(baseline: Baseline): Promise<Baseline> {
@@ -176,11 +176,11 @@ class Search {
   }
 
   async #judge(plan: Plan): Promise<[Outcome, reason: string]> {
-    const first = await this.#tools.run({ baseline: this.#baseline, plan });
-    const [difference] = first.differences;
-    if (difference === undefined) return withoutDifference(first);
-    if (first.hasFired && this.#failures.has(symptomOf(first.differences)))
-      return this.#recordFailure(plan, first);
+    const firstRun = await this.#tools.run({ baseline: this.#baseline, plan });
+    const [difference] = firstRun.differences;
+    if (difference === undefined) return withoutDifference(firstRun);
+    if (firstRun.hasFired && this.#failures.has(symptomOf(firstRun.differences)))
+      return this.#recordFailure(plan, firstRun);
     // Adds a third baseline run, because two runs can agree by chance on a value that varies.
     this.#thirdRun ??= this.#withRun(this.#baseline).then((extended) => {
       if (failedRun(extended) === undefined) this.#baseline = extended;
@@ -191,9 +191,9 @@ class Search {
       plan,
       timeoutFactor: confirmationFactor,
     });
-    if (!first.hasFired && second.differences.length === 0) return withoutDifference(second);
-    if (!first.hasFired) return ['inconclusive', `the state differed before the fault: ${difference.text}`];
-    const differences = second.hasFired ? commonDifferences(first.differences, second.differences) : [];
+    if (!firstRun.hasFired && second.differences.length === 0) return withoutDifference(second);
+    if (!firstRun.hasFired) return ['inconclusive', `the state differed before the fault: ${difference.text}`];
+    const differences = second.hasFired ? commonDifferences(firstRun.differences, second.differences) : [];
     if (differences.length > 0) return this.#recordFailure(plan, { ...second, differences });
     return [
       'inconclusive',

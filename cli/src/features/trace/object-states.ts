@@ -142,11 +142,11 @@ async function linksOf({ kept, current, store }: Sources): Promise<RevisionLink[
   if (store === undefined || current === undefined || kept.records[0]?.resource === 'leases') return links;
   let remainingReads = storedMax;
   /**
-   * Inserts the revision `first` and its predecessors from etcd, until it reaches a revision that is already
+   * Inserts the revision `newestEntry` and its predecessors from etcd, until it reaches a revision that is already
    * in `links`.
    */
-  const insert = async (first: KeyValue | null | undefined, index: number) => {
-    for (let kv = first; kv && remainingReads > 0; remainingReads -= 1) {
+  const insert = async (newestEntry: KeyValue | null | undefined, index: number) => {
+    for (let kv = newestEntry; kv && remainingReads > 0; remainingReads -= 1) {
       const { modRevision: revision, version } = kv;
       const existingLink = links.findLast((link) => link.revision === revision);
       if (existingLink !== undefined) {

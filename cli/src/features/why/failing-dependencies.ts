@@ -99,11 +99,11 @@ async function edgesOf(evidence: LiveEvidence, all: readonly Pod[]): Promise<Edg
   const pods = new Map(
     all.filter((pod) => !isFinished(pod) && !pod.metadata.deletionTimestamp).map((pod) => [keyOf(pod), pod]),
   );
-  const [first] = pods.values();
-  if (first === undefined) return [];
+  const [firstPod] = pods.values();
+  if (firstPod === undefined) return [];
   const edges: Edge[] = [];
   for (const { clientPod, kind, server: key, port, timeMs } of await evidence.dependencies(
-    refOf(first).namespace,
+    refOf(firstPod).namespace,
   )) {
     const client = pods.get(clientPod);
     // An earlier pod of the same name may have had other settings.
@@ -113,10 +113,10 @@ async function edgesOf(evidence: LiveEvidence, all: readonly Pod[]): Promise<Edg
     const ports = kind === 'Service' ? (await get(evidence, kind, server))?.spec?.ports : undefined;
     edges.push({ client, server, port: ports?.find((listed) => (listed.name ?? '') === port), timeMs });
   }
-  for (const service of await servicesNamedBy(evidence, first)) {
+  for (const service of await servicesNamedBy(evidence, firstPod)) {
     const server: Target = { ...refOf(service), kind: 'Service' };
     if (edges.every((edge) => nameOf(edge.server) !== nameOf(server)))
-      edges.push({ client: first, server, port: undefined, timeMs: undefined });
+      edges.push({ client: firstPod, server, port: undefined, timeMs: undefined });
   }
   return edges.filter(({ server }) => !systemServiceKeys.includes(`${server.namespace}/${server.name}`));
 }

@@ -51,7 +51,7 @@ export function findSource(
   index: PolicyIndex,
   { from, namespace }: { readonly from: string; readonly namespace: string },
 ): Source {
-  const [name = '', first] = from.split('/').reverse();
+  const [name = '', prefix] = from.split('/').reverse();
   if (isIngress(from) && !isPodNamed(objects.pods, from)) {
     const ingress = findNamed(objects.ingresses, { what: 'ingress', name, namespace });
     return {
@@ -63,8 +63,8 @@ export function findSource(
       usual: { name: `the backends of ${namespace}/${name}`, targets: targetsOf(ingress) },
     };
   }
-  const isKind = first === undefined || ['pod', 'pods', 'po'].includes(first);
-  const pod = findNamed(objects.pods, { what: 'pod', name, namespace: isKind ? namespace : first });
+  const isKind = prefix === undefined || ['pod', 'pods', 'po'].includes(prefix);
+  const pod = findNamed(objects.pods, { what: 'pod', name, namespace: isKind ? namespace : prefix });
   const { phase = 'Pending' } = pod.status ?? {};
   return {
     name: `${pod.metadata.namespace}/${name}`,

@@ -87,12 +87,12 @@ async function send(session: Session, subject: Subject, changes: readonly Change
     recorded: verb.recorded,
     unordered: sample.unordered === true,
   };
-  const first = await session.request({
+  const baselineResponse = await session.request({
     ...verb.request([]),
     label: title,
     select: (response) => outcomeOf(response, context),
   });
-  const usual = fieldsOf(first.body, text);
+  const usual = fieldsOf(baselineResponse.body, text);
   for (const change of changes.filter(verb.takes)) {
     const value = JSON.stringify(change.value) ?? 'missing';
     await session.request({

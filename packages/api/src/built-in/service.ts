@@ -46,7 +46,7 @@ export const service: BuiltInKind = {
 };
 
 /** Lists the first three items and counts the rest: `a,b,c + 2 more...` */
-function firstThree(all: readonly string[]): string {
+function abbreviateList(all: readonly string[]): string {
   const shown = all.slice(0, 3).join(',');
   return all.length > 3 ? `${shown} + ${all.length - 3} more...` : shown;
 }
@@ -59,7 +59,7 @@ function endpointsText({ subsets = [] }: Endpoints): string {
           addresses.map(({ ip }) => `${ip.includes(':') ? `[${ip}]` : ip}:${port}`),
         ),
   );
-  return subsets.length === 0 ? none : firstThree(all);
+  return subsets.length === 0 ? none : abbreviateList(all);
 }
 
 export const endpoints: BuiltInKind = {
@@ -74,11 +74,11 @@ export const endpoints: BuiltInKind = {
 };
 
 function sliceEndpoints({ endpoints = [] }: EndpointSlice): string {
-  return firstThree(endpoints.flatMap(({ addresses }) => addresses)) || '<unset>';
+  return abbreviateList(endpoints.flatMap(({ addresses }) => addresses)) || '<unset>';
 }
 
 function slicePorts({ ports = [] }: EndpointSlice): string {
-  return firstThree(ports.map(({ port, name }) => String(port ?? name ?? '*'))) || '<unset>';
+  return abbreviateList(ports.map(({ port, name }) => String(port ?? name ?? '*'))) || '<unset>';
 }
 
 export const endpointSlice: BuiltInKind = {

@@ -266,8 +266,8 @@ class Checker {
     const range = this.mapping.resolve(this.typeOf(fold.range));
     const accumulator = this.typeOf(fold.init);
     this.#locals.push([fold.accumulator, accumulator]);
-    const [first, second] = this.#elements(fold.range.at, range, fold.variable2 !== undefined);
-    this.#locals.push([fold.variable, first]);
+    const [firstType, second] = this.#elements(fold.range.at, range, fold.variable2 !== undefined);
+    this.#locals.push([fold.variable, firstType]);
     if (fold.variable2 !== undefined) this.#locals.push([fold.variable2, second]);
     this.#require(fold.condition, types.bool);
     this.#require(fold.step, accumulator);
@@ -284,12 +284,12 @@ class Checker {
 
   /** The types of the variables of a comprehension. */
   #elements(at: number, range: Type, hasTwoVariables: boolean): readonly [Type, Type] {
-    const [first = types.dyn, second = types.dyn] = range.params;
+    const [firstType = types.dyn, second = types.dyn] = range.params;
     switch (range.kind) {
       case 'list':
-        return hasTwoVariables ? [types.int, first] : [first, first];
+        return hasTwoVariables ? [types.int, firstType] : [firstType, firstType];
       case 'map':
-        return [first, second];
+        return [firstType, second];
       case 'dyn':
       case 'error':
       case 'param':

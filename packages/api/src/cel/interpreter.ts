@@ -243,9 +243,9 @@ class Planner {
     return (run) => {
       const elements = elementsOf(range(run), variable2 !== undefined);
       const { locals } = run;
-      const first = init(run);
+      const initialValue = init(run);
       // A list literal is recreated for each evaluation, so it can grow in place.
-      locals[slot] = first;
+      locals[slot] = initialValue;
       for (const [element, element2] of elements) {
         locals[slot + 1] = element;
         if (variable2 !== undefined) locals[slot + 2] = element2;
@@ -318,12 +318,12 @@ function append(list: Step, item: Step): Step {
 /** `false && error` and `error && false` are false. `deciding` is the value that decides the result alone. */
 function logical(left: Step, right: Step, deciding: boolean): Step {
   return (run) => {
-    const first = valueOrFailure(() => left(run));
-    if (first === deciding) return deciding;
+    const leftValue = valueOrFailure(() => left(run));
+    if (leftValue === deciding) return deciding;
     const second = right(run);
     if (second === deciding) return deciding;
-    if (first instanceof Failure) throw first.error;
-    if (typeof first !== 'boolean' || typeof second !== 'boolean') throw noOverload();
+    if (leftValue instanceof Failure) throw leftValue.error;
+    if (typeof leftValue !== 'boolean' || typeof second !== 'boolean') throw noOverload();
     return !deciding;
   };
 }
@@ -339,11 +339,11 @@ function conditional(condition: Step, yes: Step, no: Step): Step {
 /** Implements `or` and `orValue`. `other` is evaluated only if the optional is absent. */
 function alternative(optional: Step, other: Step, isValue: boolean): Step {
   return (run) => {
-    const first = optional(run);
+    const receiver = optional(run);
     run.charge(1);
-    if (!(first instanceof Optional)) throw noOverload();
-    if (first.value === undefined) return other(run);
-    return isValue ? first.value : first;
+    if (!(receiver instanceof Optional)) throw noOverload();
+    if (receiver.value === undefined) return other(run);
+    return isValue ? receiver.value : receiver;
   };
 }
 

@@ -137,20 +137,20 @@ class Parser {
   }
 
   #unary(): Expr {
-    const first = this.#token;
+    const firstToken = this.#token;
     if (!this.#is('!') && !this.#is('-')) return this.#member(this.#primary());
     const after = this.#tokens[this.#next + 1];
-    if (first.text === '-' && after?.type === 'literal' && isNumber(after.value)) {
+    if (firstToken.text === '-' && after?.type === 'literal' && isNumber(after.value)) {
       this.#take();
       this.#take();
       const value = after.value;
-      return this.#member({ node: 'const', at: first.at, value: -value });
+      return this.#member({ node: 'const', at: firstToken.at, value: -value });
     }
     let count = 0;
-    while (this.#accept(first.text) !== undefined) count += 1;
+    while (this.#accept(firstToken.text) !== undefined) count += 1;
     const operand = this.#is('!') || this.#is('-') ? this.#unary() : this.#member(this.#primary());
     if (count % 2 === 0) return operand;
-    return call(first.at, first.text === '!' ? '!_' : '-_', operand);
+    return call(firstToken.at, firstToken.text === '!' ? '!_' : '-_', operand);
   }
 
   #member(start: Expr): Expr {

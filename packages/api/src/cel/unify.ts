@@ -116,14 +116,14 @@ export function instantiate(type: Type, replacements: Map<string, Type>, mapping
     return boundType;
   }
   const params = type.params.map((param) => instantiate(param, replacements, mapping));
-  const [first = types.dyn, second = types.dyn] = params;
+  const [firstParam = types.dyn, second = types.dyn] = params;
   switch (type.kind) {
     case 'list':
-      return listOf(first);
+      return listOf(firstParam);
     case 'map':
-      return mapOf(first, second);
+      return mapOf(firstParam, second);
     case 'type':
-      return typeOf(first);
+      return typeOf(firstParam);
     case 'opaque':
       return params.length === 0 ? type : opaque(type.name, ...params);
     default:

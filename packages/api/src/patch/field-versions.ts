@@ -95,8 +95,8 @@ export function abandonedFields(
   const kindOf = ({ apiVersion }: VersionedSet) => otherVersion(kind, apiVersion) ?? kind;
   const noOwners = { owned: emptySet, intentFields: emptySet };
   let from = kindOf(last);
-  const [first = merged] = convertObjects(context, [merged], { from: kind, to: from });
-  let remaining = deepClone(first);
+  const [inAppliedVersion = merged] = convertObjects(context, [merged], { from: kind, to: from });
+  let remaining = deepClone(inAppliedVersion);
   removePaths(from.schema, remaining, last.set, noOwners);
   const others = new Set([from, ...owners.map(kindOf)]);
   others.delete(kind);

@@ -304,10 +304,10 @@ function throwConflicts(conflicts: readonly Conflict[]): void {
       ),
   );
   if (causes.length === 0) return;
-  const [first] = causes;
+  const [firstCause] = causes;
   const text =
-    causes.length === 1 && first !== undefined
-      ? `Apply failed with 1 conflict: ${first.message}: ${first.field}`
+    causes.length === 1 && firstCause !== undefined
+      ? `Apply failed with 1 conflict: ${firstCause.message}: ${firstCause.field}`
       : `Apply failed with ${causes.length} conflicts: ${groupedText(causes)}`;
   throw apiError('Conflict', text, {
     details: { causes: causes.map((cause) => ({ reason: 'FieldManagerConflict', ...cause })) },

@@ -99,9 +99,9 @@ function mergeField(
   if (mergeKey !== undefined) return mergeList(field, mergeKey, list, value, order);
   assertInOrder(value, order, undefined);
   const all = [...list, ...value];
-  const first = positionsIn(all, undefined);
+  const firstIndexOf = positionsIn(all, undefined);
   return sortMergedList(
-    all.filter((item, at) => first(item) === at),
+    all.filter((item, at) => firstIndexOf(item) === at),
     order ?? value,
     list,
     undefined,

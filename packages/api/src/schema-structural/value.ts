@@ -123,20 +123,20 @@ function checkAlternatives(schema: Schema, value: unknown, path: string, result:
   const anyOf = schema.anyOf ?? [];
   if (anyOf.length > 0) {
     const results = anyOf.map((branch) => check(branch, value, path, undefined));
-    const first = results.find((outcome) => outcome.errors.length === 0);
-    if (first === undefined) errors.push(compositeError(path, 'must validate at least one schema (anyOf)'));
-    add(result, first ?? bestMatch(results));
+    const firstValid = results.find((outcome) => outcome.errors.length === 0);
+    if (firstValid === undefined) errors.push(compositeError(path, 'must validate at least one schema (anyOf)'));
+    add(result, firstValid ?? bestMatch(results));
   }
   if (oneOf.length > 0) {
     const results = oneOf.map((branch) => check(branch, value, path, undefined));
     const valid = results.filter((outcome) => outcome.errors.length === 0);
-    const [first] = valid;
+    const [firstValid] = valid;
     if (valid.length !== 1) {
       const many = valid.length === 0 ? 'Found none valid' : `Found ${valid.length} valid alternatives`;
       errors.push(compositeError(path, `must validate one and only one schema (oneOf). ${many}`));
     }
-    if (first === undefined) add(result, bestMatch(results));
-    else if (valid.length === 1) add(result, first);
+    if (firstValid === undefined) add(result, bestMatch(results));
+    else if (valid.length === 1) add(result, firstValid);
   }
   if (allOf.length > 0) {
     const results = allOf.map((branch) => check(branch, value, path, undefined));

@@ -118,9 +118,9 @@ class Parser {
   #values(): string[] {
     const open = this.take();
     if (open.type !== '(') throw parseError(`${foundText(open)} expected: '('`);
-    const first = this.peek();
-    if (![')', ',', 'identifier'].includes(first.type))
-      throw parseError(`${foundText(first)}, expected: ',', ')' or identifier`);
+    const firstToken = this.peek();
+    if (![')', ',', 'identifier'].includes(firstToken.type))
+      throw parseError(`${foundText(firstToken)}, expected: ',', ')' or identifier`);
     const values = new Set<string>();
     // Empty strings between commas or next to a parenthesis count as values.
     for (let commas = 0; ; commas += 1) {

@@ -53,8 +53,8 @@ export function labelSelectorText({ matchLabels = {}, matchExpressions = [] }: S
 }
 
 function byKey(a: string, b: string): number {
-  const [first = '', second = ''] = [a, b].map((term) => /[^!= ]+/.exec(term)?.[0]);
-  return Number(first > second) - Number(first < second);
+  const [keyA = '', second = ''] = [a, b].map((term) => /[^!= ]+/.exec(term)?.[0]);
+  return Number(keyA > second) - Number(keyA < second);
 }
 
 function parseOperator(text: string): Requirement['operator'] {

@@ -51,9 +51,9 @@ function ipv6Bits(text: string): bigint {
   const lastGroupStart = text.lastIndexOf(':') + 1;
   const tail = text.slice(lastGroupStart);
   if (tail.includes('.')) return ipv6Bits(`${text.slice(0, lastGroupStart)}0:0`) + ipv4Bits(tail);
-  const [first = [], last = []] = text.split('::').map((half) => (half === '' ? [] : half.split(':')));
-  const zeros = Array.from({ length: 8 - first.length - last.length }, () => '0');
-  return [...first, ...zeros, ...last].reduce((all, group) => all * 65_536n + BigInt(`0x${group}`), 0n);
+  const [leadingGroups = [], last = []] = text.split('::').map((half) => (half === '' ? [] : half.split(':')));
+  const zeros = Array.from({ length: 8 - leadingGroups.length - last.length }, () => '0');
+  return [...leadingGroups, ...zeros, ...last].reduce((all, group) => all * 65_536n + BigInt(`0x${group}`), 0n);
 }
 
 /** Returns the canonical text of an address (RFC 5952). */

@@ -133,9 +133,9 @@ function* portWarnings(ports: readonly Cursor<ContainerPort>[]): Iterable<string
       if (conflict !== undefined) yield `${port.path}: ${conflict} port definition with ${other.path}`;
     }
     if (earlier.length < comparedPortsMax) byNumber.set(`${containerPort}/${protocol}`, [...earlier, port]);
-    const first = byName.get(name)?.path;
-    if (first !== undefined)
-      yield `${port.path}: duplicate port name "${name}" with ${first}, services and probes that select ports by name will use ${first}`;
+    const firstPortPath = byName.get(name)?.path;
+    if (firstPortPath !== undefined)
+      yield `${port.path}: duplicate port name "${name}" with ${firstPortPath}, services and probes that select ports by name will use ${firstPortPath}`;
     else if (name !== '') byName.set(name, port);
   }
 }

@@ -31,8 +31,8 @@ export class YamlOutline {
 
   /** The first document must be a map or empty. */
   constructor(text: string) {
-    const first = firstDocument(text);
-    const { source, events } = checkedEvents(first);
+    const documentText = firstDocument(text);
+    const { source, events } = checkedEvents(documentText);
     let masked = '';
     for (const event of events) {
       if (event.type !== EVENT_SCALAR || event.valueStart < 0) continue;
@@ -41,7 +41,7 @@ export class YamlOutline {
       masked += scalar.replace(/\S(.*\S)?/s, (content) => 'x'.repeat(content.length));
     }
     masked += source.slice(masked.length);
-    this.source = source + text.slice(first.length);
+    this.source = source + text.slice(documentText.length);
     this.syntax = masked.replace(/#[^\r\n]*/g, (comment) => ' '.repeat(comment.length));
     const [, root] = events;
     this.root =

@@ -55,8 +55,8 @@ t.test('a managedFields entry lists the applied fields in the FieldsV1 format', 
 });
 
 t.test('two managers that apply the same value share the field without a conflict', async (t) => {
-  const first = apply(configMapKind, 'one', undefined, config({ a: '1', b: '2' }));
-  const second = apply(configMapKind, 'two', first, config({ a: '1' }));
+  const afterFirst = apply(configMapKind, 'one', undefined, config({ a: '1', b: '2' }));
+  const second = apply(configMapKind, 'two', afterFirst, config({ a: '1' }));
   t.strictSame(second.data, { a: '1', b: '2' });
   t.strictSame(fieldsOf(second, 'one'), { 'f:data': { 'f:a': {}, 'f:b': {} } });
   t.strictSame(fieldsOf(second, 'two'), { 'f:data': { 'f:a': {} } });
@@ -65,8 +65,8 @@ t.test('two managers that apply the same value share the field without a conflic
 });
 
 t.test('a field that its only manager leaves out is removed', async (t) => {
-  const first = apply(configMapKind, 'one', undefined, config({ a: '1', b: '2' }, { labels: { x: 'y' } }));
-  const second = apply(configMapKind, 'one', first, config({ a: '1' }));
+  const afterFirst = apply(configMapKind, 'one', undefined, config({ a: '1', b: '2' }, { labels: { x: 'y' } }));
+  const second = apply(configMapKind, 'one', afterFirst, config({ a: '1' }));
   t.strictSame(second.data, { a: '1' });
   t.notOk('x' in (second.metadata.labels ?? {}));
 });
@@ -91,9 +91,9 @@ t.test('a struct that its only manager omits is removed with its defaults', asyn
 });
 
 t.test('changing the field of another manager is a conflict that names manager and field', async (t) => {
-  const first = apply(deploymentKind, 'one', undefined, deployment({ replicas: 1 }));
+  const afterFirst = apply(deploymentKind, 'one', undefined, deployment({ replicas: 1 }));
   const { message, causes } = catchConflict(() =>
-    apply(deploymentKind, 'two', first, deployment({ replicas: 2 })),
+    apply(deploymentKind, 'two', afterFirst, deployment({ replicas: 2 })),
   );
   t.equal(message, 'Apply failed with 1 conflict: conflict with "one": .spec.replicas');
   t.strictSame(causes, [
@@ -148,24 +148,24 @@ t.test('a change by another manager since the last client-side apply is a confli
 });
 
 t.test('force takes over fields, and other managers lose them', async (t) => {
-  const first = apply(configMapKind, 'one', undefined, config({ a: '1', b: '2' }));
-  const second = apply(configMapKind, 'two', first, config({ a: '9' }), { force: true });
+  const afterFirst = apply(configMapKind, 'one', undefined, config({ a: '1', b: '2' }));
+  const second = apply(configMapKind, 'two', afterFirst, config({ a: '9' }), { force: true });
   t.strictSame(second.data, { a: '9', b: '2' });
   t.strictSame(fieldsOf(second, 'one'), { 'f:data': { 'f:b': {} } });
   t.strictSame(fieldsOf(second, 'two'), { 'f:data': { 'f:a': {} } });
 });
 
 t.test('an update owns the fields that it changes, and removed fields lose their owner', async (t) => {
-  const first = apply(configMapKind, 'one', undefined, config({ a: '1', b: '2', c: '3' }));
-  const second = update(configMapKind, 'kubectl-edit', first, config({ a: '9', b: '2' }), 1);
+  const afterFirst = apply(configMapKind, 'one', undefined, config({ a: '1', b: '2', c: '3' }));
+  const second = update(configMapKind, 'kubectl-edit', afterFirst, config({ a: '9', b: '2' }), 1);
   t.strictSame(fieldsOf(second, 'one'), { 'f:data': { 'f:b': {} } });
   t.strictSame(fieldsOf(second, 'kubectl-edit'), { 'f:data': { 'f:a': {} } });
   t.strictSame(managers(second), ['one Apply', 'kubectl-edit Update']);
 });
 
 t.test('each item of a map list belongs to the manager that applied it', async (t) => {
-  const first = apply(deploymentKind, 'one', undefined, deployment(containers({ name: 'a', image: 'a' })));
-  const both = apply(deploymentKind, 'two', first, deployment(containers({ name: 'b', image: 'b' })));
+  const afterFirst = apply(deploymentKind, 'one', undefined, deployment(containers({ name: 'a', image: 'a' })));
+  const both = apply(deploymentKind, 'two', afterFirst, deployment(containers({ name: 'b', image: 'b' })));
   const containerNamesOf = (object: KubeObject) => JSON.stringify(object.spec).match(/"name":"\w"/g);
   t.strictSame(containerNamesOf(both), ['"name":"a"', '"name":"b"']);
   const afterRemoval = apply(deploymentKind, 'one', both, deployment({ template: { spec: {} } }));
@@ -173,13 +173,13 @@ t.test('each item of a map list belongs to the manager that applied it', async (
 });
 
 t.test('an item that its first owner abandons keeps only the fields of its other owner', async (t) => {
-  const first = apply(
+  const afterFirst = apply(
     deploymentKind,
     'one',
     undefined,
     deployment(containers({ name: 'a', image: 'a', tty: true })),
   );
-  const second = apply(deploymentKind, 'two', first, deployment(containers({ name: 'a', stdin: true })));
+  const second = apply(deploymentKind, 'two', afterFirst, deployment(containers({ name: 'a', stdin: true })));
   const third = apply(deploymentKind, 'one', second, deployment({ template: { spec: {} } }));
   t.match(third.spec, { template: { spec: { containers: [{ name: 'a', stdin: true }] } } });
   t.notMatch(JSON.stringify(third.spec), /tty|image/);
@@ -187,28 +187,28 @@ t.test('an item that its first owner abandons keeps only the fields of its other
 
 t.test('a port without a protocol matches the live port with the default protocol', async (t) => {
   const ports = (...list: object[]) => ({ metadata: { name: 's' }, spec: { ports: list } });
-  const first = apply(serviceKind, 'one', undefined, ports({ port: 80, protocol: 'TCP', targetPort: 1 }));
-  const second = apply(serviceKind, 'one', first, ports({ port: 80, targetPort: 2 }));
+  const afterFirst = apply(serviceKind, 'one', undefined, ports({ port: 80, protocol: 'TCP', targetPort: 1 }));
+  const second = apply(serviceKind, 'one', afterFirst, ports({ port: 80, targetPort: 2 }));
   t.match(second.spec, { ports: [{ port: 80, targetPort: 2 }] });
   t.equal(JSON.stringify(second.spec).match(/"port":80/g)?.length, 1);
 });
 
 t.test('an atomic list has one owner and is replaced whole', async (t) => {
   const body = (args: string[]) => deployment(containers({ name: 'a', args }));
-  const first = apply(deploymentKind, 'one', undefined, body(['1', '2']));
+  const afterFirst = apply(deploymentKind, 'one', undefined, body(['1', '2']));
   t.match(
-    catchConflict(() => apply(deploymentKind, 'two', first, body(['1']))).message,
+    catchConflict(() => apply(deploymentKind, 'two', afterFirst, body(['1']))).message,
     /containers\[name="a"\]\.args$/,
   );
-  t.match(apply(deploymentKind, 'one', first, body(['3'])).spec, {
+  t.match(apply(deploymentKind, 'one', afterFirst, body(['3'])).spec, {
     template: { spec: { containers: [{ args: ['3'] }] } },
   });
 });
 
 t.test('each value of a set belongs to the manager that applied it', async (t) => {
   const body = (...finalizers: string[]) => config({}, { finalizers });
-  const first = apply(configMapKind, 'one', undefined, body('a/a'));
-  const second = apply(configMapKind, 'two', first, body('b/b'));
+  const afterFirst = apply(configMapKind, 'one', undefined, body('a/a'));
+  const second = apply(configMapKind, 'two', afterFirst, body('b/b'));
   t.strictSame(second.metadata.finalizers, ['a/a', 'b/b']);
   t.strictSame(apply(configMapKind, 'one', second, body()).metadata.finalizers, ['b/b']);
 });
@@ -216,11 +216,11 @@ t.test('each value of a set belongs to the manager that applied it', async (t) =
 t.test('a duplicate key in an applied list is refused', async (t) => {
   const ports = (...list: object[]) => ({ metadata: { name: 's' }, spec: { ports: list } });
   const twice = ports({ port: 80, name: 'a' }, { port: 80, protocol: 'TCP', name: 'b' });
-  const first = apply(serviceKind, 'one', undefined, ports({ port: 80 }));
+  const afterFirst = apply(serviceKind, 'one', undefined, ports({ port: 80 }));
   const text =
     '500 failed to create typed patch object (/s; /v1, Kind=Service): .spec.ports: duplicate entries for key [port=80,protocol="TCP"]';
   t.equal(
-    apiErrorOf(() => apply(serviceKind, 'one', first, twice)),
+    apiErrorOf(() => apply(serviceKind, 'one', afterFirst, twice)),
     text,
   );
   t.equal(
@@ -236,8 +236,8 @@ t.test('a duplicate key in an applied list is refused', async (t) => {
 
 t.test('applying the same object again changes nothing, not even the managedFields timestamp', async (t) => {
   const body = config({ a: '1' });
-  const first = apply(configMapKind, 'one', undefined, body);
-  t.strictSame(apply(configMapKind, 'one', first, body, { minutes: 5 }), first);
-  const changed = apply(configMapKind, 'one', first, config({ a: '2' }), { minutes: 5 });
+  const afterFirst = apply(configMapKind, 'one', undefined, body);
+  t.strictSame(apply(configMapKind, 'one', afterFirst, body, { minutes: 5 }), afterFirst);
+  const changed = apply(configMapKind, 'one', afterFirst, config({ a: '2' }), { minutes: 5 });
   t.equal(changed.metadata.managedFields?.[0]?.time, '2026-01-01T12:05:00Z');
 });

@@ -38,10 +38,10 @@ t.test('the name, the namespace and server-set metadata have no manager', async 
 });
 
 t.test('each subresource has a separate managedFields entry', async (t) => {
-  const first = update(deploymentKind, 'm', undefined, deployment({ replicas: 1 }));
-  const next = structuredClone(first);
+  const afterFirst = update(deploymentKind, 'm', undefined, deployment({ replicas: 1 }));
+  const next = structuredClone(afterFirst);
   next.status = { replicas: 1 };
-  trackUpdate(contextOf(deploymentKind, 'm', 1, 'status'), { ...first, status: {} }, next);
+  trackUpdate(contextOf(deploymentKind, 'm', 1, 'status'), { ...afterFirst, status: {} }, next);
   t.strictSame(
     next.metadata.managedFields?.map((entry) => [entry.subresource, entry.fieldsV1]),
     [
@@ -67,9 +67,9 @@ t.test('managedFields have at most ten updates: the oldest become ancient-change
 });
 
 t.test('empty managedFields remove all owners', async (t) => {
-  const first = apply(configMapKind, 'one', undefined, config({ a: '1' }));
+  const afterFirst = apply(configMapKind, 'one', undefined, config({ a: '1' }));
   for (const managedFields of [[{}], []]) {
-    const cleared = update(configMapKind, 'two', first, config({ a: '1' }, { managedFields }));
+    const cleared = update(configMapKind, 'two', afterFirst, config({ a: '1' }, { managedFields }));
     t.equal(cleared.metadata.managedFields, undefined);
   }
 });
@@ -129,8 +129,8 @@ t.test('long lists with several managers take linear time', async (t) => {
     return { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' }, spec: { containers: [container] } };
   };
   const before = process.cpuUsage();
-  const first = applyIntent({ ...contextOf(podKind, 'a'), force: false }, undefined, podWith('x', 4_000));
-  const second = applyIntent({ ...contextOf(podKind, 'b'), force: true }, first, podWith('y', 4_000, true));
+  const afterFirst = applyIntent({ ...contextOf(podKind, 'a'), force: false }, undefined, podWith('x', 4_000));
+  const second = applyIntent({ ...contextOf(podKind, 'b'), force: true }, afterFirst, podWith('y', 4_000, true));
   const changed = podWith('z', 4_000);
   trackUpdate(contextOf(podKind, 'c'), second, { ...changed, metadata: structuredClone(second.metadata) });
   const last = applyIntent({ ...contextOf(podKind, 'b'), force: true }, second, podWith('y', 1));

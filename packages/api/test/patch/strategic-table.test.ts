@@ -14,10 +14,10 @@ const schemaOf = (name: string): string => {
  * Nests a value, for example in `spec.template`. A path element `0` creates a list with one item named `c`.
  */
 const nestAt = (path: string, value: unknown): object => {
-  const [first = '', ...rest] = path.split('.');
-  if (rest.length === 0) return { [first]: value };
+  const [fieldName = '', ...rest] = path.split('.');
+  if (rest.length === 0) return { [fieldName]: value };
   const inner = nestAt(rest[0] === '0' ? rest.slice(1).join('.') : rest.join('.'), value);
-  return { [first]: rest[0] === '0' ? [{ name: 'c', ...inner }] : inner };
+  return { [fieldName]: rest[0] === '0' ? [{ name: 'c', ...inner }] : inner };
 };
 
 /**

@@ -337,10 +337,10 @@ t.test('defaults are set', async (t) => {
     t.strictSame(object, filled, JSON.stringify([schema, value]));
   }
   const schema = object({ a: { ...preserveUnknown, default: { x: [1] } } });
-  const [first, other] = [{}, {}];
-  applySchemaDefaults(schema, first);
+  const [firstObject, other] = [{}, {}];
+  applySchemaDefaults(schema, firstObject);
   applySchemaDefaults(schema, other);
-  Object.assign(propertiesOf(first).a as object, { x: 2 });
+  Object.assign(propertiesOf(firstObject).a as object, { x: 2 });
   t.strictSame(other, { a: { x: [1] } }, 'objects do not share a default value');
 });
 

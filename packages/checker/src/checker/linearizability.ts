@@ -190,7 +190,7 @@ class Search<State, Operation> {
   }
 
   run(): Order<State, Operation> {
-    let cursor = this.#first();
+    let cursor = this.#firstNode();
     while (this.#remaining > 0) {
       if (this.#seen.size > this.#configurationsMax) return this.#result('undecided');
       // The cursor has reached the return of an operation that is not placed yet, so this order fails.
@@ -202,7 +202,7 @@ class Search<State, Operation> {
         continue;
       }
       const placed = this.#place(cursor - 1);
-      if (placed === 'yes') cursor = this.#first();
+      if (placed === 'yes') cursor = this.#firstNode();
       else if (placed === 'no') cursor = this.#next[cursor] ?? -1;
       else {
         const back = this.#backtrack();
@@ -213,7 +213,7 @@ class Search<State, Operation> {
     return this.#result('linearizable');
   }
 
-  #first(): number {
+  #firstNode(): number {
     return this.#next[0] ?? -1;
   }
 

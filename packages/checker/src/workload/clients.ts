@@ -203,8 +203,8 @@ class Client {
   async #txn(): Promise<void> {
     const { name, world, recorder, workload } = this.#dependencies;
     const group = `${workload.prefix}txn/${this.#group(recorder.txns)}`;
-    const first = world.random.int(3);
-    const keys = [`${group}/${first}`, `${group}/${(first + 1) % 3}`];
+    const firstKeyIndex = world.random.int(3);
+    const keys = [`${group}/${firstKeyIndex}`, `${group}/${(firstKeyIndex + 1) % 3}`];
     const readAtMs = world.clock.monotonicMs();
     const read = await this.#commit(`read ${group}`, [], keys.map(get), [], readAtMs);
     if (typeof read === 'string') return;

@@ -48,9 +48,9 @@ async function fetchCompactRevision(
   channel: GrpcChannel,
   call: CallOptions,
 ): Promise<number> {
-  const first = { key: anyKey, revision: 1, serializable: true, countOnly: true };
+  const readAtRevisionOne = { key: anyKey, revision: 1, serializable: true, countOnly: true };
   try {
-    await channel.unary(kvMethods.range, first, call);
+    await channel.unary(kvMethods.range, readAtRevisionOne, call);
     return 0;
   } catch (error) {
     if (!(error instanceof GrpcError)) throw error;

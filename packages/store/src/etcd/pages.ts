@@ -34,11 +34,11 @@ async function readAll(
 ): Promise<RangeResponse> {
   const keysMax = (request.limit ?? 0) === 0 ? Number.POSITIVE_INFINITY : (request.limit ?? 0);
   const limit = Math.min(keysMax, pageKeys);
-  const first = await read({ ...request, limit });
-  const revision = (request.revision ?? 0) === 0 ? first.header.revision : request.revision;
-  const pages: (readonly KeyValue[])[] = [first.kvs];
-  let received = first.kvs.length;
-  let { more } = first;
+  const firstPage = await read({ ...request, limit });
+  const revision = (request.revision ?? 0) === 0 ? firstPage.header.revision : request.revision;
+  const pages: (readonly KeyValue[])[] = [firstPage.kvs];
+  let received = firstPage.kvs.length;
+  let { more } = firstPage;
   while (more && received < keysMax) {
     const last = pages.at(-1)?.at(-1);
     if (last === undefined) break;
@@ -48,7 +48,7 @@ async function readAll(
     received += page.kvs.length;
     more = page.more;
   }
-  return { ...first, kvs: pages.length === 1 ? first.kvs : pages.flat(), more };
+  return { ...firstPage, kvs: pages.length === 1 ? firstPage.kvs : pages.flat(), more };
 }
 
 function canPage(request: RangeRequest): boolean {

@@ -118,14 +118,14 @@ export class ConnectionJoiner {
    * Removes and returns the DNS queries that the client sent for this Service. The DNS server sees kube-proxy
    * as the sender, so the real client is found through kube-proxy's hop for the query.
    */
-  #takeQueries(first: Hop, service: string): DnsQuery[] {
+  #takeQueries(firstHop: Hop, service: string): DnsQuery[] {
     const [namespace, label = ''] = service.split('/');
     const all = this.#queries.get(label) ?? [];
     const matching = all.filter(({ question: { timeMs }, source }) => {
       const flow = this.#byUpstream.get(source);
       const isBefore =
-        flow !== undefined && flow.startMs <= first.startMs && first.startMs - timeMs < queryWindowMs;
-      return isBefore && clientHostOf(flow) === clientHostOf(first);
+        flow !== undefined && flow.startMs <= firstHop.startMs && firstHop.startMs - timeMs < queryWindowMs;
+      return isBefore && clientHostOf(flow) === clientHostOf(firstHop);
     });
     if (
       !matching.some(({ question }) => question.name.toLowerCase().startsWith(`${label}.${namespace}.svc.`))

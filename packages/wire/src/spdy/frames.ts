@@ -55,14 +55,14 @@ export class FrameReader {
 }
 
 function parseFrame(head: DataView, body: Uint8Array): Frame {
-  const first = head.getUint32(0);
+  const firstWord = head.getUint32(0);
   const fin = (head.getUint8(4) & finFlag) !== 0;
-  if (first < 0x8000_0000) return { type: 'data', stream: first, fin, payload: body };
-  const version = (first >>> 16) & 0x7fff;
+  if (firstWord < 0x8000_0000) return { type: 'data', stream: firstWord, fin, payload: body };
+  const version = (firstWord >>> 16) & 0x7fff;
   if (version !== spdyVersion) throw new SpdyError(`SPDY version ${version}; 3 is spoken`);
   const view = viewOf(body);
   const stream = () => requireLength(body, 4) && view.getUint32(0) & 0x7fff_ffff;
-  switch (first & 0xffff) {
+  switch (firstWord & 0xffff) {
     case types.synStream:
       requireLength(body, 10);
       return { type: 'synStream', stream: stream(), fin, block: body.subarray(10) };

@@ -38,7 +38,7 @@ export class EventEncoder {
   readonly #includeObject: string;
   readonly #world: World;
   readonly #isPlainJson: boolean;
-  #first = true;
+  #isFirstEvent = true;
 
   constructor(kind: KindInfo, form: AcceptedForm, includeObject: string, world: World) {
     this.#kind = kind;
@@ -129,8 +129,8 @@ export class EventEncoder {
       version,
     });
     // Only the first event contains the column definitions.
-    const result = this.#first ? table : { ...table, columnDefinitions: [] };
-    this.#first = false;
+    const result = this.#isFirstEvent ? table : { ...table, columnDefinitions: [] };
+    this.#isFirstEvent = false;
     return result;
   }
 }

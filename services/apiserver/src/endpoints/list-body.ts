@@ -10,7 +10,7 @@ import { protobufList } from './protobuf-list.js';
 
 const encoder = new TextEncoder();
 const comma = encoder.encode(',');
-const firstOpening = encoder.encode('{');
+const openBrace = encoder.encode('{');
 const opening = encoder.encode(',{');
 
 interface ListHead {
@@ -22,7 +22,7 @@ interface ListHead {
 /** Writes a list: the text before, between and after its items. */
 interface Writer {
   readonly head: string;
-  item(stored: StoredObject, first: boolean): readonly Uint8Array[];
+  item(stored: StoredObject, isFirst: boolean): readonly Uint8Array[];
   readonly tail: string;
 }
 
@@ -111,7 +111,7 @@ function writerFor(context: ListContext, empty: boolean): Writer {
     item:
       kind.custom === undefined
         ? builtInItem
-        : (stored, first) => (first ? [stored.json] : [comma, stored.json]),
+        : (stored, isFirst) => (isFirst ? [stored.json] : [comma, stored.json]),
     tail: ']}\n',
   };
 }
@@ -123,11 +123,11 @@ function itemOf(kind: KindInfo, { object }: StoredObject): object {
 }
 
 /** Like itemOf(), for the cached JSON, which begins with `kind` and `apiVersion`. */
-function builtInItem({ json }: StoredObject, first: boolean): Uint8Array[] {
+function builtInItem({ json }: StoredObject, isFirst: boolean): Uint8Array[] {
   const commaByte = 0x2c;
   const start = json.indexOf(commaByte, json.indexOf(commaByte) + 1) + 1;
   return [
-    first ? firstOpening : opening,
+    isFirst ? openBrace : opening,
     new Uint8Array(json.buffer, json.byteOffset + start, json.length - start),
   ];
 }
@@ -142,14 +142,14 @@ function jsonWriter(
   if (!wantsPretty(call)) {
     return {
       head: `${JSON.stringify(head).slice(0, -1)},"${key}":[`,
-      item: (stored, first) => [encoder.encode(`${first ? '' : ','}${jsonText(toItem(stored))}`)],
+      item: (stored, isFirst) => [encoder.encode(`${isFirst ? '' : ','}${jsonText(toItem(stored))}`)],
       tail: ']}\n',
     };
   }
   const indented = (stored: StoredObject) => jsonText(toItem(stored), 2).replaceAll('\n', '\n    ');
   return {
     head: `${JSON.stringify(head, null, 2).slice(0, -2)},\n  "${key}": [`,
-    item: (stored, first) => [encoder.encode(`${first ? '' : ','}\n    ${indented(stored)}`)],
+    item: (stored, isFirst) => [encoder.encode(`${isFirst ? '' : ','}\n    ${indented(stored)}`)],
     tail: empty ? ']\n}\n' : '\n  ]\n}\n',
   };
 }

@@ -195,12 +195,12 @@ export class PriorityLevel {
         if (queue.waiting.length + queue.executing === 0) this.#queues.delete(index);
         else if (queue.waiting.length > 0 && (next === undefined || queue.used < next.used)) next = queue;
       }
-      const [first] = next?.waiting ?? [];
-      if (next === undefined || first === undefined || !this.#fits(first.seats)) return;
+      const [nextRequest] = next?.waiting ?? [];
+      if (next === undefined || nextRequest === undefined || !this.#fits(nextRequest.seats)) return;
       next.waiting.shift();
       next.used = Math.max(next.used, this.#virtualTime);
       this.#virtualTime = next.used;
-      first.start();
+      nextRequest.start();
     }
   }
 }

@@ -237,8 +237,8 @@ export class Bootstrap {
       extraObjects !== 'none' || !metadata.name.startsWith('kubelab:');
     // A cluster without its first namespace is new. The default StorageClass is created before that
     // namespace, so that a crash cannot omit it.
-    const [first = ''] = systemNamespaces;
-    if (extraObjects === 'all' && (await this.#objects.find(namespaceKind, '', first)) === undefined)
+    const [firstNamespace = ''] = systemNamespaces;
+    if (extraObjects === 'all' && (await this.#objects.find(namespaceKind, '', firstNamespace)) === undefined)
       await this.#objects.createMissing(defaultStorageClass);
     await this.#objects.createMissing(namespaces);
     const roles = [

@@ -29,10 +29,10 @@ export interface Token {
  */
 export function tokenAt(json: Uint8Array, start: number, previous: Token | undefined): Token {
   const token: Token = { start, end: start, hasEscapes: false, last: undefined, previous };
-  const first = json[start];
+  const firstByte = json[start];
   const { length } = json;
   let offset = start + 1;
-  if (first === quote) {
+  if (firstByte === quote) {
     for (; offset < length; offset += 1) {
       const code = json[offset];
       if (code === quote) break;
@@ -41,7 +41,7 @@ export function tokenAt(json: Uint8Array, start: number, previous: Token | undef
       offset += 1;
     }
     token.end = offset + 1;
-  } else if (first === openBrace || first === openBracket) {
+  } else if (firstByte === openBrace || firstByte === openBracket) {
     while (offset < length && json[offset] !== closeBrace && json[offset] !== closeBracket) {
       token.last = tokenAt(json, json[offset] === comma || json[offset] === colon ? offset + 1 : offset, token.last);
       offset = token.last.end;

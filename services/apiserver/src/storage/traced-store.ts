@@ -11,11 +11,11 @@ export function tracedStore(store: Store, tracer: Tracer): Store {
     txn: async (request, options) => {
       const span = tracer.start('store txn', 'client', options?.trace);
       if (span === undefined) return store.txn(request, options);
-      const [first] = request.success;
+      const [firstOperation] = request.success;
       span.set('db.system.name', 'etcd');
-      span.set('db.operation.name', first?.type ?? 'txn');
-      if (first !== undefined && 'key' in first)
-        span.set('kubelab.store.key', Buffer.from(first.key).toString());
+      span.set('db.operation.name', firstOperation?.type ?? 'txn');
+      if (firstOperation !== undefined && 'key' in firstOperation)
+        span.set('kubelab.store.key', Buffer.from(firstOperation.key).toString());
       try {
         const context: StoreCallOptions = { ...options, trace: span.traceparent };
         const response = await store.txn(request, context);

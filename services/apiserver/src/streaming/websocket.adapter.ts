@@ -24,7 +24,7 @@ export const commandProtocols: readonly string[] = [
   '',
 ];
 /** In the first version, the error channel has a text instead of a Status, and only if the command failed. */
-const firstVersion: readonly string[] = ['channel.k8s.io', 'base64.channel.k8s.io', ''];
+const v1Protocols: readonly string[] = ['channel.k8s.io', 'base64.channel.k8s.io', ''];
 
 /** Whether messages are base64 text that begins with the channel's digit. */
 export function isText(protocol: string): boolean {
@@ -73,7 +73,7 @@ export async function commandOverWebSocket(
 ): Promise<void> {
   const { stream } = upgrade;
   const text = isText(protocol);
-  const isFirstVersion = firstVersion.includes(protocol);
+  const isV1 = v1Protocols.includes(protocol);
   ws.on('error', () => ws.terminate());
   ws.on('close', () => upgrade.close());
   readMessages(ws, async (raw) => {
@@ -85,13 +85,13 @@ export async function commandOverWebSocket(
   try {
     for await (const { head, payload } of stream) {
       const channel = channelHead(head)?.channel;
-      const data = channel === channels.error && isFirstVersion ? failureText(payload) : payload;
+      const data = channel === channels.error && isV1 ? failureText(payload) : payload;
       if (channel !== undefined && data !== undefined) await sendOnChannel(ws, channel, data, text);
     }
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     const { status } = apiError('InternalError', `the kubelet's stream broke: ${error.message}`);
-    const data = new TextEncoder().encode(isFirstVersion ? status.message : JSON.stringify(status));
+    const data = new TextEncoder().encode(isV1 ? status.message : JSON.stringify(status));
     await sendOnChannel(ws, channels.error, data, text);
   }
   ws.close(1000);

@@ -155,11 +155,11 @@ t.test('admission', async (t) => {
 
   t.test('admission applies StorageClasses, IngressClasses and RuntimeClasses', async (t) => {
     const storage = '/apis/storage.k8s.io/v1/storageclasses';
-    const first = await call('GET', `${storage}/standard`);
-    t.strictSame(first.at('metadata.annotations'), {
+    const standardClass = await call('GET', `${storage}/standard`);
+    t.strictSame(standardClass.at('metadata.annotations'), {
       'storageclass.kubernetes.io/is-default-class': 'true',
     });
-    t.equal(first.at('provisioner'), 'kubelab.dev/local', 'a new cluster has a default class');
+    t.equal(standardClass.at('provisioner'), 'kubelab.dev/local', 'a new cluster has a default class');
     await call('DELETE', `${storage}/standard`);
     const defaultAnnotation = (group: string) => ({ [`${group}.kubernetes.io/is-default-class`]: 'true' });
     await create(storage, {

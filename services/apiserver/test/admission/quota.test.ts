@@ -131,11 +131,11 @@ t.test('a quota with scopes applies only to matching pods', async (t) => {
 });
 
 t.test('two apiservers and many writers never exceed a quota', async (t) => {
-  const first = await readyServer();
-  const second = await readyServer(first.store, 'apiserver-1');
+  const firstServer = await readyServer();
+  const second = await readyServer(firstServer.store, 'apiserver-1');
   t.teardown(() => second.stop());
-  t.teardown(() => first.stop());
-  const servers = [first, second];
+  t.teardown(() => firstServer.stop());
+  const servers = [firstServer, second];
   await createQuota(servers, 'q', { hard: { pods: '20' } }, { pods: '0' });
   let counting = true;
   const podsPath = `${base}/pods`;
@@ -157,7 +157,7 @@ t.test('two apiservers and many writers never exceed a quota', async (t) => {
   const controllerDone = runController();
   const responses = await Promise.all(
     Array.from({ length: 60 }, (_unused, index) => {
-      const server = servers[index % 2] ?? first;
+      const server = servers[index % 2] ?? firstServer;
       return server.call('POST', podsPath, { body: pod(`p-${index}`) });
     }),
   );
@@ -170,7 +170,7 @@ t.test('two apiservers and many writers never exceed a quota', async (t) => {
     40,
     codeAndMessage(responses.find((response) => response.code !== 201) ?? (responses[0] as ApiResult)),
   );
-  const items = (await first.call('GET', podsPath)).at('items');
+  const items = (await firstServer.call('GET', podsPath)).at('items');
   t.equal(Array.isArray(items) ? items.length : 0, 20);
-  t.strictSame(await used(first, 'q'), { pods: '20' });
+  t.strictSame(await used(firstServer, 'q'), { pods: '20' });
 });

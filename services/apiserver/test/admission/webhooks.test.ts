@@ -24,10 +24,10 @@ t.test('a validating webhook gets an AdmissionReview, and can refuse', async (t)
   const good = await call('POST', maps, { body: { metadata: { name: 'good' }, data: { a: 'b' } } });
   t.equal(good.code, 201, failed(good));
   t.match(good.headers.warning ?? '', /looked at it/);
-  const [first] = hooks.calls;
-  t.equal(first?.target.url, 'https://hooks.example.com/check?timeout=3s');
-  t.equal(first?.target.timeoutMs, 3_000);
-  t.match(first?.request, {
+  const [firstCall] = hooks.calls;
+  t.equal(firstCall?.target.url, 'https://hooks.example.com/check?timeout=3s');
+  t.equal(firstCall?.target.timeoutMs, 3_000);
+  t.match(firstCall?.request, {
     kind: { group: '', version: 'v1', kind: 'ConfigMap' },
     resource: { group: '', version: 'v1', resource: 'configmaps' },
     name: 'good',

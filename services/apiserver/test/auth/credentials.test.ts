@@ -15,20 +15,20 @@ import { createServiceAccount, requestToken, sendRequest, whoami } from './token
 
 t.test('after a key rotation, an apiserver still accepts tokens signed with the previous key', async (t) => {
   const store = await openTestStore(createRealWorld({ host: 'test' }));
-  const first = await readyServer(store, 'apiserver-0');
-  t.teardown(() => first.stop());
+  const oldKeyServer = await readyServer(store, 'apiserver-0');
+  t.teardown(() => oldKeyServer.stop());
   const keyPem = generateSigningKeyPem();
   const previousPublicKey = String(
-    first.tokens.keys.signingKey.publicKey.export({ type: 'spki', format: 'pem' }),
+    oldKeyServer.tokens.keys.signingKey.publicKey.export({ type: 'spki', format: 'pem' }),
   );
-  const rotated = { ...first.tokens, keys: serviceAccountKeys(keyPem, previousPublicKey) };
+  const rotated = { ...oldKeyServer.tokens, keys: serviceAccountKeys(keyPem, previousPublicKey) };
   const second = await readyServer(store, 'apiserver-1', rotated);
   t.teardown(() => second.stop());
-  await createServiceAccount(first, 'robot');
-  const [firstToken, secondToken] = [await requestToken(first, 'robot'), await requestToken(second, 'robot')];
+  await createServiceAccount(oldKeyServer, 'robot');
+  const [firstToken, secondToken] = [await requestToken(oldKeyServer, 'robot'), await requestToken(second, 'robot')];
   t.equal((await whoami(second, firstToken)).code, 201, 'a token of the previous key is accepted');
   t.equal((await whoami(second, secondToken)).code, 201);
-  t.equal((await whoami(first, secondToken)).code, 401, 'an apiserver without the new key rejects it');
+  t.equal((await whoami(oldKeyServer, secondToken)).code, 401, 'an apiserver without the new key rejects it');
 });
 
 t.test('a cluster may use RSA keys', async (t) => {

@@ -84,10 +84,10 @@ t.test('permissions that an earlier release granted are revoked, and no others',
   t.equal(reconciledRole(guarded, defaultRole, withdrawn), guarded);
 
   const store = await openTestStore(createRealWorld({ host: 'test' }));
-  const first = await readyServer(store);
+  const firstServer = await readyServer(store);
   const chaos = { kind: 'User', name: 'kubelab:chaos-0', apiGroup: 'rbac.authorization.k8s.io' };
   const bind = (body: object) =>
-    first.call('POST', `${rbac}/clusterrolebindings`, { body: { ...binding('admin', []), ...body } });
+    firstServer.call('POST', `${rbac}/clusterrolebindings`, { body: { ...binding('admin', []), ...body } });
   const labels = { 'kubernetes.io/bootstrapping': 'rbac-defaults' };
   t.equal((await bind({ metadata: { name: 'admin', labels }, subjects: [chaos] })).code, 201);
   const second = await readyServer(store, 'apiserver-1');
@@ -98,13 +98,13 @@ t.test('permissions that an earlier release granted are revoked, and no others',
   t.equal((await bind({ metadata: { name: 'admin', labels }, subjects: [chaos, ann] })).code, 201);
   const third = await readyServer(store, 'apiserver-2');
   t.strictSame((await get('admin')).at('subjects'), [ann]);
-  for (const server of [third, second, first]) await server.stop();
+  for (const server of [third, second, firstServer]) await server.stop();
 });
 
 t.test('a starting apiserver repairs the roles of its cluster', async (t) => {
   const store = await openTestStore(createRealWorld({ host: 'test' }));
-  const first = await readyServer(store);
-  const { call } = first;
+  const firstServer = await readyServer(store);
+  const { call } = firstServer;
   const merge = { 'content-type': 'application/merge-patch+json' };
   const extra = { apiGroups: ['acme.com'], resources: ['things'], verbs: ['get'] };
   await call('PATCH', `${rbac}/clusterroles/system:node-proxier`, {
@@ -123,7 +123,7 @@ t.test('a starting apiserver repairs the roles of its cluster', async (t) => {
   const second = await readyServer(store, 'apiserver-1');
   t.teardown(async () => {
     await second.stop();
-    await first.stop();
+    await firstServer.stop();
   });
   const get = async (path: string) => second.call('GET', `${rbac}/${path}`);
   const defaultRules =

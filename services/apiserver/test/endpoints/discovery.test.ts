@@ -63,9 +63,9 @@ t.test('discovery and schema', async (t) => {
       ['/openapi/v3/apis/apps/v1', 'application/json'],
     ];
     for (const [path, accept] of cases) {
-      const first = await call('GET', path, { headers: { accept } });
-      t.equal(first.code, 200, path);
-      const etag = first.headers.etag ?? '';
+      const firstResponse = await call('GET', path, { headers: { accept } });
+      t.equal(firstResponse.code, 200, path);
+      const etag = firstResponse.headers.etag ?? '';
       t.match(etag, /^"[0-9A-F]{64,}"$/);
       const again = await call('GET', path, { headers: { accept, 'if-none-match': etag } });
       t.strictSame([again.code, again.text, again.headers.etag], [304, '', etag]);

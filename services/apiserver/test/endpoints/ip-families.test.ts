@@ -136,20 +136,20 @@ t.test('in a dual-stack cluster', async (t) => {
 
   await t.test('changing ipFamilyPolicy allocates or releases the second cluster IP', async (t) => {
     const created = await create('one', {});
-    const first = created.at('spec.clusterIP');
+    const primaryIp = created.at('spec.clusterIP');
     const dual = await patch('one', { ipFamilyPolicy: 'PreferDualStack' });
     t.strictSame(familiesOf(dual), ['PreferDualStack', ['IPv4', 'IPv6'], 2], dual.text);
-    t.equal(dual.at('spec.clusterIP'), first);
+    t.equal(dual.at('spec.clusterIP'), primaryIp);
     const second = dual.at('spec.clusterIPs.1');
     t.match(second, /^fd00:96::/);
     const taken = await create('two', { clusterIP: second });
     t.match(messageOf(taken), /provided IP is already allocated$/);
 
-    const shorter = await patch('one', { clusterIPs: [first] });
+    const shorter = await patch('one', { clusterIPs: [primaryIp] });
     t.match(messageOf(shorter), /must be 'SingleStack' to release the secondary cluster IP$/);
     const swapped = await patch('one', {
       clusterIP: second,
-      clusterIPs: [second, first],
+      clusterIPs: [second, primaryIp],
       ipFamilies: ['IPv6', 'IPv4'],
     });
     t.equal(swapped.code, 422);
@@ -158,7 +158,7 @@ t.test('in a dual-stack cluster', async (t) => {
     const single = await patch('one', { ipFamilyPolicy: 'SingleStack' });
     t.strictSame(
       [...familiesOf(single), single.at('spec.clusterIPs.0')],
-      ['SingleStack', ['IPv4'], 1, first],
+      ['SingleStack', ['IPv4'], 1, primaryIp],
     );
     t.equal((await create('two', { clusterIP: second })).code, 201, 'the second address is free again');
   });

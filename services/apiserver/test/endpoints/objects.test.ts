@@ -300,11 +300,11 @@ t.test('objects', async (t) => {
     for (const [path, intent] of rows) {
       const body = { apiVersion: 'v1', metadata: { name: 'same', labels: {} }, ...intent };
       const apply = () => call('PATCH', `${path}/same`, { body, headers, query });
-      const first = await apply();
-      t.equal(first.code, 201, first.text);
+      const firstApply = await apply();
+      t.equal(firstApply.code, 201, firstApply.text);
       await server.world.timers.sleep(1_050); // Times in managedFields have a resolution of one second.
       const second = await apply();
-      t.equal(second.at('metadata.resourceVersion'), first.at('metadata.resourceVersion'), path);
+      t.equal(second.at('metadata.resourceVersion'), firstApply.at('metadata.resourceVersion'), path);
     }
   });
 
@@ -365,12 +365,12 @@ t.test('objects', async (t) => {
 });
 
 t.test('two apiservers with the same store never assign an address twice', async (t) => {
-  const first = await readyServer();
-  const second = await readyServer(first.store, 'apiserver-1');
-  t.teardown(() => Promise.all([first.stop(), second.stop()]));
+  const firstServer = await readyServer();
+  const second = await readyServer(firstServer.store, 'apiserver-1');
+  t.teardown(() => Promise.all([firstServer.stop(), second.stop()]));
   const body = (name: string) => service(name, { clusterIP: '127.96.0.77' });
   const responses = await Promise.all([
-    first.call('POST', services, { body: body('a') }),
+    firstServer.call('POST', services, { body: body('a') }),
     second.call('POST', services, { body: body('b') }),
   ]);
   t.strictSame(responses.map((response) => response.code).sort(), [201, 422]);

@@ -284,13 +284,13 @@ t.test('reading', async (t) => {
   await create('c2', {});
   const old = String((await call('GET', path)).at('metadata.resourceVersion'));
   await create('c3', { odd: 'yes' });
-  const first = await call('GET', path, { query: { limit: '1' } });
-  const now = String(first.at('metadata.resourceVersion'));
+  const firstPage = await call('GET', path, { query: { limit: '1' } });
+  const now = String(firstPage.at('metadata.resourceVersion'));
   const revisions = {
     old,
     now,
     future: String(Number(now) + 1e6),
-    continue: String(first.at('metadata.continue')),
+    continue: String(firstPage.at('metadata.continue')),
   };
 
   for (const [name, query, expected] of lists) {

@@ -10,19 +10,19 @@ const labelled = (selector: string) => ({ query: { labelSelector: [selector] } }
 
 t.test('watches share a cached filter only if their kind, scope and selectors are equal', async (t) => {
   const call = labelled('metadata.name=web');
-  const first = watchSelection(podKind, scope, call);
-  t.equal(watchSelection(podKind, scope, { query: { watch: ['1'], ...call.query } }), first);
-  t.not(watchSelection(configMapKind, scope, call), first);
-  t.not(watchSelection(podKind, { ...scope, namespace: 'other' }, call), first);
-  t.not(watchSelection(podKind, { ...scope, name: 'web' }, call), first);
-  t.not(watchSelection(podKind, scope, { query: { fieldSelector: ['metadata.name=web'] } }), first);
+  const firstFilter = watchSelection(podKind, scope, call);
+  t.equal(watchSelection(podKind, scope, { query: { watch: ['1'], ...call.query } }), firstFilter);
+  t.not(watchSelection(configMapKind, scope, call), firstFilter);
+  t.not(watchSelection(podKind, { ...scope, namespace: 'other' }, call), firstFilter);
+  t.not(watchSelection(podKind, { ...scope, name: 'web' }, call), firstFilter);
+  t.not(watchSelection(podKind, scope, { query: { fieldSelector: ['metadata.name=web'] } }), firstFilter);
 });
 
 t.test('old filters are evicted from the cache, and long selectors are not cached', async (t) => {
   const select = (selector: string) => watchSelection(podKind, scope, labelled(selector));
-  const first = select('app');
+  const firstFilter = select('app');
   for (let n = 0; n < 100; n += 1) select(`app=${n}`);
-  t.not(select('app'), first);
+  t.not(select('app'), firstFilter);
   const long = `app in (${'web,'.repeat(200)}db)`;
   t.not(select(long), select(long));
 });

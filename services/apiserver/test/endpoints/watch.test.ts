@@ -16,15 +16,15 @@ t.test('lists and watches', async (t) => {
 
   t.test('all pages of a list have the same revision, despite concurrent writes', async (t) => {
     for (const name of ['a', 'b', 'c']) await create(name);
-    const first = await call('GET', configMaps, { query: { limit: '2' } });
-    t.match(first.json, { kind: 'ConfigMapList', metadata: { remainingItemCount: 1 } });
+    const firstPage = await call('GET', configMaps, { query: { limit: '2' } });
+    t.match(firstPage.json, { kind: 'ConfigMapList', metadata: { remainingItemCount: 1 } });
     await create('d');
     await call('DELETE', `${configMaps}/c`);
-    const token = String(first.at('metadata.continue'));
+    const token = String(firstPage.at('metadata.continue'));
     const second = await call('GET', configMaps, { query: { limit: '2', continue: token } });
     t.equal(second.at('items.0.metadata.name'), 'c');
     t.equal(second.at('items.1'), undefined);
-    t.equal(second.at('metadata.resourceVersion'), first.at('metadata.resourceVersion'));
+    t.equal(second.at('metadata.resourceVersion'), firstPage.at('metadata.resourceVersion'));
     await store.compact(await store.revision());
     const late = await call('GET', configMaps, { query: { limit: '2', continue: token } });
     t.match(late.json, {
@@ -36,7 +36,7 @@ t.test('lists and watches', async (t) => {
     const rest = await call('GET', configMaps, { query: { limit: '2', continue: fresh } });
     t.equal(rest.code, 200, 'the new token continues at the latest revision');
     t.equal(rest.at('items.0.metadata.name'), 'd');
-    t.ok(Number(rest.at('metadata.resourceVersion')) > Number(first.at('metadata.resourceVersion')));
+    t.ok(Number(rest.at('metadata.resourceVersion')) > Number(firstPage.at('metadata.resourceVersion')));
   });
 
   t.test('a list honours exact and minimum resourceVersions, and rejects invalid values', async (t) => {

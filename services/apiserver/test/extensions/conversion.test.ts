@@ -41,9 +41,9 @@ const versions = (stored: 'v1' | 'v1beta1') => [
 
 function convertObject(object: Item, apiVersion: string): Item {
   const { hostPort = '', host = '', port = '', ...others } = object.spec;
-  const [first = '', second = ''] = hostPort.split(':');
+  const [hostPart = '', second = ''] = hostPort.split(':');
   const spec: Record<string, string> = apiVersion.endsWith('/v1')
-    ? { host: first, port: second }
+    ? { host: hostPart, port: second }
     : { hostPort: `${host}:${port}` };
   return { ...object, apiVersion, spec: { ...others, ...spec, extra: 'x' } };
 }
@@ -370,8 +370,8 @@ t.test('fields keep their owners in each version', async (t) => {
     });
     return Object.fromEntries(shown);
   };
-  const first = await apply('v1', 'new', { host: 'x', port: '1' });
-  t.strictSame(fieldsByManager(first), { new: 'v1 f:host f:port' }, outcome(first));
+  const firstApply = await apply('v1', 'new', { host: 'x', port: '1' });
+  t.strictSame(fieldsByManager(firstApply), { new: 'v1 f:host f:port' }, outcome(firstApply));
   const shared = await apply('v1beta1', 'old', { hostPort: 'x:1', note: 'n' });
   t.strictSame(
     fieldsByManager(shared),
@@ -429,10 +429,10 @@ t.test('a no-op write migrates an object to the new storage version', async (t) 
   const definition = `${crds}/crontabs.${group}`;
   for (const name of ['a', 'forgotten']) await call('POST', beta, { body: cronTab(name, 'x:1') });
   const touch = async () => (await patch(`${beta}/a`, {})).at('metadata.resourceVersion');
-  const first = await touch();
-  t.equal(await touch(), first, 'an object in the storage version is not written');
+  const initialVersion = await touch();
+  t.equal(await touch(), initialVersion, 'an object in the storage version is not written');
   await patch(definition, { spec: { versions: versions('v1beta1') } });
-  await eventually('written', async () => (await touch()) !== first);
+  await eventually('written', async () => (await touch()) !== initialVersion);
   t.strictSame(await storedSpec(server, 'a'), { apiVersion: `${group}/v1beta1`, spec: { hostPort: 'x:1' } });
 
   await patch(`${definition}/status`, { status: { storedVersions: ['v1beta1'] } });

@@ -21,21 +21,21 @@ async function createCrd(server: TestServer, crd: ReturnType<typeof crdOf>): Pro
 async function twoServers(test: {
   teardown(work: () => Promise<void>): void;
 }): Promise<readonly [TestServer, TestServer]> {
-  const first = await readyServer();
-  const second = await readyServer(first.store, 'apiserver-1');
+  const firstServer = await readyServer();
+  const second = await readyServer(firstServer.store, 'apiserver-1');
   test.teardown(async () => {
     await second.stop();
-    await first.stop();
+    await firstServer.stop();
   });
-  return [first, second];
+  return [firstServer, second];
 }
 
 const outcome = (response: ApiResult) => `${response.code} ${String(response.at('message') ?? '')}`;
 
 t.test('every apiserver serves the objects of a new CRD immediately', async (t) => {
-  const [first, second] = await twoServers(t);
-  t.equal((await first.call('GET', collection)).code, 404);
-  await createCrd(first, crdOf(cronTabs));
+  const [firstServer, second] = await twoServers(t);
+  t.equal((await firstServer.call('GET', collection)).code, 404);
+  await createCrd(firstServer, crdOf(cronTabs));
 
   const made = await second.call('POST', collection, {
     body: cronTab('a', { cronSpec: '* * * * */5', unknown: 1, extra: { any: { thing: [1] } } }),
@@ -43,25 +43,25 @@ t.test('every apiserver serves the objects of a new CRD immediately', async (t) 
   t.match(made, { code: 201, json: { metadata: { generation: 1 } } });
   t.equal(made.headers.warning, '299 - "unknown field \\"spec.unknown\\""');
   t.strictSame(made.at('spec'), { cronSpec: '* * * * */5', extra: { any: { thing: [1] } }, replicas: 1 });
-  t.strictSame((await first.call('GET', `${collection}/a`)).json, made.json);
+  t.strictSame((await firstServer.call('GET', `${collection}/a`)).json, made.json);
 
   const strict = { fieldValidation: 'Strict' };
   t.equal(
     outcome(
-      await first.call('POST', collection, {
+      await firstServer.call('POST', collection, {
         body: cronTab('b', { cronSpec: '* * * * *', nope: 1 }),
         query: strict,
       }),
     ),
     '400 CronTab in version "v1" cannot be handled as a CronTab: strict decoding error: unknown field "spec.nope"',
   );
-  const ignored = await first.call('POST', collection, {
+  const ignored = await firstServer.call('POST', collection, {
     body: cronTab('b', { cronSpec: '* * * * *', nope: 1, color: 'red' }),
     query: { fieldValidation: 'Ignore' },
   });
   t.match(ignored, { code: 201, headers: { warning: undefined } });
 
-  for (const server of [first, second]) {
+  for (const server of [firstServer, second]) {
     const plain = await server.call('GET', '/apis/stable.example.com/v1');
     t.match(plain.at('resources'), [
       {
@@ -429,8 +429,8 @@ t.test('a CRD that is deleted while its status is being written disappears', asy
   t.teardown(() => server.stop());
   const made = crdOf({ plural: 'crontabs', kind: 'CronTab' });
   const path = `${crds}/${made.metadata.name}`;
-  server.store.afterTxn = async ({ success: [first] }) => {
-    if (first?.type !== 'put' || !Buffer.from(first.value).includes('InitialNamesAccepted')) return;
+  server.store.afterTxn = async ({ success: [firstOperation] }) => {
+    if (firstOperation?.type !== 'put' || !Buffer.from(firstOperation.value).includes('InitialNamesAccepted')) return;
     server.store.afterTxn = () => undefined;
     await server.call('DELETE', path);
     // This list returns only after the cache has seen the deletion.

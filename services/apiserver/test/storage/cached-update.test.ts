@@ -38,7 +38,7 @@ t.test('writes through an apiserver with a stale cache apply to the latest store
   t.teardown(() => stale.stop());
   const other = await readyServer(stale.store, 'apiserver-1');
   t.teardown(() => other.stop());
-  const first = await create(stale, 'shared');
+  const firstVersion = await create(stale, 'shared');
   await stale.call('GET', path);
   stale.store.watchDelayMs = 4_000;
   const change = (server: TestServer, data: object) =>
@@ -55,7 +55,7 @@ t.test('writes through an apiserver with a stale cache apply to the latest store
     return stale.call('PUT', `${path}/shared`, { body: { apiVersion: 'v1', kind: 'ConfigMap', metadata } });
   };
   t.equal(
-    (await put(first)).code,
+    (await put(firstVersion)).code,
     409,
     'a PUT conflicts even if its resourceVersion matches the stale cache',
   );

@@ -13,11 +13,11 @@ import { readyServer } from '../harness.js';
 const path = '/api/v1/namespaces/default/configmaps';
 
 t.test("the watch cache loads a kind whose objects exceed the store's response size limit", async (t) => {
-  const first = await readyServer();
-  t.teardown(() => first.stop());
+  const firstServer = await readyServer();
+  t.teardown(() => firstServer.stop());
   const configMapNames = ['a', 'b', 'c', 'd', 'e'];
-  for (const name of configMapNames) await first.call('POST', path, { body: { metadata: { name } } });
-  const { store } = first;
+  for (const name of configMapNames) await firstServer.call('POST', path, { body: { metadata: { name } } });
+  const { store } = firstServer;
   const range = store.range.bind(store);
   store.range = async (request: RangeRequest, options) => {
     const response = await range(request, options);

@@ -42,12 +42,12 @@ t.test('a list at a past revision has the objects of that time, without reading 
   for (const { revision, items } of states) {
     const exact = { resourceVersion: revision, resourceVersionMatch: 'Exact' };
     t.strictSame(summarizeItems(await server.call('GET', path, { query: exact })), items, `at ${revision}`);
-    const first = await server.call('GET', path, { query: { ...exact, limit: '1' } });
-    const token = first.at('metadata.continue');
+    const firstPage = await server.call('GET', path, { query: { ...exact, limit: '1' } });
+    const token = firstPage.at('metadata.continue');
     const rest =
       token === undefined ? [] : await server.call('GET', path, { query: { continue: `${token}` } });
     t.strictSame(
-      [...summarizeItems(first), ...(Array.isArray(rest) ? rest : summarizeItems(rest))],
+      [...summarizeItems(firstPage), ...(Array.isArray(rest) ? rest : summarizeItems(rest))],
       items,
       `pages at ${revision}`,
     );

@@ -181,7 +181,7 @@ t.test('the solo store gives the same responses as etcd', async (t) => {
   });
   for (const store of [real, memory]) await store.leaseGrant({ id: lease, ttl: 600 });
   for (const seed of seeds) {
-    const first = (await memory.status()).header.revision;
+    const initialRevision = (await memory.status()).header.revision;
     const prefix = `/${seed}/`;
     const generator = new RequestGenerator(createSimulation({ seed }).random, prefix);
     const runOnBoth = (call: (store: Store) => Promise<unknown>) =>
@@ -207,7 +207,7 @@ t.test('the solo store gives the same responses as etcd', async (t) => {
       }
       const through = (await memory.status()).header.revision;
       const range = { key: bytes(prefix), rangeEnd: prefixEnd(bytes(prefix)) };
-      const request = { ...range, startRevision: first + 1, prevKv: true, filters };
+      const request = { ...range, startRevision: initialRevision + 1, prevKv: true, filters };
       const [memoryResult, etcdResult] = await runOnBoth((store) => eventsOf(store, request, through));
       t.equal(memoryResult, etcdResult, `seed ${seed}: events ${filters}`);
     }

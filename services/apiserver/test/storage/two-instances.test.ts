@@ -12,13 +12,13 @@ function items(response: ApiResult): readonly unknown[] {
 }
 
 t.test('two apiservers that share a store', async (t) => {
-  const first = await readyServer();
-  t.teardown(() => first.stop());
-  const second = await readyServer(first.store, 'apiserver-1');
+  const firstServer = await readyServer();
+  t.teardown(() => firstServer.stop());
+  const second = await readyServer(firstServer.store, 'apiserver-1');
   t.teardown(() => second.stop());
-  const both = [first, second];
-  const other = (index: number) => both[(index + 1) % 2] ?? first;
-  const instance = (index: number) => both[index % 2] ?? first;
+  const both = [firstServer, second];
+  const other = (index: number) => both[(index + 1) % 2] ?? firstServer;
+  const instance = (index: number) => both[index % 2] ?? firstServer;
 
   t.test(
     'objects that one apiserver writes can be read, listed, selected and paged at the other',
@@ -50,9 +50,9 @@ t.test('two apiservers that share a store', async (t) => {
 
   t.test('a list continues at another apiserver, at the same revision', async (t) => {
     for (const name of ['p1', 'p2', 'p3'])
-      await first.call('POST', configMaps, { body: { metadata: { name } } });
-    const page = await first.call('GET', configMaps, { query: { limit: '1' } });
-    await first.call('POST', configMaps, { body: { metadata: { name: 'p0' } } });
+      await firstServer.call('POST', configMaps, { body: { metadata: { name } } });
+    const page = await firstServer.call('GET', configMaps, { query: { limit: '1' } });
+    await firstServer.call('POST', configMaps, { body: { metadata: { name: 'p0' } } });
     const rest = await second.call('GET', configMaps, {
       query: { continue: String(page.at('metadata.continue')) },
     });
@@ -97,9 +97,9 @@ t.test('two apiservers that share a store', async (t) => {
   });
 
   t.test('a write that loses a race is retried only if its client still waits', async (t) => {
-    await first.call('POST', configMaps, { body: { metadata: { name: 'contended' } } });
+    await firstServer.call('POST', configMaps, { body: { metadata: { name: 'contended' } } });
     const patch = (value: string, signal: AbortSignal): Promise<ApiResult> =>
-      first.call('PATCH', `${configMaps}/contended`, { body: { data: { value } }, headers: merge, signal });
+      firstServer.call('PATCH', `${configMaps}/contended`, { body: { data: { value } }, headers: merge, signal });
     const abandoned = Array.from({ length: 8 }, (_, index) => patch(`old-${index}`, AbortSignal.abort()));
     t.equal((await patch('new', new AbortController().signal)).code, 200);
     t.ok((await Promise.all(abandoned)).filter(({ code }) => code === 504).length >= 7);
@@ -107,7 +107,7 @@ t.test('two apiservers that share a store', async (t) => {
   });
 
   t.test('concurrent writes through both apiservers lose no acknowledged change', async (t) => {
-    await first.call('POST', configMaps, { body: { metadata: { name: 'counter' } } });
+    await firstServer.call('POST', configMaps, { body: { metadata: { name: 'counter' } } });
     const writes = await Promise.all(
       Array.from({ length: 30 }, (_, index) =>
         instance(index).call('PATCH', `${configMaps}/counter`, {

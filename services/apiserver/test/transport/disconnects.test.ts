@@ -13,11 +13,11 @@ function startRequest(connection: object, writableFinished: boolean) {
 
 t.test('only consecutive requests of a connection share a signal', async (t) => {
   const connection = {};
-  const first = startRequest(connection, true);
-  first.close();
-  t.not(startRequest({}, true).signal, first.signal);
-  t.equal(startRequest(connection, true).signal, first.signal);
-  t.not(startRequest(connection, true).signal, first.signal, 'a pipelined request gets a separate signal');
+  const firstRequest = startRequest(connection, true);
+  firstRequest.close();
+  t.not(startRequest({}, true).signal, firstRequest.signal);
+  t.equal(startRequest(connection, true).signal, firstRequest.signal);
+  t.not(startRequest(connection, true).signal, firstRequest.signal, 'a pipelined request gets a separate signal');
 });
 
 t.test('an abort listener is called if and only if its response closes before it is complete', async (t) => {

@@ -285,8 +285,8 @@ t.test('HTTPS', async (t) => {
         key: pair.keyPem,
       });
       socket.write(`GET * HTTP/1.1\r\nhost: x\r\n${extra}\r\n`);
-      const [first] = await once(socket, 'data');
-      t.match(String(first), /^HTTP\/1.1 400 /, extra);
+      const [firstChunk] = await once(socket, 'data');
+      t.match(String(firstChunk), /^HTTP\/1.1 400 /, extra);
       socket.destroy();
     }
     t.equal((await sendRequest(server, '//', { pair })).code, 404);

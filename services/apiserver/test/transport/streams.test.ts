@@ -309,8 +309,8 @@ t.test('streams', async (t) => {
       const socket = connect({ host: '127.0.0.1', port, ...certificateOf(server) });
       socket.on('error', () => undefined);
       socket.write(`POST ${path} HTTP/1.1\r\nHost: x\r\n${headers}\r\n\r\n`);
-      const [first] = await once(socket, 'data');
-      if (String(first).startsWith('HTTP/1.1 101')) responseCount += 1;
+      const [firstChunk] = await once(socket, 'data');
+      if (String(firstChunk).startsWith('HTTP/1.1 101')) responseCount += 1;
       // In half of the rounds, start with a valid frame header.
       const head = random.int(2) === 0 ? [] : [0x80, 3, 0, 1 + random.int(9), 0, 0, 0, random.int(40)];
       socket.write(Buffer.concat([Uint8Array.from(head), random.bytes(60)]));

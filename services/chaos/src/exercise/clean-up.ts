@@ -46,11 +46,11 @@ export async function deleteNamespaces({ world, client }: ScenarioDependencies):
   for (;;) {
     const { items } = await withRetry(world, () => namespaces.list({ labelSelector: namespaceLabel }));
     const remaining = items.map(({ metadata }) => metadata).filter(({ name }) => isExerciseNamespace(name));
-    const [first] = remaining;
-    if (first === undefined) return;
+    const [firstRemaining] = remaining;
+    if (firstRemaining === undefined) return;
     if (world.clock.monotonicMs() > untilMs)
       throw new StepFailure(
-        `the namespace ${first.name} is not deleted yet; to see why, run 'kubelab status' and 'kubectl get namespace ${first.name} -o yaml'`,
+        `the namespace ${firstRemaining.name} is not deleted yet; to see why, run 'kubelab status' and 'kubectl get namespace ${firstRemaining.name} -o yaml'`,
       );
     for (const { name, deletionTimestamp } of remaining)
       if (deletionTimestamp === undefined)

@@ -63,8 +63,8 @@ export function exerciseService(dependencies: ExerciseDependencies): WireService
           send(stream, progress);
         });
         try {
-          const first = await session.progress();
-          if (!hasChanged) send(stream, first);
+          const initialProgress = await session.progress();
+          if (!hasChanged) send(stream, initialProgress);
           await aborted(stream.signal);
         } finally {
           stop();

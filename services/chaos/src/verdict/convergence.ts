@@ -126,20 +126,20 @@ function checkServices({ services: all, pods, endpointSlices, endpoints }: Clust
       matchesSelector({ matchLabels: selector }, pod.metadata.labels),
     );
     const slices = slicesOf.get(nameOf(metadata)) ?? [];
-    const [first = 'IPv4', ...others] = spec?.ipFamilies ?? [];
+    const [primaryFamily = 'IPv4', ...others] = spec?.ipFamilies ?? [];
     const inEndpoints = (endpointsOf.get(nameOf(metadata)) ?? [])
       .flatMap(({ subsets }) => subsets ?? [])
       .flatMap(({ addresses }) => addresses ?? [])
       .map(({ ip }) => ip);
     return [
-      ...[first, ...others].flatMap((family) =>
+      ...[primaryFamily, ...others].flatMap((family) =>
         describeMismatch(
           `EndpointSlices of ${nameOf(metadata)}`,
           readyAddresses(slices, family),
           addressesOf(chosen, family),
         ),
       ),
-      ...describeMismatch(`Endpoints of ${nameOf(metadata)}`, inEndpoints, addressesOf(chosen, first)),
+      ...describeMismatch(`Endpoints of ${nameOf(metadata)}`, inEndpoints, addressesOf(chosen, primaryFamily)),
     ];
   });
 }

@@ -122,11 +122,11 @@ export class StoreVerdict {
   /** Resolves after the first response of the store. The clients then run until stop(). */
   async start(): Promise<void> {
     const { world, members, clients } = this.#dependencies;
-    const first = this.#connectStore();
-    this.#maintenanceStore = first;
+    const maintenanceStore = this.#connectStore();
+    this.#maintenanceStore = maintenanceStore;
     this.#watchStores = [this.#connectStore(), this.#connectStore()];
     this.#checkedToMs = world.clock.nowMs();
-    const revision = await this.#revision(first);
+    const revision = await this.#revision(maintenanceStore);
     if (revision === undefined || this.#stopping.signal.aborted) return;
     this.#window = this.#open(1, revision + 1);
     for (let index = 0; index < clients; index += 1) this.#startClient(`client-${index}`);

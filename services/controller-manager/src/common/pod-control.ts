@@ -140,13 +140,13 @@ export async function slowStart<T>(
       .slice(done, done + size)
       .map((item, index) => create(item, done + index < tracedMax ? call : untraced));
     const failures = (await Promise.all(calls)).filter((failure) => failure !== undefined);
-    const [first] = failures;
+    const [firstFailure] = failures;
     done += size;
     batch = Math.min(2 * batch, inFlightMax);
-    if (first === undefined) continue;
+    if (firstFailure === undefined) continue;
     const failed = failures.filter((failure) => !mayHaveHappened(failure)).length;
     for (let missing = failed + count - done; missing > 0; missing -= 1) onNotCreated();
-    return first;
+    return firstFailure;
   }
   return undefined;
 }

@@ -205,10 +205,10 @@ class UpstreamPool {
   join(request: IncomingMessage, socket: Duplex, head: Buffer, target: Target): void {
     const upstream = this.#open(request, target, request.headers.upgrade ?? '');
     watchDial(upstream);
-    upstream.on('upgrade', (response, other, first) => {
+    upstream.on('upgrade', (response, other, upstreamHead) => {
       this.#lastResponsive = target.address;
       socket.write(`HTTP/1.1 101 Switching Protocols\r\n${rawHeaders(response)}\r\n`, 'latin1');
-      socket.write(first);
+      socket.write(upstreamHead);
       other.write(head);
       pipeBothWays(socket, other);
     });

@@ -77,6 +77,6 @@ export function shortKind(kind: string): string {
       ?.split('/')
       .filter((part) => part !== '') ?? [];
   const rest = parts.slice(parts[0] === 'apis' ? 3 : 2);
-  const [first = parts[0] ?? '/', , third] = rest;
-  return `${method} ${first === 'namespaces' && third !== undefined ? third : first}`;
+  const [firstSegment = parts[0] ?? '/', , third] = rest;
+  return `${method} ${firstSegment === 'namespaces' && third !== undefined ? third : firstSegment}`;
 }

@@ -18,7 +18,7 @@ const lingerMs = 10_000;
 const viewersMax = 50;
 /** Limit of messages of one edge per frame. */
 const edgeMessagesMax = 200;
-const firstMessagesMax = 3_000;
+const backlogMessagesMax = 3_000;
 
 interface Viewer {
   /** Returns false if the browser reads too slowly and missed this frame. */
@@ -112,7 +112,7 @@ export class Viewers {
           edge: viewer.edge,
           records: this.#feed.archive
             .select((record) => isOnEdge([from, to], record))
-            .slice(-firstMessagesMax),
+            .slice(-backlogMessagesMax),
         },
       }),
     );

@@ -25,15 +25,15 @@ const labelLengthMax = 63;
  * `['default', 'web', '_tcp', '_http']`.
  */
 export function findTargets(objects: ClusterObjects, labels: readonly string[]): LookupResult {
-  const [namespace = '', name, first, second, ...more] = labels;
+  const [namespace = '', name, hostOrProtocol, second, ...more] = labels;
   if (!objects.hasNamespace(namespace)) return 'noName';
   if (name === undefined) return { targets: [] };
   const service = objects.service(namespace, name);
   if (service === undefined || more.length > 0) return 'noName';
-  if (service.spec?.type === 'ExternalName') return first === undefined ? lookUpExternalName(service) : 'noName';
-  const host = second === undefined ? first : undefined;
+  if (service.spec?.type === 'ExternalName') return hostOrProtocol === undefined ? lookUpExternalName(service) : 'noName';
+  const host = second === undefined ? hostOrProtocol : undefined;
   const port =
-    second === undefined ? undefined : { name: stripUnderscore(second), protocol: stripUnderscore(first) };
+    second === undefined ? undefined : { name: stripUnderscore(second), protocol: stripUnderscore(hostOrProtocol) };
   const isHeadless = service.spec?.clusterIP === 'None';
   const targets =
     isHeadless || host !== undefined

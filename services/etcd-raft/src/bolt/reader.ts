@@ -37,12 +37,12 @@ export interface BoltEntry {
  * without any trailing hash.
  */
 export async function openBolt(file: Pick<DiskFile, 'path' | 'read'>, bytes: number): Promise<BoltReader> {
-  const first = await metaAt(file, 0, bytes);
+  const firstMeta = await metaAt(file, 0, bytes);
   // The first meta page gives the position of the second. If the first is damaged,
   // all valid page sizes are tried.
-  const sizes: number[] = first === undefined ? [] : [first.pageBytes];
-  if (first === undefined) for (let size = pageBytesMin; size <= pageBytesMax; size *= 2) sizes.push(size);
-  let newest = first;
+  const sizes: number[] = firstMeta === undefined ? [] : [firstMeta.pageBytes];
+  if (firstMeta === undefined) for (let size = pageBytesMin; size <= pageBytesMax; size *= 2) sizes.push(size);
+  let newest = firstMeta;
   for (const size of sizes) {
     const second = await metaAt(file, size, bytes);
     if (second?.pageBytes !== size) continue;
@@ -158,12 +158,12 @@ export class BoltReader {
   async #page(page: number): Promise<Buffer> {
     const { pageBytes, pages } = this.#meta;
     if (page < 2 || page >= pages) throw this.#damaged(`there is no page ${page}`);
-    const first = await this.#read(page * pageBytes, pageBytes);
-    const head = readPageHead(first);
+    const firstPage = await this.#read(page * pageBytes, pageBytes);
+    const head = readPageHead(firstPage);
     const bytes = (head.overflow + 1) * pageBytes;
     if (head.page !== page || page + head.overflow >= pages || bytes > nodeBytesMax)
       throw this.#damaged(`page ${page} has the head of page ${head.page} and ${head.overflow} more`);
-    return head.overflow === 0 ? first : this.#read(page * pageBytes, bytes);
+    return head.overflow === 0 ? firstPage : this.#read(page * pageBytes, bytes);
   }
 
   /** Reads through a read-ahead window. Each window is a new buffer, so callers can hold on to the result. */

@@ -94,7 +94,7 @@ export function serverStream<Request, RequestInput, Response, ResponseInput>(
   serve: (request: Request, output: MessageOutput<ResponseInput>, caller: Caller) => Promise<void>,
 ): StreamCall {
   return stream(method, async (input, output, caller) => {
-    const first = await input[Symbol.asyncIterator]().next();
-    if (first.done !== true) await serve(first.value, output, caller);
+    const firstRequest = await input[Symbol.asyncIterator]().next();
+    if (firstRequest.done !== true) await serve(firstRequest.value, output, caller);
   });
 }

@@ -104,11 +104,11 @@ export class KeyIndex {
   /** Visits the keys of the range that exist at `revision`, in order, until `visitor` returns false. */
   visit(range: NameRange, revision: number, visitor: (version: Version) => boolean): void {
     const { low, high } = range;
-    const first = this.#leafIndexOf(low);
-    for (let leafIndex = first; leafIndex < this.#leaves.length; leafIndex += 1) {
+    const firstLeafIndex = this.#leafIndexOf(low);
+    for (let leafIndex = firstLeafIndex; leafIndex < this.#leaves.length; leafIndex += 1) {
       const leaf = this.#leaves[leafIndex];
       if (leaf === undefined) return;
-      const start = leafIndex === first ? lowerBound(leaf.names, low) : 0;
+      const start = leafIndex === firstLeafIndex ? lowerBound(leaf.names, low) : 0;
       const end = this.#endIndexIn(leafIndex, leaf, high);
       for (let position = start; position < end; position += 1) {
         const version = liveVersion(leaf.versions[position], revision);
@@ -139,11 +139,11 @@ export class KeyIndex {
       return count;
     }
     const { low, high } = range;
-    const first = this.#leafIndexOf(low);
-    for (let leafIndex = first; leafIndex < this.#leaves.length; leafIndex += 1) {
+    const firstLeafIndex = this.#leafIndexOf(low);
+    for (let leafIndex = firstLeafIndex; leafIndex < this.#leaves.length; leafIndex += 1) {
       const leaf = this.#leaves[leafIndex];
       if (leaf === undefined) break;
-      const start = leafIndex === first ? lowerBound(leaf.names, low) : 0;
+      const start = leafIndex === firstLeafIndex ? lowerBound(leaf.names, low) : 0;
       const end = this.#endIndexIn(leafIndex, leaf, high);
       if (start === 0 && end === leaf.names.length) count += leaf.live;
       else

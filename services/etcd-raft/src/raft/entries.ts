@@ -10,11 +10,11 @@ const typeCodes = { normal: 0, configuration: 1 } as const;
 const headBytesMax = 1 + 3 * 8;
 
 /**
- * Creates entries with consecutive indexes from `first` on. The data is copied, so
+ * Creates entries with consecutive indexes from `firstIndex` on. The data is copied, so
  * the caller may reuse its buffers.
  */
 export function makeEntries(
-  first: number,
+  firstIndex: number,
   term: number,
   data: readonly Uint8Array[],
   type: Entry['type'] = 'normal',
@@ -28,14 +28,14 @@ export function makeEntries(
   return data.map((item, offset) => {
     const start = position;
     buffer[position] = typeCodes[type];
-    position = writeVarint(buffer, position + 1, first + offset);
+    position = writeVarint(buffer, position + 1, firstIndex + offset);
     position = writeVarint(buffer, position, term);
     position = writeVarint(buffer, position, item.byteLength);
     const headBytes = position - start;
     buffer.set(item, position);
     position += item.byteLength;
     const view = buffer.subarray(position - item.byteLength, position);
-    return { index: first + offset, term, type, data: view, headBytes };
+    return { index: firstIndex + offset, term, type, data: view, headBytes };
   });
 }
 

@@ -153,11 +153,11 @@ export class RaftLog {
    */
   merge(entries: readonly Entry[]): number {
     const position = entries.findIndex((entry) => this.termAt(entry.index) !== entry.term);
-    const first = entries[position];
-    if (first === undefined) return this.lastIndex + 1;
-    if (first.index <= this.lastIndex) this.#truncateFrom(first.index);
+    const firstNewEntry = entries[position];
+    if (firstNewEntry === undefined) return this.lastIndex + 1;
+    if (firstNewEntry.index <= this.lastIndex) this.#truncateFrom(firstNewEntry.index);
     this.append(entries.slice(position));
-    return first.index;
+    return firstNewEntry.index;
   }
 
   #truncateFrom(index: number): void {

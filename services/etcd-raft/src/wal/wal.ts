@@ -395,9 +395,9 @@ class Replay {
 
   /** Adds an entry. It replaces the one with the same index, and all after it. */
   #put(entry: Entry): void {
-    const first = this.entries[0];
-    if (first !== undefined)
-      this.entries.length = Math.min(this.entries.length, Math.max(0, entry.index - first.index));
+    const firstEntry = this.entries[0];
+    if (firstEntry !== undefined)
+      this.entries.length = Math.min(this.entries.length, Math.max(0, entry.index - firstEntry.index));
     this.entries.push(entry);
   }
 }

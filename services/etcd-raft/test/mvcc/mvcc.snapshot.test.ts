@@ -27,12 +27,12 @@ for (const from of kinds)
         steps,
         steps,
         fc.integer({ min: 1, max: 500 }),
-        async (first, laterSteps, chunkBytes) => {
+        async (initialSteps, laterSteps, chunkBytes) => {
           const source = from.open();
           let target = to.open();
-          for (const action of first) applyStep(source.store, action);
+          for (const action of initialSteps) applyStep(source.store, action);
           source.store.meta.put('member/1', bytes('me'));
-          source.store.commit(first.length + 1);
+          source.store.commit(initialSteps.length + 1);
           const hash = source.store.hashNow();
           const snapshot = source.store.snapshot();
           // The restore must remove everything that the target contained.
@@ -41,11 +41,11 @@ for (const from of kinds)
           target.store.commit(1000);
           for (const action of laterSteps) applyStep(source.store, action);
           source.store.meta.put('member/1', bytes('other'));
-          source.store.commit(first.length + 2);
+          source.store.commit(initialSteps.length + 2);
           await target.store.restore(rechunk(snapshot, chunkBytes));
           const restored = target.store;
           if (JSON.stringify(restored.hashNow()) !== JSON.stringify(hash)) throw new Error('another state');
-          if (restored.appliedIndex !== first.length + 1) throw new Error('another applied index');
+          if (restored.appliedIndex !== initialSteps.length + 1) throw new Error('another applied index');
           if (to.isDurable) {
             target = await target.reopen();
             if (JSON.stringify(target.store.hashNow()) !== JSON.stringify(hash))
@@ -70,8 +70,8 @@ for (const kind of kinds)
       const snapshot = store.snapshot();
       const chunks = [
         ...(function* () {
-          const first = snapshot.next();
-          if (first.done !== true) yield first.value;
+          const firstChunk = snapshot.next();
+          if (firstChunk.done !== true) yield firstChunk.value;
         })(),
       ];
       store.compact(store.revision);

@@ -123,8 +123,8 @@ t.test('changes that are invalid, or could lose the quorum, are refused', async 
       await refused(server.memberAdd({ peerUrls: urlOf('e'), isLearner: false }, caller())),
       'etcdserver: unhealthy cluster',
     );
-    const [first = '', second = ''] = memberNames.filter((name) => group.of(name) !== server);
-    await server.memberRemove(await idOf(group, first), caller());
+    const [firstName = '', second = ''] = memberNames.filter((name) => group.of(name) !== server);
+    await server.memberRemove(await idOf(group, firstName), caller());
     await group.until(() => group.leaderName() !== undefined);
     t.equal(
       await refused(server.memberRemove(await idOf(group, second), caller())),

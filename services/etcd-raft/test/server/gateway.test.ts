@@ -36,8 +36,8 @@ t.test('a lock has one holder, and passes to the next client on unlock or loss o
     events.push(`${who} has it`);
     return key;
   };
-  const [first, second] = [await grantLease(), await grantLease()];
-  const key = await lock('a', first);
+  const [leaseOfA, second] = [await grantLease(), await grantLease()];
+  const key = await lock('a', leaseOfA);
   const b = lock('b', second);
   await waitForCandidates('mutex', 2);
   const c = lock('c', 0n);

@@ -102,15 +102,15 @@ t.test('leases are granted, renewed and revoked with their keys', async (t) => {
 });
 
 t.test('two stores are independent; closing a store fails its watches and later calls', async (t) => {
-  const [first, second] = [openStore(t), openStore(t)];
-  await write(first, put('b'));
+  const [firstStore, second] = [openStore(t), openStore(t)];
+  await write(firstStore, put('b'));
   t.strictSame((await second.range(all)).kvs, []);
-  const next = first.watch(all)[Symbol.asyncIterator]();
+  const next = firstStore.watch(all)[Symbol.asyncIterator]();
   await next.next();
   const finished = errorCodeOf(next.next());
-  await first.close();
-  await first.close();
+  await firstStore.close();
+  await firstStore.close();
   t.equal(await finished, 'unavailable');
-  t.not(await errorCodeOf(write(first, put('c'))), 'none');
+  t.not(await errorCodeOf(write(firstStore, put('c'))), 'none');
   t.equal((await write(second, put('c'))).header.revision, 2);
 });

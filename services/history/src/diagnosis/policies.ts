@@ -198,12 +198,12 @@ export async function diagnoseDenial(
         })),
       ),
   );
-  const [first] = attempts;
-  if (first === undefined || attempts.some((attempt) => allowed(index, attempt).allowed)) return undefined;
-  const verdict = allowed(index, first);
+  const [firstAttempt] = attempts;
+  if (firstAttempt === undefined || attempts.some((attempt) => allowed(index, attempt).allowed)) return undefined;
+  const verdict = allowed(index, firstAttempt);
   const suspect =
-    verdict.egress.allowed && 'pod' in first.to
-      ? policySuspect(first.to.pod, 'Ingress')
+    verdict.egress.allowed && 'pod' in firstAttempt.to
+      ? policySuspect(firstAttempt.to.pod, 'Ingress')
       : policySuspect(pod, 'Egress');
   const text = `is denied ${isDns ? 'DNS queries' : 'connections'} to Service ${key}: ${verdictText(verdict)}`;
   return {

@@ -161,9 +161,9 @@ async function diagnoseSockets(portCase: PortCase): Promise<Finding | undefined>
     })),
   );
   const notListening = states.flatMap((candidate) => ('text' in candidate ? [candidate] : []));
-  const [first] = notListening;
-  if (first === undefined) return undefined;
-  const { pod, state, text, sockets } = first;
+  const [firstMismatch] = notListening;
+  if (firstMismatch === undefined) return undefined;
+  const { pod, state, text, sockets } = firstMismatch;
   const isPartial = notListening.length < pods.length;
   const isNew = state !== 'wrongAddress' && evidence.nowMs - readySinceMs(pod) < listenMs;
   // Many Services list ports that are never used, and a headless one may exist only for its DNS records.

@@ -69,8 +69,8 @@ export class EndpointSeries {
     const pointsByService = new Map<string, Point[]>();
     for (const [service, { points }] of this.#entries) {
       const before = points.findLastIndex(({ timeMs }) => timeMs < sinceMs);
-      const first = points[before]?.isDeleted ? before + 1 : Math.max(before, 0);
-      const pointsInPeriod = points.slice(first).filter(({ timeMs }) => timeMs <= untilMs);
+      const firstIndex = points[before]?.isDeleted ? before + 1 : Math.max(before, 0);
+      const pointsInPeriod = points.slice(firstIndex).filter(({ timeMs }) => timeMs <= untilMs);
       if (pointsInPeriod.length > 0) pointsByService.set(service, pointsInPeriod);
     }
     return pointsByService;

@@ -269,12 +269,12 @@ export class OutageWatch {
     const service = isService ? `${target.namespace}/${target.name}` : '';
     const findings = await diagnose(evidence, target);
     const namespace = await get(evidence, 'Namespace', { namespace: '', name: target.namespace });
-    const [first] = findings;
-    if (first === undefined || this.#suspects.get(subjectOf(target)) !== suspect) return;
+    const [firstFinding] = findings;
+    if (firstFinding === undefined || this.#suspects.get(subjectOf(target)) !== suspect) return;
     const points = this.#dependencies.endpoints.of(service);
     const lostMs = points.length > 1 && points.at(-1)?.ready === 0 ? points.at(-1)?.timeMs : undefined;
     const traffic = isService ? await evidence.traffic(service) : this.#trafficOf(target);
-    if (first.isFault) suspect.faultMs = nowMs;
+    if (firstFinding.isFault) suspect.faultMs = nowMs;
     const context = {
       target,
       nowMs,
@@ -290,14 +290,14 @@ export class OutageWatch {
       ? []
       : findings.flatMap((finding) => outageOf(finding, context) ?? []);
     const isFine =
-      first.state === 'works' ||
-      first.state === 'off' ||
+      firstFinding.state === 'works' ||
+      firstFinding.state === 'off' ||
       (target.kind === 'Ingress' && findings.every(({ symptom }) => symptom !== 'noRoute')) ||
       (target.kind === 'Pod' && outages.length === 0) ||
-      (first.state === 'doubtful' &&
+      (firstFinding.state === 'doubtful' &&
         lostMs === undefined &&
         traffic.failures === undefined &&
-        !told?.causes.includes(causeKeyOf({ finding: first })));
+        !told?.causes.includes(causeKeyOf({ finding: firstFinding })));
     const verdict = outages.length > 0 ? outages.map(causeKeyOf).join() : isFine ? 'fine' : 'undecided';
     if (suspect.verdict?.text !== verdict) suspect.verdict = { text: verdict, sinceMs: nowMs };
     const confirmedMs =
@@ -310,11 +310,11 @@ export class OutageWatch {
     }
     for (const outage of outages) await this.#reportOutage(suspect, outage, evidence);
     const isServing =
-      first.state === 'works' &&
+      firstFinding.state === 'works' &&
       traffic.failures !== undefined &&
       acceptsConnections(traffic, { nowMs, sinceMs: 0 });
-    if ((!isServing && this.#awaitsSuccess(suspect, first, nowMs)) || verdict !== 'fine') return;
-    if (told !== undefined) await this.#reportRecovery(suspect, told, first, evidence);
+    if ((!isServing && this.#awaitsSuccess(suspect, firstFinding, nowMs)) || verdict !== 'fine') return;
+    if (told !== undefined) await this.#reportRecovery(suspect, told, firstFinding, evidence);
     if (nowMs > suspect.newsMs + trafficMs) this.#suspects.delete(subjectOf(target));
   }
 

@@ -22,7 +22,7 @@ const resyncMs = 2_000;
 /**
  * How long a new fault waits for the pod list. After that, the fault has a warning until the list arrives.
  */
-const firstListMs = 10_000;
+const podListTimeoutMs = 10_000;
 
 type PodSource = Pick<Informer<Pod>, 'start' | 'stop' | 'list' | 'handle' | 'synced' | 'whenSynced'>;
 
@@ -164,7 +164,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
     }
     const synced = this.#pods.whenSynced();
     return new Promise((resolve) => {
-      const timer = this.#options.world.timers.setTimeout(resolve, firstListMs);
+      const timer = this.#options.world.timers.setTimeout(resolve, podListTimeoutMs);
       void synced.then(() => timer.cancel()).then(resolve);
     });
   }

@@ -44,9 +44,9 @@ export class Balancer {
       return backend;
     }
     let fallback: Backend | undefined;
-    const first = this.#next;
+    const startIndex = this.#next;
     for (let step = 0; step < backends.length; step += 1) {
-      const index = (first + step) % backends.length;
+      const index = (startIndex + step) % backends.length;
       const backend = backends[index];
       if (backend === undefined || (refused.length > 0 && isRefused(backend))) continue;
       fallback ??= backend;

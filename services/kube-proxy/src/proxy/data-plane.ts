@@ -66,7 +66,7 @@ export class DataPlane {
    * affect all of them, to avoid duplicates.
    */
   get reportsShared(): boolean {
-    return this.#neighbours?.isFirst ?? true;
+    return this.#neighbours?.isHub ?? true;
   }
 
   /**

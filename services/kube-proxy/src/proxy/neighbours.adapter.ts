@@ -32,7 +32,7 @@ export class LocalNeighbours implements Neighbours {
   }
 
   /** Whether this kube-proxy is the one to which all others are connected. */
-  get isFirst(): boolean {
+  get isHub(): boolean {
     return this.#server !== undefined;
   }
 

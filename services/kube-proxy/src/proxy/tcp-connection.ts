@@ -200,8 +200,8 @@ export class TcpConnection implements MirroredConnection {
     const willBeReset = this.#link?.resets('toBackend') || this.#link?.resets('toClient');
     this.#options.settled(willBeReset ? 'failed' : success, this.#openedMs);
     this.#options.mirror?.add(this, backend);
-    const toClient = new Pipe(this, { way: 'toClient', from: backend, to: client, first: responded });
-    const toBackend = new Pipe(this, { way: 'toBackend', from: client, to: backend, first: requested });
+    const toClient = new Pipe(this, { way: 'toClient', from: backend, to: client, onFirstBytes: responded });
+    const toBackend = new Pipe(this, { way: 'toBackend', from: client, to: backend, onFirstBytes: requested });
     this.#directions = [toClient, toBackend];
     this.#afterClientLookup(() => {
       backend.start(toClient);
@@ -258,7 +258,7 @@ interface PipeOptions {
   readonly from: TcpStream;
   readonly to: TcpStream;
   /** Called once, when the first bytes arrive. */
-  readonly first: () => void;
+  readonly onFirstBytes: () => void;
 }
 
 /**
@@ -274,12 +274,12 @@ class Pipe implements StreamReader {
   /** Once a fault affects this direction, all further data goes through this queue. */
   #line: DelayLine | undefined;
 
-  constructor(connection: TcpConnection, { way, from, to, first }: PipeOptions) {
+  constructor(connection: TcpConnection, { way, from, to, onFirstBytes }: PipeOptions) {
     this.#connection = connection;
     this.#way = way;
     this.#from = from;
     this.#to = to;
-    this.#onFirstBytes = first;
+    this.#onFirstBytes = onFirstBytes;
   }
 
   data(bytes: Uint8Array): void {

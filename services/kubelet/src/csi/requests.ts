@@ -41,10 +41,10 @@ export function sourceOf({ pod, volume, bound }: CsiRequest): CsiSource {
 
 export function capabilityOf(request: CsiRequest, { capabilities }: Driver): VolumeCapabilityInput {
   const { accessModes = [], mountOptions } = request.bound?.volume.spec ?? {};
-  const [first] = accessModes;
+  const [firstAccessMode] = accessModes;
   let mode: AccessMode = accessModeOf(accessModes.slice(0, 1));
   if (mode === 'SINGLE_NODE_WRITER' && capabilities.includes(nodeCapability.singleNodeMultiWriter))
-    mode = first === 'ReadWriteOncePod' ? 'SINGLE_NODE_SINGLE_WRITER' : 'SINGLE_NODE_MULTI_WRITER';
+    mode = firstAccessMode === 'ReadWriteOncePod' ? 'SINGLE_NODE_SINGLE_WRITER' : 'SINGLE_NODE_MULTI_WRITER';
   const group = request.pod.spec?.securityContext?.fsGroup;
   const volumeMountGroup = capabilities.includes(nodeCapability.volumeMountGroup)
     ? group?.toString()

@@ -181,14 +181,14 @@ function settingsOf({ name, image = '' }: Container, rules: readonly ParsedRule[
  */
 function matchesGlob(pattern: string | undefined, text: string): boolean {
   if (pattern === undefined) return true;
-  const [first = '', ...middle] = pattern.split('*');
+  const [firstPart = '', ...middle] = pattern.split('*');
   const last = middle.pop();
-  if (last === undefined) return text === first;
-  let position = first.length;
+  if (last === undefined) return text === firstPart;
+  let position = firstPart.length;
   for (const part of middle) {
     const partIndex = text.indexOf(part, position);
     if (partIndex < 0) return false;
     position = partIndex + part.length;
   }
-  return text.startsWith(first) && text.slice(position).endsWith(last);
+  return text.startsWith(firstPart) && text.slice(position).endsWith(last);
 }

@@ -49,12 +49,12 @@ export function readMachineUsage(): MachineUsage {
   return {
     availableMemoryBytes: freemem(),
     // In `0.20 0.18 0.12 1/80 11206`, the second part of the fourth field is the number of tasks (proc(5)).
-    processes: firstNumber('/proc/loadavg', /\/(\d+)/),
-    processesMax: firstNumber('/proc/sys/kernel/pid_max', /(\d+)/),
+    processes: readNumberFromFile('/proc/loadavg', /\/(\d+)/),
+    processesMax: readNumberFromFile('/proc/sys/kernel/pid_max', /(\d+)/),
   };
 }
 
-function firstNumber(path: string, pattern: RegExp): number | undefined {
+function readNumberFromFile(path: string, pattern: RegExp): number | undefined {
   try {
     const text = pattern.exec(readFileSync(path, 'utf8'))?.[1];
     return text === undefined ? undefined : Number(text);

@@ -139,11 +139,11 @@ export class EvictionManager {
       for (const threshold of thresholds) {
         const bytes = await available(threshold.signal);
         if (bytes === undefined || bytes >= threshold.bytes) continue;
-        const [first] = rankForMemory(await candidates());
-        if (first === undefined) return;
-        const message = evictionMessage(threshold, bytes, first);
-        log.warn({ pod: first.pod.metadata.name, message }, 'a pod is evicted');
-        evict(first.pod, message, threshold.signal);
+        const [victim] = rankForMemory(await candidates());
+        if (victim === undefined) return;
+        const message = evictionMessage(threshold, bytes, victim);
+        log.warn({ pod: victim.pod.metadata.name, message }, 'a pod is evicted');
+        evict(victim.pod, message, threshold.signal);
         return;
       }
     } catch (error) {

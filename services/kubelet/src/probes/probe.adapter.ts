@@ -60,8 +60,8 @@ async function getAndFollow(target: HttpTarget, signal: AbortSignal): Promise<Pr
   const origin = `${scheme}://${hostOf(target.host)}:${target.port}`;
   const fail = (requestUrl: string, why: string) => ({ ok: false, output: `Get "${requestUrl}": ${why}` });
   if (!URL.canParse(origin)) return fail(`${origin}${target.path}`, 'invalid host or port');
-  const first = new URL(origin);
-  let url = first;
+  const initialUrl = new URL(origin);
+  let url = initialUrl;
   let path = target.path;
   for (let redirects = 0; ; redirects += 1) {
     const port = Number(url.port) || (url.protocol === 'https:' ? 443 : 80);
@@ -76,7 +76,7 @@ async function getAndFollow(target: HttpTarget, signal: AbortSignal): Promise<Pr
       const isRedirect = code >= 300 && code < 400 && location !== undefined;
       const next =
         isRedirect && URL.canParse(location, requestUrl) ? new URL(location, requestUrl) : undefined;
-      if (next?.hostname !== first.hostname || !/^https?:$/.test(next.protocol)) {
+      if (next?.hostname !== initialUrl.hostname || !/^https?:$/.test(next.protocol)) {
         const ok = code >= 200 && code < 400;
         return { ok, answered: true, output: ok ? '' : `HTTP probe failed with statuscode: ${code}` };
       }

@@ -36,7 +36,7 @@ export interface RatesInput {
   readonly before: Counters | undefined;
   readonly now: Counters;
   /** The first measurements of the containers that have started since `before`. */
-  readonly firstLooks: readonly InitialSample[];
+  readonly initialSamples: readonly InitialSample[];
   /** The pods with a sandbox. */
   readonly podIdentities: readonly PodIdentity[];
   /** The pods that are bound to the node, as the API has them. */
@@ -58,7 +58,7 @@ export function workloadOf({ metadata: { ownerReferences, labels } }: Pod): stri
 
 /** Returns the metrics of the pods and of the node between two times. */
 export function ratesOf(input: RatesInput): { readonly pods: Measurement[]; readonly node: Measurement } {
-  const { before, now, firstLooks } = input;
+  const { before, now, initialSamples } = input;
   const seconds = before === undefined ? undefined : (now.atMs - before.atMs) / 1_000;
   const cores = (nanoSeconds: number) => (seconds === undefined ? undefined : nanoSeconds / 1e9 / seconds);
   const earlier = new Map(
@@ -69,11 +69,11 @@ export function ratesOf(input: RatesInput): { readonly pods: Measurement[]; read
   const restarts = restartsOf(before, now);
   const finished = new Set(input.pods.filter(isFinished).map(({ metadata }) => metadata.uid));
   const podsByUid = new Map(
-    [...firstLooks.map(({ pod }) => pod), ...input.podIdentities].map((pod) => [pod.uid, pod]),
+    [...initialSamples.map(({ pod }) => pod), ...input.podIdentities].map((pod) => [pod.uid, pod]),
   );
   const pods = [...podsByUid.values()].flatMap(({ uid, ...podIdentity }): Measurement[] => {
     const running = now.snapshot.pods.find((pod) => pod.uid === uid)?.containers ?? [];
-    const shortLived = firstLooks.filter(
+    const shortLived = initialSamples.filter(
       ({ id, pod }) => pod.uid === uid && !running.some((use) => use.id === id),
     );
     const used = [...running, ...shortLived];

@@ -7,7 +7,7 @@ import type { StatsSnapshot } from './snapshot.js';
 import { type Counters, type InitialSample, type PodIdentity, ratesOf, workloadOf } from './usage-rates.js';
 
 /** Limit of containers that are measured at their start, per sampling interval. */
-const firstSamplesMax = 500;
+const initialSamplesMax = 500;
 
 export interface SamplerDependencies extends NetworkDependencies {
   readonly world: World;
@@ -39,7 +39,7 @@ export class UsageSampler {
   /** Measures containers that have just started, so that they have a data point even if they exit soon. */
   async started(ids: readonly string[]): Promise<void> {
     const { journal, log } = this.#dependencies;
-    if (!journal.isKept || this.#initialSamples.length >= firstSamplesMax) return;
+    if (!journal.isKept || this.#initialSamples.length >= initialSamplesMax) return;
     await this.#measureStarted(ids).catch((error: unknown) =>
       log.warn({ error }, 'new containers could not be measured'),
     );
@@ -58,7 +58,7 @@ export class UsageSampler {
   async add(timeMs: number, snapshot: StatsSnapshot): Promise<void> {
     const { world, journal, runtime, pods, allocatable, nodeInterface } = this.#dependencies;
     if (!journal.isKept) return;
-    const firstLooks = this.#initialSamples.splice(0);
+    const initialSamples = this.#initialSamples.splice(0);
     const now: Counters = {
       atMs: world.clock.monotonicMs(),
       snapshot,
@@ -71,7 +71,7 @@ export class UsageSampler {
     const rates = ratesOf({
       before: this.#previousCounters,
       now,
-      firstLooks,
+      initialSamples,
       podIdentities,
       pods: pods(),
       allocatable,

@@ -118,11 +118,11 @@ t.test('the handler supports kubectl logs options, and explains why a log is una
   const stamped = (await logs({ timestamps: 'true' })).text;
   t.match(stamped, /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{9}Z (one|two|three)\n){3}$/);
   const timesMs = stamped.split('\n').map((line) => Date.parse(line.split(' ')[0] ?? ''));
-  const [first = 0, , third = 0] = timesMs;
-  t.ok(third - first >= 1_000, 'the third line came later');
-  t.equal((await logs({ sinceTime: new Date(first + 500).toISOString() })).text, 'three\n');
+  const [firstLineAtMs = 0, , third = 0] = timesMs;
+  t.ok(third - firstLineAtMs >= 1_000, 'the third line came later');
+  t.equal((await logs({ sinceTime: new Date(firstLineAtMs + 500).toISOString() })).text, 'three\n');
   t.equal((await logs({ sinceSeconds: '3600' })).text, 'one\ntwo\nthree\n');
-  const tailed = { sinceTime: new Date(first + 500).toISOString(), tailLines: '2', timestamps: 'true' };
+  const tailed = { sinceTime: new Date(firstLineAtMs + 500).toISOString(), tailLines: '2', timestamps: 'true' };
   t.match((await logs(tailed)).text, /^\S+Z three\n$/, 'tailLines and sinceTime both apply');
   t.match((await logs({ sinceTime: 'x' })).error, /is not a time/);
   t.match((await logs({ sinceSeconds: '1', sinceTime: tailed.sinceTime })).error, /at most one of/);

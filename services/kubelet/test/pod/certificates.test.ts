@@ -77,13 +77,13 @@ t.test('a certificate is awaited, renewed with a new key, and kept if its renewa
   await t.rejects(files(), /not issued yet/);
   // The deleted request has been replaced by a new one.
   t.has(request().spec, { podUID: 'uid-web', nodeUID: 'uid-a', serviceAccountUID: 'uid-default' });
-  const first = await completeRequest('Issued');
-  t.equal(first.both, first.key + pem('AAAA'));
-  t.strictSame([await files(), api.list(resource)], [first, []]);
+  const initialFiles = await completeRequest('Issued');
+  t.equal(initialFiles.both, initialFiles.key + pem('AAAA'));
+  t.strictSame([await files(), api.list(resource)], [initialFiles, []]);
   nowMs += 60_000;
-  t.strictSame(await files(), first);
+  t.strictSame(await files(), initialFiles);
   const second = await completeRequest('Issued');
-  t.not(second.key, first.key);
+  t.not(second.key, initialFiles.key);
   nowMs += 60_000;
   await files();
   t.strictSame(await completeRequest('Denied'), second);

@@ -22,17 +22,17 @@ t.test('status updates and events carry the trace ID of the request that created
 t.test('a restarted kubelet finds running containers, and reports exits that it missed', async (t) => {
   const directory = freshDirectory();
   const api = new PodApi();
-  const first = await startKubelet(directory, api);
+  const firstKubelet = await startKubelet(directory, api);
   const never = { restartPolicy: 'Never' };
   api.putPod(shellPod('lives', 'echo $$; sleep 30'));
   api.putPod(shellPod('ends', 'while [ ! -e end ]; do sleep 0.05; done; exit 3', never));
   const running = (name: string) => () => main(api.pod(name))?.state?.running;
   const started = await eventually('lives runs', running('lives'));
   await eventually('ends runs', running('ends'));
-  const before = await first.runtime.ListContainers('uid-lives');
-  await first.stop();
+  const before = await firstKubelet.runtime.ListContainers('uid-lives');
+  await firstKubelet.stop();
 
-  const [sandbox] = (await first.runtime.ListPodSandbox()).filter(({ name }) => name === 'ends');
+  const [sandbox] = (await firstKubelet.runtime.ListPodSandbox()).filter(({ name }) => name === 'ends');
   t.ok(sandbox);
   await world.disk.writeFileAtomic(`${sandbox?.directory}/end`, '');
   const exit = `${sandbox?.directory}/containers/main_0/exit`;
@@ -77,11 +77,11 @@ t.test('container starts are counted and measured', async (t) => {
 t.test('a restarted kubelet keeps the back-offs of the previous process', async (t) => {
   const directory = freshDirectory();
   const api = new PodApi();
-  const first = await startKubelet(directory, api);
+  const firstKubelet = await startKubelet(directory, api);
   api.putPod(shellPod('crashes', 'exit 1'));
   const backsOff = () => main(api.pod('crashes'))?.state?.waiting?.reason === 'CrashLoopBackOff';
   await eventually('it backs off', backsOff);
-  await first.stop();
+  await firstKubelet.stop();
   const second = await startKubelet(directory, api);
   t.teardown(() => second.destroy());
   await world.timers.sleep(1_500);

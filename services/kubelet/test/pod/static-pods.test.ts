@@ -121,11 +121,11 @@ t.test('editing a manifest replaces the pod, and removing it deletes the mirror 
   await write('web.yaml', manifest('one'));
   statics.start();
   await advance(5_000);
-  const first = statics.get(key)?.metadata.uid;
+  const firstUid = statics.get(key)?.metadata.uid;
   await write('web.yaml', manifest('two'));
   await advance(5_000);
   const second = statics.get(key);
-  t.not(second?.metadata.uid, first);
+  t.not(second?.metadata.uid, firstUid);
   t.equal(api.pod(mirrorPodName)?.spec?.containers[0]?.image, 'two');
   await write('web.yaml', 'kind: [broken');
   await advance(5_000);

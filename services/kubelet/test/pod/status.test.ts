@@ -262,8 +262,8 @@ t.test('the status of a pod that its kubelet has terminated', async (t) => {
 });
 
 t.test('a condition keeps its transition time while its status stays the same', async (t) => {
-  const first = status(pod(), { c: { runs: [run('c', 0)], started: true } });
-  const storedPod = { ...pod(), status: first };
+  const firstStatus = status(pod(), { c: { runs: [run('c', 0)], started: true } });
+  const storedPod = { ...pod(), status: firstStatus };
   const result = status(storedPod, { c: { ...startedAndReady, runs: [run('c', 0)] } }, { nowMs: msAt(40) });
   const times = Object.fromEntries(
     (result.conditions ?? []).map(({ type, lastTransitionTime }) => [type, lastTransitionTime]),

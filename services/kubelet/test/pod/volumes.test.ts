@@ -89,13 +89,13 @@ t.test('a ConfigMap volume has a symlink for each key, and is updated atomically
   );
   t.equal(await readlink(`${volumePath}/color`), '..data/color');
   t.strictSame([...(await readFile(`${volumePath}/raw`))], [0, 255]);
-  const first = await readlink(`${volumePath}/..data`);
+  const firstDataDirectory = await readlink(`${volumePath}/..data`);
   await mount(volume);
-  t.equal(await readlink(`${volumePath}/..data`), first, 'an unchanged volume is not rewritten');
+  t.equal(await readlink(`${volumePath}/..data`), firstDataDirectory, 'an unchanged volume is not rewritten');
   sources.objects.set('configmap/app', { color: bytes('blue') });
   await mount(volume);
   t.equal(await readFile(`${volumePath}/color`, 'utf8'), 'blue');
-  t.not(await readlink(`${volumePath}/..data`), first);
+  t.not(await readlink(`${volumePath}/..data`), firstDataDirectory);
   t.strictSame(
     (await readdir(volumePath)).length,
     3,

@@ -60,11 +60,11 @@ t.test('all nodes of a machine share images', async (t) => {
     readdirSync(join(imageStore, 'unpacked')).filter((name) => !name.includes('.')).length;
 
   await t.test('two nodes that need an image at the same time fetch and unpack it once', async (t) => {
-    const [first, second] = await Promise.all([nodeA.pull(app, undefined), nodeB.pull(app, undefined)]);
-    t.equal(first.rootfs, second.rootfs);
+    const [imageOnA, second] = await Promise.all([nodeA.pull(app, undefined), nodeB.pull(app, undefined)]);
+    t.equal(imageOnA.rootfs, second.rootfs);
     t.equal(registry.count(/GET .*blobs/), 3);
-    t.equal(readFileSync(`${first.rootfs}/etc/name`, 'utf8'), 'app');
-    t.strictSame(await nodeB.present(app), first);
+    t.equal(readFileSync(`${imageOnA.rootfs}/etc/name`, 'utf8'), 'app');
+    t.strictSame(await nodeB.present(app), imageOnA);
   });
 
   await t.test('all nodes see an image’s pull credentials until an anonymous pull succeeds', async (t) => {
@@ -74,11 +74,11 @@ t.test('all nodes of a machine share images', async (t) => {
   });
 
   await t.test('images with the same base share its files, and do not change each other', async (t) => {
-    const [first, second] = [await nodeA.present(app), await nodeB.pull(other, undefined)];
+    const [imageOnA, second] = [await nodeA.present(app), await nodeB.pull(other, undefined)];
     const inode = (root = '') => lstatSync(`${root}/data`).ino;
-    t.equal(inode(first?.rootfs), inode(second.rootfs));
+    t.equal(inode(imageOnA?.rootfs), inode(second.rootfs));
     t.strictSame(readdirSync(`${second.rootfs}/etc`), []);
-    t.equal(readFileSync(`${first?.rootfs}/etc/name`, 'utf8'), 'app');
+    t.equal(readFileSync(`${imageOnA?.rootfs}/etc/name`, 'utf8'), 'app');
     t.equal(countUnpacked(), 3, 'the base, and two images');
   });
 

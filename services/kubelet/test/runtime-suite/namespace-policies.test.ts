@@ -243,9 +243,9 @@ t.test('nftables rules enforce NetworkPolicies between pods', async (t) => {
   });
 
   await t.test('traffic to a new pod is blocked until its policies are known', async (t) => {
-    const [first, second] = [pods[3], pods[6]];
+    const [clientPod, second] = [pods[3], pods[6]];
     const child = children[3];
-    assert.ok(first && second && child);
+    assert.ok(clientPod && second && child);
     const index = new PolicyIndex({ policies: [denyIngress], pods, namespaces });
     const request = (waitMs: number) =>
       probe(child, [{ address: addressOf(second), port: 80, protocol: 'TCP', waitMs }]);

@@ -230,9 +230,9 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
   await t.test('sessionAffinity: a client keeps its endpoint while the endpoint is ready', async (t) => {
     const sticky = service('web', { ...web.spec, sessionAffinity: 'ClientIP' });
     await apply([sticky], { web: [ipA, ipC] });
-    const first = await b.request(serviceAddress);
-    for (let count = 0; count < 12; count += 1) t.equal(await b.request(serviceAddress), first);
-    const other = first.startsWith(ipA) ? ipC : ipA;
+    const firstResponse = await b.request(serviceAddress);
+    for (let count = 0; count < 12; count += 1) t.equal(await b.request(serviceAddress), firstResponse);
+    const other = firstResponse.startsWith(ipA) ? ipC : ipA;
     await apply([sticky], { web: [other] });
     t.equal(await b.request(serviceAddress), `${other} ${of(ipB)}`);
   });

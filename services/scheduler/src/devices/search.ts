@@ -102,9 +102,9 @@ export class DeviceSearch {
     return (alternative.claim.spec.devices?.constraints ?? []).every((constraint) => {
       const { matchAttribute } = constraint;
       if (matchAttribute === undefined || !appliesTo(constraint, alternative)) return true;
-      const first = siblings.find((choice) => appliesTo(constraint, choice.alternative))?.offered ?? offered;
+      const referenceDevice = siblings.find((choice) => appliesTo(constraint, choice.alternative))?.offered ?? offered;
       const value = attributeOf(offered, matchAttribute);
-      return value !== undefined && deepEqual(value, attributeOf(first, matchAttribute));
+      return value !== undefined && deepEqual(value, attributeOf(referenceDevice, matchAttribute));
     });
   }
 

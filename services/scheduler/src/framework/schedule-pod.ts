@@ -201,9 +201,9 @@ class NodeSearch {
           ? nodes
           : new Set([...this.#allowedNodes].filter((name) => nodes.has(name)));
     }
-    const [first] = limiting;
-    if (first !== undefined)
-      this.absent = unresolvable(first, `node(s) didn't satisfy plugin(s) [${limiting.sort().join(' ')}]`);
+    const [firstPlugin] = limiting;
+    if (firstPlugin !== undefined)
+      this.absent = unresolvable(firstPlugin, `node(s) didn't satisfy plugin(s) [${limiting.sort().join(' ')}]`);
   }
 
   /**

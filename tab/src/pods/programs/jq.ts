@@ -77,9 +77,9 @@ export async function yq(task: Task, args: readonly string[]): Promise<number> {
     'i|inplace r P|y o|output-format=',
   );
   const { files } = task.system;
-  const [first = '.'] = options.words;
+  const [firstWord = '.'] = options.words;
   const [filter = '.', ...fileNames] =
-    files.read(pathOf(task, first)) === undefined ? options.words : ['.', ...options.words];
+    files.read(pathOf(task, firstWord)) === undefined ? options.words : ['.', ...options.words];
   if (options.has('i') && fileNames.length !== 1) throw new ProgramError('-i takes exactly one file');
   const documents = (await readAllText(inputOf(task, fileNames)))
     .split(/^---\s*$/m)

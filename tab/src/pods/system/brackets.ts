@@ -34,14 +34,14 @@ function translateMember(scanner: Scanner, { takeEscape }: BracketSyntax): strin
     if (characterClass.test(className) && !scanner.sees(rangeDash)) return className;
     throw new UnsupportedError(`${className} in a bracket expression`);
   }
-  const first = takeCodePoint();
-  if (!scanner.accept(rangeDash)) return hexEscape(first);
+  const rangeStart = takeCodePoint();
+  if (!scanner.accept(rangeDash)) return hexEscape(rangeStart);
   const endsWithClass = scanner.sees(/\[[:.=]/y);
   const last = takeCodePoint();
-  if (last < first || endsWithClass || scanner.sees(rangeDash)) {
+  if (last < rangeStart || endsWithClass || scanner.sees(rangeDash)) {
     throw new UnsupportedError('a reversed or chained range in a bracket expression');
   }
-  return `${hexEscape(first)}-${hexEscape(last)}`;
+  return `${hexEscape(rangeStart)}-${hexEscape(last)}`;
 }
 
 const hexEscape = (codePoint: number): string => `\\x{${codePoint.toString(16)}}`;

@@ -136,15 +136,15 @@ export const configVerbs: readonly TabVerb[] = [
     return `Context "${old}" renamed to "${name}".`;
   }),
   writeVerb('unset', 'users.NAME | contexts.NAME[.FIELD] | current-context', [], (config, kubectl) => {
-    const [first = '', name, field] = kubectl.newName().split('.');
-    const section = sections.find((candidate) => `${candidate}s` === first);
+    const [topLevelKey = '', name, field] = kubectl.newName().split('.');
+    const section = sections.find((candidate) => `${candidate}s` === topLevelKey);
     if (section && name)
       config.set(
         section,
         name,
         field ? { ...requireEntry(config, section, name), [field]: undefined } : undefined,
       );
-    else delete config.fields[first];
+    else delete config.fields[topLevelKey];
     return `Property "${kubectl.newName()}" unset.`;
   }),
   ...sections.map((section) =>

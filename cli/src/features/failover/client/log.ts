@@ -53,8 +53,8 @@ export class ClientLog {
       this.defect ??= 'the client printed more than 20 MiB';
       return;
     }
-    const [first = '', ...others] = this.#decoder.decode(bytes, { stream: true }).split('\n');
-    this.#partialLine += first;
+    const [firstPart = '', ...others] = this.#decoder.decode(bytes, { stream: true }).split('\n');
+    this.#partialLine += firstPart;
     for (const next of others) {
       this.#endLine();
       this.#partialLine = next;

@@ -69,10 +69,10 @@ export class LocalImages {
       let hasImage = false;
       try {
         await this.withProgress(`copying image ${name} from ${engine}`, async () => {
-          const first = await output.next();
-          if (first.done) return;
+          const firstChunk = await output.next();
+          if (firstChunk.done) return;
           hasImage = true;
-          const file = { path: name, isFolder: false, read: () => prepend(first.value, output) };
+          const file = { path: name, isFolder: false, read: () => prepend(firstChunk.value, output) };
           await this.#store.use((images) => images.load(file, name)).finally(() => output.return(undefined));
         });
       } catch (error) {
@@ -113,7 +113,7 @@ export class LocalImages {
   }
 }
 
-async function* prepend(first: Uint8Array, rest: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  yield first;
+async function* prepend(firstChunk: Uint8Array, rest: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  yield firstChunk;
   yield* rest;
 }

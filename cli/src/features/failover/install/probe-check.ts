@@ -42,12 +42,12 @@ export function probeObstacle(
   url: string,
   operations: readonly Operation[],
 ): string | undefined {
-  const [first] = operations;
+  const [firstRequest] = operations;
   const last = operations.at(-1);
-  if (first === undefined || last === undefined) return 'the probe has reported nothing';
+  if (firstRequest === undefined || last === undefined) return 'the probe has reported nothing';
   if (operations.some(({ outcome }) => outcome === 'ok')) return undefined;
   const obstacle = `every request to ${url} fails: ${last.message}`;
-  if (last.timeMs - first.timeMs < waitMsAfter(test, last.message)) return obstacle;
+  if (last.timeMs - firstRequest.timeMs < waitMsAfter(test, last.message)) return obstacle;
   throw new UsageError(`${obstacle}. ${adviceFor(test, new URL(url), last.message)}`);
 }
 

@@ -15,9 +15,9 @@ const ticksMax = 12;
 type Scale = (timeMs: number) => number;
 
 export function chartMarkup({ timeline, faults }: CaseResult): Markup | undefined {
-  const [first] = timeline;
-  if (first === undefined) return undefined;
-  const span = { fromMs: first.fromMs, toMs: (timeline.at(-1) ?? first).toMs };
+  const [firstBucket] = timeline;
+  if (firstBucket === undefined) return undefined;
+  const span = { fromMs: firstBucket.fromMs, toMs: (timeline.at(-1) ?? firstBucket).toMs };
   const x: Scale = (timeMs) => plot.left + (plot.width * (timeMs - span.fromMs)) / (span.toMs - span.fromMs);
   const chart = element(
     'svg',
@@ -25,7 +25,7 @@ export function chartMarkup({ timeline, faults }: CaseResult): Markup | undefine
     ...faults.map((fault) =>
       bar('fault', x, fault, { base: plot.bottom, height: plot.bottom - plot.top, title: fault.text }),
     ),
-    ...operationBars(timeline, x, first.toMs - first.fromMs),
+    ...operationBars(timeline, x, firstBucket.toMs - firstBucket.fromMs),
     ...latencyBars(timeline, x),
     ...timeAxis(span, faults[0]?.fromMs ?? span.fromMs, x),
   );

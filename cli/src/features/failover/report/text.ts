@@ -17,8 +17,8 @@ export function reportLines(
   { isSaved }: { isSaved: boolean },
 ): readonly string[] {
   const { cases, notes, title, verdict, fixes } = report;
-  const [first] = cases;
-  if (first === undefined || first.verdict === 'skipped') return notes;
+  const [firstCase] = cases;
+  if (firstCase === undefined || firstCase.verdict === 'skipped') return notes;
   const failed = cases.find((result) => result.verdict === 'failed');
   const sections = [
     notes,

@@ -230,12 +230,12 @@ export class Installation {
 function statefulSetPvcs({ kind: owner, metadata, spec }: KubeObject): Target[] {
   const kind = findResourceByName('persistentvolumeclaims');
   if (owner !== 'StatefulSet' || kind === undefined) return [];
-  const first = Number(valueAt(spec, 'ordinals', 'start') ?? 0);
+  const firstOrdinal = Number(valueAt(spec, 'ordinals', 'start') ?? 0);
   return listOf(valueAt(spec, 'volumeClaimTemplates')).flatMap((template) =>
     Array.from({ length: Math.min(Number(valueAt(spec, 'replicas') ?? 1), replicasMax) }, (_, index) => ({
       kind,
       namespace: metadata.namespace,
-      name: `${valueAt(template, 'metadata', 'name')}-${metadata.name}-${first + index}`,
+      name: `${valueAt(template, 'metadata', 'name')}-${metadata.name}-${firstOrdinal + index}`,
     })),
   );
 }

@@ -40,7 +40,7 @@ export class SetupJobs {
 
   /** Names a Job that has not completed. Rejects with UsageError if a Job has failed or was deleted. */
   async obstacle({ areWorkloadsReady = false } = {}): Promise<string | undefined> {
-    let first: string | undefined;
+    let firstObstacle: string | undefined;
     for (const tracked of this.#jobs.filter((job) => !this.#completed.has(job))) {
       const { namespace, name } = tracked.metadata;
       const job = await this.#session.api.for<Job>(jobKind).get(namespace, name).catch(ignoreNotFound);
@@ -48,10 +48,10 @@ export class SetupJobs {
       if (jobObstacle(job) === undefined) this.#completed.add(tracked);
       else {
         const obstacle = await this.#inspect(tracked, job, areWorkloadsReady);
-        first ??= obstacle;
+        firstObstacle ??= obstacle;
       }
     }
-    return first;
+    return firstObstacle;
   }
 
   async #inspect(tracked: Job, job: Job, areWorkloadsReady: boolean): Promise<string> {

@@ -164,12 +164,12 @@ function tryListen(port: number): Promise<Server | undefined> {
   });
 }
 
-async function isBlockFree(first: number): Promise<boolean> {
-  const subnet = subnetOf(first);
+async function isBlockFree(basePort: number): Promise<boolean> {
+  const subnet = subnetOf(basePort);
   // Subnet 0 is left to the default cluster, which may start later.
   if (subnet === 0 || (await isPortInUse(subnetClaimAddress(subnet)))) return false;
   for (let offset = 0; offset < blocks.size; offset += 1) {
-    if (offset !== reservationOffset && (await isPortInUse({ host: '127.0.0.1', port: first + offset })))
+    if (offset !== reservationOffset && (await isPortInUse({ host: '127.0.0.1', port: basePort + offset })))
       return false;
   }
   return true;

@@ -73,19 +73,19 @@ export function succeeds(attempt: () => unknown): boolean {
   }
 }
 
-const matchesIpv4 = (ip: Ip, test: (first: bigint, second: bigint) => boolean) =>
+const matchesIpv4 = (ip: Ip, test: (firstOctet: bigint, second: bigint) => boolean) =>
   ip.version === 4 && test(ip.bits >> 24n, (ip.bits >> 16n) & 255n);
 
 const isGlobal = (ip: Ip) =>
   ip.version === 4
     ? matchesIpv4(
         ip,
-        (first, second) =>
-          first !== 127n &&
-          first >> 4n !== 0xen &&
+        (firstOctet, second) =>
+          firstOctet !== 127n &&
+          firstOctet >> 4n !== 0xen &&
           ip.bits !== 0n &&
           ip.bits !== 0xffffffffn &&
-          !(first === 169n && second === 254n),
+          !(firstOctet === 169n && second === 254n),
       )
     : ip.bits > 1n && ip.bits >> 120n !== 255n && ip.bits >> 118n !== 0x3fan;
 
@@ -96,7 +96,7 @@ const ipFunctions: Library = [
   declare('string(net.IP): string', (ip: Ip) => formatIp(ip)),
   declare('net.IP->family(): int', (ip: Ip) => BigInt(ip.version)),
   declare('net.IP->isLoopback(): bool', (ip: Ip) =>
-    ip.version === 4 ? matchesIpv4(ip, (first) => first === 127n) : ip.bits === 1n,
+    ip.version === 4 ? matchesIpv4(ip, (firstOctet) => firstOctet === 127n) : ip.bits === 1n,
   ),
   declare('net.IP->isUnspecified(): bool', (ip: Ip) => ip.bits === 0n),
   declare('net.IP->isGlobalUnicast(): bool', isGlobal),

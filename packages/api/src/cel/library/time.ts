@@ -54,9 +54,9 @@ const parts: Readonly<Record<string, (date: Date) => number>> = {
   getDayOfMonth: (date) => date.getUTCDate() - 1,
   getDayOfWeek: (date) => date.getUTCDay(),
   getDayOfYear: (date) => {
-    const first = new Date(date);
-    first.setUTCMonth(0, 1);
-    return Math.round((date.getTime() - first.getTime()) / dayMs);
+    const januaryFirst = new Date(date);
+    januaryFirst.setUTCMonth(0, 1);
+    return Math.round((date.getTime() - januaryFirst.getTime()) / dayMs);
   },
   getHours: (date) => date.getUTCHours(),
   getMinutes: (date) => date.getUTCMinutes(),

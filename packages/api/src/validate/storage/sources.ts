@@ -18,15 +18,15 @@ export function sourceUnion<T>(checks: SourceChecks<T>): (volume: Cursor<T>) => 
   const order = Object.keys(checks);
   const isSource = (name: string): name is keyof T & string => Object.hasOwn(checks, name);
   return (volume) => {
-    const [first, ...others] = Object.keys(volume.fields)
+    const [firstSource, ...others] = Object.keys(volume.fields)
       .filter(isSource)
       .sort((a, b) => order.indexOf(a) - order.indexOf(b));
-    if (first === undefined) volume.required('must specify a volume type');
+    if (firstSource === undefined) volume.required('must specify a volume type');
     else
-      checks[first]?.(
-        first === 'gcePersistentDisk'
-          ? volume.at(first).reportedAt(volume, '.persistentDisk')
-          : volume.at(first),
+      checks[firstSource]?.(
+        firstSource === 'gcePersistentDisk'
+          ? volume.at(firstSource).reportedAt(volume, '.persistentDisk')
+          : volume.at(firstSource),
         volume,
       );
     for (const name of others)

@@ -49,9 +49,9 @@ function checkMetric(metric: Cursor<MetricSpec>): void {
   const type = metric.at('type');
   type.oneOf();
   const present = sourceNames.filter((sourceName) => metric.fields[sourceName] !== undefined);
-  const [first] = present;
-  if (first === 'resource' || first === 'containerResource') checkResourceMetric(metric, first);
-  else if (first !== undefined) checkCustomMetric(metric, first);
+  const [firstSource] = present;
+  if (firstSource === 'resource' || firstSource === 'containerResource') checkResourceMetric(metric, firstSource);
+  else if (firstSource !== undefined) checkCustomMetric(metric, firstSource);
   // Kubernetes reports an unknown type twice.
   const expected = type.oneOf()
     ? sourceNames.find((sourceName) => sourceName.toLowerCase() === type.text.toLowerCase())

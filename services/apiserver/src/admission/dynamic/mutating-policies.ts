@@ -66,7 +66,7 @@ export function mutatingPolicies(dependencies: PluginDependencies): AdmissionPlu
       const before = again === true ? snapshotsByObject.get(object) : undefined;
       const snapshots: Snapshots = new Map();
       snapshotsByObject.set(object, snapshots);
-      const first = jsonText(object);
+      const originalJson = jsonText(object);
       for (const invocation of invocations) {
         const snapshot = before?.get(invocation.key);
         if (again === true && (snapshot === undefined || snapshot === jsonText(object))) continue;
@@ -76,7 +76,7 @@ export function mutatingPolicies(dependencies: PluginDependencies): AdmissionPlu
           snapshots.set(invocation.key, jsonText(object));
       }
       if (failures.length > 0) throw refusal(kind, object, failures);
-      return again !== true && jsonText(object) !== first ? 'again' : undefined;
+      return again !== true && jsonText(object) !== originalJson ? 'again' : undefined;
     },
   };
 }
@@ -164,10 +164,10 @@ async function invoke(
 
 /** As in Kubernetes, the HTTP status is 403, whatever the reason. */
 function refusal(kind: KindInfo, { metadata }: KubeObject, failures: readonly Failure[]): Error {
-  const [first] = failures;
+  const [firstFailure] = failures;
   const causes = failures.map(({ message }) => ({ message }));
   const { details } = statusErrors.forbidden(kind, shownName(metadata), '', causes).status;
-  return apiError(first?.reason ?? 'Forbidden', first?.message ?? '', {
+  return apiError(firstFailure?.reason ?? 'Forbidden', firstFailure?.message ?? '', {
     ...(details === undefined ? {} : { details }),
     code: 403,
   });

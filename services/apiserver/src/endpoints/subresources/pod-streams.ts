@@ -43,8 +43,8 @@ export async function podCommand(
   const stream = kubelet.command(type, { container, command, ...podOfNode(pod), ...requestedStreams });
   const close = () => kubelet.close();
   try {
-    const first = await stream[Symbol.asyncIterator]().next();
-    if (first.done === true) throw new WireError('internal', 'the kubelet ended the stream before it began');
+    const firstMessage = await stream[Symbol.asyncIterator]().next();
+    if (firstMessage.done === true) throw new WireError('internal', 'the kubelet ended the stream before it began');
   } catch (error) {
     close();
     if (!(error instanceof WireError)) throw error;

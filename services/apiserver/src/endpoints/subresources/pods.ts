@@ -150,8 +150,8 @@ export async function podLog(request: ObjectCall, context: WireContext, tls: Tls
   const iterator = kubelet.logs({ container, ...podOfNode(pod) }, options)[Symbol.asyncIterator]();
   try {
     // The first message only confirms that the container and its log exist.
-    const first = await iterator.next();
-    if (first.done === true) throw new WireError('internal', 'the kubelet ended the log before it began');
+    const firstMessage = await iterator.next();
+    if (firstMessage.done === true) throw new WireError('internal', 'the kubelet ended the log before it began');
   } catch (error) {
     kubelet.close();
     throw logError(error, node);

@@ -30,9 +30,9 @@ export function completeFamilies(spec: ServiceSpec, { before, families }: Family
     errors.push(...missingFamilies(spec, families));
     if (errors.length > 0) return errors;
   }
-  const first = chosen[0] ?? families[0] ?? 'IPv4';
+  const primaryFamily = chosen[0] ?? families[0] ?? 'IPv4';
   const isDual = spec.ipFamilyPolicy !== 'SingleStack' && (allowsAnyFamily || families.length === 2);
-  spec.ipFamilies = chosen.length < 2 && isDual ? [first, otherFamily(first)] : [first, ...chosen.slice(1)];
+  spec.ipFamilies = chosen.length < 2 && isDual ? [primaryFamily, otherFamily(primaryFamily)] : [primaryFamily, ...chosen.slice(1)];
   return [];
 }
 

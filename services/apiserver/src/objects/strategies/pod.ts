@@ -32,9 +32,9 @@ export const podStrategy: Strategy = {
    * Clients that stand in for a kubelet often set only `podIP`. If it disagrees with `podIPs`, `podIP` wins.
    */
   defaultStatus: ({ status = {} }: Pod) => {
-    const first = status.podIPs?.[0]?.ip;
-    if (status.podIP && status.podIP !== first) status.podIPs = [{ ip: status.podIP }];
-    else if (first !== undefined) status.podIP = first;
+    const firstIp = status.podIPs?.[0]?.ip;
+    if (status.podIP && status.podIP !== firstIp) status.podIPs = [{ ip: status.podIP }];
+    else if (firstIp !== undefined) status.podIP = firstIp;
   },
   prepareUpdate: ({ spec, status = {} }: Pod, old: Pod, subresource) => {
     if (spec !== undefined && !deepEqual(spec.resources, old.spec?.resources)) defaultPodRequests(spec);

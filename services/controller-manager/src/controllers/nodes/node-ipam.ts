@@ -33,8 +33,8 @@ export function findFreePodCidr(range: string, taken: readonly string[], last = 
     others.some((other) => containsCidr(other, subnet) || containsCidr(subnet, other));
   const length = Math.min(subnetsMax, sizeOfCidr(whole) / nodeSize);
   const subnets = Array.from({ length }, (_, index) => `${addressInCidr(whole, index * nodeSize)}/${nodePrefix}`);
-  const first = subnets.indexOf(last) + 1;
-  return [...subnets.slice(first), ...subnets.slice(0, first)].find((text) => {
+  const startIndex = subnets.indexOf(last) + 1;
+  return [...subnets.slice(startIndex), ...subnets.slice(0, startIndex)].find((text) => {
     const subnet = parseCidr(text);
     return subnet !== undefined && !overlaps(subnet);
   });

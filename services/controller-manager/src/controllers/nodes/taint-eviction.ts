@@ -27,10 +27,10 @@ export function evictAtMs(
 ): number | undefined {
   let atMs: number | undefined;
   for (const taint of taints) {
-    const first = pod.spec?.tolerations?.find((toleration) => tolerates(toleration, taint));
-    if (first === undefined) return 0;
-    if (first.tolerationSeconds === undefined) continue;
-    const untilMs = seenMs(taint) + Math.max(0, first.tolerationSeconds) * 1000;
+    const matchingToleration = pod.spec?.tolerations?.find((toleration) => tolerates(toleration, taint));
+    if (matchingToleration === undefined) return 0;
+    if (matchingToleration.tolerationSeconds === undefined) continue;
+    const untilMs = seenMs(taint) + Math.max(0, matchingToleration.tolerationSeconds) * 1000;
     atMs = Math.min(atMs ?? untilMs, untilMs);
   }
   return atMs;

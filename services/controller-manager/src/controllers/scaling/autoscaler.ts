@@ -251,17 +251,17 @@ class Reconciliation {
       else if (best === undefined || proposal.replicas > best.replicas) best = proposal;
     }
     for (const { reason, message } of failures) this.#recordEvent('Warning', reason, message);
-    const [first] = failures;
-    if (first === undefined) return best ?? 'the autoscaler has no metrics';
+    const [firstFailure] = failures;
+    if (firstFailure === undefined) return best ?? 'the autoscaler has no metrics';
     if (best !== undefined && best.replicas >= target.replicas) return best;
     this.#setCondition(
       'ScalingActive',
       'False',
-      first.reason,
-      `the HPA was unable to compute the replica count: ${first.message}`,
+      firstFailure.reason,
+      `the HPA was unable to compute the replica count: ${firstFailure.message}`,
     );
     const share = `${failures.length} invalid out of ${metrics.length}`;
-    return `invalid metrics (${share}), first error is: ${failurePrefix(first.spec)}${first.message}`;
+    return `invalid metrics (${share}), first error is: ${failurePrefix(firstFailure.spec)}${firstFailure.message}`;
   }
 
   async #scale(target: ScaleTarget, { replicas, reason }: Size): Promise<void> {

@@ -20,10 +20,10 @@ export function Histogram(props: {
     const { left, width } = event.currentTarget.getBoundingClientRect();
     return clamp(Math.floor(((event.clientX - left) / width) * counts.length));
   };
-  const [first, last] =
+  const [firstBucket, last] =
     cursorBucket === undefined ? [0, counts.length - 1] : [Math.min(cursorBucket, from ?? cursorBucket), Math.max(cursorBucket, from ?? cursorBucket)];
-  const period = periodOf(histogram, [first, last]);
-  const sum = counts.slice(first, last + 1).reduce((total, count) => total + count, 0);
+  const period = periodOf(histogram, [firstBucket, last]);
+  const sum = counts.slice(firstBucket, last + 1).reduce((total, count) => total + count, 0);
   const summary = `${countText(sum)} ${sum === 1 ? 'line' : 'lines'} from ${momentText(period.sinceMs)} to ${momentText(period.untilMs)}`;
   return (
     <figure class="l-histogram">
@@ -59,7 +59,7 @@ export function Histogram(props: {
       >
         <svg viewBox={`0 0 ${counts.length} ${height}`} preserveAspectRatio="none" aria-hidden="true">
           {cursorBucket === undefined ? null : (
-            <rect class="l-marked" x={first} width={last - first + 1} height={height} />
+            <rect class="l-marked" x={firstBucket} width={last - firstBucket + 1} height={height} />
           )}
           <path d={barsPath(counts)} />
         </svg>

@@ -45,7 +45,7 @@ export function Lines(props: Pick<LogRows, 'rows' | 'firstNumber'> & { readonly 
     setTop(element.scrollTop);
   }, [rows, height]);
   const visible = Math.ceil(height / linePixels);
-  const first = Math.max(0, Math.min(Math.floor(top / linePixels), rows.length - visible) - overscan);
+  const firstRendered = Math.max(0, Math.min(Math.floor(top / linePixels), rows.length - visible) - overscan);
   return (
     <>
       <div
@@ -63,15 +63,15 @@ export function Lines(props: Pick<LogRows, 'rows' | 'firstNumber'> & { readonly 
         }}
       >
         <div class="o-log-all" style={{ height: `${rows.length * linePixels}px` }}>
-          <div style={{ transform: `translateY(${first * linePixels}px)` }}>
-            {rows.slice(first, first + visible + 2 * overscan).map((row, index) =>
+          <div style={{ transform: `translateY(${firstRendered * linePixels}px)` }}>
+            {rows.slice(firstRendered, firstRendered + visible + 2 * overscan).map((row, index) =>
               'gap' in row ? (
-                <div key={firstNumber + first + index} class="o-log-line l-gap">
+                <div key={firstNumber + firstRendered + index} class="o-log-line l-gap">
                   <span class="l-time">{clockText(row.gap.timeMs)}</span> {gapText(row.gap)}
                 </div>
               ) : (
                 <Row
-                  key={firstNumber + first + index}
+                  key={firstNumber + firstRendered + index}
                   line={row.line}
                   address={address}
                   isOpen={row.line === opened}

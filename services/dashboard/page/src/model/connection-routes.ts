@@ -123,15 +123,15 @@ function detourAround(machines: readonly Machine[], corners: readonly Point[]): 
       ({ x, y, width, height }) =>
         y < to.y && to.y < y + height && Math.min(from.x, to.x) < x && x + width < Math.max(from.x, to.x),
     );
-    const [first] = crossed;
+    const [firstCrossed] = crossed;
     const last = crossed.at(-1);
-    if (first === undefined || last === undefined) return [to];
-    const left = first.x - gap / 2;
+    if (firstCrossed === undefined || last === undefined) return [to];
+    const left = firstCrossed.x - gap / 2;
     const right = last.x + last.width + gap / 2;
     const detour = [
       { x: left, y: to.y },
-      { x: left, y: laneOver(first) },
-      { x: right, y: laneOver(first) },
+      { x: left, y: laneOver(firstCrossed) },
+      { x: right, y: laneOver(firstCrossed) },
       { x: right, y: to.y },
     ];
     return [...(from.x < to.x ? detour : detour.reverse()), to];
@@ -145,8 +145,8 @@ function cornersBetween(from: Stop | undefined, to: Stop, chart: Chart): Point[]
   // The gutter is the column to the left of the machines.
   const isInGutter = ({ kind }: Stop) => kind === 'entrance' || kind === 'head';
   if (isInGutter(from) && isInGutter(to)) {
-    const isFirst = to.kind === 'entrance' || (from.kind === 'entrance' && to.box === chart.heads[0]);
-    if (isFirst) return [start, { x: end.x, y: to.kind === 'head' ? to.box.y : bottomOf([to.box]) }];
+    const isStraightLine = to.kind === 'entrance' || (from.kind === 'entrance' && to.box === chart.heads[0]);
+    if (isStraightLine) return [start, { x: end.x, y: to.kind === 'head' ? to.box.y : bottomOf([to.box]) }];
     const x = from.box.x - 7;
     return [start, { x, y: start.y }, { x, y: end.y }, { x: to.box.x, y: end.y }];
   }

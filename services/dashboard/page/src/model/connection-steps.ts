@@ -17,18 +17,18 @@ export interface ConnectionStep {
 }
 
 export function stepsOf({ questions, hops }: Connection): ConnectionStep[] {
-  const [first] = hops;
+  const [firstHop] = hops;
   // `afterMs` holds absolute times at first. The last line of this function makes them relative.
   const steps: ConnectionStep[] = questions.map(({ timeMs, server, type, name, answer }) => ({
     afterMs: timeMs,
     actor: server,
     text: answer === 'NOERROR' ? `resolves ${name} (${type})` : `returns ${answer} for ${name} (${type})`,
   }));
-  const actor = first.clientPod === undefined ? 'A client' : `Pod ${shortKey(first.clientPod)}`;
+  const actor = firstHop.clientPod === undefined ? 'A client' : `Pod ${shortKey(firstHop.clientPod)}`;
   steps.push({
-    afterMs: first.startMs,
+    afterMs: firstHop.startMs,
     actor,
-    text: `connects from ${first.source} to ${first.destination}`,
+    text: `connects from ${firstHop.source} to ${firstHop.destination}`,
   });
   for (const [hopIndex, hop] of hops.entries()) {
     steps.push({ afterMs: hop.startMs, actor: hop.by, text: taskOf(hop) });

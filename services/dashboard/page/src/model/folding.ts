@@ -45,11 +45,11 @@ export function eventLines(
 export function foldTraces(traces: readonly TraceSummary[]): Map<string, TraceSummary[]> {
   const groups = new Map<string, TraceSummary[]>();
   for (const trace of traces) {
-    const { request, first, error } = trace;
+    const { request, first: firstSpan, error } = trace;
     const key = JSON.stringify([
       request
         ? [request.action, request.object, request.user, request.code]
-        : [first.name, first.about, first.instance],
+        : [firstSpan.name, firstSpan.about, firstSpan.instance],
       error,
     ]);
     groups.set(key, [...(groups.get(key) ?? []), trace]);

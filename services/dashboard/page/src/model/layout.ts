@@ -104,16 +104,16 @@ export function fittedLayout(contents: Contents, frame: Size): { layout: Layout;
     contents.show !== undefined &&
     (contents.rows?.length ?? 0) <= firstRows.count;
   const parts = { ...partsOf(contents), isCompact };
-  const first = fitToFrame(
+  const firstRowsFit = fitToFrame(
     { ...parts, rows: parts.rows?.slice(0, firstRows.count) },
     frame,
     // On a phone, the width already makes the text small, so a tall diagram scrolls.
     isCompact ? compact.scaleMin : frame.width < phoneWidthMax ? 1 : scaleMin,
   );
-  const minScale = Math.min(first.scale, firstRows.scaleMin);
+  const minScale = Math.min(firstRowsFit.scale, firstRows.scaleMin);
   const plain = fitToFrame(parts, frame, minScale);
   // If the rows have to be scrolled anyway, shrinking gains nothing.
-  if (!plain.fits) return fitToFrame(parts, frame, Math.min(first.scale, 1));
+  if (!plain.fits) return fitToFrame(parts, frame, Math.min(firstRowsFit.scale, 1));
   const large = fitToFrame({ ...parts, hasLargePods: true }, frame, minScale);
   return large.fits && large.scale >= Math.min(1, largeShareMin * plain.scale) ? large : plain;
 }

@@ -106,8 +106,8 @@ export class Playback {
   }
 
   messages(fromT: number, toT: number): MessageRecord[] {
-    const first = lastAt(this.#messages, fromT) + 1;
-    return this.#messages.slice(first, lastAt(this.#messages, toT) + 1).map(({ value }) => value);
+    const firstIndex = lastAt(this.#messages, fromT) + 1;
+    return this.#messages.slice(firstIndex, lastAt(this.#messages, toT) + 1).map(({ value }) => value);
   }
 
   /** Returns the name in the diagram: every sender or receiver that is not a component is a client. */

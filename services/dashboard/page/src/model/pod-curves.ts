@@ -54,11 +54,11 @@ function curveBetween(a: Box, b: Box): Curve {
   return [start, { x: start.x, y }, { x: end.x, y }, end];
 }
 
-function pointOn([start, first, second, end]: Curve, place: number): Point {
+function pointOn([start, firstControl, second, end]: Curve, place: number): Point {
   const rest = 1 - place;
   const along = (axis: 'x' | 'y') =>
     rest ** 3 * start[axis] +
-    3 * rest * place * (rest * first[axis] + place * second[axis]) +
+    3 * rest * place * (rest * firstControl[axis] + place * second[axis]) +
     place ** 3 * end[axis];
   return { x: along('x'), y: along('y') };
 }

@@ -56,14 +56,14 @@ export function routeOf(a: Placed, b: Placed, layout: Layout): Route {
     return rounded([{ x, y: a.y + a.height }, { x, y: lane.y }, ...corners.reverse()]);
   }
   const isOnOneRail = a.zone === b.zone && (a.zone === 'machine' || a.x === b.x);
-  const first = toBus(a, isOnOneRail ? lane : { ...laneOf(a, layout), y: lane.y }, layout);
+  const routeFromA = toBus(a, isOnOneRail ? lane : { ...laneOf(a, layout), y: lane.y }, layout);
   const second = toBus(b, lane, layout);
   // Drop the segments that both routes share, so that the link does not detour to the bus and back.
-  while (first.length > 2 && second.length > 2 && isSame(first.at(-1), second.at(-1))) {
-    first.pop();
+  while (routeFromA.length > 2 && second.length > 2 && isSame(routeFromA.at(-1), second.at(-1))) {
+    routeFromA.pop();
     second.pop();
   }
-  return rounded([...first, ...second.reverse()]);
+  return rounded([...routeFromA, ...second.reverse()]);
 }
 
 function inZone({ places }: Layout, zone: Placed['zone']): Placed[] {
@@ -139,16 +139,16 @@ function fromMachine(card: Placed, lane: Lane, { machines }: Layout): Point[] {
   const channelY = (top: number) => top - channelHeight + 4 + lane.depth * (channelHeight - 6);
   const tops = machines.map(({ y }) => y);
   const cardChannel = channelY(Math.max(...tops.filter((y) => y < card.y)));
-  const first = channelY(Math.min(...tops));
+  const topChannelY = channelY(Math.min(...tops));
   const alongEdge = [
     { x: edgeX + lane.share * gapLanesWidth, y: cardChannel },
-    { x: edgeX + lane.share * gapLanesWidth, y: first },
+    { x: edgeX + lane.share * gapLanesWidth, y: topChannelY },
   ];
   return [
     { x: card.railX, y: card.y },
     { x: card.railX, y: cardChannel },
-    ...(cardChannel === first ? [] : alongEdge),
-    { x: lane.x, y: first },
+    ...(cardChannel === topChannelY ? [] : alongEdge),
+    { x: lane.x, y: topChannelY },
     { x: lane.x, y: lane.y },
   ];
 }
@@ -218,13 +218,13 @@ export function rounded(corners: Route): Route {
 }
 
 /** Returns the points of a cubic Bézier curve. */
-function curve(start: Point, first: Point, second: Point, end: Point, steps = stepsOfCurve): Route {
+function curve(start: Point, firstControl: Point, second: Point, end: Point, steps = stepsOfCurve): Route {
   return Array.from({ length: steps + 1 }, (_, index) => {
     const t = index / steps;
     const [a, b, c, d] = [(1 - t) ** 3, 3 * (1 - t) ** 2 * t, 3 * (1 - t) * t ** 2, t ** 3];
     return {
-      x: a * start.x + b * first.x + c * second.x + d * end.x,
-      y: a * start.y + b * first.y + c * second.y + d * end.y,
+      x: a * start.x + b * firstControl.x + c * second.x + d * end.x,
+      y: a * start.y + b * firstControl.y + c * second.y + d * end.y,
     };
   });
 }

@@ -110,8 +110,8 @@ export const spanGroups = {
 
 export function spanGroupOf({ name }: SpanRecord): keyof typeof spanGroups {
   if (/^(GET|POST|PUT|PATCH|DELETE) /.test(name)) return 'request';
-  const [first] = name.split(' ');
-  return first === 'store' || first === 'watch' || first === 'raft' ? first : 'node';
+  const [firstWord] = name.split(' ');
+  return firstWord === 'store' || firstWord === 'watch' || firstWord === 'raft' ? firstWord : 'node';
 }
 
 const requestPath = /^\/apis?\/(?:[^/]+\/)?v\d\w*\/(?:namespaces\/([^/]+)\/)?([^/]+)(?:\/([^/]+))?/;

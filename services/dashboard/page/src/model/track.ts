@@ -12,9 +12,9 @@ export interface Track {
 }
 
 export function trackOf(route: Route): Track {
-  const [first] = route;
-  if (first === undefined) throw new Error('a route has two points at least');
-  const points = [first];
+  const [firstPoint] = route;
+  if (firstPoint === undefined) throw new Error('a route has two points at least');
+  const points = [firstPoint];
   let length = 0;
   let untilNextPoint = spacing;
   route.slice(1).forEach((to, index) => {
@@ -27,7 +27,7 @@ export function trackOf(route: Route): Track {
     untilNextPoint -= segmentLength;
     length += segmentLength;
   });
-  return { length, points: [...points, route.at(-1) ?? first] };
+  return { length, points: [...points, route.at(-1) ?? firstPoint] };
 }
 
 /**

@@ -29,10 +29,10 @@ export function followPauses(): () => void {
 }
 
 async function refreshNextMessage(activeFilter: MessageFilter): Promise<void> {
-  const [first] = await cluster().pending(activeFilter);
-  if (isPaused.value) nextMessage.value = first;
+  const [firstPending] = await cluster().pending(activeFilter);
+  if (isPaused.value) nextMessage.value = firstPending;
   // A shared link can open in the middle of an election, so show the pending message.
-  if (first !== undefined && pane.value === undefined) showPane('Messages');
+  if (firstPending !== undefined && pane.value === undefined) showPane('Messages');
 }
 
 function recordStepped(messages: readonly PendingMessage[], isDropped: boolean): void {

@@ -59,9 +59,9 @@ function raftMemberStatus({ node, raft, clock, nameOf }: RaftDebugSource): RaftM
 
 /** Returns the index at which each term starts, within the last `entriesMax` entries. */
 function latestTerms(log: RaftLog): RaftTermStart[] {
-  const first = Math.max(log.firstIndex, log.lastIndex - entriesMax + 1);
+  const firstIndex = Math.max(log.firstIndex, log.lastIndex - entriesMax + 1);
   return log
-    .between(first, log.lastIndex)
+    .between(firstIndex, log.lastIndex)
     .filter(({ term }, position, entries) => term !== entries[position - 1]?.term)
     .map(({ index, term }) => ({ index, term }));
 }

@@ -122,8 +122,8 @@ function recoverWholeLog(
   { hardState, entries }: WalContents,
   { index, configuration }: SnapshotMetadata,
 ): Recovered {
-  const [first, ...rest] = entries;
-  const base = first === undefined ? { index: 0, term: 0 } : { index: first.index, term: first.term };
+  const [firstEntry, ...rest] = entries;
+  const base = firstEntry === undefined ? { index: 0, term: 0 } : { index: firstEntry.index, term: firstEntry.term };
   return { hardState, log: new RaftLog(base, rest, hardState.commit, index), configuration };
 }
 

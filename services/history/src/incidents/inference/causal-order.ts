@@ -12,8 +12,8 @@ export function inCausalOrder(
 ): Map<Event, readonly Link[]> {
   const entered = new Map<Event, readonly Link[]>();
   const placed = new Map<Event, { readonly links: readonly Link[]; readonly atMs: number }>();
-  for (const first of events) {
-    const path = placed.has(first) ? [] : [first];
+  for (const startEvent of events) {
+    const path = placed.has(startEvent) ? [] : [startEvent];
     for (let event = path.at(-1); event !== undefined; event = path.at(-1)) {
       const links = entered.get(event) ?? linksOf(event);
       entered.set(event, links);

@@ -58,9 +58,9 @@ export function closingMs(graph: IncidentGraph): number {
  * episodes.
  */
 export function continuesEpisode(graph: IncidentGraph, overload: Event, { timeMs }: Event): boolean {
-  const first = overloadOf(graph);
-  if (first === undefined || first.cpuLimit !== overload.cpuLimit) return false;
-  if (first.cpuLimit !== undefined)
+  const firstOverload = overloadOf(graph);
+  if (firstOverload === undefined || firstOverload.cpuLimit !== overload.cpuLimit) return false;
+  if (firstOverload.cpuLimit !== undefined)
     return timeMs - graph.lastMs < longestTimeoutMs && timeMs - graph.startMs < recurrenceMs;
   return timeMs - graph.lastMs < expiryMs && timeMs - graph.startMs < 2 * longestTimeoutMs;
 }

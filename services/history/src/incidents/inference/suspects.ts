@@ -51,8 +51,8 @@ export class Suspects {
         const eligible = sightings.filter(isEligible);
         const earlier = eligible.filter(({ timeMs }) => timeMs <= effect.timeMs);
         // The supervisor's report of an exit counts only if history-0 has not seen the exit itself.
-        const first = sightings[0] === eligible[0] ? eligible[0] : undefined;
-        const cause = earlier.findLast((event) => !is(event, 'component.exited')) ?? earlier.at(-1) ?? first;
+        const eligibleOnset = sightings[0] === eligible[0] ? eligible[0] : undefined;
+        const cause = earlier.findLast((event) => !is(event, 'component.exited')) ?? earlier.at(-1) ?? eligibleOnset;
         return cause === undefined ? [] : { cause, toMs };
       });
     return suspects.findLast(({ toMs }) => toMs > effect.timeMs) ?? suspects.at(-1);

@@ -51,11 +51,11 @@ export function withMachineFailures(events: readonly Event[], components: readon
   // A machine may have been removed after its failure.
   const allComponents = [...new Set([...components, ...failures.map(({ name }) => name)])];
   const replacements = new Map<Event, Event[]>();
-  for (const first of failures) {
-    const machine = machineNameOf(first.name);
-    if (machine === undefined || replacements.has(first)) continue;
+  for (const firstFailure of failures) {
+    const machine = machineNameOf(firstFailure.name);
+    if (machine === undefined || replacements.has(firstFailure)) continue;
     const machineComponents = allComponents.filter((name) => machineNameOf(name) === machine);
-    const isNear = ({ timeMs }: Event) => Math.abs(timeMs - first.timeMs) < timingErrorMs;
+    const isNear = ({ timeMs }: Event) => Math.abs(timeMs - firstFailure.timeMs) < timingErrorMs;
     const hitsMachine = (event: Event) =>
       isNear(event) && [event.name, ...event.targets].some((name) => machineComponents.includes(name));
     const parts = failures.filter((event) => hitsMachine(event) && !replacements.has(event));
@@ -68,13 +68,13 @@ export function withMachineFailures(events: readonly Event[], components: readon
       kind: parts.some(isExit) ? 'machine.ended' : 'machine.silent',
       instance: machine,
       subject: `machine/${machine}`,
-      timeMs: first.timeMs,
+      timeMs: firstFailure.timeMs,
       inferred: isCertain ? undefined : true,
     });
     for (const part of parts) {
       const hasExited = is(whole, 'machine.ended') && part.untilMs === undefined;
       const linked = asPartOf(whole, hasExited ? asExit(withExactTime(part, whole.timeMs)) : part);
-      replacements.set(part, part === first ? [whole, linked] : [linked]);
+      replacements.set(part, part === firstFailure ? [whole, linked] : [linked]);
     }
   }
   return byTime(events.flatMap((event) => replacements.get(event) ?? event));

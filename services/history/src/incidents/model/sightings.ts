@@ -131,10 +131,10 @@ function datedExit(exit: Event, before: readonly Event[], witnesses: readonly Ev
     // In a graceful stop, peers disconnect before the exit, so their reports do not show the exit time.
     const isGraceful = previous?.kind === 'component.stopping';
     const range = { fromMs: Math.max(exit.timeMs - timingErrorMs, previous?.timeMs ?? 0), toMs: exit.timeMs };
-    const first = witnesses.find(
+    const firstWitness = witnesses.find(
       (event) => covers(range, event.timeMs) && (isGraceful ? isExit : sawExit)(event),
     );
-    return [withExactTime(exit, (first ?? exit).timeMs)];
+    return [withExactTime(exit, (firstWitness ?? exit).timeMs)];
   }
   const last = before.findLast((event) => isExit(event) || is(event, 'component.started'));
   if (last !== undefined) {

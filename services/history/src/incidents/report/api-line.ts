@@ -82,9 +82,9 @@ function outageLine({ api, servedMs }: Assessment, model: ClusterModel): ImpactL
   const lengthMs = lengthOf(api.writes, nowMs);
   const includesReads = api.reads.length > 0 && lengthMs - lengthOf(api.reads, nowMs) < simultaneousMs;
   const relapses = api.writes.slice(1).filter(({ fromMs }) => servedMs !== undefined && fromMs > servedMs);
-  const first = api.writes.slice(0, api.writes.length - relapses.length);
+  const initialStalls = api.writes.slice(0, api.writes.length - relapses.length);
   const clauses = [
-    `API ${includesReads ? 'reads and writes' : 'writes'} stalled for ${durationText(first, nowMs)}`,
+    `API ${includesReads ? 'reads and writes' : 'writes'} stalled for ${durationText(initialStalls, nowMs)}`,
     relapses.length > 0 && `later for another ${durationText(relapses, nowMs)}`,
     isProlonged(api, model) && 'then longer because of the next failure',
   ];

@@ -93,9 +93,9 @@ function beginsWith({ startMs, subjects }: IncidentSummary, subject: string, tim
 function successorOf(entry: Entry, incidents: readonly ExplainedIncident[]): ExplainedIncident | undefined {
   const {
     summary,
-    marks: [first = ''],
+    marks: [firstMark = ''],
   } = entry;
-  const exact = incidents.find(({ marks }) => marks.includes(first));
+  const exact = incidents.find(({ marks }) => marks.includes(firstMark));
   if (exact !== undefined || !isListed(entry)) return exact;
   // The event of an unexplained API stall disappears when its cause is found.
   const ownsStall = ({ incident }: ExplainedIncident) =>

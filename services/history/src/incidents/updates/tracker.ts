@@ -77,13 +77,13 @@ export class IncidentTracker {
   }
 
   async update({ nowMs, ...change }: Change & { readonly nowMs: number }): Promise<Update> {
-    const first = this.startingPoint(change);
-    this.#checkpoints = this.#checkpoints.slice(0, this.#checkpoints.indexOf(first) + 1);
+    const startCheckpoint = this.startingPoint(change);
+    this.#checkpoints = this.#checkpoints.slice(0, this.#checkpoints.indexOf(startCheckpoint) + 1);
     const incidents: ExplainedIncident[] = [];
-    let records = await this.#source.records(first.evidenceFromMs);
+    let records = await this.#source.records(startCheckpoint.evidenceFromMs);
     const times = records.map(({ timeMs }) => timeMs).sort((a, b) => a - b);
     let recordCount = 0;
-    for (let checkpoint = first; ; await this.#source.pause()) {
+    for (let checkpoint = startCheckpoint; ; await this.#source.pause()) {
       const sinceMs = checkpoint.evidenceFromMs;
       const untilMs = Math.min(nowMs, sliceEndMs(times, checkpoint.atMs + lagMs));
       const isLast = untilMs === nowMs;
@@ -101,7 +101,7 @@ export class IncidentTracker {
       }
       if (!isLast) continue;
       incidents.sort((a, b) => a.incident.startMs - b.incident.startMs);
-      return { originMs: first.originMs, atMs: first.atMs, incidents, recordCount };
+      return { originMs: startCheckpoint.originMs, atMs: startCheckpoint.atMs, incidents, recordCount };
     }
   }
 }

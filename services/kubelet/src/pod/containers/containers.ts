@@ -224,7 +224,7 @@ export class ContainerManager {
       this.#steps.started(target, after, 'starts');
       event('Normal', 'Started', `Started container ${container.name}`);
       own.waiting = undefined;
-      return (await this.#postStart(target, id)) ?? (await this.#firstProbe(target, id));
+      return (await this.#postStart(target, id)) ?? (await this.#startProbes(target, id));
     } catch (error) {
       if (!(error instanceof ConfigError) && !(error instanceof RuntimeError)) throw error;
       span?.end(error);
@@ -321,7 +321,7 @@ export class ContainerManager {
   /**
    * Starts the probes without waiting for the next reconciliation. Returns the delay until the next check.
    */
-  async #firstProbe(target: Target, containerId: string): Promise<number> {
+  async #startProbes(target: Target, containerId: string): Promise<number> {
     if (probesOf(target.container).length === 0) return Number.POSITIVE_INFINITY;
     try {
       const run = await this.#dependencies.runtime.ContainerStatus(containerId);

@@ -291,8 +291,8 @@ async function pullWithSecrets(
     }
   }
   const messages = [...new Set(errors.map(({ message }) => message))];
-  const [first] = errors;
-  if (first !== undefined && messages.length === 1) throw first;
+  const [firstError] = errors;
+  if (firstError !== undefined && messages.length === 1) throw firstError;
   throw new RuntimeError(`[${messages.join(', ')}]`);
 }
 

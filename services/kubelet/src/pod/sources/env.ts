@@ -226,13 +226,13 @@ export function serviceEnv(pod: Pod, services: readonly Service[]): Record<strin
   });
   for (const { metadata, spec } of linked) {
     const ip = spec?.clusterIP ?? '';
-    const [first] = spec?.ports ?? [];
-    if (ip === '' || ip === 'None' || first === undefined) continue;
+    const [firstPort] = spec?.ports ?? [];
+    if (ip === '' || ip === 'None' || firstPort === undefined) continue;
     const name = metadata.name.toUpperCase().replaceAll('-', '_');
     const host = ip.includes(':') ? `[${ip}]` : ip;
     env[`${name}_SERVICE_HOST`] = ip;
-    env[`${name}_SERVICE_PORT`] = String(first.port);
-    env[`${name}_PORT`] = `${(first.protocol ?? 'TCP').toLowerCase()}://${host}:${first.port}`;
+    env[`${name}_SERVICE_PORT`] = String(firstPort.port);
+    env[`${name}_PORT`] = `${(firstPort.protocol ?? 'TCP').toLowerCase()}://${host}:${firstPort.port}`;
     for (const port of spec?.ports ?? []) {
       const protocol = (port.protocol ?? 'TCP').toLowerCase();
       const prefix = `${name}_PORT_${port.port}_${protocol.toUpperCase()}`;

@@ -10,7 +10,7 @@ import { waitForLogDrain } from '../log-writer.js';
 import { killExecs } from '../process/exec.js';
 import { readText } from '../process/files.js';
 import type { Cgroups } from './cgroups/cgroup.adapter.js';
-import { cgroupNameOf, firstProcessOf, readBundle } from './container.js';
+import { cgroupNameOf, readInitProcess, readBundle } from './container.js';
 import { sendStopSignal } from './host/host.adapter.js';
 import { killContainerProcesses } from './host/strays.adapter.js';
 import type { SandboxFile } from './records.js';
@@ -41,7 +41,7 @@ export async function stopContainer(
   const directory = inventory.directory(id);
   const untilMs = world.clock.monotonicMs() + timeoutMs;
   const bundle = timeoutMs > 0 ? await readBundle(world, directory) : undefined;
-  const init = await firstProcessOf(world, directory);
+  const init = await readInitProcess(world, directory);
   // Process 1 of a pid namespace only receives signals that it handles (pid_namespaces(7)). If it has no
   // handler for the stop signal, it runs until SIGKILL.
   if (timeoutMs > 0 && init !== undefined) sendStopSignal(init.pid, bundle?.stopSignal ?? '');

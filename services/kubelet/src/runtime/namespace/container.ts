@@ -110,7 +110,7 @@ export async function prepareContainer(
 }
 
 /** Returns the first process of the container in this folder; undefined if it has none. */
-export const firstProcessOf = (world: World, directory: string): Promise<ProcessReference | undefined> =>
+export const readInitProcess = (world: World, directory: string): Promise<ProcessReference | undefined> =>
   recordedProcess(world, `${directory}/${monitorFiles.record}`);
 
 /** Returns the bundle of a container that was started; undefined if there is none. */

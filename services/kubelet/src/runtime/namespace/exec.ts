@@ -2,7 +2,7 @@ import { monitorFiles } from '@kubelab/launcher';
 import { DiskError, type World } from '@kubelab/world';
 import { type CommandStreams, type ExecResult, RuntimeError } from '../cri.js';
 import { execOutputBytesMax, startExec } from '../process/exec.js';
-import { firstProcessOf, readBundle } from './container.js';
+import { readInitProcess, readBundle } from './container.js';
 import { resizeTerminal } from './host/host.adapter.js';
 import { execCommand, hasStarted, type MonitorDependencies, startError } from './monitor.js';
 
@@ -25,7 +25,7 @@ export async function execIn(
   const { world } = dependencies;
   const [bundle, init] = await Promise.all([
     readBundle(world, containerDirectory),
-    firstProcessOf(world, containerDirectory),
+    readInitProcess(world, containerDirectory),
   ]);
   if (bundle === undefined || init === undefined) throw new RuntimeError('the container is not running');
   const { env } = bundle.spec.process;

@@ -34,7 +34,7 @@ import { Cgroups, describeUnenforcedLimits, unlimited } from './cgroups/cgroup.a
 import { cgroupStats, sandboxStats } from './cgroups/stats.js';
 import {
   cgroupNameOf,
-  firstProcessOf,
+  readInitProcess,
   type NodeContext,
   prepareContainer,
   startupFiles,
@@ -344,7 +344,7 @@ export class NamespaceRuntime implements ContainerRuntime {
   async #targetPid({ linux }: ContainerConfig): Promise<number | undefined> {
     const { pidTarget } = linux?.securityContext ?? {};
     if (pidTarget === undefined) return undefined;
-    const target = await firstProcessOf(this.#options.world, this.#inventory.directory(pidTarget));
+    const target = await readInitProcess(this.#options.world, this.#inventory.directory(pidTarget));
     if (target === undefined)
       throw new RuntimeError(`target container "${pidTarget}" is not running`, {
         reason: 'CreateContainerError',

@@ -33,21 +33,21 @@ export const confinement: readonly Behaviour[] = [
           ],
         });
       const pods = [withUserNamespace('users-1'), withUserNamespace('users-2')] as const;
-      const firstIds = new Set<string>();
+      const rangeStarts = new Set<string>();
       for (const pod of pods) {
         await pod.until('started or refused', () => pod.events().find((text) => /Started|Failed/.test(text)));
         // Skip the test if an event reports that the host's file system does not support ID mapping.
         if (pod.events().some((text) => /needs (idmapped mounts|overlayfs)/.test(text))) return;
         const text = await pod.untilLogged('complete');
         assert.match(text, /0:0 \/usr\n0:0 \/data\n0:0 \/etc\/hosts\n7:8 \/data\/new\n/);
-        const [, first = ''] = /^ *0 +(\d+) +65536\n/.exec(text) ?? [];
-        assert.ok(Number(first) >= 65_536, text);
-        firstIds.add(first);
+        const [, rangeStart = ''] = /^ *0 +(\d+) +65536\n/.exec(text) ?? [];
+        assert.ok(Number(rangeStart) >= 65_536, text);
+        rangeStarts.add(rangeStart);
         assert.equal((await pod.exec('id', '-u')).trim(), '0');
         const { uid } = await stat(`${node.directory}/node/pods/uid-${pod.name}/volumes/data/new`);
         assert.equal(uid, 7, 'the volume keeps the ids of the pod');
       }
-      assert.equal(firstIds.size, 2, 'each pod has its own range');
+      assert.equal(rangeStarts.size, 2, 'each pod has its own range');
     },
   },
   {

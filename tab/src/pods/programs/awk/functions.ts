@@ -115,14 +115,14 @@ export function substitute(
 ): { text: string; count: number } {
   if (replacement.includes('\\\\'))
     throw new UnsupportedError('two backslashes in the replacement of sub() or gsub()');
-  const [first = '', ...afterMatches] = replacement
+  const [leadingPart = '', ...afterMatches] = replacement
     .split(/(?<!\\)&/)
     .map((part) => part.replaceAll('\\&', '&'));
   let count = 0;
   const result = replaceMatches(regex, text, ([match = ''], position) => {
     if (position > 0 && !isGlobal) return match;
     count += 1;
-    return afterMatches.reduce((all, part) => checkLength(all + match + part), first);
+    return afterMatches.reduce((all, part) => checkLength(all + match + part), leadingPart);
   });
   return { text: result, count };
 }

@@ -150,24 +150,24 @@ export class Editor {
   }
 
   async #selects(command: Command): Promise<boolean> {
-    const { first, last } = command;
-    if (first === undefined) return true;
-    if (last === undefined) return this.#matches(first);
+    const { startAddress, last } = command;
+    if (startAddress === undefined) return true;
+    if (last === undefined) return this.#matches(startAddress);
     const start = this.#openRanges.get(command);
     if (start !== undefined) return this.#continueRange(command, last, start);
-    if (first.kind === 'line') {
+    if (startAddress.kind === 'line') {
       // The range can also open on a later line, because `d` or `n` may have skipped its first line.
-      if (this.#lineNumber < first.number || this.#startedRanges.has(command)) return false;
+      if (this.#lineNumber < startAddress.number || this.#startedRanges.has(command)) return false;
       this.#startedRanges.add(command);
-    } else if (!(await this.#matches(first))) {
+    } else if (!(await this.#matches(startAddress))) {
       return false;
     }
     this.#openRanges.set(command, this.#lineNumber);
     // A pattern ends a range on a later line, except in `0,/pattern/`.
-    const startsAtZero = first.kind === 'line' && first.number === 0;
+    const startsAtZero = startAddress.kind === 'line' && startAddress.number === 0;
     if (last.kind === 'match' && !startsAtZero) return true;
     const isInRange = await this.#continueRange(command, last, this.#lineNumber);
-    return isInRange || first.kind !== 'line' || first.number === this.#lineNumber;
+    return isInRange || startAddress.kind !== 'line' || startAddress.number === this.#lineNumber;
   }
 
   /** Closes the range at its last line. Returns false if that line has already passed. */

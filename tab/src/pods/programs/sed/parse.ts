@@ -43,9 +43,9 @@ class Parser {
 
   #command(depth: number): Command {
     const scanner = this.#scanner;
-    const first = this.#address();
-    const last = first !== undefined && scanner.accept(/[ \t]*,[ \t]*/y) ? this.#endAddress() : undefined;
-    if (first?.kind === 'line' && first.number === 0 && last?.kind !== 'match') {
+    const startAddress = this.#address();
+    const last = startAddress !== undefined && scanner.accept(/[ \t]*,[ \t]*/y) ? this.#endAddress() : undefined;
+    if (startAddress?.kind === 'line' && startAddress.number === 0 && last?.kind !== 'match') {
       throw new ProgramError('invalid usage of line address 0');
     }
     const isNegated = scanner.accept(/[ \t]*!/y);
@@ -53,7 +53,7 @@ class Parser {
     const action = this.#action(depth);
     if (action.kind === 'q' && last !== undefined) throw new ProgramError('q accepts only one address');
     if (!scanner.accept(/[ \t]*(?=$|[;\n}#])/y)) throw new ProgramError('extra characters after command');
-    return { first, last, isNegated, action };
+    return { startAddress, last, isNegated, action };
   }
 
   #address(): Address | undefined {

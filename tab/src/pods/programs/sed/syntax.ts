@@ -37,7 +37,7 @@ export type Action =
   | { readonly kind: 'block'; readonly commands: readonly Command[] };
 
 export interface Command {
-  readonly first: Address | undefined;
+  readonly startAddress: Address | undefined;
   readonly last: EndAddress | undefined;
   readonly isNegated: boolean;
   readonly action: Action;

@@ -44,8 +44,8 @@ const kill: Builtin = async (task, args, { state }) => {
 const pkill: Builtin = async (task, args, { state }) => {
   const [name] = new Options(args, 'f 9').words;
   if (name === undefined) throw new ProgramError('pkill: specify a program name', 2);
-  const [first] = task.system.tasks;
-  if (task.system.container && first?.title?.startsWith(name)) return runProgram(task, ['kill', '1']);
+  const [mainProcess] = task.system.tasks;
+  if (task.system.container && mainProcess?.title?.startsWith(name)) return runProgram(task, ['kill', '1']);
   const matching = state.jobs.running.filter(({ text }) => text.includes(name));
   for (const { killer } of matching) killer.abort();
   await Promise.all(matching.map(({ ended }) => ended));

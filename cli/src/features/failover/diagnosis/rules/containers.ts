@@ -39,10 +39,10 @@ function symptomsSince(row: Row, fromMs: number): Attempt[] | undefined {
 /** Returns the container's latest start before `timeMs`. */
 function startOf({ changes }: PodRecord, name: string, timeMs: number): number {
   const restarts = stateAt(changes, timeMs)?.containers.find((item) => item.name === name)?.restarts;
-  const first = changes.find(({ containers }) =>
+  const startChange = changes.find(({ containers }) =>
     containers.some((item) => item.name === name && item.restarts === restarts && item.state === 'Running'),
   );
-  return first?.timeMs ?? timeMs;
+  return startChange?.timeMs ?? timeMs;
 }
 
 export function exitingContainer(row: Row, workload: WorkloadRecord): Finding[] {
@@ -60,22 +60,22 @@ export function exitingContainer(row: Row, workload: WorkloadRecord): Finding[] 
       .filter(({ code, reason }) => reason === 'OOMKilled' || !faultCodes.includes(code))
       // An init container that exits with 0 has done its job.
       .filter(({ code, name }) => code !== 0 || workload.spec.containers.some((item) => item.name === name));
-    const [first, last] = [exits[0], exits.at(-1)];
-    if (first === undefined || last === undefined) return [];
+    const [firstExit, last] = [exits[0], exits.at(-1)];
+    if (firstExit === undefined || last === undefined) return [];
     const isDown = !pod.changes.at(-1)?.isReady && pod.removedMs === undefined;
     const isDecisive = isDown || row.result.failures.some((text) => text.includes(nameOf(pod)));
-    const fault = faultAt(row, first.timeMs);
+    const fault = faultAt(row, firstExit.timeMs);
     const isOom = last.reason === 'OOMKilled';
     const advice = isHit(fault, pod)
       ? 'Make the program start after an unclean shutdown, for example by discarding stale lock files.'
       : 'Fix the error in its log. If a dependency is unavailable, retry instead of exiting.';
     const readyMs = pod.changes.find(({ timeMs, isReady }) => isReady && timeMs >= last.timeMs)?.timeMs;
-    const period = { fromMs: first.timeMs - propagationMs, toMs: (readyMs ?? last.timeMs) + propagationMs };
+    const period = { fromMs: firstExit.timeMs - propagationMs, toMs: (readyMs ?? last.timeMs) + propagationMs };
     // While another workload is down, that outage is the better explanation of the client's errors.
     const isOnlyOutage = row.workloads.every(
       (other) => other === workload || outagesOf(row, other).length === 0,
     );
-    const symptoms = isDecisive ? symptomsSince(row, first.timeMs) : symptomsIn(row, period);
+    const symptoms = isDecisive ? symptomsSince(row, firstExit.timeMs) : symptomsIn(row, period);
     return [
       {
         id: isOom ? 'out-of-memory' : 'crash-loop',

@@ -46,8 +46,8 @@ export function withEvent(run: LabRun, event: ScenarioEvent): LabRun {
 
 /** Returns the slides that the lab has reached. */
 export function slidesOf({ steps, lessons, result }: LabRun): LabSlide[] {
-  const between = (first: number, end = Number.POSITIVE_INFINITY) =>
-    [...steps.keys()].filter((step) => step >= first && step < end);
+  const between = (firstStep: number, end = Number.POSITIVE_INFINITY) =>
+    [...steps.keys()].filter((step) => step >= firstStep && step < end);
   const slides: LabSlide[] = [{ kind: 'goal', steps: between(0, lessons[0]?.step) }];
   for (const [index, reached] of lessons.entries()) {
     slides.push({ kind: 'question', ...reached });

@@ -11,8 +11,8 @@ const spareCells = 2;
  */
 export function RaftLogs({ moments }: { readonly moments: readonly RaftMoment[] }) {
   const last = Math.max(0, ...moments.map(({ status }) => status?.lastIndex ?? 0));
-  const first = Math.max(1, last + spareCells - cellCount + 1);
-  const indexes = Array.from({ length: cellCount }, (_, offset) => first + offset);
+  const firstIndex = Math.max(1, last + spareCells - cellCount + 1);
+  const indexes = Array.from({ length: cellCount }, (_, offset) => firstIndex + offset);
   const leader = moments.find(({ status }) => status?.role === 'leader')?.status;
   return (
     <section class="card raft-logs" aria-label="Logs">

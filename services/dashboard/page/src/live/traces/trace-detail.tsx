@@ -96,7 +96,7 @@ export function TraceDetail({ traceId }: { readonly traceId: string }) {
   const choose = (span: SpanRecord) => (chosen.value = span);
   return (
     <>
-      <Head traceId={traceId} first={joined[0]?.span}>
+      <Head traceId={traceId} firstSpan={joined[0]?.span}>
         {spans.length === 0 ? null : (
           <>
             <span class="badge number">{durationText(endMs - startMs)}</span>
@@ -182,11 +182,11 @@ export function TraceDetail({ traceId }: { readonly traceId: string }) {
 
 function Head(props: {
   readonly traceId: string;
-  readonly first: SpanRecord | undefined;
+  readonly firstSpan: SpanRecord | undefined;
   readonly children: ComponentChildren;
 }) {
-  const { traceId, first, children } = props;
-  const user = first?.attributes['enduser.id'];
+  const { traceId, firstSpan, children } = props;
+  const user = firstSpan?.attributes['enduser.id'];
   return (
     <header class="trace-head">
       <nav aria-label="Breadcrumb">
@@ -194,13 +194,13 @@ function Head(props: {
       </nav>
       <div class="view-head">
         <h1>
-          {first === undefined ? (
+          {firstSpan === undefined ? (
             'A trace'
           ) : (
             <>
-              {first.attributes['kubelab.request'] ?? first.name}{' '}
+              {firstSpan.attributes['kubelab.request'] ?? firstSpan.name}{' '}
               <span class="muted">
-                {spanSubject(first)}
+                {spanSubject(firstSpan)}
                 {user === undefined ? '' : ` by ${user}`}
               </span>
             </>

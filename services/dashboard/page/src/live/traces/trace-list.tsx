@@ -160,10 +160,10 @@ function TraceRow({
   readonly trace: TraceSummary;
   readonly children: ComponentChildren;
 }) {
-  const { traceId, first, request, components } = trace;
+  const { traceId, first: firstSpan, request, components } = trace;
   const [name, about] =
-    request === undefined ? [first.name, objectOfPath(first.about)] : [request.action, request.object];
-  const user = request?.user ?? (first.user || first.instance);
+    request === undefined ? [firstSpan.name, objectOfPath(firstSpan.about)] : [request.action, request.object];
+  const user = request?.user ?? (firstSpan.user || firstSpan.instance);
   const isRefused = request !== undefined && request.code >= 400;
   return (
     <tr>
@@ -182,10 +182,10 @@ function TraceRow({
           />
           <strong>{name}</strong> {about}
         </a>
-        {request !== undefined && first.user === '' ? (
+        {request !== undefined && firstSpan.user === '' ? (
           <span class="muted">
             {' '}
-            after {first.name} {objectOfPath(first.about)}
+            after {firstSpan.name} {objectOfPath(firstSpan.about)}
           </span>
         ) : null}
       </td>

@@ -18,9 +18,9 @@ export class LogRows {
   #older: string | undefined;
   #hasDropped = false;
 
-  constructor(max: number, first: LogResponse) {
+  constructor(max: number, firstResponse: LogResponse) {
     this.#max = max;
-    this.addOlder(first);
+    this.addOlder(firstResponse);
   }
 
   get rows(): readonly LogEntry[] {

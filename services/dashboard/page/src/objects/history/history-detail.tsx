@@ -159,13 +159,13 @@ export function RevisionComparison(props: {
   readonly to: number;
   readonly scope: ChangeQuery;
 }) {
-  const [first, last] = props.from <= props.to ? [props.from, props.to] : [props.to, props.from];
+  const [firstRevision, last] = props.from <= props.to ? [props.from, props.to] : [props.to, props.from];
   const [changedObjects, setChangedObjects] = useState<readonly Difference[] | undefined>(undefined);
   const [error, setError] = useState<Error | undefined>(undefined);
   const [chosen, setChosen] = useState('');
   useEffect(() => {
     const unmounted = new AbortController();
-    const body = { ...props.scope, untilMs: undefined, from: first, to: last };
+    const body = { ...props.scope, untilMs: undefined, from: firstRevision, to: last };
     queryHistory<DifferenceList>('differences', body, unmounted.signal).then(
       ({ differences }) => {
         setChangedObjects(differences);
@@ -177,21 +177,21 @@ export function RevisionComparison(props: {
       },
     );
     return () => unmounted.abort();
-  }, [first, last]);
+  }, [firstRevision, last]);
   if (error !== undefined) return <ErrorNotice error={error} what="The difference" />;
   if (changedObjects === undefined) return <Spinner what="two states of the cluster" />;
   const current = changedObjects.find((difference) => changeKey(difference) === chosen) ?? changedObjects[0];
   if (current === undefined)
     return (
-      <Notice title={`There is no difference between revisions ${first} and ${last}`}>
+      <Notice title={`There is no difference between revisions ${firstRevision} and ${last}`}>
         Move the slider.
       </Notice>
     );
   return (
-    <section class="o-detail" aria-label={`From revision ${first} to ${last}`}>
+    <section class="o-detail" aria-label={`From revision ${firstRevision} to ${last}`}>
       <header class="o-detail-head">
         <h2>
-          {changedObjects.length === 1 ? '1 object differs' : `${changedObjects.length} objects differ`} between {first} and{' '}
+          {changedObjects.length === 1 ? '1 object differs' : `${changedObjects.length} objects differ`} between {firstRevision} and{' '}
           {last}
         </h2>
         <label class="o-inline">
@@ -209,19 +209,19 @@ export function RevisionComparison(props: {
           </select>
         </label>
       </header>
-      <ObjectComparison key={changeKey(current)} difference={current} first={first} last={last} />
+      <ObjectComparison key={changeKey(current)} difference={current} firstRevision={firstRevision} last={last} />
     </section>
   );
 }
 
 function ObjectComparison(props: {
   readonly difference: Difference;
-  readonly first: number;
+  readonly firstRevision: number;
   readonly last: number;
 }) {
-  const { difference, first, last } = props;
-  const { pair, error } = useStatePair(`${first} ${last}`, (signal) =>
-    [difference.type === 'created' ? 0 : first, last].map((revision) =>
+  const { difference, firstRevision, last } = props;
+  const { pair, error } = useStatePair(`${firstRevision} ${last}`, (signal) =>
+    [difference.type === 'created' ? 0 : firstRevision, last].map((revision) =>
       stateAt(difference, { revision, isExact: false }, signal),
     ),
   );

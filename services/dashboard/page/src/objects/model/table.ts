@@ -110,8 +110,8 @@ export function shownColumns(
     .filter(({ column }) => isWide || column.priority === 0 || column.name === 'Node');
   const namespace = showNamespace ? [{ column: namespaceColumn, cellOf: (row: Row) => row.namespace }] : [];
   if (!isPhone) return [...namespace, ...shown];
-  const first = phoneColumns.flatMap((name) => shown.filter(({ column }) => column.name === name));
-  return [...new Set([...first, ...namespace, ...shown])];
+  const leadingColumns = phoneColumns.flatMap((name) => shown.filter(({ column }) => column.name === name));
+  return [...new Set([...leadingColumns, ...namespace, ...shown])];
 }
 
 export interface Order {
@@ -127,10 +127,10 @@ export function compareRows(columns: readonly Column[], order: Order): (a: Row, 
   const sign = order.descending ? -1 : 1;
   const isAge = columns[order.column]?.name === 'Age';
   return (a, b) => {
-    const first = isAge
+    const comparison = isAge
       ? (b.createdMs || 0) - (a.createdMs || 0)
       : compareCells(a.cells[order.column] ?? null, b.cells[order.column] ?? null);
-    if (first !== 0) return sign * first;
+    if (comparison !== 0) return sign * comparison;
     return a.key < b.key ? -1 : a.key > b.key ? 1 : 0;
   };
 }

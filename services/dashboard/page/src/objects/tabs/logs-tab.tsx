@@ -195,7 +195,7 @@ function Lines(props: {
     if (current !== undefined) element.scrollTop = current * linePixels - element.clientHeight / 2;
     else if (atEnd.current) element.scrollTop = element.scrollHeight;
   }, [lines, current]);
-  const first = Math.max(0, Math.floor(view.top / linePixels) - overscan);
+  const firstIndex = Math.max(0, Math.floor(view.top / linePixels) - overscan);
   const last = Math.min(lines.length, Math.ceil((view.top + view.height) / linePixels) + overscan);
   return (
     <div
@@ -211,9 +211,9 @@ function Lines(props: {
       }}
     >
       <div class="o-log-all" style={{ height: `${lines.length * linePixels}px` }}>
-        <div style={{ transform: `translateY(${first * linePixels}px)` }}>
-          {lines.slice(first, last).map((line, index) => (
-            <div key={line.number} class={`o-log-line${first + index === current ? ' o-log-current' : ''}`}>
+        <div style={{ transform: `translateY(${firstIndex * linePixels}px)` }}>
+          {lines.slice(firstIndex, last).map((line, index) => (
+            <div key={line.number} class={`o-log-line${firstIndex + index === current ? ' o-log-current' : ''}`}>
               <span class="o-number" aria-hidden="true">
                 {line.number}
               </span>

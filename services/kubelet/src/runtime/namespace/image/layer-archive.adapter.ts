@@ -39,11 +39,11 @@ export async function* verifiedArchive(layer: Layer): AsyncGenerator<Buffer> {
   let archiveHash = diffId === undefined ? undefined : createHash(algorithmOf(diffId));
   let actualChecksum = 0;
   async function* blob(): AsyncGenerator<Buffer> {
-    let isFirst = true;
+    let isFirstChunk = true;
     for await (const chunk of createReadStream(layer.blobPath, { highWaterMark: readBytes })) {
       // An uncompressed blob is the archive itself, so one check covers both digests.
-      if (isFirst && diffId === digest && !isCompressed(chunk)) archiveHash = undefined;
-      isFirst = false;
+      if (isFirstChunk && diffId === digest && !isCompressed(chunk)) archiveHash = undefined;
+      isFirstChunk = false;
       if (blobHash === undefined) actualChecksum = crc32(chunk, actualChecksum);
       else blobHash.update(chunk);
       yield chunk;

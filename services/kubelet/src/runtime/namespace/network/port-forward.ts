@@ -28,13 +28,13 @@ export async function forwardTo(
   });
   // The first byte indicates whether the connection succeeded; the connection's data follows.
   const chunks = child.stdout[Symbol.asyncIterator]();
-  const first = await chunks.next();
-  if (first.done === true || first.value[0] !== connectedByte) {
+  const firstChunk = await chunks.next();
+  if (firstChunk.done === true || firstChunk.value[0] !== connectedByte) {
     child.kill('SIGKILL');
     child.release();
     throw new RuntimeError(`failed to connect to localhost:${port} inside the pod: connection refused`);
   }
-  const rest = first.value.subarray(1);
+  const rest = firstChunk.value.subarray(1);
   const data = async function* (): AsyncGenerator<Uint8Array> {
     if (rest.length > 0) yield rest;
     for (;;) {

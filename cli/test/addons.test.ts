@@ -49,7 +49,7 @@ t.test('the state says why an add-on is not ready', async (t) => {
     ];
     return stateOf({ addonObjects, present, pods });
   };
-  const pod = (nodeName: string, status: object): Pod => ({
+  const makePod = (nodeName: string, status: object): Pod => ({
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name: 'a', labels: { app: 'log-collector' } },
@@ -65,10 +65,10 @@ t.test('the state says why an add-on is not ready', async (t) => {
     'DaemonSet kube-system/log-collector is waiting for the controller-manager',
   ]);
   t.match(stateWith({ replicas: 2 }).reasons, ['0 of 1 pods ready'], 'only the old pod is ready');
-  t.match(stateWith({}, { numberReady: 1 }, [pod('node-1', crashing)]).reasons, [
+  t.match(stateWith({}, { numberReady: 1 }, [makePod('node-1', crashing)]).reasons, [
     '1 of 2 pods ready: a keeps crashing',
   ]);
-  t.match(stateWith({}, { numberReady: 0 }, [pod('', {})]).reasons, ['a is waiting for a scheduler']);
+  t.match(stateWith({}, { numberReady: 0 }, [makePod('', {})]).reasons, ['a is waiting for a scheduler']);
 });
 
 t.test('if a cluster cannot run images, the error says what to do', async (t) => {

@@ -127,7 +127,7 @@ class TestNode extends SimulatedCluster {
     await this.advance(1_000);
   }
 
-  pod(name: string, source: object): Promise<Pod> {
+  createPod(name: string, source: object): Promise<Pod> {
     const spec = {
       nodeName: 'node-1',
       volumes: [{ name: 'data', ...source }],
@@ -244,8 +244,8 @@ t.test(
   async (t) => {
     const node = await TestNode.start(t, { podInfoOnMount: true });
     await bind(node);
-    const a = await node.pod('a', { persistentVolumeClaim: { claimName: 'c' } });
-    const b = await node.pod('b', { persistentVolumeClaim: { claimName: 'c', readOnly: true } });
+    const a = await node.createPod('a', { persistentVolumeClaim: { claimName: 'c' } });
+    const b = await node.createPod('b', { persistentVolumeClaim: { claimName: 'c', readOnly: true } });
     await t.rejects(node.setUp(a), /not attached yet/);
     await attach(node);
     t.strictSame([node.woken.splice(0), node.taken()], [['default/a'], ['notify']]);
@@ -302,7 +302,7 @@ t.test('an inline volume needs a driver that supports ephemeral volumes, but no 
     tokenRequests: [{ audience: 'vault' }],
     requiresRepublish: true,
   });
-  const pod = await node.pod('a', { csi: { driver: id.driver, nodePublishSecretRef: { name: 's' } } });
+  const pod = await node.createPod('a', { csi: { driver: id.driver, nodePublishSecretRef: { name: 's' } } });
   node.taken();
   const path = await node.setUp(pod);
   const volumeContext = {
@@ -319,7 +319,7 @@ t.test('an inline volume needs a driver that supports ephemeral volumes, but no 
     /may still be mounted/,
   );
   await t.rejects(
-    node.setUp(await node.pod('b', { csi: { driver: 'other.example' } })),
+    node.setUp(await node.createPod('b', { csi: { driver: 'other.example' } })),
     /MountVolume.SetUp failed for volume "data" : .*"Ephemeral" not supported by driver other.example/,
   );
 });

@@ -22,7 +22,7 @@ const assets = envtest({}).stdout.trimEnd();
 const core = '/api/v1/namespaces/default';
 const rbac = '/apis/rbac.authorization.k8s.io/v1/namespaces/default';
 const named = (name: string, more: object = {}) => ({ metadata: { name, ...more } });
-const pod = (name: string, privileged = false) => ({
+const makePod = (name: string, privileged = false) => ({
   ...named(name),
   spec: { containers: [{ name: 'main', image: 'none', securityContext: { privileged } }] },
 });
@@ -45,7 +45,7 @@ t.test('the etcd and kube-apiserver replacements behave as envtest expects', asy
   ])
     t.strictSame((await json(`GET ${path}`)).items, [], path);
   t.notMatch((await call('GET /apis/rbac.authorization.k8s.io/v1/clusterroles')).text, '"name":"kubelab:');
-  const created = await json(`POST ${core}/pods`, pod('first', true));
+  const created = await json(`POST ${core}/pods`, makePod('first', true));
   t.match(created.spec.tolerations, [{ tolerationSeconds: 300 }, { tolerationSeconds: 300 }]);
   t.equal(created.spec.serviceAccountName, undefined);
   const node = await json('POST /api/v1/nodes', named('bare'));
@@ -93,10 +93,10 @@ t.test('the etcd and kube-apiserver replacements behave as envtest expects', asy
   ]);
   t.strictSame(await json(`GET ${core}/pods/first`), created, 'objects survive a restart');
   t.equal((await call('GET /api', undefined, token)).code, 200, 'tokens survive a restart');
-  const second = await json(`POST ${core}/pods`, pod('second'));
+  const second = await json(`POST ${core}/pods`, makePod('second'));
   t.ok(Number(second.metadata.resourceVersion) > Number(created.metadata.resourceVersion));
   t.match(second.spec.tolerations, [{ tolerationSeconds: 300 }, { tolerationSeconds: 7 }]);
-  t.match(await call(`POST ${core}/pods`, pod('third', true)), {
+  t.match(await call(`POST ${core}/pods`, makePod('third', true)), {
     code: 422,
     text: 'spec.containers[0].securityContext.privileged: Forbidden: disallowed by cluster policy',
   });
@@ -154,7 +154,7 @@ t.test('environment variables add controllers and nodes', async (t) => {
   await t.rejects(startApiserver(['--authorization-mode=Webhook']), /exited with 2: .* not 'Webhook'/);
   await startApiserver(['--kubernetes-version=1.37'], { KUBELAB_ENVTEST_NODES: '1' });
   t.match((await call('GET /api/v1/nodes')).text, 'v1.37.0+kubelab');
-  await call(`POST ${core}/pods`, pod('web'));
+  await call(`POST ${core}/pods`, makePod('web'));
   await until('the pod runs', async () =>
     (await call(`GET ${core}/pods/web`)).text.includes('"phase":"Running"'),
   );

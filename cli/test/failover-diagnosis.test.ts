@@ -3,16 +3,16 @@
 // 71.
 
 import t from 'tap';
-import { diagnoseScene, failsBetween, pod, type Scene, webEvents, workload } from './failover-evidence.js';
+import { diagnoseScene, failsBetween, makePod, type Scene, webEvents, workload } from './failover-evidence.js';
 
 const rollout = { fault: 'rolling-restart', rule: 'no-errors', hit: ['web-a', 'web-b'] } as const;
 const freeze = { fault: 'freeze', rule: 'recovers' } as const;
 const stopsAt = (seconds: number, code = 0) =>
   `0 ready, 10 ready terminating, ${seconds} terminating exit=${code}`;
 const rolloutPods = (seconds: number, code = 0) => [
-  pod('web-a', stopsAt(seconds, code)),
-  pod('web-b'),
-  pod('web-c', '10.01 ready'),
+  makePod('web-a', stopsAt(seconds, code)),
+  makePod('web-b'),
+  makePod('web-c', '10.01 ready'),
 ];
 const listening = (timeMs: number, ...ports: number[]) => ({
   timeMs,
@@ -20,14 +20,14 @@ const listening = (timeMs: number, ...ports: number[]) => ({
   connected: [],
   stalled: [],
 });
-const bothWebPods = (history: string) => [pod('web-a', history), pod('web-b', history)];
+const bothWebPods = (history: string) => [makePod('web-a', history), makePod('web-b', history)];
 const livenessProbe = { httpGet: { path: '/live', port: 8080 } };
 const unready = '0 ready, 16, 71 ready';
 const frozenBackend = {
   ...freeze,
   hit: ['api-c'],
   workloads: [workload('web'), workload('api', {}, { replicas: 1 })],
-  pods: [...bothWebPods(unready), pod('api-c', unready)],
+  pods: [...bothWebPods(unready), makePod('api-c', unready)],
   events: webEvents(12, 'Unhealthy', 'Readiness probe failed: HTTP probe failed with statuscode: 503'),
 };
 const livenessKills = [
@@ -42,7 +42,7 @@ const crashLog = {
 const crashLoop: Scene = {
   fault: 'crash',
   rule: 'stays-up',
-  pods: [pod('web-a', '0 ready, 10.5 exit=137, 12 restarts=1 exit=1', { logs: [crashLog] }), pod('web-b')],
+  pods: [makePod('web-a', '0 ready, 10.5 exit=137, 12 restarts=1 exit=1', { logs: [crashLog] }), makePod('web-b')],
 };
 const losesWritesFrom = (from: number): Scene => {
   const read = Array.from({ length: 999 }, (_, tick) => tick / 10).filter(
@@ -87,7 +87,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
     {
       ...rollout,
       workloads: [workload('web', {}, { spec: { containers: [{ name: 'proxy' }] } })],
-      pods: [pod('web-a', stopsAt(15.3)), pod('web-b')],
+      pods: [makePod('web-a', stopsAt(15.3)), makePod('web-b')],
       client: failsBetween(10.1, 11, 'status 503'),
     },
   ],
@@ -105,8 +105,8 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
       ...rollout,
       workloads: [workload('web', { readinessProbe: undefined })],
       pods: [
-        pod('web-a'),
-        pod('web-c', '11 ready', { sockets: [listening(11_500), listening(15_500, 8080)] }),
+        makePod('web-a'),
+        makePod('web-c', '11 ready', { sockets: [listening(11_500), listening(15_500, 8080)] }),
       ],
       client: failsBetween(11, 14),
     },
@@ -140,13 +140,13 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
     {
       ...rollout,
       workloads: [workload('web', {}, { strategy: { type: 'Recreate' } })],
-      pods: [...bothWebPods(stopsAt(15.3)), pod('web-c', '16, 20 ready')],
+      pods: [...bothWebPods(stopsAt(15.3)), makePod('web-c', '16, 20 ready')],
       client: failsBetween(15, 21),
     },
   ],
   [
     'no-room-to-surge',
-    { ...rollout, rule: 'completes', pods: [...bothWebPods('0 ready'), pod('web-c', '11 pending')] },
+    { ...rollout, rule: 'completes', pods: [...bothWebPods('0 ready'), makePod('web-c', '11 pending')] },
   ],
   [
     'budget-blocks-drain',
@@ -169,7 +169,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
     {
       fault: 'power-off',
       rule: 'recovers',
-      pods: [pod('web-a'), pod('web-b', '0 ready', { node: 'node-a' })],
+      pods: [makePod('web-a'), makePod('web-b', '0 ready', { node: 'node-a' })],
       client: failsBetween(10, 70),
     },
   ],
@@ -193,7 +193,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
     {
       ...frozenBackend,
       workloads: [workload('web', { livenessProbe }), workload('api', {}, { replicas: 1 })],
-      pods: [...bothWebPods('0 ready, 35 restarts=1, 71 ready restarts=2'), pod('api-c', unready)],
+      pods: [...bothWebPods('0 ready, 35 restarts=1, 71 ready restarts=2'), makePod('api-c', unready)],
       events: livenessKills,
       client: failsBetween(35, 72),
     },
@@ -217,7 +217,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
     {
       ...crashLoop,
       pods: [
-        pod('web-a', '0 ready, 11 ready restarts=1', { sockets: [listening(0, 8080), listening(12_000)] }),
+        makePod('web-a', '0 ready, 11 ready restarts=1', { sockets: [listening(0, 8080), listening(12_000)] }),
       ],
     },
   ],
@@ -227,7 +227,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
     {
       fault: 'crash',
       rule: 'recovers',
-      pods: [pod('web-a', '0 ready, 10.5 exit=137, 14 ready restarts=1'), pod('web-b')],
+      pods: [makePod('web-a', '0 ready, 10.5 exit=137, 14 ready restarts=1'), makePod('web-b')],
       client: failsBetween(10, 100, 'closed'),
     },
   ],
@@ -282,7 +282,7 @@ t.test('a workload that may hold state gets no suggestion to add replicas', asyn
     ),
   ];
   for (const store of stores) {
-    const pods = [pod('web-a', unready, { owner: store })];
+    const pods = [makePod('web-a', unready, { owner: store })];
     const { causes } = diagnoseScene({
       ...freeze,
       workloads: [{ ...store, replicas: 1 }],

@@ -59,7 +59,7 @@ export function workload(
  * state changes, each as a time followed by flags, such as `0 ready, 10 ready terminating, 11 terminating
  * exit=0`.
  */
-export function pod(name: string, history = '0 ready', fields: Partial<PodRecord> = {}): PodRecord {
+export function makePod(name: string, history = '0 ready', fields: Partial<PodRecord> = {}): PodRecord {
   const [owner = '', suffix] = name.split('-');
   const changes = history.split(', ').map((text) => {
     const code = /exit=(\d+)/.exec(text)?.[1];
@@ -108,7 +108,7 @@ export function failsBetween(from: number, to: number, text = 'ECONNREFUSED', ev
 
 function evidenceOf({
   workloads = [workload('web')],
-  pods = [pod('web-a'), pod('web-b')],
+  pods = [makePod('web-a'), makePod('web-b')],
   ...scene
 }: Scene): Evidence {
   const services = workloads.map(({ name, labels }) => ({

@@ -73,16 +73,16 @@ t.test('a mistake is reported with its line and cause', async (t) => {
 });
 
 t.test('Helm output that PowerShell saved as UTF-16 is read, and test hooks are skipped', async (t) => {
-  const pod = (name: string, hook: string) =>
+  const hookPodYaml = (name: string, hook: string) =>
     `---\r\napiVersion: v1\r\nkind: Pod\r\nmetadata: { name: ${name}, annotations: { helm.sh/hook: "${hook}" } }\r\n`;
   const folder = t.testdir({
     chart: {
       'all.yaml': Buffer.from(
-        `\ufeff---\r\n# Source: empty\r\n${pod('check', 'test')}${pod('migrate', 'pre-upgrade,pre-install')}`,
+        `\ufeff---\r\n# Source: empty\r\n${hookPodYaml('check', 'test')}${hookPodYaml('migrate', 'pre-upgrade,pre-install')}`,
         'utf16le',
       ),
     },
-    'wrong.yaml': `${pod('a', '')}spec:\n  nodeNam: a\n`,
+    'wrong.yaml': `${hookPodYaml('a', '')}spec:\n  nodeNam: a\n`,
   });
   const readIn = (name: string) =>
     readFailoverTest(disk, {

@@ -7,7 +7,7 @@ import type { CaseResult, Fixes, TestReport } from '../src/features/failover/con
 import { applyPatches, patchesOf, withApplicableChanges } from '../src/features/failover/fixes/patches.js';
 import { suggestFixes, tryFixes } from '../src/features/failover/fixes/trial.js';
 import { markdownReport } from '../src/features/failover/report/markdown.js';
-import { diagnoseScene, failsBetween, pod, workload } from './failover-evidence.js';
+import { diagnoseScene, failsBetween, makePod, workload } from './failover-evidence.js';
 
 const web = workload('web', { readinessProbe: { tcpSocket: { port: 8080 } } });
 const deployment = {
@@ -20,7 +20,7 @@ const manifests = { namespace: 'default', objects: [deployment] };
 const singleReplica = {
   rule: 'recovers',
   workloads: [{ ...web, replicas: 1 }],
-  pods: [pod('web-a')],
+  pods: [makePod('web-a')],
   client: failsBetween(10, 70),
 } as const;
 const cases = [

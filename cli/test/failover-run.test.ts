@@ -6,7 +6,7 @@ import t from 'tap';
 import { findService } from '../src/features/failover/client/evidence.js';
 import { SetupJobs } from '../src/features/failover/run/jobs.js';
 import { Targets } from '../src/features/failover/run/targets.js';
-import { inSession, labels, object, pod, runCase, shop } from './failover-session.js';
+import { inSession, labels, object, makePod, runCase, shop } from './failover-session.js';
 
 const steps = 'steps: [{ fault: { kind: kill, target: pod/any } }]';
 
@@ -65,7 +65,7 @@ t.test("a headless Service is chosen as the client's Service only if no other on
     const objects = clusterIps.map((clusterIP, index) =>
       object(`Service/s${index}`, { spec: { clusterIP, selector: labels } }),
     );
-    return (await inSession({ objects }, (session) => findService(session, pod('web-0', 'web') as Pod)))
+    return (await inSession({ objects }, (session) => findService(session, makePod('web-0', 'web') as Pod)))
       ?.service;
   };
   t.equal(await chosen('None', '10.0.0.1'), 'default/s1');

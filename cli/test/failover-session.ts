@@ -39,7 +39,7 @@ export function object(id: string, fields: object = {}, owner?: string): KubeObj
   };
 }
 
-export const pod = (name: string, owner: string): KubeObject =>
+export const makePod = (name: string, owner: string): KubeObject =>
   object(`Pod/${name}`, { spec: { nodeName: 'node-1' }, status: ready }, `ReplicaSet/${owner}-abc`);
 
 /**
@@ -54,7 +54,7 @@ export const shop = (readyReplicas = 1): KubeObject[] => [
   }),
   ...['mailer', 'web'].flatMap((name) => [
     object(`ReplicaSet/${name}-abc`, {}, `Deployment/${name}`),
-    pod(`${name}-0`, name),
+    makePod(`${name}-0`, name),
   ]),
 ];
 

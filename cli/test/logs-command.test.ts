@@ -12,15 +12,15 @@ const nowMs = Date.parse('2026-01-31T12:00:00Z');
 const filterFor = (selection: Selection) => JSON.parse(JSON.stringify(buildLogFilter(selection, nowMs)));
 
 t.test('a target is a kubectl-style object reference or a component name', async (t) => {
-  const pods = { of: 'pods', namespace: 'default' };
+  const podFilter = { of: 'pods', namespace: 'default' };
   t.strictSame(filterFor({}), {});
-  t.strictSame(filterFor({ target: 'web-1' }), { ...pods, pod: 'web-1' });
+  t.strictSame(filterFor({ target: 'web-1' }), { ...podFilter, pod: 'web-1' });
   t.strictSame(filterFor({ target: 'po/dns-0', namespace: 'x' }), {
     of: 'pods',
     namespace: 'x',
     pod: 'dns-0',
   });
-  t.strictSame(filterFor({ target: 'deploy/web' }), { ...pods, owner: 'deployment/web' });
+  t.strictSame(filterFor({ target: 'deploy/web' }), { ...podFilter, owner: 'deployment/web' });
   t.strictSame(filterFor({ target: 'Rollout/web', allNamespaces: true }), {
     of: 'pods',
     owner: 'rollout/web',

@@ -116,14 +116,14 @@ t.test('an operator may skip a state that it missed, and revisit one that a stal
 
 t.test('a stale list may roll a Deployment back and forth, but no pod may stay missing', async (t) => {
   const owner = { ...change(1, a).target, resource: 'replicasets.apps' };
-  const pod = (name: string, type: ChangeType): Entry => {
+  const podChange = (name: string, type: ChangeType): Entry => {
     const entry = change(1, { name, generateName: 'a-' }, {}, type);
     return { ...entry, target: { ...entry.target, resource: 'pods', owner } };
   };
   const revision = (value: string, type: ChangeType) =>
     change(1, { ...a, annotations: { 'deployment.kubernetes.io/revision': value } }, {}, type);
-  const scenario = () => [revision('2', 'ADDED'), pod('a-1', 'ADDED')];
-  const rolled = [...scenario(), revision('4', 'MODIFIED'), pod('a-1', 'DELETED'), pod('a-2', 'ADDED')];
+  const scenario = () => [revision('2', 'ADDED'), podChange('a-1', 'ADDED')];
+  const rolled = [...scenario(), revision('4', 'MODIFIED'), podChange('a-1', 'DELETED'), podChange('a-2', 'ADDED')];
   const plan: Plan = { kind: 'stale', step: 1, from: 1, side: 'before', resource: 'shops' };
   t.strictSame(differences(scenario, rolled, { plan }), []);
   t.match(differences(scenario, rolled.slice(0, -1), { plan }), [/^pods.* is missing/]);

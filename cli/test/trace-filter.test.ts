@@ -69,9 +69,9 @@ t.test(
   'leases, heartbeats and health checks are routine, and so is replication that carries only leases',
   async (t) => {
     const lease = message('store.txn', '/registry/coordination.k8s.io/leases/kube-node-lease/node-1', 1_000);
-    const pod = message('store.txn', '/registry/core/pods/default/web', 5_000);
+    const podWrite = message('store.txn', '/registry/core/pods/default/web', 5_000);
     const routine = new RoutineMessages();
-    for (const entry of [lease, pod]) routine.observe(entry);
+    for (const entry of [lease, podWrite]) routine.observe(entry);
     for (const entry of [
       lease,
       message('Heartbeat', 'term 2'),
@@ -84,7 +84,7 @@ t.test(
     ])
       t.ok(routine.isRoutine(entry), `${entry.kind} ${entry.key}`);
     for (const entry of [
-      pod,
+      podWrite,
       message('AppendEntries', 'term 2 idx 8..8', 5_010),
       message('PreVote', 'term 3', 1_010),
       message('AppendEntries', 'term 3 idx 9..9', 9_000),

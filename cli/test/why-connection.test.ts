@@ -7,7 +7,7 @@ import { type ConnectionObjects, explainConnection } from '../src/features/why/e
 
 const terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: false };
 
-const pod = (name: string, node: number, phase = 'Running'): Pod => ({
+const makePod = (name: string, node: number, phase = 'Running'): Pod => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name, namespace: 'default', labels: { app: name.split('-')[0] ?? '' } },
@@ -63,7 +63,7 @@ const classNamed = (name: string, controller: string): IngressClass => ({
 const objects: ConnectionObjects = {
   ingresses: [shop],
   ingressClasses: [classNamed('kubelab', 'kubelab.dev/ingress'), classNamed('nginx', 'k8s.io/ingress-nginx')],
-  pods: [pod('web-0', 1), pod('db-0', 2), pod('old-0', 3, 'Succeeded')],
+  pods: [makePod('web-0', 1), makePod('db-0', 2), makePod('old-0', 3, 'Succeeded')],
   namespaces: [],
   services: [service],
   slices: [slice],
@@ -102,7 +102,7 @@ t.test('an endpoint with both IP families is listed once', async (t) => {
 });
 
 t.test('an open connection names the rule that allows it', async (t) => {
-  const api = pod('api-0', 1);
+  const api = makePod('api-0', 1);
   t.strictSame(explain('pod/db-0:http', { pods: [...objects.pods, api] }, 'pod/api-0'), [
     'default/api-0 can connect to pod/db-0:http in default',
     '  default/db-0 port 8080/TCP: open',
@@ -145,7 +145,7 @@ t.test('the class of an Ingress may be an annotation', async (t) => {
 });
 
 t.test('a pod of a namespace called ingress is not mistaken for an Ingress', async (t) => {
-  const web = pod('shop', 1);
+  const web = makePod('shop', 1);
   const pods = [...objects.pods, { ...web, metadata: { ...web.metadata, namespace: 'ingress' } }];
   t.match(explain('10.244.2.7:8080', { pods }, 'ingress/shop')[0], /^ingress\/shop cannot connect to /);
 });
@@ -185,7 +185,7 @@ t.test('for a node that cannot filter packets, the connection works, and the res
 t.test('a pod that does not run cannot connect', async (t) => {
   const waiting = explain('pod/db-0:80', {
     policies: [],
-    pods: [pod('web-0', 1, 'Pending'), pod('db-0', 2)],
+    pods: [makePod('web-0', 1, 'Pending'), makePod('db-0', 2)],
   });
   t.match(waiting.join('\n'), /cannot connect[\s\S]*the pod web-0 is not running: its phase is Pending/);
 });

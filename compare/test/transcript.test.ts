@@ -13,7 +13,7 @@ function outcomeOf(scenario: Scenario, expected: Transcript, actual: Transcript)
 }
 
 /** Returns the masked snapshot of one ReplicaSet per hash, and of pods with the given names. */
-function rollout(hashes: string[], pods: string[], more = {}) {
+function rollout(hashes: string[], podNames: string[], more = {}) {
   const mask = new Mask();
   const objects = [
     ...hashes.map((hash) => ({
@@ -21,7 +21,7 @@ function rollout(hashes: string[], pods: string[], more = {}) {
       kind: 'ReplicaSet',
       metadata: { name: `web-${hash}`, labels: { 'pod-template-hash': hash } },
     })),
-    ...pods.map((name) => ({
+    ...podNames.map((name) => ({
       apiVersion: 'v1',
       kind: 'Pod',
       metadata: { name, uid: crypto.randomUUID(), creationTimestamp: new Date().toISOString() },

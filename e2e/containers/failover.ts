@@ -67,9 +67,9 @@ const killedMachines: ClusterTest = {
     const { kubectl } = cluster;
     await kubectl('create', 'deployment', 'mover', '--image=kubelab/echo');
     t.teardown(() => kubectl('delete', 'deployment', 'mover'));
-    const pods = ['pods', '--selector=app=mover'];
+    const podListArgs = ['pods', '--selector=app=mover'];
     const onlyPod = async () => {
-      const [pod, other] = (await kubectl.json('get', ...pods)).items();
+      const [pod, other] = (await kubectl.json('get', ...podListArgs)).items();
       return other === undefined && pod?.at('status.phase') === 'Running' && pod;
     };
     for (let kill = 1; kill <= kills; kill += 1) {
@@ -78,7 +78,7 @@ const killedMachines: ClusterTest = {
       await docker('kill', machine);
       const killedMs = performance.now();
       await sleep(9_000);
-      await until('there is a new pod', async () => (await namesOf(kubectl, ...pods)).size > 1, waitOptions);
+      await until('there is a new pod', async () => (await namesOf(kubectl, ...podListArgs)).size > 1, waitOptions);
       const tookMs = Math.round(performance.now() - killedMs);
       t.ok(tookMs < replacedMsMax, `kill ${kill}, of ${node}: ${tookMs} ms`);
       await docker('start', machine);

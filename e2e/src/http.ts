@@ -35,11 +35,11 @@ export function responseTo(call: ClientRequest, source: string): Promise<HttpRes
 
 /** Sends `count` requests to kubelab/echo and returns the names of the pods that responded. */
 export async function podsBehind(url: string, count: number): Promise<Set<string>> {
-  const pods = new Set<string>();
+  const podNames = new Set<string>();
   for (let index = 0; index < count; index += 1) {
     const { body } = await curl(url);
     const parsed: unknown = JSON.parse(body);
-    pods.add(String(typeof parsed === 'object' && parsed !== null ? propertiesOf(parsed).pod : body));
+    podNames.add(String(typeof parsed === 'object' && parsed !== null ? propertiesOf(parsed).pod : body));
   }
-  return pods;
+  return podNames;
 }

@@ -132,11 +132,11 @@ async function assertNginx(t: Test, session: Session): Promise<void> {
 }
 
 async function assertLister(t: Test, { kubectl }: Session): Promise<void> {
-  const pod = ['--namespace=restricted', 'pod/lister'];
+  const podArgs = ['--namespace=restricted', 'pod/lister'];
   const lastPhase = async () =>
-    /Succeeded|Failed/.exec(await kubectl('get', ...pod, '-o=jsonpath={.status.phase}'))?.[0];
+    /Succeeded|Failed/.exec(await kubectl('get', ...podArgs, '-o=jsonpath={.status.phase}'))?.[0];
   t.equal(await until('the restricted pod ends', lastPhase, { timeoutMs }), 'Succeeded');
-  const logs = await kubectl('logs', ...pod);
+  const logs = await kubectl('logs', ...podArgs);
   t.match(logs, /^100\n.*CapBnd:\s+0+\n.*NoNewPrivs:\s+1\nSeccomp:\s+2\n/s, 'the pod is restricted');
   t.match(logs, /"kind": ?"PodList".*"name": ?"lister"/s, 'the pod can list pods');
 }

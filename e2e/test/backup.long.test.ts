@@ -121,7 +121,7 @@ t.test('watches, controllers and kubelets resynchronize after a restore', { time
   await untilReady(cluster, 'late');
   await until('the watch has begun', async () => watch.output().stdout.includes('"lost"'), waitOptions);
   const highest = await versionOf('lost');
-  const pods = await untilPods(kubectl, 3);
+  const podsBeforeRestore = await untilPods(kubectl, 3);
 
   await cluster.kubelab('restore', backup, '--no-volumes', '--yes');
   t.notOk(await hasConfigMap('lost'));
@@ -136,7 +136,7 @@ t.test('watches, controllers and kubelets resynchronize after a restore', { time
     async () => (await isSleepRunning('36001')) && !(await isSleepRunning('36002')),
     waitOptions,
   );
-  t.strictSame(await untilPods(kubectl, 3), pods, 'other pods keep running');
+  t.strictSame(await untilPods(kubectl, 3), podsBeforeRestore, 'other pods keep running');
   t.equal(readFileSync(notePath(cluster), 'utf8'), 'changed');
   await kubectl('scale', 'deployment', 'echo', '--replicas=1');
   await untilPods(kubectl, 1);

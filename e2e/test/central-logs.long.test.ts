@@ -58,7 +58,7 @@ async function connectAs(name: string): Promise<WireClient> {
 }
 const admin = await connectAs('admin');
 const credentials = credentialsOf(cluster.kubeconfig);
-const pods = `${credentials.server}/api/v1/namespaces/default/pods`;
+const podsUrl = `${credentials.server}/api/v1/namespaces/default/pods`;
 
 async function textsOf(query: object, history = admin): Promise<string[]> {
   const { payload } = await history.request('history.logs', { head: query, payload: noBytes });
@@ -83,7 +83,7 @@ async function create(name: string, spec: object): Promise<void> {
   const json = { apiVersion: 'v1', kind: 'Pod', metadata: { name, labels: { app: name } }, spec };
   await until(
     `${name} is created`,
-    async () => (await sendRequest(credentials, pods, { method: 'POST', json })).code === 201,
+    async () => (await sendRequest(credentials, podsUrl, { method: 'POST', json })).code === 201,
     waitOptions,
   );
 }
@@ -94,7 +94,7 @@ t.test('lines of init containers, containers and deleted pods are stored', async
     containers: [shell('main', "trap 'printf bye; exit' TERM; echo hello >&2; while :; do sleep 0.1; done")],
   });
   t.strictSame(await untilLine({ selector: 'app=short' }, 'hello'), ['prepared', 'hello']);
-  await sendRequest(credentials, `${pods}/short`, { method: 'DELETE' });
+  await sendRequest(credentials, `${podsUrl}/short`, { method: 'DELETE' });
   t.ok(await untilLine({ pod: 'short', container: 'main', node: 'node-1' }, 'bye'));
 });
 
@@ -152,7 +152,7 @@ t.test('no line is lost or repeated when history-0 is down and the kubelet is ki
   await create('counter', { containers: [shell('main', `exec 2>/dev/null; ${script}`)] });
   await untilLine({ pod: 'counter' }, '3');
   await cluster.kubelab('stop', 'history-0');
-  await sendRequest(credentials, `${pods}/counter`, { method: 'DELETE' });
+  await sendRequest(credentials, `${podsUrl}/counter`, { method: 'DELETE' });
   const folders = (path: string) => readdirSync(join(cluster.dataDirectory, 'node-1', path));
   await until(
     'only the static pod is left, while history-0 is down',

@@ -85,7 +85,7 @@ t.test('a PVC gets a volume on the node of its pod, and the data survive the pod
       resources: { requests: { storage: '1Mi' } },
     },
   };
-  const pod = (name: string, command: string) => ({
+  const buildPod = (name: string, command: string) => ({
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name },
@@ -117,13 +117,13 @@ t.test('a PVC gets a volume on the node of its pod, and the data survive the pod
     'Pending',
     'the PVC waits for a pod',
   );
-  await apply(pod('writer', 'echo kept > note'));
+  await apply(buildPod('writer', 'echo kept > note'));
   await untilSucceeded('writer');
   t.equal(await kubectl('get', 'pvc', 'data', '-o=jsonpath={.status.phase}'), 'Bound');
   const node = await kubectl('get', 'pod', 'writer', '-o=jsonpath={.spec.nodeName}');
   await kubectl('delete', 'pod', 'writer');
 
-  await apply(pod('reader', 'cat note'));
+  await apply(buildPod('reader', 'cat note'));
   await untilSucceeded('reader');
   t.equal(await kubectl('logs', 'reader'), 'kept\n');
   t.equal(

@@ -31,9 +31,9 @@ await withSession(root, async ({ cluster, observe }) => {
 async function checkRedaction(t: Test, cluster: TestCluster): Promise<void> {
   // The session's Deployment "broken" fails with an error message that contains this Secret value.
   const secretValue = 'planted-zebra';
-  const pods = await cluster.kubelab('kubectl', 'get', 'pods', '-l', 'app=broken', '-o', 'json');
-  t.match(pods, secretValue);
-  const pod = `pod/${JSON.parse(pods).items[0].metadata.name}`;
+  const podsJson = await cluster.kubelab('kubectl', 'get', 'pods', '-l', 'app=broken', '-o', 'json');
+  t.match(podsJson, secretValue);
+  const pod = `pod/${JSON.parse(podsJson).items[0].metadata.name}`;
   const file = join(cluster.dataDirectory, 'incident.html');
   // A stalled component may have caused an earlier incident.
   const incidents: IncidentSummary[] = JSON.parse(await cluster.kubelab('incidents', '-o', 'json'));

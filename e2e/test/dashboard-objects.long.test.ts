@@ -25,7 +25,7 @@ const container = (script: string) => ({
   args: ['-c', script],
   resources: { requests: { cpu: '20m', memory: '16Mi' } },
 });
-const workload = (kind: string, name: string, spec: object, pod: object) => ({
+const workload = (kind: string, name: string, spec: object, podSpec: object) => ({
   apiVersion: kind === 'Job' ? 'batch/v1' : 'apps/v1',
   kind,
   metadata: { name, namespace: name === 'crowd' ? 'crowd' : 'default' },
@@ -34,7 +34,7 @@ const workload = (kind: string, name: string, spec: object, pod: object) => ({
     ...spec,
     template: {
       metadata: { labels: { app: name } },
-      spec: { terminationGracePeriodSeconds: 1, ...pod },
+      spec: { terminationGracePeriodSeconds: 1, ...podSpec },
     },
   },
 });

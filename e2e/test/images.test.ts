@@ -68,12 +68,12 @@ t.test('images from a registry', async (t) => {
     writeFileSync(file, text);
     await cluster.kubelab('kubectl', 'apply', '-f', file);
   };
-  const pods = async () => cluster.kubelab('kubectl', 'get', 'pods');
+  const getPodTable = async () => cluster.kubelab('kubectl', 'get', 'pods');
   const waitForRunningPods = async (name: string, count: number) =>
     until(
       `${count} pods of ${name} run`,
       async () => {
-        const lines = (await pods()).split('\n').filter((line) => line.startsWith(`${name}-`));
+        const lines = (await getPodTable()).split('\n').filter((line) => line.startsWith(`${name}-`));
         return lines.filter((line) => /1\/1\s+Running/.test(line)).length === count;
       },
       { timeoutMs: 60_000 },
@@ -103,7 +103,7 @@ t.test('images from a registry', async (t) => {
     const auths = { 'registry.example': { username: 'me', password } };
     const stringData = { '.dockerconfigjson': JSON.stringify({ auths }) };
     await apply(deployment('refused', 'registry.example/team/private'));
-    await until('the pull is refused', async () => /ErrImagePull|ImagePullBackOff/.test(await pods()), {
+    await until('the pull is refused', async () => /ErrImagePull|ImagePullBackOff/.test(await getPodTable()), {
       timeoutMs: 60_000,
     });
     const secret = {

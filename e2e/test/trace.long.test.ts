@@ -174,8 +174,8 @@ t.test('a write during the kill of the Raft leader', { timeout: 240_000 }, async
     '-o',
     'json',
   );
-  const pod = async () => (await kubectl('get', 'pods', '-l', 'app=stormy', '-o', 'name')) !== '';
-  await until('the pod waits for a node', pod, { timeoutMs: 60_000 });
+  const podExists = async () => (await kubectl('get', 'pods', '-l', 'app=stormy', '-o', 'name')) !== '';
+  await until('the pod waits for a node', podExists, { timeoutMs: 60_000 });
   process.kill(leader.pid ?? 0, 'SIGKILL');
   const uncordon = async () => (await kubectl.result(['uncordon', 'node-1', 'node-2'])).code === 0;
   await until('nodes take pods', uncordon, { timeoutMs: 60_000 });

@@ -25,12 +25,12 @@ const auditLines = () =>
   );
 
 t.test('fields keep their managers, and components use the field manager names of Kubernetes', async (t) => {
-  const pod = await kubectl('get', '--raw', '/api/v1/namespaces/default/pods/db-0');
+  const podJson = await kubectl('get', '--raw', '/api/v1/namespaces/default/pods/db-0');
   t.strictSame(
-    new Set(pod.match(/(?<="manager":")[^"]+/g)),
+    new Set(podJson.match(/(?<="manager":")[^"]+/g)),
     new Set(['kube-controller-manager', 'kube-scheduler', 'kubelet']),
   );
-  t.match(pod, '"divisor":"0"');
+  t.match(podJson, '"divisor":"0"');
   const map = {
     apiVersion: 'v1',
     kind: 'ConfigMap',

@@ -7,7 +7,7 @@ import type { Shell } from './guest.js';
 export const shellHelpers = `kubectl() { kubelab kubectl "$@"; }
 wait_for() { kubectl wait --timeout=90s "$@" || { kubectl get pods,events; exit 1; }; }`;
 
-function pod(name: string, script: string, container: object = {}): object {
+function buildPod(name: string, script: string, container: object = {}): object {
   const containers = [{ name: 'main', image: 'tools:1', command: ['sh', '-c', script], ...container }];
   const spec = { containers, restartPolicy: 'Never', terminationGracePeriodSeconds: 0 };
   return { apiVersion: 'v1', kind: 'Pod', metadata: { name, labels: { app: name } }, spec };
@@ -35,9 +35,9 @@ export async function checkPods(t: Test, shell: Shell): Promise<void> {
   await shell(
     create(
       webService,
-      pod('web', 'httpd -f -p 8080 -h /www', limits('500m')),
-      pod('greedy', 'tail /dev/zero', limits('1')),
-      pod('privileged', 'true', { securityContext: { privileged: true } }),
+      buildPod('web', 'httpd -f -p 8080 -h /www', limits('500m')),
+      buildPod('greedy', 'tail /dev/zero', limits('1')),
+      buildPod('privileged', 'true', { securityContext: { privileged: true } }),
     ),
   );
   await shell(
@@ -56,7 +56,7 @@ export async function checkPods(t: Test, shell: Shell): Promise<void> {
  */
 async function checkCpu(t: Test, shell: Shell): Promise<void> {
   const busy = (name: string, resources: object) =>
-    pod(name, `: ${name}; trap 'while :; do :; done' USR1; sleep 3600 & wait`, { resources });
+    buildPod(name, `: ${name}; trap 'while :; do :; done' USR1; sleep 3600 & wait`, { resources });
   await shell(
     create(
       busy('small', { requests: { cpu: '100m' } }),
@@ -88,7 +88,7 @@ export async function checkAppArmorProfile(t: Test, shell: Shell): Promise<void>
   const script =
     'mkdir -p /usr/bin; cp /bin/busybox /usr/bin/passt; exec -a cat /usr/bin/passt /proc/self/attr/current';
   const appArmorProfile = { type: 'Localhost', localhostProfile: 'docker-default' };
-  await shell(create(pod('confined', script, { securityContext: { appArmorProfile } })));
+  await shell(create(buildPod('confined', script, { securityContext: { appArmorProfile } })));
   await shell(untilPhase('Succeeded', 'confined'));
   t.equal(await shell('kubectl logs confined'), 'docker-default (enforce)\n');
 }

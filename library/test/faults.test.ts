@@ -82,8 +82,8 @@ async function testPods(t: Test, cluster: Cluster, core: CoreV1Api): Promise<voi
     /app=server/,
     /only connections through Services/,
   ]);
-  const pods = { client: ['sleep', '600'], server: [process.execPath, '-e', echo] };
-  for (const [name, command] of Object.entries(pods)) {
+  const commandByPod = { client: ['sleep', '600'], server: [process.execPath, '-e', echo] };
+  for (const [name, command] of Object.entries(commandByPod)) {
     const spec = { containers: [{ name, image: 'kubelab/node', command }] };
     await core.createNamespacedPod({ namespace, body: { metadata: { name, labels: { app: name } }, spec } });
   }

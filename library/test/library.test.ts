@@ -71,7 +71,7 @@ const deployment = {
   metadata: { name: 'web' },
   spec: { replicas: 2, selector: { matchLabels: { a: 'b' } }, template },
 };
-const pods = '/api/v1/namespaces/default/pods';
+const podsPath = '/api/v1/namespaces/default/pods';
 
 /** Returns the resources that the process holds open. */
 const openHandles = () =>
@@ -95,11 +95,11 @@ t.test('a cluster runs controllers, and stop() removes everything that it create
     201,
   );
   await eventually('two pods', async () =>
-    items((await call(cluster, 'GET', pods)).body).length === 2 ? true : undefined,
+    items((await call(cluster, 'GET', podsPath)).body).length === 2 ? true : undefined,
   );
   // stop() must close this watch. The watch's body is several JSON objects, so a cleanly closed response
   // fails in JSON.parse with a SyntaxError.
-  const watch = call(cluster, 'GET', `${pods}?watch=true`).catch((error: unknown) => error);
+  const watch = call(cluster, 'GET', `${podsPath}?watch=true`).catch((error: unknown) => error);
   t.equal((await call(cluster, 'GET', '/api/v1/namespaces/default/serviceaccounts/default')).code, 200);
   await cluster.stop();
   await cluster.stop();
@@ -168,15 +168,15 @@ t.test('a user from kubeconfigFor() has only the permissions that RBAC grants', 
   const cluster = await startCluster({ controllers: false, scheduler: false });
   t.teardown(() => cluster.stop());
   const jane = await cluster.kubeconfigFor({ user: 'jane: x', groups: ['devs'] });
-  t.equal((await call(cluster, 'GET', pods, undefined, jane)).code, 403);
+  t.equal((await call(cluster, 'GET', podsPath, undefined, jane)).code, 403);
   const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'view' };
   const subjects = [{ kind: 'Group', name: 'devs', apiGroup: 'rbac.authorization.k8s.io' }];
   const rbac = '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings';
   await call(cluster, 'POST', rbac, { metadata: { name: 'devs' }, roleRef, subjects });
   await eventually('jane may read', async () =>
-    (await call(cluster, 'GET', pods, undefined, jane)).code === 200 ? true : undefined,
+    (await call(cluster, 'GET', podsPath, undefined, jane)).code === 200 ? true : undefined,
   );
-  t.equal((await call(cluster, 'DELETE', `${pods}/x`, undefined, jane)).code, 403);
+  t.equal((await call(cluster, 'DELETE', `${podsPath}/x`, undefined, jane)).code, 403);
   const self = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
   t.match((await call(cluster, 'POST', self, {}, jane)).body, {
     status: { userInfo: { username: 'jane: x' } },
@@ -197,10 +197,10 @@ t.test('a node runs pods; stop() kills their processes', async (t) => {
   const cluster = await startCluster({ nodes: 1, name: 'noded' });
   t.teardown(() => cluster.stop());
   const folder = join(cluster.kubeconfig.path, '..');
-  const created = await call(cluster, 'POST', pods, { ...template, metadata: { name: 'p' } });
+  const created = await call(cluster, 'POST', podsPath, { ...template, metadata: { name: 'p' } });
   t.equal(created.code, 201, JSON.stringify(created.body));
   await eventually('running', async () => {
-    const { body } = await call(cluster, 'GET', `${pods}/p`);
+    const { body } = await call(cluster, 'GET', `${podsPath}/p`);
     return JSON.stringify(body).includes('"phase":"Running"') ? true : undefined;
   });
   const files = readdirSync(folder, { recursive: true }).map(String);

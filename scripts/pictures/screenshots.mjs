@@ -17,7 +17,7 @@ const kubelab = (args, input = '') =>
     .toString()
     .trim();
 
-const pod = (script, cpu = '20m') => ({
+const buildPodSpec = (script, cpu = '20m') => ({
   containers: [
     {
       name: 'main',
@@ -35,7 +35,7 @@ const workload = (kind, name, replicas, script) => ({
     replicas,
     ...(kind === 'StatefulSet' ? { serviceName: name } : {}),
     selector: { matchLabels: { app: name } },
-    template: { metadata: { labels: { app: name } }, spec: pod(script) },
+    template: { metadata: { labels: { app: name } }, spec: buildPodSpec(script) },
   },
 });
 const requestLogScript = 'while true; do i=$((i + 1)); echo "$(date +%T) GET /cart/$i 200"; sleep 0.5; done';
@@ -43,7 +43,7 @@ const objects = [
   workload('Deployment', 'web', 3, 'sleep 10000'),
   workload('Deployment', 'crashing', 1, 'echo "no DATABASE_URL"; exit 3'),
   workload('StatefulSet', 'db', 2, requestLogScript),
-  { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'too-big' }, spec: pod('true', '500') },
+  { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'too-big' }, spec: buildPodSpec('true', '500') },
 ];
 
 const open = (hash, selector) => async (page) => {

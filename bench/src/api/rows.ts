@@ -22,7 +22,7 @@ export interface ApiRow {
 }
 
 const namespace = '/api/v1/namespaces/bench';
-const pods = `${namespace}/pods`;
+const podsPath = `${namespace}/pods`;
 const fewPods = '/api/v1/namespaces/few/pods';
 const warmPods = '/api/v1/namespaces/warm/pods';
 const configMaps = `${namespace}/configmaps`;
@@ -36,7 +36,7 @@ const fanOutWrites = 20;
 const laterFanOutWrites = 200;
 const mergePatchType = 'application/merge-patch+json';
 
-function pod(name: string): object {
+function buildPod(name: string): object {
   const resources = { requests: { cpu: '100m', memory: '64Mi' }, limits: { cpu: '1', memory: '128Mi' } };
   const env = ['A', 'B', 'C', 'D'].map((letter) => ({ name: letter, value: `value-of-${letter}` }));
   const probe = { httpGet: { path: '/healthz', port: 8080 }, periodSeconds: 5 };
@@ -107,7 +107,7 @@ export const apiRows: readonly ApiRow[] = [
         await cluster.call('POST', `/api/v1/namespaces/${name}/serviceaccounts`, account);
       }
       return load(1, { count: 100 }, (n, latencies) =>
-        timed(cluster.call('POST', fewPods, pod(`p-${n}`)), latencies, 201),
+        timed(cluster.call('POST', fewPods, buildPod(`p-${n}`)), latencies, 201),
       );
     },
   },
@@ -115,14 +115,14 @@ export const apiRows: readonly ApiRow[] = [
     name: `create ${podsMax.toLocaleString('en-US')} pods, 32 clients`,
     measure: (cluster) =>
       load(32, { count: podsMax }, (n, latencies) =>
-        timed(cluster.call('POST', pods, pod(`p-${n}`)), latencies, 201),
+        timed(cluster.call('POST', podsPath, buildPod(`p-${n}`)), latencies, 201),
       ),
   },
   {
     name: 'create pod after warm-up, 1 client',
     measure: (cluster) =>
       load(1, { count: 1_000 }, (n, latencies) =>
-        timed(cluster.call('POST', warmPods, pod(`p-${n}`)), latencies, 201),
+        timed(cluster.call('POST', warmPods, buildPod(`p-${n}`)), latencies, 201),
       ),
   },
   ...[1, 32].map(
@@ -130,7 +130,7 @@ export const apiRows: readonly ApiRow[] = [
       name: `get pod, ${clients} client${clients === 1 ? '' : 's'}`,
       measure: (cluster, seconds) =>
         load(clients, { seconds }, (n, latencies) =>
-          timed(cluster.call('GET', `${pods}/${existingPodName(n)}`), latencies),
+          timed(cluster.call('GET', `${podsPath}/${existingPodName(n)}`), latencies),
         ),
     }),
   ),
@@ -138,7 +138,7 @@ export const apiRows: readonly ApiRow[] = [
     name: 'get pod from the cache (resourceVersion=0), 32 clients',
     measure: (cluster, seconds) =>
       load(32, { seconds }, (n, latencies) =>
-        timed(cluster.call('GET', `${pods}/${existingPodName(n)}?resourceVersion=0`), latencies),
+        timed(cluster.call('GET', `${podsPath}/${existingPodName(n)}?resourceVersion=0`), latencies),
       ),
   },
   {
@@ -151,7 +151,7 @@ export const apiRows: readonly ApiRow[] = [
     measure: async (cluster, seconds) => {
       let bytes = 0;
       const measurement = await load(1, { seconds: Math.max(3, seconds) }, async (_n, latencies) => {
-        bytes = (await timed(cluster.call('GET', pods), latencies)).bytes;
+        bytes = (await timed(cluster.call('GET', podsPath), latencies)).bytes;
       });
       return { ...measurement, note: `${(bytes / 2 ** 20).toFixed(1)} MiB each` };
     },
@@ -161,18 +161,18 @@ export const apiRows: readonly ApiRow[] = [
       name: `list 10,000 pods as ${form}, 1 client`,
       measure: (cluster, seconds) =>
         load(1, { seconds }, (_n, latencies) =>
-          timed(cluster.call('GET', pods, undefined, { accept: `application/${form}` }), latencies),
+          timed(cluster.call('GET', podsPath, undefined, { accept: `application/${form}` }), latencies),
         ),
     }),
   ),
   {
     name: 'list 10,000 pods at a revision (Exact), 1 client',
     measure: async (cluster, seconds) => {
-      const { body } = await cluster.call('GET', `${pods}?limit=1`);
+      const { body } = await cluster.call('GET', `${podsPath}?limit=1`);
       const revision = /"resourceVersion":"(\d+)"/.exec(body.toString())?.[1] ?? '';
       return load(1, { seconds }, (_n, latencies) =>
         timed(
-          cluster.call('GET', `${pods}?resourceVersion=${revision}&resourceVersionMatch=Exact`),
+          cluster.call('GET', `${podsPath}?resourceVersion=${revision}&resourceVersionMatch=Exact`),
           latencies,
         ),
       );
@@ -184,7 +184,7 @@ export const apiRows: readonly ApiRow[] = [
       const all: number[] = [];
       const startedMs = performance.now();
       for (let token = ''; ; ) {
-        const path = `${pods}?limit=500${token === '' ? '' : `&continue=${token}`}`;
+        const path = `${podsPath}?limit=500${token === '' ? '' : `&continue=${token}`}`;
         const { body } = await timed(cluster.call('GET', path), all);
         const next = /"continue":"([^"]+)"/.exec(body.subarray(0, 1_000).toString())?.[1];
         if (next === undefined) break;
@@ -200,7 +200,7 @@ export const apiRows: readonly ApiRow[] = [
         timed(
           cluster.call(
             'PATCH',
-            `${pods}/${existingPodName(n)}`,
+            `${podsPath}/${existingPodName(n)}`,
             { metadata: { annotations: { n: String(n) } } },
             { 'content-type': mergePatchType },
           ),
@@ -234,11 +234,11 @@ async function createLabelledPods(cluster: ApiCluster): Promise<ApiMeasurement> 
   await until(
     'the webhook is called',
     async () =>
-      (await cluster.call('POST', `${warmPods}?dryRun=All`, pod('trial'))).body.includes(webhookLabel),
+      (await cluster.call('POST', `${warmPods}?dryRun=All`, buildPod('trial'))).body.includes(webhookLabel),
     { timeoutMs: 10_000, everyMs: 20 },
   );
   return load(16, { count: 1_000 }, async (n, latencies) => {
-    const { body } = await timed(cluster.call('POST', warmPods, pod(`labelled-${n}`)), latencies, 201);
+    const { body } = await timed(cluster.call('POST', warmPods, buildPod(`labelled-${n}`)), latencies, 201);
     if (!body.includes(webhookLabel)) throw new Error('a pod was created without the webhook');
   });
 }

@@ -36,14 +36,14 @@ function objectsOf(name: string): object[] {
  * pods each.
  */
 export class Application {
-  readonly pods: number;
+  readonly podCount: number;
   readonly #cluster: TestCluster;
   readonly #appNames: readonly string[];
 
-  constructor(cluster: TestCluster, pods: number) {
-    this.pods = pods;
+  constructor(cluster: TestCluster, podCount: number) {
+    this.podCount = podCount;
     this.#cluster = cluster;
-    this.#appNames = Array.from({ length: pods / podsPerService }, (_, at) => `app-${at}`);
+    this.#appNames = Array.from({ length: podCount / podsPerService }, (_, at) => `app-${at}`);
   }
 
   /**

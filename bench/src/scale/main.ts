@@ -95,7 +95,7 @@ async function record({ kubelab, dataDirectory }: TestCluster, application: Appl
   await kubelab('stop', 'history-0');
   const directory = join(dataDirectory, 'recording');
   cpSync(join(dataDirectory, 'history-0'), directory, { recursive: true });
-  return { directory, episodeFromMs, pods: application.pods };
+  return { directory, episodeFromMs, pods: application.podCount };
 }
 
 async function commandUsage(

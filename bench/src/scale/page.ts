@@ -17,12 +17,12 @@ export async function measureDashboardCosts(
   // Each entry is a route and a selector that matches once the view has loaded. The empty route is the
   // topology.
   const views = [
-    ['workloads', `[data-workload] >> nth=${application.pods / podsPerService - 1}`],
+    ['workloads', `[data-workload] >> nth=${application.podCount / podsPerService - 1}`],
     ['objects/pods', '.o-grid-all [role=row]'],
     ['incidents', 'a[href^="#/incidents/"] >> nth=5'],
     ['logs', '.l-bars'],
     ['history', '.o-changes td'],
-    ['', `[data-pod] >> nth=${application.pods - 1}`],
+    ['', `[data-pod] >> nth=${application.podCount - 1}`],
   ] as const;
   // Imported lazily, because Playwright is large and would inflate the memory of benchmarks that measure
   // their own process.

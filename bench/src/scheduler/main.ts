@@ -58,7 +58,7 @@ async function measure(workload: Workload, options: SchedulerBenchOptions): Prom
   scheduler.start();
   const leading = scheduler.lead(stop.signal);
   while (!scheduler.leads) await wait();
-  const pods = workload.pods(options.pods);
+  const pods = workload.pendingPods(options.pods);
   const startedMs = performance.now();
   const startedCpu = process.cpuUsage();
   for (const pod of pods) api.put('pods', pod);

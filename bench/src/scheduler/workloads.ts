@@ -7,8 +7,8 @@ import type { KubeObject, Node, Pod } from '@kubelab/api';
 export interface Workload {
   readonly name: string;
   /** Pods that already exist and are bound when the scheduler starts. */
-  readonly before: (nodes: number, pods: number) => readonly Pod[];
-  readonly pods: (count: number) => readonly Pod[];
+  readonly before: (nodes: number, podCount: number) => readonly Pod[];
+  readonly pendingPods: (count: number) => readonly Pod[];
   readonly objects: readonly { readonly resource: string; readonly object: KubeObject }[];
 }
 
@@ -29,7 +29,7 @@ export function hollowNode(index: number): Node {
 
 type Spec = Partial<NonNullable<Pod['spec']>>;
 
-function pod(name: string, labels: Record<string, string>, spec: Spec = {}, cpu = '100m'): Pod {
+function buildPod(name: string, labels: Record<string, string>, spec: Spec = {}, cpu = '100m'): Pod {
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -71,7 +71,7 @@ function pod(name: string, labels: Record<string, string>, spec: Spec = {}, cpu 
 
 const generatePods = (count: number, make: (index: number) => Pod) =>
   Array.from({ length: count }, (_, index) => make(index));
-const plainPods = (count: number) => generatePods(count, (index) => pod(`pod-${index}`, { app: 'bench' }));
+const plainPods = (count: number) => generatePods(count, (index) => buildPod(`pod-${index}`, { app: 'bench' }));
 const replicaSet = {
   resource: 'replicasets',
   object: {
@@ -87,18 +87,18 @@ const affinityTerm = (topologyKey: string, group: string) => ({
 });
 
 export const workloads: readonly Workload[] = [
-  { name: 'basic', before: () => [], pods: plainPods, objects: [] },
+  { name: 'basic', before: () => [], pendingPods: plainPods, objects: [] },
   // The most common case: pods of a ReplicaSet, spread by the scheduler's default constraints.
-  { name: 'replicaset', before: () => [], pods: plainPods, objects: [replicaSet] },
+  { name: 'replicaset', before: () => [], pendingPods: plainPods, objects: [replicaSet] },
   {
     name: 'affinity',
     before: () => [],
     // Ten groups; all pods of a group must be in the same zone.
-    pods: (count) =>
+    pendingPods: (count) =>
       generatePods(count, (index) => {
         const group = `g${index % 10}`;
         const podAffinity = { requiredDuringSchedulingIgnoredDuringExecution: [affinityTerm(zone, group)] };
-        return pod(`pod-${index}`, { group }, { affinity: { podAffinity } });
+        return buildPod(`pod-${index}`, { group }, { affinity: { podAffinity } });
       }),
     objects: [],
   },
@@ -106,22 +106,22 @@ export const workloads: readonly Workload[] = [
     name: 'anti-affinity',
     before: () => [],
     // Four groups; a node can have only one pod of each group.
-    pods: (count) =>
+    pendingPods: (count) =>
       generatePods(count, (index) => {
         const group = `g${index % 4}`;
         const podAntiAffinity = {
           requiredDuringSchedulingIgnoredDuringExecution: [affinityTerm(host, group)],
         };
-        return pod(`pod-${index}`, { group }, { affinity: { podAntiAffinity } });
+        return buildPod(`pod-${index}`, { group }, { affinity: { podAntiAffinity } });
       }),
     objects: [],
   },
   {
     name: 'spreading',
     before: () => [],
-    pods: (count) =>
+    pendingPods: (count) =>
       generatePods(count, (index) =>
-        pod(
+        buildPod(
           `pod-${index}`,
           { app: 'bench' },
           {
@@ -149,7 +149,7 @@ export const workloads: readonly Workload[] = [
     // All nodes are full of pods with low priority, so each new pod has to preempt one.
     before: (nodes) =>
       generatePods(nodes * 4, (index) => {
-        const victim = pod(
+        const victim = buildPod(
           `low-${index}`,
           { app: 'low' },
           { nodeName: `hollow-${index % nodes}`, priority: -10 },
@@ -157,8 +157,8 @@ export const workloads: readonly Workload[] = [
         );
         return { ...victim, status: { phase: 'Running', startTime: '2026-01-01T00:00:00Z' } };
       }),
-    pods: (count) =>
-      generatePods(count, (index) => pod(`pod-${index}`, { app: 'high' }, { priority: 100 }, '900m')),
+    pendingPods: (count) =>
+      generatePods(count, (index) => buildPod(`pod-${index}`, { app: 'high' }, { priority: 100 }, '900m')),
     objects: [],
   },
 ];

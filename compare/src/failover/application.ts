@@ -103,13 +103,13 @@ export class Application {
     return text;
   }
 
-  async pods(): Promise<Pod[]> {
+  async listPods(): Promise<Pod[]> {
     const list = await this.#api.must('GET', this.#podsPath, { query: { labelSelector: 'app=web' } });
     return (list as { items: Pod[] }).items;
   }
 
   async victims(): Promise<[Pod, ...Pod[]]> {
-    const [first, ...others] = (await this.pods()).filter(
+    const [first, ...others] = (await this.listPods()).filter(
       ({ spec }) => spec?.nodeName === this.#side.victimNode,
     );
     if (first === undefined) throw new Error(`${this.name} has no pod on ${this.#side.victimNode}`);
@@ -122,11 +122,11 @@ export class Application {
     const isNew = (pod: Pod) => replaced.every(({ metadata }) => metadata.uid !== pod.metadata.uid);
     const isComplete = (pods: Pod[]) =>
       pods.length === spec?.replicas && pods.every(isReady) && pods.every(isNew);
-    await until(`${this.name} is ready`, () => this.pods().then(isComplete), polling);
+    await until(`${this.name} is ready`, () => this.listPods().then(isComplete), polling);
   }
 
   async restart(): Promise<void> {
-    const pods = await this.pods();
+    const pods = await this.listPods();
     const annotations = { 'kubectl.kubernetes.io/restartedAt': new Date().toISOString() };
     const body = { spec: { template: { metadata: { annotations } } } };
     await this.#api.must('PATCH', this.#deploymentPath, { body, type: patchTypes.merge });

@@ -53,5 +53,5 @@ async function measure(testBed: TestBed, fault: FaultName): Promise<Row[]> {
 }
 
 async function replicaStates(application: Application): Promise<string> {
-  return (await application.pods()).map((pod) => [pod.metadata.uid, restartsOf(pod), isReady(pod)]).join();
+  return (await application.listPods()).map((pod) => [pod.metadata.uid, restartsOf(pod), isReady(pod)]).join();
 }

@@ -40,7 +40,7 @@ export const faults: Readonly<Record<FaultName, (testBed: TestBed) => Promise<Ro
         current.metadata.uid === pod.metadata.uid && restartsOf(current) > restartsOf(pod);
       await until(
         `${application.name} restarts`,
-        async () => (await application.pods()).some(hasRestarted),
+        async () => (await application.listPods()).some(hasRestarted),
         polling,
       );
       return [{ fromMs, toMs: Date.now() }];

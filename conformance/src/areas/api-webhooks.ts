@@ -97,7 +97,7 @@ async function createWithSlowWebhook(lab: Lab, timeoutSeconds: number | undefine
   return { isMade, tookMs: performance.now() - startedMs };
 }
 
-function pod(name: string) {
+function makePod(name: string) {
   const spec = { schedulerName: 'none', terminationGracePeriodSeconds: 0, containers: [idleContainer] };
   return { metadata: { name }, spec };
 }
@@ -136,8 +136,8 @@ const denialChecks: readonly Behaviour[] = [
     const operations = ['CREATE', 'UPDATE'];
     await install(lab, 'validating', [{ answer, resources, operations, more: { timeoutSeconds: 1 } }]);
     const denial = /the lab refuses this/;
-    await lab.refused(isErrorCode, denial, lab.create('pods', pod('bad')));
-    await lab.refused(isErrorCode, /timeout|deadline|timed out/i, lab.create('pods', pod('hangs')));
+    await lab.refused(isErrorCode, denial, lab.create('pods', makePod('bad')));
+    await lab.refused(isErrorCode, /timeout|deadline|timed out/i, lab.create('pods', makePod('hangs')));
     await lab.gone('pods', 'hangs');
     await configMap(lab, 'good');
     await lab.refused(isErrorCode, denial, lab.patch('configmaps', 'good', { data: { bad: 'yes' } }));
@@ -280,7 +280,7 @@ const mutationChecks: readonly Behaviour[] = [
       terminationMessagePolicy: 'File',
       terminationMessagePath: '/dev/termination-log',
     };
-    expect(await lab.create('pods', pod('one')), { spec: { initContainers: [added] } });
+    expect(await lab.create('pods', makePod('one')), { spec: { initContainers: [added] } });
   }),
 ];
 

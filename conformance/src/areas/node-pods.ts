@@ -139,9 +139,9 @@ const runtimeClasses: readonly Behaviour[] = [
 const noKubeletTaint = { key: 'no-kubelet', effect: 'NoSchedule' };
 
 /** Creates a Node without a kubelet, and pods on it that tolerate its taint for the given seconds. */
-async function createTaintedNode(lab: Lab, pods: Readonly<Record<string, number>>): Promise<void> {
+async function createTaintedNode(lab: Lab, tolerationSecondsByPod: Readonly<Record<string, number>>): Promise<void> {
   await lab.create('nodes', { metadata: { labels: { lab: lab.id } }, spec: { taints: [noKubeletTaint] } });
-  for (const [name, tolerationSeconds] of Object.entries(pods)) {
+  for (const [name, tolerationSeconds] of Object.entries(tolerationSecondsByPod)) {
     const toleration = { key: 'lab', operator: 'Exists', effect: 'NoExecute', tolerationSeconds };
     const others = ['not-ready', 'unreachable'].map((key) => ({
       key: `node.kubernetes.io/${key}`,

@@ -476,11 +476,11 @@ const others: readonly Behaviour[] = [
     await Promise.all(configMapNames.map((name) => lab.create('configmaps', { metadata: { name }, data: { name } })));
     const volumes = configMapNames.map((name) => ({ name, configMap: { name } }));
     const mounts = configMapNames.map((name) => ({ name, mountPath: `/lab/${name}` }));
-    const pods = ['a', 'b', 'c', 'd', 'e'];
+    const podNames = ['a', 'b', 'c', 'd', 'e'];
     const start = (name: string) =>
       startPod(lab, { name, container: { ...idleContainer, volumeMounts: mounts }, spec: { volumes } });
-    await Promise.all(pods.map(start));
-    for (const name of pods) await untilRunning(lab, name);
+    await Promise.all(podNames.map(start));
+    for (const name of podNames) await untilRunning(lab, name);
     const pod = await lab.read('pods', 'a');
     expect(fieldAt(pod, 'status.phase'), 'Running');
   }),

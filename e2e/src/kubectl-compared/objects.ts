@@ -27,7 +27,7 @@ const revision = (image: string, index: number) =>
     `spec: { ${workload('web', image)} }`,
     `annotations: { deployment.kubernetes.io/revision: "${index + 1}", kubernetes.io/change-cause: ${image} }, ${owner('Deployment', 'web')}`,
   );
-const pod = (name: string, spec: string, more = '') =>
+const makePod = (name: string, spec: string, more = '') =>
   object('v1 Pod', name, `spec: { ${containers()}, automountServiceAccountToken: false, ${spec} }`, more);
 const evictable = 'nodeName: web, terminationGracePeriodSeconds: 0';
 /** lastTimestamp is far in the future, so that the Event does not expire. */
@@ -106,10 +106,10 @@ export const staticObjects = [
   object('apps/v1 StatefulSet', 'store', `spec: { ${workload('store')} }`),
   object('batch/v1 CronJob', 'web', `spec: { schedule: "0 0 * * *", jobTemplate: { spec: { ${job} } } }`),
   object('batch/v1 Job', 'web', `spec: { ${job} }`),
-  pod('web', 'nodeName: db'),
-  pod('web', 'nodeName: db', 'namespace: other'),
-  pod('db', `${evictable}, volumes: [{ name: v, emptyDir: {} }]`),
-  pod('agent', evictable, owner('DaemonSet', 'agent')),
+  makePod('web', 'nodeName: db'),
+  makePod('web', 'nodeName: db', 'namespace: other'),
+  makePod('db', `${evictable}, volumes: [{ name: v, emptyDir: {} }]`),
+  makePod('agent', evictable, owner('DaemonSet', 'agent')),
   object('v1 Service', 'front', 'spec: { selector: { app: web }, ports: [{ port: 80 }] }'),
   object(
     'networking.k8s.io/v1 Ingress',
@@ -179,7 +179,7 @@ export const files: Readonly<Record<string, string>> = {
   'overlay/more.yaml': joined(
     object('v1 Service', 'front', 'spec: { ports: [{ port: 80 }] }'),
     object('batch/v1 CronJob', 'web', `spec: { schedule: "@daily", jobTemplate: { spec: { ${job} } } }`),
-    pod('web', 'volumes: [{ name: a, configMap: { name: a } }, { name: b, secret: { secretName: b } }]'),
+    makePod('web', 'volumes: [{ name: a, configMap: { name: a } }, { name: b, secret: { secretName: b } }]'),
   ),
   'overlay/patch.yaml': joined(
     object(

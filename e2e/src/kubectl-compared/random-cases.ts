@@ -38,7 +38,7 @@ function manifests(random: Random, hasNulls: boolean) {
     finalizers: maybe(some('a.b/c', 'a.b/d')),
   };
   const labels = { app: 'new' };
-  const pod = {
+  const podSpec = {
     containers: ['app', ...some('b', 'c')].map(container),
     volumes: maybe(some('v', 'w').map(volume)),
     nodeSelector: map(),
@@ -58,7 +58,7 @@ function manifests(random: Random, hasNulls: boolean) {
         replicas: maybe(pick(2, 3)),
         strategy,
         selector: { matchLabels: labels },
-        template: { metadata: { labels }, spec: pod },
+        template: { metadata: { labels }, spec: podSpec },
       },
     },
     { apiVersion: 'v1', kind: 'Service', metadata, spec: { selector: map(), ports } },

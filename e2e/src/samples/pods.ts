@@ -4,7 +4,7 @@ import { conditions, containers, inertPod, selector, time } from './parts.js';
 import type { Sample } from './sample.js';
 
 /** A pod with these fields in its spec, where only the paths in `only` are mutated. */
-export function pod(spec: string, only: readonly string[], more: Partial<Sample> = {}): Sample {
+export function podSample(spec: string, only: readonly string[], more: Partial<Sample> = {}): Sample {
   const body = `{spec: {${inertPod}, ${spec}}}`;
   return { kind: 'v1 Pod', body, only: only.map((path) => `spec.${path}`), createOnly: true, ...more };
 }
@@ -12,7 +12,7 @@ export function pod(spec: string, only: readonly string[], more: Partial<Sample>
 /** A pod whose container has these fields. All paths are relative to the container. */
 function container(fields: string, only: readonly string[], also: Sample['also'] = {}): Sample {
   const entries = Object.entries(also).map(([path, values]) => [`spec.containers.0.${path}`, values]);
-  return pod(
+  return podSample(
     `containers: [{name: c, image: 'i:1', ${fields}}], resourceClaims: [{name: gpu, resourceClaimName: gpu}],
      volumes: [{name: v, emptyDir: {}}, {name: w, persistentVolumeClaim: {claimName: w}}]`,
     only.map((path) => `containers.0.${path}`),
@@ -26,7 +26,7 @@ const windows =
   'windowsOptions: {gmsaCredentialSpecName: a, gmsaCredentialSpec: b, runAsUserName: c, hostProcess: false}';
 
 export const containerSamples: readonly Sample[] = [
-  pod(
+  podSample(
     `containers: [{name: c, image: 'i:1', command: [a], workingDir: /a, imagePullPolicy: Never, terminationMessagePolicy: File,
        ports: [{name: web, containerPort: 80, hostPort: 80, hostIP: 10.0.0.1, protocol: UDP}, {containerPort: 81, protocol: TCP}],
        resizePolicy: [{resourceName: cpu, restartPolicy: RestartContainer}]}]`,
@@ -119,10 +119,10 @@ export const containerSamples: readonly Sample[] = [
       'securityContext.windowsOptions.runAsUserName': ['a\\b\\c', 'a\\', '. .', 'a\n', '.a:\\b'],
     },
   ),
-  pod(`${containers}, initContainers: [{name: i, image: 'i:1'}]`, ['initContainers'], {
+  podSample(`${containers}, initContainers: [{name: i, image: 'i:1'}]`, ['initContainers'], {
     also: { 'spec.initContainers.0.name': ['c'] },
   }),
-  pod(`${containers}, initContainers: [{name: i, image: 'i:1', restartPolicy: Always}]`, ['initContainers']),
+  podSample(`${containers}, initContainers: [{name: i, image: 'i:1', restartPolicy: Always}]`, ['initContainers']),
 ];
 
 const required = 'requiredDuringSchedulingIgnoredDuringExecution';
@@ -164,7 +164,7 @@ export const podSamples: readonly Sample[] = [
       'spec.dnsConfig.searches': [['.'], ['_a.b.'], Array(33).fill('a'.repeat(63))],
     },
   },
-  pod(
+  podSample(
     `${containers}, shareProcessNamespace: true, hostUsers: false,
      securityContext: {${security}, ${windows}, fsGroup: 1, supplementalGroups: [1], fsGroupChangePolicy: Always,
        supplementalGroupsPolicy: Strict, seLinuxChangePolicy: Recursive, sysctls: [{name: net.a, value: b}, {name: kernel.sem, value: b}]}`,
@@ -177,18 +177,18 @@ export const podSamples: readonly Sample[] = [
       },
     },
   ),
-  pod(
+  podSample(
     `containers: [{name: c, image: 'i:1', securityContext: {${security}, ${windows}, privileged: false, capabilities: {},
        readOnlyRootFilesystem: true, allowPrivilegeEscalation: true, procMount: Default}}]`,
     ['os'],
     { also: { 'spec.os': [{ name: 'windows' }], 'metadata.annotations': annotations } },
   ),
-  pod(
+  podSample(
     `containers: [{name: c, image: 'i:1', resources: {limits: {cpu: 1}}}], resources: {limits: {cpu: 2, memory: 1Gi}, requests: {cpu: 1}}`,
     ['resources'],
     { unordered: true, also: { 'spec.os': [{ name: 'windows' }] } },
   ),
-  pod(
+  podSample(
     `${containers}, schedulingGates: [{name: a}], affinity: {nodeAffinity: {
        ${required}: {nodeSelectorTerms: [{matchExpressions: [{key: a, operator: In, values: [b]}, {key: b, operator: Exists}],
          matchFields: [{key: metadata.name, operator: In, values: [a]}]}]},

@@ -1,7 +1,7 @@
 // Valid pod volumes and storage objects. Validation tests mutate their fields one at a time (see sample.ts).
 
 import { conditions, containers, nodeSelector, selector } from './parts.js';
-import { pod } from './pods.js';
+import { podSample } from './pods.js';
 import type { Sample } from './sample.js';
 
 const items = 'items: [{key: a, path: a, mode: 256}]';
@@ -52,12 +52,12 @@ const volumeSources = [
 const sourceTypeOf = (source: string) => source.slice(0, source.indexOf(':'));
 
 export const podVolumeSamples: readonly Sample[] = [
-  pod(
+  podSample(
     'containers: [{name: c, image: i, volumeMounts: [{name: v, mountPath: /v}]}], volumes: [{name: v, nfs: {server: a, path: /a}}]',
     ['volumes'],
   ),
   ...[...podSources, ...sharedSources].map((source) =>
-    pod(`${containers}, volumes: [{name: v, ${source}}]`, [`volumes.0.${sourceTypeOf(source)}`]),
+    podSample(`${containers}, volumes: [{name: v, ${source}}]`, [`volumes.0.${sourceTypeOf(source)}`]),
   ),
 ];
 

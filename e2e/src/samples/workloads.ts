@@ -11,16 +11,16 @@ const counts = `replicas: 2, readyReplicas: 1, availableReplicas: 1, observedGen
  * Builds a workload sample. Only a few fields of its pod template are mutated, because pods.ts covers the
  * rest.
  */
-function workload(kind: string, body: string, also: Sample['also'] = {}, pod = 'spec.template.spec'): Sample {
+function workload(kind: string, body: string, also: Sample['also'] = {}, podSpecPath = 'spec.template.spec'): Sample {
   const templateValues = {
     'metadata.name': ['a.b', 'a'.repeat(53), 'a'.repeat(63), 'a'.repeat(64)],
-    [`${pod}.restartPolicy`]: [undefined, 'Never', 'OnFailure', 'Other'],
-    [`${pod}.activeDeadlineSeconds`]: [1],
-    [`${pod}.containers.0.image`]: ['', 'j'],
-    [`${pod}.containers.0.volumeMounts`]: [[{ name: 'data', mountPath: '/a' }]],
-    [`${pod}.nodeSelector`]: [{ 'beta.kubernetes.io/os': 'linux' }],
+    [`${podSpecPath}.restartPolicy`]: [undefined, 'Never', 'OnFailure', 'Other'],
+    [`${podSpecPath}.activeDeadlineSeconds`]: [1],
+    [`${podSpecPath}.containers.0.image`]: ['', 'j'],
+    [`${podSpecPath}.containers.0.volumeMounts`]: [[{ name: 'data', mountPath: '/a' }]],
+    [`${podSpecPath}.nodeSelector`]: [{ 'beta.kubernetes.io/os': 'linux' }],
   };
-  return { kind, body, skip: [pod], also: { ...templateValues, ...also } };
+  return { kind, body, skip: [podSpecPath], also: { ...templateValues, ...also } };
 }
 
 export const appSamples: readonly Sample[] = [

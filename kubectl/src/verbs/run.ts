@@ -49,15 +49,15 @@ export const run: Verb = {
       throw session.usageError(
         "--dry-run=[server|client] can't be used with attached containers options (--attach, --stdin, or --tty)",
       );
-    const pods = session.client.for<Pod>(podKind);
-    const created = await pods.create({
+    const podClient = session.client.for<Pod>(podKind);
+    const created = await podClient.create({
       ...pod,
       metadata: { ...pod.metadata, namespace: session.namespace },
     });
     try {
       await followPod(session, created);
     } finally {
-      if (args.has('rm')) await pods.delete(created.metadata);
+      if (args.has('rm')) await podClient.delete(created.metadata);
       if (args.has('rm') && !args.has('quiet'))
         session.print(`pod "${created.metadata.name}" deleted from ${session.namespace} namespace`);
     }

@@ -105,7 +105,7 @@ t.test('HPAs and Events convert between API versions without loss', async (t) =>
   };
   const v1 = requireKind('autoscaling', 'v1', 'HorizontalPodAutoscaler');
   const v2 = requireKind('autoscaling', 'v2', 'HorizontalPodAutoscaler');
-  const pods = {
+  const podsMetric = {
     type: 'Pods',
     pods: { metric: { name: 'rps' }, target: { type: 'AverageValue', averageValue: '5' } },
   };
@@ -118,7 +118,7 @@ t.test('HPAs and Events convert between API versions without loss', async (t) =>
     spec: {
       scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'd' },
       maxReplicas: 3,
-      metrics: [pods, cpu],
+      metrics: [podsMetric, cpu],
       behavior: { scaleUp: { stabilizationWindowSeconds: 5 } },
     },
     status: { desiredReplicas: 1, conditions: [{ type: 'AbleToScale', status: 'True' }] },

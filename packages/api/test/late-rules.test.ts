@@ -12,13 +12,13 @@ const volume = {
   name: 'v',
   downwardAPI: { items: [{ path: 'a', fieldRef: { fieldPath: 'metadata.name' } }] },
 };
-const workload = (pod: object = {}, metadata: object = {}) => ({
+const workload = (podSpec: object = {}, metadata: object = {}) => ({
   metadata: { name: 'a', ...metadata },
   spec: {
     selector: { matchLabels: { a: 'b' } },
     template: {
       metadata: { labels: { a: 'b' } },
-      spec: { containers: [container], volumes: [volume], ...pod },
+      spec: { containers: [container], volumes: [volume], ...podSpec },
     },
   },
 });

@@ -165,10 +165,10 @@ t.test('a key that is not a string is refused', async (t) => {
 });
 
 t.test('a body of 600 kB is parsed quickly', async (t) => {
-  const pod =
+  const podYaml =
     '- kind: Pod\n  metadata: {name: a, labels: {a: b}}\n  spec:\n    containers:\n      - name: "c"\n';
   for (const [what, unit, end] of [
-    ['objects', pod, ''],
+    ['objects', podYaml, ''],
     ['items', '- a\n', ''],
     ['flow style', '- {a: 1}\n', ''],
     ['empty lines before the document', '\n', '---\na: 1'],
@@ -231,15 +231,15 @@ t.test('a manifest that is not an object is rejected, and the error includes the
 });
 
 t.test('an unquoted name that YAML reads as another type is refused like in Kubernetes', async (t) => {
-  const pod = (metadata: string) => parseManifests(`apiVersion: v1\nkind: Pod\nmetadata: ${metadata}\n`);
-  t.throws(() => pod('{name: 123}'), {
+  const parsePod = (metadata: string) => parseManifests(`apiVersion: v1\nkind: Pod\nmetadata: ${metadata}\n`);
+  t.throws(() => parsePod('{name: 123}'), {
     message:
       'line 3: Pod in version "v1" cannot be handled as a Pod: json: cannot unmarshal number into Go struct field ObjectMeta.metadata.name of type string',
   });
-  t.throws(() => pod('{name: true}'), /cannot unmarshal bool into .*metadata\.name/);
-  t.throws(() => pod('{name: a, namespace: [x]}'), /array into .*metadata\.namespace/);
-  t.throws(() => pod('{generateName: 1}'), /number into .*metadata\.generateName/);
-  t.equal(pod('{generateName: a-}').length, 1);
+  t.throws(() => parsePod('{name: true}'), /cannot unmarshal bool into .*metadata\.name/);
+  t.throws(() => parsePod('{name: a, namespace: [x]}'), /array into .*metadata\.namespace/);
+  t.throws(() => parsePod('{generateName: 1}'), /number into .*metadata\.generateName/);
+  t.equal(parsePod('{generateName: a-}').length, 1);
 });
 
 t.test('an object whose kind ends with List is not a list if it has a name', async (t) => {

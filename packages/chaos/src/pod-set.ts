@@ -14,15 +14,15 @@ export function parsePodSet(given: unknown, path: string): PodSet {
   if (other !== undefined)
     throw new FaultError(`${path}.${other}`, 'pods are chosen by namespace, and selector or name');
   const fields = new FieldReader(value, path, 'pods');
-  const pods: PodSet = {
+  const podSet: PodSet = {
     namespace: 'default',
     ...fields.filter('namespace', 'the name of a namespace', namespacePattern),
     ...fields.filter('selector', 'a label selector such as app=db', /\S/),
     ...fields.filter('name', 'the name of a pod', podNamePattern),
   };
-  if (pods.name !== undefined && pods.selector !== undefined)
+  if (podSet.name !== undefined && podSet.selector !== undefined)
     throw new FaultError(fields.path('selector'), 'set either a selector (app=db) or a name');
-  return pods;
+  return podSet;
 }
 
 /**
@@ -30,9 +30,9 @@ export function parsePodSet(given: unknown, path: string): PodSet {
  * `app.kubernetes.io/name=db` belongs to the label.
  */
 export function expandPodSet(text: string): PodSet {
-  const [, namespace = 'default', pods = ''] = /^(?:([-\w]+)\/)?(.*)$/s.exec(text) ?? [];
-  if (pods === '*') return { namespace };
-  return podNamePattern.test(pods) ? { namespace, name: pods } : { namespace, selector: pods };
+  const [, namespace = 'default', nameOrSelector = ''] = /^(?:([-\w]+)\/)?(.*)$/s.exec(text) ?? [];
+  if (nameOrSelector === '*') return { namespace };
+  return podNamePattern.test(nameOrSelector) ? { namespace, name: nameOrSelector } : { namespace, selector: nameOrSelector };
 }
 
 export function describePodSet({ namespace, name, selector }: PodSet): string {

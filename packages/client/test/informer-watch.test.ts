@@ -5,7 +5,7 @@ import { Informer, keyOf, splitKey } from '../src/informer.js';
 import { MemoryApi } from '../src/memory-api.js';
 import { line, reply, ScriptedTransport, simulatedHost, streamOf } from './support.js';
 
-const pod = (name: string, more: Partial<KubeObject['metadata']> = {}) => ({
+const makePod = (name: string, more: Partial<KubeObject['metadata']> = {}) => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name, ...more },
@@ -20,7 +20,7 @@ function setUpInformer() {
 
 t.test('keys have a namespace only if the object has one', async (t) => {
   t.strictSame(
-    [undefined, '', 'shop'].map((namespace) => keyOf(pod('a', { namespace }))),
+    [undefined, '', 'shop'].map((namespace) => keyOf(makePod('a', { namespace }))),
     ['a', 'a', 'shop/a'],
   );
   t.strictSame(['a', 'shop/a'].map(splitKey), [
@@ -32,9 +32,9 @@ t.test('keys have a namespace only if the object has one', async (t) => {
 t.test('a watch resumes after its last event or bookmark, and lists again only after 410', async (t) => {
   const { transport, informer, pass } = setUpInformer();
   const streams = [
-    streamOf([line({ type: 'ADDED', object: pod('a', { resourceVersion: '2' }) })]),
-    streamOf([line({ type: 'DELETED', object: pod('unknown', { resourceVersion: '3' }) })]),
-    streamOf([line({ type: 'BOOKMARK', object: pod('', { resourceVersion: '7' }) })]),
+    streamOf([line({ type: 'ADDED', object: makePod('a', { resourceVersion: '2' }) })]),
+    streamOf([line({ type: 'DELETED', object: makePod('unknown', { resourceVersion: '3' }) })]),
+    streamOf([line({ type: 'BOOKMARK', object: makePod('', { resourceVersion: '7' }) })]),
     streamOf([], 500),
     streamOf([], 410),
   ];
@@ -57,7 +57,7 @@ t.test('a watch resumes after its last event or bookmark, and lists again only a
 });
 
 t.test('a watch reopens within 50 ms if it ends normally, fails after an event, or gets 503', async (t) => {
-  const broken = [line({ type: 'ADDED', object: pod('a') }), line(null)];
+  const broken = [line({ type: 'ADDED', object: makePod('a') }), line(null)];
   for (const stream of [streamOf([]), streamOf(broken), streamOf([], 503)]) {
     const { transport, informer, pass } = setUpInformer();
     transport.open = () => stream;
@@ -87,14 +87,14 @@ t.test('handlers and indexes added after the sync get the existing objects and l
   const host = simulatedHost();
   const api = new MemoryApi();
   const informer = new Informer(new Client(api), podKind, host);
-  for (const name of 'abc') api.put('pods', pod(name, { finalizers: ['x', 'y'] }));
+  for (const name of 'abc') api.put('pods', makePod(name, { finalizers: ['x', 'y'] }));
   informer.start();
   await host.finish(informer.whenSynced());
   await host.finish(Promise.all([informer.whenSynced(), informer.whenSettled()]));
   const changed: string[] = [];
   informer.handle({ changed: (object) => changed.push(keyOf(object)) });
   const index = informer.index(({ metadata }) => metadata.finalizers ?? []);
-  api.put('pods', pod('a', { finalizers: ['y', 'z'] }));
+  api.put('pods', makePod('a', { finalizers: ['y', 'z'] }));
   api.remove('pods', 'c');
   await host.pass(1);
   t.strictSame(

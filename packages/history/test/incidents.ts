@@ -31,7 +31,7 @@ export function incidentOf(inputs: readonly StepInput[], fields: Partial<Inciden
  * Builds an incident in which node-1 goes down and its pods are replaced. The cluster recovers after 10.4 s,
  * and the node returns after an hour.
  */
-export function lostNode(pods: number): Incident {
+export function lostNode(podCount: number): Incident {
   const steps: StepInput[] = [];
   const add = (step: StepInput) => steps[steps.push(step) - 1] ?? step;
   const node = { instance: 'node-1', subject: 'component/node-1' };
@@ -55,7 +55,7 @@ export function lostNode(pods: number): Incident {
     wait: { setting: '--node-monitor-grace-period-ms', value: '5 s', kubernetes: '50 s' },
   });
   const wait = { setting: 'tolerationSeconds', value: '5 s', kubernetes: '300 s' };
-  for (let pod = 0; pod < pods; pod += 1) {
+  for (let podIndex = 0; podIndex < podCount; podIndex += 1) {
     const addPodStep = (
       cause: StepInput,
       ms: number,
@@ -71,13 +71,13 @@ export function lostNode(pods: number): Incident {
         subject: `pod/shop/${name}`,
         text: `${verb} pod shop/${name}`,
         after: [cause],
-        isMain: pod === pods - 1,
+        isMain: podIndex === podCount - 1,
         ...(kind === 'pod.evicted' ? { wait } : {}),
       });
-    const evicted = addPodStep(notReady, 5_001 - pods + pod, instance, 'pod.evicted', 'evicts', `old-${pod}`);
-    const created = addPodStep(evicted, 100, instance, 'pod.created', 'creates', `new-${pod}`);
-    const bound = addPodStep(created, 100, 'scheduler-1', 'pod.bound', 'binds', `new-${pod}`);
-    addPodStep(bound, 200, 'node-2', 'pod.ready', 'finds ready', `new-${pod}`);
+    const evicted = addPodStep(notReady, 5_001 - podCount + podIndex, instance, 'pod.evicted', 'evicts', `old-${podIndex}`);
+    const created = addPodStep(evicted, 100, instance, 'pod.created', 'creates', `new-${podIndex}`);
+    const bound = addPodStep(created, 100, 'scheduler-1', 'pod.bound', 'binds', `new-${podIndex}`);
+    addPodStep(bound, 200, 'node-2', 'pod.ready', 'finds ready', `new-${podIndex}`);
   }
   add({ ...node, atMs: 3_600_000, kind: 'component.ready', text: 'is ready', after: [ended] });
   return incidentOf(steps, { recoveredMs: startMs + 10_400 });

@@ -29,7 +29,7 @@ import {
 import { review } from './endpoints/reviews.js';
 import { connectOptions } from './endpoints/subresources/connect-options.js';
 import { evictPod } from './endpoints/subresources/eviction.js';
-import { podCommand, podPortForward } from './endpoints/subresources/pod-streams.js';
+import { serveExecOrAttach, servePortForward } from './endpoints/subresources/pod-streams.js';
 import { createBinding, podLog } from './endpoints/subresources/pods.js';
 import { proxy } from './endpoints/subresources/proxy.js';
 import { scale } from './endpoints/subresources/scale.js';
@@ -260,11 +260,11 @@ async function subresourceCall(
         : notServed(request.world, request.call);
     case 'exec':
     case 'attach':
-      return podCommand(request, dependencies.context, dependencies.tls);
+      return serveExecOrAttach(request, dependencies.context, dependencies.tls);
     case 'proxy':
       return proxy(request, dependencies.context, dependencies.tls);
     case 'portforward':
-      return podPortForward(request, dependencies.context, dependencies.tls);
+      return servePortForward(request, dependencies.context, dependencies.tls);
     default:
       return notServed(request.world, request.call);
   }

@@ -15,12 +15,12 @@ export async function killPods(
   onPartialFailure: (problem: string) => void,
 ): Promise<readonly string[]> {
   const { namespace, name, selector, count = 1 } = fault;
-  const pods = client.for<Pod>(podKind);
+  const podClient = client.for<Pod>(podKind);
   try {
     const candidateNames =
       name !== undefined
         ? [name]
-        : (await pods.list({ namespace, labelSelector: selector ?? '' })).items
+        : (await podClient.list({ namespace, labelSelector: selector ?? '' })).items
             .filter((pod) => pod.metadata.deletionTimestamp === undefined)
             .map((pod) => pod.metadata.name ?? '');
     const chosen = pickRandom(world, candidateNames, count);
@@ -29,7 +29,7 @@ export async function killPods(
     const killed: string[] = [];
     for (const pod of chosen) {
       try {
-        await pods.delete({ namespace, name: pod }, { gracePeriodSeconds: 0 });
+        await podClient.delete({ namespace, name: pod }, { gracePeriodSeconds: 0 });
         killed.push(`${namespace}/${pod}`);
       } catch (error) {
         // Somebody else deleted the pod first. This is an error only if the pod was chosen by name.

@@ -43,7 +43,7 @@ export async function lookUp(
   lookups: Lookups,
 ): Promise<LookupResults> {
   const kubelets = calls.componentNames.filter((name) => kindOf(name) === 'kubelet');
-  const pods = new Map<string, readonly FaultPod[]>();
+  const podsByTarget = new Map<string, readonly FaultPod[]>();
   const nodes = new Map<string, readonly string[]>();
   for (const target of lookups.targets) {
     const resolvedTarget = await resolveTarget(client, target, kubelets).catch((error: unknown) =>
@@ -54,7 +54,7 @@ export async function lookUp(
       const problem = `${target} includes ${foreign}, a hollow or joined node that chaos-0 does not control`;
       throw new WireError('invalidArgument', problem);
     }
-    pods.set(target, resolvedTarget.pods);
+    podsByTarget.set(target, resolvedTarget.pods);
     nodes.set(target, resolvedTarget.nodes);
   }
   const inspected = lookups.inspects ? [...new Set([...nodes.values()].flat())] : [];
@@ -67,7 +67,7 @@ export async function lookUp(
     ),
   );
   return {
-    pods: (target) => pods.get(target) ?? [],
+    pods: (target) => podsByTarget.get(target) ?? [],
     nodes: (target) => nodes.get(target) ?? [],
     facts: (node) => facts.get(node) ?? `${node} was not inspected`,
     peers: (service) => peers.get(service) ?? [],

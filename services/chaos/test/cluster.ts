@@ -82,7 +82,7 @@ export class SimulatedCluster {
   /** The components whose certificate has expired. */
   readonly expired = new Set<string>();
   /** The state of each node's pods. A node whose pods are running has no entry. */
-  readonly pods = new Map<string, 'frozen' | 'killed'>();
+  readonly podStates = new Map<string, 'frozen' | 'killed'>();
   readonly killedPods: string[] = [];
   /** The disk and clock faults of the host that runs the engine. */
   engineFaults: WorldFaults = { disk: undefined, skewMs: 0 };
@@ -144,7 +144,7 @@ export class SimulatedCluster {
     const services = [debug, trafficService(name, component.hits)];
     await serveWire({ world, telemetry, links }, { address: { host: name, port }, tls, services });
     this.components.set(name, component);
-    world.timers.setTimeout(() => this.pods.delete(name), podsStartMs);
+    world.timers.setTimeout(() => this.podStates.delete(name), podsStartMs);
     this.states.set(name, 'running');
   }
 

@@ -26,7 +26,7 @@ const wholeNode = (level: number): Facts => ({
 });
 const link = { kind: 'link', from: 'apiserver-0', to: 'node-1' };
 const cut = { 'apiserver-0 blocks node-1': 1, 'node-1 blocks apiserver-0': 1 };
-const pods = { from: 'db-0', to: 'app=web' };
+const podSelectors = { from: 'db-0', to: 'app=web' };
 
 export const samples: readonly Sample[] = [
   ...['node-1', 'kube-proxy-1'].flatMap((target): Sample[] => [
@@ -49,7 +49,7 @@ export const samples: readonly Sample[] = [
   { fault: { kind: 'disk', target: 'node-1', fsyncDelayMs: 20 }, facts: { 'node-1 fsync': 20 } },
   { fault: { kind: 'clock', target: 'node-1', skewMs: 500 }, facts: { 'node-1 skew': 500 } },
   { fault: { kind: 'dns', target: 'dns', delayMs: 7 }, facts: { 'dns-0 delays queries': 7 } },
-  { fault: { kind: 'podPartition', ...pods }, facts: { 'kube-proxy-1 has ID': 1 } },
+  { fault: { kind: 'podPartition', ...podSelectors }, facts: { 'kube-proxy-1 has ID': 1 } },
   { fault: { kind: 'api', effect: 'fail', code: 500 }, facts: { 'apiserver-0 has ID': 1 } },
 ];
 
@@ -64,7 +64,7 @@ export function expectedFacts(faults: ReadonlyMap<string, Sample>): Facts {
   return observable(all);
 }
 
-export function observedFacts({ states, pods, expired, components }: SimulatedCluster): Facts {
+export function observedFacts({ states, podStates, expired, components }: SimulatedCluster): Facts {
   const levels = { running: 0, asleep: paused, frozen: paused, down, killed: down, unknown: down };
   const all: Record<string, number> = {};
   for (const name of componentNames) {
@@ -73,7 +73,7 @@ export function observedFacts({ states, pods, expired, components }: SimulatedCl
     };
     const { faults, links, hits } = components.get(name) ?? {};
     note('process', levels[states.get(name) ?? 'unknown']);
-    note('pods', levels[pods.get(name) ?? 'running']);
+    note('pods', levels[podStates.get(name) ?? 'running']);
     note('expired', expired.has(name));
     note('full', faults?.disk?.full);
     note('fsync', faults?.disk?.fsyncDelayMs);

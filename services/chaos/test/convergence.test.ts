@@ -17,7 +17,7 @@ const replicaSet = (available: number): ReplicaSet => ({
   spec: { replicas: 1, selector: {} },
   status: { replicas: 1, availableReplicas: available, observedGeneration: 2 },
 });
-const pod = (ready: boolean): Pod => ({
+const makePod = (ready: boolean): Pod => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: {
@@ -54,14 +54,14 @@ const service = {
   spec: { selector: { app: 'web' } },
 };
 const withFamilies = (...ipFamilies: string[]) => ({ ...service, spec: { ...service.spec, ipFamilies } });
-const dualStackStatus = { ...pod(true).status, podIPs: [{ ip: '127.64.1.9' }, { ip: 'fd00:244::9' }] };
+const dualStackStatus = { ...makePod(true).status, podIPs: [{ ip: '127.64.1.9' }, { ip: 'fd00:244::9' }] };
 const settledStatus = { observedGeneration: 2, replicas: 1, updatedReplicas: 1, availableReplicas: 1 };
 const converged: ClusterObjects = {
   deployments: [deployment(settledStatus)],
   replicaSets: [replicaSet(1)],
   statefulSets: [],
   daemonSets: [],
-  pods: [pod(true)],
+  pods: [makePod(true)],
   services: [service],
   endpointSlices: [slice(['127.64.1.9'])],
   endpoints: [endpoints(['127.64.1.9'])],
@@ -95,13 +95,13 @@ const cases: readonly (readonly [string, Partial<ClusterObjects>, readonly RegEx
   ],
   [
     'endpoints of a pod that is no longer ready',
-    { pods: [pod(false)], endpoints: [] },
+    { pods: [makePod(false)], endpoints: [] },
     [/^EndpointSlices of default\/web list 127.64.1.9, but the ready pods have nothing$/],
   ],
   [
     'a Service with an IPv6 address only',
     {
-      pods: [{ ...pod(true), status: dualStackStatus }],
+      pods: [{ ...makePod(true), status: dualStackStatus }],
       services: [withFamilies('IPv6')],
       endpointSlices: [slice(['fd00:244::9'], 'IPv6')],
       endpoints: [endpoints(['fd00:244::9'])],
@@ -110,7 +110,7 @@ const cases: readonly (readonly [string, Partial<ClusterObjects>, readonly RegEx
   ],
   [
     'a Service with addresses of both families, whose second has no endpoints yet',
-    { pods: [{ ...pod(true), status: dualStackStatus }], services: [withFamilies('IPv4', 'IPv6')] },
+    { pods: [{ ...makePod(true), status: dualStackStatus }], services: [withFamilies('IPv4', 'IPv6')] },
     [/^EndpointSlices of default\/web list nothing, but the ready pods have fd00:244::9$/],
   ],
 ];

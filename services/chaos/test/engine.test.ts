@@ -89,8 +89,8 @@ t.test('a kill fault heals once its target restarts; a podKill fault heals immed
     t.equal(stateOf(cluster, kill), 'active');
     await cluster.until(() => stateOf(cluster, kill) === 'healed');
     t.ok(isHealthy(cluster));
-    const pods = await cluster.engine.inject({ kind: 'podKill', name: 'web-0' }, fromCommand);
-    t.match(pods, { state: 'healed', targets: ['default/web-0'] });
+    const podKillRecord = await cluster.engine.inject({ kind: 'podKill', name: 'web-0' }, fromCommand);
+    t.match(podKillRecord, { state: 'healed', targets: ['default/web-0'] });
     t.strictSame(cluster.killedPods, ['default/web-0']);
     await t.rejects(cluster.engine.inject({ kind: 'podKill', name: 'absent' }, fromCommand), {
       code: 'notFound',

@@ -28,9 +28,9 @@ export function simulatedSupervisor(cluster: SimulatedCluster): WireService {
         const staysDown = wholeNode === true && (action === 'kill' || action === 'stop');
         for (const target of podsOnly ? [] : names)
           await control(cluster, target, staysDown ? 'stop' : action);
-        if (staysDown) cluster.pods.set(name, 'killed');
-        if (wholeNode && action === 'pause' && !cluster.pods.has(name)) cluster.pods.set(name, 'frozen');
-        if (action === 'resume' && cluster.pods.get(name) === 'frozen') cluster.pods.delete(name);
+        if (staysDown) cluster.podStates.set(name, 'killed');
+        if (wholeNode && action === 'pause' && !cluster.podStates.has(name)) cluster.podStates.set(name, 'frozen');
+        if (action === 'resume' && cluster.podStates.get(name) === 'frozen') cluster.podStates.delete(name);
         return { head: { names, states }, payload: noBytes };
       },
     },

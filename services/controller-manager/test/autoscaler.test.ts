@@ -24,7 +24,7 @@ const cpuMetric = (averageUtilization: number): MetricSpec => ({
   type: 'Resource',
   resource: { name: 'cpu', target: { type: 'Utilization', averageUtilization } },
 });
-const pod = (name: string, phase = 'Running', ready = true): Pod => ({
+const makePod = (name: string, phase = 'Running', ready = true): Pod => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name, namespace: 'default' },
@@ -57,7 +57,7 @@ const cases: readonly (readonly [
 ];
 t.test('the recommended replica count is proportional to CPU utilization', async (t) => {
   for (const [what, usages, replicas] of cases) {
-    const pods = usages.map((_, index) => pod(`p${index}`));
+    const pods = usages.map((_, index) => makePod(`p${index}`));
     const usage = new Map(
       usages.flatMap((value, index) =>
         value === undefined
@@ -106,7 +106,7 @@ t.test('each container needs a request for the measured resource, including side
     const input = {
       spec: cpuMetric(50),
       podSelector: '',
-      pods: [{ ...pod('p'), spec }],
+      pods: [{ ...makePod('p'), spec }],
       usage: new Map([['p', { byContainer, timestampMs: startMs, windowMs: 15_000 }]]),
       currentReplicas: 1,
       nowMs: startMs,

@@ -21,7 +21,7 @@ const withImage = (name: string) => ({
   spec: { template: { spec: { containers: [{ name: 'main', image: name }] } } },
 });
 const podNodes = async (cluster: TestCluster) =>
-  (await cluster.pods()).map((pod) => pod.spec?.nodeName).sort();
+  (await cluster.listPods()).map((pod) => pod.spec?.nodeName).sort();
 
 t.test('a DaemonSet has one pod per node, with affinity and tolerations for node problems', async (t) => {
   const cluster = await start(t);
@@ -35,7 +35,7 @@ t.test('a DaemonSet has one pod per node, with affinity and tolerations for node
     numberAvailable: 3,
     numberMisscheduled: 0,
   });
-  const tolerations = (await cluster.pods())[0]?.spec?.tolerations ?? [];
+  const tolerations = (await cluster.listPods())[0]?.spec?.tolerations ?? [];
   for (const key of [
     'not-ready',
     'unreachable',
@@ -88,7 +88,7 @@ t.test('during a rolling update, never more than maxUnavailable pods are missing
     return now?.updatedNumberScheduled === 3 && now.numberAvailable === 3;
   });
   t.equal(least, 2, 'one at a time');
-  t.strictSame((await cluster.pods()).map(image), ['node:2', 'node:2', 'node:2']);
+  t.strictSame((await cluster.listPods()).map(image), ['node:2', 'node:2', 'node:2']);
   const revisions = await cluster.list<ControllerRevision>(controllerRevisionKind);
   t.strictSame(revisions.map(({ revision }) => revision).sort(), [1, 2]);
 });
@@ -104,7 +104,7 @@ t.test('with maxSurge, the old daemon pod is deleted only when the new pod is re
   await cluster.until('all new', async () => {
     const now = await status(cluster);
     least = Math.min(least, now?.numberAvailable ?? 0);
-    const pods = await cluster.pods();
+    const pods = await cluster.listPods();
     most = Math.max(most, pods.length);
     return pods.length === 3 && pods.every((pod) => image(pod) === 'node:2');
   });
@@ -118,10 +118,10 @@ t.test('OnDelete replaces no pods; a rolling update to a broken image stops at m
   await cluster.until('3 ready', async () => (await status(cluster))?.numberReady === 3);
   await cluster.patch(daemonSetKind, 'agent', withImage('bad'));
   await cluster.advance(10_000);
-  t.strictSame((await cluster.pods()).map(image), ['node:1', 'node:1', 'node:1']);
+  t.strictSame((await cluster.listPods()).map(image), ['node:1', 'node:1', 'node:1']);
   await cluster.patch(daemonSetKind, 'agent', { spec: { updateStrategy: { type: 'RollingUpdate' } } });
   await cluster.advance(30_000);
-  t.equal((await cluster.pods()).filter((pod) => image(pod) === 'bad').length, 1);
+  t.equal((await cluster.listPods()).filter((pod) => image(pod) === 'bad').length, 1);
   t.equal((await status(cluster))?.numberReady, 2);
 });
 
@@ -151,9 +151,9 @@ t.test('if a node has two daemon pods, the newer pod is deleted', async (t) => {
   });
   await cluster.until(
     'it goes',
-    async () => !(await cluster.pods()).some(({ metadata }) => metadata.name === 'second'),
+    async () => !(await cluster.listPods()).some(({ metadata }) => metadata.name === 'second'),
   );
-  t.equal((await cluster.pods()).length, 3);
+  t.equal((await cluster.listPods()).length, 3);
 });
 
 t.test('during a surge, a node counts as updated only after its old pod is gone', async (t) => {
@@ -164,7 +164,7 @@ t.test('during a surge, a node counts as updated only after its old pod is gone'
   await cluster.patch(daemonSetKind, 'agent', withImage('bad'));
   await cluster.advance(5_000);
   const { updatedNumberScheduled = 0, numberReady } = (await status(cluster)) ?? {};
-  t.strictSame([(await cluster.pods()).length, updatedNumberScheduled, numberReady], [5, 0, 3]);
+  t.strictSame([(await cluster.listPods()).length, updatedNumberScheduled, numberReady], [5, 0, 3]);
 });
 
 t.test('a revision and a pod stored by an earlier kubelab release trigger no rollout', async (t) => {

@@ -54,14 +54,14 @@ t.test('a rollout respects maxSurge and maxUnavailable, and reports its progress
   await cluster.until('rolled', async () => {
     const now = await status(cluster);
     least = Math.min(least, now?.availableReplicas ?? 0);
-    const running = (await cluster.pods()).filter(
+    const running = (await cluster.listPods()).filter(
       (pod) => pod.metadata.deletionTimestamp === undefined,
     ).length;
     most = Math.max(most, running);
     return isDone(cluster);
   });
   t.ok(least >= 4 && most <= 6, `between ${least} available and ${most} pods`);
-  t.ok((await cluster.pods()).every((pod) => image(pod) === 'node:2'));
+  t.ok((await cluster.listPods()).every((pod) => image(pod) === 'node:2'));
   t.match((await cluster.events('ScalingReplicaSet'))[0], /Scaled up replica set web-\w+ from 0 to 5/);
   t.equal((await get(cluster)).metadata.annotations?.['deployment.kubernetes.io/revision'], '2');
   t.strictSame(cluster.errors, []);
@@ -183,7 +183,7 @@ t.test('Recreate never runs old and new pods at the same time', async (t) => {
   t.equal((await sets(cluster)).length, 1, 'no new set while old pods terminate');
   t.has((await get(cluster)).metadata, revision('1'));
   await cluster.until('new', async () => {
-    const images = new Set((await cluster.pods()).map(image));
+    const images = new Set((await cluster.listPods()).map(image));
     t.ok(images.size <= 1, 'one version');
     return images.has('node:2') && isDone(cluster);
   });
@@ -198,7 +198,7 @@ t.test('a paused rollout accepts changes and scaling; after resume it rolls out 
   await cluster.patch(deploymentKind, 'web', withImage('node:2'));
   await cluster.patch(deploymentKind, 'web', { spec: { replicas: 3 } });
   await cluster.advance(20_000);
-  t.strictSame((await cluster.pods()).map(image), ['node:1', 'node:1', 'node:1']);
+  t.strictSame((await cluster.listPods()).map(image), ['node:1', 'node:1', 'node:1']);
   t.match(await progressing(cluster), {
     status: 'Unknown',
     reason: 'DeploymentPaused',

@@ -106,7 +106,7 @@ t.test('the status has the fields that kubectl rollout status reads', async (t) 
 });
 
 t.test('a scale-down deletes unscheduled pods first, then unready pods, then the newest', async (t) => {
-  const pod = (name: string, more: Partial<Pod>, created = '2026-01-01T00:00:00Z'): Pod => ({
+  const makePod = (name: string, more: Partial<Pod>, created = '2026-01-01T00:00:00Z'): Pod => ({
     apiVersion: 'v1',
     kind: 'Pod',
     ...more,
@@ -117,10 +117,10 @@ t.test('a scale-down deletes unscheduled pods first, then unready pods, then the
     conditions: [{ type: 'Ready', status: 'True', lastTransitionTime: '2026-01-01T00:00:00Z' }],
   };
   const pods = [
-    pod('old', { spec: { containers: [], nodeName: 'n' }, status: ready }),
-    pod('young', { spec: { containers: [], nodeName: 'n' }, status: ready }, '2026-01-02T00:00:00Z'),
-    pod('unready', { spec: { containers: [], nodeName: 'n' }, status: { phase: 'Running' } }),
-    pod('unscheduled', { status: { phase: 'Pending' } }),
+    makePod('old', { spec: { containers: [], nodeName: 'n' }, status: ready }),
+    makePod('young', { spec: { containers: [], nodeName: 'n' }, status: ready }, '2026-01-02T00:00:00Z'),
+    makePod('unready', { spec: { containers: [], nodeName: 'n' }, status: { phase: 'Running' } }),
+    makePod('unscheduled', { status: { phase: 'Pending' } }),
   ];
   t.strictSame(
     deletionOrder(pods).map((remaining) => remaining.metadata.name),

@@ -69,7 +69,7 @@ t.test('an unready pod uses up the budget; unmanaged pods do not count towards e
   await cluster.create(deploymentKind, deployment(3));
   await cluster.create(disruptionBudgetKind, budget({ maxUnavailable: 1 }));
   await cluster.until('allowed', async () => (await status(cluster))?.disruptionsAllowed === 1);
-  const [firstPod] = await cluster.pods();
+  const [firstPod] = await cluster.listPods();
   const now = new Date(cluster.world.clock.nowMs()).toISOString().replace(/\.\d+/, '');
   const unready = { status: { conditions: [{ type: 'Ready', status: 'False', lastTransitionTime: now }] } };
   await cluster.patch(podKind, firstPod?.metadata.name ?? '', unready, 'status');
@@ -103,8 +103,8 @@ t.test('DisruptionTarget is reset if the pod still exists after two minutes', as
   );
   await cluster.patch(podKind, 'web', { status: { conditions } }, 'status');
   await cluster.advance(110_000);
-  t.match(await cluster.pods(), [{ status: { conditions } }]);
+  t.match(await cluster.listPods(), [{ status: { conditions } }]);
   await cluster.advance(20_000);
-  t.match(await cluster.pods(), [{ status: { conditions: [{ status: 'False' }] } }]);
+  t.match(await cluster.listPods(), [{ status: { conditions: [{ status: 'False' }] } }]);
   t.strictSame(cluster.errors, []);
 });

@@ -53,7 +53,7 @@ const startWithDeployment = async (t: Parameters<typeof TestCluster.start>[0]) =
 const counts = async (cluster: TestCluster) => [
   (await cluster.list(deploymentKind)).length,
   (await cluster.list(replicaSetKind)).length,
-  (await cluster.pods()).length,
+  (await cluster.listPods()).length,
 ];
 
 t.test('background: the owner is deleted immediately, its dependents afterwards', async (t) => {
@@ -234,7 +234,7 @@ t.test('a deleted namespace is emptied first; every namespace gets the root CA',
   const spec = deployment();
   await cluster.create<Deployment>(deploymentKind, { ...spec, metadata: { name: 'web', namespace: 'team' } });
   await cluster.until('pods', async () => {
-    const pods = await cluster.pods();
+    const pods = await cluster.listPods();
     return pods.length === 2 && pods.every(({ status }) => status?.phase === 'Running');
   });
   const held = {

@@ -92,7 +92,7 @@ export class TestCluster extends SimulatedCluster {
   }
 
   /** Returns the pods, sorted by name. */
-  async pods(): Promise<Pod[]> {
+  async listPods(): Promise<Pod[]> {
     const pods = await this.list<Pod>(podKind);
     return pods.sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
   }

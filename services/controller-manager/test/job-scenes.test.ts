@@ -28,7 +28,7 @@ const job = (spec: Spec = {}, status: Job['status'] = {}): Job => ({
   spec: { ...workload, ...spec },
   status: { startTime: atSecond(-10), ...status },
 });
-const pod = (state: string, name = 'x', metadata: Metadata = {}) =>
+const makePod = (state: string, name = 'x', metadata: Metadata = {}) =>
   podInState(state, name, { finalizers: [trackingFinalizer], ...ownedBy(job()), ...metadata });
 const indexed = { completionMode: 'Indexed', completions: 3, parallelism: 3 };
 const withIndex = (index: number, more = {}) => ({
@@ -47,7 +47,7 @@ function withContainers(phase: string, ...statuses: object[]): Pod {
     restartCount: 0,
     ...more,
   }));
-  return { ...pod(phase), status: { phase, containerStatuses } };
+  return { ...makePod(phase), status: { phase, containerStatuses } };
 }
 const exited = (exitCode: number, seconds = 0) => ({
   state: { terminated: { exitCode, finishedAt: atSecond(seconds) } },
@@ -62,10 +62,10 @@ t.test('a Job fails or succeeds exactly when a limit or success criterion is rea
   // Job started 10 s ago.
   const cases: [Job, Pod[], reason?: string][] = [
     [job({}, { failed: 6 }), []],
-    [job({}, { failed: 6 }), [pod('Failed')], 'BackoffLimitExceeded'],
+    [job({}, { failed: 6 }), [makePod('Failed')], 'BackoffLimitExceeded'],
     [onFailure(2), [restarted('Running'), restarted('Failed')]],
     [onFailure(2), [restarted('Running'), restarted('Pending')], 'BackoffLimitExceeded'],
-    [onFailure(0), [pod('Running')]],
+    [onFailure(0), [makePod('Running')]],
     [job({ backoffLimit: 1 }), [restarted('Running')]],
     [job({ activeDeadlineSeconds: 11 }), []],
     [job({ activeDeadlineSeconds: 10 }), [], 'DeadlineExceeded'],
@@ -75,8 +75,8 @@ t.test('a Job fails or succeeds exactly when a limit or success criterion is rea
     [job({ maxFailedIndexes: 1, ...indexed }, { failedIndexes: '0,1' }), [], 'MaxFailedIndexesExceeded'],
     [job(needsTwoIndexes, { completedIndexes: '0,1,3-9' }), []],
     [job(needsTwoIndexes, { completedIndexes: '0,2' }), [], 'SuccessPolicy'],
-    [job(), [pod('Succeeded'), pod('Running', 'y')]],
-    [job(onUnready('FailJob')), [pod('Succeeded')], 'CompletionsReached'],
+    [job(), [makePod('Succeeded'), makePod('Running', 'y')]],
+    [job(onUnready('FailJob')), [makePod('Succeeded')], 'CompletionsReached'],
     [
       job({}, { failed: 9, conditions: [{ type: 'SuccessCriteriaMet', status: 'True', reason: 'Earlier' }] }),
       [],
@@ -108,11 +108,11 @@ t.test('the first matching rule of a podFailurePolicy applies, and exit code 0 m
     ['DisruptionTarget', 'False', 'Count'],
     ['Ready', 'True', 'Count'],
   ] as const)
-    t.equal(actionFor({ ...pod('Failed'), status: { conditions: [{ type, status }] } }), action);
+    t.equal(actionFor({ ...makePod('Failed'), status: { conditions: [{ type, status }] } }), action);
 });
 
 t.test('a terminating pod counts as failed, unless the Job awaits its exit or succeeded', async (t) => {
-  const pods = [pod('Running', 'going', deleting), pod('Running', 'busy'), pod('Failed', 'failed')];
+  const pods = [makePod('Running', 'going', deleting), makePod('Running', 'busy'), makePod('Failed', 'failed')];
   for (const [spec, ending, failed, released] of [
     [{}, undefined, 'going,failed', 2],
     [{ podReplacementPolicy: 'Failed' }, undefined, 'failed', 1],
@@ -135,7 +135,7 @@ t.test(
       return Math.max(0, backoff.endMs - startMs) / 1000;
     };
     const failures = (count: number) =>
-      Array.from({ length: count }, (_, number) => pod('Failed', `x${number}`));
+      Array.from({ length: count }, (_, number) => makePod('Failed', `x${number}`));
     t.strictSame(
       [1, 2, 6, 7, 9].map((count) => backoffSecondsAfter(...failures(count))),
       [10, 20, 320, 600, 600],
@@ -143,7 +143,7 @@ t.test(
     t.equal(backoffSecondsAfter(withContainers('Failed', exited(1, 3), exited(1, 7)), ...failures(1)), 27);
     t.equal(
       backoffSecondsAfter(
-        pod('Ready', 'x', { deletionTimestamp: atSecond(35), deletionGracePeriodSeconds: 30 }),
+        makePod('Ready', 'x', { deletionTimestamp: atSecond(35), deletionGracePeriodSeconds: 30 }),
       ),
       15,
     );
@@ -153,9 +153,9 @@ t.test(
 
 t.test('each index has its own backoff, and a replacement pod inherits the failure counts', async (t) => {
   const pods = [
-    pod('Failed', 'x', withIndex(0, { [indexFailureKey]: '1', [indexIgnoredKey]: '1' })),
-    pod('Failed', 'y', withIndex(0)),
-    pod('Failed', 'z', withIndex(1)),
+    makePod('Failed', 'x', withIndex(0, { [indexFailureKey]: '1', [indexIgnoredKey]: '1' })),
+    makePod('Failed', 'y', withIndex(0)),
+    makePod('Failed', 'z', withIndex(1)),
   ];
   const plan = (action: string, seconds: number) => {
     const given = job({ ...indexed, completions: 2, backoffLimitPerIndex: 2, ...onUnready(action) });
@@ -188,8 +188,8 @@ t.test(
       const scene = new Scene(
         jobController,
         job(spec),
-        pod('Ready', 'kept', withIndex(0)),
-        pod('Running', 'x', withIndex(index)),
+        makePod('Ready', 'kept', withIndex(0)),
+        makePod('Running', 'x', withIndex(index)),
       );
       t.strictSame(await scene.run(), ['PATCH pods/x', 'DELETE pods/x']);
       t.hasStrict(scene.status, { active: 1, ready: 1, terminating: 1, failed: 0 });
@@ -203,7 +203,7 @@ t.test('a job is Failed only after its last pod has terminated', async (t) => {
     ['Running', 1],
     ['Failed', 0],
   ] as const) {
-    const scene = new Scene(jobController, late, pod(state, 'x', { finalizers: [], ...deleting }));
+    const scene = new Scene(jobController, late, makePod(state, 'x', { finalizers: [], ...deleting }));
     t.strictSame(await scene.run(), []);
     t.hasStrict(scene.status, { terminating, conditions: [{ type: 'FailureTarget' }] });
     t.equal(scene.events.length, 1 - terminating);
@@ -211,8 +211,8 @@ t.test('a job is Failed only after its last pod has terminated', async (t) => {
 });
 
 t.test("a Job is not reconciled while the cache lacks the controller's last status update", async (t) => {
-  const scene = new Scene(jobController, job(), pod('Succeeded'));
-  t.strictSame([await scene.run(), await scene.remove(pod('Succeeded')).run()], [['PATCH pods/x'], []]);
+  const scene = new Scene(jobController, job(), makePod('Succeeded'));
+  t.strictSame([await scene.run(), await scene.remove(makePod('Succeeded')).run()], [['PATCH pods/x'], []]);
 });
 
 t.test('the finalizer is removed from pods that no running job will count', async (t) => {
@@ -223,12 +223,12 @@ t.test('the finalizer is removed from pods that no running job will count', asyn
     earlier: ownedBy(finished, { uid: 'old' }),
     foreign: ownedBy(head('ReplicaSet', 'r')),
   };
-  const pods = Object.entries(owners).map(([name, metadata]) => pod('Running', name, metadata));
+  const pods = Object.entries(owners).map(([name, metadata]) => makePod('Running', name, metadata));
   const scene = new Scene(
     jobController,
     finished,
     podInState('Running', 'plain'),
-    pod('Failed', 'counted', { finalizers: [] }),
+    makePod('Failed', 'counted', { finalizers: [] }),
     ...pods,
   );
   t.strictSame((await scene.run()).sort(), ['PATCH pods/earlier', 'PATCH pods/orphan', 'PATCH pods/own']);
@@ -244,7 +244,7 @@ t.test('an indexed pod does not repeat a finalizer or JOB_COMPLETION_INDEX from 
     containers: [{ name: 'a', env: [own, other] }],
     initContainers: [{ name: 'b', env: [other] }],
   };
-  const given = job({ template: { metadata: pod('Pending').metadata, spec }, ...indexed });
+  const given = job({ template: { metadata: makePod('Pending').metadata, spec }, ...indexed });
   const [created] =
     planPods(given, { active: [], terminating: [] }, countPods(given, []), { nowMs: 0, backoffEndMs: 0 })
       .create ?? [];
@@ -266,11 +266,11 @@ t.test('the pods of a job without indexes have neither an index nor a hostname',
 });
 
 t.test("an index's failed pod keeps its finalizer until its successor exists", async (t) => {
-  const [given, failed] = [job({ backoffLimitPerIndex: 1, ...indexed }), pod('Failed', 'x', withIndex(0))];
+  const [given, failed] = [job({ backoffLimitPerIndex: 1, ...indexed }), makePod('Failed', 'x', withIndex(0))];
   t.strictSame(countPods(given, [failed]).release, []);
-  t.strictSame(countPods(given, [failed, pod('Running', 'y', withIndex(0))]).release, [failed]);
+  t.strictSame(countPods(given, [failed, makePod('Running', 'y', withIndex(0))]).release, [failed]);
 });
 
 t.test('a pod that appears after the deletion of its job loses its finalizer', async (t) => {
-  t.strictSame(await new Scene(jobController, pod('Pending')).run(), ['PATCH pods/x']);
+  t.strictSame(await new Scene(jobController, makePod('Pending')).run(), ['PATCH pods/x']);
 });

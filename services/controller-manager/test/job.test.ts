@@ -39,7 +39,7 @@ t.test(
     await cluster.create(jobKind, job({ parallelism: 2, completions: 5 }));
     let maxActive = 0;
     await cluster.until('complete', async () => {
-      const active = (await cluster.pods()).filter((pod) => pod.status?.phase !== 'Succeeded').length;
+      const active = (await cluster.listPods()).filter((pod) => pod.status?.phase !== 'Succeeded').length;
       maxActive = Math.max(maxActive, active);
       return (await condition(cluster, 'Complete')) !== undefined;
     });
@@ -54,7 +54,7 @@ t.test(
       ['SuccessCriteriaMet', 'Complete'],
     );
     t.ok(
-      (await cluster.pods()).every((pod) => (pod.metadata.finalizers ?? []).length === 0),
+      (await cluster.listPods()).every((pod) => (pod.metadata.finalizers ?? []).length === 0),
       'no finalizer is left',
     );
     t.match(await cluster.events('Completed'), ['Completed: Job completed']);
@@ -103,7 +103,7 @@ t.test('failed pods are replaced with growing delays, up to backoffLimit', async
   t.equal(createdPodCount(cluster), 3);
   t.equal((await status(cluster))?.failed, 3);
   t.match(await cluster.events('BackoffLimitExceeded'), [/Job has reached the specified backoff limit/]);
-  const created = (await cluster.pods())
+  const created = (await cluster.listPods())
     .map((pod) => Date.parse(pod.metadata.creationTimestamp ?? ''))
     .sort();
   const gaps = created.slice(1).map((createdAtMs, before) => createdAtMs - (created[before] ?? 0));
@@ -119,7 +119,7 @@ t.test(
     await cluster.create(jobKind, job({ completionMode: 'Indexed', completions: 3, parallelism: 3 }));
     await cluster.until('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
     t.match(await status(cluster), { completedIndexes: '0-2', succeeded: 3, failed: 1 });
-    const firstPod = (await cluster.pods()).find((pod) => index(pod) === 0);
+    const firstPod = (await cluster.listPods()).find((pod) => index(pod) === 0);
     t.match(firstPod?.metadata.name, /^work-0-[a-z0-9]{5}$/);
     t.equal(firstPod?.spec?.hostname, 'work-0');
     t.match(firstPod?.spec?.containers[0]?.env, [{ name: 'JOB_COMPLETION_INDEX' }]);
@@ -185,7 +185,7 @@ t.test('suspend stops the pods without counting them, resume starts them again',
   await cluster.until('2 active', async () => (await status(cluster))?.active === 2);
   const { startTime = '' } = (await status(cluster)) ?? {};
   await cluster.patch(jobKind, 'work', { spec: { suspend: true } });
-  await cluster.until('none', async () => (await cluster.pods()).length === 0);
+  await cluster.until('none', async () => (await cluster.listPods()).length === 0);
   await cluster.advance(1_000);
   t.ok(await condition(cluster, 'Suspended'));
   const suspended = await status(cluster);
@@ -210,7 +210,7 @@ t.test('activeDeadlineSeconds terminates a job and its pods', async (t) => {
     message: 'Job was active longer than specified deadline',
   });
   await cluster.until('no pod runs', async () =>
-    (await cluster.pods()).every((pod) => pod.status?.phase !== 'Running'),
+    (await cluster.listPods()).every((pod) => pod.status?.phase !== 'Running'),
   );
 });
 
@@ -218,10 +218,10 @@ t.test('podReplacementPolicy Failed waits for the old pod to terminate', async (
   const cluster = await start(t, () => ({ readyAfterMs: 100, stopAfterMs: 20_000 }));
   await cluster.create(jobKind, job({ podReplacementPolicy: 'Failed' }));
   await cluster.until('1 active', async () => (await status(cluster))?.ready === 1);
-  const [firstPod] = await cluster.pods();
+  const [firstPod] = await cluster.listPods();
   await cluster.delete(podKind, firstPod?.metadata.name ?? '');
   await cluster.advance(10_000);
-  t.equal((await cluster.pods()).length, 1);
+  t.equal((await cluster.listPods()).length, 1);
   t.match(await status(cluster), { terminating: 1 });
   await cluster.until('another', async () => createdPodCount(cluster) === 2);
 });
@@ -234,11 +234,11 @@ t.test('ttlSecondsAfterFinished deletes a job and pods; a job managed elsewhere 
   t.ok(await cluster.find(jobKind, 'work'));
   await cluster.until(
     'gone',
-    async () => (await cluster.list(jobKind)).length + (await cluster.pods()).length === 0,
+    async () => (await cluster.list(jobKind)).length + (await cluster.listPods()).length === 0,
   );
   await cluster.create(jobKind, job({ managedBy: 'example.com/other' }));
   await cluster.advance(5_000);
-  t.equal((await cluster.pods()).length, 0);
+  t.equal((await cluster.listPods()).length, 0);
 });
 
 t.test('a crash between the two steps of counting pods loses none and counts none twice', async (t) => {
@@ -297,7 +297,7 @@ t.test('pods that are orphaned by the deletion of their Job lose the tracking fi
   await cluster.delete(jobKind, 'work');
   await cluster.advance(1_000);
   t.strictSame(
-    (await cluster.pods()).map(({ metadata }) => metadata.finalizers),
+    (await cluster.listPods()).map(({ metadata }) => metadata.finalizers),
     [undefined],
   );
 });
@@ -306,7 +306,7 @@ t.test('an index keeps its number of failures although its failed pod is deleted
   const cluster = await start(t, () => exits(1, 500));
   await cluster.create(jobKind, job({ completionMode: 'Indexed', completions: 1, backoffLimitPerIndex: 1 }));
   await cluster.advance(2_000);
-  await cluster.delete(podKind, (await cluster.pods())[0]?.metadata.name ?? '');
+  await cluster.delete(podKind, (await cluster.listPods())[0]?.metadata.name ?? '');
   await cluster.advance(15_000);
   t.equal(createdPodCount(cluster), 2);
   t.match(await status(cluster), { failed: 2, failedIndexes: '0' });

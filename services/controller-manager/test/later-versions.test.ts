@@ -165,7 +165,7 @@ t.test('a taint of a device evicts its pod when the toleration expires', async (
   await taint('hot', 'NoExecute', 'a');
   t.has(await statusAfter(7_000, kinds.taintRuleKind, 'hot'), { conditions: [{ status: 'True' }] });
   t.has(await statusAfter(3_000, kinds.taintRuleKind, 'hot'), { conditions: [{ status: 'False' }] });
-  t.match((await lab.pods())[0]?.status?.conditions?.at(-1), { reason: 'DeletionByDeviceTaintManager' });
+  t.match((await lab.listPods())[0]?.status?.conditions?.at(-1), { reason: 'DeletionByDeviceTaintManager' });
 });
 
 t.test('a PodCertificateRequest is deleted after 15 minutes', async (t) => {

@@ -28,7 +28,7 @@ function keepAlive(cluster: TestCluster, alive: Set<string>): void {
     for (const name of alive) renewLease(name).catch((error: unknown) => cluster.errors.push(String(error)));
   }, heartbeatMs);
 }
-const pod = (name: string, nodeName: string, tolerations: object[] = []): Pod => ({
+const makePod = (name: string, nodeName: string, tolerations: object[] = []): Pod => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name, namespace: 'default' },
@@ -56,7 +56,7 @@ t.test(
     keepAlive(cluster, alive);
     await cluster.create(
       podKind,
-      pod('patient', 'node-1', [
+      makePod('patient', 'node-1', [
         {
           key: 'node.kubernetes.io/unreachable',
           operator: 'Exists',
@@ -71,7 +71,7 @@ t.test(
         },
       ]),
     );
-    await cluster.create(podKind, pod('stays', 'node-1', [{ operator: 'Exists' }]));
+    await cluster.create(podKind, makePod('stays', 'node-1', [{ operator: 'Exists' }]));
     await cluster.advance(60_000);
     t.strictSame(await taints(cluster, 'node-1'), []);
     alive.delete('node-1');
@@ -94,7 +94,7 @@ t.test(
     );
     t.equal(patient.metadata.deletionTimestamp, undefined);
     await cluster.advance(65_000);
-    const left = (await cluster.pods()).map(({ metadata }) => metadata.name);
+    const left = (await cluster.listPods()).map(({ metadata }) => metadata.name);
     t.strictSame(left, ['stays']);
     t.match((await cluster.events('TaintManagerEviction'))[0], 'Marking for deletion Pod default/patient');
     t.strictSame(cluster.errors, []);
@@ -132,18 +132,18 @@ t.test("a user's NoExecute taint evicts each pod when its toleration expires", a
     nodes: ['node-1'],
     script: () => ({ readyAfterMs: 200 }),
   });
-  await cluster.create(podKind, pod('plain', 'node-1'));
+  await cluster.create(podKind, makePod('plain', 'node-1'));
   await cluster.create(
     podKind,
-    pod('short', 'node-1', [
+    makePod('short', 'node-1', [
       { key: 'broken', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 30 },
     ]),
   );
-  await cluster.create(podKind, pod('friend', 'node-1', [{ key: 'broken', operator: 'Exists' }]));
+  await cluster.create(podKind, makePod('friend', 'node-1', [{ key: 'broken', operator: 'Exists' }]));
   await cluster.patch(nodeKind, 'node-1', {
     spec: { taints: [{ key: 'broken', value: 'yes', effect: 'NoExecute' }] },
   });
-  const listPodNames = async () => (await cluster.pods()).map(({ metadata }) => metadata.name);
+  const listPodNames = async () => (await cluster.listPods()).map(({ metadata }) => metadata.name);
   await cluster.until('plain goes', async () => !(await listPodNames()).includes('plain'), 10_000);
   t.strictSame(await listPodNames(), ['friend', 'short']);
   await cluster.until('short goes', async () => (await listPodNames()).join() === 'friend', 40_000);
@@ -156,11 +156,11 @@ t.test('a changed taint or toleration is evaluated again', async (t) => {
   });
   const taint = (value: string) =>
     cluster.patch(nodeKind, 'node-1', { spec: { taints: [{ key: 'a', value, effect: 'NoExecute' }] } });
-  const listPodNames = async () => (await cluster.pods()).map(({ metadata }) => metadata.name).join();
+  const listPodNames = async () => (await cluster.listPods()).map(({ metadata }) => metadata.name).join();
   const baseToleration = { key: 'a', operator: 'Exists', effect: 'NoExecute' };
   await taint('1');
-  await cluster.create(podKind, pod('one', 'node-1', [{ key: 'a', value: '1', effect: 'NoExecute' }]));
-  await cluster.create(podKind, pod('patient', 'node-1', [{ ...baseToleration, tolerationSeconds: 3_000 }]));
+  await cluster.create(podKind, makePod('one', 'node-1', [{ key: 'a', value: '1', effect: 'NoExecute' }]));
+  await cluster.create(podKind, makePod('patient', 'node-1', [{ ...baseToleration, tolerationSeconds: 3_000 }]));
   await cluster.advance(5_000);
   t.equal(await listPodNames(), 'one,patient');
   await taint('2');
@@ -203,7 +203,7 @@ t.test('evicting a pod preserves a condition that another client writes concurre
         return undefined;
       },
     });
-    const { spec, metadata, ...held } = pod('held', 'node-1');
+    const { spec, metadata, ...held } = makePod('held', 'node-1');
     const finalizers = ['example.com/wait'];
     await cluster.create(podKind, { ...held, spec, metadata: { ...metadata, finalizers } });
     await triggerDeletion(cluster);
@@ -223,12 +223,12 @@ t.test('pods of a deleted node are removed', async (t) => {
     controllers: ['pod-garbage-collector'],
     nodes: ['node-1', 'node-2'],
   });
-  await cluster.create(podKind, pod('a', 'node-1'));
-  await cluster.create(podKind, pod('b', 'node-2'));
+  await cluster.create(podKind, makePod('a', 'node-1'));
+  await cluster.create(podKind, makePod('b', 'node-2'));
   await cluster.delete(nodeKind, 'node-1');
   await cluster.until(
     'gone',
-    async () => (await cluster.pods()).map(({ metadata }) => metadata.name).join() === 'b',
+    async () => (await cluster.listPods()).map(({ metadata }) => metadata.name).join() === 'b',
   );
   t.strictSame(cluster.errors, []);
 });
@@ -240,10 +240,10 @@ t.test('terminating pods of an out-of-service node are removed immediately; othe
   });
   const alive = new Set(['node-1', 'node-2']);
   keepAlive(cluster, alive);
-  await cluster.create(podKind, pod('db-0', 'node-1'));
-  await cluster.create(podKind, pod('stays', 'node-1', [{ operator: 'Exists' }]));
+  await cluster.create(podKind, makePod('db-0', 'node-1'));
+  await cluster.create(podKind, makePod('stays', 'node-1', [{ operator: 'Exists' }]));
   await cluster.advance(20_000);
-  const listPodNames = async () => (await cluster.pods()).map(({ metadata }) => metadata.name);
+  const listPodNames = async () => (await cluster.listPods()).map(({ metadata }) => metadata.name);
   const outOfService = {
     key: 'node.kubernetes.io/out-of-service',
     value: 'nodeshutdown',
@@ -274,12 +274,12 @@ t.test('pods of a node that was deleted while no controller ran are removed', as
     controllers: ['pod-garbage-collector'],
     nodes: ['node-1', 'node-2'],
     before: async (early) => {
-      await early.create(podKind, pod('a', 'node-1'));
-      await early.create(podKind, pod('b', 'node-2'));
+      await early.create(podKind, makePod('a', 'node-1'));
+      await early.create(podKind, makePod('b', 'node-2'));
       await early.delete(nodeKind, 'node-1');
     },
   });
-  const listPodNames = async () => (await cluster.pods()).map(({ metadata }) => metadata.name).join();
+  const listPodNames = async () => (await cluster.listPods()).map(({ metadata }) => metadata.name).join();
   await cluster.until('gone', async () => (await listPodNames()) === 'b', 30_000);
   t.strictSame(cluster.errors, []);
 });
@@ -308,7 +308,7 @@ t.test('the state of a zone determines its eviction rate', async (t) => {
 
 t.test("a pod's tolerations determine when a NoExecute taint evicts it", async (t) => {
   const taint = { key: 'k', effect: 'NoExecute' };
-  const evictionTime = (tolerations: object[]) => evictAtMs(pod('p', 'n', tolerations), [taint], () => 1_000);
+  const evictionTime = (tolerations: object[]) => evictAtMs(makePod('p', 'n', tolerations), [taint], () => 1_000);
   t.equal(evictionTime([]), 0);
   t.equal(evictionTime([{ key: 'k', operator: 'Exists' }]), undefined);
   t.equal(

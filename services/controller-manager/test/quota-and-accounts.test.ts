@@ -30,15 +30,15 @@ t.test('a new quota counts existing objects, and subtracts finished and deleted 
     controllers: ['resourcequota'],
     script: ({ metadata }) => (metadata.name === 'ends' ? { exitAfterMs: 60_000 } : { readyAfterMs: 100 }),
   });
-  const pod = (name: string, cpu: string) => ({
+  const makePod = (name: string, cpu: string) => ({
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name, namespace: 'default' },
     spec: { containers: [{ name: 'main', image: 'node:1', resources: { requests: { cpu } } }] },
   });
-  await cluster.create(podKind, pod('stays', '500m'));
-  await cluster.create(podKind, pod('ends', '250m'));
-  await cluster.create(podKind, pod('goes', '1'));
+  await cluster.create(podKind, makePod('stays', '500m'));
+  await cluster.create(podKind, makePod('ends', '250m'));
+  await cluster.create(podKind, makePod('goes', '1'));
   const hard = { pods: '3', 'requests.cpu': '2', configmaps: '10' };
   await cluster.create<ResourceQuota>(quotaKind(), {
     apiVersion: 'v1',
@@ -52,10 +52,10 @@ t.test('a new quota counts existing objects, and subtracts finished and deleted 
     return now?.pods === pods && now['requests.cpu'] === cpu;
   };
   await cluster.until('counted', isUsed('3', '1750m'), 10_000);
-  await t.rejects(cluster.create(podKind, pod('more', '100m')), /exceeded quota: team, requested: pods=1/);
+  await t.rejects(cluster.create(podKind, makePod('more', '100m')), /exceeded quota: team, requested: pods=1/);
   await cluster.delete(podKind, 'goes');
   await cluster.until('given back', isUsed('2', '750m'), 10_000);
-  await cluster.create(podKind, pod('more', '100m'));
+  await cluster.create(podKind, makePod('more', '100m'));
   await cluster.until('ended', isUsed('2', '600m'), 120_000);
   t.strictSame(cluster.errors, []);
 });

@@ -32,7 +32,7 @@ for (const [kind, controller, availableField] of [
   const owner = ownerWith();
   const start = (initialOwner = owner) =>
     new Scene(controller, initialOwner, head('Node', 'a'), ...revisionsOf(owner, 'new'));
-  const pod = (name: string, node = 'a') =>
+  const makePod = (name: string, node = 'a') =>
     podInState('Ready', name, { ...ownedBy(owner), ...ofRevision('new') }, node);
 
   t.test(`${kind}: a pod that the watch does not report is created again only after 30 s`, async (t) => {
@@ -48,7 +48,7 @@ for (const [kind, controller, availableField] of [
   t.test(`${kind}: refused creations and deletions are reported and retried`, async (t) => {
     for (const [pods, write, reason] of [
       [[], 'POST pods', /^FailedCreate/],
-      [[pod('web-0'), pod('web-1')], 'DELETE pods', /^FailedDelete/],
+      [[makePod('web-0'), makePod('web-1')], 'DELETE pods', /^FailedDelete/],
     ] as const) {
       const eager = { ...owner, spec: { ...owner.spec, minReadySeconds: 0 } };
       const scene = start(eager).put(...pods);
@@ -66,7 +66,7 @@ for (const [kind, controller, availableField] of [
 
   if (availableField !== undefined)
     t.test(`${kind}: the status is written only if it changes, as after minReadySeconds`, async (t) => {
-      const scene = start().put(pod('web-0'));
+      const scene = start().put(makePod('web-0'));
       await scene.run();
       t.hasStrict(scene.status, { observedGeneration: 1, [availableField]: 0 });
       await scene.put({ ...owner, status: scene.status }).run(4_900);

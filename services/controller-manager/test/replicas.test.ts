@@ -33,13 +33,13 @@ t.test('a ReplicaSet creates its pods once, counts them, and reports them in its
   t.match(status, { replicas: 3, readyReplicas: 3, fullyLabeledReplicas: 3, observedGeneration: 1 });
   const uids = new Set(cluster.podHistory.map((pod) => pod.metadata.uid));
   t.equal(uids.size, 3, 'nothing was made twice');
-  const [pod] = await cluster.pods();
+  const [pod] = await cluster.listPods();
   t.match(pod?.metadata.ownerReferences, [
     { kind: 'ReplicaSet', name: 'web', controller: true, blockOwnerDeletion: true },
   ]);
   t.match((await cluster.events('SuccessfulCreate'))[0], /^SuccessfulCreate: Created pod: web-/);
   await cluster.patch(replicaSetKind, 'web', { spec: { replicas: 1 } });
-  await cluster.until('1 left', async () => (await cluster.pods()).length === 1);
+  await cluster.until('1 left', async () => (await cluster.listPods()).length === 1);
   t.match((await cluster.events('SuccessfulDelete'))[0], /^SuccessfulDelete: Deleted pod: web-/);
   t.strictSame(cluster.errors, []);
 });
@@ -48,14 +48,14 @@ t.test('matching pods are adopted; pods that no longer match are released and re
   const cluster = await start(t);
   await cluster.create(podKind, barePod('orphan'));
   await cluster.create(replicaSetKind, set('web', 2));
-  await cluster.until('2 pods', async () => (await cluster.pods()).length === 2);
+  await cluster.until('2 pods', async () => (await cluster.listPods()).length === 2);
   const adopted = await cluster.get<Pod>(podKind, 'orphan');
   t.match(adopted.metadata.ownerReferences, [{ kind: 'ReplicaSet', name: 'web', controller: true }]);
   await cluster.patch(podKind, 'orphan', { metadata: { labels: { app: 'debug' } } });
-  await cluster.until('a third pod', async () => (await cluster.pods()).length === 3);
+  await cluster.until('a third pod', async () => (await cluster.listPods()).length === 3);
   await cluster.advance(1_000);
   t.strictSame((await cluster.get<Pod>(podKind, 'orphan')).metadata.ownerReferences ?? [], []);
-  t.equal((await cluster.pods()).length, 3);
+  t.equal((await cluster.listPods()).length, 3);
 });
 
 t.test('a failed pod is replaced; pods of other owners are ignored', async (t) => {
@@ -63,10 +63,10 @@ t.test('a failed pod is replaced; pods of other owners are ignored', async (t) =
   const other = { apiVersion: 'apps/v1', kind: 'DaemonSet', name: 'd', uid: 'u', controller: true };
   await cluster.create(podKind, barePod('theirs', { ownerReferences: [other] }));
   await cluster.create(replicaSetKind, set('web', 1));
-  await cluster.until('made', async () => (await cluster.pods()).length === 2);
-  const ownedPod = (await cluster.pods()).find(({ metadata }) => metadata.name !== 'theirs');
+  await cluster.until('made', async () => (await cluster.listPods()).length === 2);
+  const ownedPod = (await cluster.listPods()).find(({ metadata }) => metadata.name !== 'theirs');
   await cluster.patch(podKind, ownedPod?.metadata.name ?? '', { status: { phase: 'Failed' } }, 'status');
-  await cluster.until('replaced', async () => (await cluster.pods()).length === 3);
+  await cluster.until('replaced', async () => (await cluster.listPods()).length === 3);
   t.match((await cluster.get<Pod>(podKind, 'theirs')).metadata.ownerReferences, [{ uid: 'u' }]);
 });
 
@@ -89,7 +89,7 @@ t.test('failed pod creation sets ReplicaFailure, records an Event and backs off'
   t.ok(attempts < 30, `${attempts} attempts, not 100 each time`);
   t.match((await cluster.events('FailedCreate'))[0], /^FailedCreate: Error creating: pods "web-1" is/);
   isQuotaFull = false;
-  await cluster.until('all made', async () => (await cluster.pods()).length === 100);
+  await cluster.until('all made', async () => (await cluster.listPods()).length === 100);
   await cluster.until('the condition is gone', async () => (await conditions()) === undefined);
 });
 
@@ -119,7 +119,7 @@ t.test('a ReplicationController works like a ReplicaSet, with a simple selector'
     return status?.readyReplicas === 2;
   });
   t.match(
-    (await cluster.pods()).map(({ metadata }) => metadata.ownerReferences?.[0]?.kind),
+    (await cluster.listPods()).map(({ metadata }) => metadata.ownerReferences?.[0]?.kind),
     ['ReplicationController', 'ReplicationController'],
   );
   t.strictSame(cluster.errors, []);

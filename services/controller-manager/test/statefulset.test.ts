@@ -43,7 +43,7 @@ const start = (
     script,
   });
 const status = async (cluster: TestCluster) => (await cluster.get<StatefulSet>(statefulSetKind, 'db')).status;
-const listPodNames = async (cluster: TestCluster) => (await cluster.pods()).map((pod) => pod.metadata.name);
+const listPodNames = async (cluster: TestCluster) => (await cluster.listPods()).map((pod) => pod.metadata.name);
 
 t.test('OrderedReady starts pods one after the other, and removes the last one first', async (t) => {
   const cluster = await start(t);
@@ -53,7 +53,7 @@ t.test('OrderedReady starts pods one after the other, and removes the last one f
   await cluster.until('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
   const creationOrder = [...new Set(cluster.podHistory.map((pod) => pod.metadata.name))];
   t.strictSame(creationOrder, ['db-0', 'db-1', 'db-2']);
-  const [firstPod] = await cluster.pods();
+  const [firstPod] = await cluster.listPods();
   t.match(firstPod?.spec, { hostname: 'db-0', subdomain: 'db' });
   t.match(firstPod?.metadata.labels, {
     'statefulset.kubernetes.io/pod-name': 'db-0',
@@ -94,7 +94,7 @@ t.test('a failed or deleted pod is recreated with the same name', async (t) => {
   const before = await cluster.get<Pod>(podKind, 'db-0');
   await cluster.patch(podKind, 'db-0', { status: { phase: 'Failed', conditions: [] } }, 'status');
   await cluster.until('another db-0', async () => {
-    const now = (await cluster.pods())[0];
+    const now = (await cluster.listPods())[0];
     return now?.metadata.uid !== before.metadata.uid && now?.metadata.name === 'db-0';
   });
   t.match(await cluster.events('SuccessfulDelete'), [
@@ -112,13 +112,13 @@ t.test('a rolling update goes from the highest ordinal to the partition', async 
   await cluster.patch(statefulSetKind, 'db', withImage('node:2'));
   await cluster.until('db-2 is new', async () => (await status(cluster))?.updatedReplicas === 1);
   await cluster.advance(20_000);
-  t.strictSame((await cluster.pods()).map(image), ['node:1', 'node:1', 'node:2']);
+  t.strictSame((await cluster.listPods()).map(image), ['node:1', 'node:1', 'node:2']);
   const held = await status(cluster);
   t.not(held?.currentRevision, held?.updateRevision);
   // A deleted pod below the partition is recreated with its old revision.
   await cluster.delete(podKind, 'db-0');
   await cluster.until('db-0 again', async () => (await status(cluster))?.readyReplicas === 3);
-  t.strictSame((await cluster.pods()).map(image), ['node:1', 'node:1', 'node:2']);
+  t.strictSame((await cluster.listPods()).map(image), ['node:1', 'node:1', 'node:2']);
   await cluster.patch(statefulSetKind, 'db', {
     spec: { updateStrategy: { rollingUpdate: { partition: 0 } } },
   });
@@ -150,7 +150,7 @@ t.test('a rolling update completes although its pods disappear immediately', asy
     await cluster.until('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
     await cluster.patch(statefulSetKind, 'db', withImage('node:2'));
     await cluster.advance(30_000);
-    t.strictSame((await cluster.pods()).map(image), images, `partition ${partition} from ${ordinals.start}`);
+    t.strictSame((await cluster.listPods()).map(image), images, `partition ${partition} from ${ordinals.start}`);
     const deleted = (await cluster.events('SuccessfulDelete')).length;
     t.equal(deleted, images.filter((name) => name === 'node:2').length, 'each pod is deleted once');
   }
@@ -165,7 +165,7 @@ t.test('returning to an old template reuses its revision with a new number', asy
     await cluster.until(`${name} runs`, async () => {
       const now = await status(cluster);
       return (
-        image((await cluster.pods())[0] ?? { apiVersion: '', kind: '', metadata: { name: '' } }) === name &&
+        image((await cluster.listPods())[0] ?? { apiVersion: '', kind: '', metadata: { name: '' } }) === name &&
         now?.currentRevision === now?.updateRevision
       );
     });
@@ -185,7 +185,7 @@ t.test('a rolling update stops at a pod that does not become ready', async (t) =
   await cluster.until('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
   await cluster.patch(statefulSetKind, 'db', withImage('bad'));
   await cluster.advance(60_000);
-  t.strictSame((await cluster.pods()).map(image), ['node:1', 'node:1', 'bad']);
+  t.strictSame((await cluster.listPods()).map(image), ['node:1', 'node:1', 'bad']);
 });
 
 t.test('OnDelete updates only pods that the user deletes', async (t) => {
@@ -194,10 +194,10 @@ t.test('OnDelete updates only pods that the user deletes', async (t) => {
   await cluster.until('2 ready', async () => (await status(cluster))?.readyReplicas === 2);
   await cluster.patch(statefulSetKind, 'db', withImage('node:2'));
   await cluster.advance(10_000);
-  t.strictSame((await cluster.pods()).map(image), ['node:1', 'node:1']);
+  t.strictSame((await cluster.listPods()).map(image), ['node:1', 'node:1']);
   await cluster.delete(podKind, 'db-0');
   await cluster.until('db-0 again', async () => (await status(cluster))?.updatedReplicas === 1);
-  t.strictSame((await cluster.pods()).map(image), ['node:2', 'node:1']);
+  t.strictSame((await cluster.listPods()).map(image), ['node:2', 'node:1']);
 });
 
 t.test('each pod gets a PVC, which is retained or deleted according to the retention policy', async (t) => {
@@ -213,7 +213,7 @@ t.test('each pod gets a PVC, which is retained or deleted according to the reten
       .map((claim) => claim.metadata.name)
       .sort();
   t.strictSame(await claims(), ['data-db-0', 'data-db-1']);
-  t.match((await cluster.pods())[0]?.spec?.volumes, [
+  t.match((await cluster.listPods())[0]?.spec?.volumes, [
     { name: 'data', persistentVolumeClaim: { claimName: 'data-db-0' } },
   ]);
   t.match(
@@ -223,7 +223,7 @@ t.test('each pod gets a PVC, which is retained or deleted according to the reten
   await cluster.patch(statefulSetKind, 'db', { spec: { replicas: 1 } });
   await cluster.until('its claim goes with the pod', async () => (await claims()).length === 1);
   await cluster.delete(statefulSetKind, 'db', { propagationPolicy: 'Foreground' });
-  await cluster.until('the set is gone', async () => (await cluster.pods()).length === 0);
+  await cluster.until('the set is gone', async () => (await cluster.listPods()).length === 0);
   await cluster.advance(10_000);
   t.strictSame(await claims(), ['data-db-0'], 'whenDeleted: Retain');
   t.strictSame(cluster.errors, []);
@@ -334,7 +334,7 @@ t.test('a rolling update without a partition replaces each pod once', async (t) 
   await cluster.patch(statefulSetKind, 'db', withImage('node:2'));
   await cluster.advance(10_000);
   t.strictSame((await cluster.get<StatefulSet>(statefulSetKind, 'db')).spec?.updateStrategy, updateStrategy);
-  t.strictSame((await cluster.pods()).map(image), ['node:2', 'node:2', 'node:2']);
+  t.strictSame((await cluster.listPods()).map(image), ['node:2', 'node:2', 'node:2']);
   t.equal(new Set(cluster.podHistory.map(({ metadata }) => metadata.uid)).size, 6);
   t.equal(cluster.podHistory[0]?.metadata.generateName, 'db-');
 });

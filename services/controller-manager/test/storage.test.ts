@@ -210,7 +210,7 @@ t.test('a PVC is not deleted before the pod that uses it', async (t) => {
   };
   await cluster.create(podKind, pod);
   await cluster.until('bound', async () => (await phase(cluster)) === 'Bound');
-  await cluster.until('it runs', async () => (await cluster.pods())[0]?.status?.phase === 'Running');
+  await cluster.until('it runs', async () => (await cluster.listPods())[0]?.status?.phase === 'Running');
   t.strictSame((await claimOf(cluster)).metadata.finalizers, ['kubernetes.io/pvc-protection']);
   await cluster.delete(persistentVolumeClaimKind, 'c');
   await cluster.advance(10_000);

@@ -3,7 +3,7 @@ import t from 'tap';
 import { surplusPods } from '../src/controllers/nodes/terminated-pods.js';
 import { TestCluster } from './harness.js';
 
-const pod = (name: string, second: number, phase: string, reason?: string): Pod => ({
+const makePod = (name: string, second: number, phase: string, reason?: string): Pod => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name, namespace: 'default', creationTimestamp: `2026-01-01T00:00:0${second}Z` },
@@ -13,12 +13,12 @@ const pod = (name: string, second: number, phase: string, reason?: string): Pod 
 
 t.test('terminated pods are deleted in order: evicted, then oldest; running ones stay', async (t) => {
   const pods = [
-    pod('old', 1, 'Succeeded'),
-    pod('runs', 0, 'Running'),
-    pod('new', 5, 'Failed'),
-    pod('evicted', 4, 'Failed', 'Evicted'),
-    pod('waits', 0, 'Pending'),
-    pod('middle', 3, 'Succeeded'),
+    makePod('old', 1, 'Succeeded'),
+    makePod('runs', 0, 'Running'),
+    makePod('new', 5, 'Failed'),
+    makePod('evicted', 4, 'Failed', 'Evicted'),
+    makePod('waits', 0, 'Pending'),
+    makePod('middle', 3, 'Succeeded'),
   ];
   const surplusNamesFor = (retained: number) => surplusPods(pods, retained).map(({ metadata }) => metadata.name);
   t.strictSame(surplusNamesFor(3), ['evicted']);

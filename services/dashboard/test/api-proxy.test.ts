@@ -114,18 +114,18 @@ t.test('the proxy picks up changes to the list of apiservers', async (t) => {
 
 t.test('cookie, HSTS and Clear-Site-Data headers are removed from proxied responses', async (t) => {
   const tls = await certificate();
-  const pod = createSecureServer({ cert: tls.certPem, key: tls.keyPem }, (_request, response) => {
+  const upstreamServer = createSecureServer({ cert: tls.certPem, key: tls.keyPem }, (_request, response) => {
     response.setHeader('set-cookie', ['a=1', 'b=2']).setHeader('clear-site-data', '"*"');
     response.setHeader('strict-transport-security', 'max-age=1000').setHeader('x-other', 'yes').end('page');
   });
   const { log } = silentTelemetry(world, 'dashboard', 'dashboard-0');
-  const proxy = createApiProxy({ apiservers: [await listen(pod)], tls, log });
+  const proxy = createApiProxy({ apiservers: [await listen(upstreamServer)], tls, log });
   const proxyServer = createServer((request, response) =>
     proxy.serve(request, response, request.url ?? '', visitor),
   );
   t.teardown(() => {
     proxy.close();
-    for (const server of [pod, proxyServer]) server.close().closeAllConnections();
+    for (const server of [upstreamServer, proxyServer]) server.close().closeAllConnections();
   });
   const { port } = await listen(proxyServer);
   const response = await fetch(`http://${host}:${port}/`);

@@ -31,7 +31,7 @@ const frame = { width: 1_136, height: 576 };
 /** Builds the Services app0, app1 and so on, each with `replicas` pods spread over three nodes. */
 function applicationOf(services: number, replicas: number): Application {
   const apps = Array.from({ length: services }, (_, index) => `app${index}`);
-  const pod = (app: string, index: number) => {
+  const buildPod = (app: string, index: number) => {
     const metadata = { namespace: 'default', name: `${app}-${index}`, labels: { app } };
     const spec = { nodeName: `node-${(index % 3) + 1}`, containers: [{ name: 'main' }] };
     return podCell({ apiVersion: 'v1', kind: 'Pod', metadata, spec }, 'Running');
@@ -39,7 +39,7 @@ function applicationOf(services: number, replicas: number): Application {
   return {
     ingresses: [],
     services: apps.map((app) => ({ key: `default/${app}`, namespace: 'default', selector: [['app', app]] })),
-    pods: apps.flatMap((app) => Array.from({ length: replicas }, (_, index) => pod(app, index))),
+    pods: apps.flatMap((app) => Array.from({ length: replicas }, (_, index) => buildPod(app, index))),
   };
 }
 

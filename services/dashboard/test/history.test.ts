@@ -69,7 +69,7 @@ t.test('revisions are compared using etcd, or the history service after compacti
 });
 
 t.test('last known objects have the columns and selectors of the API', async (t) => {
-  const pod = (name: string) => ({
+  const buildPod = (name: string) => ({
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name, namespace: 'shop', labels: { app: name } },
@@ -77,7 +77,7 @@ t.test('last known objects have the columns and selectors of the API', async (t)
     status: { phase: 'Running' },
   });
   const { sources, requests } = open(t, {
-    objects: { items: [pod('db'), pod('web')], asOfMs: 7, isComplete: true },
+    objects: { items: [buildPod('db'), buildPod('web')], asOfMs: 7, isComplete: true },
   });
   const read = (more: object) =>
     handleLastKnown(sources.query, 'table', { path: '/api/v1/namespaces/shop/pods', ...more });

@@ -13,7 +13,7 @@ import {
   statefulSetWorkload,
 } from '../page/src/objects/model/workloads.js';
 
-const pod = (more: { metadata?: object; spec?: Partial<Pod['spec']>; status?: Pod['status'] } = {}): Pod => ({
+const buildPod = (more: { metadata?: object; spec?: Partial<Pod['spec']>; status?: Pod['status'] } = {}): Pod => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name: 'p', namespace: 'n', uid: 'u', ...more.metadata },
@@ -24,15 +24,15 @@ const pod = (more: { metadata?: object; spec?: Partial<Pod['spec']>; status?: Po
 t.test('the colour of a pod shows its most important problem', async (t) => {
   const ready = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
   const cases: [Pod, string, string][] = [
-    [pod({ status: ready }), 'Running', 'ready'],
-    [pod({ status: { phase: 'Running' } }), 'Running', 'starting'],
-    [pod({ spec: { nodeName: '' } }), 'Pending', 'pending'],
-    [pod({ status: { phase: 'Pending' } }), 'ContainerCreating', 'starting'],
-    [pod({ status: { phase: 'Running' } }), 'CrashLoopBackOff', 'failed'],
-    [pod({ status: { phase: 'Pending' } }), 'ErrImagePull', 'failed'],
-    [pod({ status: { phase: 'Failed' } }), 'Evicted', 'failed'],
-    [pod({ status: { phase: 'Succeeded' } }), 'Completed', 'done'],
-    [pod({ status: ready, metadata: { deletionTimestamp: 'now' } }), 'Terminating', 'deleting'],
+    [buildPod({ status: ready }), 'Running', 'ready'],
+    [buildPod({ status: { phase: 'Running' } }), 'Running', 'starting'],
+    [buildPod({ spec: { nodeName: '' } }), 'Pending', 'pending'],
+    [buildPod({ status: { phase: 'Pending' } }), 'ContainerCreating', 'starting'],
+    [buildPod({ status: { phase: 'Running' } }), 'CrashLoopBackOff', 'failed'],
+    [buildPod({ status: { phase: 'Pending' } }), 'ErrImagePull', 'failed'],
+    [buildPod({ status: { phase: 'Failed' } }), 'Evicted', 'failed'],
+    [buildPod({ status: { phase: 'Succeeded' } }), 'Completed', 'done'],
+    [buildPod({ status: ready, metadata: { deletionTimestamp: 'now' } }), 'Terminating', 'deleting'],
   ];
   for (const [of, status, tone] of cases) t.equal(podTone(of, status), tone, status);
 });
@@ -43,7 +43,7 @@ t.test('pod requests: containers and sidecars, or the largest init container, pl
     resources: { requests: { cpu, memory } },
     ...more,
   });
-  const withRequests = pod({
+  const withRequests = buildPod({
     spec: {
       containers: [container('100m', '64Mi'), container('0.4', '64Mi')],
       initContainers: [container('50m', '32Mi', { restartPolicy: 'Always' }), container('1', '1Mi')],
@@ -162,7 +162,7 @@ t.test('revisions are shown side by side with their pods', async (t) => {
   });
   const ofSet = (name: string, owner: string) =>
     podCell(
-      pod({
+      buildPod({
         metadata: {
           name,
           ownerReferences: [{ apiVersion: '', kind: '', name: owner, uid: owner, controller: true }],
@@ -222,7 +222,7 @@ t.test('the load of a node is the requests of its pods, except finished ones', a
   };
   const withRequests = (status: Pod['status'], cpu: string) =>
     podCell(
-      pod({
+      buildPod({
         spec: { containers: [{ name: 'c', resources: { requests: { cpu } } }] },
         ...(status === undefined ? {} : { status }),
       }),

@@ -134,7 +134,7 @@ t.test("a card shows its component's status, and a stale leader is not shown as 
   t.match(cardOf('scheduler-2', hosted, []), { words: 'standby · kube-scheduler' });
 });
 
-function pod(name: string, nodeName: string, more: { uid?: string; deleted?: true } = {}): PodCell {
+function buildPod(name: string, nodeName: string, more: { uid?: string; deleted?: true } = {}): PodCell {
   const owner = `${name.split('-')[0]}-5d8f`;
   const metadata = {
     name,
@@ -153,28 +153,28 @@ t.test('a replacement pod is reported as a move from the lost pod once it is sch
   const moves = new PodMoves();
   const movesAt = (nowMs: number, ...pods: PodCell[]) =>
     moves.look(pods, nowMs).map(({ from, to }) => `${from.uid} > ${to.uid}`);
-  const lost = pod('web-a', 'node-1', { deleted: true });
-  t.strictSame(movesAt(0, pod('web-a', 'node-1'), pod('db-0', 'node-1')), []);
-  t.strictSame(movesAt(1, lost, pod('db-0', 'node-1'), pod('web-b', ''), pod('api-a', 'node-2')), []);
-  const web = [lost, pod('web-b', 'node-2'), pod('web-c', 'node-2')];
+  const lost = buildPod('web-a', 'node-1', { deleted: true });
+  t.strictSame(movesAt(0, buildPod('web-a', 'node-1'), buildPod('db-0', 'node-1')), []);
+  t.strictSame(movesAt(1, lost, buildPod('db-0', 'node-1'), buildPod('web-b', ''), buildPod('api-a', 'node-2')), []);
+  const web = [lost, buildPod('web-b', 'node-2'), buildPod('web-c', 'node-2')];
   t.strictSame(
-    movesAt(60_000, ...web, pod('db-0', 'node-1')),
+    movesAt(60_000, ...web, buildPod('db-0', 'node-1')),
     ['web-a > web-b'],
     'web-c is an additional pod',
   );
-  const db = pod('db-0', 'node-2', { uid: 'second' });
+  const db = buildPod('db-0', 'node-2', { uid: 'second' });
   t.strictSame(movesAt(60_001, ...web, db), ['db-0 > second']);
   t.strictSame(movesAt(60_002, db), []);
-  t.strictSame(movesAt(120_000, db, pod('web-d', 'node-1')), [], 'scaled up long after it was scaled down');
+  t.strictSame(movesAt(120_000, db, buildPod('web-d', 'node-1')), [], 'scaled up long after it was scaled down');
 });
 
 t.test('scaling to zero and back is not a pod move, but is reported as a Service outage', async (t) => {
   const moves = new PodMoves();
-  const originalPod = pod('web-a', 'node-1');
+  const originalPod = buildPod('web-a', 'node-1');
   const scaledTo = (desired: number, ...pods: PodCell[]) =>
     moves.look(pods, 0, [{ uid: originalPod.owner, desired }]).length;
-  t.strictSame([scaledTo(1, originalPod), scaledTo(0), scaledTo(1, pod('web-b', 'node-2'))], [0, 0, 0]);
-  t.equal(scaledTo(1, pod('web-c', 'node-1')), 1, 'a lost pod is replaced');
+  t.strictSame([scaledTo(1, originalPod), scaledTo(0), scaledTo(1, buildPod('web-b', 'node-2'))], [0, 0, 0]);
+  t.equal(scaledTo(1, buildPod('web-c', 'node-1')), 1, 'a lost pod is replaced');
   const activity = new ActivityLog();
   for (const [index, serves] of [false, true, false, true].entries())
     activity.services(new Map([['a/web', serves]]), index * 2_500);

@@ -5,9 +5,9 @@ import { valueAt } from '@kubelab/world/helpers';
 import t from 'tap';
 import { runner, simulatedHistory, tlsOf } from './simulated.js';
 
-const pods = { group: '', resource: 'pods' };
+const podResource = { group: '', resource: 'pods' };
 
-const pod = (name: string, namespace = 'shop', spec: object = {}): KubeObject => ({
+const createPod = (name: string, namespace = 'shop', spec: object = {}): KubeObject => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name, namespace, resourceVersion: '5' },
@@ -37,7 +37,7 @@ t.test('the last known objects combine the last list with the changes recorded a
   const { clock, timers } = history.simulation.world('test');
   const containers = [{ name: 'db', env: [{ name: 'PASSWORD', value: 'Zebra4' }] }];
   const paths: unknown[] = [];
-  const listed = [pod('old', 'shop', { containers }), pod('edited'), pod('deleted'), pod('far', 'other')];
+  const listed = [createPod('old', 'shop', { containers }), createPod('edited'), createPod('deleted'), createPod('far', 'other')];
   const { journal } = await run(history.startSource('apiserver-0', [apiWith(listed, paths)]));
   const { running } = await run(history.startHistory());
   await run(timers.sleep(10_000));
@@ -52,17 +52,17 @@ t.test('the last known objects combine the last list with the changes recorded a
     ['new', 'created', 14],
     ['old', 'updated', 4],
   ] as const) {
-    const change = { ...pods, namespace: 'shop', name, type, revision, timeMs: clock.nowMs() };
-    journal.add('changes', JSON.stringify({ ...change, object: pod(name) }));
+    const change = { ...podResource, namespace: 'shop', name, type, revision, timeMs: clock.nowMs() };
+    journal.add('changes', JSON.stringify({ ...change, object: createPod(name) }));
   }
   await run(timers.sleep(1_000));
-  await t.rejects(run(history.queryHistory('objects', pods, tlsOf('ann'))), { code: 'permissionDenied' });
+  await t.rejects(run(history.queryHistory('objects', podResource, tlsOf('ann'))), { code: 'permissionDenied' });
   const killedMs = clock.nowMs();
   history.simulation.crash('apiserver-0');
   await run(timers.sleep(60_000));
 
   const list = () =>
-    run(history.queryHistory<LastKnownObjects<KubeObject>>('objects', { ...pods, namespace: 'shop' }));
+    run(history.queryHistory<LastKnownObjects<KubeObject>>('objects', { ...podResource, namespace: 'shop' }));
   const versions = ({ items }: LastKnownObjects<KubeObject>) =>
     items.map(({ metadata }) => `${metadata.name} ${metadata.resourceVersion}`);
   const lastKnownPods = await list();
@@ -70,7 +70,7 @@ t.test('the last known objects combine the last list with the changes recorded a
   t.equal(lastKnownPods.isComplete, true);
   t.notMatch(JSON.stringify(lastKnownPods), 'Zebra4', 'snapshots have no credentials');
   t.ok(Math.abs(killedMs - (lastKnownPods.asOfMs ?? 0)) < 3_000, 'the age counts from the loss of the apiserver');
-  await t.rejects(run(history.queryHistory('objects', pods, tlsOf('ann'))), { code: 'unavailable' });
+  await t.rejects(run(history.queryHistory('objects', podResource, tlsOf('ann'))), { code: 'unavailable' });
 
   await run(running.stop());
   await run(history.startHistory());

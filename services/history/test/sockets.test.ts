@@ -72,6 +72,6 @@ t.test('a pod on an unresponsive node has no current sockets, but is still named
   const pods = [{ pod: 'shop/db-0', uid: 'd', addresses: [primary], listening: [], flows: [] }];
   sockets.add({ node: 'node-1', timeMs: Date.now() - 60_000, periodMs: 2_000, pods });
   sockets.add(sample({ peerAddress: primary }, Date.now()));
-  t.equal(sockets.pod('shop/db-0'), undefined);
-  t.equal(sockets.pod('shop/client')?.flows[0]?.peerPod, 'shop/db-0');
+  t.equal(sockets.findPod('shop/db-0'), undefined);
+  t.equal(sockets.findPod('shop/client')?.flows[0]?.peerPod, 'shop/db-0');
 });

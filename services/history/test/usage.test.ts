@@ -82,7 +82,7 @@ async function openRecorder(bytesMax = 64 * 2 ** 20) {
   };
 }
 
-const pod = (name: string, values: Measurement['values'], namespace = 'shop'): Measurement => ({
+const podMeasurement = (name: string, values: Measurement['values'], namespace = 'shop'): Measurement => ({
   name,
   namespace,
   workload: name.startsWith('web') ? 'Deployment/web' : '',
@@ -95,8 +95,8 @@ const present = (curve: readonly (number | null)[] = []) => curve.filter((value)
 t.test('queries filter and sum pods, and return null for times without samples', async (t) => {
   const { add, queryHistory } = await openRecorder();
   for (const atMs of [0, 10_000, 40_000]) {
-    await add(atMs, [pod('web-1', { cpu: 1 }), pod('db', { cpu: 4 }), pod('other', { cpu: 8 }, 'lab')]);
-    await add(atMs, [pod('web-2', { cpu: 2 })], 'node-2');
+    await add(atMs, [podMeasurement('web-1', { cpu: 1 }), podMeasurement('db', { cpu: 4 }), podMeasurement('other', { cpu: 8 }, 'lab')]);
+    await add(atMs, [podMeasurement('web-2', { cpu: 2 })], 'node-2');
   }
   const line = (value: number) => [value, value, null, null, value];
   t.strictSame(curves(await queryHistory({ node: 'node-2' })), { 'web-2': line(2) });
@@ -117,11 +117,11 @@ t.test('downsampling counts each sample once, even with late samples and a resta
   const { add, queryHistory, restart, startMs } = await openRecorder();
   for (let atMs = 0; atMs < 25 * minuteMs; atMs += 10_000) {
     // One pod replaces the other in the middle of a step.
-    await add(atMs, [pod(atMs < 330_000 ? 'web-1' : 'web-2', { cpu: 2, restarts: 1 })]);
+    await add(atMs, [podMeasurement(atMs < 330_000 ? 'web-1' : 'web-2', { cpu: 2, restarts: 1 })]);
     if (atMs === 12 * minuteMs) await restart();
   }
   for (let atMs = 0; atMs < 10 * minuteMs; atMs += 10_000)
-    await add(atMs, [pod('web-3', { cpu: 1, restarts: 1 })], 'node-2');
+    await add(atMs, [podMeasurement('web-3', { cpu: 1, restarts: 1 })], 'node-2');
   // Each of the 210 samples above has one restart, so the total must be 210 at every resolution.
   const check = async (lengthMs: number, stepMs: number) => {
     const response = await queryHistory({ by: 'workload', untilMs: startMs + lengthMs });
@@ -144,9 +144,9 @@ t.test('downsampling counts each sample once, even with late samples and a resta
 
 t.test('if the raw samples are lost, queries fall back to the summaries', async (t) => {
   const { add, queryHistory, restart } = await openRecorder();
-  for (const minute of [0, 1, 2, 3]) await add(minute * minuteMs, [pod('db', { cpu: 1 })]);
+  for (const minute of [0, 1, 2, 3]) await add(minute * minuteMs, [podMeasurement('db', { cpu: 1 })]);
   await restart('/data/usage');
-  for (const minute of [4, 5, 6]) await add(minute * minuteMs, [pod('db', { cpu: 2 })]);
+  for (const minute of [4, 5, 6]) await add(minute * minuteMs, [podMeasurement('db', { cpu: 2 })]);
   t.strictSame(curves(await queryHistory({})), { db: [1, 1, 1, null, 2, 2, 2] });
 });
 
@@ -159,7 +159,7 @@ t.test('with 200 pods, the default size keeps samples for a day and summaries fo
   for (let atMs = 0; atMs <= 10 * minuteMs; atMs += 10_000)
     await add(
       atMs,
-      podNames.map((name) => pod(name, { restarts: 0, pods: 1, ...values() })),
+      podNames.map((name) => podMeasurement(name, { restarts: 0, pods: 1, ...values() })),
     );
   // The samples cover a sixth of an hour. Extrapolate how many hours each part can hold.
   const hours = Object.fromEntries(parts().map(({ name, bytes, bytesMax }) => [name, bytesMax / bytes / 6]));

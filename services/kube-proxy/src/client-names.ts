@@ -61,7 +61,7 @@ export class ClientNames {
     const ends = { client: parseSocket(start.source), service: parseSocket(start.destination) };
     const source = ends.client.address;
     if (loadBalancerIps.includes(source)) return { isRelayed: true };
-    if (![ends.service.address, '127.0.0.1', '::1'].includes(source)) return this.#podAt(source, start);
+    if (![ends.service.address, '127.0.0.1', '::1'].includes(source)) return this.#identifyByAddress(source, start);
     // Searches are rate-limited, so connections that enter the cluster from outside are skipped.
     const isExternalEntry =
       ends.service.address === '127.0.0.1' || start.service.startsWith(`${systemServices.ingress}:`);
@@ -70,10 +70,10 @@ export class ClientNames {
     if (world.clock.monotonicMs() < this.#nextSearchMs || !podsAreProcesses()) return {};
     const search = this.#processAddress(ends);
     onSearch(search);
-    return search.then((address) => this.#podAt(address, start));
+    return search.then((address) => this.#identifyByAddress(address, start));
   };
 
-  #podAt(address: string | undefined, start: HopStart): HopClient | Promise<HopClient> {
+  #identifyByAddress(address: string | undefined, start: HopStart): HopClient | Promise<HopClient> {
     const { world, ownPodAt } = this.#options;
     if (!address) return {};
     const clientPod = ownPodAt(address) ?? this.#otherPodAt(address);

@@ -258,14 +258,14 @@ t.test(
   async (t) => {
     const { proxy } = startProxy(t);
     const port = await freePort();
-    const pod = '127.96.7.8';
-    const spec = { ...listener(port, [{ host: pod, port, name: 'pod' }]), afterBackend: true };
+    const podIp = '127.96.7.8';
+    const spec = { ...listener(port, [{ host: podIp, port, name: 'pod' }]), afterBackend: true };
     proxy.apply([spec]);
     await proxy.settled();
     t.strictSame(proxy.bound(), []);
     const program = createServer((socket) => socket.end('pod\n'));
     t.teardown(() => program.close());
-    await listen(program, pod, port);
+    await listen(program, podIp, port);
     while (proxy.bound().length === 0) await world.timers.sleep(20);
     t.equal(await backendNameAt(port), 'pod');
   },

@@ -11,7 +11,7 @@ const table = 'ip kubelab_test';
  * Returns a pod whose app label is the first part of its name. Addresses below 100 are on the local node-1,
  * and the rest are on node-2.
  */
-const pod = (name: string, number: number): Pod => ({
+const createPod = (name: string, number: number): Pod => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name, namespace: 'default', labels: { app: name.split('-')[0] ?? '' } },
@@ -44,9 +44,9 @@ function rules(
 }
 
 t.test('a new pod changes elements of sets, but no rules', async (t) => {
-  const before = [pod('db-0', 2), pod('web-0', 3), pod('web-1', 104)];
+  const before = [createPod('db-0', 2), createPod('web-0', 3), createPod('web-1', 104)];
   const old = rules([fromWeb], before);
-  const next = rules([fromWeb], [...before, pod('db-1', 4), pod('web-2', 105)]);
+  const next = rules([fromWeb], [...before, createPod('db-1', 4), createPod('web-2', 105)]);
   const [chain = ''] = [...old.chains.keys()].filter((name) => name !== 'forward');
   const [set = ''] = [...old.sets.keys()].filter((name) => name.startsWith('p') && name !== 'pods');
   t.strictSame(old.chains.get(chain), [`ip saddr @${set} tcp dport 5432 return`, 'drop']);
@@ -63,7 +63,7 @@ t.test('a new pod changes elements of sets, but no rules', async (t) => {
 });
 
 t.test('a changed policy gets a new chain, and the old one is deleted afterwards', async (t) => {
-  const pods = [pod('db-0', 2), pod('web-0', 3)];
+  const pods = [createPod('db-0', 2), createPod('web-0', 3)];
   const old = rules([fromWeb], pods);
   const next = rules([policy('db', { podSelector: {}, ingress: [] })], pods);
   const { apply, cleanUp } = tableChange(table, old, next);
@@ -76,7 +76,7 @@ t.test('a changed policy gets a new chain, and the old one is deleted afterwards
 });
 
 t.test('connections to pods of other nodes are checked only with checksOtherNodes', async (t) => {
-  const pods = [pod('web-0', 3), pod('db-0', 104)];
+  const pods = [createPod('web-0', 3), createPod('db-0', 104)];
   const table = (checksOtherNodes: boolean) =>
     filterTable({
       index: new PolicyIndex({ policies: [fromWeb], pods, namespaces: [] }),
@@ -93,7 +93,7 @@ t.test('connections to pods of other nodes are checked only with checksOtherNode
 });
 
 t.test('IPv6 packets between pods get the same rules', async (t) => {
-  const dualStackPods = [pod('db-0', 2), pod('web-0', 3), pod('web-1', 104)].map((member): Pod => {
+  const dualStackPods = [createPod('db-0', 2), createPod('web-0', 3), createPod('web-1', 104)].map((member): Pod => {
     const podIP = member.status?.podIP ?? '';
     return {
       ...member,
@@ -129,7 +129,7 @@ t.test('IPv6 packets between pods get the same rules', async (t) => {
 });
 
 t.test('a table whose contents are unknown is deleted and recreated in one transaction', async (t) => {
-  const { apply } = tableChange(table, undefined, rules([fromWeb], [pod('db-0', 2)]));
+  const { apply } = tableChange(table, undefined, rules([fromWeb], [createPod('db-0', 2)]));
   t.match(apply, /^add table ip kubelab_test\ndelete table ip kubelab_test\nadd table ip kubelab_test\n/);
   t.match(apply, /\nadd chain ip kubelab_test forward \{ type filter hook forward /);
 });
@@ -156,7 +156,7 @@ t.test('policies for DNS use port 53, whichever port the servers listen on', asy
       { name: 'dns-tcp', port: 10053, protocol: 'TCP' },
     ],
   };
-  const { sets } = rules([allowDns], [pod('web-0', 3)], [slice]);
+  const { sets } = rules([allowDns], [createPod('web-0', 3)], [slice]);
   const listed = [...sets.values()].filter(({ type }) => type.endsWith('inet_service'));
   t.strictSame(
     listed.map(({ elements }) => [...elements.keys()]),

@@ -206,7 +206,7 @@ t.test('a health check counts the ready endpoints of the node', async (t) => {
 });
 
 t.test('a hostPort forwards to its pod from all node addresses, or only from its hostIP', async (t) => {
-  const pod = (name: string, ports: ContainerPort[], more = {}): Pod => ({
+  const createPod = (name: string, ports: ContainerPort[], more = {}): Pod => ({
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name, namespace: 'default' },
@@ -215,12 +215,12 @@ t.test('a hostPort forwards to its pod from all node addresses, or only from its
   });
   const listeners = hostPortListeners({
     pods: [
-      pod('a', [
+      createPod('a', [
         { containerPort: 80, hostPort: 8080 },
         { containerPort: 53, hostPort: 53, hostIP: '127.32.0.1', protocol: 'UDP' },
         { containerPort: 9 },
       ]),
-      pod('on-the-host', [{ containerPort: 1, hostPort: 1 }], { hostNetwork: true }),
+      createPod('on-the-host', [{ containerPort: 1, hostPort: 1 }], { hostNetwork: true }),
     ],
     hosts: ['127.32.0.1', '127.0.0.1'],
   });

@@ -15,7 +15,7 @@ import { TcpProxy } from '../src/proxy/tcp-proxy.adapter.js';
 const world = createRealWorld({ host: 'kube-proxy-test' });
 const service = '127.96.8.1';
 
-const pod = (name: string, podIP: string): Pod => ({
+const createPod = (name: string, podIP: string): Pod => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name, namespace: 'default', labels: { app: name } },
@@ -32,7 +32,7 @@ const onlyWeb: NetworkPolicy = {
     ingress: [{ from: [{ podSelector: { matchLabels: { app: 'web' } } }] }],
   },
 };
-const pods = [pod('web', '127.64.8.2'), pod('other', '127.64.8.3'), pod('db', '127.64.8.4')];
+const pods = [createPod('web', '127.64.8.2'), createPod('other', '127.64.8.3'), createPod('db', '127.64.8.4')];
 const index = new PolicyIndex({ policies: [onlyWeb], pods, namespaces: [] });
 
 const isPermitted = (...args: Parameters<typeof verdictOn>) => verdictOn(...args)?.allowed ?? true;

@@ -77,21 +77,21 @@ async function killAllPods(
   keepsNetwork: boolean,
 ): Promise<string | undefined> {
   const { disk } = world;
-  const pods = `${options.dataDirectory}/pods`;
-  await markInterrupted(world, pods);
+  const podsDirectory = `${options.dataDirectory}/pods`;
+  await markInterrupted(world, podsDirectory);
   await tearDownNamespaceNode(world, options.dataDirectory, { keepsNetwork });
   const leftoverWarning = await endRemoteNode(world, options.dataDirectory);
-  if (!(await disk.exists(pods))) return leftoverWarning;
+  if (!(await disk.exists(podsDirectory))) return leftoverWarning;
   const device = deviceOf(options.network ?? 'loopback');
   const killed: ProcessReference[] = [];
-  for (const uid of await disk.list(pods)) {
-    const sandbox = await readSandbox<PodSandbox>(world, `${pods}/${uid}`);
+  for (const uid of await disk.list(podsDirectory)) {
+    const sandbox = await readSandbox<PodSandbox>(world, `${podsDirectory}/${uid}`);
     if (sandbox === undefined) continue;
-    killed.push(...(await killShims(world, `${pods}/${uid}`)));
+    killed.push(...(await killShims(world, `${podsDirectory}/${uid}`)));
     if (!sandbox.hostNetwork) await removePodAddress(world, device, sandbox.ip);
   }
   await waitForExit(world, killed);
-  for (const uid of await namesIn(world, pods)) await removeMemoryVolumes(world, uid);
+  for (const uid of await namesIn(world, podsDirectory)) await removeMemoryVolumes(world, uid);
   await releaseGuards(world, options.dataDirectory);
   // Unmount the drivers' volumes, so that deleting the data directory does not delete their files.
   if (await disk.exists('/proc/self/mountinfo'))
@@ -135,10 +135,10 @@ async function killShims(world: World, podDirectory: string): Promise<ProcessRef
  * Marks the running containers as interrupted. Call it before they are killed. A running kubelet could
  * otherwise see an exit without the mark.
  */
-async function markInterrupted(world: World, pods: string): Promise<void> {
+async function markInterrupted(world: World, podsDirectory: string): Promise<void> {
   const { disk } = world;
-  for (const uid of await namesIn(world, pods)) {
-    const containers = `${pods}/${uid}/containers`;
+  for (const uid of await namesIn(world, podsDirectory)) {
+    const containers = `${podsDirectory}/${uid}/containers`;
     for (const name of await namesIn(world, containers)) {
       const directory = `${containers}/${name}`;
       if (await disk.exists(`${directory}/exit`)) continue;

@@ -340,7 +340,7 @@ function createNodeShutdown(dependencies: {
     world,
     log,
     ...periods,
-    pods: () => pods.pods(),
+    listPods: () => pods.pods(),
     end: (pod, graceMs) => pods.manager.shutDown(pod, graceMs),
     running: async (pod) =>
       (await runtime.ListContainers(pod.metadata.uid)).filter(({ state }) => state === 'CONTAINER_RUNNING')

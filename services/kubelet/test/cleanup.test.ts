@@ -51,11 +51,11 @@ t.test('a container is cleaned up even if the kubelet died before recording its 
 t.test('a node can be stopped while its kubelet is still removing a pod', async (t) => {
   const directory = freshDirectory();
   t.teardown(() => world.disk.remove(directory));
-  const pod = `${directory}/pods/uid-going`;
-  await world.disk.makeDirectory(`${pod}/containers/main_0`);
+  const podDirectory = `${directory}/pods/uid-going`;
+  await world.disk.makeDirectory(`${podDirectory}/containers/main_0`);
   // Simulates the race: the pod's folder disappears just before it is listed.
   const list = async (path: string) => {
-    if (path.startsWith(pod)) await world.disk.remove(pod);
+    if (path.startsWith(podDirectory)) await world.disk.remove(podDirectory);
     return world.disk.list(path);
   };
   await t.resolves(stopAllPods({ ...world, disk: { ...world.disk, list } }, { dataDirectory: directory }));

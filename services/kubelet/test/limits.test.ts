@@ -54,7 +54,7 @@ t.test('pods without storage limits are not measured; critical pods are not evic
   const manager = new LocalStorageManager({
     world,
     log,
-    pods: () => [unlimited, critical, greedy],
+    listPods: () => [unlimited, critical, greedy],
     measure: async ({ metadata }) => {
       measured.push(metadata.name);
       return { ...noUse, total: 2 * mebi };

@@ -41,17 +41,17 @@ t.test('a path below a mount is mapped to its host directory', async (t) => {
 });
 
 t.test('isOwnWrite recognizes watch events that only echo a status write by the kubelet', async (t) => {
-  const pod = (metadata: object, phase = 'Running') => ({
+  const makePod = (metadata: object, phase = 'Running') => ({
     apiVersion: 'v1',
     kind: 'Pod',
     status: { phase },
     metadata: { name: 'web', resourceVersion: '7', generation: 1, labels: { a: '1' }, ...metadata },
   });
-  const old = pod({ resourceVersion: '6' }, 'Pending');
-  t.equal(isOwnWrite(pod({}), old, '7'), true);
-  t.equal(isOwnWrite(pod({}), old, '6'), false, 'another client wrote later');
-  t.equal(isOwnWrite(pod({}), undefined, '7'), false, 'the pod is new to this kubelet');
-  t.equal(isOwnWrite(pod({}, 'Succeeded'), old, '7'), false, 'a finished pod needs clean-up');
+  const old = makePod({ resourceVersion: '6' }, 'Pending');
+  t.equal(isOwnWrite(makePod({}), old, '7'), true);
+  t.equal(isOwnWrite(makePod({}), old, '6'), false, 'another client wrote later');
+  t.equal(isOwnWrite(makePod({}), undefined, '7'), false, 'the pod is new to this kubelet');
+  t.equal(isOwnWrite(makePod({}, 'Succeeded'), old, '7'), false, 'a finished pod needs clean-up');
   // After an interrupted watch, an event may combine missed changes with the kubelet's own write.
   const others = [
     { generation: 2 },
@@ -59,7 +59,7 @@ t.test('isOwnWrite recognizes watch events that only echo a status write by the 
     { annotations: { b: '1' } },
     { deletionTimestamp: 'now' },
   ];
-  for (const other of others) t.equal(isOwnWrite(pod(other), old, '7'), false, JSON.stringify(other));
+  for (const other of others) t.equal(isOwnWrite(makePod(other), old, '7'), false, JSON.stringify(other));
 });
 
 t.test('a node reports the fields that Helm charts read', async (t) => {

@@ -51,8 +51,8 @@ t.test("a pod's listeners, flows and stalls come from the kernel", async (t) => 
   const peer = createServer().listen(0, peerIp);
   await once(peer, 'listening');
   const peerPort = Number(propertiesOf(peer.address()).port);
-  const pod = spawn(process.execPath, ['-e', program, String(peerPort)]);
-  const [[printed], [outgoing]] = await Promise.all([once(pod.stdout, 'data'), once(peer, 'connection')]);
+  const podProcess = spawn(process.execPath, ['-e', program, String(peerPort)]);
+  const [[printed], [outgoing]] = await Promise.all([once(podProcess.stdout, 'data'), once(peer, 'connection')]);
   const port = Number(printed);
   const incoming = connect({ host: podIp, port, localAddress: peerIp });
   const world = createRealWorld({ host: 'node-1' });
@@ -63,7 +63,7 @@ t.test("a pod's listeners, flows and stalls come from the kernel", async (t) => 
     nodeName: 'node-1',
     runtime: {
       ListSocketSources: async () => [
-        { sandbox, leaders: async () => [Number(pod.pid)] },
+        { sandbox, leaders: async () => [Number(podProcess.pid)] },
         { sandbox: { ...sandbox, id: 'gone', name: 'gone' }, namespacePath: '/proc/0/ns/net' },
       ],
     },
@@ -72,7 +72,7 @@ t.test("a pod's listeners, flows and stalls come from the kernel", async (t) => 
     sampler.stop();
     for (const socket of [incoming, outgoing]) socket.destroy();
     peer.close();
-    pod.kill();
+    podProcess.kill();
   });
   const flows = async () => {
     const { pods } = await sampler.sample();
@@ -86,10 +86,10 @@ t.test("a pod's listeners, flows and stalls come from the kernel", async (t) => 
     'sockets of other processes and unreadable pods are omitted',
   );
 
-  pod.stdin.write('x'.repeat(300));
+  podProcess.stdin.write('x'.repeat(300));
   await once(outgoing, 'data');
   outgoing.write('y'.repeat(70));
-  await once(pod.stdout, 'data');
+  await once(podProcess.stdout, 'data');
   t.hasStrict(await flows(), {
     in: { peerAddress: peerIp, port, connections: 1, receivedBytes: 0 },
     out: { peerAddress: peerIp, port: peerPort, stalled: 0, sentBytes: 300, receivedBytes: 70 },
@@ -97,7 +97,7 @@ t.test("a pod's listeners, flows and stalls come from the kernel", async (t) => 
 
   // A minimum TTL of 255 makes the peer drop the pod's packets, which stalls the connection.
   setSocketOptions([{ descriptor: outgoing._handle.fd, options: [{ name: 'IP_MINTTL', value: 255 }] }]);
-  pod.stdin.write('lost');
+  podProcess.stdin.write('lost');
   while ((await flows()).out?.stalled !== 1) await sleep(200);
   t.hasStrict(
     await flows(),

@@ -112,7 +112,7 @@ export function virtualKubelet(
     log,
     shutdownGracePeriodMs: 30_000,
     shutdownGracePeriodCriticalPodsMs: 10_000,
-    pods: () => pods.list(),
+    listPods: () => pods.list(),
     end: (pod, graceMs) => manager.shutDown(pod, graceMs),
     running: async (pod) =>
       (await runtime.ListContainers(pod.metadata.uid)).filter(({ state }) => state === 'CONTAINER_RUNNING')

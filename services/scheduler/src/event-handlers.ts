@@ -34,15 +34,15 @@ export interface EventTargets {
  */
 export function addEventHandlers(targets: EventTargets): void {
   const { informers, cache, queue } = targets;
-  const pods = new PodEvents(targets);
+  const podHandler = new PodEvents(targets);
   informers.pods.handle({
     changed: (pod, before, trace) => {
       if ((pod.spec?.nodeName ?? '') === '') targets.traces?.note(keyOf(pod), trace);
-      pods.changed(pod, before);
+      podHandler.changed(pod, before);
     },
     deleted: (pod) => {
       targets.traces?.forget(keyOf(pod));
-      pods.deleted(pod);
+      podHandler.deleted(pod);
     },
   });
   informers.nodes.handle({

@@ -3,7 +3,7 @@ import type { Profile } from './framework/profile.js';
 import { type PluginTimes, timedProfile } from './framework/timed-profile.js';
 
 /** The maximum number of stored trace contexts. Beyond this, the oldest entry is dropped. */
-const podsMax = 4_096;
+const tracesMax = 4_096;
 
 /**
  * Stores the trace context of each pending pod, so that its scheduling and binding spans join the trace of
@@ -21,7 +21,7 @@ export class PodTraces {
   note(key: string, trace: Traceparent | undefined): void {
     if (!isSampled(trace)) return;
     this.#byKey.set(key, trace);
-    if (this.#byKey.size <= podsMax) return;
+    if (this.#byKey.size <= tracesMax) return;
     const [oldest] = this.#byKey.keys();
     if (oldest !== undefined) this.#byKey.delete(oldest);
   }

@@ -3,9 +3,9 @@ import { SchedulerCache } from '../src/cache/cache.js';
 import { DomainCounts, type DomainQuery } from '../src/cache/domain-counts.js';
 import { Snapshot } from '../src/cache/snapshot.js';
 import { createPodInfo } from '../src/framework/pod-info.js';
-import { node, pod, withRequests, zone } from './support.js';
+import { node, makePod, withRequests, zone } from './support.js';
 
-const info = (...shape: Parameters<typeof pod>) => createPodInfo(pod(...shape));
+const info = (...shape: Parameters<typeof makePod>) => createPodInfo(makePod(...shape));
 
 t.test('an assumed pod uses its resources until it is observed, forgotten or expired', async (t) => {
   const cache = new SchedulerCache();
@@ -38,7 +38,7 @@ t.test('a binding that fails late does not affect a later pod of the same name',
   const cache = new SchedulerCache();
   cache.putNode(node('a'));
   const oldPod = info('db-0', withRequests('1'));
-  const { metadata, ...rest } = pod('db-0', withRequests('2'));
+  const { metadata, ...rest } = makePod('db-0', withRequests('2'));
   const second = createPodInfo({ ...rest, metadata: { ...metadata, uid: 'another' } });
   cache.assume(oldPod, 'a');
   cache.removePod('default/db-0');
@@ -115,7 +115,7 @@ t.test('counts by topology domain follow changes of nodes and pods', async (t) =
     cache.putNode(node(name, { labels: { [zone]: zoneName }, ...more }));
   const counts = () => {
     snapshot.update(cache);
-    return Object.fromEntries([...snapshot.count(byZone).values()].map(([value, { pods }]) => [value, pods]));
+    return Object.fromEntries([...snapshot.count(byZone).values()].map(([value, { totalPods }]) => [value, totalPods]));
   };
   put('a1', 'a');
   put('b1', 'b');

@@ -10,7 +10,7 @@ import {
   near,
   node,
   type PodOptions,
-  pod,
+  makePod,
   termFor,
   withAntiAffinity,
   withRequests,
@@ -25,7 +25,7 @@ const nodeEvent = (kind: NodeEventKind, before?: NodeOptions, after?: NodeOption
 });
 const podEvent = (kind: PodEventKind, before?: PodOptions, after?: PodOptions): ClusterEvent => ({
   kind,
-  pod: { before: before && pod('x', before), after: after && pod('x', after) },
+  pod: { before: before && makePod('x', before), after: after && makePod('x', after) },
 });
 const nodeAdded = (shape: NodeOptions) => nodeEvent('Node/Add', undefined, shape);
 const nodeLabelsChanged = (before: NodeOptions, after: NodeOptions) =>
@@ -189,6 +189,6 @@ const cases: [
 for (const [plugin, waitsFor, shape, helpful, useless] of cases)
   t.test(`${plugin}: a pod waits for ${waitsFor}`, async (t) => {
     const table = new HintTable(cluster({ nodes: [] }).profile);
-    const helps = (event: ClusterEvent) => table.helps(plugin, createPodInfo(pod('p', shape)), event);
+    const helps = (event: ClusterEvent) => table.helps(plugin, createPodInfo(makePod('p', shape)), event);
     t.strictSame([...helpful, ...useless].filter(helps), helpful);
   });

@@ -4,15 +4,15 @@ import { type DeviceToleration, declaredFeaturesOf, newestVersion } from '@kubel
 import t from 'tap';
 import { podRequests } from '../src/framework/amounts.js';
 import { nodeEvents } from '../src/queue/cluster-event.js';
-import { cluster, listerOf, node, outcome, pod } from './support.js';
+import { cluster, listerOf, node, outcome, makePod } from './support.js';
 import { claim, meta, onHost, storageClasses, volume } from './volume-objects.js';
 
 const nodes = [node('a'), node('b')];
 const baseObject = (name: string) => ({ apiVersion: 'v1', kind: 'Any', metadata: { name } });
-const withClaim = pod('p', { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] });
+const withClaim = makePod('p', { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] });
 
 t.test('a pod with a RestartAllContainers rule needs a node that declares the feature', async (t) => {
-  const incomingPod = pod('p', {
+  const incomingPod = makePod('p', {
     containers: [{ name: 'main', restartPolicyRules: [{ action: 'RestartAllContainers' }] }],
   });
   const upgraded = node('b');
@@ -39,7 +39,7 @@ t.test('a tainted device is allocated only to a request that tolerates the taint
     };
     return outcome(
       cluster({ nodes, listers }).decide(
-        pod('p', { resourceClaims: [{ name: 'c', resourceClaimName: 'gpu' }] }),
+        makePod('p', { resourceClaims: [{ name: 'c', resourceClaimName: 'gpu' }] }),
       ),
     );
   };
@@ -74,7 +74,7 @@ t.test(
   'a pod that is scaled down keeps its pod-level requests until the kubelet has resized it',
   async (t) => {
     const shrinking = {
-      ...pod('p', { resources: { requests: { cpu: '1' } } }),
+      ...makePod('p', { resources: { requests: { cpu: '1' } } }),
       status: { resources: { requests: { cpu: '2' } } },
     };
     t.equal(podRequests(shrinking, { withDefaults: false }).milliCpu, 2_000);

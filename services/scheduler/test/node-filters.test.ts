@@ -3,7 +3,7 @@
 
 import type { Node, Pod, Toleration } from '@kubelab/api';
 import t from 'tap';
-import { cluster, container, node, outcome, pod, withRequests } from './support.js';
+import { cluster, container, node, outcome, makePod, withRequests } from './support.js';
 
 interface Case {
   readonly title: string;
@@ -19,14 +19,14 @@ interface Case {
 
 const noNodesMessage = (nodes: number, why: string) => `0/${nodes} nodes are available: ${why}.`;
 const tainted = (effect: string, value = 'v') => node('a', { taints: [{ key: 'k', value, effect }] });
-const tolerating = (...tolerations: Toleration[]) => pod('p', { tolerations });
+const tolerating = (...tolerations: Toleration[]) => makePod('p', { tolerations });
 const podWithAffinity = (
   key: string,
   operator: string,
   values?: string[],
   field: 'matchExpressions' | 'matchFields' = 'matchExpressions',
 ) =>
-  pod('p', {
+  makePod('p', {
     affinity: {
       nodeAffinity: {
         requiredDuringSchedulingIgnoredDuringExecution: {
@@ -41,7 +41,7 @@ const podWithHostPort = (
   more: { hostIP?: string; protocol?: string; on?: string } = {},
 ) => {
   const { on, ...port } = more;
-  return pod(name, {
+  return makePod(name, {
     ...(on === undefined ? {} : { on }),
     containers: [container({}, { ports: [{ containerPort: 80, hostPort, ...port }] })],
   });
@@ -57,94 +57,94 @@ kind: KubeSchedulerConfiguration
 profiles: [{ pluginConfig: [{ name: NodeResourcesFit, args: ${args} }] }]`;
 
 const resources: readonly Case[] = [
-  { title: 'exactly enough cpu', incomingPod: pod('p', withRequests('4')), nodes: [node('a')], want: 'a' },
+  { title: 'exactly enough cpu', incomingPod: makePod('p', withRequests('4')), nodes: [node('a')], want: 'a' },
   {
     title: 'one millicore too much',
-    incomingPod: pod('p', withRequests('4001m')),
+    incomingPod: makePod('p', withRequests('4001m')),
     nodes: [node('a')],
     want: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
     title: 'memory',
-    incomingPod: pod('p', withRequests('1', '9Gi')),
+    incomingPod: makePod('p', withRequests('1', '9Gi')),
     nodes: [node('a')],
     want: noNodesMessage(1, '1 Insufficient memory'),
   },
   {
     title: 'both missing resources are reported',
-    incomingPod: pod('p', withRequests('5', '9Gi')),
+    incomingPod: makePod('p', withRequests('5', '9Gi')),
     nodes: [node('a'), node('b')],
     want: noNodesMessage(2, '2 Insufficient cpu, 2 Insufficient memory'),
   },
   {
     title: 'the requests of bound pods count',
-    incomingPod: pod('p', withRequests('2')),
+    incomingPod: makePod('p', withRequests('2')),
     nodes: [node('a')],
-    there: [pod('x', { on: 'a', ...withRequests('2500m') })],
+    there: [makePod('x', { on: 'a', ...withRequests('2500m') })],
     want: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
     title: 'a pod that asks for nothing fits a full node',
-    incomingPod: pod('p'),
+    incomingPod: makePod('p'),
     nodes: [node('a')],
-    there: [pod('x', { on: 'a', ...withRequests('4') })],
+    there: [makePod('x', { on: 'a', ...withRequests('4') })],
     want: 'a',
   },
   {
     title: 'one pod too many',
-    incomingPod: pod('p'),
+    incomingPod: makePod('p'),
     nodes: [node('a', { pods: '1' })],
-    there: [pod('x', { on: 'a' })],
+    there: [makePod('x', { on: 'a' })],
     want: noNodesMessage(1, '1 Too many pods'),
   },
   {
     title: 'too many pods and too little cpu',
-    incomingPod: pod('p', withRequests('5')),
+    incomingPod: makePod('p', withRequests('5')),
     nodes: [node('a', { pods: '0' })],
     want: noNodesMessage(1, '1 Insufficient cpu, 1 Too many pods'),
   },
   {
     title: 'an extended resource that no node has',
-    incomingPod: pod('p', gpu('1')),
+    incomingPod: makePod('p', gpu('1')),
     nodes: [node('a')],
     want: noNodesMessage(1, '1 Insufficient example.com/gpu'),
   },
   {
     title: 'an extended resource',
-    incomingPod: pod('p', gpu('2')),
+    incomingPod: makePod('p', gpu('2')),
     nodes: [node('a', { more: { 'example.com/gpu': '1' } }), node('b', { more: { 'example.com/gpu': '2' } })],
     want: 'b',
   },
   {
     title: 'an extended resource that is taken',
-    incomingPod: pod('p', gpu('1')),
+    incomingPod: makePod('p', gpu('1')),
     nodes: [node('a', { more: { 'example.com/gpu': '1' } })],
-    there: [pod('x', { on: 'a', ...gpu('1') })],
+    there: [makePod('x', { on: 'a', ...gpu('1') })],
     want: noNodesMessage(1, '1 Insufficient example.com/gpu'),
   },
   {
     title: 'an ignored extended resource',
-    incomingPod: pod('p', gpu('1')),
+    incomingPod: makePod('p', gpu('1')),
     nodes: [node('a')],
     want: 'a',
     config: fitConfig('{ ignoredResources: [example.com/gpu] }'),
   },
   {
     title: 'an ignored group of resources',
-    incomingPod: pod('p', gpu('1')),
+    incomingPod: makePod('p', gpu('1')),
     nodes: [node('a')],
     want: 'a',
     config: fitConfig('{ ignoredResourceGroups: [example.com] }'),
   },
   {
     title: 'ephemeral storage',
-    incomingPod: pod('p', { containers: [container({ 'ephemeral-storage': '2Gi' })] }),
+    incomingPod: makePod('p', { containers: [container({ 'ephemeral-storage': '2Gi' })] }),
     nodes: [node('a', { more: { 'ephemeral-storage': '1Gi' } })],
     want: noNodesMessage(1, '1 Insufficient ephemeral-storage'),
   },
   {
     title: 'the largest init container, not their sum',
-    incomingPod: pod('p', {
+    incomingPod: makePod('p', {
       ...withRequests('1'),
       initContainers: [container({ cpu: '3' }), container({ cpu: '3' })],
     }),
@@ -153,13 +153,13 @@ const resources: readonly Case[] = [
   },
   {
     title: 'an init container larger than the node',
-    incomingPod: pod('p', { ...withRequests('1'), initContainers: [container({ cpu: '5' })] }),
+    incomingPod: makePod('p', { ...withRequests('1'), initContainers: [container({ cpu: '5' })] }),
     nodes: [node('a')],
     want: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
     title: 'a sidecar runs beside the containers',
-    incomingPod: pod('p', {
+    incomingPod: makePod('p', {
       ...withRequests('3'),
       initContainers: [container({ cpu: '2' }, { restartPolicy: 'Always' })],
     }),
@@ -168,7 +168,7 @@ const resources: readonly Case[] = [
   },
   {
     title: 'a sidecar runs beside later init containers',
-    incomingPod: pod('p', {
+    incomingPod: makePod('p', {
       ...withRequests('1'),
       initContainers: [container({ cpu: '2' }, { restartPolicy: 'Always' }), container({ cpu: '3' })],
     }),
@@ -177,13 +177,13 @@ const resources: readonly Case[] = [
   },
   {
     title: 'overhead comes on top',
-    incomingPod: pod('p', { ...withRequests('4'), overhead: { cpu: '1m' } }),
+    incomingPod: makePod('p', { ...withRequests('4'), overhead: { cpu: '1m' } }),
     nodes: [node('a')],
     want: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
     title: 'requests of the whole pod replace the sum',
-    incomingPod: pod('p', { ...withRequests('5'), resources: { requests: { cpu: '2' } } }),
+    incomingPod: makePod('p', { ...withRequests('5'), resources: { requests: { cpu: '2' } } }),
     nodes: [node('a')],
     want: 'a',
   },
@@ -192,7 +192,7 @@ const resources: readonly Case[] = [
 const placement: readonly Case[] = [
   {
     title: 'a cordoned node',
-    incomingPod: pod('p'),
+    incomingPod: makePod('p'),
     nodes: [node('a', { unschedulable: true })],
     want: noNodesMessage(1, '1 node(s) were unschedulable'),
   },
@@ -208,24 +208,24 @@ const placement: readonly Case[] = [
     nodes: [node('a', { unschedulable: true })],
     want: 'a',
   },
-  { title: 'the requested node', incomingPod: pod('p', { on: 'b' }), nodes: [node('a'), node('b')], want: 'b' },
+  { title: 'the requested node', incomingPod: makePod('p', { on: 'b' }), nodes: [node('a'), node('b')], want: 'b' },
   {
     title: 'a requested node that is not there',
-    incomingPod: pod('p', { on: 'x' }),
+    incomingPod: makePod('p', { on: 'x' }),
     nodes: [node('a')],
     want: noNodesMessage(1, "1 node(s) didn't match the requested node name"),
   },
-  { title: 'NoSchedule', incomingPod: pod('p'), nodes: [tainted('NoSchedule')], want: untoleratedTaint },
-  { title: 'NoExecute', incomingPod: pod('p'), nodes: [tainted('NoExecute')], want: untoleratedTaint },
+  { title: 'NoSchedule', incomingPod: makePod('p'), nodes: [tainted('NoSchedule')], want: untoleratedTaint },
+  { title: 'NoExecute', incomingPod: makePod('p'), nodes: [tainted('NoExecute')], want: untoleratedTaint },
   {
     title: 'PreferNoSchedule rejects no pod',
-    incomingPod: pod('p'),
+    incomingPod: makePod('p'),
     nodes: [tainted('PreferNoSchedule')],
     want: 'a',
   },
   {
     title: 'a taint without a value',
-    incomingPod: pod('p'),
+    incomingPod: makePod('p'),
     nodes: [tainted('NoSchedule', '')],
     want: noNodesMessage(1, '1 node(s) had untolerated taint(s)'),
   },
@@ -286,19 +286,19 @@ const placement: readonly Case[] = [
   },
   {
     title: 'nodeSelector',
-    incomingPod: pod('p', { nodeSelector: { disk: 'ssd' } }),
+    incomingPod: makePod('p', { nodeSelector: { disk: 'ssd' } }),
     nodes: [node('b'), ssd],
     want: 'a',
   },
   {
     title: 'nodeSelector that nothing matches',
-    incomingPod: pod('p', { nodeSelector: { disk: 'hdd' } }),
+    incomingPod: makePod('p', { nodeSelector: { disk: 'hdd' } }),
     nodes: [ssd],
     want: affinityMismatch,
   },
   {
     title: 'every label of nodeSelector counts',
-    incomingPod: pod('p', { nodeSelector: { disk: 'ssd', x: 'y' } }),
+    incomingPod: makePod('p', { nodeSelector: { disk: 'ssd', x: 'y' } }),
     nodes: [ssd],
     want: affinityMismatch,
   },
@@ -354,7 +354,7 @@ const placement: readonly Case[] = [
   },
   {
     title: 'an empty term matches nothing',
-    incomingPod: pod('p', {
+    incomingPod: makePod('p', {
       affinity: {
         nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{}] } },
       },
@@ -364,7 +364,7 @@ const placement: readonly Case[] = [
   },
   {
     title: 'terms are alternatives',
-    incomingPod: pod('p', {
+    incomingPod: makePod('p', {
       affinity: {
         nodeAffinity: {
           requiredDuringSchedulingIgnoredDuringExecution: {
@@ -381,7 +381,7 @@ const placement: readonly Case[] = [
   },
   {
     title: 'in a term everything must hold',
-    incomingPod: pod('p', {
+    incomingPod: makePod('p', {
       affinity: {
         nodeAffinity: {
           requiredDuringSchedulingIgnoredDuringExecution: {
@@ -402,7 +402,7 @@ const placement: readonly Case[] = [
   },
   {
     title: 'nodeSelector and affinity must both hold',
-    incomingPod: pod('p', {
+    incomingPod: makePod('p', {
       nodeSelector: { x: 'y' },
       affinity: podWithAffinity('disk', 'Exists').spec?.affinity ?? {},
     }),
@@ -411,7 +411,7 @@ const placement: readonly Case[] = [
   },
   {
     title: "the profile's added affinity",
-    incomingPod: pod('p'),
+    incomingPod: makePod('p'),
     nodes: [node('b')],
     want: noNodesMessage(1, "1 node(s) didn't match scheduler-enforced node affinity"),
     config: `
@@ -463,10 +463,10 @@ profiles:
 ];
 
 const messageCases: readonly Case[] = [
-  { title: 'no nodes', incomingPod: pod('p'), nodes: [], want: 'no nodes available to schedule pods' },
+  { title: 'no nodes', incomingPod: makePod('p'), nodes: [], want: 'no nodes available to schedule pods' },
   {
     title: 'reasons are sorted as text',
-    incomingPod: pod('p', withRequests('5')),
+    incomingPod: makePod('p', withRequests('5')),
     nodes: [node('a'), node('b', { unschedulable: true }), tainted('NoSchedule')].map((candidate, index) => ({
       ...candidate,
       metadata: { ...candidate.metadata, name: `n${index}` },
@@ -478,7 +478,7 @@ const messageCases: readonly Case[] = [
   },
   {
     title: '10 sorts before 2',
-    incomingPod: pod('p', withRequests('5')),
+    incomingPod: makePod('p', withRequests('5')),
     nodes: [
       ...Array.from({ length: 10 }, (_, index) => node(`n${index}`)),
       node('x', { unschedulable: true }),

@@ -3,7 +3,7 @@
 
 import type { Namespace, Pod, PodAffinityTerm } from '@kubelab/api';
 import t from 'tap';
-import { type ClusterOptions, cluster, listerOf, node, outcome, pod, scoresOf, zone } from './support.js';
+import { type ClusterOptions, cluster, listerOf, node, outcome, makePod, scoresOf, zone } from './support.js';
 
 const nodes = [
   node('a1', { labels: { [zone]: 'a' } }),
@@ -22,8 +22,8 @@ const withAntiAffinity = (...required: PodAffinityTerm[]) => ({
   affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: required } },
 });
 const host = { topologyKey: 'kubernetes.io/hostname' };
-const db = (on: string, more: Parameters<typeof pod>[1] = {}) =>
-  pod('db', { on, labels: { app: 'db' }, ...more });
+const db = (on: string, more: Parameters<typeof makePod>[1] = {}) =>
+  makePod('db', { on, labels: { app: 'db' }, ...more });
 const noNodesMessage = (why: string, count = 3) => `0/3 nodes are available: ${count} ${why}.`;
 const affinityMismatch = noNodesMessage("node(s) didn't match pod affinity rules");
 const namespaces = listerOf<Namespace>(
@@ -41,145 +41,145 @@ const filterCases: readonly (Partial<ClusterOptions> & {
 })[] = [
   {
     title: 'affinity: into the zone of the pod',
-    incomingPod: pod('p', withAffinity(term('db'))),
+    incomingPod: makePod('p', withAffinity(term('db'))),
     pods: [db('b1')],
     want: 'b1',
   },
-  { title: 'affinity: no pod matches', incomingPod: pod('p', withAffinity(term('db'))), want: affinityMismatch },
+  { title: 'affinity: no pod matches', incomingPod: makePod('p', withAffinity(term('db'))), want: affinityMismatch },
   {
     title: 'affinity: the first pod of a group with affinity to itself',
-    incomingPod: pod('p', { labels: { app: 'db' }, ...withAffinity(term('db')) }),
+    incomingPod: makePod('p', { labels: { app: 'db' }, ...withAffinity(term('db')) }),
     want: 'a1',
   },
   {
     title: 'affinity: the second of a group follows the first',
-    incomingPod: pod('p', { labels: { app: 'db' }, ...withAffinity(term('db')) }),
+    incomingPod: makePod('p', { labels: { app: 'db' }, ...withAffinity(term('db')) }),
     pods: [db('b1')],
     want: 'b1',
   },
   {
     title: 'affinity: another namespace does not count',
-    incomingPod: pod('p', withAffinity(term('db'))),
+    incomingPod: makePod('p', withAffinity(term('db'))),
     pods: [db('b1', { namespace: 'prod' })],
     want: affinityMismatch,
   },
   {
     title: 'affinity: a named namespace counts',
-    incomingPod: pod('p', withAffinity(term('db', { namespaces: ['prod'] }))),
+    incomingPod: makePod('p', withAffinity(term('db', { namespaces: ['prod'] }))),
     pods: [db('b1', { namespace: 'prod' })],
     want: 'b1',
   },
   {
     title: 'affinity: namespaces by their labels',
-    incomingPod: pod('p', withAffinity(term('db', { namespaceSelector: { matchLabels: { tier: 'prod' } } }))),
+    incomingPod: makePod('p', withAffinity(term('db', { namespaceSelector: { matchLabels: { tier: 'prod' } } }))),
     pods: [db('b1', { namespace: 'prod' }), db('a1', { namespace: 'dev' })],
     listers: { namespaces },
     want: 'b1',
   },
   {
     title: 'affinity: an empty namespaceSelector means all',
-    incomingPod: pod('p', withAffinity(term('db', { namespaceSelector: {} }))),
+    incomingPod: makePod('p', withAffinity(term('db', { namespaceSelector: {} }))),
     pods: [db('b1', { namespace: 'dev' })],
     listers: { namespaces },
     want: 'b1',
   },
   {
     title: 'affinity: a node without the label',
-    incomingPod: pod('p', withAffinity(term('db', { topologyKey: 'rack' }))),
+    incomingPod: makePod('p', withAffinity(term('db', { topologyKey: 'rack' }))),
     pods: [db('b1')],
     want: affinityMismatch,
   },
   {
     title: 'affinity: one pod must match all terms',
-    incomingPod: pod(
+    incomingPod: makePod(
       'p',
       withAffinity(term('db'), { ...term('x'), labelSelector: { matchLabels: { tier: 'back' } } }),
     ),
-    pods: [db('b1'), pod('y', { on: 'a1', labels: { app: 'db', tier: 'back' } })],
+    pods: [db('b1'), makePod('y', { on: 'a1', labels: { app: 'db', tier: 'back' } })],
     want: 'a2',
   },
   {
     title: "affinity: matchLabelKeys requires the pod's own value",
-    incomingPod: pod('p', {
+    incomingPod: makePod('p', {
       labels: { version: '2' },
       ...withAffinity(term('db', { matchLabelKeys: ['version'] })),
     }),
     pods: [
       db('a1', { labels: { app: 'db', version: '1' } }),
-      pod('new', { on: 'b1', labels: { app: 'db', version: '2' } }),
+      makePod('new', { on: 'b1', labels: { app: 'db', version: '2' } }),
     ],
     want: 'b1',
   },
   {
     title: 'affinity: mismatchLabelKeys demands another value',
-    incomingPod: pod('p', {
+    incomingPod: makePod('p', {
       labels: { tenant: 'x' },
       ...withAffinity(term('db', { mismatchLabelKeys: ['tenant'] })),
     }),
     pods: [
       db('a1', { labels: { app: 'db', tenant: 'x' } }),
-      pod('new', { on: 'b1', labels: { app: 'db', tenant: 'y' } }),
+      makePod('new', { on: 'b1', labels: { app: 'db', tenant: 'y' } }),
     ],
     want: 'b1',
   },
   {
     title: 'anti-affinity: out of the zone',
-    incomingPod: pod('p', withAntiAffinity(term('db'))),
+    incomingPod: makePod('p', withAntiAffinity(term('db'))),
     pods: [db('a1')],
     want: 'b1',
   },
   {
     title: 'anti-affinity: by host',
-    incomingPod: pod('p', withAntiAffinity(term('db', host))),
-    pods: [db('a1'), pod('y', { on: 'b1', labels: { app: 'db' } })],
+    incomingPod: makePod('p', withAntiAffinity(term('db', host))),
+    pods: [db('a1'), makePod('y', { on: 'b1', labels: { app: 'db' } })],
     want: 'a2',
   },
   {
     title: 'anti-affinity: nowhere left',
-    incomingPod: pod('p', withAntiAffinity(term('db'))),
-    pods: [db('a1'), pod('y', { on: 'b1', labels: { app: 'db' } })],
+    incomingPod: makePod('p', withAntiAffinity(term('db'))),
+    pods: [db('a1'), makePod('y', { on: 'b1', labels: { app: 'db' } })],
     want: noNodesMessage("node(s) didn't match pod anti-affinity rules"),
   },
   {
     title: 'anti-affinity: a node without the label is fine',
-    incomingPod: pod('p', withAntiAffinity(term('db', { topologyKey: 'rack' }))),
+    incomingPod: makePod('p', withAntiAffinity(term('db', { topologyKey: 'rack' }))),
     pods: [db('a1')],
     want: 'b1',
   },
   {
     title: 'anti-affinity: each term applies separately',
-    incomingPod: pod('p', withAntiAffinity(term('db', host), term('x', host))),
-    pods: [db('a1'), pod('y', { on: 'a2', labels: { app: 'x' } })],
+    incomingPod: makePod('p', withAntiAffinity(term('db', host), term('x', host))),
+    pods: [db('a1'), makePod('y', { on: 'a2', labels: { app: 'x' } })],
     want: 'b1',
   },
   {
     title: 'symmetry: the anti-affinity of an existing pod applies',
-    incomingPod: pod('p', { labels: { app: 'web' } }),
+    incomingPod: makePod('p', { labels: { app: 'web' } }),
     pods: [db('a1', withAntiAffinity(term('web')))],
     want: 'b1',
   },
   {
     title: 'symmetry: everywhere',
-    incomingPod: pod('p', { labels: { app: 'web' } }),
-    pods: [db('a1', withAntiAffinity(term('web'))), pod('y', { on: 'b1', ...withAntiAffinity(term('web')) })],
+    incomingPod: makePod('p', { labels: { app: 'web' } }),
+    pods: [db('a1', withAntiAffinity(term('web'))), makePod('y', { on: 'b1', ...withAntiAffinity(term('web')) })],
     want: noNodesMessage("node(s) didn't satisfy existing pods anti-affinity rules"),
   },
   {
     title: "symmetry: an existing pod's term covers only its own namespace",
-    incomingPod: pod('p', { labels: { app: 'web' }, namespace: 'prod' }),
+    incomingPod: makePod('p', { labels: { app: 'web' }, namespace: 'prod' }),
     pods: [db('a1', withAntiAffinity(term('web')))],
     want: 'b1',
   },
   {
     title: 'symmetry: by the labels of the namespace',
-    incomingPod: pod('p', { labels: { app: 'web' }, namespace: 'prod' }),
+    incomingPod: makePod('p', { labels: { app: 'web' }, namespace: 'prod' }),
     pods: [db('a1', withAntiAffinity(term('web', { namespaceSelector: { matchLabels: { tier: 'prod' } } })))],
     listers: { namespaces },
     want: 'b1',
   },
   {
     title: 'reasons of different nodes',
-    incomingPod: pod('p', { labels: { app: 'web' }, ...withAffinity(term('db')) }),
+    incomingPod: makePod('p', { labels: { app: 'web' }, ...withAffinity(term('db')) }),
     pods: [db('a1', withAntiAffinity(term('web')))],
     want: "0/3 nodes are available: 1 node(s) didn't match pod affinity rules, 2 node(s) didn't satisfy existing pods anti-affinity rules.",
   },
@@ -208,55 +208,55 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
 })[] = [
   {
     title: 'preferred: the zone with the pod',
-    incomingPod: pod('p', preferredAffinity(5, 'db')),
+    incomingPod: makePod('p', preferredAffinity(5, 'db')),
     pods: [db('a1')],
     want: { a1: 100, a2: 100, b1: 0 },
   },
   {
     title: 'preferred: more pods weigh more',
-    incomingPod: pod('p', preferredAffinity(5, 'db')),
+    incomingPod: makePod('p', preferredAffinity(5, 'db')),
     pods: [
       db('a1'),
-      pod('x', { on: 'a2', labels: { app: 'db' } }),
-      pod('y', { on: 'b1', labels: { app: 'db' } }),
+      makePod('x', { on: 'a2', labels: { app: 'db' } }),
+      makePod('y', { on: 'b1', labels: { app: 'db' } }),
     ],
     want: { a1: 100, a2: 100, b1: 0 },
   },
   {
     title: 'preferred anti: away from the pod',
-    incomingPod: pod('p', preferredAntiAffinity(5, 'db')),
+    incomingPod: makePod('p', preferredAntiAffinity(5, 'db')),
     pods: [db('a1')],
     want: { a1: 0, a2: 0, b1: 100 },
   },
-  { title: 'no pod matches', incomingPod: pod('p', preferredAffinity(5, 'db')), want: undefined },
+  { title: 'no pod matches', incomingPod: makePod('p', preferredAffinity(5, 'db')), want: undefined },
   {
     title: 'symmetry: preferred affinity of an existing pod',
-    incomingPod: pod('p', { labels: { app: 'web' } }),
+    incomingPod: makePod('p', { labels: { app: 'web' } }),
     pods: [db('b1', preferredAffinity(3, 'web'))],
     want: { a1: 0, a2: 0, b1: 100 },
   },
   {
     title: 'symmetry: preferred anti-affinity of an existing pod',
-    incomingPod: pod('p', { labels: { app: 'web' } }),
+    incomingPod: makePod('p', { labels: { app: 'web' } }),
     pods: [db('b1', preferredAntiAffinity(3, 'web'))],
     want: { a1: 100, a2: 100, b1: 0 },
   },
   {
     title: 'symmetry: required affinity of an existing pod has weight 1',
-    incomingPod: pod('p', { labels: { app: 'web' } }),
+    incomingPod: makePod('p', { labels: { app: 'web' } }),
     pods: [db('b1', withAffinity(term('web')))],
     want: { a1: 0, a2: 0, b1: 100 },
   },
   {
     title: 'hardPodAffinityWeight 0',
-    incomingPod: pod('p', { labels: { app: 'web' } }),
+    incomingPod: makePod('p', { labels: { app: 'web' } }),
     pods: [db('b1', withAffinity(term('web')))],
     want: undefined,
     config: configWithArgs('{ hardPodAffinityWeight: 0 }'),
   },
   {
     title: 'ignorePreferredTermsOfExistingPods',
-    incomingPod: pod('p', { labels: { app: 'web' } }),
+    incomingPod: makePod('p', { labels: { app: 'web' } }),
     pods: [db('b1', preferredAffinity(3, 'web'))],
     want: undefined,
     config: configWithArgs('{ ignorePreferredTermsOfExistingPods: true }'),

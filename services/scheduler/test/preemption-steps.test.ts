@@ -10,7 +10,7 @@ import {
   near,
   node,
   type PodOptions,
-  pod,
+  makePod,
   termFor,
   withAntiAffinity,
   withRequests,
@@ -21,7 +21,7 @@ import { boundPvc, nodes, podWithPvcs, user, volume } from './volume-objects.js'
 
 const web = { labels: { app: 'web' } };
 const fillsNode = withRequests('4');
-const highPriorityPod = (shape: PodOptions = fillsNode) => pod('high', { priority: 100, ...shape });
+const highPriorityPod = (shape: PodOptions = fillsNode) => makePod('high', { priority: 100, ...shape });
 const onlyASchedulable = [
   node('a', { labels: { [zone]: 'a' } }),
   node('b', { labels: { [zone]: 'b' }, unschedulable: true }),
@@ -39,7 +39,7 @@ async function victimsOf(shape: ClusterOptions, preemptor: Pod): Promise<string>
 }
 
 t.test('only the pods that block the preemptor are preempted', async (t) => {
-  const bystanders = [pod('idle', { on: 'a' }), pod('foreign', { on: 'a', namespace: 'other', ...web })];
+  const bystanders = [makePod('idle', { on: 'a' }), makePod('foreign', { on: 'a', namespace: 'other', ...web })];
   const cases: [string, placed: PodOptions, wanted: PodOptions, victims: string][] = [
     ['anti-affinity', web, withAntiAffinity(termFor('web')), 'x'],
     ["the victim's anti-affinity", withAntiAffinity(termFor('web'), termFor('db')), web, 'x'],
@@ -55,7 +55,7 @@ t.test('only the pods that block the preemptor are preempted', async (t) => {
   for (const [title, placed, preemptor, victims] of cases)
     t.equal(
       await victimsOf(
-        { nodes: onlyASchedulable, pods: [pod('x', { on: 'a', ...placed }), ...bystanders] },
+        { nodes: onlyASchedulable, pods: [makePod('x', { on: 'a', ...placed }), ...bystanders] },
         highPriorityPod(preemptor),
       ),
       victims,
@@ -77,7 +77,7 @@ t.test('only the pods that block the preemptor are preempted', async (t) => {
 
 t.test('the search stops with enough candidates, if one of them violates no disruption budget', async (t) => {
   const nodeNames = [...'abcd'];
-  const pods = nodeNames.map((on, index) => pod(on, { on, priority: 9 - index, labels: { on }, ...fillsNode }));
+  const pods = nodeNames.map((on, index) => makePod(on, { on, priority: 9 - index, labels: { on }, ...fillsNode }));
   const budgetFor = (matchLabels: Record<string, string>, namespace = 'default') => [
     {
       apiVersion: 'policy/v1',
@@ -117,8 +117,8 @@ t.test('a nominated pod preempts again unless a victim is terminating on its usa
       { type: 'DisruptionTarget', status: 'True', reason: 'PreemptionByScheduler', ...difference },
     ];
     const pods = [
-      { ...pod('x', { on: 'a', deleting: true, ...shape }), status: { conditions } },
-      pod('y', { on: 'a', ...fillsNode }),
+      { ...makePod('x', { on: 'a', deleting: true, ...shape }), status: { conditions } },
+      makePod('y', { on: 'a', ...fillsNode }),
     ];
     t.equal(
       await victimsOf(
@@ -138,13 +138,13 @@ t.test('preemption gates the preemptor during deletions and clears lower-priorit
   ] as const) {
     const { decide, handle, nominator, profile } = cluster({
       nodes: onlyASchedulable,
-      pods: [pod('x', { on: 'a', ...fillsNode })],
+      pods: [makePod('x', { on: 'a', ...fillsNode })],
     });
     const calls: string[] = [];
     for (const name of ['activate', 'retry'] as const) handle[name] = () => calls.push(name);
     handle.actions.clearNomination = async ({ key }) => void calls.push(key);
     if (isRefused) handle.actions.preempt = () => Promise.reject(statusErrors.internal('no'));
-    for (const priority of [99, 100]) nominator.set(createPodInfo(pod(`p${priority}`, { priority })), 'a');
+    for (const priority of [99, 100]) nominator.set(createPodInfo(makePod(`p${priority}`, { priority })), 'a');
     const isHeld = () =>
       profile.plugins.preEnqueue.some((plugin) => plugin.preEnqueue?.(createPodInfo(highPriorityPod())));
     decide(highPriorityPod());
@@ -156,7 +156,7 @@ t.test('preemption gates the preemptor during deletions and clears lower-priorit
 
 t.test('victims are chosen by priority first, then by age', async (t) => {
   const pods = [1, 2].map((priority) =>
-    pod(`p${priority}`, {
+    makePod(`p${priority}`, {
       on: 'a',
       priority,
       started: `2026-01-0${priority}T00:00:00Z`,

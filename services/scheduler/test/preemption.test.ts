@@ -3,12 +3,12 @@
 import type { Node, Pod, PodDisruptionBudget } from '@kubelab/api';
 import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
-import { type ClusterOptions, cluster, listerOf, node, pod, withRequests } from './support.js';
+import { type ClusterOptions, cluster, listerOf, node, makePod, withRequests } from './support.js';
 
-const highPriorityPod = (more: Parameters<typeof pod>[1] = {}) =>
-  pod('high', { priority: 100, ...withRequests('3'), ...more });
-const lowPriorityPod = (name: string, on: string, more: Parameters<typeof pod>[1] = {}) =>
-  pod(name, { on, priority: 0, ...withRequests('2'), ...more });
+const highPriorityPod = (more: Parameters<typeof makePod>[1] = {}) =>
+  makePod('high', { priority: 100, ...withRequests('3'), ...more });
+const lowPriorityPod = (name: string, on: string, more: Parameters<typeof makePod>[1] = {}) =>
+  makePod(name, { on, priority: 0, ...withRequests('2'), ...more });
 const budget = (
   app: string,
   disruptionsAllowed: number,
@@ -199,8 +199,8 @@ const cases: readonly Case[] = [
   {
     title: 'a host port is made free',
     nodes: [a],
-    pods: [pod('x', { on: 'a', containers: [{ name: 'c', ports: [{ containerPort: 80, hostPort: 80 }] }] })],
-    preemptor: pod('high', {
+    pods: [makePod('x', { on: 'a', containers: [{ name: 'c', ports: [{ containerPort: 80, hostPort: 80 }] }] })],
+    preemptor: makePod('high', {
       priority: 1,
       containers: [{ name: 'c', ports: [{ containerPort: 80, hostPort: 80 }] }],
     }),
@@ -211,7 +211,7 @@ const cases: readonly Case[] = [
     title: 'anti-affinity of a victim no longer objects',
     nodes: [a],
     pods: [
-      pod('x', {
+      makePod('x', {
         on: 'a',
         affinity: {
           podAntiAffinity: {
@@ -222,15 +222,15 @@ const cases: readonly Case[] = [
         },
       }),
     ],
-    preemptor: pod('high', { priority: 1, labels: { app: 'high' } }),
+    preemptor: makePod('high', { priority: 1, labels: { app: 'high' } }),
     node: 'a',
     victims: ['x'],
   },
   {
     title: 'spreading counts without the victims',
     nodes: [a, node('b', { unschedulable: true })],
-    pods: [pod('x', { on: 'a', labels: { app: 's' } })],
-    preemptor: pod('high', {
+    pods: [makePod('x', { on: 'a', labels: { app: 's' } })],
+    preemptor: makePod('high', {
       priority: 1,
       labels: { app: 's' },
       topologySpreadConstraints: [
@@ -291,8 +291,8 @@ t.test('resources for a nominated pod are not given to pods with a lower priorit
     pods: [lowPriorityPod('y', 'b', { priority: 100, ...withRequests('3') })],
   });
   testCluster.nominator.set(createPodInfo(highPriorityPod()), 'a');
-  t.match(testCluster.decide(pod('less', { priority: 1, ...withRequests('2') })), { kind: 'unfit' });
-  t.match(testCluster.decide(pod('more', { priority: 200, ...withRequests('2') })), { kind: 'fits' });
+  t.match(testCluster.decide(makePod('less', { priority: 1, ...withRequests('2') })), { kind: 'unfit' });
+  t.match(testCluster.decide(makePod('more', { priority: 200, ...withRequests('2') })), { kind: 'fits' });
   t.match(
     testCluster.decide(highPriorityPod()),
     { kind: 'fits', node: { name: 'a' } },
@@ -320,10 +320,10 @@ t.test('simulating preemption leaves the topology spread counts unchanged', asyn
   };
   const { decide } = cluster({
     nodes: [a, node('b', { unschedulable: true })],
-    pods: [pod('x', { on: 'a', labels: { app: 's' } })],
+    pods: [makePod('x', { on: 'a', labels: { app: 's' } })],
   });
-  decide(pod('high', { priority: 1, ...spread }));
-  t.match(decide(pod('low', { priority: 0, ...spread })), {
+  decide(makePod('high', { priority: 1, ...spread }));
+  t.match(decide(makePod('low', { priority: 0, ...spread })), {
     kind: 'unfit',
     message: /topology spread constraints/,
   });

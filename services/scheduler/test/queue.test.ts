@@ -7,7 +7,7 @@ import type { ClusterEvent } from '../src/queue/cluster-event.js';
 import { HintTable } from '../src/queue/hint-table.js';
 import { KeyedHeap } from '../src/queue/keyed-heap.js';
 import { SchedulingQueue } from '../src/queue/scheduling-queue.js';
-import { cluster, node, pod, withRequests } from './support.js';
+import { cluster, node, makePod, withRequests } from './support.js';
 
 /** Creates a queue with the default profile in virtual time. */
 function setUp(more: readonly Plugin[] = []) {
@@ -40,7 +40,7 @@ function setUp(more: readonly Plugin[] = []) {
   return { queue, add, refuse, advanceTo, gated };
 }
 
-const podDeleted: ClusterEvent = { kind: 'AssignedPod/Delete', pod: { before: pod('x', { on: 'a' }) } };
+const podDeleted: ClusterEvent = { kind: 'AssignedPod/Delete', pod: { before: makePod('x', { on: 'a' }) } };
 const nodeAdded = (...shape: Parameters<typeof node>): ClusterEvent => ({
   kind: 'Node/Add',
   node: { after: node(...shape) },
@@ -48,10 +48,10 @@ const nodeAdded = (...shape: Parameters<typeof node>): ClusterEvent => ({
 
 t.test('pods are sorted by priority, then by age', async (t) => {
   const { queue, add, advanceTo } = setUp();
-  add(pod('a'));
+  add(makePod('a'));
   await advanceTo(1);
-  add(pod('b', { priority: 10 }));
-  add(pod('c', { priority: 10 }));
+  add(makePod('b', { priority: 10 }));
+  add(makePod('c', { priority: 10 }));
   const names = [1, 2, 3].map(() => queue.tryTake()?.info.pod.metadata.name);
   t.strictSame(names, ['b', 'c', 'a']);
   t.equal(queue.tryTake(), undefined);
@@ -59,7 +59,7 @@ t.test('pods are sorted by priority, then by age', async (t) => {
 
 t.test('backoff is 1 s, 2 s, 4 s, 8 s, then 10 s', async (t) => {
   const { queue, add, refuse, advanceTo: advanceTo } = setUp();
-  add(pod('p'));
+  add(makePod('p'));
   let nowMs = 0;
   for (const backoffMs of [1_000, 2_000, 4_000, 8_000, 10_000, 10_000]) {
     refuse();
@@ -74,7 +74,7 @@ t.test('backoff is 1 s, 2 s, 4 s, 8 s, then 10 s', async (t) => {
 
 t.test('after an event, a pod waits for the rest of its backoff, if there is any', async (t) => {
   const { queue, add, refuse: rejectNext, advanceTo: advanceTo } = setUp();
-  add(pod('p'));
+  add(makePod('p'));
   rejectNext('NodeResourcesFit');
   queue.event(podDeleted);
   t.strictSame(queue.sizes, { active: 0, backoff: 1, unschedulable: 0, gated: 0 });
@@ -87,12 +87,12 @@ t.test('after an event, a pod waits for the rest of its backoff, if there is any
 
 t.test('a backoff ends early if no pod is active, except after an error', async (t) => {
   const { queue, add, refuse: rejectNext } = setUp();
-  add(pod('failed'));
+  add(makePod('failed'));
   rejectNext();
-  add(pod('refused', { priority: 10 }));
+  add(makePod('refused', { priority: 10 }));
   rejectNext('NodeResourcesFit');
   queue.event(podDeleted);
-  add(pod('new'));
+  add(makePod('new'));
   t.strictSame(
     [1, 2, 3].map(() => queue.tryTake()?.info.pod.metadata.name),
     ['new', 'refused', undefined],
@@ -101,7 +101,7 @@ t.test('a backoff ends early if no pod is active, except after an error', async 
 
 t.test('unschedulable pods that no event requeues are retried after five minutes', async (t) => {
   const { queue, add, refuse, advanceTo: advanceTo } = setUp();
-  add(pod('p'));
+  add(makePod('p'));
   refuse('NodeResourcesFit');
   await advanceTo(299_000);
   t.equal(queue.sizes.unschedulable, 1);
@@ -111,7 +111,7 @@ t.test('unschedulable pods that no event requeues are retried after five minutes
 
 t.test('events that arrive while a pod is being scheduled are not missed', async (t) => {
   const { queue, add } = setUp();
-  add(pod('p'));
+  add(makePod('p'));
   const queued = queue.tryTake();
   if (queued === undefined) throw new Error('nothing to take');
   queue.event(podDeleted);
@@ -121,7 +121,7 @@ t.test('events that arrive while a pod is being scheduled are not missed', async
 
 t.test('a pod that is deleted while it is scheduled is not added again', async (t) => {
   const { queue, add } = setUp();
-  add(pod('p'));
+  add(makePod('p'));
   const queued = queue.tryTake();
   if (queued === undefined) throw new Error('nothing to take');
   queue.remove('default/p');
@@ -131,10 +131,10 @@ t.test('a pod that is deleted while it is scheduled is not added again', async (
 
 t.test('finishing the attempt for a deleted pod does not affect a later pod of that name', async (t) => {
   const { queue, add } = setUp();
-  add(pod('db-0'));
+  add(makePod('db-0'));
   const oldPod = queue.tryTake();
   queue.remove('default/db-0');
-  const { metadata, ...rest } = pod('db-0');
+  const { metadata, ...rest } = makePod('db-0');
   add({ ...rest, metadata: { ...metadata, uid: 'another' } });
   const second = queue.tryTake();
   if (oldPod === undefined || second === undefined) throw new Error('nothing to take');
@@ -146,20 +146,20 @@ t.test('finishing the attempt for a deleted pod does not affect a later pod of t
 
 t.test('a pod is scheduled after its last gate was removed', async (t) => {
   const { queue, add, gated } = setUp();
-  const before = pod('p', { schedulingGates: [{ name: 'g' }] });
+  const before = makePod('p', { schedulingGates: [{ name: 'g' }] });
   add(before);
   t.strictSame(gated, ['default/p']);
   t.equal(queue.tryTake(), undefined);
   queue.event(podDeleted);
   t.equal(queue.tryTake(), undefined);
-  const after = pod('p');
+  const after = makePod('p');
   queue.update(createPodInfo(after), [{ kind: 'TargetPod/GatesEliminated', pod: { before, after } }]);
   t.equal(queue.tryTake()?.info.key, 'default/p');
 });
 
 t.test('activate ends the backoff', async (t) => {
   const { queue, add, refuse } = setUp();
-  add(pod('p'));
+  add(makePod('p'));
   refuse('NodeResourcesFit');
   queue.activate('default/p');
   t.equal(queue.sizes.active, 1);
@@ -168,7 +168,7 @@ t.test('activate ends the backoff', async (t) => {
 t.test('take() waits for a pod, and returns undefined once the queue is closed', async (t) => {
   const { queue, add } = setUp();
   const firstTake = queue.take();
-  add(pod('p'));
+  add(makePod('p'));
   t.equal((await firstTake)?.info.key, 'default/p');
   const second = queue.take();
   queue.close();
@@ -211,120 +211,120 @@ const spreadWeb = {
     },
   ],
 };
-const web = (namespace = 'default') => pod('w', { on: 'a', labels: { app: 'web' }, namespace });
+const web = (namespace = 'default') => makePod('w', { on: 'a', labels: { app: 'web' }, namespace });
 const taint = { taints: [{ key: 'k', effect: 'NoSchedule' }] };
 
 const hints: readonly { plugin: string; pendingPod: Pod; event: ClusterEvent; title: string; helps: boolean }[] =
   [
     {
       plugin: 'NodeResourcesFit',
-      pendingPod: pod('p', withRequests('2')),
+      pendingPod: makePod('p', withRequests('2')),
       event: podDeleted,
       title: 'a pod goes',
       helps: true,
     },
     {
       plugin: 'NodeResourcesFit',
-      pendingPod: pod('p', withRequests('2')),
+      pendingPod: makePod('p', withRequests('2')),
       event: nodeAdded('b'),
       title: 'a large node comes',
       helps: true,
     },
     {
       plugin: 'NodeResourcesFit',
-      pendingPod: pod('p', withRequests('5')),
+      pendingPod: makePod('p', withRequests('5')),
       event: nodeAdded('b'),
       title: 'a small node comes',
       helps: false,
     },
     {
       plugin: 'NodeResourcesFit',
-      pendingPod: pod('p', withRequests('2')),
+      pendingPod: makePod('p', withRequests('2')),
       event: nodeUpdated('Node/UpdateAllocatable', { cpu: '1' }, { cpu: '3' }),
       title: 'a node grows',
       helps: true,
     },
     {
       plugin: 'NodeResourcesFit',
-      pendingPod: pod('p', withRequests('2')),
+      pendingPod: makePod('p', withRequests('2')),
       event: nodeUpdated('Node/UpdateLabel', {}, { labels: { x: '' } }),
       title: 'a label changes',
       helps: false,
     },
     {
       plugin: 'TaintToleration',
-      pendingPod: pod('p'),
+      pendingPod: makePod('p'),
       event: nodeUpdated('Node/UpdateTaint', taint, {}),
       title: 'the taint goes',
       helps: true,
     },
     {
       plugin: 'TaintToleration',
-      pendingPod: pod('p'),
+      pendingPod: makePod('p'),
       event: nodeUpdated('Node/UpdateTaint', {}, taint),
       title: 'a taint comes',
       helps: false,
     },
-    { plugin: 'TaintToleration', pendingPod: pod('p'), event: podDeleted, title: 'a pod goes', helps: false },
+    { plugin: 'TaintToleration', pendingPod: makePod('p'), event: podDeleted, title: 'a pod goes', helps: false },
     {
       plugin: 'NodeUnschedulable',
-      pendingPod: pod('p'),
+      pendingPod: makePod('p'),
       event: nodeUpdated('Node/UpdateTaint', { unschedulable: true }, {}),
       title: 'uncordon',
       helps: true,
     },
     {
       plugin: 'NodeUnschedulable',
-      pendingPod: pod('p'),
+      pendingPod: makePod('p'),
       event: nodeAdded('b', { unschedulable: true }),
       title: 'a cordoned node comes',
       helps: false,
     },
     {
       plugin: 'NodeAffinity',
-      pendingPod: pod('p', { nodeSelector: { x: 'y' } }),
+      pendingPod: makePod('p', { nodeSelector: { x: 'y' } }),
       event: nodeUpdated('Node/UpdateLabel', {}, { labels: { x: 'y' } }),
       title: 'the label comes',
       helps: true,
     },
     {
       plugin: 'NodeAffinity',
-      pendingPod: pod('p', { nodeSelector: { x: 'y' } }),
+      pendingPod: makePod('p', { nodeSelector: { x: 'y' } }),
       event: nodeUpdated('Node/UpdateLabel', {}, { labels: { x: 'z' } }),
       title: 'another label comes',
       helps: false,
     },
     {
       plugin: 'NodeAffinity',
-      pendingPod: pod('p', { nodeSelector: { x: 'y' } }),
+      pendingPod: makePod('p', { nodeSelector: { x: 'y' } }),
       event: nodeAdded('b'),
       title: 'a node without the label',
       helps: false,
     },
     {
       plugin: 'InterPodAffinity',
-      pendingPod: pod('p', nearWeb),
+      pendingPod: makePod('p', nearWeb),
       event: { kind: 'AssignedPod/Add', pod: { after: web() } },
       title: 'a pod that matches the affinity is added',
       helps: true,
     },
     {
       plugin: 'InterPodAffinity',
-      pendingPod: pod('p', nearWeb),
+      pendingPod: makePod('p', nearWeb),
       event: { kind: 'AssignedPod/Add', pod: { after: web('other') } },
       title: 'a pod of another namespace is added',
       helps: false,
     },
     {
       plugin: 'InterPodAffinity',
-      pendingPod: pod('p', antiWeb),
+      pendingPod: makePod('p', antiWeb),
       event: { kind: 'AssignedPod/Delete', pod: { before: web() } },
       title: 'a pod that matches the anti-affinity is deleted',
       helps: true,
     },
     {
       plugin: 'InterPodAffinity',
-      pendingPod: pod('p', antiWeb),
+      pendingPod: makePod('p', antiWeb),
       event: podDeleted,
       title: 'an unrelated pod is deleted',
       helps: false,
@@ -332,45 +332,45 @@ const hints: readonly { plugin: string; pendingPod: Pod; event: ClusterEvent; ti
     {
       plugin: 'InterPodAffinity',
       pendingPod: web(),
-      event: { kind: 'AssignedPod/Delete', pod: { before: pod('x', { on: 'a', ...antiWeb }) } },
+      event: { kind: 'AssignedPod/Delete', pod: { before: makePod('x', { on: 'a', ...antiWeb }) } },
       title: 'a pod with anti-affinity to the waiting pod is deleted',
       helps: true,
     },
     {
       plugin: 'PodTopologySpread',
-      pendingPod: pod('p', spreadWeb),
+      pendingPod: makePod('p', spreadWeb),
       event: { kind: 'AssignedPod/Add', pod: { after: web() } },
       title: 'a pod it counts comes',
       helps: true,
     },
     {
       plugin: 'PodTopologySpread',
-      pendingPod: pod('p', spreadWeb),
+      pendingPod: makePod('p', spreadWeb),
       event: podDeleted,
       title: 'a pod it does not count goes',
       helps: false,
     },
     {
       plugin: 'PodTopologySpread',
-      pendingPod: pod('p', spreadWeb),
+      pendingPod: makePod('p', spreadWeb),
       event: nodeAdded('b'),
       title: 'a domain comes',
       helps: true,
     },
     {
       plugin: 'NodePorts',
-      pendingPod: pod('p', { containers: [{ name: 'c', ports: [{ containerPort: 1, hostPort: 80 }] }] }),
+      pendingPod: makePod('p', { containers: [{ name: 'c', ports: [{ containerPort: 1, hostPort: 80 }] }] }),
       event: podDeleted,
       title: 'a pod without the port goes',
       helps: false,
     },
     {
       plugin: 'NodePorts',
-      pendingPod: pod('p', { containers: [{ name: 'c', ports: [{ containerPort: 1, hostPort: 80 }] }] }),
+      pendingPod: makePod('p', { containers: [{ name: 'c', ports: [{ containerPort: 1, hostPort: 80 }] }] }),
       event: {
         kind: 'AssignedPod/Delete',
         pod: {
-          before: pod('x', {
+          before: makePod('x', {
             on: 'a',
             containers: [{ name: 'c', ports: [{ containerPort: 1, hostPort: 80 }] }],
           }),
@@ -381,7 +381,7 @@ const hints: readonly { plugin: string; pendingPod: Pod; event: ClusterEvent; ti
     },
     {
       plugin: 'VolumeBinding',
-      pendingPod: pod('p', { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] }),
+      pendingPod: makePod('p', { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] }),
       event: {
         kind: 'PersistentVolumeClaim/Change',
         object: {
@@ -395,7 +395,7 @@ const hints: readonly { plugin: string; pendingPod: Pod; event: ClusterEvent; ti
     },
     {
       plugin: 'VolumeBinding',
-      pendingPod: pod('p', { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] }),
+      pendingPod: makePod('p', { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] }),
       event: {
         kind: 'PersistentVolumeClaim/Change',
         object: {

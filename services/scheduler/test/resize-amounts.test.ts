@@ -3,7 +3,7 @@ import t from 'tap';
 import { podRequests } from '../src/framework/amounts.js';
 
 /** Tests the requests of a pod during a resize (KEP-1287). */
-function pod(requested: string, allocated: string | undefined, reason?: string): Pod {
+function makeResizingPod(requested: string, allocated: string | undefined, reason?: string): Pod {
   const status = { name: 'c', image: '', imageID: '', ready: true, restartCount: 0 };
   const reported: ContainerStatus =
     allocated === undefined
@@ -23,12 +23,12 @@ t.test(
   'a resizing pod counts with the larger of requested and allocated resources, unless the resize is infeasible',
   async (t) => {
     const cases: readonly [string, Pod, number][] = [
-      ['no resize', pod('100m', '100m'), 100],
-      ['not reported yet', pod('100m', undefined), 100],
-      ['an increase is pending', pod('300m', '100m'), 300],
-      ['a decrease is pending', pod('100m', '300m'), 300],
-      ['the resize is deferred', pod('300m', '100m', 'Deferred'), 300],
-      ['the resize is infeasible', pod('300', '100m', 'Infeasible'), 100],
+      ['no resize', makeResizingPod('100m', '100m'), 100],
+      ['not reported yet', makeResizingPod('100m', undefined), 100],
+      ['an increase is pending', makeResizingPod('300m', '100m'), 300],
+      ['a decrease is pending', makeResizingPod('100m', '300m'), 300],
+      ['the resize is deferred', makeResizingPod('300m', '100m', 'Deferred'), 300],
+      ['the resize is infeasible', makeResizingPod('300', '100m', 'Infeasible'), 100],
     ];
     for (const [name, resizing, milliCpu] of cases)
       t.equal(podRequests(resizing, { withDefaults: false }).milliCpu, milliCpu, name);

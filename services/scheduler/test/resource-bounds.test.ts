@@ -3,13 +3,13 @@
 import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
 import { resourcesFit } from '../src/plugins/resources-fit.js';
-import { cluster, configOf, container, feasibleNodes, node, pod, scoresOf, withRequests } from './support.js';
+import { cluster, configOf, container, feasibleNodes, node, makePod, scoresOf, withRequests } from './support.js';
 
 const fit = 'NodeResourcesFit';
 const resources = ['cpu', 'memory', 'ephemeral-storage', 'a.io/gpu'];
 const tenOfEach = { more: Object.fromEntries(resources.map((name) => [name, '10'])) };
 const requesting = (requests: Record<string, string>, on?: string) =>
-  pod(on ?? 'p', { on, containers: [container(requests)] });
+  makePod(on ?? 'p', { on, containers: [container(requests)] });
 
 /**
  * Runs the NodeResourcesFit filter on a node with 10 of each resource, where one bound pod already requests
@@ -93,7 +93,7 @@ t.test('RequestedToCapacityRatio is flat outside its shape, and leaves out score
     ['7', '9', 50],
     ['9', '9', 0],
   ] as const)
-    t.equal(scoresOf(decide(pod('p', withRequests(cpu, memory))), fit)?.a, score);
+    t.equal(scoresOf(decide(makePod('p', withRequests(cpu, memory))), fit)?.a, score);
 });
 
 t.test('default requests count for the fit score, but not for the balance score', async (t) => {
@@ -117,7 +117,7 @@ t.test('images of all containers count, with or without a tag', async (t) => {
     names: [name],
     sizeBytes: 1_012 * 2 ** 20,
   }));
-  const incomingPod = pod('p', {
+  const incomingPod = makePod('p', {
     initContainers: [{ name: 'db', image: 'db:1' }],
     containers: [{ name: 'web', image: 'hub:5000/web' }],
   });

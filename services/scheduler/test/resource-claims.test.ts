@@ -5,7 +5,7 @@ import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
 import { schedulePod } from '../src/framework/schedule-pod.js';
 import { HintTable } from '../src/queue/hint-table.js';
-import { cluster, feasibleNodes, listerOf, node, outcome, pod } from './support.js';
+import { cluster, feasibleNodes, listerOf, node, outcome, makePod } from './support.js';
 import { meta, onHost } from './volume-objects.js';
 
 const baseObject = (kind: string) => ({ apiVersion: 'resource.k8s.io/v1', kind, metadata: { name: 'gpu' } });
@@ -25,7 +25,7 @@ const allocatedOn = (name: string, ...users: string[]) => ({
   reservedFor: users.map((user) => ({ resource: 'pods', name: user, uid: `uid-default-${user}` })),
 });
 const podWithClaims = (...names: string[]) =>
-  pod('p', { resourceClaims: names.map((name) => ({ name, resourceClaimName: name })) });
+  makePod('p', { resourceClaims: names.map((name) => ({ name, resourceClaimName: name })) });
 
 /** Creates a cluster with these claims, nodes a and b, and a single device on node b. */
 function clusterWithClaims(...claims: ResourceClaim[]) {
@@ -80,7 +80,7 @@ t.test('a pod runs where its devices are, and waits for claims that it cannot us
     claim('near', allocatedOn('b')),
     claim('anywhere', { allocation: {} }),
   );
-  const templated = pod('p', { resourceClaims: [{ name: 'c', resourceClaimTemplateName: 't' }] });
+  const templated = makePod('p', { resourceClaims: [{ name: 'c', resourceClaimTemplateName: 't' }] });
   const generated = (resourceClaimName?: string) => ({
     ...templated,
     status: { resourceClaimStatuses: [{ name: 'c', resourceClaimName }] },

@@ -7,7 +7,7 @@ import t, { type Test } from 'tap';
 import { parseConfiguration } from '../src/config/configuration.js';
 import { decisionAnnotation, parseDecisionAnnotation } from '../src/record/retained-decision.js';
 import { Scheduler } from '../src/scheduler.js';
-import { node, pod, withRequests } from './support.js';
+import { node, makePod, withRequests } from './support.js';
 import { claim, storageClass } from './volume-objects.js';
 
 const defaults = 'apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedulerConfiguration\n';
@@ -54,7 +54,7 @@ async function setUp(t: Test, config = defaults, api = new MemoryApi(), kubernet
 t.test('pods are spread over nodes, with an event for each', async (t) => {
   const { api, run, on: nodeOf, put } = await setUp(t);
   for (const name of ['a', 'b']) api.put('nodes', node(name));
-  for (const name of ['p', 'q']) put(pod(name, withRequests('1', '1Gi')));
+  for (const name of ['p', 'q']) put(makePod(name, withRequests('1', '1Gi')));
   await run(1_000);
   t.strictSame([nodeOf('p'), nodeOf('q')].sort(), ['a', 'b']);
   t.match(
@@ -67,7 +67,7 @@ t.test(
   'an unschedulable pod waits with a condition and an event until a suitable node is added',
   async (t) => {
     const { api, run: advance, on, condition, put } = await setUp(t);
-    put(pod('p', withRequests('2')));
+    put(makePod('p', withRequests('2')));
     await advance(500);
     t.match(condition('p'), {
       status: 'False',
@@ -90,7 +90,7 @@ t.test('a burst of pods never overfills a node, even before the watch reports th
   const { api, run, on, put } = await setUp(t);
   for (const name of ['a', 'b', 'c']) api.put('nodes', node(name));
   const podNames = Array.from({ length: 20 }, (_, index) => `p${index}`);
-  for (const name of podNames) put(pod(name, withRequests('1')));
+  for (const name of podNames) put(makePod(name, withRequests('1')));
   await run(2_000);
   const used = new Map<string, number>();
   for (const name of podNames) {
@@ -104,7 +104,7 @@ t.test('a refused binding releases the reserved resources, and is tried again', 
   const { api, run: advance, on: nodeOf, condition, put } = await setUp(t);
   api.put('nodes', node('a'));
   api.refuse = (_method, path) => (path.endsWith('/binding') ? 500 : undefined);
-  put(pod('p', withRequests('4')));
+  put(makePod('p', withRequests('4')));
   await advance(500);
   t.equal(nodeOf('p'), undefined);
   t.match(condition('p'), { status: 'False', reason: 'SchedulerError', message: /refused/ });
@@ -129,10 +129,10 @@ t.test('pods whose volumes are never provisioned do not delay others, and can be
     const metadata = { name: claimName, namespace: 'default' };
     api.put('persistentvolumeclaims', { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec });
     const volumes = [{ name: 'data', persistentVolumeClaim: { claimName } }];
-    put(pod(claimName, { volumes, ...withRequests('1') }));
+    put(makePod(claimName, { volumes, ...withRequests('1') }));
   }
   await advance(2_000);
-  put(pod('web', withRequests('20')));
+  put(makePod('web', withRequests('20')));
   await advance(2_000);
   t.equal(on('web'), 'a');
   for (const name of podNames) api.remove('pods', `default/${name}`);
@@ -145,8 +145,8 @@ t.test('pods whose volumes are never provisioned do not delay others, and can be
 t.test('a deleted pod frees its resources', async (t) => {
   const { api, run: advance, on: nodeOf, put } = await setUp(t);
   api.put('nodes', node('a'));
-  put(pod('x', { on: 'a', ...withRequests('4') }));
-  put(pod('p', withRequests('4')));
+  put(makePod('x', { on: 'a', ...withRequests('4') }));
+  put(makePod('p', withRequests('4')));
   await advance(500);
   t.equal(nodeOf('p'), undefined);
   api.remove('pods', 'default/x');
@@ -157,9 +157,9 @@ t.test('a deleted pod frees its resources', async (t) => {
 t.test('a terminated pod frees its resources', async (t) => {
   const { api, run: advance, on, put } = await setUp(t);
   api.put('nodes', node('a'));
-  const job = pod('x', { on: 'a', ...withRequests('4') });
+  const job = makePod('x', { on: 'a', ...withRequests('4') });
   put(job);
-  put(pod('p', withRequests('4')));
+  put(makePod('p', withRequests('4')));
   await advance(500);
   put({ ...job, status: { phase: 'Succeeded' } });
   await advance(2_000);
@@ -169,11 +169,11 @@ t.test('a terminated pod frees its resources', async (t) => {
 t.test('scheduling gates delay a pod; without them it is scheduled', async (t) => {
   const { api, run: advance, on, condition, put, scheduler } = await setUp(t);
   api.put('nodes', node('a'));
-  put(pod('p', { schedulingGates: [{ name: 'g' }] }));
+  put(makePod('p', { schedulingGates: [{ name: 'g' }] }));
   await advance(1_000);
   t.equal(condition('p'), undefined, 'the condition is left to the apiserver');
   t.match(scheduler.decisions('default/p'), [{ refused: [{ plugin: 'SchedulingGates' }] }]);
-  put(pod('p'));
+  put(makePod('p'));
   await advance(1_000);
   t.equal(on('p'), 'a');
 });
@@ -181,9 +181,9 @@ t.test('scheduling gates delay a pod; without them it is scheduled', async (t) =
 t.test('preemption: victims are marked, deleted and get an Event; the pod gets its node', async (t) => {
   const { api, run: advance, on, put } = await setUp(t);
   api.put('nodes', node('a'));
-  put(pod('low', { on: 'a', priority: 0, ...withRequests('4') }));
+  put(makePod('low', { on: 'a', priority: 0, ...withRequests('4') }));
   await advance(100);
-  put(pod('high', { priority: 10, ...withRequests('4') }));
+  put(makePod('high', { priority: 10, ...withRequests('4') }));
   await advance(50);
   t.equal(api.get('pods', 'default/low'), undefined);
   t.match(
@@ -196,10 +196,10 @@ t.test('preemption: victims are marked, deleted and get an Event; the pod gets i
 t.test('a preemption that failed is repeated after a backoff', async (t) => {
   const { api, run: advance, on, put } = await setUp(t);
   api.put('nodes', node('a'));
-  put(pod('low', { on: 'a', ...withRequests('4') }));
+  put(makePod('low', { on: 'a', ...withRequests('4') }));
   await advance(100);
   api.refuse = (method) => (method === 'DELETE' ? 500 : undefined);
-  put(pod('high', { priority: 10, ...withRequests('4') }));
+  put(makePod('high', { priority: 10, ...withRequests('4') }));
   await advance(500);
   t.equal(api.count('DELETE pods'), 1);
   api.refuse = undefined;
@@ -226,7 +226,7 @@ t.test('pods that arrive together get different devices, also after a failed wri
     add('resourceclaims', 'ResourceClaim', { name, namespace: 'default' }, { devices: { requests } });
   await advance(100);
   api.refuse = (_method, path) => (path.endsWith('resourceclaims/p/status') ? 500 : undefined);
-  for (const name of podNames) put(pod(name, { resourceClaims: [{ name: 'gpu', resourceClaimName: name }] }));
+  for (const name of podNames) put(makePod(name, { resourceClaims: [{ name: 'gpu', resourceClaimName: name }] }));
   await advance(5_000);
   t.strictSame(podNames.map(on), [undefined, 'a', 'a']);
   t.strictSame(
@@ -245,12 +245,12 @@ t.test('profiles: each schedules its own pods with its own plugins', async (t) =
     plugins: { score: { disabled: [{ name: '*' }], enabled: [{ name: NodeResourcesFit }] } }`;
   const { api, run: advance, on: nodeOf, put } = await setUp(t, config);
   for (const name of ['a', 'b']) api.put('nodes', node(name));
-  put(pod('x', { on: 'a', ...withRequests('1') }));
-  put(pod('spread', withRequests('1')));
+  put(makePod('x', { on: 'a', ...withRequests('1') }));
+  put(makePod('spread', withRequests('1')));
   await advance(500);
   t.equal(nodeOf('spread'), 'b');
-  put(pod('packed', { schedulerName: 'packer', ...withRequests('1') }));
-  put(pod('stranger', { schedulerName: 'somebody-else' }));
+  put(makePod('packed', { schedulerName: 'packer', ...withRequests('1') }));
+  put(makePod('stranger', { schedulerName: 'somebody-else' }));
   api.remove('pods', 'default/spread');
   await advance(500);
   t.equal(nodeOf('packed'), 'a');
@@ -262,7 +262,7 @@ t.test('decisions are stored; a what-if request changes nothing', async (t) => {
   api.put('nodes', node('a'));
   api.put('nodes', node('b', { unschedulable: true }));
   await advance(100);
-  put(pod('p', withRequests('1')));
+  put(makePod('p', withRequests('1')));
   await advance(500);
   t.match(scheduler.decisions('default/p'), [
     {
@@ -273,11 +273,11 @@ t.test('decisions are stored; a what-if request changes nothing', async (t) => {
     },
   ]);
   const before = api.writes.length;
-  t.match(scheduler.whatIf(pod('q', withRequests('9'))), {
+  t.match(scheduler.whatIf(makePod('q', withRequests('9'))), {
     outcome: 'unschedulable',
     message: '0/2 nodes are available: 1 Insufficient cpu, 1 node(s) were unschedulable.',
   });
-  t.match(scheduler.whatIf(pod('q', withRequests('1'))), { outcome: 'scheduled', node: 'a' });
+  t.match(scheduler.whatIf(makePod('q', withRequests('1'))), { outcome: 'scheduled', node: 'a' });
   await advance(500);
   t.equal(api.writes.length, before);
   t.strictSame(scheduler.decisions('default/q'), []);
@@ -287,7 +287,7 @@ t.test('the decision that placed a pod goes to the journal, and not into the pod
   const { api, run: advance, put, on: nodeOf, kept } = await setUp(t);
   for (const name of 'abcdefghij') api.put('nodes', node(name, { unschedulable: name === 'c' }));
   await advance(100);
-  put(pod('p', withRequests('1')));
+  put(makePod('p', withRequests('1')));
   await advance(500);
   const { uid, annotations } = api.get('pods', 'default/p')?.metadata ?? {};
   t.equal(annotations, undefined);
@@ -298,7 +298,7 @@ t.test('the decision that placed a pod goes to the journal, and not into the pod
 t.test('repeated failures of an unchanged pod form an event series with a final count', async (t) => {
   const { api, run: advance, put } = await setUp(t);
   api.put('nodes', node('a', { unschedulable: true }));
-  put(pod('p'));
+  put(makePod('p'));
   await advance(1_400_000);
   t.match(api.list('events'), [{ action: 'Scheduling', series: undefined }, { series: { count: 2 } }]);
   api.remove('pods', 'default/p');
@@ -317,7 +317,7 @@ t.test('a decision that an older release stored in a pod annotation is still ret
     node: 'a',
     refused: [],
   });
-  const old = pod('p', { on: 'a' });
+  const old = makePod('p', { on: 'a' });
   put({ ...old, metadata: { ...old.metadata, annotations: { [decisionAnnotation]: retained } } });
   await run(500);
   t.match(scheduler.decisions('default/p'), [
@@ -341,9 +341,9 @@ t.test(
   async (t) => {
     const { api, run: advance, on, put, metrics } = await setUp(t);
     api.put('nodes', node('a'));
-    put(pod('p', withRequests('4')));
+    put(makePod('p', withRequests('4')));
     await advance(1_000);
-    put(pod('waits', withRequests('4')));
+    put(makePod('waits', withRequests('4')));
     await advance(500);
     const metricValue = (line: string) =>
       Number(
@@ -362,7 +362,7 @@ t.test(
     t.equal(metricValue('scheduler_scheduler_cache_size{type="nodes"}'), 1);
     t.equal(metricValue('scheduler_pod_scheduling_attempts_count'), 1);
     t.equal(metricValue('scheduler_preemption_attempts_total'), 0);
-    put(pod('important', { ...withRequests('4'), priority: 1_000 }));
+    put(makePod('important', { ...withRequests('4'), priority: 1_000 }));
     await advance(5_000);
     t.equal(on('important'), 'a');
     t.equal(metricValue('scheduler_preemption_attempts_total'), 1);
@@ -373,7 +373,7 @@ t.test(
 t.test('a pod waits for an allocated ResourceClaim, then binds to the node of its devices', async (t) => {
   const { api, run: advance, on: nodeOf, condition, put } = await setUp(t);
   for (const name of ['a', 'b', 'c']) api.put('nodes', node(name));
-  put(pod('p', { resourceClaims: [{ name: 'gpu', resourceClaimName: 'gpu' }] }));
+  put(makePod('p', { resourceClaims: [{ name: 'gpu', resourceClaimName: 'gpu' }] }));
   await advance(1_000);
   t.strictSame([nodeOf('p'), condition('p')], [undefined, undefined]);
   const claim = {
@@ -401,10 +401,10 @@ t.test('a pod that waits for its volume is nominated to its node, until the bind
   const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }];
   const containers = [{ name: 'main', resources: { requests: { cpu: '2' } } }];
   await advance(100);
-  api.put('pods', pod('db', { volumes, containers }));
+  api.put('pods', makePod('db', { volumes, containers }));
   await advance(1_000);
   t.equal(nominated(), 'a');
-  api.put('pods', pod('web', { containers }));
+  api.put('pods', makePod('web', { containers }));
   await advance(1_000);
   t.equal(api.count('POST pods/binding'), 1, 'the nominated pod counts once');
   api.refuse = (_method, path) => (path.includes('persistentvolumeclaims') ? 403 : undefined);

@@ -3,7 +3,7 @@
 import type { Pod } from '@kubelab/api';
 import t from 'tap';
 import { feasibleNodesToFind } from '../src/framework/schedule-pod.js';
-import { type ClusterOptions, cluster, container, node, pod, scoresOf, withRequests } from './support.js';
+import { type ClusterOptions, cluster, container, node, makePod, scoresOf, withRequests } from './support.js';
 
 interface Case extends ClusterOptions {
   readonly title: string;
@@ -21,13 +21,13 @@ apiVersion: kubescheduler.config.k8s.io/v1
 kind: KubeSchedulerConfiguration
 profiles: [{ pluginConfig: [{ name: NodeResourcesFit, args: { scoringStrategy: ${text} } }] }]`;
 const twoNodes = [node('a'), node('b')];
-const podUsingHalfOfA = pod('x', { on: 'a', ...withRequests('2', '4Gi') });
+const podUsingHalfOfA = makePod('x', { on: 'a', ...withRequests('2', '4Gi') });
 const preferredTerm = (weight: number, key: string) => ({
   weight,
   preference: { matchExpressions: [{ key, operator: 'Exists' }] },
 });
 const podPreferring = (...terms: ReturnType<typeof preferredTerm>[]) =>
-  pod('p', { affinity: { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: terms } } });
+  makePod('p', { affinity: { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: terms } } });
 const softTaints = (...keys: string[]) => keys.map((key) => ({ key, effect: 'PreferNoSchedule' }));
 const image = (sizeMi: number, name = 'web:latest') => ({
   images: [{ names: [name], sizeBytes: sizeMi * 1024 * 1024 }],
@@ -38,14 +38,14 @@ const cases: readonly Case[] = [
   {
     title: 'LeastAllocated: the mean of what is left',
     plugin: fit,
-    incomingPod: pod('p', withRequests('1', '2Gi')),
+    incomingPod: makePod('p', withRequests('1', '2Gi')),
     nodes: twoNodes,
     want: { a: 75, b: 75 },
   },
   {
     title: 'LeastAllocated: bound pods count',
     plugin: fit,
-    incomingPod: pod('p', withRequests('1', '2Gi')),
+    incomingPod: makePod('p', withRequests('1', '2Gi')),
     nodes: twoNodes,
     pods: [podUsingHalfOfA],
     want: { a: 25, b: 75 },
@@ -54,14 +54,14 @@ const cases: readonly Case[] = [
   {
     title: 'LeastAllocated: a pod that asks for nothing counts as 100m and 200 MiB',
     plugin: fit,
-    incomingPod: pod('p'),
+    incomingPod: makePod('p'),
     nodes: twoNodes,
     want: { a: 97, b: 97 },
   },
   {
     title: 'MostAllocated packs',
     plugin: fit,
-    incomingPod: pod('p', withRequests('1', '2Gi')),
+    incomingPod: makePod('p', withRequests('1', '2Gi')),
     nodes: twoNodes,
     pods: [podUsingHalfOfA],
     want: { a: 75, b: 25 },
@@ -70,7 +70,7 @@ const cases: readonly Case[] = [
   {
     title: 'MostAllocated with weights',
     plugin: fit,
-    incomingPod: pod('p', withRequests('1', '4Gi')),
+    incomingPod: makePod('p', withRequests('1', '4Gi')),
     nodes: twoNodes,
     want: { a: 31, b: 31 },
     config: strategy(
@@ -80,7 +80,7 @@ const cases: readonly Case[] = [
   {
     title: 'RequestedToCapacityRatio follows its shape',
     plugin: fit,
-    incomingPod: pod('p', withRequests('1', '2Gi')),
+    incomingPod: makePod('p', withRequests('1', '2Gi')),
     nodes: twoNodes,
     pods: [podUsingHalfOfA],
     want: { a: 75, b: 25 },
@@ -91,7 +91,7 @@ const cases: readonly Case[] = [
   {
     title: 'RequestedToCapacityRatio with a falling shape',
     plugin: fit,
-    incomingPod: pod('p', withRequests('1', '2Gi')),
+    incomingPod: makePod('p', withRequests('1', '2Gi')),
     nodes: twoNodes,
     pods: [podUsingHalfOfA],
     want: { a: 25, b: 75 },
@@ -102,7 +102,7 @@ const cases: readonly Case[] = [
   {
     title: 'an extended resource counts for pods that ask for it',
     plugin: fit,
-    incomingPod: pod('p', { containers: [container({ 'example.com/gpu': '1' })] }),
+    incomingPod: makePod('p', { containers: [container({ 'example.com/gpu': '1' })] }),
     nodes: [node('a', { more: { 'example.com/gpu': '2' } }), node('b', { more: { 'example.com/gpu': '4' } })],
     want: { a: 50, b: 25 },
     config: strategy('{ type: MostAllocated, resources: [{ name: example.com/gpu, weight: 1 }] }'),
@@ -110,7 +110,7 @@ const cases: readonly Case[] = [
   {
     title: 'an extended resource does not count for others',
     plugin: fit,
-    incomingPod: pod('p'),
+    incomingPod: makePod('p'),
     nodes: [node('a', { more: { 'example.com/gpu': '2' } }), node('b')],
     want: { a: 0, b: 0 },
     config: strategy('{ type: MostAllocated, resources: [{ name: example.com/gpu, weight: 1 }] }'),
@@ -118,7 +118,7 @@ const cases: readonly Case[] = [
   {
     title: 'balance: equal shares',
     plugin: balanced,
-    incomingPod: pod('p', withRequests('2', '4Gi')),
+    incomingPod: makePod('p', withRequests('2', '4Gi')),
     nodes: twoNodes,
     want: { a: 100, b: 100 },
   },
@@ -126,22 +126,22 @@ const cases: readonly Case[] = [
   {
     title: 'balance: unequal shares',
     plugin: balanced,
-    incomingPod: pod('p', withRequests('3', '2Gi')),
+    incomingPod: makePod('p', withRequests('3', '2Gi')),
     nodes: twoNodes,
     want: { a: 75, b: 75 },
   },
   {
     title: 'balance: a pod that evens out',
     plugin: balanced,
-    incomingPod: pod('p', withRequests('1', '4Gi')),
+    incomingPod: makePod('p', withRequests('1', '4Gi')),
     nodes: twoNodes,
-    pods: [pod('x', { on: 'a', ...withRequests('1') })],
+    pods: [makePod('x', { on: 'a', ...withRequests('1') })],
     want: { a: 100, b: 87 },
   },
   {
     title: 'balance: no score for a pod without requests',
     plugin: balanced,
-    incomingPod: pod('p'),
+    incomingPod: makePod('p'),
     nodes: twoNodes,
     want: undefined,
   },
@@ -152,18 +152,18 @@ const cases: readonly Case[] = [
     nodes: [node('a', { labels: { x: '' } }), node('b', { labels: { x: '', y: '' } }), node('c')],
     want: { a: 25, b: 100, c: 0 },
   },
-  { title: 'nothing preferred', plugin: 'NodeAffinity', incomingPod: pod('p'), nodes: twoNodes, want: undefined },
+  { title: 'nothing preferred', plugin: 'NodeAffinity', incomingPod: makePod('p'), nodes: twoNodes, want: undefined },
   {
     title: 'PreferNoSchedule taints count against a node',
     plugin: 'TaintToleration',
-    incomingPod: pod('p'),
+    incomingPod: makePod('p'),
     nodes: [node('a', { taints: softTaints('k', 'l') }), node('b', { taints: softTaints('k') }), node('c')],
     want: { a: 0, b: 50, c: 100 },
   },
   {
     title: 'tolerated PreferNoSchedule taints do not count',
     plugin: 'TaintToleration',
-    incomingPod: pod('p', { tolerations: [{ key: 'k', operator: 'Exists' }] }),
+    incomingPod: makePod('p', { tolerations: [{ key: 'k', operator: 'Exists' }] }),
     nodes: [node('a', { taints: softTaints('k') }), node('b', { taints: softTaints('l') })],
     want: { a: 100, b: 0 },
   },
@@ -171,28 +171,28 @@ const cases: readonly Case[] = [
   {
     title: 'images that are there, damped by how few nodes have them',
     plugin: 'ImageLocality',
-    incomingPod: pod('p'),
+    incomingPod: makePod('p'),
     nodes: [node('a', image(512)), node('b')],
     want: { a: 23, b: 0 },
   },
   {
     title: 'an image that every node has',
     plugin: 'ImageLocality',
-    incomingPod: pod('p'),
+    incomingPod: makePod('p'),
     nodes: [node('a', image(1000)), node('b', image(1000))],
     want: { a: 100, b: 100 },
   },
   {
     title: 'small images do not matter',
     plugin: 'ImageLocality',
-    incomingPod: pod('p'),
+    incomingPod: makePod('p'),
     nodes: [node('a', image(20)), node('b', image(20))],
     want: { a: 0, b: 0 },
   },
   {
     title: 'an image that no node has',
     plugin: 'ImageLocality',
-    incomingPod: pod('p'),
+    incomingPod: makePod('p'),
     nodes: [node('a', image(500, 'other:1')), node('b')],
     want: undefined,
   },
@@ -244,7 +244,7 @@ t.test('the next search starts where the last one ended', async (t) => {
   const { decide } = cluster({ nodes });
   const seen = new Set<string>();
   for (let round = 0; round < 3; round += 1) {
-    const decision = decide(pod(`p${round}`));
+    const decision = decide(makePod(`p${round}`));
     if (decision.kind === 'fits') for (const { name } of decision.feasible) seen.add(name);
   }
   t.equal(seen.size, 300, 'three searches of 144 nodes each cover all nodes');

@@ -9,7 +9,7 @@ import {
   listerOf,
   node,
   type PodOptions,
-  pod,
+  makePod,
   withZoneSpread,
   zone,
 } from './support.js';
@@ -19,7 +19,7 @@ t.test('pods that differ only in their node inclusion policies do not share cach
   const taints = [{ key: 'k', effect: 'NoSchedule' }];
   const testCluster = cluster({
     nodes: [node('a', { labels: { [zone]: 'a' } }), node('b', { labels: { [zone]: 'b' }, taints })],
-    pods: [pod('x', { on: 'a', labels: { app: 'web' } })],
+    pods: [makePod('x', { on: 'a', labels: { app: 'web' } })],
   });
   const [nodeSelector, honoring] = [{ [zone]: 'a' }, withZoneSpread({ nodeTaintsPolicy: 'Honor' })];
   const cases: [PodOptions, string][] = [
@@ -29,7 +29,7 @@ t.test('pods that differ only in their node inclusion policies do not share cach
     [{ nodeSelector, ...withZoneSpread() }, 'a'],
     [{ nodeSelector, ...withZoneSpread({ nodeAffinityPolicy: 'Ignore' }) }, ''],
   ];
-  for (const [shape, expected] of cases) t.equal(feasibleNodes(testCluster, pod('p', shape)), expected);
+  for (const [shape, expected] of cases) t.equal(feasibleNodes(testCluster, makePod('p', shape)), expected);
 });
 
 t.test("default constraints count the pods that match the pod's Services and its controller", async (t) => {
@@ -38,7 +38,7 @@ t.test("default constraints count the pods that match the pod's Services and its
   const [app, tier] = [{ app: 'web' }, { tier: 'front' }];
   // Zone a has more pods with both labels, and zone b has more with either of them.
   const pods = [{ ...app, ...tier }, app, app, tier, tier].map((labels, index) =>
-    pod(`x${index}`, { labels, on: index === 0 ? 'a' : 'b' }),
+    makePod(`x${index}`, { labels, on: index === 0 ? 'a' : 'b' }),
   );
   const listerWith = <Spec>(kind: string, spec: Spec) =>
     listerOf([{ apiVersion: 'v1', kind, metadata: meta('web'), spec }]);
@@ -56,16 +56,16 @@ t.test("default constraints count the pods that match the pod's Services and its
       replicaSets: listerWith('ReplicaSet', { selector: { matchLabels: app } }),
       replicationControllers: listerWith('ReplicationController', { selector: app }),
     };
-    const incomingPod = pod('p', { labels: { ...app, ...tier } });
+    const incomingPod = makePod('p', { labels: { ...app, ...tier } });
     incomingPod.metadata.ownerReferences = [{ apiVersion, kind, name: 'web', uid: 'u', controller: true }];
     t.equal(feasibleNodes(cluster({ nodes, pods, config, listers }), incomingPod), expected, kind);
   }
 });
 
 t.test('a nominated pod in the emptiest zone also raises the global minimum used for the skew', async (t) => {
-  const testCluster = cluster({ nodes, pods: [pod('x', { on: 'b', ...withZoneSpread() })] });
-  testCluster.nominator.set(createPodInfo(pod('first', withZoneSpread())), 'a');
-  t.equal(feasibleNodes(testCluster, pod('p', withZoneSpread())), 'a');
-  testCluster.nominator.set(createPodInfo(pod('second', withZoneSpread())), 'a');
-  t.equal(feasibleNodes(testCluster, pod('p', withZoneSpread())), '');
+  const testCluster = cluster({ nodes, pods: [makePod('x', { on: 'b', ...withZoneSpread() })] });
+  testCluster.nominator.set(createPodInfo(makePod('first', withZoneSpread())), 'a');
+  t.equal(feasibleNodes(testCluster, makePod('p', withZoneSpread())), 'a');
+  testCluster.nominator.set(createPodInfo(makePod('second', withZoneSpread())), 'a');
+  t.equal(feasibleNodes(testCluster, makePod('p', withZoneSpread())), '');
 });

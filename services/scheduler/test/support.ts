@@ -51,7 +51,7 @@ export interface PodOptions extends Spec {
   readonly deleting?: boolean;
 }
 
-export function pod(name: string, shape: PodOptions = {}): Pod {
+export function makePod(name: string, shape: PodOptions = {}): Pod {
   const { labels = {}, namespace = 'default', on, started, owner, deleting, ...spec } = shape;
   const ownerReferences =
     owner === undefined

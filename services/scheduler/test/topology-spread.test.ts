@@ -9,7 +9,7 @@ import {
   listerOf,
   node,
   outcome,
-  pod,
+  makePod,
   scoresOf,
   zone,
 } from './support.js';
@@ -27,15 +27,15 @@ const constraint = (more: Partial<TopologySpreadConstraint> = {}): TopologySprea
   ...more,
 });
 const podWithSpread = (...topologySpreadConstraints: TopologySpreadConstraint[]) =>
-  pod('p', { labels: { app: 'a' }, topologySpreadConstraints });
+  makePod('p', { labels: { app: 'a' }, topologySpreadConstraints });
 let counter = 0;
 const boundPod = (
   on: string,
   labels: Record<string, string> = { app: 'a' },
-  more: Parameters<typeof pod>[1] = {},
+  more: Parameters<typeof makePod>[1] = {},
 ) => {
   counter += 1;
-  return pod(`x${counter}`, { on, labels, ...more });
+  return makePod(`x${counter}`, { on, labels, ...more });
 };
 const skewMessage = (count: number, all = 3) =>
   `0/${all} nodes are available: ${count} node(s) didn't match pod topology spread constraints.`;
@@ -207,7 +207,7 @@ const configWithArgs = (text: string) => `
 apiVersion: kubescheduler.config.k8s.io/v1
 kind: KubeSchedulerConfiguration
 profiles: [{ pluginConfig: [{ name: PodTopologySpread, args: ${text} }] }]`;
-const plain = pod('p', { labels: { app: 'a' } });
+const plain = makePod('p', { labels: { app: 'a' } });
 
 const scoreCases: readonly (Partial<ClusterOptions> & {
   title: string;
@@ -251,7 +251,7 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
   },
   {
     title: 'defaults: pods of a ReplicaSet',
-    incomingPod: pod('p', { labels: { app: 'a' }, owner: { kind: 'ReplicaSet', name: 'rs' } }),
+    incomingPod: makePod('p', { labels: { app: 'a' }, owner: { kind: 'ReplicaSet', name: 'rs' } }),
     listers: { replicaSets },
     pods: [boundPod('a1')],
     want: { a1: 66, a2: 88, b1: 100 },

@@ -4,7 +4,7 @@ import { type PersistentVolume, type PersistentVolumeClaim, statusErrors } from 
 import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
 import { volumeBinding } from '../src/plugins/volume-binding.js';
-import { cluster, listerOf, pod } from './support.js';
+import { cluster, listerOf, makePod } from './support.js';
 import {
   boundPvc,
   claim,
@@ -94,7 +94,7 @@ t.test('the wait for a volume ends as soon as its outcome is known', async (t) =
     [({ claims }) => claims.fill(dynamicPvc), /provisioning failed for PVC "data"/],
     [({ claims }) => claims.pop(), /"data" not found/],
     [({ pods }) => pods.pop(), /pod does not exist any more/],
-    [({ pods }) => pods.fill(pod('p', { deleting: true })), /pod does not exist any more/],
+    [({ pods }) => pods.fill(makePod('p', { deleting: true })), /pod does not exist any more/],
     [({ nodes }) => nodes.shift(), /node "a" not found/],
   ];
   for (const [change, expected] of cases) {

@@ -3,7 +3,7 @@
 
 import type { CSIStorageCapacity, PersistentVolume, Volume } from '@kubelab/api';
 import t from 'tap';
-import { cluster, feasibleNodes, listerOf, node, outcome, pod, zone } from './support.js';
+import { cluster, feasibleNodes, listerOf, node, outcome, makePod, zone } from './support.js';
 import {
   boundPvc,
   claim,
@@ -89,7 +89,7 @@ t.test('the PVC of an ephemeral volume must be controlled by its pod', async (t)
       claims: listerOf([claim('p-v', { storageClassName: 'made' }, { metadata })]),
     };
     t.equal(
-      feasibleNodes(cluster({ nodes, listers }), pod('p', { volumes: [{ name: 'v', ephemeral: {} }] })),
+      feasibleNodes(cluster({ nodes, listers }), makePod('p', { volumes: [{ name: 'v', ephemeral: {} }] })),
       expected,
     );
   }
@@ -159,12 +159,12 @@ t.test('pods on a node share a disk only if both are read-only, and never share 
   for (const [disk, readers] of kinds) {
     const pods = [
       user('idle', 'a'),
-      pod('x', { on: 'a', volumes: [disk('read', true), disk('written', false)] }),
+      makePod('x', { on: 'a', volumes: [disk('read', true), disk('written', false)] }),
     ];
     const podDisks = [disk('read', true), disk('read', false), disk('written', true), disk('free', false)];
     t.strictSame(
       podDisks.map((diskUnderTest) =>
-        feasibleNodes(cluster({ nodes, pods }), pod('p', { volumes: [diskUnderTest, disk('own', false)] })),
+        feasibleNodes(cluster({ nodes, pods }), makePod('p', { volumes: [diskUnderTest, disk('own', false)] })),
       ),
       [readers, 'b', 'b', 'ab'],
     );

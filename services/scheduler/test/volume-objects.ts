@@ -1,7 +1,7 @@
 // Builders of PVCs, PVs and other storage objects for the scheduler's volume tests.
 
 import type { CSINode, PersistentVolume, PersistentVolumeClaim, Pod, StorageClass } from '@kubelab/api';
-import { listerOf, node, pod, zone } from './support.js';
+import { listerOf, node, makePod, zone } from './support.js';
 
 export const meta = (name: string) => ({ name, namespace: 'default', uid: `uid-${name}` });
 export const claim = (
@@ -71,7 +71,7 @@ export const storageClasses = listerOf([
 ]);
 export const nodes = [node('a', { labels: { [zone]: 'a' } }), node('b', { labels: { [zone]: 'b' } })];
 export const podWithPvcs = (...pvcNames: string[]) =>
-  pod('p', {
+  makePod('p', {
     volumes: pvcNames.map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } })),
   });
 export const user = (name: string, nodeName: string, ...pvcNames: string[]): Pod => ({

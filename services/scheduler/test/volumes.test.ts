@@ -4,7 +4,7 @@ import type { CSINode, PersistentVolume, PersistentVolumeClaim, Pod } from '@kub
 import t from 'tap';
 import type { Handle } from '../src/framework/contract.js';
 import { createPodInfo } from '../src/framework/pod-info.js';
-import { type ClusterOptions, cluster, listerOf, outcome, pod, zone } from './support.js';
+import { type ClusterOptions, cluster, listerOf, outcome, makePod, zone } from './support.js';
 import {
   boundPvc,
   claim,
@@ -39,7 +39,7 @@ const cases: readonly Case[] = [
   },
   {
     title: 'an ephemeral claim that is not made yet',
-    incomingPod: pod('p', { volumes: [{ name: 'v', ephemeral: {} }] }),
+    incomingPod: makePod('p', { volumes: [{ name: 'v', ephemeral: {} }] }),
     want: noNodesMessage('waiting for ephemeral volume controller to create the persistentvolumeclaim "p-v"'),
   },
   {
@@ -206,16 +206,16 @@ const cases: readonly Case[] = [
   },
   {
     title: 'a disk that cannot be shared',
-    incomingPod: pod('p', { volumes: [{ name: 'v', gcePersistentDisk: { pdName: 'd' } }] }),
-    pods: [pod('x', { on: 'a', volumes: [{ name: 'v', gcePersistentDisk: { pdName: 'd' } }] })],
+    incomingPod: makePod('p', { volumes: [{ name: 'v', gcePersistentDisk: { pdName: 'd' } }] }),
+    pods: [makePod('x', { on: 'a', volumes: [{ name: 'v', gcePersistentDisk: { pdName: 'd' } }] })],
     want: 'b',
   },
   {
     title: 'a disk that both only read',
-    incomingPod: pod('p', { volumes: [{ name: 'v', gcePersistentDisk: { pdName: 'd', readOnly: true } }] }),
+    incomingPod: makePod('p', { volumes: [{ name: 'v', gcePersistentDisk: { pdName: 'd', readOnly: true } }] }),
     nodes: nodes.slice(0, 1),
     pods: [
-      pod('x', { on: 'a', volumes: [{ name: 'v', gcePersistentDisk: { pdName: 'd', readOnly: true } }] }),
+      makePod('x', { on: 'a', volumes: [{ name: 'v', gcePersistentDisk: { pdName: 'd', readOnly: true } }] }),
     ],
     want: 'a',
   },

@@ -5,7 +5,7 @@ import { noBytes } from '@kubelab/wire';
 import t from 'tap';
 import type { DecisionRecord } from '../src/record/decision-record.js';
 import { whyService } from '../src/record/why-service.js';
-import { pod } from './support.js';
+import { makePod } from './support.js';
 
 const requests: string[] = [];
 const record = (podKey: string): DecisionRecord => ({
@@ -29,7 +29,7 @@ const serviceOf = (leads: boolean) =>
     leads,
     synced: true,
     decisions: (podKey) => [record(podKey)],
-    findPod: (podKey) => (podKey === 'default/p' ? pod('p', { on: 'a' }) : undefined),
+    findPod: (podKey) => (podKey === 'default/p' ? makePod('p', { on: 'a' }) : undefined),
     whatIf: ({ metadata, spec }) => {
       requests.push(`${metadata.name} by ${spec?.schedulerName ?? 'nobody'}`);
       return record(metadata.name);
@@ -72,14 +72,14 @@ t.test('decisions are looked up by pod key, and API defaults are applied to a wh
     pod: { node: 'a' },
   });
   t.match(await query('debug.decisions', { pod: 'default/other' }), { pod: null });
-  const { schedulerName, ...spec } = pod('q').spec ?? { containers: [] };
-  t.match(await query('debug.whatIf', { pod: { ...pod('q'), spec } }), { pod: 'q' });
+  const { schedulerName, ...spec } = makePod('q').spec ?? { containers: [] };
+  t.match(await query('debug.whatIf', { pod: { ...makePod('q'), spec } }), { pod: 'q' });
   t.strictSame(requests, [`q by ${schedulerName}`]);
 });
 
 t.test('invalid requests are refused with a reason', async (t) => {
   await t.rejects(query('debug.decisions', {}), { code: 'invalidArgument' });
   await t.rejects(query('debug.whatIf', { pod: { kind: 'Node' } }), { code: 'invalidArgument' });
-  const broken = { ...pod('q'), spec: { containers: 'none' } };
+  const broken = { ...makePod('q'), spec: { containers: 'none' } };
   await t.rejects(query('debug.whatIf', { pod: broken }), { code: 'invalidArgument', message: /Pod/ });
 });

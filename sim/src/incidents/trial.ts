@@ -195,7 +195,7 @@ function workload(name: string): KubeObject {
   const matchFields = [
     { key: 'metadata.name', operator: name === 'web' ? 'NotIn' : 'In', values: [safeNode] },
   ];
-  const pod = {
+  const podSpec = {
     containers: [{ name: 'main', image: 'node:1', ports: [{ containerPort: podPort }] }],
     tolerations: [
       {
@@ -211,5 +211,5 @@ function workload(name: string): KubeObject {
       },
     },
   };
-  return { ...head, spec: { ...spec, template: { ...spec.template, spec: pod } } };
+  return { ...head, spec: { ...spec, template: { ...spec.template, spec: podSpec } } };
 }

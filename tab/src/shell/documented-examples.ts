@@ -11,7 +11,7 @@ const object = (type: string, name: string, spec: object, labels?: Labels) => {
   const [apiVersion, kind] = type.split(' ');
   return { apiVersion, kind, metadata: { name, labels }, spec };
 };
-const pod = (name: string, container: object, spec: object = {}) =>
+const makePod = (name: string, container: object, spec: object = {}) =>
   object('v1 Pod', name, { containers: [{ name, ...container }], ...spec });
 const service = (name: string, selector: Labels, spec: object = {}) =>
   object('v1 Service', name, { selector, ports: [{ port: 80 }], ...spec }, selector);
@@ -45,12 +45,12 @@ const agnhost = 'registry.k8s.io/e2e-test-images/agnhost:2.40';
 
 const examples = new Map(
   Object.entries<object | object[]>({
-    'pods/simple-pod': pod('nginx', nginx('1.14.2')),
-    'pods/commands': pod('command-demo', script('echo "pod $HOSTNAME finds the API at $KUBERNETES_PORT"'), {
+    'pods/simple-pod': makePod('nginx', nginx('1.14.2')),
+    'pods/commands': makePod('command-demo', script('echo "pod $HOSTNAME finds the API at $KUBERNETES_PORT"'), {
       restartPolicy: 'OnFailure',
     }),
-    'pods/pod-nginx': pod('nginx', nginx(), { nodeSelector: { disktype: 'ssd' } }),
-    'pods/probe/exec-liveness': pod('liveness-exec', {
+    'pods/pod-nginx': makePod('nginx', nginx(), { nodeSelector: { disktype: 'ssd' } }),
+    'pods/probe/exec-liveness': makePod('liveness-exec', {
       ...script('for state in well ill; do echo $state | tee /tmp/state; sleep 30; done; sleep 86400'),
       livenessProbe: {
         exec: { command: ['grep', 'well', '/tmp/state'] },
@@ -58,12 +58,12 @@ const examples = new Map(
         periodSeconds: 5,
       },
     }),
-    'pods/probe/http-liveness': pod('liveness-http', {
+    'pods/probe/http-liveness': makePod('liveness-http', {
       image: agnhost,
       args: ['liveness'],
       livenessProbe: { httpGet: { path: '/healthz', port: 8080 }, initialDelaySeconds: 3, periodSeconds: 3 },
     }),
-    'pods/storage/redis': pod(
+    'pods/storage/redis': makePod(
       'redis',
       { image: 'redis', volumeMounts: [{ name: 'data', mountPath: '/data/redis' }] },
       { volumes: [{ name: 'data' }] },
@@ -78,15 +78,15 @@ const examples = new Map(
       storageClassName: 'manual',
       ...pvcSpec('3Gi'),
     }),
-    'pods/storage/pv-pod': pod('task-pv-pod', nginxWithVolume('pages'), {
+    'pods/storage/pv-pod': makePod('task-pv-pod', nginxWithVolume('pages'), {
       volumes: [{ name: 'pages', persistentVolumeClaim: { claimName: 'task-pv-claim' } }],
     }),
-    'debug/counter-pod': pod('counter', {
+    'debug/counter-pod': makePod('counter', {
       name: 'count',
       ...script('while sleep 1; do lines=$((lines + 1)); echo "line $lines of $HOSTNAME"; done'),
     }),
-    'admin/dns/dnsutils': pod('dnsutils', { image: agnhost }),
-    'application/shell-demo': pod('shell-demo', nginxWithVolume('pages'), { volumes: [{ name: 'pages' }] }),
+    'admin/dns/dnsutils': makePod('dnsutils', { image: agnhost }),
+    'application/shell-demo': makePod('shell-demo', nginxWithVolume('pages'), { volumes: [{ name: 'pages' }] }),
     'application/deployment': nginxDeployment('1.14.2', 2),
     'application/deployment-update': nginxDeployment('1.16.1', 2),
     'application/deployment-scale': nginxDeployment('1.16.1', 4),

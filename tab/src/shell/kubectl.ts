@@ -11,7 +11,7 @@ import { apiTransport } from './api-transport.js';
 import { commandWorld } from './command-world.js';
 import { documentedExample } from './documented-examples.js';
 import { defaultServer, Kubeconfig, ownUser } from './kubeconfig.js';
-import { podCommand } from './pod-command.js';
+import { runPodCommand } from './pod-command.js';
 import { type Session, stdinBytes, terminalOf } from './session.js';
 import { tabVerbs } from './verbs/index.js';
 
@@ -155,6 +155,6 @@ function createServerLink(
     transport: apiTransport(wire, addresses, tls),
     server: server ?? defaultServer,
     inputIsTerminal: task.stdin instanceof Tty,
-    connect: (request) => podCommand(task, dialWire(wire, { addresses, tls, to: 'apiserver' }), request),
+    connect: (request) => runPodCommand(task, dialWire(wire, { addresses, tls, to: 'apiserver' }), request),
   };
 }

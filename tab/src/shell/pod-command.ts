@@ -6,7 +6,7 @@ import { onAbort } from '../pods/system/task.js';
 import { keys, Tty } from '../pods/system/tty.js';
 
 /** Runs `exec` or `attach` through an apiserver. */
-export async function podCommand(
+export async function runPodCommand(
   task: Task,
   apiserver: WireClient,
   { url, headers, stdin, tty }: StreamRequest,

@@ -47,9 +47,9 @@ function sourcesOf(
   { target, namespace, allNamespaces, container, selector }: Selection,
   contextNamespace: string,
 ): LogFilter {
-  const pods = { of: 'pods', namespace, container, selector } as const;
+  const podFilter = { of: 'pods', namespace, container, selector } as const;
   const selectsPods = [namespace, allNamespaces, container, selector].some((value) => value !== undefined);
-  if (target === undefined) return selectsPods ? pods : {};
+  if (target === undefined) return selectsPods ? podFilter : {};
   if (isComponent(target)) {
     if (!selectsPods) return { component: target };
     throw new UsageError(
@@ -59,9 +59,9 @@ function sourcesOf(
   }
   const { word, name } = parseObjectName(target.includes('/') ? target : `pod/${target}`);
   const kind = findResourceByName(word)?.kind;
-  if (kind === 'Node') return { ...pods, node: name };
+  if (kind === 'Node') return { ...podFilter, node: name };
   const inNamespace = {
-    ...pods,
+    ...podFilter,
     namespace: allNamespaces === true ? undefined : (namespace ?? contextNamespace),
   };
   if (kind === 'Pod') return { ...inNamespace, pod: name };

@@ -51,7 +51,7 @@ const actions = new Map<string, (session: Session, words: string[]) => Promise<v
   ['step', async (session, [number]) => session.record(`step ${number}`, true)],
   ['settle', (session) => session.settle()],
   ['snapshot', (session, [label = '', ...random]) => session.snapshot(label, { random })],
-  ['ready', (session, [pods = '1']) => makeReady(session, Number(pods))],
+  ['ready', (session, [podCount = '1']) => makeReady(session, Number(podCount))],
   ['exit', (session, [code]) => exitPod(session, Number(code))],
   ['condition', (session, [target = '', name = '']) => condition(session, target, name)],
   ['phase', (session, [target = '', phase = '']) => untilPhase(session, target, phase)],

@@ -6,7 +6,7 @@ import type { Pod } from '@kubelab/api';
 import type { Scenario } from '../../contract.js';
 import { bindings, policies } from '../api/admission.js';
 import { script, scripted, workload } from '../api/script.js';
-import { pod, pvcSpec } from './parts.js';
+import { podYaml, pvcSpec } from './parts.js';
 
 const createDaemonSet = (
   image: string,
@@ -98,7 +98,7 @@ export const controllerScenarios: readonly Scenario[] = [
       {matchLabels: {kubernetes.io/metadata.name: $NS}}, resourceRules: [{apiGroups: [''], apiVersions: [v1], operations: [DELETE],
       resources: [pods, secrets]}]}}}
     POST ${bindings} quiet {metadata: {name: $NS}, spec: {policyName: $NS, validationActions: [Deny]}}
-    POST v1/pods quiet ${pod()}
+    POST v1/pods quiet ${podYaml()}
     POST v1/secrets quiet {metadata: {name: a}}
     POST v1/configmaps quiet {metadata: {name: a}}
     settle

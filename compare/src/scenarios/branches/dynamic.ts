@@ -5,7 +5,7 @@ import type { Scenario } from '../../contract.js';
 import { bindings, inNamespace, policies, secretCreationRule } from '../api/admission.js';
 import { scripted } from '../api/script.js';
 import { withWebhook } from '../usage/webhooks.js';
-import { grant, pod } from './parts.js';
+import { grant, podYaml } from './parts.js';
 
 const group = 'admissionregistration.k8s.io/v1';
 const selectorsFor = (name: string) => `${inNamespace}, objectSelector: {matchLabels: {case: ${name}}}`;
@@ -90,8 +90,8 @@ export const dynamicScenarios: readonly Scenario[] = [
     MERGE v1/secrets/a {metadata: {${patchAnnotation('/stringData', '{"a":"b"}')}}}
     MERGE v1/secrets/a {metadata: {${patchAnnotation('/metadata/generation', '7')}}}
     DELETE v1/secrets/a
-    POST v1/pods?dryRun=All ${pod('', '', `name: a, labels: {case: b}, ${patchAnnotation('/spec/serviceAccountName', '"absent"')}`)}
-    POST v1/pods?dryRun=All ${pod('', '', `name: a, labels: {case: b}, ${patchAnnotation('/spec/priorityClassName', '"system-node-critical"')}`)}
+    POST v1/pods?dryRun=All ${podYaml('', '', `name: a, labels: {case: b}, ${patchAnnotation('/spec/serviceAccountName', '"absent"')}`)}
+    POST v1/pods?dryRun=All ${podYaml('', '', `name: a, labels: {case: b}, ${patchAnnotation('/spec/priorityClassName', '"system-node-critical"')}`)}
     DELETE /apis/${group}/mutatingwebhookconfigurations/$NS quiet`,
   ),
 ];

@@ -14,11 +14,11 @@ K2VwA0EAbK+Aa30deVWSNDZvUsXjZErQGorzg/kPEH/g77pwCYchSDH4UjoTbGBMQpCcfeR2RyA4mNqB
 `);
 
 /** Returns the inline YAML of a pod that is never scheduled. */
-export const pod = (spec = '', container = '', metadata = 'name: a') =>
+export const podYaml = (spec = '', container = '', metadata = 'name: a') =>
   `{spec: {${spec && `${spec}, `}containers: [{${container && `${container}, `}name: c, image: i}], schedulerName: none,
         automountServiceAccountToken: false}, metadata: {${metadata}}}`;
 
-export const tryPod = (...parts: Parameters<typeof pod>) => `POST v1/pods?dryRun=All ${pod(...parts)}`;
+export const tryPod = (...parts: Parameters<typeof podYaml>) => `POST v1/pods?dryRun=All ${podYaml(...parts)}`;
 
 /** Returns steps that grant the user all verbs on the resources. */
 export const grant = (user: string, resources: string) =>

@@ -3,7 +3,7 @@
 
 import type { Scenario } from '../../contract.js';
 import { scripted } from '../api/script.js';
-import { grant, mirrorAnnotation, pod, pvcSpec, request, requests, tryPod } from './parts.js';
+import { grant, mirrorAnnotation, podYaml, pvcSpec, request, requests, tryPod } from './parts.js';
 
 const priorityClasses = '/apis/scheduling.k8s.io/v1/priorityclasses';
 const ingressClasses = '/apis/networking.k8s.io/v1/ingressclasses';
@@ -23,7 +23,7 @@ const betaClass = 'annotations: {volume.beta.kubernetes.io/storage-class: $NS}';
 const asNode = 'impersonate-user:system:node:$NS impersonate-group:system:nodes';
 const mirrorPodMetadata = `name: a, ${mirrorAnnotation}, ownerReferences: [{apiVersion: v1, kind: Node, name: $NS, uid: $UID(nodes/$NS), controller: true}]`;
 const mirrorPod = (spec: string, container = '') =>
-  `POST v1/pods?dryRun=All ${asNode} ${pod(`${spec}, nodeName: $NS`, container, mirrorPodMetadata)}`;
+  `POST v1/pods?dryRun=All ${asNode} ${podYaml(`${spec}, nodeName: $NS`, container, mirrorPodMetadata)}`;
 const cpu = (amount: number) => `resources: {limits: {cpu: ${amount}}}`;
 
 const runAlone = (scenario: Scenario): Scenario => ({ ...scenario, alone: true });
@@ -67,7 +67,7 @@ export const pluginScenarios: readonly Scenario[] = [
     ${tryPod('serviceAccountName: a', 'envFrom: [{secretRef: {name: b}}]')}
     ${tryPod(`serviceAccountName: a, initContainers: [{name: i, image: i, ${fromSecret}}]`)}
     ${tryPod('serviceAccountName: a, imagePullSecrets: [{name: b}]')}
-    POST v1/pods quiet ${pod('serviceAccount: a', '', 'name: b')}
+    POST v1/pods quiet ${podYaml('serviceAccount: a', '', 'name: b')}
     MERGE v1/pods/b/ephemeralcontainers {spec: {ephemeralContainers: [{name: e, image: i, ${fromSecret}}]}}
     ${tryPod('serviceAccountName: absent', '', '')}
     ${tryPod('nodeName: a, serviceAccountName: a', '', `name: a, ${mirrorAnnotation}`)}
@@ -98,7 +98,7 @@ export const pluginScenarios: readonly Scenario[] = [
   scripted(
     'plugin-limit-ranger',
     `
-    POST v1/pods quiet ${pod('', cpu(9), 'name: old')}
+    POST v1/pods quiet ${podYaml('', cpu(9), 'name: old')}
     POST v1/persistentvolumeclaims quiet {metadata: {name: old, finalizers: [a.io/b]}, spec: {${pvcSpec('9Gi')}}}
     POST v1/limitranges quiet {metadata: {name: a}, spec: {limits: [{type: Pod, max: {cpu: 3}}, {type: PersistentVolumeClaim,
       min: {storage: 1Mi}, max: {storage: 1Gi}}]}}
@@ -160,8 +160,8 @@ export const pluginScenarios: readonly Scenario[] = [
   scripted(
     'plugin-pod-security',
     `
-    POST v1/pods quiet ${pod('hostPID: true')}
-    POST v1/pods quiet ${pod('hostPID: true', '', 'name: b')}
+    POST v1/pods quiet ${podYaml('hostPID: true')}
+    POST v1/pods quiet ${podYaml('hostPID: true', '', 'name: b')}
     MERGE /api/v1/namespaces/$NS quiet {metadata: {labels: {${security}/enforce: restricted, ${security}/enforce-version: v1.22}}}
     MERGE /api/v1/namespaces/$NS quiet {metadata: {labels: {${security}/enforce: baseline}}}
     MERGE /api/v1/namespaces/$NS quiet {metadata: {labels: {${security}/enforce: restricted}}}
@@ -188,7 +188,7 @@ export const pluginScenarios: readonly Scenario[] = [
     ${grant('system:node:$NS', "'*'")}
     POST /api/v1/nodes ${asNode} {metadata: {name: $NS, labels: {node-role.kubernetes.io/a: ''}}}
     POST /api/v1/nodes quiet ${asNode} {metadata: {name: $NS}}
-    POST v1/pods quiet ${pod('', '', 'name: b')}
+    POST v1/pods quiet ${podYaml('', '', 'name: b')}
     settle
     ${mirrorPod('volumes: [{name: v, configMap: {name: a}}]')}
     ${mirrorPod('hostname: a', 'envFrom: [{configMapRef: {name: a}}]')}

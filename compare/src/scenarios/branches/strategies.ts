@@ -3,7 +3,7 @@
 
 import type { Scenario } from '../../contract.js';
 import { scripted } from '../api/script.js';
-import { mirrorAnnotation, pod, rbac, tryPod } from './parts.js';
+import { mirrorAnnotation, podYaml, rbac, tryPod } from './parts.js';
 
 const flow = '/apis/flowcontrol.apiserver.k8s.io/v1';
 const reviews = '/apis/authorization.k8s.io/v1/subjectaccessreviews';
@@ -94,11 +94,11 @@ export const strategyScenarios: readonly Scenario[] = [
   scripted(
     'strategy-pods',
     `
-    POST v1/pods quiet ${pod('', cpuResources)}
-    POST v1/pods quiet ${pod('nodeName: node-0', cpuResources, `name: static, ${mirrorAnnotation}`)}
-    POST v1/pods quiet ${pod('os: {name: windows}', cpuResources, 'name: windows')}
-    POST v1/pods quiet ${pod('resources: {limits: {cpu: 4}}', cpuResources, 'name: shared')}
-    POST v1/pods quiet ${pod('schedulingGates: [{name: a}]', '', 'name: gated')}
+    POST v1/pods quiet ${podYaml('', cpuResources)}
+    POST v1/pods quiet ${podYaml('nodeName: node-0', cpuResources, `name: static, ${mirrorAnnotation}`)}
+    POST v1/pods quiet ${podYaml('os: {name: windows}', cpuResources, 'name: windows')}
+    POST v1/pods quiet ${podYaml('resources: {limits: {cpu: 4}}', cpuResources, 'name: shared')}
+    POST v1/pods quiet ${podYaml('schedulingGates: [{name: a}]', '', 'name: gated')}
     settle
     ${resize('static')}
     ${resize('windows')}

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Namespace, ResourceQuota } from '@kubelab/api';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Scenario, Session } from '../../contract.js';
-import { manifest, pod, requesting, service, storageFactories } from './objects.js';
+import { manifest, makePod, requesting, service, storageFactories } from './objects.js';
 import { prepare, remove, schedule, untilGone, untilPhase, untilRunning } from './steps.js';
 
 const quota = (name: string, hard: object, spec: object = {}) =>
@@ -66,7 +66,7 @@ export const namespaceScenarios: readonly Scenario[] = [
     slow: true,
     covers: ['namespace'],
     async run(session) {
-      await schedule(session, pod('web', { terminationGracePeriodSeconds: 12 }));
+      await schedule(session, makePod('web', { terminationGracePeriodSeconds: 12 }));
       await session.create(manifest('v1', 'ConfigMap', 'settings'));
       await session.kubelet.holdTermination(true);
       await session.delete(`namespaces/${session.namespace}`);
@@ -99,7 +99,7 @@ export const namespaceScenarios: readonly Scenario[] = [
     name: 'quota-compute',
     covers: ['resourcequota'],
     async run(session) {
-      await schedule(session, pod('before', requesting({ cpu: '300m', memory: '100Mi' })));
+      await schedule(session, makePod('before', requesting({ cpu: '300m', memory: '100Mi' })));
       await session.create(
         quota('compute', {
           pods: 3,
@@ -110,8 +110,8 @@ export const namespaceScenarios: readonly Scenario[] = [
         }),
       );
       await session.snapshot('counted');
-      await session.create(pod('unspecified'), pod('large', requesting({ cpu: 1, memory: '1Gi' })));
-      await schedule(session, pod('whole', { resources: { requests: { cpu: '500m', memory: '1M' } } }));
+      await session.create(makePod('unspecified'), makePod('large', requesting({ cpu: 1, memory: '1Gi' })));
+      await schedule(session, makePod('whole', { resources: { requests: { cpu: '500m', memory: '1M' } } }));
       await session.snapshot('admitted');
       await session.kubelet.setPod('before', 'succeeded');
       await remove(session, 'pods/whole');
@@ -165,8 +165,8 @@ export const namespaceScenarios: readonly Scenario[] = [
       const { claim } = storageFactories(session.namespace);
       await schedule(
         session,
-        pod('plain'),
-        pod('timed', { activeDeadlineSeconds: 600, ...requesting({ cpu: '1m' }) }),
+        makePod('plain'),
+        makePod('timed', { activeDeadlineSeconds: 600, ...requesting({ cpu: '1m' }) }),
       );
       await prepare(session, claim('gold', { volumeAttributesClassName: 'gold' }), claim('plain'));
       await prepare(
@@ -177,7 +177,7 @@ export const namespaceScenarios: readonly Scenario[] = [
         quota('classless', { pods: 2 }, scoped('PriorityClass', 'DoesNotExist')),
         quota('gold', { persistentvolumeclaims: 1 }, scoped('VolumeAttributesClass', 'In', ['gold'])),
       );
-      await session.create(pod('third'), claim('second', { volumeAttributesClassName: 'gold' }));
+      await session.create(makePod('third'), claim('second', { volumeAttributesClassName: 'gold' }));
       await session.patch('pods/plain', { spec: { activeDeadlineSeconds: 600 } });
       await session.snapshot('counted', { random: ['Event.count'] });
     },
@@ -257,7 +257,7 @@ export const namespaceScenarios: readonly Scenario[] = [
     covers: ['namespace'],
     async run(session) {
       await session.create(
-        pod(withFinalizer, { nodeName: 'node-0', terminationGracePeriodSeconds: 1 }),
+        makePod(withFinalizer, { nodeName: 'node-0', terminationGracePeriodSeconds: 1 }),
         manifest('v1', 'ConfigMap', 'settings'),
       );
       await untilRunning(session, 'held');

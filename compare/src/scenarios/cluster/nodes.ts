@@ -3,7 +3,7 @@
 
 import type { Node } from '@kubelab/api';
 import type { Scenario, Session } from '../../contract.js';
-import { appMetadata, manifest, pod, requesting, service } from './objects.js';
+import { appMetadata, manifest, makePod, requesting, service } from './objects.js';
 import { prepare, schedule, untilEvent, untilGone, untilPhase } from './steps.js';
 
 const tolerant = { tolerations: [{ operator: 'Exists' }] };
@@ -79,7 +79,7 @@ export const nodeScenarios: readonly Scenario[] = [
     slow: true,
     async run(session) {
       for (const name of ['a', 'b']) await session.kubelet.addNode(name);
-      await schedule(session, pod(appMetadata('web'), { nodeName: 'a', ...tolerant }));
+      await schedule(session, makePod(appMetadata('web'), { nodeName: 'a', ...tolerant }));
       await session.create(service('web'));
       const seenMs = Date.now() + 6_000;
       await session.until('the controller has seen the node ready', async () => Date.now() > seenMs);
@@ -100,12 +100,12 @@ export const nodeScenarios: readonly Scenario[] = [
       for (const name of ['a', 'b', 'c']) await session.kubelet.addNode(name);
       await schedule(
         session,
-        pod('stays', { nodeName: 'a', ...tolerant }),
-        pod('leaves', {
+        makePod('stays', { nodeName: 'a', ...tolerant }),
+        makePod('leaves', {
           nodeName: 'a',
           tolerations: [{ operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 1 }],
         }),
-        pod({ name: 'orphan', finalizers: ['example.com/hold'] }, { nodeName: 'c' }),
+        makePod({ name: 'orphan', finalizers: ['example.com/hold'] }, { nodeName: 'c' }),
       );
       for (const name of ['a', 'c']) await session.kubelet.setNode(name, 'silent');
       await session.delete('nodes/c');
@@ -133,7 +133,7 @@ export const nodeScenarios: readonly Scenario[] = [
     async run(session) {
       await session.kubelet.addNode('a');
       const tolerating = (name: string, ...seconds: (number | undefined)[]) =>
-        pod(name, {
+        makePod(name, {
           tolerations: seconds.map((tolerationSeconds) => ({
             key: 'repair',
             operator: 'Exists',
@@ -143,7 +143,7 @@ export const nodeScenarios: readonly Scenario[] = [
         });
       await schedule(
         session,
-        pod('at-once'),
+        makePod('at-once'),
         tolerating('soon', 1),
         tolerating('late', 600),
         tolerating('never', undefined, 1),
@@ -166,7 +166,7 @@ export const nodeScenarios: readonly Scenario[] = [
     slow: true,
     async run(session) {
       await session.create(
-        pod({ name: 'web', finalizers: ['example.com/hold'] }, { schedulerName: 'other' }),
+        makePod({ name: 'web', finalizers: ['example.com/hold'] }, { schedulerName: 'other' }),
       );
       await session.delete('pods/web');
       await untilPhase(session, 'pods/web', 'Failed');
@@ -180,7 +180,7 @@ export const nodeScenarios: readonly Scenario[] = [
     alone: true,
     async run(session) {
       await prepare(session, manifest('v1', 'Node', 'a'));
-      await schedule(session, pod('web'));
+      await schedule(session, makePod('web'));
       await session.snapshot('registered');
       await session.kubectl('get nodes');
     },
@@ -191,7 +191,7 @@ export const nodeScenarios: readonly Scenario[] = [
     alone: true,
     async run(session) {
       await session.kubelet.addNode('a');
-      await schedule(session, pod('web', requesting({ cpu: '100m' })));
+      await schedule(session, makePod('web', requesting({ cpu: '100m' })));
       await session.kubectl('drain a');
       await session.kubectl('drain a --force');
       await session.snapshot('drained');

@@ -22,7 +22,7 @@ export const container = (fields: object) => ({ containers: [{ name: 'main', ima
 
 export const requesting = (requests: object) => container({ resources: { requests } });
 
-export const pod = (identity: NameOrMetadata, spec: object = {}) =>
+export const makePod = (identity: NameOrMetadata, spec: object = {}) =>
   manifest('v1', 'Pod', identity, { spec: { ...container({}), ...spec } });
 
 export const service = (identity: NameOrMetadata, spec: object = {}) =>

@@ -2,11 +2,11 @@
 // are compared.
 
 import type { Scenario } from '../../contract.js';
-import { appMetadata, container, inZone, manifest, pod, service } from './objects.js';
+import { appMetadata, container, inZone, manifest, makePod, service } from './objects.js';
 import { prepare, remove, schedule, untilEvent, untilGone } from './steps.js';
 
 const podWithPorts = (name: string, ports: Readonly<Record<string, number>>, image = 'web') =>
-  pod(
+  makePod(
     appMetadata(name),
     container({
       image,
@@ -33,7 +33,7 @@ export const serviceScenarios: readonly Scenario[] = [
     async run(session) {
       await session.create(service(appMetadata('web')));
       await session.snapshot('no pods');
-      await schedule(session, pod(appMetadata('a'), unready));
+      await schedule(session, makePod(appMetadata('a'), unready));
       await session.snapshot('not ready');
       await session.kubelet.setPod('a', 'ready');
       await session.snapshot('ready');
@@ -78,8 +78,8 @@ export const serviceScenarios: readonly Scenario[] = [
     async run(session) {
       await schedule(
         session,
-        pod(appMetadata('a'), { hostname: 'a', subdomain: 'peers', ...unready }),
-        pod(appMetadata('done'), { restartPolicy: 'Never', ...container({ image: 'succeeded' }) }),
+        makePod(appMetadata('a'), { hostname: 'a', subdomain: 'peers', ...unready }),
+        makePod(appMetadata('done'), { restartPolicy: 'Never', ...container({ image: 'succeeded' }) }),
       );
       await session.create(
         service('peers', { clusterIP: 'None', publishNotReadyAddresses: true }),
@@ -97,7 +97,7 @@ export const serviceScenarios: readonly Scenario[] = [
     name: 'endpoints-service-changes',
     covers: ['endpoints', 'endpointslice', 'endpointslicemirroring'],
     async run(session) {
-      await schedule(session, pod(appMetadata('a')), pod(appMetadata('b', 'db')));
+      await schedule(session, makePod(appMetadata('a')), makePod(appMetadata('b', 'db')));
       await prepare(session, service('web'), service('alias'));
       await session.patch('services/web', { metadata: { labels: { team: 'red' } } });
       await session.snapshot('labelled');
@@ -137,7 +137,7 @@ export const serviceScenarios: readonly Scenario[] = [
     name: 'endpoints-repair',
     covers: ['endpoints', 'endpointslice'],
     async run(session) {
-      await schedule(session, pod(appMetadata('a')));
+      await schedule(session, makePod(appMetadata('a')));
       await prepare(session, service('web'));
       await session.delete('endpoints/web');
       await session.kubectl('delete endpointslices --all --wait=false');
@@ -183,9 +183,9 @@ export const serviceScenarios: readonly Scenario[] = [
       await session.kubelet.addNode('b');
       await schedule(
         session,
-        pod(appMetadata('a'), { nodeName: 'a' }),
-        pod(appMetadata('b'), { nodeName: 'b' }),
-        pod(appMetadata('c'), { nodeName: 'a', ...unready }),
+        makePod(appMetadata('a'), { nodeName: 'a' }),
+        makePod(appMetadata('b'), { nodeName: 'b' }),
+        makePod(appMetadata('c'), { nodeName: 'a', ...unready }),
       );
       for (const trafficDistribution of ['PreferClose', 'PreferSameZone', 'PreferSameNode'])
         await session.create(service(trafficDistribution.toLowerCase(), { trafficDistribution }));
@@ -200,15 +200,15 @@ export const serviceScenarios: readonly Scenario[] = [
     alone: true,
     async run(session) {
       for (const name of ['a', 'b']) await session.kubelet.addNode(name, inZone(name));
-      await schedule(session, pod(appMetadata('a'), { nodeName: 'a' }));
+      await schedule(session, makePod(appMetadata('a'), { nodeName: 'a' }));
       const ignoreEventCounts = { random: ['Event.count'] };
       await session.create(
         service({ name: 'web', annotations: { 'service.kubernetes.io/topology-mode': 'Auto' } }),
       );
       await session.snapshot('too few endpoints', ignoreEventCounts);
-      await schedule(session, pod(appMetadata('b'), { nodeName: 'b' }));
+      await schedule(session, makePod(appMetadata('b'), { nodeName: 'b' }));
       await session.snapshot('hints', ignoreEventCounts);
-      await schedule(session, pod(appMetadata('c'), { nodeName: 'b' }));
+      await schedule(session, makePod(appMetadata('c'), { nodeName: 'b' }));
       await session.snapshot('uneven', ignoreEventCounts);
       await remove(session, 'pods/c');
       await session.kubectl('annotate service web service.kubernetes.io/topology-mode-');
@@ -219,7 +219,7 @@ export const serviceScenarios: readonly Scenario[] = [
     name: 'endpoints-port-order',
     covers: ['endpoints', 'endpointslice'],
     async run(session) {
-      await schedule(session, pod(appMetadata('a')));
+      await schedule(session, makePod(appMetadata('a')));
       const ports = Object.entries({
         http: 80,
         https: 443,
@@ -245,7 +245,7 @@ export const serviceScenarios: readonly Scenario[] = [
     covers: ['endpointslice'],
     async run(session) {
       await prepare(session, service('web'));
-      await session.create(pod(appMetadata('a'), { nodeName: 'nowhere' }));
+      await session.create(makePod(appMetadata('a'), { nodeName: 'nowhere' }));
       await session.kubelet.setPod('a', 'ready');
       await untilEvent(session, 'FailedToUpdateEndpointSlices');
       session.record('slices', await session.list('endpointslices'));

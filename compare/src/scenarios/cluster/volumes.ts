@@ -7,7 +7,7 @@ import {
   hostLabel,
   manifest,
   mounting,
-  pod,
+  makePod,
   storageFactories,
   storageRequest,
   withLabel,
@@ -108,7 +108,7 @@ export const volumeScenarios: readonly Scenario[] = [
       const dataVolume = `persistentvolumes/${session.namespace}-data`;
       await prepare(session, volume('data', { csi: undefined, nfs: { server: 'nfs', path: '/' } }));
       await bind(session, claim('data'));
-      await schedule(session, pod('web', mounting('data')));
+      await schedule(session, makePod('web', mounting('data')));
       await session.patch(dataClaim, { metadata: { finalizers: null } });
       await session.patch(dataVolume, { metadata: { finalizers: null } });
       await session.snapshot('protected again');
@@ -158,7 +158,7 @@ export const volumeScenarios: readonly Scenario[] = [
         await session.create(claim(name));
       }
       await session.snapshot('waiting', ignoreEventCounts);
-      await prepare(session, pod('web', { ...mounting('late'), schedulerName: 'other' }));
+      await prepare(session, makePod('web', { ...mounting('late'), schedulerName: 'other' }));
       await session.kubectl('label pvc late seen=again');
       await session.snapshot('a pod waits', ignoreEventCounts);
     },
@@ -220,7 +220,7 @@ export const volumeScenarios: readonly Scenario[] = [
         volumes: [{ name: 'data', ephemeral: { volumeClaimTemplate } }],
       };
       await prepare(session, claim('late-data'));
-      await session.create(pod('web', spec), pod('late', spec));
+      await session.create(makePod('web', spec), makePod('late', spec));
       await session.snapshot('one name is taken', ignoreEventCounts);
       await session.delete('persistentvolumeclaims/late-data');
       await session.delete('pods/web');
@@ -238,7 +238,7 @@ export const volumeScenarios: readonly Scenario[] = [
       for (const name of ['a', 'b']) await session.kubelet.addNode(name, { metadata: { annotations } });
       await prepare(session, volume('data'));
       await bind(session, claim('data'));
-      await schedule(session, pod('first', { ...mounting('data'), nodeName: 'a' }));
+      await schedule(session, makePod('first', { ...mounting('data'), nodeName: 'a' }));
       const attachmentOn = async (node: string) =>
         (await session.list('volumeattachments')).find(({ spec }) => propertiesOf(spec).nodeName === node);
       await session.until('an attachment', () => attachmentOn('a'));
@@ -246,7 +246,7 @@ export const volumeScenarios: readonly Scenario[] = [
         status: { attached: true },
       });
       await untilEvent(session, 'SuccessfulAttachVolume');
-      await schedule(session, pod('second', { ...mounting('data'), nodeName: 'b' }));
+      await schedule(session, makePod('second', { ...mounting('data'), nodeName: 'b' }));
       await untilEvent(session, 'FailedAttachVolume');
       await session.snapshot('attached to one node');
       await remove(session, 'pods/first');

@@ -6,7 +6,7 @@ import { valueAt } from '@kubelab/world/helpers';
 import type { ApiResult, Scenario, Session } from '../../contract.js';
 import { sendChanges } from '../requests/send-changes.js';
 
-const pod = (spec: string, only: readonly string[], also: Sample['also'] = {}): Sample => ({
+const makePodSample = (spec: string, only: readonly string[], also: Sample['also'] = {}): Sample => ({
   kind: 'v1 Pod',
   body: `spec: {automountServiceAccountToken: false, ${spec}}`,
   only,
@@ -16,7 +16,7 @@ const pod = (spec: string, only: readonly string[], also: Sample['also'] = {}): 
 const container = 'containers: [{name: c, image: i}]';
 const source = 'spec.volumes.0.projected.sources.0';
 const projectedVolumePod = (name: string, fields: string, also?: Sample['also']) =>
-  pod(
+  makePodSample(
     `${container}, volumes: [{name: v, projected: {sources: [{${name}: {${fields}}}]}}]`,
     [`${source}.${name}`],
     also,
@@ -25,10 +25,10 @@ const addresses = ['010.0.0.1', '::ffff:10.0.0.1', '2001:DB8::1'];
 
 /** Valid objects whose fields `sendChanges` alters one at a time, to compare validation. */
 const samples: readonly Sample[] = [
-  pod(`${container}, volumes: [{name: v, image: {reference: 'a:1'}}]`, ['spec.volumes.0.image'], {
+  makePodSample(`${container}, volumes: [{name: v, image: {reference: 'a:1'}}]`, ['spec.volumes.0.image'], {
     'spec.volumes.0.image.reference': ['a', 'a:latest'],
   }),
-  pod(
+  makePodSample(
     `volumes: [{name: v, emptyDir: {}}, {name: s, secret: {secretName: s}}],
     containers: [{name: c, image: i, env: [{name: A, valueFrom: {fileKeyRef: {volumeName: v, path: p, key: K}}}]}]`,
     ['spec.containers.0.env.0.valueFrom.fileKeyRef'],
@@ -40,7 +40,7 @@ const samples: readonly Sample[] = [
     [`${source}.podCertificate.maxExpirationSeconds`]: [3_600, 10_000_000],
     [`${source}.podCertificate.certificateChainPath`]: ['k'],
   }),
-  pod(`${container}, hostAliases: [{ip: 10.0.0.1}]`, [], { 'spec.hostAliases.0.ip': addresses }),
+  makePodSample(`${container}, hostAliases: [{ip: 10.0.0.1}]`, [], { 'spec.hostAliases.0.ip': addresses }),
   {
     kind: 'networking.k8s.io/v1 NetworkPolicy',
     body: 'spec: {podSelector: {}, ingress: [{from: [{ipBlock: {cidr: 10.0.0.0/8}}]}]}',

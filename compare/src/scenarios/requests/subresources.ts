@@ -43,15 +43,15 @@ const ephemeralContainerVariants = [
 export const podChanges: Scenario = {
   name: 'fields-pod-changes',
   async run(session) {
-    const pod = (name: string, spec: string) =>
+    const podYaml = (name: string, spec: string) =>
       `{apiVersion: v1, kind: Pod, metadata: {name: ${name}}, spec: {${inertPod}, ${spec}}}`;
     const containerFields = `image: i, resources: ${resources}`;
     await session.create(
-      pod(
+      podYaml(
         'a',
         `containers: [{name: c, ${containerFields}}], initContainers: [{name: i, ${containerFields}}, {name: s, restartPolicy: Always, ${containerFields}}]`,
       ),
-      pod('b', 'restartPolicy: Never, containers: [{name: c, image: i}]'),
+      podYaml('b', 'restartPolicy: Never, containers: [{name: c, image: i}]'),
     );
     for (const [name, list] of Object.entries({ c: 'containers', i: 'initContainers', s: 'initContainers' }))
       await tryPatches(

@@ -2,7 +2,7 @@
 // results are compared.
 
 import type { Scenario } from '../../contract.js';
-import { hostLabel, inZone, manifest, pod, withLabel, zoneLabel } from '../cluster/objects.js';
+import { hostLabel, inZone, manifest, makePod, withLabel, zoneLabel } from '../cluster/objects.js';
 import { prepare, remove, schedule, untilEvent, untilGone, untilRunning } from '../cluster/steps.js';
 
 const version = 'resource.k8s.io/v1';
@@ -16,7 +16,7 @@ const oneDevice = { requests: [request('gpu')] };
 const claim = (name: string, devices: object = oneDevice) =>
   manifest(version, 'ResourceClaim', name, { spec: { devices } });
 const podWithClaim = (name: string, resourceClaimName = name, spec: object = {}) =>
-  pod(name, { resourceClaims: [{ name: 'gpu', resourceClaimName }], ...spec });
+  makePod(name, { resourceClaims: [{ name: 'gpu', resourceClaimName }], ...spec });
 const opaque = { driver, parameters: { sharing: 'none' } };
 const deviceClass = manifest(version, 'DeviceClass', 'gpu', {
   spec: { ...celSelector(`device.driver == "${driver}"`), config: [{ opaque }] },
@@ -89,7 +89,7 @@ export const deviceScenarios: readonly Scenario[] = [
         slice('rack', 1, { nodeSelector: { nodeSelectorTerms: [withLabel(zoneLabel, 'a')] } }),
       );
       await session.create(
-        pod('web', { resourceClaims: [{ name: 'gpu', resourceClaimTemplateName: 'gpu' }] }),
+        makePod('web', { resourceClaims: [{ name: 'gpu', resourceClaimTemplateName: 'gpu' }] }),
       );
       await untilEvent(session, 'FailedResourceClaimCreation');
       await session.create(

@@ -7,7 +7,7 @@ import {
   container,
   inZone,
   manifest,
-  pod,
+  makePod,
   requesting,
   withCapacity,
   withLabel,
@@ -42,8 +42,8 @@ export const filterScenarios: readonly Scenario[] = [
     name: 'default-binder',
     covers: ['DefaultBinder', 'NodeName'],
     async run(session) {
-      await schedule(session, pod('web'), pod('placed', { nodeName: 'node-0' }));
-      await session.create(pod('foreign', { schedulerName: 'other' }));
+      await schedule(session, makePod('web'), makePod('placed', { nodeName: 'node-0' }));
+      await session.create(makePod('foreign', { schedulerName: 'other' }));
       await session.snapshot('bound');
       await session.kubectl('describe pod web');
       await session.kubectl('events');
@@ -54,7 +54,7 @@ export const filterScenarios: readonly Scenario[] = [
     name: 'scheduling-gates',
     covers: ['SchedulingGates'],
     async run(session) {
-      await session.create(pod('web', { schedulingGates: [{ name: 'a' }, { name: 'b' }] }));
+      await session.create(makePod('web', { schedulingGates: [{ name: 'a' }, { name: 'b' }] }));
       await session.snapshot('two gates');
       await session.kubectl('get pods');
       await session.patch('pods/web', { spec: { schedulingGates: [{ name: 'b' }] } });
@@ -69,7 +69,7 @@ export const filterScenarios: readonly Scenario[] = [
     covers: [],
     alone: true,
     async run(session) {
-      await schedule(session, pod('web'));
+      await schedule(session, makePod('web'));
       await session.snapshot('waits');
       await session.kubelet.addNode('a');
       await untilRunning(session, 'web');
@@ -84,7 +84,7 @@ export const filterScenarios: readonly Scenario[] = [
       await session.kubelet.addNode('a');
       await session.kubectl('cordon a');
       await session.settle();
-      await schedule(session, pod('tolerant', { tolerations: [{ operator: 'Exists' }] }), pod('web'));
+      await schedule(session, makePod('tolerant', { tolerations: [{ operator: 'Exists' }] }), makePod('web'));
       await session.snapshot('cordoned');
       await session.kubectl('uncordon a');
       await untilRunning(session, 'web');
@@ -100,8 +100,8 @@ export const filterScenarios: readonly Scenario[] = [
       await session.kubectl('taint node a team=red:NoSchedule');
       await session.kubectl('taint node b gpu:NoSchedule');
       await session.settle();
-      const podOfTeam = (value: string) => pod(value, { tolerations: [{ key: 'team', value }] });
-      await schedule(session, podOfTeam('red'), podOfTeam('blue'), pod('plain'));
+      const podOfTeam = (value: string) => makePod(value, { tolerations: [{ key: 'team', value }] });
+      await schedule(session, podOfTeam('red'), podOfTeam('blue'), makePod('plain'));
       await session.snapshot('tainted');
       await session.patch(
         'pods/plain',
@@ -123,17 +123,17 @@ export const filterScenarios: readonly Scenario[] = [
       await session.kubelet.addNode('b', { metadata: { labels: { cores: '16' } } });
       await schedule(
         session,
-        pod(
+        makePod(
           'greater',
           requiredNodeAffinity({ matchExpressions: [{ key: 'cores', operator: 'Gt', values: ['8'] }] }),
         ),
-        pod('either', requiredNodeAffinity(withLabel('cores', '1'), withLabel('cores', '4'))),
-        pod('empty-term', requiredNodeAffinity({})),
-        pod('by-name', requiredNodeAffinity(nodeNameTerm('a'))),
-        pod('unknown-name', requiredNodeAffinity(nodeNameTerm('c'))),
-        pod('two-names', requiredNodeAffinity(nodeNameTerm('a', 'b'))),
-        pod('too-large', { ...requiredNodeAffinity(nodeNameTerm('a')), ...requesting({ cpu: '100k' }) }),
-        pod('ssd', { nodeSelector: { disk: 'ssd' } }),
+        makePod('either', requiredNodeAffinity(withLabel('cores', '1'), withLabel('cores', '4'))),
+        makePod('empty-term', requiredNodeAffinity({})),
+        makePod('by-name', requiredNodeAffinity(nodeNameTerm('a'))),
+        makePod('unknown-name', requiredNodeAffinity(nodeNameTerm('c'))),
+        makePod('two-names', requiredNodeAffinity(nodeNameTerm('a', 'b'))),
+        makePod('too-large', { ...requiredNodeAffinity(nodeNameTerm('a')), ...requesting({ cpu: '100k' }) }),
+        makePod('ssd', { nodeSelector: { disk: 'ssd' } }),
       );
       await session.snapshot('decided');
       await session.kubectl('label node b disk=ssd');
@@ -148,7 +148,7 @@ export const filterScenarios: readonly Scenario[] = [
     async run(session) {
       await session.kubelet.addNode('a');
       const podWithHostPort = (name: string, port: object) =>
-        pod(name, container({ ports: [{ containerPort: 80, hostPort: 8080, ...port }] }));
+        makePod(name, container({ ports: [{ containerPort: 80, hostPort: 8080, ...port }] }));
       await schedule(
         session,
         podWithHostPort('first', { hostIP: '10.0.0.1' }),
@@ -177,16 +177,16 @@ export const filterScenarios: readonly Scenario[] = [
       const init = { name: 'init', image: 'web', resources: { requests: { cpu: '1500m' } } };
       await schedule(
         session,
-        pod('huge', requesting({ cpu: '3', memory: '3Gi', 'ephemeral-storage': '1Pi' })),
-        pod('whole', { resources: { requests: { memory: '3Gi' } } }),
-        pod('sidecar', {
+        makePod('huge', requesting({ cpu: '3', memory: '3Gi', 'ephemeral-storage': '1Pi' })),
+        makePod('whole', { resources: { requests: { memory: '3Gi' } } }),
+        makePod('sidecar', {
           ...requesting({ cpu: '1' }),
           initContainers: [{ ...init, restartPolicy: 'Always' }],
         }),
-        pod('init', { ...requesting({ cpu: '1' }), initContainers: [init] }),
-        pod('gpu-1', gpu),
-        pod('gpu-2', gpu),
-        pod('small'),
+        makePod('init', { ...requesting({ cpu: '1' }), initContainers: [init] }),
+        makePod('gpu-1', gpu),
+        makePod('gpu-2', gpu),
+        makePod('small'),
       );
       await session.snapshot('full');
       await session.patch('nodes/a/status', withCapacity({ pods: '3' }));
@@ -203,8 +203,8 @@ export const filterScenarios: readonly Scenario[] = [
       const small = ['p', 'q', 'r', 't'];
       await schedule(
         session,
-        ...small.map((name) => pod(name, requesting({ cpu: '1' }))),
-        pod('large', requesting({ cpu: '4' })),
+        ...small.map((name) => makePod(name, requesting({ cpu: '1' }))),
+        makePod('large', requesting({ cpu: '4' })),
       );
       for (const name of small) {
         await session.snapshot(`with ${name}`);
@@ -222,16 +222,16 @@ export const filterScenarios: readonly Scenario[] = [
       for (const name of ['a', 'b']) await session.kubelet.addNode(name, inZone(name));
       await schedule(
         session,
-        pod('near', interPodRule('podAffinity', 'db')),
-        pod(appMetadata('no-key', 'own'), interPodRule('podAffinity', 'own', 'rack')),
-        pod(appMetadata('first', 'group'), {
+        makePod('near', interPodRule('podAffinity', 'db')),
+        makePod(appMetadata('no-key', 'own'), interPodRule('podAffinity', 'own', 'rack')),
+        makePod(appMetadata('first', 'group'), {
           ...interPodRule('podAffinity', 'group'),
           nodeSelector: { [zoneLabel]: 'a' },
         }),
-        pod(appMetadata('second', 'group'), interPodRule('podAffinity', 'group')),
+        makePod(appMetadata('second', 'group'), interPodRule('podAffinity', 'group')),
       );
       await session.snapshot('waits');
-      await session.create(pod(appMetadata('db', 'db'), { nodeName: 'b' }));
+      await session.create(makePod(appMetadata('db', 'db'), { nodeName: 'b' }));
       await untilRunning(session, 'near');
       await session.kubectl('label node a unrelated=yes');
       await session.snapshot('follows');
@@ -246,10 +246,10 @@ export const filterScenarios: readonly Scenario[] = [
       const antiAffinity = interPodRule('podAntiAffinity', 'web');
       await schedule(
         session,
-        pod(appMetadata('first'), { ...antiAffinity, nodeName: 'a' }),
-        pod(appMetadata('second'), antiAffinity),
-        pod(appMetadata('third'), antiAffinity),
-        pod(appMetadata('plain')),
+        makePod(appMetadata('first'), { ...antiAffinity, nodeName: 'a' }),
+        makePod(appMetadata('second'), antiAffinity),
+        makePod(appMetadata('third'), antiAffinity),
+        makePod(appMetadata('plain')),
       );
       await session.kubectl('label pod second unrelated=yes');
       await session.snapshot('two wait');
@@ -268,9 +268,9 @@ export const filterScenarios: readonly Scenario[] = [
       await session.kubelet.addNode('c');
       await schedule(
         session,
-        pod(appMetadata('first'), { nodeName: 'a' }),
-        pod(appMetadata('second'), topologySpread({ matchLabelKeys: ['version'] })),
-        pod(appMetadata('third'), topologySpread({ minDomains: 3 })),
+        makePod(appMetadata('first'), { nodeName: 'a' }),
+        makePod(appMetadata('second'), topologySpread({ matchLabelKeys: ['version'] })),
+        makePod(appMetadata('third'), topologySpread({ minDomains: 3 })),
       );
       await session.kubectl('label node a unrelated=yes');
       await session.kubectl('label pod first unrelated=yes');
@@ -280,9 +280,9 @@ export const filterScenarios: readonly Scenario[] = [
       const onA = { nodeSelector: { [zoneLabel]: 'a' } };
       await schedule(
         session,
-        pod(appMetadata('fourth'), { ...onA, ...topologySpread() }),
-        pod(appMetadata('fifth'), { ...onA, ...topologySpread() }),
-        pod(appMetadata('sixth'), { ...onA, ...topologySpread({ nodeAffinityPolicy: 'Ignore' }) }),
+        makePod(appMetadata('fourth'), { ...onA, ...topologySpread() }),
+        makePod(appMetadata('fifth'), { ...onA, ...topologySpread() }),
+        makePod(appMetadata('sixth'), { ...onA, ...topologySpread({ nodeAffinityPolicy: 'Ignore' }) }),
       );
       await session.snapshot('three zones');
     },
@@ -297,7 +297,7 @@ export const filterScenarios: readonly Scenario[] = [
         session,
         manifest('scheduling.k8s.io/v1', 'PriorityClass', 'polite', { value: 10, preemptionPolicy: 'Never' }),
       );
-      await schedule(session, pod('holder'), pod('low'), pod('high', { priorityClassName: 'polite' }));
+      await schedule(session, makePod('holder'), makePod('low'), makePod('high', { priorityClassName: 'polite' }));
       await session.snapshot('both wait');
       const backoffEndsMs = Date.now() + 2_000;
       await session.until('both backoffs have ended', async () => Date.now() > backoffEndsMs);

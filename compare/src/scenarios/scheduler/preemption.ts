@@ -1,11 +1,11 @@
 // Pod preemption. Each scenario runs on Kubernetes and on kubelab, and the results are compared.
 
 import type { Scenario, Session } from '../../contract.js';
-import { appMetadata, manifest, pod, requesting, withCapacity } from '../cluster/objects.js';
+import { appMetadata, manifest, makePod, requesting, withCapacity } from '../cluster/objects.js';
 import { prepare, schedule, untilRunning } from '../cluster/steps.js';
 
 const priorityPod = (name: string, priorityClassName: string, cpu: number, nodeName?: string) =>
-  pod(appMetadata(name, name), { priorityClassName, nodeName, ...requesting({ cpu }) });
+  makePod(appMetadata(name, name), { priorityClassName, nodeName, ...requesting({ cpu }) });
 
 /** Creates three PriorityClasses and nodes with 4 CPUs. Victims stay terminating until `finish` is called. */
 async function setUp(session: Session, ...nodes: string[]): Promise<void> {

@@ -7,7 +7,7 @@ import {
   container,
   hostLabel,
   inZone,
-  pod,
+  makePod,
   requesting,
   service,
   withCapacity,
@@ -43,7 +43,7 @@ export const scoreScenarios: readonly Scenario[] = [
       await schedule(
         session,
         ...requests.map(([cpu, gibibytes], index) =>
-          pod(`web-${index}`, requesting({ cpu, memory: `${gibibytes}Gi` })),
+          makePod(`web-${index}`, requesting({ cpu, memory: `${gibibytes}Gi` })),
         ),
       );
       await session.snapshot('placed');
@@ -68,10 +68,10 @@ export const scoreScenarios: readonly Scenario[] = [
       const large = container({ image: 'large' });
       await schedule(
         session,
-        pod('avoids', zones),
-        pod('tolerates', { ...zones, tolerations: [{ key: 'busy', operator: 'Exists' }] }),
-        pod('image', large),
-        pod('image-and-zones', { ...large, ...zones }),
+        makePod('avoids', zones),
+        makePod('tolerates', { ...zones, tolerations: [{ key: 'busy', operator: 'Exists' }] }),
+        makePod('image', large),
+        makePod('image-and-zones', { ...large, ...zones }),
       );
       await session.snapshot('placed');
     },
@@ -93,13 +93,13 @@ export const scoreScenarios: readonly Scenario[] = [
       await prepare(session, service('cache', { selector: { app: 'cache' } }));
       await schedule(
         session,
-        pod(appMetadata('web')),
-        pod('near', preferring('podAffinity', term)),
-        pod('far', preferring('podAntiAffinity', term)),
-        pod('spread', { topologySpreadConstraints: [constraint] }),
-        pod(appMetadata('attracted')),
-        pod(appMetadata('cache-1', 'cache')),
-        pod(appMetadata('cache-2', 'cache')),
+        makePod(appMetadata('web')),
+        makePod('near', preferring('podAffinity', term)),
+        makePod('far', preferring('podAntiAffinity', term)),
+        makePod('spread', { topologySpreadConstraints: [constraint] }),
+        makePod(appMetadata('attracted')),
+        makePod(appMetadata('cache-1', 'cache')),
+        makePod(appMetadata('cache-2', 'cache')),
       );
       await session.snapshot('placed');
     },

@@ -7,7 +7,7 @@ import {
   inZone,
   manifest,
   mounting,
-  pod,
+  makePod,
   storageFactories,
   storageRequest,
   withLabel,
@@ -53,7 +53,7 @@ export const volumeScenarios: readonly Scenario[] = [
       await session.create(claim('unbound'), claim({ name: 'leaving', finalizers: ['example.com/hold'] }));
       await session.delete('persistentvolumeclaims/leaving');
       await session.settle();
-      await schedule(session, ...['missing', 'unbound', 'leaving'].map((name) => pod(name, mounting(name))));
+      await schedule(session, ...['missing', 'unbound', 'leaving'].map((name) => makePod(name, mounting(name))));
       await session.snapshot('all wait', { random: ['Event.count'] });
       await session.patch('persistentvolumeclaims/leaving', { metadata: { finalizers: null } });
     },
@@ -73,9 +73,9 @@ export const volumeScenarios: readonly Scenario[] = [
       await prepare(session, claim('data', storageRequest('2Gi')), claim('huge', storageRequest('1Ti')));
       await schedule(
         session,
-        pod('web', mounting('data')),
-        pod('elsewhere', { ...mounting('data'), nodeSelector: { [zoneLabel]: 'a' } }),
-        pod('both', mounting('data', 'huge')),
+        makePod('web', mounting('data')),
+        makePod('elsewhere', { ...mounting('data'), nodeSelector: { [zoneLabel]: 'a' } }),
+        makePod('both', mounting('data', 'huge')),
       );
       await session.snapshot('decided', ignoreRepeatedEvents);
     },
@@ -94,7 +94,7 @@ export const volumeScenarios: readonly Scenario[] = [
         }),
       );
       await prepare(session, claim('data'));
-      await session.create(pod('web', mounting('data')));
+      await session.create(makePod('web', mounting('data')));
       await untilSelected(session);
       await session.snapshot('selected', ignoreRepeatedEvents);
       await session.patch('persistentvolumeclaims/data', {
@@ -127,7 +127,7 @@ export const volumeScenarios: readonly Scenario[] = [
         capacityIn('a', { capacity: '1Ti', maximumVolumeSize: '1Gi' }),
       );
       await prepare(session, claim('data', storageRequest('2Gi')));
-      await schedule(session, pod('web', mounting('data')));
+      await schedule(session, makePod('web', mounting('data')));
       await session.snapshot('no room', ignoreRepeatedEvents);
       await session.create(capacityIn('b', { capacity: '2Gi' }));
       await untilSelected(session);
@@ -150,7 +150,7 @@ export const volumeScenarios: readonly Scenario[] = [
       await session.settle();
       const volumeNames = Object.keys(labelsByName);
       await bind(session, ...volumeNames.map((name) => claim(name, { volumeName: `fast-${name}` })));
-      await schedule(session, ...volumeNames.map((name) => pod(name, mounting(name))));
+      await schedule(session, ...volumeNames.map((name) => makePod(name, mounting(name))));
       await session.snapshot('decided');
     },
   },
@@ -169,10 +169,10 @@ export const volumeScenarios: readonly Scenario[] = [
       };
       await schedule(
         session,
-        pod('first', mounting('data')),
-        pod('second', mounting('data')),
-        pod('disk-1', disk),
-        pod('disk-2', disk),
+        makePod('first', mounting('data')),
+        makePod('second', mounting('data')),
+        makePod('disk-1', disk),
+        makePod('disk-2', disk),
       );
       await session.snapshot('in use');
       await remove(session, 'pods/first');
@@ -197,9 +197,9 @@ export const volumeScenarios: readonly Scenario[] = [
       await bind(session, ...['x', 'y'].map((name) => claim(name, { volumeName: `fast-${name}` })));
       await schedule(
         session,
-        pod('first', mounting('x')),
-        pod('shares', mounting('x')),
-        pod('second', mounting('y')),
+        makePod('first', mounting('x')),
+        makePod('shares', mounting('x')),
+        makePod('second', mounting('y')),
       );
       await session.snapshot('at the limit');
       await session.delete('volumeattachments/left');
@@ -228,7 +228,7 @@ export const storageScoreScenario: Scenario = {
       storageCapacity('b', '50Gi'),
       claim('data'),
     );
-    await session.create(pod('db', mounting('data')));
+    await session.create(makePod('db', mounting('data')));
     await untilSelected(session);
     await session.settle();
     session.record('nominated', (await session.get<Pod>('pods/db'))?.status?.nominatedNodeName);

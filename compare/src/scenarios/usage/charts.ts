@@ -1,13 +1,13 @@
 import type { Scenario } from '../../contract.js';
 import { scripted } from '../api/script.js';
-import { head, list, pods, selector, web } from './parts.js';
+import { head, list, podTemplate, selector, web } from './parts.js';
 
 /**
  * A Deployment as a Helm chart produces it. Chart templates render unset values as null, as empty collections
  * or as empty strings.
  */
 const scaffold = `{${head('apps/v1', 'Deployment', 'web', 'annotations: null, labels: {}')}, spec: {strategy: {},
-      ${selector}, ${pods(
+      ${selector}, ${podTemplate(
         `securityContext: {}, resources: {}, env: [{name: A, value: ''}, {name: B, value: null}, {name: C, valueFrom:
       {fieldRef: {fieldPath: status.podIP}}}], envFrom: null, args: [], imagePullPolicy: '', ports: [{name: http,
       containerPort: 80}], livenessProbe: {httpGet: {port: http}, initialDelaySeconds: 0}`,
@@ -18,7 +18,7 @@ const service = (spec: string) => `{${head('v1', 'Service', 'web')}, spec: {sele
 const emptyService = service("clusterIP: '', ports: [{port: 80, targetPort: http, nodePort: null}]");
 const scaledToZero = (spec: string) => `{${web}, spec: {replicas: 0, ${selector}, ${spec}}}`;
 const database = (storage: string) => `{${head('apps/v1', 'StatefulSet', 'db')}, spec: {serviceName: web,
-      ${selector}, ${pods()}, volumeClaimTemplates: [{metadata: {name: data}, spec: {storageClassName: $NS,
+      ${selector}, ${podTemplate()}, volumeClaimTemplates: [{metadata: {name: data}, spec: {storageClassName: $NS,
       accessModes: [ReadWriteOnce], resources: {requests: {storage: ${storage}}}}}]}}`;
 const hook = `${head('batch/v1', 'Job', 'migrate', 'annotations: {helm.sh/hook: pre-upgrade}')}`;
 const release = (version: number, status: string) => `{type: helm.sh/release.v1, data: {release: SDRzSQ==},
@@ -58,12 +58,12 @@ export const chartScenarios: readonly Scenario[] = [
     `
     POST v1/secrets?fieldManager=helm ${release(1, 'pending-install')}
     DELETE batch/v1/jobs/migrate {propagationPolicy: Background}
-    POST batch/v1/jobs?fieldManager=helm {${hook}, spec: {${pods('', 'restartPolicy: Never')}}}
+    POST batch/v1/jobs?fieldManager=helm {${hook}, spec: {${podTemplate('', 'restartPolicy: Never')}}}
     exit 0
     condition jobs/migrate Complete
     kubectl describe job migrate
-    STRATEGIC batch/v1/jobs/migrate {spec: {${pods('args: [again]')}}}
-    kubectl replace -f - < {${hook}, spec: {${pods('', 'restartPolicy: Never')}}}
+    STRATEGIC batch/v1/jobs/migrate {spec: {${podTemplate('args: [again]')}}}
+    kubectl replace -f - < {${hook}, spec: {${podTemplate('', 'restartPolicy: Never')}}}
     DELETE batch/v1/jobs/migrate {propagationPolicy: Background}
     PUT v1/secrets/sh.helm.release.v1.web.v1?fieldManager=helm ${release(1, 'deployed')}
     POST v1/secrets?fieldManager=helm ${release(2, 'failed')}
@@ -73,11 +73,11 @@ export const chartScenarios: readonly Scenario[] = [
   scripted(
     'chart-changed-unions',
     `
-    create ${scaledToZero(pods('env: [{name: A, value: a}], livenessProbe: {tcpSocket: {port: 80}}', 'volumes: [{name: a}]'))}
+    create ${scaledToZero(podTemplate('env: [{name: A, value: a}], livenessProbe: {tcpSocket: {port: 80}}', 'volumes: [{name: a}]'))}
     settle
     ${applyWeb}=helm&force=true ${scaledToZero('strategy: {type: Recreate}')}
-    ${applyWeb}=helm ${scaledToZero(pods('livenessProbe: {httpGet: {port: 80}}', 'volumes: [{name: a, secret: {secretName: a}}]'))}
-    STRATEGIC apps/v1/deployments/web {spec: {${pods('env: [{name: A, valueFrom: {secretKeyRef: {name: a, key: a}}}]')}}}
+    ${applyWeb}=helm ${scaledToZero(podTemplate('livenessProbe: {httpGet: {port: 80}}', 'volumes: [{name: a, secret: {secretName: a}}]'))}
+    STRATEGIC apps/v1/deployments/web {spec: {${podTemplate('env: [{name: A, valueFrom: {secretKeyRef: {name: a, key: a}}}]')}}}
     STRATEGIC apps/v1/deployments/web {spec: {selector: {matchLabels: {release: a}}}}
     STRATEGIC apps/v1/deployments/web {spec: {strategy: {$retainKeys: [type], type: Recreate}}}
     settle
@@ -88,12 +88,12 @@ export const chartScenarios: readonly Scenario[] = [
   scripted(
     'chart-repeated-keys',
     `
-    ${applyWeb}=helm ${scaledToZero(pods(duplicateEnv))}
-    kubectl apply -f - < ${scaledToZero(pods(duplicateEnv))}
+    ${applyWeb}=helm ${scaledToZero(podTemplate(duplicateEnv))}
+    kubectl apply -f - < ${scaledToZero(podTemplate(duplicateEnv))}
     snapshot repeated
-    ${applyWeb}=other&dryRun=All ${scaledToZero(pods('env: [{name: B, value: b}]'))}
-    ${applyWeb}=other&dryRun=All&force=true ${scaledToZero(pods('env: [{name: A, value: c}]'))}
-    kubectl apply -f - < ${scaledToZero(pods('env: [{name: A, value: b}]'))}
+    ${applyWeb}=other&dryRun=All ${scaledToZero(podTemplate('env: [{name: B, value: b}]'))}
+    ${applyWeb}=other&dryRun=All&force=true ${scaledToZero(podTemplate('env: [{name: A, value: c}]'))}
+    kubectl apply -f - < ${scaledToZero(podTemplate('env: [{name: A, value: b}]'))}
     kubectl apply -f - < ${service('ports: [{name: tcp, port: 53}]')}
     kubectl apply -f - < ${service(bothProtocols)}
     GET v1/services/web
@@ -140,12 +140,12 @@ export const chartScenarios: readonly Scenario[] = [
   scripted(
     'chart-replicas-handover',
     `
-    ${applyWeb}=helm quiet {${web}, spec: {replicas: 1, ${selector}, ${pods()}}}
+    ${applyWeb}=helm quiet {${web}, spec: {replicas: 1, ${selector}, ${podTemplate()}}}
     ready
     PUT apps/v1/deployments/web/scale?fieldManager=scaler {${head('autoscaling/v1', 'Scale', 'web')}, spec: {replicas: 2}}
     ready
-    ${applyWeb}=helm {${web}, spec: {replicas: 1, ${selector}, ${pods()}}}
-    ${applyWeb}=helm {${web}, spec: {${selector}, ${pods()}}}
+    ${applyWeb}=helm {${web}, spec: {replicas: 1, ${selector}, ${podTemplate()}}}
+    ${applyWeb}=helm {${web}, spec: {${selector}, ${podTemplate()}}}
     JSON apps/v1/deployments/web [{op: replace, path: /metadata/managedFields, value: [{}]}]
     ${applyWeb}=flux {${web}, spec: {replicas: 1}}
     ${applyWeb}=flux {${web}, spec: {minReadySeconds: 0, revisionHistoryLimit: 10}}
@@ -154,13 +154,13 @@ export const chartScenarios: readonly Scenario[] = [
   scripted(
     'chart-unset-values',
     `
-    ${applyWeb}=helm ${scaledToZero(`revisionHistoryLimit: 3, ${pods('args: [a], env: [{name: A}], resources: {limits: {cpu: 1}}')}`)}
+    ${applyWeb}=helm ${scaledToZero(`revisionHistoryLimit: 3, ${podTemplate('args: [a], env: [{name: A}], resources: {limits: {cpu: 1}}')}`)}
     settle
-    ${applyWeb}=other&dryRun=All ${scaledToZero(`revisionHistoryLimit: null, ${pods('args: null, env: null, resources: null')}`)}
-    ${applyWeb}=other&dryRun=All&force=true ${scaledToZero(`revisionHistoryLimit: null, ${pods('args: null, env: null')}`)}
-    ${applyWeb}=helm&dryRun=All ${scaledToZero(`revisionHistoryLimit: null, ${pods('args: null, env: null, resources: null')}`)}
-    ${applyWeb}=helm&dryRun=All ${scaledToZero(pods('env: [{name: A, value: true}]'))}
-    ${applyWeb}=helm&dryRun=All ${scaledToZero(pods('env: {A: a}'))}
+    ${applyWeb}=other&dryRun=All ${scaledToZero(`revisionHistoryLimit: null, ${podTemplate('args: null, env: null, resources: null')}`)}
+    ${applyWeb}=other&dryRun=All&force=true ${scaledToZero(`revisionHistoryLimit: null, ${podTemplate('args: null, env: null')}`)}
+    ${applyWeb}=helm&dryRun=All ${scaledToZero(`revisionHistoryLimit: null, ${podTemplate('args: null, env: null, resources: null')}`)}
+    ${applyWeb}=helm&dryRun=All ${scaledToZero(podTemplate('env: [{name: A, value: true}]'))}
+    ${applyWeb}=helm&dryRun=All ${scaledToZero(podTemplate('env: {A: a}'))}
     APPLY v1/configmaps/a?fieldManager=helm {${head('v1', 'ConfigMap', 'a', 'labels: {version: 1}')}}
     APPLY v1/configmaps/a?fieldManager=helm {${head('v1', 'ConfigMap', 'a')}, data: {a: null}}
     APPLY v1/configmaps/a?fieldManager=helm {${head('v1', 'ConfigMap', 'a')}, data: null}`,

@@ -1,7 +1,7 @@
 import type { Scenario } from '../../contract.js';
 import { anySchema, crds, named, things } from '../api/custom.js';
 import { scripted } from '../api/script.js';
-import { head, pods, selector } from './parts.js';
+import { head, podTemplate, selector } from './parts.js';
 
 const crd = (schema: string) =>
   `{${named}, versions: [{name: v1, served: true, storage: true, subresources: {status: {}}, ${schema}}]}}`;
@@ -36,7 +36,7 @@ export const operatorScenarios: readonly Scenario[] = [
       `
     ${installCrd(anySchema)}
     POST ${things} {${thing('finalizers: [cleanup]')}, spec: {size: 1}}
-    create {${head('apps/v1', 'Deployment', 'web', ownedByThing)}, spec: {${selector}, ${pods()}}}
+    create {${head('apps/v1', 'Deployment', 'web', ownedByThing)}, spec: {${selector}, ${podTemplate()}}}
     ready
     DELETE ${things}/a
     POST ${things} {${thing()}}

@@ -11,7 +11,7 @@ export const list = (...objects: string[]) => `{apiVersion: v1, kind: List, item
 export const selector = 'selector: {matchLabels: {app: web}}';
 
 /** Returns a pod template. The fake kubelet keeps its pods unready until the script runs a `ready` step. */
-export const pods = (container = '', spec = '') =>
+export const podTemplate = (container = '', spec = '') =>
   `template: {metadata: {labels: {app: web}}, spec: {containers: [{name: main, image: unready, ${container}}], ${spec}}}`;
 
 export const web = head('apps/v1', 'Deployment', 'web');

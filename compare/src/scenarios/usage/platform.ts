@@ -1,6 +1,6 @@
 import type { Scenario } from '../../contract.js';
 import { scripted } from '../api/script.js';
-import { head, pods, selector, web } from './parts.js';
+import { head, podTemplate, selector, web } from './parts.js';
 
 const rbac = 'rbac.authorization.k8s.io/v1';
 const network = 'networking.k8s.io/v1';
@@ -22,7 +22,7 @@ export const platformScenarios: readonly Scenario[] = [
     create {${head('scheduling.k8s.io/v1', 'PriorityClass', '$NS')}, value: 1000}
     settle
     APPLY apps/v1/daemonsets/agent?fieldManager=helm {${head('apps/v1', 'DaemonSet', 'agent')}, spec: {${selector},
-      ${pods('ports: [{containerPort: 9100}]', 'hostNetwork: true, priorityClassName: $NS, tolerations: [{operator: Exists}]')}}}
+      ${podTemplate('ports: [{containerPort: 9100}]', 'hostNetwork: true, priorityClassName: $NS, tolerations: [{operator: Exists}]')}}}
     ready
     MERGE /api/v1/namespaces/$NS {metadata: {labels: {pod-security.kubernetes.io/enforce: baseline}}}
     settle
@@ -37,7 +37,7 @@ export const platformScenarios: readonly Scenario[] = [
       'batch/v1/cronjobs/backup',
       `{${head('batch/v1', 'CronJob', 'backup')}, spec: {schedule: '@yearly',
       suspend: true, timeZone: Etc/UTC, jobTemplate: {metadata: {creationTimestamp: null}, spec: {backoffLimit: 0,
-      ${pods('', 'restartPolicy: Never')}}}}}`,
+      ${podTemplate('', 'restartPolicy: Never')}}}}}`,
     )}
     kubectl create job once --image=web -- backup
     exit 0
@@ -89,11 +89,11 @@ export const platformScenarios: readonly Scenario[] = [
     `
     POST apps/v1/deployments
       {${head('apps/v1', 'Deployment', 'web', exportedMetadata)},
-      spec: {${selector}, ${pods()}}, status: {replicas: 3}}
+      spec: {${selector}, ${podTemplate()}}, status: {replicas: 3}}
     ready
-    PUT apps/v1/deployments/web {${head('apps/v1', 'Deployment', 'web', 'uid: a')}, spec: {${selector}, ${pods()}}}
+    PUT apps/v1/deployments/web {${head('apps/v1', 'Deployment', 'web', 'uid: a')}, spec: {${selector}, ${podTemplate()}}}
     APPLY apps/v1/deployments/web?fieldManager=a {${head('apps/v1', 'Deployment', 'web', 'uid: a')}}
-    PUT apps/v1/deployments/web {${web}, spec: {${selector}, ${pods()}}}
+    PUT apps/v1/deployments/web {${web}, spec: {${selector}, ${podTemplate()}}}
     create {${head('v1', 'PersistentVolumeClaim', 'data', "annotations: {pv.kubernetes.io/bind-completed: 'yes'}")},
       spec: {volumeName: $NS, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
     phase persistentvolumeclaims/data Lost
@@ -105,7 +105,7 @@ export const platformScenarios: readonly Scenario[] = [
     ${applyTwice(
       'apps/v1/statefulsets/a',
       `{${head('apps/v1', 'StatefulSet', 'a', 'creationTimestamp: null')}, spec:
-      {replicas: 0, serviceName: '', updateStrategy: {}, ${selector}, ${pods('resources: {}')},
+      {replicas: 0, serviceName: '', updateStrategy: {}, ${selector}, ${podTemplate('resources: {}')},
       volumeClaimTemplates: [{metadata: {name: a, creationTimestamp: null}, spec: {accessModes: [ReadWriteOnce], resources:
       {requests: {storage: 1Gi}}}, status: {}}]}, status: {replicas: 0, availableReplicas: 0}}`,
     )}

@@ -2,7 +2,7 @@
 // compared. The fake kubelet keeps a pod unready or pending if its image has that name.
 
 import type { Scenario, Session } from '../../contract.js';
-import { budget, deployment, job, pod, statefulSet, template } from './manifests.js';
+import { budget, deployment, job, makePod, statefulSet, template } from './manifests.js';
 import { condition, makeReady, reach, runningPod, setImage, setSpec } from './steps.js';
 
 const web = 'poddisruptionbudgets/web';
@@ -21,7 +21,7 @@ export const budgetScenarios: readonly Scenario[] = [
     name: 'budget-eviction',
     covers: ['disruption'],
     run: async (session) => {
-      await session.create(pod('a'), pod('b'));
+      await session.create(makePod('a'), makePod('b'));
       await session.settle();
       await session.create(budget({ minAvailable: 1 }));
       await reach(session, web, { disruptionsAllowed: 1 });
@@ -41,9 +41,9 @@ export const budgetScenarios: readonly Scenario[] = [
     covers: ['disruption'],
     run: async (session) => {
       await session.create(
-        pod('a', 'unready'),
-        pod('b', 'pending'),
-        pod('c', 'succeeded', { finalizers: ['example.com/keep'] }),
+        makePod('a', 'unready'),
+        makePod('b', 'pending'),
+        makePod('c', 'succeeded', { finalizers: ['example.com/keep'] }),
       );
       await session.settle();
       await session.create(budget({ minAvailable: 1 }));
@@ -76,7 +76,7 @@ export const budgetScenarios: readonly Scenario[] = [
     run: async (session) => {
       await session.create(budget({ maxUnavailable: 1 }));
       await session.snapshot('no pods');
-      await session.create(pod('a'));
+      await session.create(makePod('a'));
       await evict(session, 'a');
       const matchExpressions = [{ key: 'app', operator: 'In', values: ['web', 'db'] }];
       await session.create(

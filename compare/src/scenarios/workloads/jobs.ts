@@ -1,11 +1,11 @@
 // The Job controller. Each scenario runs on Kubernetes and on kubelab, and the results are compared.
 
 import type { Scenario, Session } from '../../contract.js';
-import { job, jobTemplate, labels, pod } from './manifests.js';
+import { job, jobTemplate, labels, makePod } from './manifests.js';
 import { condition, count, exitPod, reach, runningPod, setSpec } from './steps.js';
 
 const web = 'jobs/web';
-const indexed = (pods: number) => ({ completionMode: 'Indexed', completions: pods, parallelism: pods });
+const indexed = (podCount: number) => ({ completionMode: 'Indexed', completions: podCount, parallelism: podCount });
 const onExit = (code: number, action: string) => ({
   action,
   onExitCodes: { operator: 'In', values: [code] },
@@ -228,7 +228,7 @@ export const jobScenarios: readonly Scenario[] = [
     name: 'job-finalizers',
     covers: ['job'],
     run: async (session) => {
-      await session.create(pod('stray'));
+      await session.create(makePod('stray'));
       await start(session, 1, { manualSelector: true, selector: { matchLabels: labels } });
       await session.snapshot('an adopted pod is tracked');
       await session.patch('pods/stray', { metadata: { labels: null } });

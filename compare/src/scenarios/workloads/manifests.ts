@@ -38,7 +38,7 @@ export const autoscaler = manifest('autoscaling/v2', 'HorizontalPodAutoscaler', 
   maxReplicas: 3,
 });
 
-export function pod(name: string, image = 'web:1', metadata: object = {}) {
+export function makePod(name: string, image = 'web:1', metadata: object = {}) {
   return {
     apiVersion: 'v1',
     kind: 'Pod',

@@ -2,7 +2,7 @@
 // are compared. The fake kubelet keeps a pod unready or pending if its image has that name.
 
 import type { Scenario } from '../../contract.js';
-import { labels, pod, replicaSet, replicationController, template } from './manifests.js';
+import { labels, makePod, replicaSet, replicationController, template } from './manifests.js';
 import { condition, count, exitPod, reach, runningPod, setSpec } from './steps.js';
 
 const web = 'replicasets/web';
@@ -26,7 +26,7 @@ export const replicaSetScenarios: readonly Scenario[] = [
     name: 'replicaset-adoption',
     covers: ['replicaset'],
     run: async (session) => {
-      await session.create(pod('stray'), pod('ended', 'succeeded'));
+      await session.create(makePod('stray'), makePod('ended', 'succeeded'));
       await session.settle();
       await session.create(
         replicaSet({ template: { ...template(), metadata: { labels: { ...labels, tier: 'a' } } } }),
@@ -45,11 +45,11 @@ export const replicaSetScenarios: readonly Scenario[] = [
       const cost = (value: string) => ({
         annotations: { 'controller.kubernetes.io/pod-deletion-cost': value },
       });
-      await session.create(pod('dear', 'web:1', cost('5')), pod('cheap', 'web:1', cost('-5')), pod('plain'));
+      await session.create(makePod('dear', 'web:1', cost('5')), makePod('cheap', 'web:1', cost('-5')), makePod('plain'));
       await session.create(
-        pod('waiting', 'pending', cost('9')),
-        pod('unready', 'unready'),
-        pod('crashing', 'unready'),
+        makePod('waiting', 'pending', cost('9')),
+        makePod('unready', 'unready'),
+        makePod('crashing', 'unready'),
       );
       await session.settle();
       await session.kubelet.setPod('crashing', 'unready', { restarts: 3 });

@@ -2,7 +2,7 @@
 // The fake kubelet keeps a pod unready or pending if its image has that name.
 
 import type { Scenario, Session } from '../../contract.js';
-import { pod, serviceAccount, statefulSet, template } from './manifests.js';
+import { makePod, serviceAccount, statefulSet, template } from './manifests.js';
 import { count, makeReady, reach, setImage, setSpec } from './steps.js';
 
 const web = 'statefulsets/web';
@@ -136,7 +136,7 @@ export const statefulSetScenarios: readonly Scenario[] = [
       await start(session, 2);
       await session.delete(web, { propagationPolicy: 'Orphan' });
       await count(session, 'statefulsets', 0);
-      await session.create(pod('stranger'));
+      await session.create(makePod('stranger'));
       await session.snapshot('orphans');
       await start(session, 2);
       await session.snapshot('adopted without a rollout');

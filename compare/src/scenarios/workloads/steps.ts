@@ -73,10 +73,10 @@ export async function exitPod(session: Session, exitCode: number, index?: number
 }
 
 /** Makes unready pods ready, one at a time, so that a rollout has the same steps in every run. */
-export async function makeReady(session: Session, pods = 1): Promise<void> {
+export async function makeReady(session: Session, podCount = 1): Promise<void> {
   const unready = async () =>
     (await runningPods(session)).find(({ status }) => status?.containerStatuses?.[0]?.ready !== true);
-  for (let done = 0; done < pods; done += 1) {
+  for (let done = 0; done < podCount; done += 1) {
     await session.until('a pod is unready', unready);
     await session.settle();
     await session.kubelet.setPod((await unready())?.metadata.name ?? 'none', 'ready');

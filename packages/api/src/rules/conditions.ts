@@ -35,11 +35,11 @@ export const conditionalDefaults: Readonly<Record<string, (object: JsonObject) =
   },
   'autoscaling.v2.HorizontalPodAutoscalerBehavior': (behavior) => {
     const percent = { type: 'Percent', value: 100, periodSeconds: 15 };
-    const pods = { type: 'Pods', value: 4, periodSeconds: 15 };
+    const podsPolicy = { type: 'Pods', value: 4, periodSeconds: 15 };
     behavior.scaleUp = {
       stabilizationWindowSeconds: 0,
       selectPolicy: 'Max',
-      policies: [pods, percent],
+      policies: [podsPolicy, percent],
       ...(isObject(behavior.scaleUp) ? behavior.scaleUp : {}),
     };
     behavior.scaleDown = {

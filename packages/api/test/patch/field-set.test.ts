@@ -72,9 +72,9 @@ t.test('paths are formatted as in server-side apply conflict messages', async (t
 });
 
 t.test('differences between two objects are listed by item and field', async (t) => {
-  const pod = (...containers: object[]) => ({ spec: { containers } });
-  const before = pod({ name: 'a', image: '1', args: ['x'] }, { name: 'b', image: '1' });
-  const after = pod({ name: 'b', image: '2' }, { name: 'a', image: '1', args: ['x', 'y'] }, { name: 'c' });
+  const podWith = (...containers: object[]) => ({ spec: { containers } });
+  const before = podWith({ name: 'a', image: '1', args: ['x'] }, { name: 'b', image: '1' });
+  const after = podWith({ name: 'b', image: '2' }, { name: 'a', image: '1', args: ['x', 'y'] }, { name: 'c' });
   const { changed, removed } = compareObjects(podKind.schema, before, after);
   t.strictSame(uniqueSortedPaths(paths(changed).map((path) => [pathText(path)])), [
     '.spec.containers[name="a"].args',
@@ -85,7 +85,7 @@ t.test('differences between two objects are listed by item and field', async (t)
   t.strictSame(paths(removed), []);
   t.strictSame(
     uniqueSortedPaths(
-      paths(compareObjects(podKind.schema, before, pod({ name: 'a', image: '1' })).removed).map((p) => [
+      paths(compareObjects(podKind.schema, before, podWith({ name: 'a', image: '1' })).removed).map((p) => [
         pathText(p),
       ]),
     ),

@@ -219,13 +219,13 @@ t.test('a pod needs containers', async (t) => {
 });
 
 t.test('for a duplicate container name, the error has the position of the second one', async (t) => {
-  const pod = (initContainers: object[], containers: object[]) => podErrors({ initContainers, containers });
-  t.strictSame(pod([], named('a', 'b', 'a', 'a')), [
+  const errorsForContainers = (initContainers: object[], containers: object[]) => podErrors({ initContainers, containers });
+  t.strictSame(errorsForContainers([], named('a', 'b', 'a', 'a')), [
     'spec.containers[2].name: Duplicate value: "a"',
     'spec.containers[3].name: Duplicate value: "a"',
   ]);
-  t.strictSame(pod(named('x', 'b'), named('a', 'b')), ['spec.initContainers[1].name: Duplicate value: "b"']);
-  t.strictSame(pod(named('x', 'x'), named('a')), ['spec.initContainers[1].name: Duplicate value: "x"']);
+  t.strictSame(errorsForContainers(named('x', 'b'), named('a', 'b')), ['spec.initContainers[1].name: Duplicate value: "b"']);
+  t.strictSame(errorsForContainers(named('x', 'x'), named('a')), ['spec.initContainers[1].name: Duplicate value: "x"']);
 });
 
 t.test('an init container has no probes or hooks, unless it is a sidecar', async (t) => {

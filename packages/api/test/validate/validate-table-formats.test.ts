@@ -56,12 +56,12 @@ const containers: readonly Row[] = [
   ],
 ];
 
-const pod = { containers: [{ name: 'c', image: 'i' }] };
+const podSpec = { containers: [{ name: 'c', image: 'i' }] };
 const workload = (part: { metadata?: object; spec?: object }) =>
   named({
     spec: {
       selector: { matchLabels: { a: 'b' } },
-      template: { metadata: { labels: { a: 'b' }, ...part.metadata }, spec: { ...pod, ...part.spec } },
+      template: { metadata: { labels: { a: 'b' }, ...part.metadata }, spec: { ...podSpec, ...part.spec } },
     },
   });
 const badAnnotation: Row = [
@@ -79,7 +79,7 @@ const templates: readonly Row[] = [
   ],
 ];
 
-const job = { template: { spec: { ...pod, restartPolicy: 'Never' } } };
+const job = { template: { spec: { ...podSpec, restartPolicy: 'Never' } } };
 const rule = { verbs: ['get'], apiGroups: [''], resources: ['pods'], clusterScope: true };
 const flow = (part: object) => ({
   rules: [{ subjects: [{ kind: 'User', user: { name: 'u' } }], resourceRules: [{ ...rule, ...part }] }],
@@ -131,7 +131,7 @@ const tables: readonly Table[] = [
     [[{ revisionHistoryLimit: -1 }]],
     withSpec({
       selector: { matchLabels: { a: 'b' } },
-      template: { metadata: { labels: { a: 'b' } }, spec: pod },
+      template: { metadata: { labels: { a: 'b' } }, spec: podSpec },
     }),
   ],
   [

@@ -56,8 +56,8 @@ export const podKill: FaultType<PodFault> = {
     examples: ['pod default/app=web --count 2'],
     /** Pods are written as `default/app=web`, `web-0` or `prod/web-0`. */
     fields(words, { count }) {
-      const [, namespace = 'default', pods = ''] = /^(?:([^/=]+)\/)?(.*)$/.exec(words.join(' ')) ?? [];
-      return { namespace, [podNamePattern.test(pods) ? 'name' : 'selector']: pods, count };
+      const [, namespace = 'default', nameOrSelector = ''] = /^(?:([^/=]+)\/)?(.*)$/.exec(words.join(' ')) ?? [];
+      return { namespace, [podNamePattern.test(nameOrSelector) ? 'name' : 'selector']: nameOrSelector, count };
     },
   },
   form: {

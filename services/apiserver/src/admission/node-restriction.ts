@@ -273,7 +273,7 @@ export function assertTokenForOwnPod(
   if (bound === undefined || bound.apiVersion !== 'v1' || bound.kind !== 'Pod' || bound.name === '')
     throw refuse('node requested token not bound to a pod');
   if (bound.uid === '') throw refuse('node requested token with a pod binding without a uid');
-  const pod = graph.pod(namespace, bound.name);
+  const pod = graph.getPod(namespace, bound.name);
   if (pod === undefined) throw statusErrors.notFound(podKind, bound.name);
   const { uid } = pod.metadata;
   const differs = `the UID in the bound object reference (${bound.uid}) does not match the UID in record`;

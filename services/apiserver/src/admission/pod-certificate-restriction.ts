@@ -17,7 +17,7 @@ export async function assertCertificateForOwnPod(
   const refuse = (why: string) => statusErrors.forbidden(kind, name, `node "${node}" ${why}`);
   if (spec.nodeName !== node || spec.nodeUID !== authorizer.graph.node(node)?.metadata.uid)
     throw refuse('can only request pod certificates with its own name and UID');
-  const pod = authorizer.graph.pod(namespace, spec.podName);
+  const pod = authorizer.graph.getPod(namespace, spec.podName);
   if (pod?.spec?.nodeName !== node || pod.metadata.uid !== spec.podUID)
     throw refuse(`has no pod "${namespace}/${spec.podName}" with the UID ${spec.podUID}`);
   // This also excludes mirror pods, which have no service account.

@@ -86,8 +86,8 @@ function modesFor(user: UserInfo, subject: IdentityPart, details: readonly Ident
   if (!isNode) return [['serviceaccount', [subject]]];
   const name = subject.name.slice(nodePrefix.length);
   const modes: Mode[] = [['arbitrary-node', [{ resource: 'nodes', name }]]];
-  const isPod = user.name.startsWith('system:serviceaccount:');
-  if (isPod && user.extra?.['authentication.kubernetes.io/node-name']?.join() === name)
+  const isServiceAccount = user.name.startsWith('system:serviceaccount:');
+  if (isServiceAccount && user.extra?.['authentication.kubernetes.io/node-name']?.join() === name)
     modes.push(['associated-node', [{ resource: 'nodes', name: '*' }]]);
   return modes;
 }

@@ -70,7 +70,7 @@ export class NodeAuthorizer {
       case '/nodes':
         return authorizeNode(node, attributes);
       case '/pods':
-        return this.#pods(node, attributes);
+        return this.#authorizePod(node, attributes);
       case 'certificates.k8s.io/podcertificaterequests':
         return this.#createOrRead(node, 'podcertificaterequests', attributes);
       default:
@@ -106,7 +106,7 @@ export class NodeAuthorizer {
     return this.#authorizeRelated(node, 'serviceaccounts', attributes);
   }
 
-  #pods(node: string, attributes: ResourceAttributes): Decision {
+  #authorizePod(node: string, attributes: ResourceAttributes): Decision {
     const { verb, subresource } = attributes;
     if (subresource === 'status') return verb === 'update' || verb === 'patch' ? allowed : noOpinion;
     if (subresource === 'eviction') return verb === 'create' ? allowed : noOpinion;

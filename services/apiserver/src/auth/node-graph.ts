@@ -47,7 +47,7 @@ export class NodeGraph {
   /** Whether a pod or attachment of the node references the object, directly or through a PVC. */
   leads(node: string, to: { vertex: Vertex; namespace: string; name: string }): boolean {
     const { vertex, namespace, name } = to;
-    if (vertex === 'pods') return this.pod(namespace, name)?.spec?.nodeName === node;
+    if (vertex === 'pods') return this.getPod(namespace, name)?.spec?.nodeName === node;
     if (vertex === 'volumeattachments') return this.#attachment(name)?.spec.nodeName === node;
     if (vertex === 'podcertificaterequests') {
       const request = this.#lookUp('certificates.k8s.io', 'PodCertificateRequest', namespace, name);
@@ -67,7 +67,7 @@ export class NodeGraph {
     return false;
   }
 
-  pod(namespace: string, name: string): Pod | undefined {
+  getPod(namespace: string, name: string): Pod | undefined {
     const key = objectKeyText(podKind, namespace, name);
     return this.#storage.cache(podKind).get(key)?.object as Pod | undefined;
   }

@@ -11,7 +11,7 @@ import type { CommandStreamsWanted } from '../request/contract.js';
  */
 export interface KubeletLink {
   /** `options` are the query parameters of pods/NAME/log. */
-  logs(container: ContainerOfPod, options: Readonly<Record<string, string>>): AsyncIterable<Message>;
+  logs(container: KubeletContainerRef, options: Readonly<Record<string, string>>): AsyncIterable<Message>;
   /**
    * Opens an exec or attach stream. Each message names its channel, such as stdout, in the format of
    * streams.ts in packages/api.
@@ -43,11 +43,11 @@ export interface PodOfNode {
   readonly uid: string;
 }
 
-export interface ContainerOfPod extends PodOfNode {
+export interface KubeletContainerRef extends PodOfNode {
   readonly container: string;
 }
 
-export interface CommandRequest extends ContainerOfPod, CommandStreamsWanted {
+export interface CommandRequest extends KubeletContainerRef, CommandStreamsWanted {
   readonly command: readonly string[];
 }
 

@@ -5,7 +5,7 @@ import { type ApiResult, eventually, readyServer } from '../harness.js';
 const v1 = '/api/v1/namespaces/default';
 const merge = { 'content-type': 'application/merge-patch+json' };
 const container = (more: object = {}) => ({ name: 'c', image: 'i:1', ...more });
-const pod = (name: string, spec: object = {}, containerFields: object = {}) => ({
+const makePod = (name: string, spec: object = {}, containerFields: object = {}) => ({
   metadata: { name },
   spec: { containers: [container(containerFields)], ...spec },
 });
@@ -21,7 +21,7 @@ t.test('admission', async (t) => {
     return response;
   };
   const dryRun = { dryRun: 'All' };
-  const pods = (namespace = 'default') => `/api/v1/namespaces/${namespace}/pods`;
+  const podsPath = (namespace = 'default') => `/api/v1/namespaces/${namespace}/pods`;
   const createNamespace = async (name: string, labels: object = {}) => {
     await create('/api/v1/namespaces', { metadata: { name, labels } });
     await create(`/api/v1/namespaces/${name}/serviceaccounts`, { metadata: { name: 'default' } });
@@ -60,10 +60,10 @@ t.test('admission', async (t) => {
     ];
     await create('/api/v1/namespaces/limited/limitranges', { metadata: { name: 'l' }, spec: { limits } });
     await eventually('admission has seen the LimitRange', async () => {
-      const response = await call('POST', pods('limited'), { body: pod('a'), query: dryRun });
+      const response = await call('POST', podsPath('limited'), { body: makePod('a'), query: dryRun });
       return response.at('metadata.annotations') !== undefined;
     });
-    const created = await call('POST', pods('limited'), { body: pod('a') });
+    const created = await call('POST', podsPath('limited'), { body: makePod('a') });
     t.match(created.at('metadata.annotations'), {
       'kubernetes.io/limit-ranger':
         'LimitRanger plugin set: cpu, memory request for container c; cpu, memory limit for container c',
@@ -71,7 +71,7 @@ t.test('admission', async (t) => {
     t.match(created.at('status.qosClass'), 'Burstable', 'the QoS class reflects the defaults');
     const rejectionOf = async (requests: object, of: object) =>
       codeAndMessage(
-        await call('POST', pods('limited'), { body: pod('x', {}, { resources: { requests, limits: of } }) }),
+        await call('POST', podsPath('limited'), { body: makePod('x', {}, { resources: { requests, limits: of } }) }),
       );
     t.equal(
       await rejectionOf({ cpu: '1', memory: '1Mi' }, { cpu: '2', memory: '2Mi' }),
@@ -91,7 +91,7 @@ t.test('admission', async (t) => {
 
   t.test('the ServiceAccount plugin checks the account, and adds its token and pull secrets', async (t) => {
     t.equal(
-      codeAndMessage(await call('POST', pods(), { body: pod('x', { serviceAccountName: 'nobody' }) })),
+      codeAndMessage(await call('POST', podsPath(), { body: makePod('x', { serviceAccountName: 'nobody' }) })),
       '403 pods "x" is forbidden: error looking up service account default/nobody: serviceaccount "nobody" not found',
     );
     const annotations = { 'kubernetes.io/enforce-mountable-secrets': 'true' };
@@ -101,7 +101,7 @@ t.test('admission', async (t) => {
       imagePullSecrets: [{ name: 'key' }],
       secrets: [{ name: 's' }],
     });
-    const created = await call('POST', pods(), { body: pod('pulls', { serviceAccountName: 'puller' }) });
+    const created = await call('POST', podsPath(), { body: makePod('pulls', { serviceAccountName: 'puller' }) });
     t.strictSame(created.at('spec.imagePullSecrets'), [{ name: 'key' }]);
     const [{ name = '' } = {}] = created.at('spec.volumes') as { name?: string }[];
     t.match(name, /^kube-api-access-[a-z0-9]{5}$/);
@@ -109,14 +109,14 @@ t.test('admission', async (t) => {
     t.match(created.at('spec.containers.0.volumeMounts'), [
       { name, mountPath: '/var/run/secrets/kubernetes.io/serviceaccount', readOnly: true },
     ]);
-    const withoutToken = await call('POST', pods(), {
-      body: pod('silent', { automountServiceAccountToken: false }),
+    const withoutToken = await call('POST', podsPath(), {
+      body: makePod('silent', { automountServiceAccountToken: false }),
     });
     t.equal(withoutToken.at('spec.volumes'), undefined);
     const volumes = [{ name: 'v', secret: { secretName: 'other' } }];
     t.match(
       codeAndMessage(
-        await call('POST', pods(), { body: pod('x', { serviceAccountName: 'puller', volumes }) }),
+        await call('POST', podsPath(), { body: makePod('x', { serviceAccountName: 'puller', volumes }) }),
       ),
       /^403 .* does not reference that secret/,
     );
@@ -127,7 +127,7 @@ t.test('admission', async (t) => {
     const low = { metadata: { name: 'low' }, value: -5, globalDefault: true, preemptionPolicy: 'Never' };
     await create(classes, low);
     await eventually('the default class', async () => {
-      const response = await call('POST', pods(), { body: pod('x'), query: dryRun });
+      const response = await call('POST', podsPath(), { body: makePod('x'), query: dryRun });
       return (
         response.at('spec.priorityClassName') === 'low' && response.at('spec.preemptionPolicy') === 'Never'
       );
@@ -137,7 +137,7 @@ t.test('admission', async (t) => {
       '403 priorityclasses.scheduling.k8s.io "again" is forbidden: PriorityClass low is already marked as default. Only one default can exist',
     );
     const rejectionOf = async (spec: object) =>
-      codeAndMessage(await call('POST', pods(), { body: pod('x', spec) }));
+      codeAndMessage(await call('POST', podsPath(), { body: makePod('x', spec) }));
     t.equal(
       await rejectionOf({ priorityClassName: 'none' }),
       '403 pods "x" is forbidden: no PriorityClass with name none was found',
@@ -148,7 +148,7 @@ t.test('admission', async (t) => {
     );
     await call('DELETE', `${classes}/low`);
     await eventually('no default class', async () => {
-      const response = await call('POST', pods(), { body: pod('x'), query: dryRun });
+      const response = await call('POST', podsPath(), { body: makePod('x'), query: dryRun });
       return response.at('spec.priority') === 0;
     });
   });
@@ -206,10 +206,10 @@ t.test('admission', async (t) => {
     const overhead = { podFixed: { memory: '10Mi' } };
     const scheduling = { nodeSelector: { sandbox: 'yes' } };
     await create(runtimes, { metadata: { name: 'vm' }, handler: 'vm', overhead, scheduling });
-    const inVm = await call('POST', pods(), { body: pod('vm', { runtimeClassName: 'vm' }) });
+    const inVm = await call('POST', podsPath(), { body: makePod('vm', { runtimeClassName: 'vm' }) });
     t.match(inVm.at('spec'), { overhead: { memory: '10Mi' }, nodeSelector: { sandbox: 'yes' } });
     t.equal(
-      codeAndMessage(await call('POST', pods(), { body: pod('x', { runtimeClassName: 'none' }) })),
+      codeAndMessage(await call('POST', podsPath(), { body: makePod('x', { runtimeClassName: 'none' }) })),
       '403 pods "x" is forbidden: pod rejected: RuntimeClass "none" not found',
     );
   });
@@ -217,18 +217,18 @@ t.test('admission', async (t) => {
   t.test('PodSecurity rejects and warns as configured by the labels of the namespace', async (t) => {
     const label = (mode: string) => `pod-security.kubernetes.io/${mode}`;
     await createNamespace('strict', { [label('enforce')]: 'baseline', [label('warn')]: 'restricted' });
-    const rejected = await call('POST', pods('strict'), {
-      body: pod('x', { hostNetwork: true, hostPID: true }, { securityContext: { privileged: true } }),
+    const rejected = await call('POST', podsPath('strict'), {
+      body: makePod('x', { hostNetwork: true, hostPID: true }, { securityContext: { privileged: true } }),
     });
     t.equal(
       codeAndMessage(rejected),
       '403 pods "x" is forbidden: violates PodSecurity "baseline:latest": host namespaces (hostNetwork=true, hostPID=true), privileged (container "c" must not set securityContext.privileged=true)',
     );
     t.equal(
-      codeAndMessage(await call('POST', pods('strict'), { body: pod('x', { runtimeClassName: 'process' }) })),
+      codeAndMessage(await call('POST', podsPath('strict'), { body: makePod('x', { runtimeClassName: 'process' }) })),
       '403 pods "x" is forbidden: violates PodSecurity "baseline:latest": host process (pod must not use the RuntimeClass "process", which runs it as a process of the node)',
     );
-    const warned = await call('POST', pods('strict'), { body: pod('y') });
+    const warned = await call('POST', podsPath('strict'), { body: makePod('y') });
     t.equal(warned.code, 201);
     const warning = [
       'would violate PodSecurity "restricted:latest": allowPrivilegeEscalation != false',

@@ -15,7 +15,7 @@ t.test('a kubelet may write its own objects only', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const { call } = server;
-  const pods = '/api/v1/namespaces/default/pods';
+  const podsPath = '/api/v1/namespaces/default/pods';
   const message = async (response: ReturnType<typeof call>) => (await response).at('message');
   const registered = await call('POST', '/api/v1/nodes', {
     ...asNode1,
@@ -72,25 +72,25 @@ t.test('a kubelet may write its own objects only', async (t) => {
 
   t.test('a kubelet may write the status of its pods, and delete them', async (t) => {
     const body = { metadata: { name: 'p' }, spec: { containers: [{ name: 'c', image: 'nginx' }] } };
-    await call('POST', pods, { body });
-    await call('POST', `${pods}/p/binding`, { body: { target: { kind: 'Node', name: 'node-1' } } });
+    await call('POST', podsPath, { body });
+    await call('POST', `${podsPath}/p/binding`, { body: { target: { kind: 'Node', name: 'node-1' } } });
     const status = (who: typeof asNode1, change: object) =>
-      call('PATCH', `${pods}/p/status`, { ...who, headers: merge, body: change });
+      call('PATCH', `${podsPath}/p/status`, { ...who, headers: merge, body: change });
     t.equal((await status(asNode1, { status: { phase: 'Running' } })).code, 200);
     t.equal(
       await message(status(asNode2, { status: { phase: 'Failed' } })),
       'pods "p" is forbidden: node "node-2" can only update pod status for pods with spec.nodeName set to itself',
     );
     t.equal(
-      await message(call('DELETE', `${pods}/p`, asNode2)),
+      await message(call('DELETE', `${podsPath}/p`, asNode2)),
       'pods "p" is forbidden: node "node-2" can only delete pods with spec.nodeName set to itself',
     );
     t.equal(
-      (await call('POST', `${pods}/p/eviction`, { ...asNode2, body: { metadata: { name: 'p' } } })).code,
+      (await call('POST', `${podsPath}/p/eviction`, { ...asNode2, body: { metadata: { name: 'p' } } })).code,
       403,
     );
     t.equal(
-      (await call('DELETE', `${pods}/p`, { ...asNode1, query: { gracePeriodSeconds: '0' } })).code,
+      (await call('DELETE', `${podsPath}/p`, { ...asNode1, query: { gracePeriodSeconds: '0' } })).code,
       200,
     );
   });
@@ -98,7 +98,7 @@ t.test('a kubelet may write its own objects only', async (t) => {
   t.test('mirror pods must not refer to other objects', async (t) => {
     const owner = { apiVersion: 'v1', kind: 'Node', name: 'node-1', uid: nodeUid, controller: true };
     const create = (more: { owners?: object[]; mirror?: boolean; spec?: object }) =>
-      call('POST', pods, {
+      call('POST', podsPath, {
         ...asNode1,
         body: {
           metadata: {
@@ -159,10 +159,10 @@ t.test('a kubelet may write its own objects only', async (t) => {
       ['here', 'node-1'],
       ['there', 'node-2'],
     ]) {
-      await call('POST', pods, { body: { metadata: { name }, spec } });
-      await call('POST', `${pods}/${name}/binding`, { body: { target: { kind: 'Node', name: where } } });
+      await call('POST', podsPath, { body: { metadata: { name }, spec } });
+      await call('POST', `${podsPath}/${name}/binding`, { body: { target: { kind: 'Node', name: where } } });
     }
-    const uidOf = async (name: string) => (await call('GET', `${pods}/${name}`)).at('metadata.uid');
+    const uidOf = async (name: string) => (await call('GET', `${podsPath}/${name}`)).at('metadata.uid');
     const [localUid, remoteUid] = [await uidOf('here'), await uidOf('there')];
     const request = (ref?: object, audiences: readonly string[] = []) => {
       const boundObjectRef = { apiVersion: 'v1', kind: 'Pod', ...ref };

@@ -327,11 +327,11 @@ t.test('policies and bindings', async (t) => {
   });
 
   t.test('expressions can check the permissions of the requester and of a service account', async (t) => {
-    const pods = "group('').resource('pods').namespace('default').check('delete').allowed()";
+    const deletePodsCheck = "group('').resource('pods').namespace('default').check('delete').allowed()";
     const validations = [
       { expression: "authorizer.requestResource.check('create').allowed()", message: 'the sender may not' },
       { expression: "authorizer.path('/healthz').check('get').allowed()", message: 'no health' },
-      { expression: `authorizer.serviceAccount('default', 'x').${pods}`, message: 'the account may not' },
+      { expression: `authorizer.serviceAccount('default', 'x').${deletePodsCheck}`, message: 'the account may not' },
     ];
     await create(policies, {
       metadata: { name: 'rights' },

@@ -7,7 +7,7 @@ const container = (requests: object = {}, limits: object = {}) => ({
   image: 'i:1',
   resources: { requests, limits },
 });
-const pod = (name: string, requests: object = {}, limits: object = {}, more: object = {}) => ({
+const makePod = (name: string, requests: object = {}, limits: object = {}, more: object = {}) => ({
   metadata: { name },
   spec: { containers: [container(requests, limits)], ...more },
 });
@@ -31,7 +31,7 @@ async function createQuota(
   await server.call('PUT', `${path}/${name}/status`, { body: { ...(created.json as object), status } });
   for (const server of servers)
     await eventually('admission has seen the quota', async () => {
-      const body = pod('probe', { cpu: '1', memory: '1' }, { cpu: '1', memory: '1' });
+      const body = makePod('probe', { cpu: '1', memory: '1' }, { cpu: '1', memory: '1' });
       const probe = await server.call('POST', `${base}/pods`, { body, query: { dryRun: 'All' } });
       const { code } = await server.call('GET', `${path}/${name}`, { query: { resourceVersion: '0' } });
       return (
@@ -70,20 +70,20 @@ t.test("quotas charge resources, and their errors match Kubernetes' messages", a
   const post = (what: string, body: object, query = {}) => call('POST', `${base}/${what}`, { body, query });
 
   t.equal(
-    codeAndMessage(await post('pods', pod('silent'))),
+    codeAndMessage(await post('pods', makePod('silent'))),
     '403 pods "silent" is forbidden: failed quota: q: must specify limits.memory for: c; requests.cpu for: c',
   );
   const amounts = [{ cpu: '600m' }, { memory: '600Mi' }] as const;
-  t.equal((await post('pods', pod('trial', ...amounts), { dryRun: 'All' })).code, 201);
+  t.equal((await post('pods', makePod('trial', ...amounts), { dryRun: 'All' })).code, 201);
   t.match(await used(server, 'q'), { pods: '0' }, 'a dry run is not charged');
-  t.equal((await post('pods', pod('a', ...amounts))).code, 201);
+  t.equal((await post('pods', makePod('a', ...amounts))).code, 201);
   t.match(await used(server, 'q'), { pods: '1', 'requests.cpu': '600m', 'limits.memory': '600Mi' });
   t.equal(
-    codeAndMessage(await post('pods', pod('b', ...amounts))),
+    codeAndMessage(await post('pods', makePod('b', ...amounts))),
     '403 pods "b" is forbidden: exceeded quota: q, requested: limits.memory=600Mi,requests.cpu=600m, used: limits.memory=600Mi,requests.cpu=600m, limited: limits.memory=1Gi,requests.cpu=1',
   );
   t.equal(
-    codeAndMessage(await post('pods', pod('a', { cpu: '1m' }, { memory: '1Mi' }))),
+    codeAndMessage(await post('pods', makePod('a', { cpu: '1m' }, { memory: '1Mi' }))),
     '409 pods "a" already exists',
   );
   t.match(await used(server, 'q'), { pods: '1' }, 'a failed write is not charged');
@@ -125,9 +125,9 @@ t.test('a quota with scopes applies only to matching pods', async (t) => {
     const response = await server.call('POST', `${base}/pods`, { body, query: { dryRun: 'All' } });
     return response.code === 201 ? 'made' : /exceeded quota: (\w+)/.exec(String(response.at('message')))?.[1];
   };
-  t.equal(await post(pod('a')), 'made');
-  t.equal(await post(pod('a', {}, {}, { activeDeadlineSeconds: 5 })), 'short');
-  t.equal(await post(pod('a', {}, {}, { priorityClassName: 'system-node-critical' })), 'critical');
+  t.equal(await post(makePod('a')), 'made');
+  t.equal(await post(makePod('a', {}, {}, { activeDeadlineSeconds: 5 })), 'short');
+  t.equal(await post(makePod('a', {}, {}, { priorityClassName: 'system-node-critical' })), 'critical');
 });
 
 t.test('two apiservers and many writers never exceed a quota', async (t) => {
@@ -158,7 +158,7 @@ t.test('two apiservers and many writers never exceed a quota', async (t) => {
   const responses = await Promise.all(
     Array.from({ length: 60 }, (_unused, index) => {
       const server = servers[index % 2] ?? firstServer;
-      return server.call('POST', podsPath, { body: pod(`p-${index}`) });
+      return server.call('POST', podsPath, { body: makePod(`p-${index}`) });
     }),
   );
   counting = false;

@@ -43,9 +43,9 @@ async function create(path: string, fields: string): Promise<void> {
 /** Retries until the response contains `expected`, because admission reads from caches that may be stale. */
 const waitForResponse = (expected: string, request: () => Promise<string>) =>
   eventually(expected, async () => (await request()).includes(expected));
-const pod = (spec: string, metadata = 'name: a') =>
+const podYaml = (spec: string, metadata = 'name: a') =>
   `metadata: {${metadata}}, spec: {containers: [{name: c, image: i}], ${spec}}`;
-const tryPod = (spec: string, metadata?: string) => send('POST', `${core}/pods?dry`, pod(spec, metadata));
+const tryPod = (spec: string, metadata?: string) => send('POST', `${core}/pods?dry`, podYaml(spec, metadata));
 const mirror = 'name: static, annotations: {kubernetes.io/config.mirror: a}';
 
 t.test('built-in PriorityClasses and FlowSchemas are protected', async (t) => {
@@ -90,7 +90,7 @@ t.test('mountable secrets also limit init and ephemeral containers', async (t) =
   );
   const list = '[{name: e, image: i, envFrom: [{secretRef: {name: a}}]}]';
   t.match(await tryPod(`serviceAccountName: a, initContainers: ${list}`), 'init container e with envFrom');
-  await create(`${core}/pods`, pod('serviceAccountName: a', 'name: b'));
+  await create(`${core}/pods`, podYaml('serviceAccountName: a', 'name: b'));
   t.match(
     await send('PATCH', `${core}/pods/b/ephemeralcontainers`, `spec: {ephemeralContainers: ${list}}`),
     /^500 ephemeral container e/,
@@ -102,7 +102,7 @@ t.test('mountable secrets also limit init and ephemeral containers', async (t) =
 });
 
 t.test('subresources reject input that would have no effect', async (t) => {
-  await create(`${core}/pods`, pod('nodeName: a', mirror));
+  await create(`${core}/pods`, podYaml('nodeName: a', mirror));
   const mirrorPodPath = `${core}/pods/static`;
   t.match(await send('PATCH', `${mirrorPodPath}/resize`), 'static pods cannot be resized');
   t.match(

@@ -16,7 +16,7 @@ import {
  * of the objects.
  */
 
-const pods = '/api/v1/namespaces/default/pods';
+const podsPath = '/api/v1/namespaces/default/pods';
 const registration = '/apis/admissionregistration.k8s.io/v1';
 
 t.test('webhooks receive CONNECT requests with their options', async (t) => {
@@ -31,17 +31,17 @@ t.test('webhooks receive CONNECT requests with their options', async (t) => {
   ]);
   const cases: readonly (readonly [string, Readonly<Record<string, string>>, object])[] = [
     [
-      `${pods}/web/exec`,
+      `${podsPath}/web/exec`,
       { command: 'ls', container: 'c', stdout: 'true', stdin: 'false' },
       { kind: 'PodExecOptions', apiVersion: 'v1', stdout: true, container: 'c', command: ['ls'] },
     ],
-    [`${pods}/web/attach`, { tty: '1' }, { kind: 'PodAttachOptions', apiVersion: 'v1', tty: true }],
+    [`${podsPath}/web/attach`, { tty: '1' }, { kind: 'PodAttachOptions', apiVersion: 'v1', tty: true }],
     [
-      `${pods}/web/portforward`,
+      `${podsPath}/web/portforward`,
       { ports: '80,81' },
       { kind: 'PodPortForwardOptions', apiVersion: 'v1', ports: [80, 81] },
     ],
-    [`${pods}/web/proxy/a/b`, {}, { kind: 'PodProxyOptions', apiVersion: 'v1', path: '/a/b' }],
+    [`${podsPath}/web/proxy/a/b`, {}, { kind: 'PodProxyOptions', apiVersion: 'v1', path: '/a/b' }],
     ['/api/v1/nodes/n1/proxy/pods', {}, { kind: 'NodeProxyOptions', apiVersion: 'v1', path: '/pods' }],
   ];
   for (const [path, query, options] of cases) {
@@ -74,7 +74,7 @@ t.test('a policy can forbid exec', async (t) => {
   await create(server, 'validatingadmissionpolicies', { metadata: { name: 'no-rm' }, spec });
   const binding = { policyName: 'no-rm', validationActions: ['Deny'] };
   await create(server, 'validatingadmissionpolicybindings', { metadata: { name: 'no-rm' }, spec: binding });
-  const run = (command: string) => call('GET', `${pods}/web/exec`, { query: { command, stdout: '1' } });
+  const run = (command: string) => call('GET', `${podsPath}/web/exec`, { query: { command, stdout: '1' } });
   await eventually('exec is forbidden', async () => /denied request: no rm$/.test(failed(await run('rm'))));
   t.equal((await run('ls')).code, 404);
   await call('DELETE', `${registration}/validatingadmissionpolicybindings/no-rm`);
@@ -88,8 +88,8 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
   const labels = { app: 'web' };
   const created = [
     await call('POST', '/api/v1/nodes', { body: { metadata: { name: 'n1' } } }),
-    await call('POST', pods, { body: { metadata: { name: 'web' }, spec: { containers } } }),
-    await call('POST', pods, { body: { metadata: { name: 'other' }, spec: { containers } } }),
+    await call('POST', podsPath, { body: { metadata: { name: 'web' }, spec: { containers } } }),
+    await call('POST', podsPath, { body: { metadata: { name: 'other' }, spec: { containers } } }),
     await call('POST', deployments, {
       body: {
         metadata: { name: 'web' },
@@ -119,7 +119,7 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
   const cases: readonly (readonly ['POST' | 'PUT', string, object, object])[] = [
     [
       'POST',
-      `${pods}/web/binding`,
+      `${podsPath}/web/binding`,
       { target },
       {
         kind: { group: '', version: 'v1', kind: 'Binding' },
@@ -156,7 +156,7 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
     ],
     [
       'POST',
-      `${pods}/web/eviction`,
+      `${podsPath}/web/eviction`,
       { metadata: { name: 'web' } },
       {
         kind: { group: 'policy', version: 'v1', kind: 'Eviction' },
@@ -175,9 +175,9 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
     t.match(hooks.calls[1]?.request, request, path);
   }
   t.equal((await call('GET', `${deployments}/web`)).at('spec.replicas'), 4);
-  t.match((await call('GET', `${pods}/other`)).json, { metadata: { annotations }, spec: { nodeName: 'n1' } });
+  t.match((await call('GET', `${podsPath}/other`)).json, { metadata: { annotations }, spec: { nodeName: 'n1' } });
   hooks.answers.set('/sees', () => ({ allowed: false, status: { message: 'no' } }));
-  const refused = await call('POST', `${pods}/other/eviction`, { body: { metadata: { name: 'other' } } });
+  const refused = await call('POST', `${podsPath}/other/eviction`, { body: { metadata: { name: 'other' } } });
   t.equal(failed(refused), '400 admission webhook "sees.example.com" denied the request: no');
 });
 

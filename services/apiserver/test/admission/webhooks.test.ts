@@ -209,7 +209,7 @@ t.test('a webhook without side effects is called for a dry run, with dryRun set'
 t.test('mutating webhooks run in order, and are called again after later changes', async (t) => {
   const { server, hooks } = await withHooks();
   const { call } = server;
-  const pods = '/api/v1/namespaces/default/pods';
+  const podsPath = '/api/v1/namespaces/default/pods';
   const onPodCreate = { rules: rules(['pods'], ['CREATE']) };
   await configure(server, mutating, [
     hook('first', { ...onPodCreate, reinvocationPolicy: 'IfNeeded' }),
@@ -227,7 +227,7 @@ t.test('mutating webhooks run in order, and are called again after later changes
       { op: 'add', path: '/metadata/name', value: 'stolen' },
     ]),
   );
-  const created = await call('POST', pods, {
+  const created = await call('POST', podsPath, {
     body: { metadata: { name: 'web' }, spec: { containers: [{ name: 'c', image: 'i:1' }] } },
   });
   t.equal(created.code, 201, failed(created));
@@ -240,12 +240,12 @@ t.test('mutating webhooks run in order, and are called again after later changes
     volumeMounts: [{ mountPath: '/var/run/secrets/kubernetes.io/serviceaccount' }],
   });
   hooks.answers.set('/second', () => patchOf([{ op: 'add', path: '/spec/containers/-', value: {} }]));
-  const wrong = await call('POST', pods, {
+  const wrong = await call('POST', podsPath, {
     body: { metadata: { name: 'bad' }, spec: { containers: [{ name: 'c', image: 'i:1' }] } },
   });
   t.equal(wrong.code, 422, 'the mutated object is validated');
   hooks.answers.set('/second', () => ({ allowed: true, patchType: 'JSONPatch', patch: 'bm8=' }));
-  const invalidPatch = await call('POST', pods, {
+  const invalidPatch = await call('POST', podsPath, {
     body: { metadata: { name: 'bad' }, spec: { containers: [{ name: 'c', image: 'i:1' }] } },
   });
   t.equal(invalidPatch.code, 500, failed(invalidPatch));

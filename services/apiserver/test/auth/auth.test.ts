@@ -10,7 +10,7 @@ const user = (name: string, ...groups: string[]): UserInfo => ({
   groups: [...groups, 'system:authenticated'],
 });
 const rbac = '/apis/rbac.authorization.k8s.io/v1';
-const pod = (name: string, more: object = {}) => ({
+const makePod = (name: string, more: object = {}) => ({
   metadata: { name },
   spec: { containers: [{ name: 'c', image: 'nginx:1' }], ...more },
 });
@@ -269,13 +269,13 @@ t.test('authorization', async (t) => {
     const other = user('system:node:node-2', 'system:nodes');
     await call('POST', '/api/v1/namespaces/default/secrets', { body: { metadata: { name: 'hidden' } } });
     const volumes = [{ name: 'v', secret: { secretName: 'hidden' } }];
-    const pods = '/api/v1/namespaces/default/pods';
-    await call('POST', pods, { body: pod('p', { volumes }) });
-    await call('POST', `${pods}/p/binding`, { body: { target: { kind: 'Node', name: 'node-1' } } });
+    const podsPath = '/api/v1/namespaces/default/pods';
+    await call('POST', podsPath, { body: makePod('p', { volumes }) });
+    await call('POST', `${podsPath}/p/binding`, { body: { target: { kind: 'Node', name: 'node-1' } } });
     const read = (who: UserInfo) => call('GET', '/api/v1/namespaces/default/secrets/hidden', { user: who });
     await eventually('the pod is known', async () => (await read(node)).code === 200);
     t.equal((await read(other)).code, 403);
-    t.equal((await call('DELETE', `${pods}/p`, { user: other })).code, 403);
+    t.equal((await call('DELETE', `${podsPath}/p`, { user: other })).code, 403);
     const register = { metadata: { name: 'node-1' } };
     t.equal((await call('POST', '/api/v1/nodes', { user: other, body: register })).code, 403);
     const made = await call('POST', '/api/v1/nodes', { user: node, body: register });
@@ -313,8 +313,8 @@ t.test('authorization', async (t) => {
       extra: { 'acme.com/team': ['x'] },
     });
     t.equal((await impersonate({ 'impersonate-group': 'a' })).code, 400);
-    const pods = await call('GET', '/api/v1/pods', { headers: { 'impersonate-user': 'ann' } });
-    t.equal(pods.code, 403, 'the permissions of the impersonated user apply');
+    const listResponse = await call('GET', '/api/v1/pods', { headers: { 'impersonate-user': 'ann' } });
+    t.equal(listResponse.code, 403, 'the permissions of the impersonated user apply');
     const refused = await impersonate({ 'impersonate-user': 'ann' }, user('eve'));
     t.equal(refused.code, 403);
     t.equal(

@@ -87,15 +87,15 @@ t.test('tokens of service accounts', async (t) => {
   });
 
   t.test('a pod-bound token becomes invalid when the pod is deleted', async (t) => {
-    const pods = '/api/v1/namespaces/default/pods';
+    const podsPath = '/api/v1/namespaces/default/pods';
     const spec = { serviceAccountName: 'robot', containers: [{ name: 'c', image: 'nginx' }] };
     const makePod = async () => {
-      const created = await call('POST', pods, { body: { metadata: { name: 'p' }, spec } });
+      const created = await call('POST', podsPath, { body: { metadata: { name: 'p' }, spec } });
       return String(created.at('metadata.uid'));
     };
     const podUid = await makePod();
     await call('POST', '/api/v1/nodes', { body: { metadata: { name: 'n' } } });
-    await call('POST', `${pods}/p/binding`, { body: { target: { kind: 'Node', name: 'n' } } });
+    await call('POST', `${podsPath}/p/binding`, { body: { target: { kind: 'Node', name: 'n' } } });
     const token = await requestToken(server, 'robot', {
       expirationSeconds: 3607,
       boundObjectRef: { apiVersion: 'v1', kind: 'Pod', name: 'p', uid: podUid },
@@ -116,7 +116,7 @@ t.test('tokens of service accounts', async (t) => {
       other.at('message'),
       'cannot bind token for serviceaccount "second" to pod running with different serviceaccount name.',
     );
-    await call('DELETE', `${pods}/p`, { query: { gracePeriodSeconds: '0' } });
+    await call('DELETE', `${podsPath}/p`, { query: { gracePeriodSeconds: '0' } });
     await eventually('the pod is gone', async () => (await whoami(server, token)).code === 401);
     await makePod();
     t.equal((await whoami(server, token)).code, 401, 'a new pod of that name does not revive the token');

@@ -61,10 +61,10 @@ t.test('component statuses and bindings', async (t) => {
   });
 
   t.test("POST to /bindings binds the pod that the Binding's metadata names", async (t) => {
-    const pods = '/api/v1/namespaces/default/pods';
+    const podsPath = '/api/v1/namespaces/default/pods';
     const containers = [{ name: 'c', image: 'i:1' }];
     t.equal(
-      (await call('POST', pods, { body: { metadata: { name: 'p' }, spec: { containers } } })).code,
+      (await call('POST', podsPath, { body: { metadata: { name: 'p' }, spec: { containers } } })).code,
       201,
     );
     const bindings = '/api/v1/namespaces/default/bindings';
@@ -73,10 +73,10 @@ t.test('component statuses and bindings', async (t) => {
     t.equal(nameless.code, 400, codeAndMessage(nameless));
     const bound = await call('POST', bindings, { body: { metadata: { name: 'p' }, target } });
     t.equal(bound.code, 201, codeAndMessage(bound));
-    t.equal((await call('GET', `${pods}/p`)).at('spec.nodeName'), 'node-1');
+    t.equal((await call('GET', `${podsPath}/p`)).at('spec.nodeName'), 'node-1');
     const again = await call('POST', bindings, { body: { metadata: { name: 'p' }, target } });
     t.match(codeAndMessage(again), /^409 .*pod p is already assigned to node "node-1"/);
-    const other = await call('POST', `${pods}/p/binding`, { body: { metadata: { name: 'q' }, target } });
+    const other = await call('POST', `${podsPath}/p/binding`, { body: { metadata: { name: 'q' }, target } });
     t.match(codeAndMessage(other), /^400 .*name in URL does not match name in Binding object/);
     t.equal((await call('GET', bindings)).code, 405);
   });

@@ -76,10 +76,10 @@ t.test('discovery and schema', async (t) => {
   });
 
   t.test('storage versions are hashed as in Kubernetes', async (t) => {
-    const pods = asArray((await call('GET', '/api/v1')).at('resources')).find(
+    const podsResource = asArray((await call('GET', '/api/v1')).at('resources')).find(
       (resource) => pick(resource, 'name') === 'pods',
     );
-    t.equal(pick(pods, 'storageVersionHash'), 'xPOwRZ+Yhw8=');
+    t.equal(pick(podsResource, 'storageVersionHash'), 'xPOwRZ+Yhw8=');
   });
 
   t.test('a document with its hash in the URL may be cached forever', async (t) => {

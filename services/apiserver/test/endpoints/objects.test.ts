@@ -2,12 +2,12 @@ import { statusText } from '@kubelab/api/printing';
 import t from 'tap';
 import { type ApiResult, readyServer } from '../harness.js';
 
-const pods = '/api/v1/namespaces/default/pods';
+const podsPath = '/api/v1/namespaces/default/pods';
 const configMaps = '/api/v1/namespaces/default/configmaps';
 const services = '/api/v1/namespaces/default/services';
 const deployments = '/apis/apps/v1/namespaces/default/deployments';
 
-const pod = (name: string, more: object = {}) => ({
+const makePod = (name: string, more: object = {}) => ({
   metadata: { name, ...more },
   spec: { containers: [{ name: 'c', image: 'nginx:1' }] },
 });
@@ -16,7 +16,7 @@ const deployment = (name: string) => ({
   spec: {
     replicas: 1,
     selector: { matchLabels: { app: name } },
-    template: { metadata: { labels: { app: name } }, spec: pod(name).spec },
+    template: { metadata: { labels: { app: name } }, spec: makePod(name).spec },
   },
 });
 const service = (name: string, spec: object = {}) => ({
@@ -141,34 +141,34 @@ t.test('objects', async (t) => {
   });
 
   t.test('a scheduled pod is deleted gracefully, and an unscheduled pod immediately', async (t) => {
-    await call('POST', pods, { body: pod('unbound') });
-    await call('DELETE', `${pods}/unbound`);
-    t.equal((await call('GET', `${pods}/unbound`)).code, 404);
-    await call('POST', pods, { body: pod('bound') });
+    await call('POST', podsPath, { body: makePod('unbound') });
+    await call('DELETE', `${podsPath}/unbound`);
+    t.equal((await call('GET', `${podsPath}/unbound`)).code, 404);
+    await call('POST', podsPath, { body: makePod('bound') });
     const target = {
       metadata: { annotations: { why: 'it fits' } },
       target: { kind: 'Node', name: 'node-1' },
     };
-    t.equal((await call('POST', `${pods}/bound/binding`, { body: target })).code, 201);
-    t.match((await call('GET', `${pods}/bound`)).at('metadata.annotations'), { why: 'it fits' });
-    t.equal((await call('POST', `${pods}/bound/binding`, { body: target })).code, 409);
-    const deleted = await call('DELETE', `${pods}/bound`);
+    t.equal((await call('POST', `${podsPath}/bound/binding`, { body: target })).code, 201);
+    t.match((await call('GET', `${podsPath}/bound`)).at('metadata.annotations'), { why: 'it fits' });
+    t.equal((await call('POST', `${podsPath}/bound/binding`, { body: target })).code, 409);
+    const deleted = await call('DELETE', `${podsPath}/bound`);
     t.equal(deleted.at('metadata.deletionGracePeriodSeconds'), 30);
-    await call('DELETE', `${pods}/bound`, { body: { gracePeriodSeconds: 0 } });
-    t.equal((await call('GET', `${pods}/bound`)).code, 404);
+    await call('DELETE', `${podsPath}/bound`, { body: { gracePeriodSeconds: 0 } });
+    t.equal((await call('GET', `${podsPath}/bound`)).code, 404);
   });
 
   t.test('admission: tolerations, priority, service account, namespaces', async (t) => {
-    const created = await call('POST', pods, { body: pod('admitted') });
+    const created = await call('POST', podsPath, { body: makePod('admitted') });
     t.match(created.at('spec'), { serviceAccountName: 'default', priority: 0, enableServiceLinks: true });
     t.match(created.at('spec.tolerations.0'), { key: 'node.kubernetes.io/not-ready', effect: 'NoExecute' });
     const toleration = { key: 'x', operator: 'Exists' };
     for (const code of [201, 200]) {
-      const applied = await call('PATCH', `${pods}/applied`, {
+      const applied = await call('PATCH', `${podsPath}/applied`, {
         body: {
           apiVersion: 'v1',
           kind: 'Pod',
-          ...pod('applied'),
+          ...makePod('applied'),
           spec: { tolerations: [toleration], containers: [{ name: 'c', image: 'i' }] },
         },
         query: { fieldManager: 'm' },
@@ -177,7 +177,7 @@ t.test('objects', async (t) => {
       t.equal(applied.code, code, 'an applied list of tolerations may be applied again');
       t.match(applied.at('spec.tolerations'), [toleration, {}, { key: 'node.kubernetes.io/unreachable' }]);
     }
-    const absent = await call('POST', '/api/v1/namespaces/absent/pods', { body: pod('x') });
+    const absent = await call('POST', '/api/v1/namespaces/absent/pods', { body: makePod('x') });
     t.match(statusOf(absent), { code: 404, message: 'namespaces "absent" not found' });
     t.equal((await call('DELETE', '/api/v1/namespaces/default')).code, 403);
   });
@@ -309,19 +309,19 @@ t.test('objects', async (t) => {
   });
 
   t.test('unsupported verbs, paths, media types and body sizes get the right status codes', async (t) => {
-    t.equal((await call('POST', `${pods}/x`, { body: pod('x') })).code, 405);
+    t.equal((await call('POST', `${podsPath}/x`, { body: makePod('x') })).code, 405);
     t.equal((await call('DELETE', '/api/v1/pods')).code, 405);
     t.equal((await call('GET', '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews')).code, 405);
     t.equal((await call('GET', '/api/v1/namespaces/default/nodes')).code, 404);
     t.match(statusOf(await call('GET', '/apis/apps/v2/deployments')), { code: 404, reason: 'NotFound' });
     t.match(await call('GET', '/apis/none.example/v1/things'), { code: 404, text: '404 page not found\n' });
     t.equal((await call('GET', '/none')).text, '404 page not found\n');
-    t.equal((await call('GET', pods, { headers: { accept: 'text/html' } })).code, 406);
+    t.equal((await call('GET', podsPath, { headers: { accept: 'text/html' } })).code, 406);
     t.equal(
-      (await call('POST', pods, { body: pod('x'), headers: { 'content-type': 'text/plain' } })).code,
+      (await call('POST', podsPath, { body: makePod('x'), headers: { 'content-type': 'text/plain' } })).code,
       415,
     );
-    t.equal((await call('POST', pods, { body: new Uint8Array(3 * 2 ** 20 + 1) })).code, 413);
+    t.equal((await call('POST', podsPath, { body: new Uint8Array(3 * 2 ** 20 + 1) })).code, 413);
   });
 
   t.test('options of logs are checked before the kubelet gets the request', async (t) => {
@@ -356,10 +356,10 @@ t.test('objects', async (t) => {
   });
 
   t.test('unknown fields cause an error, a warning or nothing, as requested', async (t) => {
-    const body = { ...pod('strict'), spec: { ...pod('').spec, foo: 1 } };
-    const strict = await call('POST', pods, { body, query: { fieldValidation: 'Strict', dryRun: 'All' } });
+    const body = { ...makePod('strict'), spec: { ...makePod('').spec, foo: 1 } };
+    const strict = await call('POST', podsPath, { body, query: { fieldValidation: 'Strict', dryRun: 'All' } });
     t.match(statusOf(strict), { code: 400, message: /strict decoding error: unknown field "spec.foo"/ });
-    const warned = await call('POST', pods, { body, query: { dryRun: 'All' } });
+    const warned = await call('POST', podsPath, { body, query: { dryRun: 'All' } });
     t.match(warned.headers.warning, '299 - "unknown field \\"spec.foo\\""');
   });
 });

@@ -53,14 +53,14 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
   });
 
   t.test('depending on the version, a field is unknown, dropped, stored, or causes a warning', async (t) => {
-    const pod = (name: string, more: object, select: (response: ApiResult) => unknown) =>
+    const createPod = (name: string, more: object, select: (response: ApiResult) => unknown) =>
       create(`${core}/pods`, name, { containers, ...more }, select);
     const volumes = [{ name: 'v', image: { reference: 'data:1' } }];
-    t.strictSame(await pod('image', { volumes }, has('data:1')), [false, true, true]);
+    t.strictSame(await createPod('image', { volumes }, has('data:1')), [false, true, true]);
     const alpha = { schedulingGroup: { podGroupName: 'gang' } };
-    t.match(await pod('unknown', alpha, warning), [/unknown field/, 'none', 'none']);
-    t.strictSame(await pod('dropped', alpha, has('gang')), [false, false, false]);
-    t.match(await pod('early', { hostnameOverride: 'a' }, warning), [/only from 1.35 on/, 'none', 'none']);
+    t.match(await createPod('unknown', alpha, warning), [/unknown field/, 'none', 'none']);
+    t.strictSame(await createPod('dropped', alpha, has('gang')), [false, false, false]);
+    t.match(await createPod('early', { hostnameOverride: 'a' }, warning), [/only from 1.35 on/, 'none', 'none']);
     const inert = { nodeAllocatableUpdatePeriodSeconds: 10 };
     t.match(await create('/apis/storage.k8s.io/v1/csidrivers', 'a', inert, warning), [
       'none',

@@ -2,13 +2,13 @@ import t from 'tap';
 import { type ApiResult, eventually, readyServer } from '../harness.js';
 
 const v1 = '/api/v1/namespaces/default';
-const pods = `${v1}/pods`;
+const podsPath = `${v1}/pods`;
 const maps = `${v1}/configmaps`;
 const merge = { 'content-type': 'application/merge-patch+json' };
 const json = { 'content-type': 'application/json-patch+json' };
 const dryRunAll = { dryRun: 'All' };
 const codeAndMessage = (response: ApiResult) => `${response.code} ${response.at('message')}`;
-const pod = (name: string, more: object = {}, labels: object = {}) => ({
+const makePod = (name: string, more: object = {}, labels: object = {}) => ({
   metadata: { name, labels },
   spec: {
     containers: [{ name: 'c', image: 'i:1', resources: { requests: { cpu: '100m' } }, ...more }],
@@ -27,10 +27,10 @@ t.test('writing', async (t) => {
 
   t.test('a dry run writes nothing', async (t) => {
     await create(maps, { metadata: { name: 'kept' }, data: { a: '1' } });
-    await create(pods, pod('kept'));
+    await create(podsPath, makePod('kept'));
     const readState = async () => [
       (await call('GET', `${maps}/kept`)).text,
-      (await call('GET', `${pods}/kept`)).text,
+      (await call('GET', `${podsPath}/kept`)).text,
       (await call('GET', maps)).at('items.length'),
     ];
     const initialState = await readState();
@@ -55,10 +55,10 @@ t.test('writing', async (t) => {
     );
     t.equal((await call('DELETE', maps, { body: { dryRun: ['All'] } })).code, 200);
     const binding = { metadata: { name: 'kept' }, target: { kind: 'Node', name: 'n' } };
-    t.equal((await call('POST', `${pods}/kept/binding`, { body: binding, query: dryRunAll })).code, 201);
+    t.equal((await call('POST', `${podsPath}/kept/binding`, { body: binding, query: dryRunAll })).code, 201);
     t.equal(
       (
-        await call('POST', `${pods}/kept/eviction`, {
+        await call('POST', `${podsPath}/kept/eviction`, {
           body: { metadata: { name: 'kept' } },
           query: dryRunAll,
         })
@@ -67,7 +67,7 @@ t.test('writing', async (t) => {
     );
     const status = { status: { phase: 'Running' } };
     t.equal(
-      (await call('PATCH', `${pods}/kept/status`, { body: status, headers: merge, query: dryRunAll })).code,
+      (await call('PATCH', `${podsPath}/kept/status`, { body: status, headers: merge, query: dryRunAll })).code,
       200,
     );
     t.strictSame(await readState(), initialState);
@@ -145,25 +145,25 @@ t.test('writing', async (t) => {
   });
 
   t.test('pods are deleted with a grace period; a collection is deleted by labels', async (t) => {
-    await create(pods, pod('bound'));
-    await call('POST', `${pods}/bound/binding`, {
+    await create(podsPath, makePod('bound'));
+    await call('POST', `${podsPath}/bound/binding`, {
       body: { metadata: { name: 'bound' }, target: { name: 'n' } },
     });
-    const twice = await call('POST', `${pods}/bound/binding`, {
+    const twice = await call('POST', `${podsPath}/bound/binding`, {
       body: { metadata: { name: 'bound' }, target: { name: 'm' } },
     });
     t.equal(
       codeAndMessage(twice),
       '409 Operation cannot be fulfilled on pods/binding "bound": pod bound is already assigned to node "n"',
     );
-    const terminating = await call('DELETE', `${pods}/bound`);
+    const terminating = await call('DELETE', `${podsPath}/bound`);
     t.equal(terminating.at('metadata.deletionGracePeriodSeconds'), 30);
-    const sooner = await call('DELETE', `${pods}/bound`, { query: { gracePeriodSeconds: '5' } });
+    const sooner = await call('DELETE', `${podsPath}/bound`, { query: { gracePeriodSeconds: '5' } });
     t.equal(sooner.at('metadata.deletionGracePeriodSeconds'), 5);
-    const later = await call('DELETE', `${pods}/bound`, { query: { gracePeriodSeconds: '50' } });
+    const later = await call('DELETE', `${podsPath}/bound`, { query: { gracePeriodSeconds: '50' } });
     t.equal(later.at('metadata.deletionGracePeriodSeconds'), 5, 'the grace period cannot be extended');
-    t.equal((await call('DELETE', `${pods}/bound`, { query: { gracePeriodSeconds: '0' } })).code, 200);
-    t.equal((await call('GET', `${pods}/bound`)).code, 404);
+    t.equal((await call('DELETE', `${podsPath}/bound`, { query: { gracePeriodSeconds: '0' } })).code, 200);
+    t.equal((await call('GET', `${podsPath}/bound`)).code, 404);
     for (const color of ['red', 'blue']) await create(maps, { metadata: { name: color, labels: { color } } });
     await call('DELETE', maps, { query: { labelSelector: 'color=red' } });
     t.equal((await call('GET', `${maps}/red`)).code, 404);
@@ -172,7 +172,7 @@ t.test('writing', async (t) => {
 
   t.test('generation counts changes of the spec, managedFields name the manager', async (t) => {
     const path = '/apis/apps/v1/namespaces/default/deployments';
-    const template = { metadata: { labels: { a: 'b' } }, spec: pod('x').spec };
+    const template = { metadata: { labels: { a: 'b' } }, spec: makePod('x').spec };
     const created = await create(path, {
       metadata: { name: 'd' },
       spec: { selector: { matchLabels: { a: 'b' } }, template },
@@ -223,15 +223,15 @@ t.test('writing', async (t) => {
       spec: { minAvailable: 1, selector: { matchLabels: { app: 'a' } } },
     });
     const createRunningPod = async (name: string) => {
-      await create(pods, pod(name, {}, { app: 'a' }));
-      await create(`${pods}/${name}/binding`, { metadata: { name }, target: { kind: 'Node', name: 'n' } });
+      await create(podsPath, makePod(name, {}, { app: 'a' }));
+      await create(`${podsPath}/${name}/binding`, { metadata: { name }, target: { kind: 'Node', name: 'n' } });
       const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
-      await call('PATCH', `${pods}/${name}/status`, { body: { status }, headers: merge });
+      await call('PATCH', `${podsPath}/${name}/status`, { body: { status }, headers: merge });
     };
     await createRunningPod('one');
     await createRunningPod('two');
     const evict = (name: string) =>
-      call('POST', `${pods}/${name}/eviction`, { body: { metadata: { name } } });
+      call('POST', `${podsPath}/${name}/eviction`, { body: { metadata: { name } } });
     await eventually('the budget is in effect', async () => (await evict('one')).code === 429);
     t.match((await evict('one')).json, {
       code: 429,
@@ -261,7 +261,7 @@ t.test('writing', async (t) => {
       return response.code === 201;
     });
     const conditionsOf = async (name: string) =>
-      (await call('GET', `${pods}/${name}`)).at('status.conditions');
+      (await call('GET', `${podsPath}/${name}`)).at('status.conditions');
     const disrupted = { type: 'DisruptionTarget', status: 'True', reason: 'EvictionByEvictionAPI' };
     t.match(await conditionsOf('one'), [{ type: 'Ready' }, disrupted]);
     t.match(codeAndMessage(await evict('two')), '429 Cannot evict pod');
@@ -277,12 +277,12 @@ t.test('writing', async (t) => {
   });
 
   t.test('subresources add containers to a running pod, and resize it', async (t) => {
-    await create(pods, pod('live'));
+    await create(podsPath, makePod('live'));
     const debug = {
       spec: { ephemeralContainers: [{ name: 'debug', image: 'busybox', targetContainerName: 'c' }] },
     };
     const strategic = { 'content-type': 'application/strategic-merge-patch+json' };
-    const added = await call('PATCH', `${pods}/live/ephemeralcontainers`, {
+    const added = await call('PATCH', `${podsPath}/live/ephemeralcontainers`, {
       body: debug,
       headers: strategic,
     });
@@ -290,17 +290,17 @@ t.test('writing', async (t) => {
     t.match(added.at('spec.ephemeralContainers.0'), { name: 'debug', imagePullPolicy: 'Always' });
     const none = [{ op: 'remove', path: '/spec/ephemeralContainers' }];
     t.match(
-      codeAndMessage(await call('PATCH', `${pods}/live/ephemeralcontainers`, { body: none, headers: json })),
+      codeAndMessage(await call('PATCH', `${podsPath}/live/ephemeralcontainers`, { body: none, headers: json })),
       /^422 .*spec.ephemeralContainers: Forbidden: existing ephemeral containers "debug" may not be removed/,
     );
     t.match(
       codeAndMessage(
-        await call('PATCH', `${pods}/live`, { body: { spec: { hostname: 'x' } }, headers: merge }),
+        await call('PATCH', `${podsPath}/live`, { body: { spec: { hostname: 'x' } }, headers: merge }),
       ),
       /^422 .*pod updates may not change fields other than/,
     );
     const resize = (resources: object) =>
-      call('PATCH', `${pods}/live/resize`, {
+      call('PATCH', `${podsPath}/live/resize`, {
         body: { spec: { containers: [{ name: 'c', resources }] } },
         headers: strategic,
       });

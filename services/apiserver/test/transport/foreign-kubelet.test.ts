@@ -22,7 +22,7 @@ const foreignCertificate = await issueCertificate(
   subject,
   validity,
 );
-const pods = '/api/v1/namespaces/default/pods';
+const podsPath = '/api/v1/namespaces/default/pods';
 
 /** Registers a node whose kubelet is this listener, with a pod of the same name. Returns its port. */
 async function registerNode(
@@ -46,7 +46,7 @@ async function registerNode(
   };
   await server.call('POST', '/api/v1/nodes', { body: { metadata: { name }, status } });
   const spec = { nodeName: name, containers: [{ name: 'main', image: 'busybox' }] };
-  await server.call('POST', pods, { body: { metadata: { name }, spec } });
+  await server.call('POST', podsPath, { body: { metadata: { name }, spec } });
   return Port;
 }
 
@@ -70,7 +70,7 @@ t.test('kubelet errors are reported with their cause, and redirects are not foll
     urls.push(url);
     response.writeHead(code, { location: '/elsewhere' }).end('no');
   });
-  const log = () => server.call('GET', `${pods}/strict/log`, { query: { tailLines: '3' } });
+  const log = () => server.call('GET', `${podsPath}/strict/log`, { query: { tailLines: '3' } });
   t.match((await log()).json, { code: 500, message: /status 403: no; 'kubelab join-command'/ });
   code = 302;
   t.match((await log()).json, { code: 500, message: /status 302/ });

@@ -105,13 +105,13 @@ t.test('HTTPS', async (t) => {
   t.test('the body is read only after the authorization, and up to a limit', async (t) => {
     const { reader } = server.identities;
     if (pair === undefined || reader === undefined) throw new Error('no certificate');
-    const pods = '/api/v1/namespaces/default/pods';
+    const podsPath = '/api/v1/namespaces/default/pods';
     const reviews = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
     const json = 'application/json';
     for (const [who, path, type, bytes, expected] of [
-      [reader, pods, json, 2 ** 20, 403],
-      [pair, pods, json, 3 * 2 ** 20 + 1, 413],
-      [pair, pods, 'application/yaml', 2 * 2 ** 20, 413],
+      [reader, podsPath, json, 2 ** 20, 403],
+      [pair, podsPath, json, 3 * 2 ** 20 + 1, 413],
+      [pair, podsPath, 'application/yaml', 2 * 2 ** 20, 413],
       [reader, reviews, 'application/yaml', 300_000, 413],
       [reader, '/healthz', json, 2 ** 20, 200],
     ] as const) {
@@ -125,7 +125,7 @@ t.test('HTTPS', async (t) => {
 
   t.test('large bodies share limited memory; small and refused ones do not count', async (t) => {
     if (pair === undefined) throw new Error('no certificate');
-    const pods = '/api/v1/namespaces/default/pods';
+    const podsPath = '/api/v1/namespaces/default/pods';
     const bodyBytes = 3 * 2 ** 20;
     const incompleteBody = Buffer.alloc(bodyBytes - 1, ' ');
     const startUpload = (who: KeyPair | undefined) =>
@@ -136,7 +136,7 @@ t.test('HTTPS', async (t) => {
         const sent = request({
           host: '127.0.0.1',
           port,
-          path: pods,
+          path: podsPath,
           method: 'POST',
           ca: server.caPem,
           headers,
@@ -151,7 +151,7 @@ t.test('HTTPS', async (t) => {
       });
     const post = (bytes: number) => {
       const headers = { 'content-type': 'application/json' };
-      return sendRequest(server, pods, { pair, method: 'POST', headers, body: Buffer.alloc(bytes, ' ') });
+      return sendRequest(server, podsPath, { pair, method: 'POST', headers, body: Buffer.alloc(bytes, ' ') });
     };
     const many = Array.from({ length: bodyMemoryMax / bodyBytes + 1 });
     const anonymousUploads = await Promise.all(many.map(() => startUpload(undefined)));

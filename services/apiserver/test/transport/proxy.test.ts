@@ -15,7 +15,7 @@ import { WebSocket, WebSocketServer } from 'ws';
 import { eventually, readyServer, type TestServer } from '../harness.js';
 
 const bytes = (text: string) => new TextEncoder().encode(text);
-const pods = '/api/v1/namespaces/default/pods';
+const podsPath = '/api/v1/namespaces/default/pods';
 const page = '<a href="/next">é</a>';
 
 /**
@@ -148,8 +148,8 @@ t.test('proxy and log subresources', async (t) => {
   };
   await server.call('POST', '/api/v1/nodes', { body: { metadata: { name: 'node-1' }, status } });
   const containers = [{ name: 'main', image: 'busybox', ports: [{ name: 'web', containerPort: app.port }] }];
-  await server.call('POST', pods, { body: { metadata: { name: 'box' }, spec: { containers } } });
-  await server.call('POST', `${pods}/box/binding`, { body: { target: { kind: 'Node', name: 'node-1' } } });
+  await server.call('POST', podsPath, { body: { metadata: { name: 'box' }, spec: { containers } } });
+  await server.call('POST', `${podsPath}/box/binding`, { body: { target: { kind: 'Node', name: 'node-1' } } });
   const identity = server.identities.admin;
   const { port } = server.apiserver.secureAddress;
   const tls = { ca: server.caPem, cert: identity?.certPem ?? '', key: identity?.keyPem ?? '' };
@@ -174,7 +174,7 @@ t.test('proxy and log subresources', async (t) => {
   );
 
   // The pod proxy connects through the kubelet. The node proxy connects directly to a port of the node.
-  for (const prefix of [`${pods}/box:${app.port}/proxy`, `/api/v1/nodes/node-1:${app.port}/proxy`]) {
+  for (const prefix of [`${podsPath}/box:${app.port}/proxy`, `/api/v1/nodes/node-1:${app.port}/proxy`]) {
     t.test(prefix, async (t) => {
       const search = '?a=%20+&b&c=%2F&a=2';
       for (const [method, body] of [
@@ -221,8 +221,8 @@ t.test('proxy and log subresources', async (t) => {
   }
 
   t.test('the pod proxy rejects an unknown port name', async (t) => {
-    for (const name of ['box', 'box:web']) t.equal((await sendRequest(`${pods}/${name}/proxy/`)).code, 200);
-    const { code, text } = await sendRequest(`${pods}/box:metrics/proxy/`);
+    for (const name of ['box', 'box:web']) t.equal((await sendRequest(`${podsPath}/${name}/proxy/`)).code, 200);
+    const { code, text } = await sendRequest(`${podsPath}/box:metrics/proxy/`);
     t.equal(code, 503);
     t.equal(JSON.parse(text).message, 'error trying to reach service: pod "box" has no port named "metrics"');
   });
@@ -233,8 +233,8 @@ t.test('proxy and log subresources', async (t) => {
     const before = countSockets();
     const client = connectHttp2(`https://127.0.0.1:${port}`, tls);
     for (let round = 0; round < 10; round += 1) {
-      t.equal((await sendRequest(`${pods}/box:${app.port}/proxy/a`, 'HEAD')).code, 200);
-      const stream = client.request({ ':method': 'HEAD', ':path': `${pods}/box:${app.port}/proxy/a` });
+      t.equal((await sendRequest(`${podsPath}/box:${app.port}/proxy/a`, 'HEAD')).code, 200);
+      const stream = client.request({ ':method': 'HEAD', ':path': `${podsPath}/box:${app.port}/proxy/a` });
       const [head] = await once(stream, 'response');
       t.equal(head[':status'], 200);
     }
@@ -270,7 +270,7 @@ t.test('proxy and log subresources', async (t) => {
   t.test('logs arrive unchanged with every WebSocket subprotocol', async (t) => {
     const text = 'first\nzweite Größe\n';
     for (const protocols of [[], ['binary.k8s.io'], ['base64.binary.k8s.io']]) {
-      const ws = dial(`${pods}/box/log?follow=true`, protocols);
+      const ws = dial(`${podsPath}/box/log?follow=true`, protocols);
       const received: Buffer[] = [];
       ws.on('message', (data) => Buffer.isBuffer(data) && received.push(data));
       const [code] = await once(ws, 'close');

@@ -18,7 +18,7 @@ import { serveUpgrade } from '../../src/streaming/upgrade.adapter.js';
 import { eventually, readyServer, type TestServer } from '../harness.js';
 
 const bytes = (text: string) => new TextEncoder().encode(text);
-const pods = '/api/v1/namespaces/default/pods';
+const podsPath = '/api/v1/namespaces/default/pods';
 const execRequests: unknown[] = [];
 
 /**
@@ -98,8 +98,8 @@ async function startServerWithPod() {
   });
   const containers = [{ name: 'main', image: 'busybox', ports: [{ name: 'web', containerPort: 80 }] }];
   for (const name of ['box', 'nowhere'])
-    await server.call('POST', pods, { body: { metadata: { name }, spec: { containers } } });
-  await server.call('POST', `${pods}/box/binding`, { body: { target: { kind: 'Node', name: 'node-1' } } });
+    await server.call('POST', podsPath, { body: { metadata: { name }, spec: { containers } } });
+  await server.call('POST', `${podsPath}/box/binding`, { body: { target: { kind: 'Node', name: 'node-1' } } });
   return { server, close: () => Promise.all([served.close(0), server.stop()]) };
 }
 
@@ -175,7 +175,7 @@ t.test('a client that disconnects before the upgrade leaves nothing open', async
 t.test('streams', async (t) => {
   const { server, close } = await startServerWithPod();
   t.teardown(close);
-  const exec = `${pods}/box/exec?command=cat&command=-u&stdin=true&stdout=true&container=main`;
+  const exec = `${podsPath}/box/exec?command=cat&command=-u&stdin=true&stdout=true&container=main`;
 
   t.test('exec in every WebSocket protocol', async (t) => {
     for (const protocol of ['v5.channel.k8s.io', 'v4.channel.k8s.io', 'v4.base64.channel.k8s.io']) {
@@ -238,7 +238,7 @@ t.test('streams', async (t) => {
       ['false', 'command terminated with non-zero exit code: exit status 1'],
       ['true', ''],
     ] as const) {
-      const ws = dial(server, `${pods}/box/exec?command=${command}&stdout=true`, ['channel.k8s.io']);
+      const ws = dial(server, `${podsPath}/box/exec?command=${command}&stdout=true`, ['channel.k8s.io']);
       let received = '';
       ws.on('message', (part) => {
         received += Buffer.isBuffer(part) ? part.toString('latin1') : '';
@@ -249,7 +249,7 @@ t.test('streams', async (t) => {
   });
 
   t.test('port-forward as client libraries do it: two channels for each port', async (t) => {
-    const ws = dial(server, `${pods}/box/portforward?ports=80&ports=9`, ['v4.channel.k8s.io']);
+    const ws = dial(server, `${podsPath}/box/portforward?ports=80&ports=9`, ['v4.channel.k8s.io']);
     const received: string[][] = [[], [], [], []];
     ws.on('message', (data) => {
       if (Buffer.isBuffer(data)) received[data[0] ?? 0]?.push(data.subarray(1).toString('latin1'));
@@ -264,7 +264,7 @@ t.test('streams', async (t) => {
     t.strictSame(received[3], ['\t\0', 'error forwarding port 9: connection refused']);
     ws.close();
     t.equal(
-      (await refusal(dial(server, `${pods}/box/portforward?ports=x`, ['v4.channel.k8s.io']))).code,
+      (await refusal(dial(server, `${podsPath}/box/portforward?ports=x`, ['v4.channel.k8s.io']))).code,
       400,
     );
   });
@@ -272,18 +272,18 @@ t.test('streams', async (t) => {
   t.test('a connection that cannot be upgraded gets an ordinary response', async (t) => {
     const v5 = ['v5.channel.k8s.io'];
     const refused = async (path: string) => refusal(dial(server, path, v5));
-    t.equal((await refused(`${pods}/none/exec?command=a&stdout=1`)).code, 404);
-    t.match(await refused(`${pods}/nowhere/exec?command=a&stdout=1`), {
+    t.equal((await refused(`${podsPath}/none/exec?command=a&stdout=1`)).code, 404);
+    t.match(await refused(`${podsPath}/nowhere/exec?command=a&stdout=1`), {
       code: 400,
       text: /pod nowhere does not have a host assigned/,
     });
-    t.match(await refused(`${pods}/box/exec?command=a&stdout=1&container=x`), {
+    t.match(await refused(`${podsPath}/box/exec?command=a&stdout=1&container=x`), {
       code: 400,
       text: /container x is not valid for pod box/,
     });
-    t.match(await refused(`${pods}/box/exec?command=a`), { code: 400, text: /at least 1 of stdin/ });
-    t.match(await refused(`${pods}/box/exec?stdout=1`), { code: 400, text: /at least 1 command/ });
-    t.match(await refused(`${pods}/box/exec?stdout=1&command=gone`), {
+    t.match(await refused(`${podsPath}/box/exec?command=a`), { code: 400, text: /at least 1 of stdin/ });
+    t.match(await refused(`${podsPath}/box/exec?stdout=1`), { code: 400, text: /at least 1 command/ });
+    t.match(await refused(`${podsPath}/box/exec?stdout=1&command=gone`), {
       code: 404,
       text: 'container not found ("main")',
     });
@@ -292,7 +292,7 @@ t.test('streams', async (t) => {
     const spdy = { connection: 'Upgrade', upgrade: 'SPDY/3.1', 'x-stream-protocol-version': 'v1' };
     t.match(await sendHttp(server, 'POST', exec, spdy), { code: 403, text: /unable to negotiate protocol/ });
     const other = { connection: 'Upgrade', upgrade: 'h2c' };
-    t.match(await sendHttp(server, 'GET', `${pods}/box`, other), { code: 200, text: /"name":"box"/ });
+    t.match(await sendHttp(server, 'GET', `${podsPath}/box`, other), { code: 200, text: /"name":"box"/ });
   });
 
   t.test('garbage on an upgraded connection does not affect other clients', async (t) => {
@@ -300,7 +300,7 @@ t.test('streams', async (t) => {
     const { port } = server.apiserver.secureAddress;
     const upgrades = [
       { path: exec, version: 'v4.channel.k8s.io' },
-      { path: `${pods}/box/portforward`, version: 'portforward.k8s.io' },
+      { path: `${podsPath}/box/portforward`, version: 'portforward.k8s.io' },
     ];
     let responseCount = 0;
     for (let round = 0; round < 40; round += 1) {
@@ -325,7 +325,7 @@ t.test('streams', async (t) => {
       await timers.sleep(5);
       ws.terminate();
     }
-    t.equal((await server.call('GET', `${pods}/box`)).code, 200);
+    t.equal((await server.call('GET', `${podsPath}/box`)).code, 200);
   });
 
   t.test('a WebSocket needs the permission to create, like SPDY', async (t) => {
@@ -354,15 +354,15 @@ t.test('streams', async (t) => {
 
   t.test('the proxy subresource relays HTTP requests to a pod through the kubelet', async (t) => {
     const get = (path: string) => sendHttp(server, 'GET', path, { 'x-mine': '1' });
-    const response = await get(`${pods}/box/proxy/a%20b/?q=1&q=2`);
+    const response = await get(`${podsPath}/box/proxy/a%20b/?q=1&q=2`);
     t.equal(response.code, 202);
     t.match(response.text, /^seen: GET \/a%20b\/\?q=1&q=2 HTTP\/1\.1\|host: /);
     t.match(response.text, /x-mine: 1/);
-    t.match(await get(`${pods}/box:9/proxy/`), {
+    t.match(await get(`${podsPath}/box:9/proxy/`), {
       code: 503,
       text: /error trying to reach service: connection refused/,
     });
-    t.equal((await get(`${pods}/box/proxy`)).code, 301);
+    t.equal((await get(`${podsPath}/box/proxy`)).code, 301);
     t.match(await get('/api/v1/nodes/node-1/proxy/healthz'), { code: 200, text: 'ok' });
     t.match(await get('/api/v1/namespaces/default/services/none/proxy/'), { code: 404 });
     t.strictSame(proxyReference('https:box:web'), { scheme: 'https', name: 'box', port: 'web' });

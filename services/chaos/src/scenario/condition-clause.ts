@@ -47,8 +47,8 @@ export function conditionClause(condition: Condition): string {
     case 'pods': {
       const { selector, count, what, node } = condition;
       const owner = /^app=([\w.-]+)$/.exec(selector)?.[1] ?? `the selector ${selector}`;
-      const pods = countOf(count, what === 'ready' ? 'ready pod' : 'pod');
-      return `${owner} has ${pods}${node === undefined ? '' : ` on ${node}`}`;
+      const podsText = countOf(count, what === 'ready' ? 'ready pod' : 'pod');
+      return `${owner} has ${podsText}${node === undefined ? '' : ` on ${node}`}`;
     }
     case 'component':
       return `${condition.name} ${condition.answers ? 'responds' : 'does not respond'}`;

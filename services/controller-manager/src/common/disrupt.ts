@@ -11,12 +11,12 @@ export async function disrupt(
   call: CallContext,
 ): Promise<boolean> {
   const { namespace, name, uid, generation = 0 } = pod.metadata;
-  const pods = client.for<Pod>(podKind);
+  const podClient = client.for<Pod>(podKind);
   const condition = { type: 'DisruptionTarget', status: 'True', observedGeneration: generation, ...why };
   const status = conditionPatch(pod.status?.conditions, condition, world.clock.nowMs());
   const target = { namespace, name, subresource: 'status' };
-  if (!(await ignoringNotFound(pods.patch(target, 'strategic', { metadata: { uid }, status }, call))))
+  if (!(await ignoringNotFound(podClient.patch(target, 'strategic', { metadata: { uid }, status }, call))))
     return false;
-  await ignoringNotFound(pods.delete({ namespace, name }, { preconditions: { uid } }, call));
+  await ignoringNotFound(podClient.delete({ namespace, name }, { preconditions: { uid } }, call));
   return true;
 }

@@ -17,7 +17,7 @@ export interface Allowance {
  */
 export class Budgets {
   readonly #allowances: readonly Allowance[];
-  readonly #pods = new Map<string, { readonly timeMs: number; readonly balances: readonly number[] }>();
+  readonly #budgetsByPod = new Map<string, { readonly timeMs: number; readonly balances: readonly number[] }>();
 
   /** `allowances` are in ascending order. */
   constructor(allowances: readonly Allowance[]) {
@@ -29,16 +29,16 @@ export class Budgets {
    * `timeMs` is when the pod wrote them, so catching up after a partition does not count as a flood.
    */
   charge(pod: string, bytes: number, timeMs: number): number {
-    const before = this.#pods.get(pod);
+    const before = this.#budgetsByPod.get(pod);
     const seconds = Math.max(0, timeMs - (before?.timeMs ?? timeMs)) / 1000;
     const balances = this.#allowances.map(({ bytesPerSecond, burstBytes }, index) => {
       const refilled = (before?.balances[index] ?? burstBytes) + seconds * bytesPerSecond;
       return Math.max(-burstBytes, Math.min(burstBytes, refilled) - bytes);
     });
-    this.#pods.delete(pod);
-    this.#pods.set(pod, { timeMs: Math.max(timeMs, before?.timeMs ?? 0), balances });
-    const [oldest] = this.#pods.keys();
-    if (this.#pods.size > podsMax && oldest !== undefined) this.#pods.delete(oldest);
+    this.#budgetsByPod.delete(pod);
+    this.#budgetsByPod.set(pod, { timeMs: Math.max(timeMs, before?.timeMs ?? 0), balances });
+    const [oldest] = this.#budgetsByPod.keys();
+    if (this.#budgetsByPod.size > podsMax && oldest !== undefined) this.#budgetsByPod.delete(oldest);
     const index = balances.findIndex((balance) => balance >= 0);
     return index < 0 ? balances.length : index;
   }

@@ -55,19 +55,19 @@ export class LogStore {
   #order = 0;
   #appendListener: () => void = () => {};
 
-  private constructor(clock: Clock, components: SegmentLog<LinesHead>, pods: SegmentLog<LinesHead>[]) {
+  private constructor(clock: Clock, components: SegmentLog<LinesHead>, podLogs: SegmentLog<LinesHead>[]) {
     this.#clock = clock;
-    this.#podLogs = pods;
+    this.#podLogs = podLogs;
     this.parts = [
       { of: 'components', log: components },
-      ...pods.map((log) => ({ of: 'pods', log }) as const),
+      ...podLogs.map((log) => ({ of: 'pods', log }) as const),
     ];
     this.components = {
       cursor: (source) => components.cursor(source),
       append: (head, body) => this.#addJournal(components, { head, body }),
     };
     this.#budgets = new Budgets(
-      pods.flatMap((log, index) => {
+      podLogs.flatMap((log, index) => {
         const bytesPerSecond = podParts[index]?.bytesPerSecond;
         const burstBytes = log.status().bytesMax * burstShare;
         return bytesPerSecond === undefined ? [] : [{ bytesPerSecond, burstBytes }];
@@ -77,9 +77,9 @@ export class LogStore {
 
   static async open(folder: DataFolder, clock: Clock): Promise<LogStore> {
     const components = await folder.openLog<LinesHead>('logs-components', componentsShare);
-    const pods: SegmentLog<LinesHead>[] = [];
-    for (const { name, share } of podParts) pods.push(await folder.openLog(name, share));
-    return new LogStore(clock, components, pods);
+    const podLogs: SegmentLog<LinesHead>[] = [];
+    for (const { name, share } of podParts) podLogs.push(await folder.openLog(name, share));
+    return new LogStore(clock, components, podLogs);
   }
 
   /** Calls `listener` after each block. Supports one listener. */

@@ -44,7 +44,7 @@ export class ObservedSockets {
   }
 
   /** `key` is `NAMESPACE/NAME`. Returns undefined if the pod is not observed. */
-  pod(key: string): ObservedPod | undefined {
+  findPod(key: string): ObservedPod | undefined {
     return this.list((pod) => pod === key).sort((a, b) => b.timeMs - a.timeMs)[0];
   }
 

@@ -152,15 +152,15 @@ export function serviceTable(input: ServiceTableInput): NftTable {
     if (firewall !== undefined) maps.firewall.set(key, `goto ${firewall}`);
   }
   const map = (type: string, elements: ReadonlyMap<string, string>): NftSet => ({ type, elements });
-  const pods = (cidrs: readonly string[]): NftSet => ({
+  const createCidrSet = (cidrs: readonly string[]): NftSet => ({
     type: family.type,
     more: 'flags interval;',
     elements: new Map(cidrs.map((cidr) => [cidr, ''])),
   });
   const addressMap = `${family.type} . inet_proto . inet_service : verdict`;
   const sets = new Map([
-    ['own-pods', pods(input.ownPods)],
-    ['other-pods', pods([...input.neighbours.values()].flat())],
+    ['own-pods', createCidrSet(input.ownPods)],
+    ['other-pods', createCidrSet([...input.neighbours.values()].flat())],
     ['service-ips', map(addressMap, maps.services)],
     ['service-nodeports', map(nodePortMap, maps.nodePorts)],
     ['no-endpoint-services', map(addressMap, maps.emptyServices)],

@@ -32,12 +32,12 @@ interface FrozenFile {
  */
 export class Freezer {
   readonly #world: World;
-  readonly #pods: string;
+  readonly #podsDirectory: string;
   readonly #folder: string;
 
   constructor(world: World, dataDirectory: string) {
     this.#world = world;
-    this.#pods = `${dataDirectory}/pods`;
+    this.#podsDirectory = `${dataDirectory}/pods`;
     this.#folder = `${dataDirectory}/frozen`;
   }
 
@@ -88,10 +88,10 @@ export class Freezer {
   }
 
   async #containersOf(podUids: readonly string[] | undefined): Promise<string[]> {
-    const all = await namesIn(this.#world, this.#pods);
+    const all = await namesIn(this.#world, this.#podsDirectory);
     const ids: string[] = [];
     for (const uid of all.filter((name) => podUids?.includes(name) ?? true)) {
-      const entryNames = await namesIn(this.#world, `${this.#pods}/${uid}/containers`);
+      const entryNames = await namesIn(this.#world, `${this.#podsDirectory}/${uid}/containers`);
       ids.push(...entryNames.map((name) => `${uid}_${name}`));
     }
     return ids;
@@ -118,7 +118,7 @@ export class Freezer {
     table: readonly ProcessRow[],
     namespaces: ReadonlyMap<number, string | undefined>,
   ): Promise<ProcessRow[]> {
-    const directory = containerDirectory(this.#pods, container);
+    const directory = containerDirectory(this.#podsDirectory, container);
     const shim = await recordedProcess(this.#world, `${directory}/shim`);
     if (shim === undefined) return [];
     const init = await recordedProcess(this.#world, `${directory}/${monitorFiles.record}`);

@@ -50,7 +50,7 @@ interface HollowNode {
  */
 export class HollowPods {
   readonly #options: HollowPodsOptions;
-  readonly #pods: Informer<Pod>;
+  readonly #podInformer: Informer<Pod>;
   readonly #queue: WorkQueue;
   readonly #nodes: ReadonlyMap<string, HollowNode>;
   readonly #ruleSource: RuleSource;
@@ -63,13 +63,13 @@ export class HollowPods {
   constructor(options: HollowPodsOptions) {
     this.#options = options;
     const { client, world, log, nodes } = options;
-    this.#pods = new Informer<Pod>(client, podKind, { world, log });
+    this.#podInformer = new Informer<Pod>(client, podKind, { world, log });
     this.#queue = new WorkQueue(world);
     this.#nodes = new Map(nodes.map((node) => [node.name, this.#createNode(node)]));
     this.#ruleSource = new RuleSource(options, () => {
       for (const key of this.#nodesByPod.keys()) this.#queue.add(key);
     });
-    this.#pods.handle({
+    this.#podInformer.handle({
       changed: (pod, old, trace) => {
         const node = this.#nodes.get(pod.spec?.nodeName ?? '');
         if (node?.manager.concerns(pod, old) === true) this.#enqueue(pod, trace);
@@ -79,7 +79,7 @@ export class HollowPods {
   }
 
   get synced(): boolean {
-    return this.#pods.synced && this.#ruleSource.informer.synced;
+    return this.#podInformer.synced && this.#ruleSource.informer.synced;
   }
 
   get rulesRevision(): number {
@@ -87,11 +87,11 @@ export class HollowPods {
   }
 
   nodeOf(key: string): HollowNode | undefined {
-    return this.#nodes.get(this.#pods.get(key)?.spec?.nodeName ?? '');
+    return this.#nodes.get(this.#podInformer.get(key)?.spec?.nodeName ?? '');
   }
 
   pods(): readonly Pod[] {
-    return this.#pods.list().filter((pod) => this.#nodes.has(pod.spec?.nodeName ?? ''));
+    return this.#podInformer.list().filter((pod) => this.#nodes.has(pod.spec?.nodeName ?? ''));
   }
 
   /** Returns the simulated CPU and memory usage, as set by the pods' annotations. */
@@ -101,9 +101,9 @@ export class HollowPods {
 
   start(): void {
     const { log } = this.#options;
-    this.#pods.start();
+    this.#podInformer.start();
     this.#ruleSource.informer.start();
-    void Promise.all([this.#pods.whenSynced(), this.#ruleSource.informer.whenSynced()]).then(() =>
+    void Promise.all([this.#podInformer.whenSynced(), this.#ruleSource.informer.whenSynced()]).then(() =>
       runWorkers(this.#queue, (key, { trace }) => this.#reconcile(key, trace), {
         workers,
         log,
@@ -114,7 +114,7 @@ export class HollowPods {
 
   stop(): void {
     this.#queue.stop();
-    this.#pods.stop();
+    this.#podInformer.stop();
     this.#ruleSource.informer.stop();
   }
 
@@ -124,7 +124,7 @@ export class HollowPods {
     runtime.GetContainerEvents(({ namespace, name }) => this.#queue.add(`${namespace}/${name}`));
     const pods = {
       get: (key: string) => {
-        const pod = this.#pods.get(key);
+        const pod = this.#podInformer.get(key);
         return pod?.spec?.nodeName === nodeName ? hollowPod(pod, this.#ruleSource.rules) : undefined;
       },
     };
@@ -150,7 +150,7 @@ export class HollowPods {
     const nodes = this.#nodesByPod.get(key) ?? new Set();
     let requeueMs: number | undefined;
     for (const node of [...nodes]) {
-      const pod = this.nodeOf(key) === node ? this.#pods.get(key) : undefined;
+      const pod = this.nodeOf(key) === node ? this.#podInformer.get(key) : undefined;
       const waitMs = pod === undefined ? 0 : this.#remainingStartDelayMs(pod, node.runtime);
       const nextMs = waitMs > 0 ? waitMs : (await node.manager.reconcile(key, { trace }))?.requeueAfterMs;
       if (pod !== undefined) requeueMs = nextMs;

@@ -139,11 +139,11 @@ export class LogWriter {
   }
 
   #scanContainers(): void {
-    const pods = `${this.#dataDirectory}/pods`;
+    const podsDirectory = `${this.#dataDirectory}/pods`;
     const list = (folder: string) => (existsSync(folder) ? readdirSync(folder) : []);
-    for (const uid of list(pods))
-      for (const name of list(`${pods}/${uid}/containers`)) {
-        const directory = `${pods}/${uid}/containers/${name}`;
+    for (const uid of list(podsDirectory))
+      for (const name of list(`${podsDirectory}/${uid}/containers`)) {
+        const directory = `${podsDirectory}/${uid}/containers/${name}`;
         if (existsSync(`${directory}/piped`)) this.#openPipes(directory);
       }
   }

@@ -49,7 +49,7 @@ export class Housekeeping {
     this.#localStorage = new LocalStorageManager({
       world,
       log,
-      pods: () => pods.pods(),
+      listPods: () => pods.pods(),
       measure: (pod) => measureLocalStorage(world, runtime, pod),
       evict: (pod, { message, signal }) => {
         dependencies.metrics.evictions.add({ eviction_signal: signal });

@@ -60,7 +60,7 @@ export function localStorageProblem({ spec }: Pod, use: LocalStorageUsage): Exce
 export interface LocalStorageDependencies {
   readonly world: World;
   readonly log: Logger;
-  readonly pods: () => readonly Pod[];
+  readonly listPods: () => readonly Pod[];
   readonly measure: (pod: Pod) => Promise<LocalStorageUsage>;
   readonly evict: (pod: Pod, problem: ExceededLimit) => void;
 }
@@ -89,9 +89,9 @@ export class LocalStorageManager {
   async #check(): Promise<void> {
     if (this.#isChecking) return;
     this.#isChecking = true;
-    const { pods, measure, evict, log } = this.#dependencies;
+    const { listPods, measure, evict, log } = this.#dependencies;
     try {
-      for (const pod of pods().filter((candidate) => isEvictable(candidate) && hasLocalLimits(candidate))) {
+      for (const pod of listPods().filter((candidate) => isEvictable(candidate) && hasLocalLimits(candidate))) {
         const problem = localStorageProblem(pod, await measure(pod));
         if (problem === undefined) continue;
         log.warn({ pod: pod.metadata.name, ...problem }, 'a pod is evicted');

@@ -16,7 +16,7 @@ export interface NodeShutdownDependencies extends ShutdownPeriods {
   readonly world: World;
   readonly log: Logger;
   /** The pods as read from the API. */
-  readonly pods: () => readonly Pod[];
+  readonly listPods: () => readonly Pod[];
   /** Terminates the pod within this grace period. */
   readonly end: (pod: Pod, graceMs: number) => void;
   /** Returns the number of running containers of the pod. */
@@ -63,12 +63,12 @@ export class NodeShutdown {
   }
 
   async #terminateGroup(isInGroup: (pod: Pod) => boolean, periodMs: number): Promise<void> {
-    const { world, pods, end, running } = this.#dependencies;
+    const { world, listPods, end, running } = this.#dependencies;
     const deadlineMs = world.clock.monotonicMs() + periodMs;
-    for (const pod of pods()) if (isInGroup(pod) && !isTerminal(pod)) end(pod, periodMs);
+    for (const pod of listPods()) if (isInGroup(pod) && !isTerminal(pod)) end(pod, periodMs);
     while (world.clock.monotonicMs() < deadlineMs) {
       const stillRunning = await Promise.all(
-        pods()
+        listPods()
           .filter(isInGroup)
           .map(async (pod) => !isTerminal(pod) || (await running(pod)) > 0),
       );

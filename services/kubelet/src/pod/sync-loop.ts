@@ -71,7 +71,7 @@ export interface PodSyncLoopOptions
 export class PodSyncLoop {
   readonly manager: PodManager;
   readonly #options: PodSyncLoopOptions;
-  readonly #pods: Informer<Pod>;
+  readonly #podInformer: Informer<Pod>;
   readonly #services: Informer<Service>;
   readonly #queue: WorkQueue;
   readonly #staticPods: StaticPods;
@@ -87,19 +87,19 @@ export class PodSyncLoop {
     this.#options = options;
     this.#nodeLogs = options.simulatedVolumes === undefined ? new NodeLogs() : undefined;
     const { world, log, client, nodeName } = options;
-    this.#pods = new Informer<Pod>(client, podKind, {
+    this.#podInformer = new Informer<Pod>(client, podKind, {
       world,
       log,
       fieldSelector: `spec.nodeName=${nodeName}`,
     });
     this.#services = new Informer<Service>(client, serviceKind, { world, log });
     this.#queue = new WorkQueue(world);
-    const [pods, services, queue] = [this.#pods, this.#services, this.#queue];
+    const [pods, services, queue] = [this.#podInformer, this.#services, this.#queue];
     const changed = (key: string) => queue.add(key);
     this.#staticPods = new StaticPods({ ...options, directory: options.manifestDirectory, pods, changed });
     this.manager = new PodManager({ ...options, pods: this.#staticPods, services, queue });
     // The status writes and events of the kubelet continue the trace of the write that caused them.
-    this.#pods.handle({
+    this.#podInformer.handle({
       changed: (pod, old, trace) => {
         this.#measureStart(pod, old);
         if (this.manager.concerns(pod, old)) queue.add(keyOf(pod), trace);
@@ -112,7 +112,7 @@ export class PodSyncLoop {
   }
 
   get synced(): boolean {
-    return this.#pods.synced && this.#services.synced;
+    return this.#podInformer.synced && this.#services.synced;
   }
 
   inspection(): WireService {
@@ -121,7 +121,7 @@ export class PodSyncLoop {
 
   /** The pods as read from the API. */
   pods(): readonly Pod[] {
-    return this.#pods.list();
+    return this.#podInformer.list();
   }
 
   /** Returns the pod `namespace/name` that the node is to run, which may be a static pod. */
@@ -145,10 +145,10 @@ export class PodSyncLoop {
   start(): void {
     const { world, log, runtime, tracer } = this.#options;
     const traced = tracer === undefined ? {} : { tracer };
-    this.#pods.start();
+    this.#podInformer.start();
     this.#services.start();
     this.#staticPods.start();
-    void Promise.all([this.#pods.whenSynced(), this.#services.whenSynced()]).then(async () => {
+    void Promise.all([this.#podInformer.whenSynced(), this.#services.whenSynced()]).then(async () => {
       for (const { namespace, name } of await runtime.ListPodSandbox())
         this.#queue.add(`${namespace}/${name}`);
     });
@@ -172,7 +172,7 @@ export class PodSyncLoop {
   stop(): Promise<void> {
     this.#timer?.cancel();
     this.#queue.stop();
-    this.#pods.stop();
+    this.#podInformer.stop();
     this.#services.stop();
     this.#staticPods.stop();
     return this.manager.close();
@@ -189,12 +189,12 @@ export class PodSyncLoop {
     const startedMs = world.clock.monotonicMs();
     try {
       const sandboxes = await runtime.ListPodSandbox();
-      const pods = new Map(sandboxes.map(({ id, namespace, name }) => [id, `${namespace}/${name}`]));
+      const podKeysBySandbox = new Map(sandboxes.map(({ id, namespace, name }) => [id, `${namespace}/${name}`]));
       const containers = await runtime.ListContainers();
       const next = new Map<string, string>();
       for (const { id, state, podSandboxId } of containers) {
         next.set(id, state);
-        const key = pods.get(podSandboxId);
+        const key = podKeysBySandbox.get(podSandboxId);
         if (this.#states.get(id) !== state && key !== undefined) this.#queue.add(key);
       }
       this.#countStarts(containers);
@@ -233,11 +233,11 @@ export class PodSyncLoop {
     const { metrics } = this.#options;
     if (metrics === undefined || !this.#listed) return;
     const alreadyStarted = [...this.#states].filter(([, state]) => state !== 'CONTAINER_CREATED');
-    const pods = new Set(alreadyStarted.map(([id]) => id.slice(0, id.indexOf('_'))));
+    const startedPodUids = new Set(alreadyStarted.map(([id]) => id.slice(0, id.indexOf('_'))));
     for (const { id, podSandboxId, name, state } of containers) {
       const previousState = this.#states.get(id);
       if (state === 'CONTAINER_CREATED' || (previousState !== undefined && previousState !== 'CONTAINER_CREATED')) continue;
-      const spec = this.#pods.list().find(({ metadata }) => metadata.uid === podSandboxId)?.spec;
+      const spec = this.#podInformer.list().find(({ metadata }) => metadata.uid === podSandboxId)?.spec;
       const isListedIn = (list: readonly { readonly name: string }[] | undefined) =>
         (list ?? []).some((container) => container.name === name);
       const type = isListedIn(spec?.initContainers)
@@ -246,8 +246,8 @@ export class PodSyncLoop {
           ? 'ephemeral_container'
           : 'container';
       metrics.startedContainers.add({ container_type: type });
-      if (!pods.has(podSandboxId)) metrics.startedPods.add({});
-      pods.add(podSandboxId);
+      if (!startedPodUids.has(podSandboxId)) metrics.startedPods.add({});
+      startedPodUids.add(podSandboxId);
     }
   }
 }

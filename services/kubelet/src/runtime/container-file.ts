@@ -39,9 +39,9 @@ export interface ContainerFile {
 export const interruptedFile = 'interrupted';
 
 /** A container's id is `UID_NAME_ATTEMPT`. */
-export function containerDirectory(pods: string, containerId: string): string {
+export function containerDirectory(podsDirectory: string, containerId: string): string {
   const [uid = '', ...rest] = containerId.split('_');
-  return `${pods}/${uid}/containers/${rest.join('_')}`;
+  return `${podsDirectory}/${uid}/containers/${rest.join('_')}`;
 }
 
 export function statusOf(id: string, file: ContainerFile, directory: string): ContainerStatus {

@@ -57,7 +57,7 @@ export class Inventory<Sandbox extends StoredSandbox> {
     this.#addresses.join(() => this.sandboxes().map(({ ip }) => ip));
   }
 
-  get pods(): string {
+  get podsDirectory(): string {
     return `${this.#options.dataDirectory}/pods`;
   }
 
@@ -70,8 +70,8 @@ export class Inventory<Sandbox extends StoredSandbox> {
   }): Promise<void> {
     const { world, shared, dataDirectory } = this.#options;
     const wasNodeDown = !(await isLogWriterAlive(world, dataDirectory));
-    for (const uid of await world.disk.list(this.pods)) {
-      const sandbox = await readSandbox<Sandbox>(world, `${this.pods}/${uid}`);
+    for (const uid of await world.disk.list(this.podsDirectory)) {
+      const sandbox = await readSandbox<Sandbox>(world, `${this.podsDirectory}/${uid}`);
       if (sandbox === undefined || shared?.owns(sandbox) === false) continue;
       this.#sandboxes.set(uid, sandbox);
       if (hasUserNamespace(sandbox)) await writeSandbox(world, sandbox); // Migrates the file name of kubelab 0.4.0.
@@ -189,7 +189,7 @@ export class Inventory<Sandbox extends StoredSandbox> {
   }
 
   directory(containerId: string): string {
-    return containerDirectory(this.pods, containerId);
+    return containerDirectory(this.podsDirectory, containerId);
   }
 
   findContainer(id: string): ContainerFile | undefined {

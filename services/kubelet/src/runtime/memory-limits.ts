@@ -41,17 +41,17 @@ export async function killOverMemoryLimit<Sandbox extends PodSandbox>(
     await kill(largest.id, current);
     return true;
   };
-  const pods = new Map<string, { readonly limitBytes: number; readonly group: readonly MemoryUsage[] }>();
+  const usageByPod = new Map<string, { readonly limitBytes: number; readonly group: readonly MemoryUsage[] }>();
   for (const [id, file] of limited) {
     const pids = processTreeOf(table, await leaders(id, file)).map(({ pid }) => pid);
     const usage = { id, pids, bytes: await anonymousBytes(pids) };
     const wasKilled = await enforce([usage], limitOf(file));
     const limitBytes = file.config.linux?.podResources?.memoryLimitInBytes ?? 0;
     if (!wasKilled && limitBytes > 0)
-      pods.set(file.podSandboxId, {
+      usageByPod.set(file.podSandboxId, {
         limitBytes,
-        group: [...(pods.get(file.podSandboxId)?.group ?? []), usage],
+        group: [...(usageByPod.get(file.podSandboxId)?.group ?? []), usage],
       });
   }
-  for (const { group, limitBytes } of pods.values()) await enforce(group, limitBytes);
+  for (const { group, limitBytes } of usageByPod.values()) await enforce(group, limitBytes);
 }

@@ -27,7 +27,7 @@ const statsPages: Readonly<Record<string, (snapshot: StatsSnapshot) => { type: s
  * `nodes/NAME/proxy` requests here through the `kubelet.page` RPC.
  */
 export function kubeletPage(
-  pods: () => readonly Pod[],
+  listPods: () => readonly Pod[],
   stats?: () => Promise<StatsSnapshot>,
   metrics?: KubeletMetrics,
   cadvisor?: () => Promise<string>,
@@ -41,7 +41,7 @@ export function kubeletPage(
     if (page === '/healthz') return respond(200, plainTextType, 'ok');
     if (`${page}/`.startsWith('/logs/')) return logPage(page.slice('/logs/'.length), readLog);
     if (page === '/pods') {
-      const list = { kind: 'PodList', apiVersion: 'v1', metadata: {}, items: pods() };
+      const list = { kind: 'PodList', apiVersion: 'v1', metadata: {}, items: listPods() };
       return respond(200, 'application/json', JSON.stringify(list));
     }
     if (page === '/metrics/cadvisor' && cadvisor !== undefined)

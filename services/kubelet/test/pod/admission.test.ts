@@ -115,7 +115,7 @@ t.test('admission counts the host ports of pods that started before a kubelet re
     hostNetwork: false,
     annotations: {},
   });
-  const pod = (name: string): Pod => ({
+  const createPod = (name: string): Pod => ({
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name, namespace: 'default', uid: `uid-${name}` },
@@ -124,12 +124,12 @@ t.test('admission counts the host ports of pods that started before a kubelet re
   const admission = new Admission({
     client: new Client(kubelet.api),
     runtime: kubelet.runtime,
-    pods: { get: (key) => pod(key.replace('default/', '')) },
+    pods: { get: (key) => createPod(key.replace('default/', '')) },
     allocations: new Allocations(node, () => {}),
     allocatable: node,
     events: { record: () => {} },
   });
   const memory: PodMemory = { knownSinceMs: 0, containers: new Map(), messages: new Map() };
-  await admission.admit(pod('new'), memory);
+  await admission.admit(createPod('new'), memory);
   t.equal(memory.failed?.reason, 'NodePorts', 'a pod from before the restart keeps its host port');
 });

@@ -15,8 +15,8 @@ t.test(
       await stopLogWriter(world, `${directory}/node`);
       await world.disk.remove(directory);
     });
-    const pod = { name: 'a', namespace: 'default', uid: 'uid', hostNetwork: false, annotations: {} };
-    const { id: sandbox } = await runtime.RunPodSandbox(pod);
+    const sandboxConfig = { name: 'a', namespace: 'default', uid: 'uid', hostNetwork: false, annotations: {} };
+    const { id: sandbox } = await runtime.RunPodSandbox(sandboxConfig);
     // Repeat, because the stop signal races with the startup of the container's process.
     for (let attempt = 0; attempt < 5; attempt += 1) {
       const id = await runtime.CreateContainer(sandbox, {

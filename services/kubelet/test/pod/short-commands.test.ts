@@ -33,8 +33,8 @@ t.test('the exit code is reported even if the process exits before the runtime l
     nodePath: process.execPath,
     preloadPath: '/nonexistent/preload.cjs',
   });
-  const pod = { name: 'p', namespace: 'default', uid: 'u', hostNetwork: false, annotations: {} };
-  const sandbox = await runtime.RunPodSandbox(pod);
+  const sandboxConfig = { name: 'p', namespace: 'default', uid: 'u', hostNetwork: false, annotations: {} };
+  const sandbox = await runtime.RunPodSandbox(sandboxConfig);
   const id = await runtime.CreateContainer(sandbox.id, {
     name: 'main',
     attempt: 0,

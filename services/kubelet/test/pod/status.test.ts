@@ -10,7 +10,7 @@ const second = 1_000;
 const timestampAt = (seconds: number) => `2026-01-02T03:04:${String(seconds).padStart(2, '0')}Z`;
 const msAt = (seconds: number) => Date.parse(timestampAt(seconds));
 
-function pod(spec: { policy?: string; init?: readonly Container[]; containerNames?: readonly string[] } = {}): Pod {
+function makePod(spec: { policy?: string; init?: readonly Container[]; containerNames?: readonly string[] } = {}): Pod {
   const { policy = 'Always', init = [], containerNames = ['c'] } = spec;
   const containers = containerNames.map((name) => ({ name, image: 'busybox' }));
   return {
@@ -97,7 +97,7 @@ const terminated = (name: string, attempt: number, exitCode: number) => ({
 });
 
 t.test('the status of a pod before any container has started', async (t) => {
-  const result = status(pod(), {});
+  const result = status(makePod(), {});
   t.equal(result.phase, 'Pending');
   t.strictSame(conditionLines(result), unreadyConditions('c'));
   t.strictSame(result.containerStatuses, [
@@ -116,7 +116,7 @@ t.test('the status of a pod before any container has started', async (t) => {
 
 t.test('in a cluster with both IP families, the status has both addresses', async (t) => {
   const more = { additionalPodIps: ['fd00:1::2'], additionalHostIps: ['fd00:1::1'] };
-  const { podIP, podIPs, hostIPs } = status(pod(), {}, more);
+  const { podIP, podIPs, hostIPs } = status(makePod(), {}, more);
   t.strictSame(
     [podIP, podIPs, hostIPs],
     ['10.0.0.2', [{ ip: '10.0.0.2' }, { ip: 'fd00:1::2' }], [{ ip: '10.0.0.1' }, { ip: 'fd00:1::1' }]],
@@ -126,7 +126,7 @@ t.test('in a cluster with both IP families, the status has both addresses', asyn
 });
 
 t.test('the status of a running pod', async (t) => {
-  const result = status(pod(), { c: { ...startedAndReady, runs: [run('c', 0)] } });
+  const result = status(makePod(), { c: { ...startedAndReady, runs: [run('c', 0)] } });
   t.strictSame(result, {
     qosClass: 'BestEffort',
     phase: 'Running',
@@ -156,7 +156,7 @@ t.test('the status of a running pod', async (t) => {
 });
 
 t.test('after a restart, the previous run is lastState', async (t) => {
-  const result = status(pod(), { c: { ...startedAndReady, runs: [run('c', 1), run('c', 0, 1)] } });
+  const result = status(makePod(), { c: { ...startedAndReady, runs: [run('c', 1), run('c', 0, 1)] } });
   t.match(result.containerStatuses?.[0], {
     ready: true,
     restartCount: 1,
@@ -168,7 +168,7 @@ t.test('after a restart, the previous run is lastState', async (t) => {
 t.test('the status of a container in CrashLoopBackOff', async (t) => {
   const message = 'back-off 10s restarting failed container=c pod=p_default(u)';
   const waiting = { reason: 'CrashLoopBackOff', message };
-  const result = status(pod(), { c: { runs: [run('c', 2, 1), run('c', 1, 1)], waiting } });
+  const result = status(makePod(), { c: { runs: [run('c', 2, 1), run('c', 1, 1)], waiting } });
   t.equal(result.phase, 'Running');
   t.strictSame(conditionLines(result), unreadyConditions('c'));
   t.match(result.containerStatuses?.[0], {
@@ -183,7 +183,7 @@ t.test('the status of a container in CrashLoopBackOff', async (t) => {
 t.test('the status of a container whose image is missing', async (t) => {
   for (const reason of ['ErrImagePull', 'ImagePullBackOff', 'ErrImageNeverPull']) {
     const waiting = { reason, message: 'why' };
-    const result = status(pod(), { c: { waiting } });
+    const result = status(makePod(), { c: { waiting } });
     t.equal(result.phase, 'Pending', reason);
     t.strictSame(conditionLines(result), unreadyConditions('c'));
     t.strictSame(result.containerStatuses?.[0]?.state, { waiting });
@@ -202,7 +202,7 @@ t.test('the status of exited containers depends on the restart policy', async (t
     ['Always', 0, 'Running', unreadyConditions('c')],
   ] as const;
   for (const [policy, exitCode, phase, conditions] of table) {
-    const result = status(pod({ policy }), { c: { runs: [run('c', 0, exitCode)] } });
+    const result = status(makePod({ policy }), { c: { runs: [run('c', 0, exitCode)] } });
     t.equal(result.phase, phase, `${policy} ${exitCode}`);
     t.strictSame(conditionLines(result), conditions, `${policy} ${exitCode}`);
     t.strictSame(result.containerStatuses?.[0]?.state, terminated('c', 0, exitCode));
@@ -211,7 +211,7 @@ t.test('the status of exited containers depends on the restart policy', async (t
 });
 
 t.test('a pod is Running but not ready after one of its two containers exits', async (t) => {
-  const both = pod({ policy: 'Never', containerNames: ['a', 'b'] });
+  const both = makePod({ policy: 'Never', containerNames: ['a', 'b'] });
   const result = status(both, {
     a: { runs: [run('a', 0, 1)] },
     b: { ...startedAndReady, runs: [run('b', 0)] },
@@ -225,7 +225,7 @@ t.test('init containers run first', async (t) => {
     { name: 'i', image: 'busybox' },
     { name: 'j', image: 'busybox' },
   ];
-  const result = status(pod({ init }), {
+  const result = status(makePod({ init }), {
     i: { runs: [run('i', 0, 0)] },
     j: { runs: [run('j', 0)], started: true },
   });
@@ -236,7 +236,7 @@ t.test('init containers run first', async (t) => {
   );
   t.match(result.initContainerStatuses?.[0], { ready: true, state: terminated('i', 0, 0) });
   t.strictSame(result.containerStatuses?.[0]?.state, { waiting: { reason: 'PodInitializing' } });
-  const failed = status(pod({ init, policy: 'Never' }), { i: { runs: [run('i', 0, 1)] } });
+  const failed = status(makePod({ init, policy: 'Never' }), { i: { runs: [run('i', 0, 1)] } });
   t.equal(failed.phase, 'Failed');
 });
 
@@ -244,11 +244,11 @@ t.test('a sidecar that exits later makes the pod unready, not uninitialized', as
   const init = [{ name: 's', image: 'busybox', restartPolicy: 'Always' }];
   const c = { ...startedAndReady, runs: [run('c', 0)] };
   t.strictSame(
-    conditionLines(status(pod({ init }), { s: { ...startedAndReady, runs: [run('s', 0)] }, c })),
+    conditionLines(status(makePod({ init }), { s: { ...startedAndReady, runs: [run('s', 0)] }, c })),
     healthyConditions,
   );
   for (const policy of ['Always', 'Never']) {
-    const result = status(pod({ init, policy }), { s: { runs: [run('s', 0, 1)] }, c });
+    const result = status(makePod({ init, policy }), { s: { runs: [run('s', 0, 1)] }, c });
     t.equal(result.phase, 'Running', policy);
     t.strictSame(conditionLines(result), unreadyConditions('s'), policy);
   }
@@ -256,14 +256,14 @@ t.test('a sidecar that exits later makes the pod unready, not uninitialized', as
 
 t.test('the status of a pod that its kubelet has terminated', async (t) => {
   const failed = { reason: 'DeadlineExceeded', message: 'too long' };
-  const result = status(pod(), { c: { runs: [run('c', 0, 143)] } }, { failed });
+  const result = status(makePod(), { c: { runs: [run('c', 0, 143)] } }, { failed });
   t.match(result, { phase: 'Failed', reason: 'DeadlineExceeded', message: 'too long' });
   t.strictSame(conditionLines(result), finishedConditions('PodFailed'));
 });
 
 t.test('a condition keeps its transition time while its status stays the same', async (t) => {
-  const firstStatus = status(pod(), { c: { runs: [run('c', 0)], started: true } });
-  const storedPod = { ...pod(), status: firstStatus };
+  const firstStatus = status(makePod(), { c: { runs: [run('c', 0)], started: true } });
+  const storedPod = { ...makePod(), status: firstStatus };
   const result = status(storedPod, { c: { ...startedAndReady, runs: [run('c', 0)] } }, { nowMs: msAt(40) });
   const times = Object.fromEntries(
     (result.conditions ?? []).map(({ type, lastTransitionTime }) => [type, lastTransitionTime]),
@@ -288,7 +288,7 @@ t.test(
     const storedPod = {
       status: { conditions: before, podIPs: [{ ip: '10.0.0.9' }], hostIPs: [{ ip: '10.9.9.9' }] },
     };
-    const result = status(pod(), { c: { ...startedAndReady, runs: [run('c', 0)] } });
+    const result = status(makePod(), { c: { ...startedAndReady, runs: [run('c', 0)] } });
     const patched = strategicMergePatch(podKind.schema, storedPod, { status: statusPatch(result) });
     const { conditions, podIPs, hostIPs } = (patched as { status: PodStatus }).status;
     t.strictSame(podIPs, result.podIPs);
@@ -308,7 +308,7 @@ t.test('durations are written in Go format', async (t) => {
 });
 
 t.test('a status and its conditions report observedGeneration', async (t) => {
-  const result = status({ ...pod(), metadata: { name: 'p', generation: 3 } }, {});
+  const result = status({ ...makePod(), metadata: { name: 'p', generation: 3 } }, {});
   t.strictSame(
     new Set([result, ...(result.conditions ?? [])].map((part) => part.observedGeneration)),
     new Set([3]),

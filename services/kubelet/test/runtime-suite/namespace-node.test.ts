@@ -122,7 +122,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
   await t.test('pods reach other networks, but pods of a node that is down are unreachable', async (t) => {
     // The node, an external peer and the pod each get a network namespace, so the test does not touch the
     // real host network.
-    const [machine, neighbour, pod] = [
+    const [machine, neighbour, podPid] = [
       await createNetworkNamespace(t),
       await createNetworkNamespace(t),
       await createNetworkNamespace(t),
@@ -158,7 +158,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
     });
     t.match(route.stderr, 'No route to host');
 
-    await attachPod(machineWorld, up, { pid: pod, address: '10.64.1.7' });
+    await attachPod(machineWorld, up, { pid: podPid, address: '10.64.1.7' });
     const serverScript = `require('net').createServer((client) => client.end(client.remoteAddress))
       .listen(80, '0.0.0.0', () => console.log('up'))`;
     const server = spawn('nsenter', nsenterArgs(neighbour, process.execPath, '-e', serverScript));
@@ -168,7 +168,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       .on('error', ({ code }) => console.log(code)).pipe(process.stdout)`;
     const { stdout } = await promisify(execFile)(
       'nsenter',
-      nsenterArgs(pod, process.execPath, '-e', clientScript),
+      nsenterArgs(podPid, process.execPath, '-e', clientScript),
     );
     t.equal(stdout, '198.51.100.1', 'the neighbour sees the address of the machine');
   });

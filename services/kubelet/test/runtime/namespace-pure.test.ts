@@ -141,7 +141,7 @@ t.test('a user namespace with a single id is recognised', async (t) => {
 });
 
 t.test('a user namespace needs 65,536 ids for each pod; its address selects the range', async (t) => {
-  const pod = (more: object): Pod => ({
+  const makePod = (more: object): Pod => ({
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name: 'a' },
@@ -153,7 +153,7 @@ t.test('a user namespace needs 65,536 ids for each pod; its address selects the 
     uid: 'a',
     annotations: {},
     hostNetwork,
-    linux: linuxSandbox(pod(more)),
+    linux: linuxSandbox(makePod(more)),
   });
   const allIds = 2 ** 32 - 1;
   t.equal(refusalOfUserNamespace(config({}), allIds), undefined);

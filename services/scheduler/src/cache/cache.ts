@@ -32,7 +32,7 @@ export class SchedulerCache {
     return this.#nodes.size;
   }
 
-  get pods(): number {
+  get podCount(): number {
     return this.#pods.size;
   }
 

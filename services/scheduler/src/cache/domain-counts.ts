@@ -15,7 +15,7 @@ export interface DomainQuery {
 }
 
 interface Domain {
-  pods: number;
+  totalPods: number;
   nodes: number;
 }
 
@@ -27,9 +27,9 @@ interface Domain {
  */
 export class DomainCounts {
   readonly #query: DomainQuery;
-  readonly #countsByNode = new Map<string, { readonly value: string; readonly pods: number }>();
+  readonly #countsByNode = new Map<string, { readonly value: string; readonly totalPods: number }>();
   readonly #domains = new Map<string, Domain>();
-  #pods = 0;
+  #totalPods = 0;
   /** Caches the domain with the fewest pods, its count, and the second-lowest count. */
   #minima: { readonly value: string; readonly lowest: number; readonly next: number } | undefined;
 
@@ -42,21 +42,21 @@ export class DomainCounts {
     const before = this.#countsByNode.get(name);
     const value = getField(node?.labels, this.#query.topologyKey);
     const counted = node !== undefined && value !== undefined && this.#query.includes(node);
-    const pods = counted ? this.#query.count(node) : 0;
-    if (counted && before?.value === value && before.pods === pods) return;
+    const totalPods = counted ? this.#query.count(node) : 0;
+    if (counted && before?.value === value && before.totalPods === totalPods) return;
     this.#minima = undefined;
     if (before !== undefined) {
-      this.#add(before.value, -before.pods, -1);
+      this.#add(before.value, -before.totalPods, -1);
       this.#countsByNode.delete(name);
     }
     if (!counted) return;
-    this.#add(value, pods, 1);
-    this.#countsByNode.set(name, { value, pods });
+    this.#add(value, totalPods, 1);
+    this.#countsByNode.set(name, { value, totalPods });
   }
 
   /** The number of matching pods in the domain. */
   in(value: string): number {
-    return this.#domains.get(value)?.pods ?? 0;
+    return this.#domains.get(value)?.totalPods ?? 0;
   }
 
   has(value: string): boolean {
@@ -67,11 +67,11 @@ export class DomainCounts {
     return this.#domains.size;
   }
 
-  get pods(): number {
-    return this.#pods;
+  get totalPods(): number {
+    return this.#totalPods;
   }
 
-  values(): IterableIterator<[string, { readonly pods: number }]> {
+  values(): IterableIterator<[string, { readonly totalPods: number }]> {
     return this.#domains.entries();
   }
 
@@ -90,22 +90,22 @@ export class DomainCounts {
     let value = '';
     let lowest = Number.POSITIVE_INFINITY;
     let next = Number.POSITIVE_INFINITY;
-    for (const [domain, { pods }] of this.#domains) {
-      if (pods < lowest) {
+    for (const [domain, { totalPods }] of this.#domains) {
+      if (totalPods < lowest) {
         next = lowest;
-        lowest = pods;
+        lowest = totalPods;
         value = domain;
-      } else if (pods < next) next = pods;
+      } else if (totalPods < next) next = totalPods;
     }
     return { value, lowest: lowest === Number.POSITIVE_INFINITY ? 0 : lowest, next };
   }
 
-  #add(value: string, pods: number, nodes: number): void {
+  #add(value: string, totalPods: number, nodes: number): void {
     const domain = this.#domains.get(value);
-    this.#pods += pods;
-    if (domain === undefined) this.#domains.set(value, { pods, nodes });
+    this.#totalPods += totalPods;
+    if (domain === undefined) this.#domains.set(value, { totalPods, nodes });
     else {
-      domain.pods += pods;
+      domain.totalPods += totalPods;
       domain.nodes += nodes;
       if (domain.nodes === 0) this.#domains.delete(value);
     }

@@ -152,7 +152,7 @@ class AffinityFilter implements NodeFilter {
     this.#isFirstOfGroup = () =>
       matchesAffinity(info) &&
       affinity.every(({ counts, added }) => {
-        let pods = counts.pods;
+        let pods = counts.totalPods;
         for (const simulated of added.values()) pods += simulated;
         return pods === 0;
       });
@@ -248,7 +248,7 @@ function affinityScorer(
   const addOwnTerms = (terms: readonly AffinityTerm[], sign: 1 | -1) => {
     for (const term of terms) {
       const counts = countMatching([term], term.topologyKey, snapshot, lookup);
-      if (counts.pods > 0)
+      if (counts.totalPods > 0)
         parts.push({
           topologyKey: term.topologyKey,
           weight: sign * term.weight,

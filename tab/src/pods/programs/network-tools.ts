@@ -8,7 +8,7 @@ import { ProgramError } from '../system/errors.js';
 import { Options, parseNumber } from '../system/options.js';
 import { printLines, sleep } from '../system/task.js';
 
-const podsAndNodes = /^(10\.244|192\.168|127)\./;
+const pingableAddress = /^(10\.244|192\.168|127)\./;
 const recordTypes = ['A', 'AAAA', 'SRV', 'CNAME', 'PTR'] as const;
 
 export const reverseName = (ip: string): string => `${ip.split('.').reverse().join('.')}.in-addr.arpa.`;
@@ -124,7 +124,7 @@ const ping: Program = async (task, args) => {
     const sentMs = world.clock.monotonicMs();
     const connectOptions = { timeoutMs: options.number('W', 1) * 1000, signal: task.signal };
     const result = await client.connect({ host, port: 0 }, connectOptions).catch(asFailure);
-    if (!podsAndNodes.test(host) || (result instanceof ConnectError && result.failure !== 'refused'))
+    if (!pingableAddress.test(host) || (result instanceof ConnectError && result.failure !== 'refused'))
       continue;
     received += 1;
     task.stdout(

@@ -36,7 +36,7 @@ export function workloadRecord(workload: Deployment): WorkloadRecord {
   const { spec }: Deployment = JSON.parse(
     withoutCredentials({ group: 'apps', resource: 'deployments' }, JSON.stringify(workload)),
   );
-  const pod = spec?.template.spec ?? { containers: [] };
+  const podSpec = spec?.template.spec ?? { containers: [] };
   return {
     ...idOf(workload),
     replicas: spec?.replicas ?? Number(valueAt(workload, 'status', 'desiredNumberScheduled') ?? 1),
@@ -44,14 +44,14 @@ export function workloadRecord(workload: Deployment): WorkloadRecord {
     labels: workload.spec?.template.metadata?.labels ?? {},
     strategy: spec?.strategy,
     spec: {
-      containers: pod.containers.map(containerSettings),
-      terminationGracePeriodSeconds: pod.terminationGracePeriodSeconds,
-      nodeName: pod.nodeName,
-      nodeSelector: pod.nodeSelector,
-      affinity: pod.affinity,
-      topologySpreadConstraints: pod.topologySpreadConstraints,
+      containers: podSpec.containers.map(containerSettings),
+      terminationGracePeriodSeconds: podSpec.terminationGracePeriodSeconds,
+      nodeName: podSpec.nodeName,
+      nodeSelector: podSpec.nodeSelector,
+      affinity: podSpec.affinity,
+      topologySpreadConstraints: podSpec.topologySpreadConstraints,
     },
-    mounts: writableMounts(pod),
+    mounts: writableMounts(podSpec),
   };
 }
 

@@ -102,12 +102,12 @@ export class FaultPhase {
   async #awaitRecovery(): Promise<void> {
     const session = this.#session;
     const startedMs = this.#nowMs();
-    let pods: readonly Pod[] | undefined;
+    let baselinePods: readonly Pod[] | undefined;
     let readySinceMs: number | undefined;
     const shouldGiveUp = async (): Promise<boolean> => {
-      pods ??= await applicationPods(session);
+      baselinePods ??= await applicationPods(session);
       if (this.#nowMs() - startedMs < recoveryWindowMs) return false;
-      return this.#hasFailed() || isCrashLooping(session, pods);
+      return this.#hasFailed() || isCrashLooping(session, baselinePods);
     };
     const findObstacle = async (): Promise<string | undefined> => {
       const ready = this.#nodes.length === 0 ? [] : await readyNodes(session);

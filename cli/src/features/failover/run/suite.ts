@@ -45,7 +45,7 @@ export const faultKinds: Readonly<Record<SuiteFault, FaultKind>> = {
 type Plan = [text: string, run: (round: Round) => Promise<void>];
 
 function planOf({ name, victim, workloads, session, durationMs }: Omit<Round, 'period'>): Plan {
-  const pod = `pod/${podKey(victim.metadata)}`;
+  const podTarget = `pod/${podKey(victim.metadata)}`;
   const node = victim.spec?.nodeName ?? '';
   const heldFault = (text: string, fault: { kind: string; target: string }): Plan => [
     session.test.isStrict ? text : `${text} for ${formatDuration(durationMs)}`,
@@ -53,9 +53,9 @@ function planOf({ name, victim, workloads, session, durationMs }: Omit<Round, 'p
   ];
   const plans: Record<SuiteFault, Plan> = {
     'rolling-restart': [`restart ${workloads[0].kind.kind} ${workloads[0].name}`, restart],
-    'pod-deletion': [`delete ${pod}`, (round) => deletePod(round, victim)],
-    crash: [`kill the containers of ${pod}`, (round) => crash(round, pod)],
-    freeze: heldFault(`freeze ${pod}`, { kind: 'pause', target: pod }),
+    'pod-deletion': [`delete ${podTarget}`, (round) => deletePod(round, victim)],
+    crash: [`kill the containers of ${podTarget}`, (round) => crash(round, podTarget)],
+    freeze: heldFault(`freeze ${podTarget}`, { kind: 'pause', target: podTarget }),
     drain: [`drain ${node}`, (round) => drain(round, node)],
     'power-off': heldFault(`power off ${node}`, { kind: 'powerOff', target: node }),
     isolation: heldFault(`isolate ${node}`, { kind: 'isolate', target: node }),

@@ -134,7 +134,7 @@ function checkStatefulTemplate(spec: Cursor<StatefulSetSpec>): void {
       ...[...claims].map((name) => ({ name, persistentVolumeClaim: { claimName: name } })),
       ...(template.fields.spec?.volumes ?? []).filter(({ name }) => !claims.has(name)),
     ];
-    const pod = {
+    const podSpec = {
       containers: [],
       ...template.fields.spec,
       volumes,
@@ -142,7 +142,7 @@ function checkStatefulTemplate(spec: Cursor<StatefulSetSpec>): void {
       subdomain: undefined,
     };
     checkSelectorMatchesTemplate(selector.value, template);
-    checkPodTemplate(template.holding({ ...template.value, spec: pod }));
+    checkPodTemplate(template.holding({ ...template.value, spec: podSpec }));
   } else selector.invalid('');
   checkLongRunningTemplate(template, 'StatefulSet');
 }

@@ -15,7 +15,7 @@ const portsMax = 100;
  * GET (WebSocket) and POST (SPDY) of pods/NAME/exec and /attach: finds the container and
  * connects to the pod's kubelet.
  */
-export async function podCommand(
+export async function serveExecOrAttach(
   request: ObjectCall,
   context: WireContext,
   tls: TlsMaterial,
@@ -57,7 +57,7 @@ export async function podCommand(
 }
 
 /** pods/NAME/portforward: opens a separate stream to the pod's kubelet for each connection. */
-export async function podPortForward(
+export async function servePortForward(
   request: ObjectCall,
   context: WireContext,
   tls: TlsMaterial,

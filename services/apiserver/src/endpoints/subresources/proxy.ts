@@ -144,9 +144,9 @@ export async function serviceTarget(
     throw statusErrors.serviceUnavailable(`no endpoints available for service "${name}"`);
   const { endpoint, number } = choice;
   const [host = ''] = endpoint.addresses;
-  const pod = endpoint.targetRef?.kind === 'Pod' ? (endpoint.targetRef.name ?? '') : '';
-  if (pod === '') return { host, port: number, done: () => {} };
-  const endpointPod = (await apiObjects.get({ kind: podKind, namespace, name: pod })) as Pod;
+  const podName = endpoint.targetRef?.kind === 'Pod' ? (endpoint.targetRef.name ?? '') : '';
+  if (podName === '') return { host, port: number, done: () => {} };
+  const endpointPod = (await apiObjects.get({ kind: podKind, namespace, name: podName })) as Pod;
   return throughKubelet(request, endpointPod, number, context, tls);
 }
 

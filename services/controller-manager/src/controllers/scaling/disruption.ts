@@ -80,7 +80,7 @@ async function reconcile(
     .inNamespace(budget.metadata.namespace)
     .filter((pod) => selects(budget, pod));
   const nowMs = context.world.clock.nowMs();
-  const expected = await expectedPods(context, budget, pods, call);
+  const expected = await computeExpectedCounts(context, budget, pods, call);
   const disrupted = stillDisrupted(budget, pods, nowMs);
   const status =
     typeof expected === 'string'
@@ -151,7 +151,7 @@ function countsPods({ spec }: Budget): boolean {
  * Percentages and maxUnavailable refer to the scale of the pods' controllers. Returns an error message if
  * that scale cannot be determined.
  */
-async function expectedPods(
+async function computeExpectedCounts(
   context: ControllerContext,
   budget: Budget,
   pods: readonly Pod[],

@@ -187,17 +187,17 @@ class ClaimBinder {
 
   #reportDelay(): void {
     const { namespace, name } = this.#claim.metadata;
-    const pods = this.#context
+    const pendingPodNames = this.#context
       .informer<Pod>(podKind)
       .inNamespace(namespace)
       .filter((pod) => !pod.spec?.nodeName && isActive(pod) && claimNamesOf(pod).includes(name))
       .map(({ metadata }) => metadata.name);
-    if (pods.length === 0)
+    if (pendingPodNames.length === 0)
       this.#inform('WaitForFirstConsumer', 'waiting for first consumer to be created before binding');
     else
       this.#inform(
         'WaitForPodScheduled',
-        `waiting for ${pods.length === 1 ? 'pod' : 'pods'} ${pods.join(',')} to be scheduled`,
+        `waiting for ${pendingPodNames.length === 1 ? 'pod' : 'pods'} ${pendingPodNames.join(',')} to be scheduled`,
       );
   }
 

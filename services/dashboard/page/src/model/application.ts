@@ -95,7 +95,7 @@ export function rowsOf(application: Application, show: Scene['show']): Row[] {
   const isShown = (head: RowHeader) => shows(show, partsOfHead(head));
   const system: readonly string[] = Object.values(systemServices);
   const ingresses = application.ingresses.map((ingress): RowHeader => ({ kind: 'ingress', ...ingress }));
-  const byLabel = podsByLabel(application.pods);
+  const byLabel = indexByLabelValue(application.pods);
   const services = application.services
     .filter(({ key }) => !system.includes(key))
     .map(
@@ -127,7 +127,7 @@ export function rowsOf(application: Application, show: Scene['show']): Row[] {
 /**
  * Indexes pods by the values of their labels, so that matching a Service selector does not scan every pod.
  */
-function podsByLabel(pods: readonly PodCell[]): Map<string, PodCell[]> {
+function indexByLabelValue(pods: readonly PodCell[]): Map<string, PodCell[]> {
   const byLabel = new Map<string, PodCell[]>();
   for (const pod of pods)
     for (const value of Object.values(pod.labels)) {

@@ -128,7 +128,7 @@ export class ActivityLog {
   /**
    * Adds only one entry per workload with failing pods, even though a crashing pod keeps changing its status.
    */
-  pods(pods: readonly Pick<PodCell, 'uid' | 'key' | 'owner' | 'tone' | 'status'>[], atMs: number): void {
+  recordPods(pods: readonly Pick<PodCell, 'uid' | 'key' | 'owner' | 'tone' | 'status'>[], atMs: number): void {
     const failed = pods.filter(({ uid, tone }) => tone === 'failed' || this.#failedPods.has(uid));
     const owners = new Set(
       failed.filter(({ uid }) => this.#failedPods.has(uid)).map(({ owner, uid }) => owner || uid),

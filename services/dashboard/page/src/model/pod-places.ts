@@ -34,14 +34,14 @@ export class PodMoves {
     this.#previousPods = currentPods;
     if (before === undefined) return [];
     this.#findLost(before, currentPods, nowMs);
-    const missingPods = new Map(owners.map(({ uid, desired }) => [uid, desired]));
+    const missingCountByOwner = new Map(owners.map(({ uid, desired }) => [uid, desired]));
     for (const pod of pods) {
-      const count = missingPods.get(pod.owner);
-      if (count !== undefined && before.has(pod.uid) && !isLost(pod)) missingPods.set(pod.owner, count - 1);
+      const count = missingCountByOwner.get(pod.owner);
+      if (count !== undefined && before.has(pod.uid) && !isLost(pod)) missingCountByOwner.set(pod.owner, count - 1);
     }
     // If the owner still has all its desired pods, the pod was scaled down and gets no replacement.
     for (const [uid, { pod }] of this.#lost)
-      if ((missingPods.get(pod.owner) ?? 1) <= 0) this.#lost.delete(uid);
+      if ((missingCountByOwner.get(pod.owner) ?? 1) <= 0) this.#lost.delete(uid);
     for (const uid of this.#waiting.keys()) if (!currentPods.has(uid)) this.#waiting.delete(uid);
     return pods.flatMap((to) => {
       const from = before.has(to.uid) ? this.#waiting.get(to.uid) : this.#takePredecessor(to);

@@ -67,7 +67,7 @@ const exited = { opens: [keyedByName('down'), ofKubelet('nodeUndetected')] };
 const responds = keyedByName('unresponsive', 'paused', 'nodeUndetected');
 const hasLeader = { closes: [keyedByReporter('leaderUnknown', 'deposed'), ofEtcd('noLeader')] };
 const nodeSettled = { closes: [keyedByName('nodeNotReady', 'evictionPending', 'nodeUndetected')] };
-const pod = [keyedByName('podUnavailable')];
+const podKeys = [keyedByName('podUnavailable')];
 
 /** The conditions that each kind of event opens and closes. */
 const table: Readonly<
@@ -104,14 +104,14 @@ const table: Readonly<
   'node.tainted': { closes: [keyedByName('evictionPending')] },
   'node.ready': nodeSettled,
   'node.removed': nodeSettled,
-  'container.crashed': { opens: pod },
-  'pod.notReady': { opens: pod },
-  'pod.evicted': { opens: pod, closes: pod },
-  'pod.created': { opens: pod, closes: [ofReplacedPod('podUnavailable')] },
-  'pod.unschedulable': { opens: pod },
-  'pod.bound': { opens: pod },
-  'pod.ready': { closes: pod },
-  'pod.removed': { closes: pod },
+  'container.crashed': { opens: podKeys },
+  'pod.notReady': { opens: podKeys },
+  'pod.evicted': { opens: podKeys, closes: podKeys },
+  'pod.created': { opens: podKeys, closes: [ofReplacedPod('podUnavailable')] },
+  'pod.unschedulable': { opens: podKeys },
+  'pod.bound': { opens: podKeys },
+  'pod.ready': { closes: podKeys },
+  'pod.removed': { closes: podKeys },
   'app.failing': { opens: [keyedBySubject('appFailing')] },
   'app.recovered': { closes: [keyedBySubject('appFailing')] },
 };

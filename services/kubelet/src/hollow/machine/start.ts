@@ -40,7 +40,7 @@ export async function startKubeletOn(
   const transport = connectApiserver(context, { addresses: config.apiservers, tls });
   const shared = { world, log, client: new Client(transport) };
   const events = new EventRecorder({ ...shared, component: 'kubelet', host: nodeName });
-  const pods = new PodSyncLoop({
+  const podSyncLoop = new PodSyncLoop({
     ...shared,
     tracer,
     nodeName,
@@ -55,8 +55,8 @@ export async function startKubeletOn(
     simulatedVolumes: (pod, sources) => machineVolumes(machine, pod, sources),
     readSimulatedVolume: async (directory, path) => machine.readFile?.(`${directory}/${path}`),
   });
-  const logs = memoryLogShipment({ world, runtime, podOf: (key) => pods.pod(key) });
-  const services = [kubeletService(world, machine, pods), pods.inspection(), logs, config.debug];
+  const logs = memoryLogShipment({ world, runtime, podOf: (key) => podSyncLoop.pod(key) });
+  const services = [kubeletService(world, machine, podSyncLoop), podSyncLoop.inspection(), logs, config.debug];
   if (machine.faults !== undefined) services.push(nodeFaultService(machine.faults));
   const server = await serveWire(context, { address: config.listen, tls, services });
   const wheel = new TimingWheel(world);
@@ -69,16 +69,16 @@ export async function startKubeletOn(
     capacity,
     tainted: false,
   });
-  pods.start();
+  podSyncLoop.start();
   heartbeat.start();
-  const sampling = sampleUsage(machine, { world, telemetry, pods: () => pods.pods() });
+  const sampling = sampleUsage(machine, { world, telemetry, pods: () => podSyncLoop.pods() });
   return {
     address: server.address,
     role: () => 'serving',
-    ready: () => pods.synced && heartbeat.registered,
+    ready: () => podSyncLoop.synced && heartbeat.registered,
     stop: async () => {
       for (const part of [heartbeat, wheel, events, sampling]) part.stop();
-      await pods.stop();
+      await podSyncLoop.stop();
       await server.close();
       await transport.close();
     },
@@ -88,13 +88,13 @@ export async function startKubeletOn(
 function kubeletService(
   world: World,
   { nodeName, runtime }: SimulatedMachine,
-  pods: PodSyncLoop,
+  podSyncLoop: PodSyncLoop,
 ): WireService {
-  const node = { runtime, manager: pods.manager };
+  const node = { runtime, manager: podSyncLoop.manager };
   const nodes = new Map([[nodeName, node]]);
   return {
     unary: {
-      'kubelet.page': kubeletPage(() => pods.pods()),
+      'kubelet.page': kubeletPage(() => podSyncLoop.pods()),
       'kubelet.stats': () => ({ head: hollowUsage(nodes, world.clock.nowMs()), payload: noBytes }),
     },
     stream: {

@@ -45,7 +45,7 @@ const restartContainerPolicy = 'RestartContainer';
  */
 export class Allocations {
   readonly #allocatable: Allocatable;
-  readonly #pods = new Map<string, Allocation>();
+  readonly #allocationsByUid = new Map<string, Allocation>();
   readonly #retry: (key: string) => void;
 
   /**
@@ -64,24 +64,24 @@ export class Allocations {
   take(pod: Pod): Pod {
     const { uid = '', namespace = 'default', name } = pod.metadata;
     const key = `${namespace}/${name}`;
-    const currentAllocation = this.#pods.get(uid) ?? this.#initialAllocation(pod, key);
+    const currentAllocation = this.#allocationsByUid.get(uid) ?? this.#initialAllocation(pod, key);
     const differs = ({ name: of, resources = {} }: Container) =>
       !deepEqual(currentAllocation.containers.get(of) ?? {}, resources);
     if (!resizableContainers(pod).some(differs)) {
-      this.#pods.set(uid, currentAllocation.pending === undefined ? currentAllocation : { ...currentAllocation, pending: undefined });
+      this.#allocationsByUid.set(uid, currentAllocation.pending === undefined ? currentAllocation : { ...currentAllocation, pending: undefined });
       return pod;
     }
-    const others = [...this.#pods]
+    const others = [...this.#allocationsByUid]
       .filter(([other]) => other !== uid)
       .map(([, allocation]) => allocation.used);
     const pending = isStaticPod(pod)
       ? infeasible('In-place resize of static-pods is not supported')
       : resizeProblem(podRequestsOf(pod), { others, allocatable: this.#allocatable });
     if (pending !== undefined) {
-      this.#pods.set(uid, { ...currentAllocation, pending });
+      this.#allocationsByUid.set(uid, { ...currentAllocation, pending });
       return withAmounts(pod, currentAllocation.containers);
     }
-    this.#pods.set(uid, { key, containers: amountsOf(pod), used: podRequestsOf(pod), pending: undefined });
+    this.#allocationsByUid.set(uid, { key, containers: amountsOf(pod), used: podRequestsOf(pod), pending: undefined });
     this.#retryWaiting(uid);
     return pod;
   }
@@ -89,25 +89,25 @@ export class Allocations {
   /** Allocates the amounts that a pod has according to its status, or else its spec. Idempotent. */
   adopt(pod: Pod): void {
     const { uid = '', namespace = 'default', name } = pod.metadata;
-    if (!this.#pods.has(uid)) this.#pods.set(uid, this.#initialAllocation(pod, `${namespace}/${name}`));
+    if (!this.#allocationsByUid.has(uid)) this.#allocationsByUid.set(uid, this.#initialAllocation(pod, `${namespace}/${name}`));
   }
 
   has({ metadata }: Pod): boolean {
-    return this.#pods.has(metadata.uid ?? '');
+    return this.#allocationsByUid.has(metadata.uid ?? '');
   }
 
   /** The pods that have an allocation, with their requests. */
   *pods(): Iterable<{ readonly uid: string; readonly key: string; readonly used: PodRequests }> {
-    for (const [uid, { key, used }] of this.#pods) yield { uid, key, used };
+    for (const [uid, { key, used }] of this.#allocationsByUid) yield { uid, key, used };
   }
 
   pendingOf(uid: string): ResizeProblem | undefined {
-    return this.#pods.get(uid)?.pending;
+    return this.#allocationsByUid.get(uid)?.pending;
   }
 
   /** Releases the amounts of a pod that no longer runs. Idempotent. */
   release(uid: string): void {
-    if (this.#pods.delete(uid)) this.#retryWaiting(uid);
+    if (this.#allocationsByUid.delete(uid)) this.#retryWaiting(uid);
   }
 
   #initialAllocation(pod: Pod, key: string): Allocation {
@@ -116,7 +116,7 @@ export class Allocations {
   }
 
   #retryWaiting(except: string): void {
-    for (const [uid, { key, pending }] of this.#pods)
+    for (const [uid, { key, pending }] of this.#allocationsByUid)
       if (uid !== except && pending?.reason === 'Deferred') this.#retry(key);
   }
 }

@@ -41,7 +41,7 @@ interface CertificateState {
 export class PodCertificates implements CertificateSource {
   readonly #dependencies: Dependencies;
   readonly #requests: KindClient<PodCertificateRequest>;
-  readonly #pods = new Map<string, Map<string, CertificateState>>();
+  readonly #statesByPodUid = new Map<string, Map<string, CertificateState>>();
 
   constructor(dependencies: Dependencies) {
     this.#dependencies = dependencies;
@@ -50,9 +50,9 @@ export class PodCertificates implements CertificateSource {
 
   async get(pod: Pod, name: string, source: PodCertificateProjection): Promise<Credential | string> {
     const { uid = '' } = pod.metadata;
-    const slots = this.#pods.get(uid) ?? new Map<string, CertificateState>();
+    const slots = this.#statesByPodUid.get(uid) ?? new Map<string, CertificateState>();
     const slot = slots.get(name) ?? {};
-    this.#pods.set(uid, slots.set(name, slot));
+    this.#statesByPodUid.set(uid, slots.set(name, slot));
     const nowMs = this.#dependencies.world.clock.nowMs();
     let problem = 'credential bundle is not issued yet';
     try {
@@ -73,7 +73,7 @@ export class PodCertificates implements CertificateSource {
   }
 
   forget(uid: string): void {
-    this.#pods.delete(uid);
+    this.#statesByPodUid.delete(uid);
   }
 
   async #syncRequest(pod: Pod, slot: CertificateState, source: PodCertificateProjection): Promise<void> {

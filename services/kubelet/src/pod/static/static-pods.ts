@@ -25,7 +25,7 @@ export interface StaticPodsOptions {
  */
 export class StaticPods {
   readonly #options: StaticPodsOptions;
-  readonly #pods = new Map<string, Pod>();
+  readonly #staticPods = new Map<string, Pod>();
   readonly #folder: StaticPodFolder;
   /** Pods whose mirror the API has refused, so that each refusal is logged once. */
   readonly #refused = new WeakSet<Pod>();
@@ -49,7 +49,7 @@ export class StaticPods {
   }
 
   has(key: string): boolean {
-    return this.#pods.has(key);
+    return this.#staticPods.has(key);
   }
 
   /**
@@ -57,7 +57,7 @@ export class StaticPods {
    * status, or else the regular Pod from the API. Returns undefined for a mirror without a file.
    */
   get(key: string): Pod | undefined {
-    const staticPod = this.#pods.get(key);
+    const staticPod = this.#staticPods.get(key);
     const apiPod = this.#options.pods.get(key);
     if (staticPod === undefined)
       return apiPod?.metadata.annotations?.[mirrorAnnotation] === undefined ? apiPod : undefined;
@@ -67,7 +67,7 @@ export class StaticPods {
 
   /** Returns the uid of a mirror's static pod. Other uids stay as they are. */
   runtimeUid(uid: string): string {
-    for (const [key, { metadata }] of this.#pods)
+    for (const [key, { metadata }] of this.#staticPods)
       if (this.#options.pods.get(key)?.metadata.uid === uid) return metadata.uid ?? uid;
     return uid;
   }
@@ -89,11 +89,11 @@ export class StaticPods {
   async #readFolder(): Promise<void> {
     const { directory = '', changed } = this.#options;
     const manifestPods = await this.#folder.read(directory);
-    for (const key of new Set([...this.#pods.keys(), ...manifestPods.keys()])) {
+    for (const key of new Set([...this.#staticPods.keys(), ...manifestPods.keys()])) {
       const next = manifestPods.get(key);
-      if (next?.metadata.uid === this.#pods.get(key)?.metadata.uid) continue;
-      if (next === undefined) this.#pods.delete(key);
-      else this.#pods.set(key, next);
+      if (next?.metadata.uid === this.#staticPods.get(key)?.metadata.uid) continue;
+      if (next === undefined) this.#staticPods.delete(key);
+      else this.#staticPods.set(key, next);
       changed(key);
     }
   }
@@ -104,7 +104,7 @@ export class StaticPods {
     const api = client.for<Pod>(podKind);
     for (const pod of pods.list()) {
       if (pod.metadata.annotations?.[mirrorAnnotation] === undefined) continue;
-      const staticPod = this.#pods.get(keyOf(pod));
+      const staticPod = this.#staticPods.get(keyOf(pod));
       const isCurrent =
         staticPod !== undefined && isMirrorOf(pod, staticPod) && pod.metadata.deletionTimestamp === undefined;
       if (isCurrent || pod.spec?.nodeName !== nodeName) continue;
@@ -115,7 +115,7 @@ export class StaticPods {
           if (!isNotFound(error)) throw error;
         });
     }
-    const missing = [...this.#pods].filter(([key]) => pods.get(key) === undefined);
+    const missing = [...this.#staticPods].filter(([key]) => pods.get(key) === undefined);
     if (missing.length === 0) return;
     const node = await client.for<Node>(nodeKind).get(undefined, nodeName);
     for (const [, pod] of missing)

@@ -21,9 +21,9 @@ export async function tearDownNamespaceNode(
   const { disk } = world;
   const node = await readRecord<NodeFile>(world, `${dataDirectory}/${nodeFileName}`);
   if (node === undefined) return;
-  const pods = `${dataDirectory}/pods`;
-  const uids = (await disk.exists(pods)) ? await disk.list(pods) : [];
-  await Promise.all(uids.map((uid) => killPodProcesses(world, `${pods}/${uid}`)));
+  const podsDirectory = `${dataDirectory}/pods`;
+  const uids = (await disk.exists(podsDirectory)) ? await disk.list(podsDirectory) : [];
+  await Promise.all(uids.map((uid) => killPodProcesses(world, `${podsDirectory}/${uid}`)));
   const cgroups = await Cgroups.open({
     name: node.cgroup,
     parent: node.cgroupRoot,

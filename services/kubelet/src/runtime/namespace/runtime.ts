@@ -205,7 +205,7 @@ export class NamespaceRuntime implements ContainerRuntime {
     if (existingSandbox?.pause !== undefined && (await world.processes.isAlive(existingSandbox.pause))) return existingSandbox;
     const refusal = refusalOfSysctls(config, world) ?? refusalOfUserNamespace(config, userIdCount());
     if (refusal !== undefined) throw new RuntimeError(refusal);
-    const directory = `${this.#inventory.pods}/${config.uid}`;
+    const directory = `${this.#inventory.podsDirectory}/${config.uid}`;
     const record = existingSandbox ?? {
       ...config,
       id: config.uid,

@@ -105,7 +105,7 @@ export class ProcessRuntime implements ContainerRuntime {
   static async open(options: ProcessRuntimeOptions): Promise<ProcessRuntime> {
     const runtime = new ProcessRuntime(options);
     const { world } = options;
-    await world.disk.makeDirectory(runtime.#inventory.pods, { private: true });
+    await world.disk.makeDirectory(runtime.#inventory.podsDirectory, { private: true });
     await runtime.#inventory.loadFromDisk({
       sandbox: async ({ hostNetwork, ip }) => {
         if (!hostNetwork) await addPodAddress(world, podDeviceOf(options), ip);
@@ -132,7 +132,7 @@ export class ProcessRuntime implements ContainerRuntime {
       ...config,
       id: config.uid,
       ip: config.hostNetwork ? nodeIp : this.#inventory.freeAddress(),
-      directory: `${this.#inventory.pods}/${config.uid}`,
+      directory: `${this.#inventory.podsDirectory}/${config.uid}`,
       createdAtMs: world.clock.nowMs(),
     };
     this.#inventory.hold(sandbox); // Reserve the address before the first await.

@@ -9,7 +9,7 @@ import { bindSubPath } from './sub-path.adapter.js';
  */
 export async function containerMounts(
   world: World,
-  { directory: pod }: PodSandbox,
+  { directory: podDirectory }: PodSandbox,
   config: ContainerConfig,
   subPaths: string,
   findImage: (name: string) => Promise<{ readonly id: string } | undefined>,
@@ -18,7 +18,7 @@ export async function containerMounts(
   const files = { '/etc/hosts': 'etc-hosts', '/etc/resolv.conf': 'resolv.conf' };
   const fileMounts = Object.entries(files)
     .filter(([containerPath]) => !taken.has(containerPath))
-    .map(([containerPath, name]) => ({ containerPath, hostPath: `${pod}/${name}` }));
+    .map(([containerPath, name]) => ({ containerPath, hostPath: `${podDirectory}/${name}` }));
   await removeWithMounts(world, subPaths); // Cleans up after a failed earlier attempt.
   const mounts = await Promise.all(
     config.mounts.map(async (mount, index): Promise<Mount> => {

@@ -221,7 +221,7 @@ export class RemoteRuntime implements ContainerRuntime {
 
   async CreateContainer(podSandboxId: string, config: ContainerConfig): Promise<string> {
     const { world, dataDirectory: node } = this.#options;
-    const { sandbox, remoteId } = this.#pod(podSandboxId);
+    const { sandbox, remoteId } = this.#requirePod(podSandboxId);
     const status = () => this.#call(calls.status, {});
     const refused = await refusalOf(sandbox, config, status, () => this.version());
     if (refused !== undefined) throw new RuntimeError(refused, createErrorOptions);
@@ -387,7 +387,7 @@ export class RemoteRuntime implements ContainerRuntime {
   }
 
   async PortForward(podSandboxId: string, port: number): Promise<TcpStreams> {
-    const { remoteId } = this.#pod(podSandboxId);
+    const { remoteId } = this.#requirePod(podSandboxId);
     const { url } = await this.#call(calls.portForward, { podSandboxId: remoteId, port: [port] });
     return openPort(url, port);
   }
@@ -453,7 +453,7 @@ export class RemoteRuntime implements ContainerRuntime {
     return `${this.#options.dataDirectory}/${subPathsFolder}/${id.replace('_', '/')}`;
   }
 
-  #pod(uid: string): CachedPod {
+  #requirePod(uid: string): CachedPod {
     const cachedPod = this.#pods.get(uid);
     if (cachedPod === undefined) throw new RuntimeError(`sandbox "${uid}" not found`);
     return cachedPod;

@@ -13,9 +13,9 @@ const mebibyte = 2 ** 20;
  * Reads /metrics/cadvisor. The returned function looks up the pod's value of the metric `container_<name>`,
  * or NaN if the metric is missing.
  */
-export async function scrapeCadvisor({ kubelet: { runtime }, directory }: Node, pod: string) {
+export async function scrapeCadvisor({ kubelet: { runtime }, directory }: Node, podName: string) {
   const cadvisor = new Cadvisor({ world, log, runtime, machine: readMachine(), dataDirectory: directory });
-  const lines = (await cadvisor.page()).split('\n').filter((line) => line.includes(`pod="${pod}"`));
+  const lines = (await cadvisor.page()).split('\n').filter((line) => line.includes(`pod="${podName}"`));
   return (name: string) =>
     Number(
       lines

@@ -62,11 +62,11 @@ export function ActivityStrip() {
 
 /** Returns the events that the dashboard has seen, and the changes that users have made. */
 function useLines(): ActivityEntry[] {
-  const pods = usePods('');
+  const podFeed = usePods('');
   useEffect(() => {
-    const cells = pods?.items.items() ?? [];
-    if (cells.length > 0) updateActivity((seen) => seen.pods(cells, clusterNowMs()));
-  }, [pods?.version.value]);
+    const cells = podFeed?.items.items() ?? [];
+    if (cells.length > 0) updateActivity((seen) => seen.recordPods(cells, clusterNowMs()));
+  }, [podFeed?.version.value]);
   return eventLines({ events: activityEntries.value, changes: useUserChanges() }, clusterNowMs());
 }
 

@@ -109,9 +109,9 @@ export function podAmounts({ spec }: Pod, of: 'requests' | 'limits'): Amounts {
   let sidecars = zeroAmounts;
   let initial = zeroAmounts;
   for (const { resources, restartPolicy } of spec?.initContainers ?? []) {
-    const podAmounts = amounts(resources);
-    if (restartPolicy === 'Always') sidecars = add(sidecars, podAmounts);
-    initial = maxAmounts(initial, restartPolicy === 'Always' ? sidecars : add(sidecars, podAmounts));
+    const containerAmounts = amounts(resources);
+    if (restartPolicy === 'Always') sidecars = add(sidecars, containerAmounts);
+    initial = maxAmounts(initial, restartPolicy === 'Always' ? sidecars : add(sidecars, containerAmounts));
   }
   const running = (spec?.containers ?? []).reduce(
     (sum, { resources }) => add(sum, amounts(resources)),

@@ -143,13 +143,13 @@ export class Cgroups {
   }
 
   async #create(pod: string, container: string, limits: Limits): Promise<void> {
-    const pods = this.#roots.map((root) => `${root}/${this.#name}/${pod}`);
-    for (const directory of pods) await mkdir(directory, { recursive: true });
-    if (this.version === 2) await enableControllers(pods[0] ?? '');
-    for (const directory of pods) await writeIfExists(`${directory}/pids.max`, podPidsMax);
+    const podDirectories = this.#roots.map((root) => `${root}/${this.#name}/${pod}`);
+    for (const directory of podDirectories) await mkdir(directory, { recursive: true });
+    if (this.version === 2) await enableControllers(podDirectories[0] ?? '');
+    for (const directory of podDirectories) await writeIfExists(`${directory}/pids.max`, podPidsMax);
     const writeLimits = this.version === 1 ? writeLimitsV1 : writeLimitsV2;
     if (limits.shared !== undefined)
-      for (const directory of pods) {
+      for (const directory of podDirectories) {
         await lowerQuotasBelow(directory, limits.shared);
         await writeLimits(directory, limits.shared);
       }

@@ -8,7 +8,7 @@ import {
   containerDriver,
   prepareContainerPki,
   topologyOfFile,
-  topologyText,
+  serializeTopology,
   WatchedContainers,
 } from '@kubelab/supervisor/containers';
 import { type Change, NoSupervisor } from '@kubelab/supervisor/control';
@@ -215,7 +215,7 @@ t.test('new volumes start with the last topology; a file cannot change existing 
 async function mockCliContainer(t: Test, variables: object = {}) {
   const root = t.testdir({
     checkout: { 'docker-compose.yml': '', '.env': 'A=1\n' },
-    state: { 'file-shape.json': topologyText(file) },
+    state: { 'file-shape.json': serializeTopology(file) },
     mountinfo: '1 2 0:1 /var/lib/docker/volumes/my_lab_state/_data /state ro - ext4 /dev/a rw\n',
   });
   const places = {
@@ -239,7 +239,7 @@ async function mockCliContainer(t: Test, variables: object = {}) {
   };
   const env = {
     KUBELAB_STEPS: '.compose/steps',
-    KUBELAB_FILE_SHAPE: topologyText(file),
+    KUBELAB_FILE_SHAPE: serializeTopology(file),
     KUBELAB_PORT_PREFIX: '2',
     ...variables,
   };
@@ -339,7 +339,7 @@ for (const [variables, message] of [
   [{ KUBELAB_STEPS: undefined }, /run it with '.\/kubelab'/],
   [{ KUBELAB_FILE_SHAPE: undefined }, /this Compose file is from an earlier version/],
   [{ KUBELAB_FILE_SHAPE: '{' }, /is damaged/],
-  [{ KUBELAB_FILE_SHAPE: topologyText({ nodes: 3, members: 3 }) }, /a different COMPOSE_FILE/],
+  [{ KUBELAB_FILE_SHAPE: serializeTopology({ nodes: 3, members: 3 }) }, /a different COMPOSE_FILE/],
   [{ KUBELAB_PORT_PREFIX: '' }, /a different KUBELAB_PORT_PREFIX/],
 ] as const)
   t.test(`a change is refused: ${message.source}`, async (t) =>

@@ -193,7 +193,7 @@ t.test('a stall is recorded as a failure in each second that it overlaps', async
 t.test("the client's output is escaped in HTML and XML", async (t) => {
   const text = '"><script>]]>\u0001\uffff';
   const log = logOf('1 ok ms=1', `2 fail ${text}`, '7 ok');
-  const texts = {
+  const textFields = {
     failures: [text],
     notes: [text],
     output: [text],
@@ -219,7 +219,7 @@ t.test("the client's output is escaped in HTML and XML", async (t) => {
         toMs: 7_000,
         limits: {},
         incidents: [],
-        ...texts,
+        ...textFields,
         ...measured,
       },
     ],

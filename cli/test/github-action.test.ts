@@ -38,11 +38,11 @@ t.test(
   'inputs are not expanded by the shell, and a failed test has a summary and its exit code',
   async (t) => {
     for (const { run } of action.runs.steps) t.notMatch(run, /\$\{\{/);
-    const text = `-my "app's" $(echo x); \\n *`;
-    const inputs = { app: text, 'try-fixes': 'true', args: `--only=crash\n\n${text}\n` };
+    const shellMetacharacters = `-my "app's" $(echo x); \\n *`;
+    const inputs = { app: shellMetacharacters, 'try-fixes': 'true', args: `--only=crash\n\n${shellMetacharacters}\n` };
     t.strictSame(runStep(t, inputs, 'echo failed >kubelab-report/summary.md; return 1'), {
       status: 1,
-      lines: ['test', '--report=kubelab-report', `--app=${text}`, '--try-fixes', '--only=crash', text],
+      lines: ['test', '--report=kubelab-report', `--app=${shellMetacharacters}`, '--try-fixes', '--only=crash', shellMetacharacters],
       page: 'failed\n',
     });
   },

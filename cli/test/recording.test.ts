@@ -91,9 +91,9 @@ t.test('for an invalid recording, the error includes the line number', async (t)
   await t.rejects(readRecordingFile(disk, path), {
     message: /wrong\.ndjson is not a recording: line 8: besides t/,
   });
-  const text = join(directory, 'text.ndjson.gz');
-  writeFileSync(text, 'hello');
-  await t.rejects(readRecordingFile(disk, text), { message: /cannot be read as gzip/ });
+  const notGzipPath = join(directory, 'text.ndjson.gz');
+  writeFileSync(notGzipPath, 'hello');
+  await t.rejects(readRecordingFile(disk, notGzipPath), { message: /cannot be read as gzip/ });
 });
 
 function replay(...args: readonly string[]) {

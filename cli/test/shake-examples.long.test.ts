@@ -84,10 +84,10 @@ for (const [operator, command] of Object.entries(commands))
         baseline = new Baseline(stages, [...baseline.runs, run], builtInIgnores);
       }
       const derived = derivePlans(baseline).map(planText);
-      for (const [, , mistake = '', text = ''] of rows.filter((row) => row[1] === operator)) {
-        const plan = parsePlan(text);
-        assert(plan !== undefined, text);
-        t.ok(derived.includes(text), `${text} is derived`);
+      for (const [, , mistake = '', planName = ''] of rows.filter((row) => row[1] === operator)) {
+        const plan = parsePlan(planName);
+        assert(plan !== undefined, planName);
+        t.ok(derived.includes(planName), `${planName} is derived`);
         const [wrong, correct] = await Promise.all([
           runInNewCluster(settingsOf([...command, mistake], 2_000), { baseline, plan }),
           runInNewCluster(settingsOf(command, 20_000), { baseline, plan }),
@@ -97,7 +97,7 @@ for (const [operator, command] of Object.entries(commands))
           symptoms[mistake],
           mistake,
         );
-        t.strictSame([wrong.hasFired, correct.hasFired, correct.differences], [true, true, []], text);
+        t.strictSame([wrong.hasFired, correct.hasFired, correct.differences], [true, true, []], planName);
       }
     },
   );

@@ -25,8 +25,8 @@ interface Stack {
   >;
   readonly secrets: Record<string, object>;
 }
-const text = swarmFile(swarmTopology);
-const stack: Stack = parse(text, { merge: true });
+const stackYaml = swarmFile(swarmTopology);
+const stack: Stack = parse(stackYaml, { merge: true });
 
 t.test('each component runs in one container of the stack', async (t) => {
   const placed = containers.flatMap(({ components }) => components.map(({ name }) => name));
@@ -64,9 +64,9 @@ t.test('each volume stays on the same machine as in released versions', async (t
 });
 
 t.test('each /pki file that a flag names is a Swarm secret, and the CA key is left out', async (t) => {
-  const files = [...text.matchAll(/=\/pki\/([\w.-]+)/g)].map(([, file]) => `kubelab-${file}`);
+  const files = [...stackYaml.matchAll(/=\/pki\/([\w.-]+)/g)].map(([, file]) => `kubelab-${file}`);
   t.strictSame(new Set(files), new Set(Object.keys(stack.secrets)));
-  t.notMatch(text, /\bca\.key/);
+  t.notMatch(stackYaml, /\bca\.key/);
 });
 
 t.test('for pods as containers, each node gets the capabilities that it has in docker compose', async (t) => {

@@ -11,8 +11,8 @@ const kubernetesVersion = parseVersion('1.36');
 
 t.test('new clusters get the newest Kubernetes version; existing ones keep or upgrade theirs', async (t) => {
   const notes: string[] = [];
-  const choose = (text: string, before?: object) =>
-    chooseVersion(readVersion('X', text), before, {
+  const choose = (versionText: string, before?: object) =>
+    chooseVersion(readVersion('X', versionText), before, {
       remedy: 'Wipe it',
       printNote: (line) => notes.push(line),
     });
@@ -41,19 +41,19 @@ t.test('cluster.json stores the version, and uses the old format only for Kubern
   const world = createRealWorld({ host: 'cli' });
   const dataDirectory = mkdtempSync(`${tmpdir()}/kubelab-version-`);
   t.teardown(() => rmSync(dataDirectory, { recursive: true }));
-  for (const [text, format] of Object.entries({ '1.34': 1, '1.36-lenient': 3 })) {
+  for (const [versionText, format] of Object.entries({ '1.34': 1, '1.36-lenient': 3 })) {
     const cluster = {
       port: 6443,
       nodes: 1,
       hollowNodes: 0,
       dataDirectory,
-      kubernetesVersion: parseVersion(text),
+      kubernetesVersion: parseVersion(versionText),
     };
     await writeCluster(world, cluster);
     t.has(await readCluster(world, dataDirectory), cluster);
     t.has(JSON.parse(readFileSync(`${dataDirectory}/cluster.json`, 'utf8')), {
       format,
-      kubernetesVersion: text,
+      kubernetesVersion: versionText,
     });
   }
 });

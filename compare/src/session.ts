@@ -69,7 +69,7 @@ export class RecordingSession implements Session {
     this.#stopListening();
     const counts = new Map<string, number>();
     const entries = this.#records.map((record) => {
-      const label = this.#mask.text(record.label);
+      const label = this.#mask.maskText(record.label);
       const count = (counts.get(label) ?? 0) + 1;
       counts.set(label, count);
       return [count === 1 ? label : `${label} (${count})`, record.masked() ?? null];

@@ -90,9 +90,9 @@ export class Side {
   #scenarioOf({ metadata, involvedObject }: KubeObject): string | undefined {
     const { namespace = '', name } = metadata;
     if (this.#namespaces.has(namespace)) return namespace;
-    const text = `${namespace}/${isObject(involvedObject) ? involvedObject.name : name}`;
+    const qualifiedName = `${namespace}/${isObject(involvedObject) ? involvedObject.name : name}`;
     return [...this.#namespaces]
-      .filter((scenarioName) => text.includes(scenarioName))
+      .filter((scenarioName) => qualifiedName.includes(scenarioName))
       .sort((a, b) => b.length - a.length)[0];
   }
 

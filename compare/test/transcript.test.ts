@@ -98,11 +98,11 @@ t.test('a random sequence is shrunk to the steps that reproduce the difference',
     await scenario.run(session as Session);
     return outcomeOf(scenario, expected, actual);
   };
-  const texts = async (seed: number) => (await searchSeed(subjects[0], seed, run)).steps.join('\n');
+  const shrinkSeed = async (seed: number) => (await searchSeed(subjects[0], seed, run)).steps.join('\n');
   const seeds = Array.from({ length: 20 }, (_, index) => index + 1);
-  const results = await Promise.all(seeds.map(texts));
+  const results = await Promise.all(seeds.map(shrinkSeed));
   const failingSequences = results.filter((text) => text !== '');
   t.ok(failingSequences.length > 0 && failingSequences.length < seeds.length);
   for (const text of failingSequences) t.match(text, /^create .*"Service".*\npatch services\/.*$/);
-  t.strictSame(await Promise.all(seeds.map(texts)), results, 'the same seed produces the same sequence');
+  t.strictSame(await Promise.all(seeds.map(shrinkSeed)), results, 'the same seed produces the same sequence');
 });

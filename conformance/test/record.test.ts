@@ -19,12 +19,12 @@ t.test('conformance results round-trip through record.json, and are rendered as 
     outcome('new pods', 'not applicable', 'requires Kubernetes 1.38'),
     { ...outcome('names', 'not run', 'needs cluster DNS'), area: 'network' },
   ];
-  const text = recordText(outcomes, 'v1.33.0');
+  const markdown = recordText(outcomes, 'v1.33.0');
   t.strictSame(readRecord(recordJson(outcomes)), outcomes);
   t.strictSame(readRecord(recordJson(outcomes).replaceAll('\n', '\r\n')), outcomes, 'with CRLF');
-  t.notMatch(text, 'pods \\| run', 'the Markdown report has no row for a check that passes');
-  t.match(text, '| pods end | fails | status is "a\\|b" &lt;none> |');
-  t.match(text, /\| apps \| 1 \| 0 \| 1 \| 0 \| 1 \|/);
+  t.notMatch(markdown, 'pods \\| run', 'the Markdown report has no row for a check that passes');
+  t.match(markdown, '| pods end | fails | status is "a\\|b" &lt;none> |');
+  t.match(markdown, /\| apps \| 1 \| 0 \| 1 \| 0 \| 1 \|/);
   t.strictSame([...countsByArea(outcomes).keys()], ['apps', 'network']);
 });
 

@@ -4,7 +4,7 @@
  */
 import { hasExpectedResult, splitComment } from '@kubelab/chaos';
 import type { Test } from 'tap';
-import { courseText, type RunLine } from './course.js';
+import { readCourseFile, type RunLine } from './course.js';
 import { fetchHelmAndKubectl } from './foreign-clients.js';
 import { learnerShell } from './learner-shell.js';
 
@@ -19,7 +19,7 @@ const attemptsMax = 20;
  * browser.
  */
 function commandsByPage(file: string, languages: readonly string[]): string[][] {
-  return courseText(file)
+  return readCourseFile(file)
     .split(/^## /m)
     .map((page) =>
       [...page.matchAll(/^```(\w+)\n(.*?)\n```$/gms)].flatMap(([, language = '', body = '']) =>

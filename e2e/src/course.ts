@@ -15,7 +15,7 @@ const chapterFolder = join(root, 'docs/course');
 
 export const chapterFiles = readdirSync(chapterFolder).filter((file) => /^\d/.test(file));
 
-export function courseText(file: string): string {
+export function readCourseFile(file: string): string {
   return readFileSync(join(chapterFolder, file), 'utf8');
 }
 

@@ -94,15 +94,15 @@ t.test('Traefik serves an HTTPRoute, and Prometheus scrapes it and the cluster',
   );
   t.equal((await curl(`${gateway}/other`)).code, 404);
 
-  const query = async (text: string): Promise<unknown[]> =>
-    JSON.parse((await curl(`${prometheus}/api/v1/query?query=${encodeURIComponent(text)}`)).body).data.result;
+  const query = async (expression: string): Promise<unknown[]> =>
+    JSON.parse((await curl(`${prometheus}/api/v1/query?query=${encodeURIComponent(expression)}`)).body).data.result;
   const dashboards = ['apiserver', 'nodes'].map((name) =>
     readFileSync(join(root, `deploy/monitoring/grafana/boards/kubelab-${name}.json`), 'utf8'),
   );
-  const panels = [...dashboards.join().matchAll(/"expr": (".*")/g)].map(([, text = '']) => JSON.parse(text));
+  const panels = [...dashboards.join().matchAll(/"expr": (".*")/g)].map(([, expression = '']) => JSON.parse(expression));
   t.ok(panels.length > 10);
-  for (const text of [...panels, 'traefik_config_reloads_total{job="pods"}', 'up{job="kubelet-cadvisor"}'])
-    await until(`${text} has a result`, async () => (await query(text)).length > 0, waitOptions);
+  for (const expression of [...panels, 'traefik_config_reloads_total{job="pods"}', 'up{job="kubelet-cadvisor"}'])
+    await until(`${expression} has a result`, async () => (await query(expression)).length > 0, waitOptions);
   await until('no target is down', async () => (await query('up == 0')).length === 0, waitOptions);
 });
 

@@ -60,7 +60,7 @@ const admin = await connectAs('admin');
 const credentials = credentialsOf(cluster.kubeconfig);
 const podsUrl = `${credentials.server}/api/v1/namespaces/default/pods`;
 
-async function textsOf(query: object, history = admin): Promise<string[]> {
+async function queryLogLines(query: object, history = admin): Promise<string[]> {
   const { payload } = await history.request('history.logs', { head: query, payload: noBytes });
   const response: LogResponse = JSON.parse(Buffer.from(payload).toString());
   return response.lines.map(({ text }) => text);
@@ -70,8 +70,8 @@ function untilLine(query: LogQuery, last: string): Promise<string[]> {
   return until(
     `the line "${last}" is stored`,
     async () => {
-      const texts = await textsOf(query);
-      return texts.includes(last) && texts;
+      const lines = await queryLogLines(query);
+      return lines.includes(last) && lines;
     },
     waitOptions,
   );
@@ -136,13 +136,13 @@ t.test("a static pod's log is found by label, and RBAC can allow a single pod's 
   const visible = await until(
     'the role applies',
     async () => {
-      const texts = await textsOf({ as }, dashboard);
-      return texts.length > 0 && texts;
+      const lines = await queryLogLines({ as }, dashboard);
+      return lines.length > 0 && lines;
     },
     waitOptions,
   );
   t.strictSame(visible, ['from a file']);
-  await t.rejects(textsOf({ as, namespace: 'default', pod: 'short' }, dashboard), {
+  await t.rejects(queryLogLines({ as, namespace: 'default', pod: 'short' }, dashboard), {
     code: 'permissionDenied',
   });
 });
@@ -167,7 +167,7 @@ t.test('no line is lost or repeated when history-0 is down and the kubelet is ki
     async () => folders('logs/removed').length === 0,
     waitOptions,
   );
-  const texts = await textsOf({ selector: 'app=counter', limit: 10_000 });
-  t.match(texts.pop(), /^end \d+$/);
-  t.strictSame(texts, Array.from(texts.keys(), String));
+  const lines = await queryLogLines({ selector: 'app=counter', limit: 10_000 });
+  t.match(lines.pop(), /^end \d+$/);
+  t.strictSame(lines, Array.from(lines.keys(), String));
 });

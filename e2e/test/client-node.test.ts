@@ -423,7 +423,7 @@ t.test('exec, attach, logs and port forwarding work', async (t) => {
   const following = await new Log(config).log(namespace, 'box', 'side', logs, { follow: true });
   await until('the log begins', async () => logText().includes('begin'), { timeoutMs: waitTimeoutMs });
   const [attachOutput, attachInput] = [new PassThrough(), new PassThrough()];
-  const text = collectText(attachOutput);
+  const attachText = collectText(attachOutput);
   const attached = await new Attach(config).attach(
     namespace,
     'box',
@@ -434,7 +434,7 @@ t.test('exec, attach, logs and port forwarding work', async (t) => {
     false,
   );
   attachInput.write('hello\n');
-  await until('the container answers', async () => text().includes('got hello'), {
+  await until('the container answers', async () => attachText().includes('got hello'), {
     timeoutMs: waitTimeoutMs,
   });
   await until('the line is logged', async () => logText().includes('got hello'), {

@@ -2,7 +2,7 @@ import { shell, startRun } from '@kubelab/tab/testing';
 import t from 'tap';
 import { isBrief } from '../src/brief.js';
 import { runChapterInTab } from '../src/chapters.js';
-import { chapterFiles, courseText, mustRunLine, type RunLine, tryExercises } from '../src/course.js';
+import { chapterFiles, readCourseFile, mustRunLine, type RunLine, tryExercises } from '../src/course.js';
 
 /** Runs the course's exercises and chapters against the simulated browser cluster, in virtual time. */
 const run = await startRun();
@@ -17,15 +17,15 @@ t.test('the chapters link to every exercise', async (t) => {
   const { exercises }: { exercises: { name: string }[] } = JSON.parse(
     await mustSucceed('kubelab exercise list -o json'),
   );
-  const text = chapterFiles.map(courseText).join('');
+  const allChaptersText = chapterFiles.map(readCourseFile).join('');
   t.strictSame(
-    exercises.filter(({ name }) => !text.includes(`/exercises/${name}.yaml)`)),
+    exercises.filter(({ name }) => !allChaptersText.includes(`/exercises/${name}.yaml)`)),
     [],
   );
 });
 
 for (const file of ['first-steps.md', 'README.md', ...chapterFiles].filter((name) =>
-  courseText(name).includes('```sh'),
+  readCourseFile(name).includes('```sh'),
 ))
   t.test(`the commands of ${file} work as documented`, async (t) => {
     await runChapterInTab(t, runCommand, file);

@@ -1,7 +1,7 @@
 import type { ExerciseList } from '@kubelab/chaos';
 import { shell, startRun } from '@kubelab/tab/testing';
 import t from 'tap';
-import { courseText, mustRunLine, type RunLine, tryRepairs } from '../src/course.js';
+import { readCourseFile, mustRunLine, type RunLine, tryRepairs } from '../src/course.js';
 
 /**
  * Tests exercises in the simulated browser cluster: alternative solutions, cleanup, permissions and custom
@@ -11,7 +11,7 @@ const run = await startRun();
 const runCommand: RunLine = (line) => shell(run, line);
 const mustSucceed = (line: string) => mustRunLine(runCommand, line);
 const options = { timeout: 300_000 };
-const [, guideExample = ''] = /```yaml\n(.*?)```/s.exec(courseText('teachers.md')) ?? [];
+const [, guideExample = ''] = /```yaml\n(.*?)```/s.exec(readCourseFile('teachers.md')) ?? [];
 
 /** Starts the example exercise from teachers.md, with additional setup steps. */
 function startCustom(...steps: readonly string[]) {

@@ -143,9 +143,9 @@ t.test('a shared link opens the election at the same message on a small screen',
   t.equal(await other.locator('.tab-banner').count(), 0, 'no warning that the run differs');
   t.equal(await other.locator('html').evaluate((html) => html.scrollWidth), 390);
   const diagram = await other.locator('[data-component=etcd-raft-0]').boundingBox();
-  const text = await other.locator('.slide').boundingBox();
+  const slideBox = await other.locator('.slide').boundingBox();
   t.ok(
-    diagram !== null && text !== null && diagram.y + diagram.height < text.y,
+    diagram !== null && slideBox !== null && diagram.y + diagram.height < slideBox.y,
     'the diagram and the text are both visible',
   );
   await other.close();

@@ -66,19 +66,19 @@ t.test(
     await lines.filter({ hasText: `${before} is back after` }).waitFor();
     const incidentLink = lines.getByRole('link', { name: 'is the new leader' });
     await incidentLink.first().waitFor();
-    const texts = (await lines.allTextContents()).reverse();
-    const terms = texts.flatMap((text) => /in term (\d+)/.exec(text)?.[1] ?? []);
+    const eventTexts = (await lines.allTextContents()).reverse();
+    const terms = eventTexts.flatMap((text) => /in term (\d+)/.exec(text)?.[1] ?? []);
     t.strictSame(
       terms,
       [...new Set(terms)],
       'a busy machine may need another election, but each is listed once',
     );
-    const failureIndex = texts.findIndex((text) =>
+    const failureIndex = eventTexts.findIndex((text) =>
       new RegExp(`${before} (is down|is not responding)`).test(text),
     );
-    const electionIndex = texts.findIndex((text) => text.includes('is the new leader'));
-    t.ok(failureIndex >= 0 && failureIndex < electionIndex, texts.join('; '));
-    t.notMatch(texts[electionIndex], before);
+    const electionIndex = eventTexts.findIndex((text) => text.includes('is the new leader'));
+    t.ok(failureIndex >= 0 && failureIndex < electionIndex, eventTexts.join('; '));
+    t.notMatch(eventTexts[electionIndex], before);
     await incidentLink.last().click();
     await page.waitForURL(/#\/incidents\/\d+$/);
     await page.getByText(before).first().waitFor();

@@ -7,8 +7,8 @@ import { ConnectionError, KubectlError, RefusedError } from './contract.js';
 export const timeoutMsMax = 2 ** 31 - 1;
 
 /** Implements `--request-timeout`: a request fails after this time, and the server ends a watch. */
-export function withTimeout(transport: ApiTransport, timers: Timers, text = '0'): ApiTransport {
-  const timeoutMs = durationMs(text.replace(/^\d+$/, '$&s'));
+export function withTimeout(transport: ApiTransport, timers: Timers, timeoutText = '0'): ApiTransport {
+  const timeoutMs = durationMs(timeoutText.replace(/^\d+$/, '$&s'));
   if (timeoutMs === undefined)
     throw new KubectlError(
       'Invalid timeout value. Timeout must be a single integer in seconds, or an integer followed by a corresponding time unit (e.g. 1s | 2m | 3h)',

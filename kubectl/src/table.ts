@@ -40,14 +40,14 @@ export function tableFormat(kind: KindInfo, args: Arguments, showsKind: boolean)
     const isShown = (_: unknown, index: number) => args.text('output') === 'wide' || !definitions[index]?.priority;
     const rows = table.rows.map(({ cells, object: { metadata } }) => {
       const { namespace = '', labels = {} } = metadata;
-      const texts = cells.map(
+      const cellTexts = cells.map(
         (cell, index) =>
           `${showsKind && definitions[index]?.format === 'name' ? `${typeName(kind)}/` : ''}${cellText(cell)}`,
       );
       const pairs = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
       return line(
         namespace,
-        [...texts.filter(isShown), ...labelKeys.map((key) => getField(labels, key) ?? '')],
+        [...cellTexts.filter(isShown), ...labelKeys.map((key) => getField(labels, key) ?? '')],
         pairs.sort().join(',') || '<none>',
       );
     });

@@ -287,8 +287,8 @@ function createControls(
     setPodRules: async (rules) => {
       const { hollowKubelet, world } = startup;
       if (hollowKubelet === undefined) throw new ClusterOptionError('podRules needs simulatedNodes');
-      const { podRulesText, writePodRules } = await import('./simulated-nodes.js');
-      await writePodRules(tools, hollowKubelet, await podRulesText(world.disk, rules));
+      const { loadPodRules, writePodRules } = await import('./simulated-nodes.js');
+      await writePodRules(tools, hollowKubelet, await loadPodRules(world.disk, rules));
     },
     dashboardLink: async () => {
       dashboard ??= addDashboard(startup, server);

@@ -49,13 +49,13 @@ export function startSimulatedNodes(
 export async function writePodRules(
   { client, until }: ApplyTools,
   kubelet: RunningHollowKubelet,
-  text: string,
+  rulesText: string,
 ): Promise<void> {
   const configMap = {
     apiVersion: 'v1',
     kind: 'ConfigMap',
     metadata: podRulesConfigMap,
-    data: { rules: text },
+    data: { rules: rulesText },
   };
   const { metadata } = await client
     .for(configMapKind)
@@ -67,7 +67,7 @@ export async function writePodRules(
 /**
  * Validates pod rules, given as a list or a file path, and returns them as text. Throws ClusterOptionError.
  */
-export async function podRulesText(disk: Disk, rules: string | readonly PodRule[]): Promise<string> {
+export async function loadPodRules(disk: Disk, rules: string | readonly PodRule[]): Promise<string> {
   const file = typeof rules === 'string' ? rules : undefined;
   if (file === undefined && !Array.isArray(rules))
     throw new NamedOptionError(
@@ -75,11 +75,11 @@ export async function podRulesText(disk: Disk, rules: string | readonly PodRule[
       (name) => `${name} must be a list of rules, or the path of a file`,
     );
   try {
-    const text = file === undefined ? JSON.stringify(rules) : await readUserFile(disk, file);
-    if (Buffer.byteLength(text) > rulesBytesMax)
+    const rulesText = file === undefined ? JSON.stringify(rules) : await readUserFile(disk, file);
+    if (Buffer.byteLength(rulesText) > rulesBytesMax)
       throw new UserFileError({}, `the rules are larger than ${rulesBytesMax / 1024} KiB`);
-    parsePodRules(text);
-    return text;
+    parsePodRules(rulesText);
+    return rulesText;
   } catch (error) {
     if (error instanceof DiskError)
       throw new NamedOptionError(

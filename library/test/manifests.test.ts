@@ -159,12 +159,12 @@ t.test('a port that is in use causes a PortInUseError', async (t) => {
 });
 
 t.test('keys without a value and wrong types are handled as in `kubectl apply`', async (t) => {
-  const text = { type: 'string' };
+  const stringSchema = { type: 'string' };
   const properties = {
-    tags: { type: 'array', items: text },
-    owner: { ...text, nullable: true },
-    labels: { type: 'object', additionalProperties: text },
-    ports: { type: 'array', items: { type: 'object', properties: { name: text } } },
+    tags: { type: 'array', items: stringSchema },
+    owner: { ...stringSchema, nullable: true },
+    labels: { type: 'object', additionalProperties: stringSchema },
+    ports: { type: 'array', items: { type: 'object', properties: { name: stringSchema } } },
   };
   const openAPIV3Schema = { type: 'object', properties: { spec: { type: 'object', properties } } };
   const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema } }];

@@ -67,14 +67,14 @@ function* unknownNames({ root, files }, page, text) {
 
 /** Finds `member` in `file.ts`, and `file.ts` `member`, `member` in tables. */
 function namedMembers(text) {
-  const inText = [...text.matchAll(/`([\w.#]+)`\s+in\s+`([\w./-]+\.tsx?)`/g)].map(
+  const proseMentions = [...text.matchAll(/`([\w.#]+)`\s+in\s+`([\w./-]+\.tsx?)`/g)].map(
     ({ 1: member, 2: path, index }) => ({ member, path, index }),
   );
   const inTables = [...text.matchAll(/`([\w./-]+\.tsx?)` (`#?\w+`(?:, `#?\w+`)*)/g)].flatMap(
     ({ 1: path, 2: members, index }) =>
       [...members.matchAll(/#?\w+/g)].map(([member]) => ({ member, path, index })),
   );
-  return [...inText, ...inTables];
+  return [...proseMentions, ...inTables];
 }
 
 /** Whether the file defines the name. A file that only imports or calls it would lead readers astray. */

@@ -93,7 +93,7 @@ const directIoPatterns = [
   [/\bAbortSignal\.timeout\(/, 'timers', 'world.timers'],
 ];
 /** A long message may exceed the line limit, because splitting it would make it hard to search for. */
-const longText = /'[^']{70,}'|"[^"]{70,}"|`[^`]{70,}`|\/.{70,}\/;$/;
+const longStringPattern = /'[^']{70,}'|"[^"]{70,}"|`[^`]{70,}`|\/.{70,}\/;$/;
 const unfinishedWorkPattern = /\b(TODO|FIXME|XXX|HACK)\b|not implemented|\.skip\(|skip: *true|\.only\(/i;
 const typeEscapePattern = /: any\b|\bas any\b|\bas unknown as\b|@ts-(ignore|nocheck|expect-error)/;
 /**
@@ -249,7 +249,7 @@ function checkSizes(name, lines) {
     report(name, 1, `has ${count} lines; at most ${fileLinesMax}: one thing per file`);
   lines.forEach((line, index) => {
     const limit = comment.test(line) ? commentLengthMax : lineLengthMax;
-    if (line.length > limit && !longText.test(line))
+    if (line.length > limit && !longStringPattern.test(line))
       report(name, index + 1, `line of ${line.length} characters; at most ${limit}`);
   });
 }

@@ -38,7 +38,7 @@ export function interfacesOf(schema, resources) {
     );
     const lines = fields.map((field) => {
       const key = /^[\w$]+$/.test(field.name) ? field.name : `'${field.name}'`;
-      return `  ${key}${field.isRequired ? '' : '?'}: ${typeText(field.type, interfaceNames)};`;
+      return `  ${key}${field.isRequired ? '' : '?'}: ${formatType(field.type, interfaceNames)};`;
     });
     return `export interface ${name}${isKind ? ' extends KubeObject' : ''} {\n${lines.join('\n')}\n}\n`;
   };
@@ -63,11 +63,11 @@ function namesOf(schema, roots) {
   return interfaceNames;
 }
 
-function typeText(type, interfaceNames) {
+function formatType(type, interfaceNames) {
   if (type.startsWith('[]')) {
-    const item = typeText(type.slice(2), interfaceNames);
+    const item = formatType(type.slice(2), interfaceNames);
     return item.includes(' ') ? `(${item})[]` : `${item}[]`;
   }
-  if (type.startsWith('{}')) return `Record<string, ${typeText(type.slice(2), interfaceNames)}>`;
+  if (type.startsWith('{}')) return `Record<string, ${formatType(type.slice(2), interfaceNames)}>`;
   return type.startsWith('@') ? interfaceNames.get(type.slice(1)) : (nonStrings[type] ?? 'string');
 }

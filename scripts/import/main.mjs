@@ -11,7 +11,7 @@ import { hasCommit, readSources, shortName } from './go-sources.mjs';
 import { interfacesOf } from './interfaces.mjs';
 import { messagesOf } from './protobuf.mjs';
 import { resourcesOf } from './resources.mjs';
-import { fieldText, schemaOf, sortedFields, withHistory } from './schema.mjs';
+import { formatField, schemaOf, sortedFields, withHistory } from './schema.mjs';
 
 const [clones, programPath] = process.argv.slice(2);
 const inputs = JSON.parse(readFileSync(new URL('inputs.json', import.meta.url), 'utf8'));
@@ -73,7 +73,7 @@ const [previous, newest] = versions.slice(-2);
 const schema = withHistory(versions);
 const resources = resourcesOf(newest.sources).sort((a, b) => (a.row < b.row ? -1 : 1));
 const goNames = goNamesOf(schema, readStructs(program));
-const schemaRows = [...schema].map(([type, fields]) => [type, sortedFields(fields).map(fieldText).join(';')]);
+const schemaRows = [...schema].map(([type, fields]) => [type, sortedFields(fields).map(formatField).join(';')]);
 const lateKinds = resources.filter(({ type }) => !versions[0].schema.has(type));
 const files = {
   minors: `export const oldestMinor = ${versions[0].minor};

@@ -15,13 +15,13 @@ export function messagesOf(sources, schema) {
     return [
       [
         `${group}/${version}.${name}`,
-        numbered.map((field) => fieldText(sources, field, schema.get(type))).join(' '),
+        numbered.map((field) => formatField(sources, field, schema.get(type))).join(' '),
       ],
     ];
   });
 }
 
-function fieldText(sources, field, history = []) {
+function formatField(sources, field, history = []) {
   const { protobuf } = field.tags;
   const { prefix, name } = resolve(sources, field.type, wrapped);
   // A struct field that a later Kubernetes version added counts as a pointer, so that earlier versions do not

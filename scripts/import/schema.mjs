@@ -124,7 +124,7 @@ export function withHistory(versions) {
 export const sortedFields = (fields) => fields.toSorted((a, b) => (a.name < b.name ? -1 : 1));
 
 /** `name type [required] [map=KEYS|set|atomic] [merge=KEY] [strategy=S] [since=MINOR] [requiredIn=MINORS]` */
-export function fieldText({ name, type, isRequired, requiredIn, merging, since }) {
+export function formatField({ name, type, isRequired, requiredIn, merging, since }) {
   const history = [since && `since=${since}`, requiredIn.length > 0 && `requiredIn=${requiredIn.join(',')}`];
   return [name, type, isRequired && 'required', ...merging, ...history].filter(Boolean).join(' ');
 }

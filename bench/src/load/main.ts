@@ -54,12 +54,12 @@ export async function benchLoad(options: LoadOptions): Promise<void> {
     const metrics = await run(options);
     const about = { name, busy: options.busy, seconds: options.seconds, ...machine(options.root) };
     process.stdout.write(
-      options.json ? `${JSON.stringify({ ...about, ...metrics })}\n` : reportText(about, metrics),
+      options.json ? `${JSON.stringify({ ...about, ...metrics })}\n` : formatReport(about, metrics),
     );
   }
 }
 
-function reportText(
+function formatReport(
   about: { readonly name: string; readonly busy: number; readonly seconds: number; readonly machine: string },
   metrics: Metrics,
 ): string {

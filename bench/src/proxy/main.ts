@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { machine } from '../machine.js';
 import { median } from '../median.js';
-import { benchNftables, nftablesText } from './nftables.js';
+import { benchNftables, formatNftablesResults } from './nftables.js';
 import { type ProxyServer, type Servers, startServers } from './servers.js';
 
 export interface ProxyBenchOptions {
@@ -72,7 +72,7 @@ export async function benchProxy(options: ProxyBenchOptions): Promise<void> {
     const nftables = await benchNftables(selectedRows, options);
     const report = { ...machine(options.root), clients, results, nftables };
     if (options.json) process.stdout.write(`${JSON.stringify(report, undefined, 2)}\n`);
-    else process.stdout.write(`${formatReport(report)}\n${nftablesText(nftables)}`);
+    else process.stdout.write(`${formatReport(report)}\n${formatNftablesResults(nftables)}`);
   } finally {
     servers.stop();
     rmSync(directory, { recursive: true, force: true });

@@ -191,21 +191,21 @@ async function applyRules(nsenterArgs: readonly string[]): Promise<void> {
 function run(command: string, args: readonly string[]): Promise<string> {
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'] });
-    const texts = { stdout: '', stderr: '' };
+    const outputs = { stdout: '', stderr: '' };
     for (const name of ['stdout', 'stderr'] as const)
       child[name].on('data', (data) => {
-        texts[name] += String(data);
+        outputs[name] += String(data);
       });
     child.on('error', reject);
     child.on('close', (code) =>
       code === 0
-        ? resolve(texts.stdout)
-        : reject(new Error(texts.stderr.trim() || `${command}: exit code ${code}`)),
+        ? resolve(outputs.stdout)
+        : reject(new Error(outputs.stderr.trim() || `${command}: exit code ${code}`)),
     );
   });
 }
 
-export function nftablesText(results: readonly KernelResult[] | string): string {
+export function formatNftablesResults(results: readonly KernelResult[] | string): string {
   if (typeof results === 'string') return `--proxy-mode nftables was not measured: ${results}\n`;
   const lines = results.map(({ name, unit, haproxy, nftables, ratio }) =>
     [

@@ -120,6 +120,6 @@ async function commandUsage(
 
 function formatCost({ name, ms, client, history }: Cost): string {
   const column = (value: number) => value.toFixed(0).padStart(5);
-  const text = ({ cpuMs, peakMiB }: Usage) => `${column(cpuMs)} ms CPU ${column(peakMiB)} MiB`;
-  return `  ${name.padEnd(39)}${column(ms)} ms | client ${text(client)}${history ? ` | history-0 ${text(history)}` : ''}`;
+  const formatUsage = ({ cpuMs, peakMiB }: Usage) => `${column(cpuMs)} ms CPU ${column(peakMiB)} MiB`;
+  return `  ${name.padEnd(39)}${column(ms)} ms | client ${formatUsage(client)}${history ? ` | history-0 ${formatUsage(history)}` : ''}`;
 }

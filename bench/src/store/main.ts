@@ -127,7 +127,7 @@ function median(measurements: readonly Measurement[]): Measurement {
   return middle;
 }
 
-function measurementText({ value, p50Ms, p99Ms }: Measurement, unit: Row['unit']): string {
+function formatMeasurement({ value, p50Ms, p99Ms }: Measurement, unit: Row['unit']): string {
   const number = Math.round(value).toLocaleString('en-US');
   const latency =
     p50Ms === undefined || p50Ms === 0 ? '' : `, p50 ${p50Ms.toFixed(1)} p99 ${p99Ms?.toFixed(1)} ms`;
@@ -136,7 +136,7 @@ function measurementText({ value, p50Ms, p99Ms }: Measurement, unit: Row['unit']
 
 function formatResult({ name, unit, goal, kubelab, etcd, ratio }: RowResult): string {
   const met = ratio >= goal ? ' ' : '!';
-  return `${met} ${name.padEnd(36)} ${ratio.toFixed(2).padStart(7)} (goal ${goal})  ${measurementText(kubelab, unit)}  |  ${measurementText(etcd, unit)}`;
+  return `${met} ${name.padEnd(36)} ${ratio.toFixed(2).padStart(7)} (goal ${goal})  ${formatMeasurement(kubelab, unit)}  |  ${formatMeasurement(etcd, unit)}`;
 }
 
 function report(

@@ -162,29 +162,29 @@ async function measureRestartMs(cluster: BenchCluster): Promise<number> {
  * data.
  */
 export function sizeRows(count: number): readonly Row[] {
-  const text = count >= 1_000_000 ? `${count / 1_000_000} M` : `${count / 1_000}k`;
+  const countLabel = count >= 1_000_000 ? `${count / 1_000_000} M` : `${count / 1_000}k`;
   const restart: Row = {
-    name: `restart with ${text} keys`,
+    name: `restart with ${countLabel} keys`,
     unit: 'ms',
     goal: 1,
     rounds: noisyRounds,
     measure: async (cluster) => ({ value: await measureRestartMs(cluster) }),
   };
   const memory: Row = {
-    name: `memory of a member with ${text} keys`,
+    name: `memory of a member with ${countLabel} keys`,
     unit: 'MiB',
     goal: 1,
     rounds: 1,
     measure: (cluster) => Promise.resolve({ value: cluster.residentBytes() / 2 ** 20 }),
   };
   const snapshot: Row = {
-    name: `snapshot saved by etcdctl, ${text} keys`,
+    name: `snapshot saved by etcdctl, ${countLabel} keys`,
     unit: 'ms',
     goal: 1,
     rounds: noisyRounds,
     measure: async (cluster) => ({ value: await cluster.saveSnapshot() }),
   };
-  const puts = rateRow(`put with ${text} keys, 100 on 10`, 4, 'put', 100, 10);
+  const puts = rateRow(`put with ${countLabel} keys, 100 on 10`, 4, 'put', 100, 10);
   const put: Row = {
     ...puts,
     rounds: 1,

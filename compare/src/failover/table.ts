@@ -70,13 +70,13 @@ function differencesOf(reference: readonly Result[], actual: readonly Result[]):
 
 function range<K extends string>(results: readonly Record<K, number>[], metric: K): string {
   const values = results.map((result) => result[metric]);
-  const text = (value: number) => (Number.isFinite(value) ? String(Number(value.toFixed(1))) : 'never');
+  const formatValue = (value: number) => (Number.isFinite(value) ? String(Number(value.toFixed(1))) : 'never');
   return values.length === 0
     ? '-'
-    : [...new Set([Math.min(...values), Math.max(...values)].map(text))].join('–');
+    : [...new Set([Math.min(...values), Math.max(...values)].map(formatValue))].join('–');
 }
 
-function verdictText(results: readonly Result[]): string {
+function formatVerdict(results: readonly Result[]): string {
   const failures = results.filter(({ verdict }) => verdict === 'failed').length;
   return failures > 0 && failures < results.length
     ? `failed ${failures} of ${results.length}`
@@ -96,7 +96,7 @@ export function comparisonOf(runs: readonly Run[]): { lines: string[]; differs: 
     const differences =
       reference.length > 0 && actual.length > 0 ? differencesOf(reference, actual) : undefined;
     const cells = [reference, actual].flatMap((side) => [
-      verdictText(side),
+      formatVerdict(side),
       range(side, 'errors'),
       range(side, 'recovery'),
     ]);

@@ -31,7 +31,7 @@ const random = ['Event.count', 'Event:NoPods', ...triggerTimes];
 
 /** The steps of one seed. */
 interface Sequence {
-  readonly texts: readonly string[];
+  readonly stepTexts: readonly string[];
   /** Returns the scenario with the steps at these positions. */
   scenario(name: string, retained: readonly number[]): Scenario;
 }
@@ -39,7 +39,7 @@ interface Sequence {
 function workloadSequence(pick: RandomChoice): Sequence {
   const all = randomOperations(pick, sequenceLength);
   return {
-    texts: all.map(({ text }) => text),
+    stepTexts: all.map(({ text }) => text),
     scenario: (name, retained) =>
       scenarioOf(
         name,
@@ -49,20 +49,20 @@ function workloadSequence(pick: RandomChoice): Sequence {
 }
 
 function scriptSequence(maker: ScriptMaker): Sequence {
-  const texts = Array.from({ length: sequenceLength }, maker.step);
+  const stepTexts = Array.from({ length: sequenceLength }, maker.step);
   return {
-    texts,
+    stepTexts,
     scenario: (name, retained) =>
       scenarioOfScript(
         name,
         maker,
-        texts.filter((_, index) => retained.includes(index)),
+        stepTexts.filter((_, index) => retained.includes(index)),
       ),
   };
 }
 
 const fixedSequence = (script: string): Sequence => ({
-  texts: [],
+  stepTexts: [],
   scenario: (name) => scripted(name, script),
 });
 
@@ -96,20 +96,20 @@ export async function searchSeed(
   seed: number,
   run: (scenario: Scenario) => Promise<Outcome>,
 ): Promise<Finding> {
-  const { texts, scenario } = subject.sequence(seededChoice(seed));
+  const { stepTexts, scenario } = subject.sequence(seededChoice(seed));
   let attempts = 0;
   const attempt = async (retained: readonly number[]) => {
     attempts += 1;
     const outcome = await run(scenario(`${subject.name}-${seed}-run-${attempts}`, retained));
     return { outcome, kept: retained.slice(0, firstDifferingStep(outcome)) };
   };
-  let best = await attempt([...texts.keys()]);
+  let best = await attempt([...stepTexts.keys()]);
   // Try omitting earlier steps. The last step is never omitted, because it shows the difference.
   for (const { rest } of omissions(() => best.kept.slice(0, -1))) {
     const shorter = await attempt([...rest, ...best.kept.slice(-1)]);
     if (shorter.kept.length > 0) best = shorter;
   }
-  return { outcome: best.outcome, steps: texts.filter((_, index) => best.kept.includes(index)) };
+  return { outcome: best.outcome, steps: stepTexts.filter((_, index) => best.kept.includes(index)) };
 }
 
 function scenarioOf(name: string, operations: readonly Operation[]): Scenario {

@@ -67,7 +67,7 @@ export class Mask {
   value(value: unknown, field = ''): unknown {
     if (typeof value === 'string') {
       if (randomFields.has(field) && value !== '') return `<${field}>`;
-      return this.text(field === 'cells' ? value.replace(ages, '<age>') : value);
+      return this.maskText(field === 'cells' ? value.replace(ages, '<age>') : value);
     }
     if (typeof value === 'number' && /nodePort$/i.test(field) && value >= 30_000 && value < 32_768)
       return '<node port>';
@@ -83,11 +83,11 @@ export class Mask {
     }
     if (!isObject(value)) return value;
     return Object.fromEntries(
-      Object.entries(value).map(([name, inner]) => [this.text(name), this.value(inner, name)]),
+      Object.entries(value).map(([name, inner]) => [this.maskText(name), this.value(inner, name)]),
     );
   }
 
-  text(text: string): string {
+  maskText(text: string): string {
     if (text.length < 5) return text;
     let masked = text
       .replace(times, maskTime)
@@ -101,7 +101,7 @@ export class Mask {
     if (/^(apiVersion: |\{\n {4}"apiVersion")/.test(text))
       return this.value(parseDocuments(text.replaceAll('\n}\n{', '\n}\n---\n{')));
     // Collapses the padding, because column widths depend on random names.
-    const lines = this.text(withoutAges(text))
+    const lines = this.maskText(withoutAges(text))
       .replace(/(?<=\S) {2,}/g, '  ')
       .split('\n');
     return withRandomRowsSorted(lines.map((line) => line.trimEnd()));

@@ -29,7 +29,7 @@ export function snapshotOf(
     const copy = structuredClone(object);
     for (const path of isWarning ? [...paths, ...repetitions] : paths) remove(copy, path);
     const masked = mask.value(copy);
-    const title = mask.text(titleOf(object));
+    const title = mask.maskText(titleOf(object));
     const group = groups.get(title) ?? [];
     if (!isWarning || !group.some((other) => deepEqual(other, masked))) groups.set(title, [...group, masked]);
   }

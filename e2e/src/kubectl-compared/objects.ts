@@ -56,7 +56,7 @@ export const sample = {
 };
 
 const long = 'some words that go on '.repeat(7);
-const texts = [
+const trickyYamlStrings = [
   ...'yes|~||1e3|0x1f|1:30|2020-01-02|a: b|a #b|- a|*|it\'s|"q"| a|a |a\nb|a\n|a\n\n| a\nb|a \nb|a\tb|é€|😀|<&>|-|--x|1.2.3'.split(
     '|',
   ),
@@ -138,7 +138,7 @@ export const staticObjects = [
   ),
   signingRequest,
   widget('sample', sample),
-  widget('texts', { texts, a10: 1, a9: 2, aB: 3, a_: 4, on: 5 }),
+  widget('texts', { texts: trickyYamlStrings, a10: 1, a9: 2, aB: 3, a_: 4, on: 5 }),
   ...['2', '500m', '1500m', '1'].map((size, index) => widget(`w${index * 4}`, { size, n: [3, -10, -2, 20][index] })),
 ];
 

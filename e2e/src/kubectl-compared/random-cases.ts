@@ -161,8 +161,8 @@ function fails(text: string): boolean {
  * invalid templates each get a separate command.
  */
 export function jsonPathCase(random: Random, number: number): Case {
-  const texts = Array.from({ length: 100 }, () => template(random));
-  const commands = [texts.filter((text) => !fails(text)).join('{"\\n"}'), ...texts.filter(fails).slice(0, 4)];
+  const templates = Array.from({ length: 100 }, () => template(random));
+  const commands = [templates.filter((text) => !fails(text)).join('{"\\n"}'), ...templates.filter(fails).slice(0, 4)];
   const steps = commands.map((text) => ({
     line: `get widget sample -o 'jsonpath=${text.replaceAll("'", "''")}'`,
   }));

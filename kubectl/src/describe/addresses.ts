@@ -35,14 +35,14 @@ function portTable(ports: readonly { name?: string; port?: number; protocol?: st
 
 export function describeEndpoints({ metadata, subsets = [] }: Endpoints): Lines {
   const ips = (addresses: readonly EndpointAddress[] = []) => addresses.map(({ ip }) => ip).join(',') || none;
-  const texts = subsets.map(({ addresses, notReadyAddresses, ports = [] }) =>
+  const subsetTexts = subsets.map(({ addresses, notReadyAddresses, ports = [] }) =>
     indented([
       `Addresses:\t${ips(addresses)}`,
       `NotReadyAddresses:\t${ips(notReadyAddresses)}`,
       portTable(ports),
     ]).join('\n'),
   );
-  return [nameLines(metadata), labelLines(metadata), 'Subsets:', texts.map((text) => `${text}\n`)];
+  return [nameLines(metadata), labelLines(metadata), 'Subsets:', subsetTexts.map((text) => `${text}\n`)];
 }
 
 export function describeEndpointSlice({ metadata, addressType, ports, endpoints }: EndpointSlice): Lines {

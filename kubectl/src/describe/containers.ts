@@ -31,10 +31,10 @@ export function containerLines(
     volumeMounts = [],
   } = container;
   const portLine = (title: string, field: 'containerPort' | 'hostPort') => {
-    const texts = ports.map(
+    const portTexts = ports.map(
       (port) => `${port[field] ?? 0}/${port.protocol}${port.name ? ` (${port.name})` : ''}`,
     );
-    return `${title}${ports.length > 1 ? 's' : ''}:\t${texts.join(', ') || none}`;
+    return `${title}${ports.length > 1 ? 's' : ''}:\t${portTexts.join(', ') || none}`;
   };
   const details = [
     status && `Container ID:\t${status.containerID ?? ''}`,

@@ -117,11 +117,11 @@ function placementLines({ nodeSelector, tolerations = [] }: PodSpec): Lines {
 }
 
 function spreadLines({ topologySpreadConstraints = [] }: PodSpec): Lines {
-  const texts = topologySpreadConstraints.map(
+  const constraintTexts = topologySpreadConstraints.map(
     ({ topologyKey, whenUnsatisfiable, maxSkew, labelSelector }) =>
       `${topologyKey}:${whenUnsatisfiable} when max skew ${maxSkew} is exceeded${labelSelector ? ` for selector ${selectorText(labelSelector)}` : ''}`,
   );
-  return texts.length === 0 ? [] : listLines('Topology Spread Constraints', texts);
+  return constraintTexts.length === 0 ? [] : listLines('Topology Spread Constraints', constraintTexts);
 }
 
 function tolerationText({ key = '', value, effect, operator, tolerationSeconds }: Toleration): string {

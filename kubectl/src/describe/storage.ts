@@ -50,13 +50,13 @@ export function phaseLine(
 function termLines(
   terms: readonly (readonly { key: string; operator?: string; values?: string[] }[] | undefined)[],
 ): string[] {
-  const texts = terms.map((term = []) =>
+  const termTexts = terms.map((term = []) =>
     term.map(
       ({ key, operator = 'in', values = [] }) =>
         `${key} ${operator.toLowerCase()}${values.length > 0 ? ` [${values.join(', ')}]` : ''}`,
     ),
   );
-  return indented(texts.map((term, index) => listLines(`Term ${index}`, term)));
+  return indented(termTexts.map((term, index) => listLines(`Term ${index}`, term)));
 }
 
 export function describeVolume({ metadata, spec = {}, status }: PersistentVolume, session: Session): Lines {

@@ -70,7 +70,7 @@ export async function describeDeployment(
   const rolling = spec?.strategy?.rollingUpdate;
   const sets = await listOwned<ReplicaSet>(session, replicaSetKind, metadata);
   const isNew = (set: ReplicaSet) => revisionOf(set.metadata) === revisionOf(metadata);
-  const setsText = (chosen: readonly ReplicaSet[]) =>
+  const formatReplicaSets = (chosen: readonly ReplicaSet[]) =>
     chosen
       .map(
         (set) => `${set.metadata.name} (${set.status?.replicas ?? 0}/${set.spec?.replicas} replicas created)`,
@@ -89,8 +89,8 @@ export async function describeDeployment(
     templateLines(spec?.template),
     conditionLines(status.conditions),
     sets.length > 0 && [
-      `OldReplicaSets:\t${setsText(sets.filter((set) => !isNew(set)))}`,
-      `NewReplicaSet:\t${setsText(sets.filter(isNew))}`,
+      `OldReplicaSets:\t${formatReplicaSets(sets.filter((set) => !isNew(set)))}`,
+      `NewReplicaSet:\t${formatReplicaSets(sets.filter(isNew))}`,
     ],
   ];
 }

@@ -24,10 +24,10 @@ const stepsMax = 2_000_000;
 export function goTemplate(text: string): (value: unknown) => string {
   const template = parseTemplate(text);
   return (value) => {
-    const texts: string[] = [];
+    const outputParts: string[] = [];
     for (const piece of renderNodes(template, new Map().set('$', { value }).set('.', { value })))
-      if (texts.push(piece) > stepsMax) throw badTemplate(`it takes more than ${stepsMax} steps`);
-    return texts.join('');
+      if (outputParts.push(piece) > stepsMax) throw badTemplate(`it takes more than ${stepsMax} steps`);
+    return outputParts.join('');
   };
 }
 

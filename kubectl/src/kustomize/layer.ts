@@ -70,8 +70,8 @@ export async function generate(layer: Layer, kind: 'ConfigMap' | 'Secret', list:
         envFiles: listOf(entry.envs).map(pathOf),
       },
     );
-    const texts = Object.fromEntries(pairs.map(([key, bytes]) => [key, Buffer.from(bytes).toString()]));
-    if (pairs.length === 0 || (kind === 'ConfigMap' && Object.values(texts).join().includes('\ufffd')))
+    const textData = Object.fromEntries(pairs.map(([key, bytes]) => [key, Buffer.from(bytes).toString()]));
+    if (pairs.length === 0 || (kind === 'ConfigMap' && Object.values(textData).join().includes('\ufffd')))
       throw new RefusedError('a generator without data, or a ConfigMap with binary data');
     const existing = resources.find((other) => other.object.kind === kind && hasName(other, name));
     if ((existing === undefined) !== (behavior === 'create'))
@@ -84,7 +84,7 @@ export async function generate(layer: Layer, kind: 'ConfigMap' | 'Secret', list:
     };
     if (existing === undefined) resources.push(resource);
     if (behavior === 'replace') resource.object.data = {};
-    mergeAt(resource.object, 'data', kind === 'Secret' ? wrapBase64(toBase64Data(pairs)) : texts);
+    mergeAt(resource.object, 'data', kind === 'Secret' ? wrapBase64(toBase64Data(pairs)) : textData);
     applyOptions(resource, [settings.generatorOptions, entry.options].filter(Boolean));
   }
 }

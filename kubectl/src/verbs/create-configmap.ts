@@ -13,11 +13,11 @@ export const createConfigMap: Verb = {
   async run(session) {
     const metadata = { name: session.newName() };
     const entries = await readDataFromFlags(session, 'ConfigMap');
-    const isText = ([, bytes]: [string, Uint8Array]) =>
+    const isValidUtf8 = ([, bytes]: [string, Uint8Array]) =>
       encoder.encode(decoder.decode(bytes)).every((byte, index) => byte === bytes[index]);
-    const texts = entries.filter(isText).map(([key, bytes]) => [key, decoder.decode(bytes)]);
-    const data = texts.length === 0 ? undefined : Object.fromEntries(texts);
-    const binaryData = toBase64Data(entries.filter((entry) => !isText(entry)));
+    const textEntries = entries.filter(isValidUtf8).map(([key, bytes]) => [key, decoder.decode(bytes)]);
+    const data = textEntries.length === 0 ? undefined : Object.fromEntries(textEntries);
+    const binaryData = toBase64Data(entries.filter((entry) => !isValidUtf8(entry)));
     await session
       .create(configMapKind, { apiVersion: 'v1', kind: 'ConfigMap', metadata, data, binaryData })
       .catch(failedTo('create configmap:'));

@@ -89,11 +89,11 @@ async function listLabels(session: Session): Promise<void> {
 }
 
 function parseChanges(session: Session, what: string): { words: string[]; changes: Change[] } {
-  const [words, texts] = splitObjectsAndChanges(session.args.words, what);
+  const [words, changeArgs] = splitObjectsAndChanges(session.args.words, what);
   refuseAllWithSelector(session);
-  if (texts.length === 0) throw new KubectlError(`at least one ${what} update is required`);
-  const values = new Map(texts.filter((text) => text.includes('=')).map((text) => splitKeyValue(text, what)));
-  const removed = texts.filter((text) => !text.includes('=')).map((text) => text.slice(0, -1));
+  if (changeArgs.length === 0) throw new KubectlError(`at least one ${what} update is required`);
+  const values = new Map(changeArgs.filter((text) => text.includes('=')).map((text) => splitKeyValue(text, what)));
+  const removed = changeArgs.filter((text) => !text.includes('=')).map((text) => text.slice(0, -1));
   const both = removed.filter((key) => values.has(key)).join(', ');
   if (both !== '')
     throw new KubectlError(

@@ -24,7 +24,7 @@ export { atomicFields } from './patch/atomic.js';
 export {
   decodeIntent,
   isUntypedIntent,
-  undeclaredText,
+  undeclaredFieldsMessage,
   untypedIntentError,
 } from './patch/declared.js';
 export { managedFieldsError } from './patch/entries.js';
@@ -137,7 +137,7 @@ export {
   provisionedByAnnotation,
 } from './volumes/local-volumes.js';
 export { warningsFor } from './warnings/index.js';
-export { parseYaml, yamlTextOf } from './yaml/yaml.js';
+export { parseYaml, decodeYamlBody } from './yaml/yaml.js';
 export { YamlEditor } from './yaml/yaml-editor.js';
 export { parseFirstDocument, parseManifests } from './yaml/yaml-files.js';
 export { lineOfField, type YamlMap, type YamlNode, yamlNodes } from './yaml/yaml-nodes.js';

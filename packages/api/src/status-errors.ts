@@ -94,8 +94,8 @@ export const statusErrors = {
       'the object has been modified; please apply your changes to the latest version and try again',
     ),
   invalid: (kind: Pick<KindInfo, 'group' | 'kind'>, name: string, errors: readonly FieldError[]) => {
-    const texts = [...new Set(errors.map((error) => `${error.field}: ${error.message}`))];
-    const text = texts.length === 1 ? (texts[0] ?? '') : `[${texts.join(', ')}]`;
+    const messages = [...new Set(errors.map((error) => `${error.field}: ${error.message}`))];
+    const text = messages.length === 1 ? (messages[0] ?? '') : `[${messages.join(', ')}]`;
     const label = kind.group === '' ? kind.kind : `${kind.kind}.${kind.group}`;
     const causes = errors.map(({ reason, field, message }) => ({ reason, message, field }));
     return apiError('Invalid', `${label} "${name}" is invalid: ${text}`, {

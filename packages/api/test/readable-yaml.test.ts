@@ -29,8 +29,8 @@ t.test('keys keep their order, and the caller chooses the layout of lists', asyn
 });
 
 t.test('any string survives a YAML round trip, as a key and as a value', async (t) => {
-  const texts = fc.string({ unit: fc.constantFrom(...'a1 \n\t\r:#-,[\'"\\\u0085') });
-  const property = fc.property(texts, fc.boolean(), (text, isOneLine) => {
+  const stringArbitrary = fc.string({ unit: fc.constantFrom(...'a1 \n\t\r:#-,[\'"\\\u0085') });
+  const property = fc.property(stringArbitrary, fc.boolean(), (text, isOneLine) => {
     const value = { list: [{ [text]: text }] };
     const [read] = parseDocuments(readableYaml(value, { isOneLine: () => isOneLine }));
     return JSON.stringify(read) === JSON.stringify(value);

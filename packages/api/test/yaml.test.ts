@@ -1,6 +1,6 @@
 import { propertiesOf } from '@kubelab/world/helpers';
 import t from 'tap';
-import { parseFirstDocument, parseJson, parseManifests, parseYaml, yamlTextOf } from '../src/index.js';
+import { parseFirstDocument, parseJson, parseManifests, parseYaml, decodeYamlBody } from '../src/index.js';
 import { apiErrorOf } from './support.js';
 
 const tooDeep = /^400 error converting YAML to JSON: nested deeper than 100 levels$/;
@@ -279,9 +279,9 @@ t.test('UTF-16 with a byte-order mark is decoded, and errors name other encoding
   const text = 'apiVersion: v1\nkind: ConfigMap\nmetadata: { name: crème }\n';
   const littleEndian = Buffer.from(`\ufeff${text}`, 'utf16le');
   for (const bytes of [littleEndian, Buffer.from(littleEndian).swap16(), Buffer.from(`\ufeff${text}`)])
-    t.match(parseManifests(yamlTextOf(bytes)), [{ metadata: { name: 'crème' } }]);
+    t.match(parseManifests(decodeYamlBody(bytes)), [{ metadata: { name: 'crème' } }]);
   t.match(
-    apiErrorOf(() => yamlTextOf(Buffer.from(text, 'latin1'))),
+    apiErrorOf(() => decodeYamlBody(Buffer.from(text, 'latin1'))),
     /^400 .*the text is not valid UTF-8: it may be saved as Windows-1252 or Latin-1; save it as UTF-8$/,
   );
 });

@@ -1,6 +1,6 @@
 import { faultGroup, faultVersion } from './fault-object.js';
 import { faultKinds, faultTypes } from './faults.js';
-import { list, text, time, whole } from './schema.js';
+import { list, stringSchema, time, whole } from './schema.js';
 
 const kindsWithoutTarget = faultTypes.flatMap(({ kind, scope }) => (scope === undefined ? [] : `'${kind}'`));
 
@@ -22,11 +22,11 @@ const spec = {
   ],
   properties: {
     kind: { type: 'string', enum: [...faultKinds], description: 'The kind of fault.' },
-    target: text(
+    target: stringSchema(
       'An instance (etcd-raft-1, node-2), a kind (apiserver), leader, active scheduler, pods (pod/db-0, role=primary), their nodes (node-of/role=primary), or a zone (zone=a).',
     ),
     duration: time('The fault heals after this time. Examples:'),
-    reason: text('A note that is stored with the fault.'),
+    reason: stringSchema('A note that is stored with the fault.'),
     ...Object.fromEntries(faultTypes.flatMap(({ properties = {} }) => Object.entries(properties))),
     schedule: {
       type: 'object',
@@ -55,8 +55,8 @@ const status = {
     healedAt: { type: 'string', format: 'date-time' },
     id: { type: 'string' },
     hits: whole(0, 'The number of requests, or packets and connections, that the last injection affected.'),
-    pods: { type: 'array', items: text('NAMESPACE/NAME of a pod that the last injection selected.') },
-    nodes: { type: 'array', items: text('A node that the last injection affected, along with its pods.') },
+    pods: { type: 'array', items: stringSchema('NAMESPACE/NAME of a pod that the last injection selected.') },
+    nodes: { type: 'array', items: stringSchema('A node that the last injection affected, along with its pods.') },
     conditions: list(
       {
         type: 'object',

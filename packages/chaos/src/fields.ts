@@ -63,7 +63,7 @@ export class FieldReader {
     );
   }
 
-  text(field: string): string | undefined {
+  readString(field: string): string | undefined {
     const value = this.take(field);
     if (value === undefined || value === '') return undefined;
     if (typeof value === 'string') return value;
@@ -136,8 +136,8 @@ export class FieldReader {
     if (value === undefined) return undefined;
     const isList = Array.isArray(value) && value.length > 0 && value.length <= most;
     const items: unknown[] = isList ? value : [];
-    const texts = items.filter((name) => typeof name === 'string' && name !== '').map(String);
-    if (texts.length > 0 && texts.length === items.length) return texts;
+    const validNames = items.filter((name) => typeof name === 'string' && name !== '').map(String);
+    if (validNames.length > 0 && validNames.length === items.length) return validNames;
     throw new FaultError(this.path(field), `must be a list of 1 to ${most} ${expectedText}`);
   }
 

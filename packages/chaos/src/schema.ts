@@ -1,8 +1,8 @@
 // Builders for the field schemas in the OpenAPI schema of the Fault CRD.
 
-export const text = (description: string) => ({ type: 'string', description });
+export const stringSchema = (description: string) => ({ type: 'string', description });
 export const time = (description: string) => ({
-  ...text(`${description} 500ms, 30s, 5m`),
+  ...stringSchema(`${description} 500ms, 30s, 5m`),
   pattern: '^[+-]?([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$',
 });
 export const flag = (description: string) => ({ type: 'boolean', description });

@@ -238,10 +238,10 @@ export class Informer<T extends KubeObject> {
       this.#firstRefusedMs ??= world.clock.monotonicMs();
       const refusedForMs = world.clock.monotonicMs() - this.#firstRefusedMs;
       if (refusedForMs < forbiddenAfterMs) return;
-      const text = 'this kind may not be listed; the work that needs it waits';
+      const logMessage = 'this kind may not be listed; the work that needs it waits';
       this.#hasWarned = refusedForMs >= warnAfterMs;
-      if (this.#hasWarned) log.warn({ resource, error: message }, text);
-      else if (!this.#isForbidden) log.info({ resource, error: message }, text);
+      if (this.#hasWarned) log.warn({ resource, error: message }, logMessage);
+      else if (!this.#isForbidden) log.info({ resource, error: message }, logMessage);
       this.#isForbidden = true;
       for (const wake of this.#settleWaiters.splice(0)) wake();
     }

@@ -1,7 +1,7 @@
 // Records leader election events as trace steps, each with its possible causes. Incident reports are built
 // from these steps.
 
-import { failureOf, type StepCause, type Subject, secondsText, type Tracer } from '@kubelab/telemetry';
+import { failureOf, type StepCause, type Subject, formatSeconds, type Tracer } from '@kubelab/telemetry';
 
 /**
  * If a Lease expires within this time after its holder stopped leading, the two events belong to the same
@@ -47,7 +47,7 @@ export function recordTakeover({ tracer, name, identity }: Elector, takeover: Ta
   const wait = hasExpired
     ? {
         setting: 'leaseDurationSeconds',
-        value: secondsText(expiredAfterMs),
+        value: formatSeconds(expiredAfterMs),
         kubernetes: '15 s',
         since: 'the last renewal',
       }
@@ -90,7 +90,7 @@ export function recordLeaseLost({ tracer, name, identity }: Elector, deadlineMs:
     wait: isLate
       ? {
           setting: 'the deadline for renewals',
-          value: secondsText(deadlineMs),
+          value: formatSeconds(deadlineMs),
           kubernetes,
           since: 'the last renewal',
         }

@@ -72,13 +72,13 @@ t.test('a token file is read again after a minute, and invalid content is ignore
     token: 'own',
     tokenFile: 'token',
   });
-  for (const [text, pauseMs, token] of [
+  for (const [fileContent, pauseMs, token] of [
     ['second', 59_000, 'first'],
     ['second', 2_000, 'second'],
     ['third', 1_000, 'second'],
     ['', 60_000, 'second'],
   ] as const) {
-    await world.disk.writeFileAtomic('/token', text);
+    await world.disk.writeFileAtomic('/token', fileContent);
     await pass(pauseMs);
     await transport.request(get);
     t.equal(api.requests.pop()?.headers?.authorization, `Bearer ${token}`);

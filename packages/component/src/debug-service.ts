@@ -170,18 +170,18 @@ function parseDnsRequest(head: unknown): readonly DnsFault[] {
     const { delayMs, answer: given, names } = isRecord(fault) ? fault : {};
     const answer = dnsAnswers.find((candidate) => candidate === given);
     const isDelay = delayMs === undefined || (typeof delayMs === 'number' && delayMs >= 0);
-    const isList = names === undefined || (Array.isArray(names) && names.every(isText));
+    const isList = names === undefined || (Array.isArray(names) && names.every(isString));
     if (!isRecord(fault) || !isDelay || !isList || answer !== given)
       throw new WireError('invalidArgument', 'wanted: { faults: [{ delayMs?, answer?, names? }] }');
     return {
       ...(typeof delayMs === 'number' ? { delayMs } : {}),
       ...(answer === undefined ? {} : { answer }),
-      ...(Array.isArray(names) ? { names: names.filter(isText) } : {}),
+      ...(Array.isArray(names) ? { names: names.filter(isString) } : {}),
     };
   });
 }
 
-function isText(value: unknown): value is string {
+function isString(value: unknown): value is string {
   return typeof value === 'string';
 }
 

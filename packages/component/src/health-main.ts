@@ -28,12 +28,12 @@ const outgoing = request(
     key: readFileSync(`${directory}/${componentName}.key`),
   },
   (response) => {
-    let text = '';
+    let responseBody = '';
     response.setEncoding('utf8');
     response.on('data', (part: string) => {
-      text += part.slice(0, 1_000);
+      responseBody += part.slice(0, 1_000);
     });
-    response.on('end', () => report(response.statusCode === 200 ? 0 : 1, text));
+    response.on('end', () => report(response.statusCode === 200 ? 0 : 1, responseBody));
   },
 );
 outgoing.on('timeout', () => outgoing.destroy(new Error(`no response within ${deadlineMs} ms`)));

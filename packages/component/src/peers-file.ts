@@ -10,11 +10,11 @@ export function decodePeersFile(data: Uint8Array | string, knownFlags: readonly 
   const { flags } = decodeDocument('the file', data, 1);
   if (typeof flags !== 'object' || flags === null || Array.isArray(flags))
     throw new FlagError('"flags" must be an object, such as { "apiserver": "127.0.0.1:6454" }');
-  const texts = Object.entries(flags).map(([name, value]): [string, string] => {
+  const entries = Object.entries(flags).map(([name, value]): [string, string] => {
     if (!knownFlags.includes(name)) throw new FlagError(`this component has no flag --${name}`);
     if (typeof value !== 'string' && typeof value !== 'boolean')
       throw new FlagError(`the value of "${name}" must be a string, or true`);
     return [name, String(value)];
   });
-  return Object.fromEntries(texts);
+  return Object.fromEntries(entries);
 }

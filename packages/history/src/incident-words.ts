@@ -113,13 +113,13 @@ export function inferenceText({ inferred, rule }: IncidentStep['causes'][number]
  */
 export function waitText(wait: Wait): string {
   const span = spanText(wait.toMs - wait.fromMs);
-  const texts = {
+  const textByWaitKind = {
     switch: `Took ${span}:`,
     fits: `Waited ${span}:`,
     shorter: `Waited ${span}, the rest of a timer that began ${wait.since === undefined ? 'earlier' : `with ${wait.since}`}:`,
     longer: `Took ${span}, longer than the timer explains:`,
   };
-  return texts[classifyWait(wait)];
+  return textByWaitKind[classifyWait(wait)];
 }
 
 /**

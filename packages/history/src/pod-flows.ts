@@ -42,7 +42,7 @@ export function involves({ client, server }: PodFlow, end: FlowEnd): boolean {
 }
 
 /** `2 connections, 300 B/s sent, 80 B/s received` */
-export function flowText(flow: PodFlow, bytesText: (bytes: number) => string): string {
+export function flowText(flow: PodFlow, formatBytes: (bytes: number) => string): string {
   const {
     connections,
     stalled,
@@ -54,7 +54,7 @@ export function flowText(flow: PodFlow, bytesText: (bytes: number) => string): s
   const count = `${connections} connection${connections === 1 ? '' : 's'}`;
   if (stalled > 0) return `${stalled} of ${count} without a response for ${Math.round(stalledMs / 1_000)} s`;
   const traffic =
-    sent + received === 0 ? 'idle' : `${bytesText(sent)}/s sent, ${bytesText(received)}/s received`;
+    sent + received === 0 ? 'idle' : `${formatBytes(sent)}/s sent, ${formatBytes(received)}/s received`;
   return `${count}, ${traffic}${retransmits === 0 ? '' : `, ${retransmits} retransmitted`}`;
 }
 

@@ -85,7 +85,7 @@ export class Plan {
 
   /** Adds a structure of 64-bit fields, and returns its address. */
   words(...fields: readonly (number | string)[]): number {
-    const values = fields.map((field) => (typeof field === 'string' ? this.#text(field) : field));
+    const values = fields.map((field) => (typeof field === 'string' ? this.#allocateString(field) : field));
     return this.memory(new Uint8Array(BigInt64Array.from(values, BigInt).buffer));
   }
 
@@ -233,7 +233,7 @@ export class Plan {
     return address;
   }
 
-  #text(text: string): number {
+  #allocateString(text: string): number {
     // The text is not shown, because it may be a secret.
     if (text.includes('\0'))
       throw new InvalidBundleError('an argument, a variable or a path contains a zero byte');

@@ -6,11 +6,11 @@ export async function loadTls(
   world: Pick<World, 'disk'>,
   files: { readonly caFile: string; readonly certFile: string; readonly keyFile: string },
 ): Promise<TlsMaterial> {
-  const text = (path: string) => readPemFile(world.disk, path);
+  const readPem = (path: string) => readPemFile(world.disk, path);
   const [caPem, certPem, keyPem] = await Promise.all([
-    text(files.caFile),
-    text(files.certFile),
-    text(files.keyFile),
+    readPem(files.caFile),
+    readPem(files.certFile),
+    readPem(files.keyFile),
   ]);
   return { caPem, certPem, keyPem, identity: identityOf(certPem) };
 }

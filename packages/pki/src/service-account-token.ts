@@ -74,12 +74,12 @@ export function signLegacyToken(key: SigningKey, claims: LegacyClaims): string {
 
 /** Returns undefined when the claims are not those of a token from a Secret. */
 export function readLegacyClaims(claims: JwtClaims): LegacyClaims | undefined {
-  const text = (name: string) => {
+  const stringClaim = (name: string) => {
     const value = claims[`${legacyPrefix}/${name}`];
     return typeof value === 'string' ? value : '';
   };
-  const [namespace, secretName] = [text('namespace'), text('secret.name')];
-  const serviceAccount = { name: text('service-account.name'), uid: text('service-account.uid') };
+  const [namespace, secretName] = [stringClaim('namespace'), stringClaim('secret.name')];
+  const serviceAccount = { name: stringClaim('service-account.name'), uid: stringClaim('service-account.uid') };
   const complete = namespace !== '' && secretName !== '' && serviceAccount.name !== '';
   if (!complete || claims.sub !== subjectOf(namespace, serviceAccount.name)) return undefined;
   return { namespace, secretName, serviceAccount };

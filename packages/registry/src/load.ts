@@ -30,7 +30,7 @@ export interface LoadOptions {
 /** The files of a folder or an archive. Paths are relative to it. */
 interface Source {
   /** Returns a small file's text, or undefined if there is none. */
-  text(path: string): Promise<string | undefined>;
+  readText(path: string): Promise<string | undefined>;
   /** Adds the file to the image store as a blob. Returns undefined if there is no such file. */
   blob(path: string): Promise<Descriptor | undefined>;
 }
@@ -68,7 +68,7 @@ export async function loadImageFile(
   const images = await store.during(basename(path), async () => {
     try {
       const source = file.isFolder ? folderSource(store, file) : await archiveSource(store, file);
-      const docker = await source.text('manifest.json');
+      const docker = await source.readText('manifest.json');
       const loadedImages =
         docker === undefined
           ? await loadOciLayout(options, source)
@@ -124,8 +124,8 @@ function namesOf({ name, path }: LoadOptions, namesInFile: readonly string[]): s
 
 async function loadOciLayout(options: LoadOptions, source: Source): Promise<StoredImage[]> {
   const { store, world, path, architecture } = options;
-  const text = await source.text('index.json');
-  if (text === undefined || (await source.text('oci-layout')) === undefined)
+  const text = await source.readText('index.json');
+  if (text === undefined || (await source.readText('oci-layout')) === undefined)
     throw new RegistryError(
       'invalid',
       `${path} is not an image: expected a 'docker save' archive or an OCI image layout`,
@@ -187,7 +187,7 @@ function folderSource(store: ImageStore, file: ImageFile): Source {
     }
   };
   return {
-    text: (path) => orAbsent(async () => readText(file.read(path))),
+    readText: (path) => orAbsent(async () => readText(file.read(path))),
     blob: (path) => orAbsent(() => store.addContent(file.read(path))),
   };
 }
@@ -234,7 +234,7 @@ async function archiveSource(store: ImageStore, file: ImageFile): Promise<Source
   }
   const find = (name: string) => blobs.get(links.get(name) ?? name);
   return {
-    text: async (name) => {
+    readText: async (name) => {
       const blob = find(name);
       return blob === undefined ? undefined : readText(readChunks(store.blobPath(blob.digest)));
     },

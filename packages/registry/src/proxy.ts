@@ -29,15 +29,15 @@ export const isLoopback = (host: string): boolean =>
  * ProxyError if the proxy is not a URL of HTTP or HTTPS.
  */
 export function proxyOf(url: URL, { httpProxy, httpsProxy, noProxy }: ProxySettings): URL | undefined {
-  const text = url.protocol === 'https:' ? httpsProxy : httpProxy;
-  if (text === '' || isLoopback(url.hostname)) return undefined;
+  const proxySetting = url.protocol === 'https:' ? httpsProxy : httpProxy;
+  if (proxySetting === '' || isLoopback(url.hostname)) return undefined;
   const port = url.port === '' ? (url.protocol === 'https:' ? '443' : '80') : url.port;
   const entries = noProxy
     .split(',')
     .map((entry) => entry.trim().toLowerCase())
     .filter((entry) => entry !== '');
   if (entries.some((entry) => isExempt(url.hostname.toLowerCase(), port, entry))) return undefined;
-  const address = text.includes('://') ? text : `http://${text}`;
+  const address = proxySetting.includes('://') ? proxySetting : `http://${proxySetting}`;
   if (URL.canParse(address) && /^https?:/i.test(address)) return new URL(address);
   // The error omits the variable's value, which may contain a password.
   const problem = /^socks/i.test(address)

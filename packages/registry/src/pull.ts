@@ -52,8 +52,8 @@ export function pullImage(options: PullOptions, reference: ImageReference): Prom
   const { world, store, http, signal } = options;
   return withUserFacingErrors(options, reference, async () => {
     const warnings: string[] = [];
-    const hosts = await hostsOf(world, reference.registry, options.hostsFolders, (text) =>
-      warnings.push(text),
+    const hosts = await hostsOf(world, reference.registry, options.hostsFolders, (warning) =>
+      warnings.push(warning),
     );
     const credentials = options.credentials ?? (await sharedCredentials(world, options, reference));
     const client = new RegistryClient({ world, http, hosts, reference, credentials, signal });
@@ -62,7 +62,7 @@ export function pullImage(options: PullOptions, reference: ImageReference): Prom
       const image = await store.during(name, (blobs) =>
         fetchImage(options, client, { reference, name, blobs }),
       );
-      for (const text of warnings) options.warn?.(text);
+      for (const warning of warnings) options.warn?.(warning);
       return image;
     } catch (error) {
       if (!(error instanceof RegistryError) || warnings.length === 0) throw error;

@@ -36,8 +36,8 @@ const clusterId = /^[0-9a-f]{16}$/;
  * key. All later messages are responses, which start with the cluster ID.
  */
 function firstWatchedKey(reader: ByteReader): string {
-  const text = reader.text();
-  if (!clusterId.test(text)) return text;
+  const keyOrClusterId = reader.text();
+  if (!clusterId.test(keyOrClusterId)) return keyOrClusterId;
   // Skips the member's id, the revision, the term, and whether more fragments follow.
   reader.text();
   reader.uint();

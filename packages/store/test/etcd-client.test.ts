@@ -10,7 +10,7 @@ import { type EtcdCluster, startEtcd } from './etcd-process.js';
 
 const world = createRealWorld({ host: 'test' });
 const bytes = (text: string) => Buffer.from(text);
-const text = (value: Uint8Array | undefined) => Buffer.from(value ?? []).toString();
+const toText = (value: Uint8Array | undefined) => Buffer.from(value ?? []).toString();
 
 let etcd: EtcdCluster;
 let store: Store;
@@ -46,7 +46,7 @@ async function nextEvents(responses: AsyncIterator<WatchResponse>): Promise<Watc
 }
 
 const describeEvents = ({ events }: WatchResponse) =>
-  events.map(({ type, kv }) => `${type} ${text(kv.key)}=${text(kv.value)}@${kv.modRevision}`);
+  events.map(({ type, kv }) => `${type} ${toText(kv.key)}=${toText(kv.value)}@${kv.modRevision}`);
 
 t.test('written values can be read at any revision, with their versions', async (t) => {
   const firstPut = await put('/a/1', 'one');
@@ -56,10 +56,10 @@ t.test('written values can be read at any revision, with their versions', async 
   t.match(firstPut.header.clusterId, /^[0-9a-f]{16}$/);
   const range = { key: bytes('/a/'), rangeEnd: prefixEnd(bytes('/a/')) };
   const now = await store.range({ ...range, limit: 1 });
-  t.match([now.count, now.more, text(now.kvs[0]?.value), now.kvs[0]?.version], [2, true, 'two', 2]);
+  t.match([now.count, now.more, toText(now.kvs[0]?.value), now.kvs[0]?.version], [2, true, 'two', 2]);
   const earlier = await store.range({ ...range, revision: firstPut.header.revision });
   t.strictSame(
-    earlier.kvs.map((kv) => text(kv.value)),
+    earlier.kvs.map((kv) => toText(kv.value)),
     ['one'],
   );
   const counted = await store.range({ ...range, countOnly: true });
@@ -89,9 +89,9 @@ t.test('a transaction compares, returns a result for each operation, and may be 
   });
   t.equal(response.succeeded, true);
   const [range, nested, deleted] = response.responses;
-  t.equal(range?.type === 'range' && text(range.kvs[0]?.value), 'v1');
+  t.equal(range?.type === 'range' && toText(range.kvs[0]?.value), 'v1');
   const inner = nested?.type === 'txn' ? nested.responses[0] : undefined;
-  t.equal(inner?.type === 'put' && text(inner.prevKv?.value), 'v1');
+  t.equal(inner?.type === 'put' && toText(inner.prevKv?.value), 'v1');
   t.equal(deleted?.type === 'deleteRange' && deleted.deleted, 0);
 });
 
@@ -124,7 +124,7 @@ t.test('a lease is granted, renewed, read and revoked with its keys', async (t) 
   const renewed = await store.leaseKeepAlive(id);
   t.strictSame([renewed.id, renewed.ttl], [id, 60]);
   const left = await store.leaseTimeToLive(id, { keys: true });
-  t.strictSame([left.grantedTtl, left.keys.map(text)], [60, ['/l']]);
+  t.strictSame([left.grantedTtl, left.keys.map(toText)], [60, ['/l']]);
   t.ok((await store.leaseLeases()).ids.includes(id));
   await store.leaseRevoke(id);
   t.equal((await store.range({ key: bytes('/l') })).count, 0);
@@ -156,7 +156,7 @@ t.test('a watch delivers events from a revision, or new ones only', async (t) =>
   for (const iterator of [responses, live]) {
     const response = await nextEvents(iterator);
     t.strictSame(describeEvents(response).sort(), [`delete /w/1=@${revision}`, `put /w/2=b@${revision}`]);
-    t.equal(text(response.events.find((event) => event.type === 'delete')?.prevKv?.value), 'a');
+    t.equal(toText(response.events.find((event) => event.type === 'delete')?.prevKv?.value), 'a');
     t.equal(response.header.revision, revision);
   }
   await put('/other', 'x');
@@ -227,7 +227,7 @@ t.test('a large range read returns all keys at a single revision despite concurr
   const { kvs, count, more, header } = await range;
   t.strictSame([kvs.length, count, more], [keys.length, keys.length, false]);
   t.strictSame(
-    kvs.map((kv) => text(kv.key)),
+    kvs.map((kv) => toText(kv.key)),
     keys,
   );
   t.ok(kvs.every((kv) => kv.modRevision <= header.revision));

@@ -13,7 +13,7 @@ import { type EtcdCluster, type EtcdMember, startEtcd } from './etcd-process.js'
 /** Three members with mutual TLS are killed and paused while a client writes and watches. */
 const world = createRealWorld({ host: 'test' });
 const bytes = (text: string) => Buffer.from(text);
-const text = (value: Uint8Array | undefined) => Buffer.from(value ?? []).toString();
+const toText = (value: Uint8Array | undefined) => Buffer.from(value ?? []).toString();
 
 let etcd: EtcdCluster;
 let store: Store;
@@ -112,7 +112,7 @@ t.test('members are killed and restarted: no event is lost, repeated or out of o
       const next = await responses.next();
       if (next.done === true) return;
       for (const { kv } of next.value.events) {
-        seen.push(text(kv.value));
+        seen.push(toText(kv.value));
         revisions.push(kv.modRevision);
       }
     }
@@ -190,7 +190,7 @@ t.test('a client fails over from a member that hangs, and its watches continue e
   const nextKeys = async () => {
     const { value } = await responses.next();
     const response: WatchResponse | undefined = value;
-    return response?.events.map(({ kv }) => text(kv.key));
+    return response?.events.map(({ kv }) => toText(kv.key));
   };
   await withPausedMember(async (name) => {
     t.equal((await store.range({ key: bytes('/f/0') })).count, 1);

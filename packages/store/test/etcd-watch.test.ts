@@ -17,7 +17,7 @@ import { compareKeys, inRange, prefixEnd } from '../src/keys.js';
  */
 const world = createRealWorld({ host: 'test' });
 const bytes = (text: string) => Buffer.from(text);
-const text = (value: Uint8Array) => Buffer.from(value).toString();
+const toText = (value: Uint8Array) => Buffer.from(value).toString();
 
 type EtcdResponse = Message<typeof etcdMessages.watchResponse>;
 
@@ -107,7 +107,7 @@ async function take(responses: AsyncIterator<WatchResponse>, count: number): Pro
   for (let at = 0; at < count; at += 1) {
     const { value } = await responses.next();
     const response: WatchResponse | undefined = value;
-    const events = response?.events.map(({ type, kv }) => `${type} ${text(kv.key)}@${kv.modRevision}`) ?? [];
+    const events = response?.events.map(({ type, kv }) => `${type} ${toText(kv.key)}@${kv.modRevision}`) ?? [];
     lines.push(`${response?.header.revision}: ${events.join(', ')}`);
   }
   return lines;
@@ -283,7 +283,7 @@ t.test('a paged read uses a single revision, and starts over if that revision is
     requests.push(request);
     if (requests.length === compactAt) throw storeError('compacted');
     const inside = keys.filter((key) => inRange(key, request)).sort(compareKeys);
-    const kvs = inside.slice(0, request.limit).map((key) => kv(text(key), request.revision ?? revision));
+    const kvs = inside.slice(0, request.limit).map((key) => kv(toText(key), request.revision ?? revision));
     revision += 1;
     return { header: header(revision - 1), kvs, more: inside.length > kvs.length, count: inside.length };
   };
@@ -302,8 +302,8 @@ t.test('a paged read uses a single revision, and starts over if that revision is
     ],
   );
   t.strictSame(
-    whole.kvs.map(({ key }) => text(key)),
-    keys.map(text),
+    whole.kvs.map(({ key }) => toText(key)),
+    keys.map(toText),
   );
   const some = await readInPages({ ...range, limit: 12_000 }, read);
   t.strictSame([some.kvs.length, some.count, some.more], [12_000, 25_000, true]);

@@ -4,12 +4,12 @@ import { fromGrpcStatus, grpcCodes, toGrpcStatus } from '../src/etcd/index.js';
 import { fromWireError, storeError } from '../src/index.js';
 
 t.test('errors have the codes and texts of etcd, and are decoded to the same errors', async (t) => {
-  const texts = [
+  const cases = [
     ['unhealthyCluster', 'unavailable', 'unhealthy cluster'],
     ['notEnoughStarted', 'failedPrecondition', 're-configuration failed due to not enough started members'],
     ['noSpace', 'resourceExhausted', 'mvcc: database space exceeded'],
   ] as const;
-  for (const [code, grpc, text] of texts) {
+  for (const [code, grpc, text] of cases) {
     const status = toGrpcStatus(storeError(code));
     t.strictSame(status, { code: grpcCodes[grpc], details: `etcdserver: ${text}` });
     t.equal(fromGrpcStatus(status, { write: true }).code, code);

@@ -178,7 +178,7 @@ interface Details {
 export type StepRecord = Step & { readonly instance: string; readonly timeMs: number };
 
 /** Returns `5 s`, `0.25 s` or `300 s`, for StepWait. */
-export function secondsText(ms: number): string {
+export function formatSeconds(ms: number): string {
   return `${Number((ms / 1_000).toFixed(3))} s`;
 }
 

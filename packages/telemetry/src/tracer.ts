@@ -210,7 +210,7 @@ class OpenSpan implements Span {
   end(error?: unknown): void {
     if (this.#finished) return;
     this.#finished = true;
-    const text = error === undefined ? '' : redactText(messageOf(error));
-    this.facts.ended(this, shortText(text));
+    const errorMessage = error === undefined ? '' : redactText(messageOf(error));
+    this.facts.ended(this, shortText(errorMessage));
   }
 }

@@ -32,7 +32,7 @@ t.test('messages and spans with long texts are limited in size', async (t) => {
     world: { clock, random },
     samplingRatio: 1,
   });
-  const text = 'x'.repeat(100_000);
+  const longText = 'x'.repeat(100_000);
   for (let index = 0; index < 8_192; index += 1) {
     const message = {
       timeMs: index,
@@ -42,9 +42,9 @@ t.test('messages and spans with long texts are limited in size', async (t) => {
       bytes: 0,
       trace: undefined,
     } as const;
-    collector.record({ ...message, kind: text, key: text });
+    collector.record({ ...message, kind: longText, key: longText });
     const span = tracer.start('work', 'internal', tracer.root());
-    for (let attribute = 0; attribute < 10; attribute += 1) span?.set(`text${attribute}`, text);
+    for (let attribute = 0; attribute < 10; attribute += 1) span?.set(`text${attribute}`, longText);
     span?.end();
   }
   const messages = collector.recent();

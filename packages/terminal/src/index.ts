@@ -90,8 +90,8 @@ export function styled(terminal: Terminal, style: Style, text: string): string {
 }
 
 /** Aligns columns with three spaces between them, as kubectl does. */
-export function columns(texts: readonly (readonly string[])[]): string[] {
-  const rows = texts.map((row) => row.map(printable));
+export function columns(cellTexts: readonly (readonly string[])[]): string[] {
+  const rows = cellTexts.map((row) => row.map(printable));
   const widths: number[] = [];
   for (const row of rows) {
     row.forEach((cell, column) => {

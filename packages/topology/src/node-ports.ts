@@ -20,8 +20,8 @@ export function publishedNodePorts({ nodePorts }: Topology): PortRange[] {
 }
 
 /** Formats a range: `30080-30099`, or `31080` if it has one port. */
-export function rangeText({ first, last }: PortRange, portText: (port: number) => string = String): string {
-  return first === last ? portText(first) : `${portText(first)}-${portText(last)}`;
+export function rangeText({ first, last }: PortRange, formatPort: (port: number) => string = String): string {
+  return first === last ? formatPort(first) : `${formatPort(first)}-${formatPort(last)}`;
 }
 
 /** Reads the result of `rangeText`. Returns undefined for other texts, and for an empty range. */

@@ -230,8 +230,8 @@ export class ClientSession {
       }
       this.#requests.delete(id);
       this.#session.send({ type: 'cancel', id });
-      const text = `${this.peerName} did not answer ${pending.method} in time`;
-      failPending(pending, new WireError('deadlineExceeded', text, { mayHaveExecuted: true }));
+      const errorText = `${this.peerName} did not answer ${pending.method} in time`;
+      failPending(pending, new WireError('deadlineExceeded', errorText, { mayHaveExecuted: true }));
     }
     for (const stream of [...this.#streams.values()]) {
       if (stream.deadlineAtMs > nowMs) nextMs = Math.min(nextMs, stream.deadlineAtMs);
@@ -241,12 +241,12 @@ export class ClientSession {
   }
 
   #onClosed(reason: string, wasAbrupt: boolean): void {
-    const text = `the connection to ${this.peerName} closed (${reason})`;
-    const error = new WireError('unavailable', text, { mayHaveExecuted: true });
+    const errorText = `the connection to ${this.peerName} closed (${reason})`;
+    const error = new WireError('unavailable', errorText, { mayHaveExecuted: true });
     const pending = [...this.#requests.values(), ...this.#streams.values()];
     this.#requests.clear();
     this.#streams.clear();
-    this.#handlers.closed(text, wasAbrupt);
+    this.#handlers.closed(errorText, wasAbrupt);
     for (const call of pending) failPending(call, error);
   }
 }

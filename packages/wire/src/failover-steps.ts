@@ -1,4 +1,4 @@
-import { failureOf, type Subject, secondsText, type Telemetry } from '@kubelab/telemetry';
+import { failureOf, type Subject, formatSeconds, type Telemetry } from '@kubelab/telemetry';
 import type { ConnectionLoss } from './contract.js';
 import { limits } from './limits.js';
 
@@ -28,7 +28,7 @@ export class FailoverSteps {
   lost(server: string, how: ConnectionLoss): void {
     if (this.#lostServer === server) return;
     this.#lostServer = how === 'silent' && !this.#isUrgent ? undefined : server;
-    const value = secondsText(limits.quietMs + limits.silenceMaxMs);
+    const value = formatSeconds(limits.quietMs + limits.silenceMaxMs);
     const kubernetes = '45 s in client-go, 40 s for connections to etcd';
     this.#telemetry.tracer.step({
       kind: 'connection.lost',

@@ -137,7 +137,7 @@ export class FrameBatch {
     const message = 'message' in frame ? frame.message : undefined;
     const payload = message?.payload ?? noBytes;
     const head = headOf(frame);
-    const texts = textsOf(frame);
+    const texts = textFieldsOf(frame);
     const overheadBytes = 64 + head.byteLength + 3 * (texts.first.length + texts.second.length);
     if (overheadBytes + payload.byteLength > limits.messageBytesMax)
       throw tooLarge(payload.byteLength + head.byteLength);
@@ -151,8 +151,8 @@ export class FrameBatch {
     if (frame.type === 'window') this.#uint(frame.bytes);
     if ('deadlineMs' in frame)
       this.#uint(Number.isFinite(frame.deadlineMs) ? Math.max(0, Math.ceil(frame.deadlineMs)) : noDeadline);
-    if (texts.count > 0) this.#text(texts.first);
-    if (texts.count > 1) this.#text(texts.second);
+    if (texts.count > 0) this.#writeText(texts.first);
+    if (texts.count > 1) this.#writeText(texts.second);
     if (carriesHead(frame)) this.#writeBytes(head);
     if (copied > 0) {
       this.#block.set(payload, this.#offset);
@@ -200,7 +200,7 @@ export class FrameBatch {
     this.#offset = writeVarint(this.#block, this.#offset, value);
   }
 
-  #text(text: string): void {
+  #writeText(text: string): void {
     const length = Buffer.byteLength(text);
     this.#uint(length);
     this.#offset += this.#block.write(text, this.#offset, length, 'utf8');
@@ -253,7 +253,7 @@ function pack(value: unknown): Uint8Array {
 
 const noTexts = { count: 0, first: '', second: '' };
 
-function textsOf(frame: Frame): { readonly count: number; readonly first: string; readonly second: string } {
+function textFieldsOf(frame: Frame): { readonly count: number; readonly first: string; readonly second: string } {
   if (frame.type === 'hello') return { count: 1, first: frame.name, second: '' };
   if ('method' in frame) return { count: 2, first: frame.method, second: frame.trace ?? '' };
   return frame.type === 'streamMessage' ? { count: 1, first: frame.trace ?? '', second: '' } : noTexts;

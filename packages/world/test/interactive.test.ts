@@ -88,10 +88,10 @@ t.test('kill also stops child processes of the command', async (t) => {
 t.test('release() ends the output stream even if a background process still holds the pipe', async (t) => {
   const child = await start('setsid sleep 5 & echo $!; exit 0');
   await child.exited;
-  const text = readAll(child.stdout);
+  const output = readAll(child.stdout);
   await world.timers.sleep(50);
   child.release();
-  const reference = await world.processes.reference(Number(await text));
+  const reference = await world.processes.reference(Number(await output));
   t.ok(reference, 'a process in its own session keeps running');
   if (reference !== undefined) await world.processes.signal(reference, 'SIGKILL');
 });
@@ -108,10 +108,10 @@ t.test('a command in a terminal has echo, a size, and an exit code', async (t) =
   );
   await child.resize({ columns: 97, rows: 31 });
   await child.write(encoder.encode("it's\n"));
-  const text = await readAll(child.stdout);
-  t.match(text, /terminal \r\n/);
-  t.match(text, /^it's\r\n.*^got it's\r\n/ms, 'what is typed is echoed');
-  t.match(text, /31 97\r\n/);
+  const output = await readAll(child.stdout);
+  t.match(output, /terminal \r\n/);
+  t.match(output, /^it's\r\n.*^got it's\r\n/ms, 'what is typed is echoed');
+  t.match(output, /31 97\r\n/);
   t.equal((await child.exited).exitCode, 3);
 });
 
@@ -129,15 +129,15 @@ t.test('if the script utility is missing, the error names the package to install
 
 t.test('a killed terminal leaves no processes behind', async (t) => {
   const child = await start('echo $$; exec sleep 100', true);
-  let text = '';
+  let output = '';
   for await (const chunk of child.stdout) {
-    text += Buffer.from(chunk).toString();
-    if (text.includes('\n')) child.kill('SIGKILL');
+    output += Buffer.from(chunk).toString();
+    if (output.includes('\n')) child.kill('SIGKILL');
   }
   await child.exited;
   // Poll, because the command may exit slightly later than its terminal.
   const isAlive = async () => {
-    const reference = await world.processes.reference(Number(text.trim()));
+    const reference = await world.processes.reference(Number(output.trim()));
     return reference !== undefined && (await world.processes.isAlive(reference));
   };
   for (let turn = 0; turn < 500 && (await isAlive()); turn += 1) await world.timers.sleep(10);

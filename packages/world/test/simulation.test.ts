@@ -4,7 +4,7 @@ import t from 'tap';
 import { type Connection, createSimulation, type Simulation, type TlsMaterial } from '../src/index.js';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
-const text = (data: Uint8Array): string => new TextDecoder().decode(data);
+const toText = (data: Uint8Array): string => new TextDecoder().decode(data);
 
 function tls(commonName: string): TlsMaterial {
   return { caPem: '', certPem: '', keyPem: '', identity: { commonName, organizations: [] } };
@@ -32,7 +32,7 @@ async function connectPair(simulation: Simulation): Promise<Pair> {
   const received: string[] = [];
   const closed: string[] = [];
   const handlers = (who: string) => ({
-    message: (data: Uint8Array) => void received.push(text(data)),
+    message: (data: Uint8Array) => void received.push(toText(data)),
     drain: () => {},
     close: (code: number) => void closed.push(`${who} ${code}`),
   });

@@ -7,17 +7,17 @@ import {
   userFileBytesMax,
 } from '../src/user-file.js';
 
-const text = 'first\r\ncrème\r\n';
+const sampleText = 'first\r\ncrème\r\n';
 const read = (bytes: Uint8Array) => parseUserFile('a.txt', bytes, (decoded) => decoded);
 
 t.test('UTF-8 and UTF-16 are read, without their byte order mark', async (t) => {
-  const utf16 = () => Buffer.from(`\uFEFF${text}`, 'utf16le');
-  for (const bytes of [Buffer.from(text), Buffer.from(`\uFEFF${text}`), utf16(), utf16().swap16()])
-    t.equal(read(bytes), text);
+  const utf16 = () => Buffer.from(`\uFEFF${sampleText}`, 'utf16le');
+  for (const bytes of [Buffer.from(sampleText), Buffer.from(`\uFEFF${sampleText}`), utf16(), utf16().swap16()])
+    t.equal(read(bytes), sampleText);
 });
 
 t.test('other encodings and huge files are refused with the cause', async (t) => {
-  t.throws(() => read(Buffer.from(text, 'latin1')), { message: /^a\.txt, line 2: .* Windows-1252/ });
+  t.throws(() => read(Buffer.from(sampleText, 'latin1')), { message: /^a\.txt, line 2: .* Windows-1252/ });
   t.throws(() => read(Buffer.from('plain', 'utf16le')), {
     message: /^a\.txt, line 1: .* without a byte order/,
   });

@@ -170,7 +170,7 @@ async function testTransports(t: Test): Promise<void> {
     t.strictSame(codes, [201, 500, 500, 201, 201]);
     const held = await startWatch(server, query);
     await held.ended;
-    t.strictSame(held.text(), ['ERROR undefined']);
+    t.strictSame(held.summaries(), ['ERROR undefined']);
     const unaffected = await startWatch(second, query);
     await eventually('the events', () => unaffected.events.length === 3);
     unaffected.stop();
@@ -190,7 +190,7 @@ async function testWatches(t: Test): Promise<void> {
     await revision();
     fault.heal();
     await watch.ended;
-    t.strictSame(watch.text(), ['ADDED h1', 'ERROR undefined']);
+    t.strictSame(watch.summaries(), ['ADDED h1', 'ERROR undefined']);
     t.match(watch.events[1]?.object, { code: 410, reason: 'Expired' });
   });
 
@@ -200,10 +200,10 @@ async function testWatches(t: Test): Promise<void> {
     inject(t, { effect: 'holdWatch' }).heal();
     await create('held-twice');
     await revision();
-    t.strictSame(watch.text(), []);
+    t.strictSame(watch.summaries(), []);
     firstFault.heal();
     await watch.ended;
-    t.strictSame(watch.text(), ['ERROR undefined']);
+    t.strictSame(watch.summaries(), ['ERROR undefined']);
   });
 
   await t.test('no bookmark overtakes held or delayed events', async (t) => {
@@ -215,10 +215,10 @@ async function testWatches(t: Test): Promise<void> {
     const late = await startWatch(server, query);
     const held = await startWatch(server, query);
     await held.ended;
-    t.strictSame([late.text(), held.text()], [[], []]);
+    t.strictSame([late.summaries(), held.summaries()], [[], []]);
     lag.heal();
     await late.ended;
-    t.strictSame(late.text(), ['ADDED l1', 'ADDED l2', 'BOOKMARK undefined']);
+    t.strictSame(late.summaries(), ['ADDED l1', 'ADDED l2', 'BOOKMARK undefined']);
   });
 
   await t.test(
@@ -262,7 +262,7 @@ async function testStaleLists(t: Test): Promise<void> {
   const consistent = await startWatch(server, watchList);
   await eventually('the events', () => stale.events.length === 3 && consistent.events.length > 0);
   for (const watch of [stale, consistent]) watch.stop();
-  t.strictSame(stale.text(), ['ADDED old', 'BOOKMARK undefined', 'DELETED old']);
+  t.strictSame(stale.summaries(), ['ADDED old', 'BOOKMARK undefined', 'DELETED old']);
   t.ok(Number(pick(stale.events[1]?.object, 'metadata.resourceVersion')) < Number(after));
-  t.strictSame(consistent.text(), ['BOOKMARK undefined']);
+  t.strictSame(consistent.summaries(), ['BOOKMARK undefined']);
 }

@@ -43,6 +43,6 @@ export async function startWatch(
       }
     }
   })();
-  const text = () => events.map((event) => `${event.type} ${event.name}`);
-  return { code: stream.code, events, traces, text, ended, stop: () => stop.abort() };
+  const summaries = () => events.map((event) => `${event.type} ${event.name}`);
+  return { code: stream.code, events, traces, summaries, ended, stop: () => stop.abort() };
 }

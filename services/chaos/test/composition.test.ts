@@ -256,7 +256,7 @@ const examples: Readonly<Record<string, (cluster: SimulatedCluster) => Promise<v
   'contradicting faults have warnings while they overlap': async (cluster) => {
     const { engine } = cluster;
     const clock = { kind: 'clock', target: 'node-1' };
-    for (const [first, second, text] of [
+    for (const [first, second, warningPattern] of [
       [{ ...clock, skew: '5s' }, { ...clock, skew: '-5s' }, /opposite direction/],
       [
         { kind: 'podPartition', from: 'a', to: 'b' },
@@ -266,10 +266,10 @@ const examples: Readonly<Record<string, (cluster: SimulatedCluster) => Promise<v
     ] as const) {
       const { id } = await engine.inject(first, fromCommand);
       const later = await engine.inject(second, fromCommand);
-      assert.match(String(later.warnings), text);
-      await cluster.until(() => text.test(String(engine.find(id)?.warnings)));
+      assert.match(String(later.warnings), warningPattern);
+      await cluster.until(() => warningPattern.test(String(engine.find(id)?.warnings)));
       await engine.heal(later.id);
-      assert.doesNotMatch(String(engine.find(id)?.warnings), text);
+      assert.doesNotMatch(String(engine.find(id)?.warnings), warningPattern);
       await engine.heal(id);
     }
   },

@@ -44,9 +44,9 @@ t.test('no step of a built-in lab shows scenario syntax', async (t) => {
   const labs = readdirSync(root, { withFileTypes: true }).filter((entry) => entry.isDirectory());
   const sentences = labs.flatMap(({ name }) => {
     const read = (file: string) => readFileSync(new URL(`${name}/${file}`, root), 'utf8');
-    const text = read('lab.yaml');
-    const files = Object.fromEntries(filesOf(text).map((file) => [file, read(file)]));
-    return parseScenario(text, files).steps.map((step) => outlineOf(step).sentence);
+    const labYaml = read('lab.yaml');
+    const files = Object.fromEntries(filesOf(labYaml).map((file) => [file, read(file)]));
+    return parseScenario(labYaml, files).steps.map((step) => outlineOf(step).sentence);
   });
   t.ok(sentences.length > labs.length);
   t.strictSame(

@@ -50,7 +50,7 @@ async function outcome(expected: string, during: VerdictState, atEnd: VerdictSta
 }
 
 /** Runs a scenario. Calls proceed() ten seconds after a step begins to wait for the user. */
-async function runScenario(text: string, during: VerdictState, atEnd: VerdictState, stepwise = false) {
+async function runScenario(scenarioYaml: string, during: VerdictState, atEnd: VerdictState, stepwise = false) {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('chaos-0');
   let running = false;
@@ -67,7 +67,7 @@ async function runScenario(text: string, during: VerdictState, atEnd: VerdictSta
   };
   const client = new Client({ request: unused, stream: unused, close: async () => undefined });
   const events: ScenarioEvent[] = [];
-  const scenario = parseScenario(text, {});
+  const scenario = parseScenario(scenarioYaml, {});
   const run = new ScenarioRun(
     {
       world,
@@ -107,9 +107,9 @@ t.test('a violation in the final verdict fails the run, unless a violation is ex
 });
 
 t.test('in stepwise mode, a step with a lesson shows the lesson and waits for the user', async (t) => {
-  const text =
+  const scenarioYaml =
     'steps:\n  - sleep: 1s\n  - sleep: 2s\n    lesson: { explain: next we sleep, ask: how long, answer: 2 s }\n';
-  const { events, proceeds } = await runScenario(text, 'clean', 'clean', true);
+  const { events, proceeds } = await runScenario(scenarioYaml, 'clean', 'clean', true);
   const waiting = events.find((event) => 'state' in event && event.state === 'waiting');
   t.match(waiting, { step: 2, lesson: { explain: 'next we sleep', ask: 'how long', answer: '2 s' } });
   const passed = events.filter((event) => 'state' in event && event.state === 'passed');
@@ -117,7 +117,7 @@ t.test('in stepwise mode, a step with a lesson shows the lesson and waits for th
   const [firstPassedAtMs, second] = passed.map((event) => ('atMs' in event ? event.atMs : 0));
   t.ok((second ?? 0) - (firstPassedAtMs ?? 0) >= 12_000, 'the second step waited for the learner');
   t.equal(proceeds, false, 'no step waits for the learner');
-  const withoutPauses = await runScenario(text, 'clean', 'clean');
+  const withoutPauses = await runScenario(scenarioYaml, 'clean', 'clean');
   t.notOk(withoutPauses.events.some((event) => 'state' in event && event.state === 'waiting'));
 });
 
@@ -132,9 +132,9 @@ t.test('a `component` condition reports why the component does not respond', asy
 });
 
 t.test('a condition compares the hit count of the last fault', async (t) => {
-  const text =
+  const scenarioYaml =
     'steps: [{ fault: { kind: api, effect: loseAnswer } }, { expect: hits == 2 }, { expect: hits > 2 }]';
-  const { events } = await runScenario(text, 'clean', 'clean');
+  const { events } = await runScenario(scenarioYaml, 'clean', 'clean');
   t.match(events.slice(-2), [
     { step: 3, state: 'failed', text: /hits of f1: 2/ },
     { passed: 2, failed: 1 },
@@ -142,12 +142,12 @@ t.test('a condition compares the hit count of the last fault', async (t) => {
 });
 
 t.test('a failover test needs isFailoverTest, and enables the verdict only if needed', async (t) => {
-  const text = 'client: {}\nnamespace: shop\nsteps:\n  - delete: pod/a\n';
+  const scenarioYaml = 'client: {}\nnamespace: shop\nsteps:\n  - delete: pod/a\n';
   const options = { isFailoverTest: true };
-  t.throws(() => parseScenario(text), /line 1: this is a failover test/);
-  t.match(parseScenario(text, {}, options), {
+  t.throws(() => parseScenario(scenarioYaml), /line 1: this is a failover test/);
+  t.match(parseScenario(scenarioYaml, {}, options), {
     hasVerdict: false,
     steps: [{ targets: [{ namespace: 'shop' }] }],
   });
-  t.equal(parseScenario(`${text}  - expect: lostWrites == 0`, {}, options).hasVerdict, true);
+  t.equal(parseScenario(`${scenarioYaml}  - expect: lostWrites == 0`, {}, options).hasVerdict, true);
 });

@@ -83,9 +83,9 @@ void runComponent({
   },
 });
 
-function readNodePorts(texts: readonly string[]): IngressNodePorts | undefined {
-  if (texts.length === 0) return undefined;
-  if (!/^\d{5},\d{5}$/.test(texts.join(',')))
-    throw new FlagError(`--ingress-node-ports must be two ports like 31080,31443, not '${texts.join(',')}'`);
-  return { http: Number(texts[0]), https: Number(texts[1]) };
+function readNodePorts(flagValues: readonly string[]): IngressNodePorts | undefined {
+  if (flagValues.length === 0) return undefined;
+  if (!/^\d{5},\d{5}$/.test(flagValues.join(',')))
+    throw new FlagError(`--ingress-node-ports must be two ports like 31080,31443, not '${flagValues.join(',')}'`);
+  return { http: Number(flagValues[0]), https: Number(flagValues[1]) };
 }

@@ -36,7 +36,7 @@ export function createSessions(
   const key = createHmac('sha256', secret).update('kubelab dashboard session, kept by its origin').digest();
   const tokens = new Map<string, { readonly identity: Identity; readonly untilMs: number }>();
   const revoked = new Set<string>();
-  const signature = (text: string) => createHmac('sha256', key).update(text).digest('base64url');
+  const signature = (encodedPayload: string) => createHmac('sha256', key).update(encodedPayload).digest('base64url');
   return {
     mint: (identity) => {
       const nowMs = world.clock.nowMs();
@@ -55,15 +55,15 @@ export function createSessions(
     },
     seal: ({ commonName, organizations }) => {
       const untilMs = world.clock.nowMs() + sessionTtlMs;
-      const text = Buffer.from(JSON.stringify({ commonName, organizations, untilMs })).toString('base64url');
-      return `${text}.${signature(text)}`;
+      const encodedPayload = Buffer.from(JSON.stringify({ commonName, organizations, untilMs })).toString('base64url');
+      return `${encodedPayload}.${signature(encodedPayload)}`;
     },
     open: (sealed) => {
-      const [text = '', signed = ''] = sealed.split('.', 2);
-      const [given, expectedBytes] = [Buffer.from(signed), Buffer.from(signature(text))];
+      const [encodedPayload = '', signed = ''] = sealed.split('.', 2);
+      const [given, expectedBytes] = [Buffer.from(signed), Buffer.from(signature(encodedPayload))];
       if (given.length !== expectedBytes.length || !timingSafeEqual(given, expectedBytes) || revoked.has(signed))
         return undefined;
-      const claim: unknown = JSON.parse(Buffer.from(text, 'base64url').toString());
+      const claim: unknown = JSON.parse(Buffer.from(encodedPayload, 'base64url').toString());
       return identityOf(claim, world.clock.nowMs());
     },
     revoke: (sealed) => {

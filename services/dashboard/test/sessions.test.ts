@@ -49,10 +49,10 @@ t.test('a session survives a restart, but not expiry, tampering or a key change'
   const later = createSessions(world, 'key');
   t.strictSame(later.open(sealed), admin);
   t.equal(createSessions(world, 'another').open(sealed), undefined);
-  const [text = '', signature = ''] = sealed.split('.');
+  const [payload = '', signature = ''] = sealed.split('.');
   const forged = JSON.stringify({ ...admin, commonName: 'somebody', untilMs: 1e15 });
   t.equal(later.open(`${Buffer.from(forged).toString('base64url')}.${signature}`), undefined);
-  t.equal(later.open(`${text}.`), undefined);
+  t.equal(later.open(`${payload}.`), undefined);
   t.equal(later.open('nonsense'), undefined);
   world.pass(12 * 3_600_000);
   t.equal(later.open(sealed), undefined);

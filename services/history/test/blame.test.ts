@@ -2,7 +2,7 @@ import type { ChangeRecord } from '@kubelab/history/changes';
 import t from 'tap';
 import { blame } from '../src/diagnosis/blame.js';
 import { toEdits } from '../src/diagnosis/edits.js';
-import { fieldTexts } from '../src/diagnosis/words.js';
+import { formatFieldChanges } from '../src/diagnosis/words.js';
 import { evidenceOf } from './diagnosis-evidence.js';
 
 const web = { kind: 'Deployment', namespace: 'shop', name: 'web' };
@@ -40,7 +40,7 @@ function write(revision: number, args: string, ready?: number): ChangeRecord {
 async function blamed(...records: ChangeRecord[]): Promise<string[]> {
   const nowMs = 600_000;
   const evidence = evidenceOf([], { nowMs, edits: async () => toEdits(records, nowMs) });
-  return (await blame(evidence, { ...web, fields: /args/ })).flatMap(fieldTexts);
+  return (await blame(evidence, { ...web, fields: /args/ })).flatMap(formatFieldChanges);
 }
 
 t.test('an edit is blamed only if no pod was ready since, and no revision is missing', async (t) => {

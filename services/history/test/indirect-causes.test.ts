@@ -6,7 +6,7 @@ import { diagnose } from '../src/diagnosis/diagnose.js';
 import { diagnosePod } from '../src/diagnosis/pod.js';
 import { diagnoseTargetPort } from '../src/diagnosis/ports.js';
 import { diagnoseService } from '../src/diagnosis/service.js';
-import { fieldTexts } from '../src/diagnosis/words.js';
+import { formatFieldChanges } from '../src/diagnosis/words.js';
 import { outageOf } from '../src/services/outage-rules.js';
 import { editsOf, evidenceOf, historyOf } from './diagnosis-evidence.js';
 
@@ -18,7 +18,7 @@ const service: Service = { apiVersion: 'v1', kind: 'Service', metadata, spec: { 
 const failing = { succeededMs: changedMs, failures: { count: 90, denied: 0, fromMs: 101_000, toMs: nowMs } };
 
 const timestamp = (timeMs: number) => new Date(timeMs).toISOString();
-const fieldsIn = (finding: Finding | undefined) => finding?.changes.flatMap(fieldTexts);
+const fieldsIn = (finding: Finding | undefined) => finding?.changes.flatMap(formatFieldChanges);
 
 function readyPod(createdMs: number): Pod {
   return {

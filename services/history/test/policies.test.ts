@@ -4,7 +4,7 @@ import t from 'tap';
 import type { Finding } from '../src/diagnosis/contract.js';
 import { toEdits } from '../src/diagnosis/edits.js';
 import { diagnosePolicies } from '../src/diagnosis/policies.js';
-import { fieldTexts } from '../src/diagnosis/words.js';
+import { formatFieldChanges } from '../src/diagnosis/words.js';
 import { evidenceOf } from './diagnosis-evidence.js';
 
 type Labels = Record<string, string>;
@@ -85,7 +85,7 @@ function diagnoseRelabeling(states: [Labels, Labels], succeededMs: number): Prom
 
 t.test('the removal of a namespace label that a policy selects is the cause', async (t) => {
   const finding = await diagnoseRelabeling([{ team: 'shop', tier: 'a' }, { tier: 'a' }], 120_000);
-  t.strictSame(finding?.changes.flatMap(fieldTexts), ['metadata.labels.team: "shop" -> (not set)']);
+  t.strictSame(finding?.changes.flatMap(formatFieldChanges), ['metadata.labels.team: "shop" -> (not set)']);
 });
 
 t.test('a Service is broken if a label removal blocks one client, even if others are served', async (t) => {

@@ -1,7 +1,7 @@
 import type { PodSpec } from '@kubelab/api';
 import t from 'tap';
 import { type ClusterDns, podDns } from '../src/pod/sources/dns.js';
-import { resolvConfText } from '../src/runtime/resolv-conf.js';
+import { formatResolvConf } from '../src/runtime/resolv-conf.js';
 
 const hostResolvConf = '# a comment\nnameserver 10.0.0.1\nsearch old\nsearch lan\noptions ndots:1 rotate\n';
 const cluster = { servers: ['10.96.0.10'], domain: 'cluster.local' };
@@ -13,7 +13,7 @@ function resolvConf(
   machine = hostResolvConf,
 ): string {
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p', namespace: 'shop' } };
-  return resolvConfText(podDns({ ...pod, spec: { containers: [], ...spec } }, clusterDns, machine).dnsConfig);
+  return formatResolvConf(podDns({ ...pod, spec: { containers: [], ...spec } }, clusterDns, machine).dnsConfig);
 }
 
 const clusterConf = `nameserver 10.96.0.10\nsearch ${clusterSearches} lan\noptions ndots:5\n`;

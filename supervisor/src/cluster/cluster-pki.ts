@@ -48,13 +48,13 @@ export async function writeKubeconfig(world: World, cluster: ClusterOptions): Pr
   const paths = clusterPaths(cluster.dataDirectory);
   const tls = await operatorTls(world, paths.pki);
   const { host, port } = kubectlAddress(cluster);
-  const text = kubeconfig({
+  const kubeconfigText = kubeconfig({
     ...tls,
     server: `https://${host}:${port}`,
     clusterName: 'kubelab',
     userName: 'kubernetes-admin',
   });
-  await world.disk.writeFileAtomic(paths.kubeconfig, text, { mode: 0o600 });
+  await world.disk.writeFileAtomic(paths.kubeconfig, kubeconfigText, { mode: 0o600 });
   return tls;
 }
 

@@ -68,7 +68,7 @@ export function topologyOfFile(file: FileTopology): Topology {
 /**
  * Serializes a topology as an environment variable's value in a Compose file, in which `$$` stands for `$`.
  */
-export const topologyText = (file: FileTopology): string => JSON.stringify(file).split('$').join('$$');
+export const serializeTopology = (file: FileTopology): string => JSON.stringify(file).split('$').join('$$');
 
 /** Returns undefined if the variable is not set. Throws UsageError if its value is damaged. */
 export function topologyFromEnv(

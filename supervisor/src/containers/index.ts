@@ -10,7 +10,7 @@ export {
   pickInstances,
   topologyFromEnv,
   topologyOfFile,
-  topologyText,
+  serializeTopology,
 } from './file-topology.js';
 export { distributeKeys } from './hand-out.js';
 export { copyKeys, identityFiles } from './identities.js';

@@ -1,7 +1,7 @@
 // The restart backoff of components, and the trace steps that record exits and restarts for incident reports.
 
 import { dataLossStep } from '@kubelab/etcd-raft/roles';
-import { failureOf, secondsText, type Tracer } from '@kubelab/telemetry';
+import { failureOf, formatSeconds, type Tracer } from '@kubelab/telemetry';
 
 const restartDelayMinMs = 250;
 const restartDelayMaxMs = 10_000;
@@ -30,7 +30,7 @@ export function recordRestart(tracer: Tracer | undefined, name: string, delayMs:
   const subject = `component/${name}` as const;
   const wait = {
     setting: "the supervisor's back-off",
-    value: secondsText(delayMs),
+    value: formatSeconds(delayMs),
     kubernetes: 'a static pod restarts at once the first time, then after 10 s',
   };
   const causes = [{ kind: 'component.exited', subject } as const];

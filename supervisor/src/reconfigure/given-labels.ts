@@ -16,8 +16,8 @@ export function labelsAndTaintsPatch(
   { metadata, spec }: Node,
   settings: NodeSettings = {},
 ): object | undefined {
-  const { labels = {}, taints: texts = [] } = settings;
-  const taints = texts.map(parseTaint).filter((taint) => typeof taint !== 'string');
+  const { labels = {}, taints: taintTexts = [] } = settings;
+  const taints = taintTexts.map(parseTaint).filter((taint) => typeof taint !== 'string');
   const previousKeys = metadata.annotations?.[managedKeysAnnotation]?.split(',') ?? [];
   const managedKeys = [...Object.keys(labels), ...taints.map(({ key, effect }) => `${key}:${effect}`)];
   if (previousKeys.length + managedKeys.length === 0) return undefined;

@@ -14,13 +14,13 @@ export function withLabFiles(world: World, site: Site): World {
 
 function overlay(disk: Disk, { files, material }: Site): Disk {
   let loaded: ReadonlyMap<string, string> | undefined;
-  const texts = () => {
+  const getFiles = () => {
     loaded ??= new Map([...files, ...(material === undefined ? [] : loadTexts(material))]);
     return loaded;
   };
-  const textOf = (path: string) => (labPathPattern.test(path) ? texts().get(path.slice(1)) : undefined);
+  const textOf = (path: string) => (labPathPattern.test(path) ? getFiles().get(path.slice(1)) : undefined);
   const namesIn = (folder: string) => {
-    const paths = [...texts().keys()].filter((path) => `/${path}`.startsWith(`${folder}/`));
+    const paths = [...getFiles().keys()].filter((path) => `/${path}`.startsWith(`${folder}/`));
     return [...new Set(paths.map((path) => path.slice(folder.length).replace(/\/.*/, '')))].sort();
   };
   return {

@@ -26,9 +26,9 @@ function formatAndArguments(choose: Chooser, letters: string): string[] {
     );
   };
   const values = [...conversions, ...conversions].map(argument);
-  const text = () => choose.one('', '|', ' ', '%%', '\\n', '\\t', '\\\\', '\\045', 'x');
+  const randomText = () => choose.one('', '|', ' ', '%%', '\\n', '\\t', '\\\\', '\\045', 'x');
   return [
-    `[${conversions.map((used) => used + text()).join('')}]`,
+    `[${conversions.map((used) => used + randomText()).join('')}]`,
     ...values.slice(0, choose.integer(0, values.length)),
   ];
 }

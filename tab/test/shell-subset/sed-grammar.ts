@@ -27,7 +27,7 @@ function program(choose: Chooser, dialect: RegexDialect): string {
       delimiter,
     );
   };
-  const text = () =>
+  const textCommand = () =>
     `${choose.word('a i c')}${choose.one(' ', '\\\n', '\\  ')}${choose.one('new', 'a; b}', 'x\\ty', 'x\\\ny')}\n`;
   const command = (depth: number): string => {
     const selector = choose.one('', () => choose.one(address, range) + choose.one('', '', '', '!'));
@@ -36,7 +36,7 @@ function program(choose: Chooser, dialect: RegexDialect): string {
       choose.one(substitution, substitution, () => choose.word('p p d = n N')) + choose.one(';', '\n', ' ; ');
     return choose.integer(0, 15) === 0
       ? `${address()}q;`
-      : selector + choose.one(simple, simple, simple, simple, text, block);
+      : selector + choose.one(simple, simple, simple, simple, textCommand, block);
   };
   return choose.many(1, 3, () => command(0));
 }

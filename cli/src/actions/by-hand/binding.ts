@@ -23,11 +23,11 @@ export async function binding(host: CommandHost, directory: string): Promise<voi
         ? "there are no pods; create a Deployment and start the controller-manager. Run 'kubelab by-hand check' for the next step"
         : 'every pod already has a node',
     );
-  const text = readableYaml({
+  const bindingYaml = readableYaml({
     apiVersion: 'v1',
     kind: 'Binding',
     metadata: { name: pod.metadata.name },
     target: { kind: 'Node', name: firstNode },
   });
-  for (const line of text.trimEnd().split('\n')) host.terminal.print(line);
+  for (const line of bindingYaml.trimEnd().split('\n')) host.terminal.print(line);
 }

@@ -97,8 +97,8 @@ export async function setUpContainers(
   }
   await lock.release();
   const server = apiUrl(cluster);
-  const text = kubeconfig({ ...admin, server, clusterName: 'kubelab', userName: 'kubernetes-admin' });
-  const written = await writeHostFiles(host.world, cluster, options.kubeconfigPath, text);
+  const kubeconfigText = kubeconfig({ ...admin, server, clusterName: 'kubelab', userName: 'kubernetes-admin' });
+  const written = await writeHostFiles(host.world, cluster, options.kubeconfigPath, kubeconfigText);
   if (options.ownerOf !== undefined) {
     const registryConfig = registryConfigPath(dirname(options.kubeconfigPath));
     await host.world.disk.makeDirectory(registryConfig);

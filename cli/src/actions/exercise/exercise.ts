@@ -78,8 +78,8 @@ async function untilPassed(
 export async function showHint(host: CommandHost, dataDirectory: string): Promise<void> {
   const { terminal } = host;
   const { hints, hintsLeft } = await call<OpenExercise>(host, dataDirectory, exerciseMethods.hint);
-  const texts = hints.map((hint, index) => `Hint ${index + 1} of ${hints.length + hintsLeft}: ${hint}`);
-  for (const line of wrapParagraphs(terminal, texts.join('\n\n'))) terminal.print(line);
+  const hintTexts = hints.map((hint, index) => `Hint ${index + 1} of ${hints.length + hintsLeft}: ${hint}`);
+  for (const line of wrapParagraphs(terminal, hintTexts.join('\n\n'))) terminal.print(line);
   if (hintsLeft === 0)
     terminal.progress("That was the last hint. Run 'kubelab exercise solve' to see a solution.");
 }

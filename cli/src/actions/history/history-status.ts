@@ -30,7 +30,7 @@ export function statusLines(terminal: Terminal, status: HistoryStatus): string[]
     name,
     bytesText(bytes),
     bytesText(bytesMax),
-    oldestMs === undefined ? '-' : timeText(oldestMs),
+    oldestMs === undefined ? '-' : formatTime(oldestMs),
   ]);
   const hours = status.ageMaxMs / 3_600_000;
   const lines = [
@@ -56,7 +56,7 @@ function gapLines(terminal: Terminal, gaps: readonly Gap[]): string[] {
   const rows = [...sums.values()]
     .sort((a, b) => a.timeMs - b.timeMs)
     .slice(-sourcesShownMax)
-    .map(({ source, lane, count, timeMs }) => [source, lane, String(count), timeText(timeMs)]);
+    .map(({ source, lane, count, timeMs }) => [source, lane, String(count), formatTime(timeMs)]);
   const more = sums.size - rows.length;
   return [
     '',
@@ -71,6 +71,6 @@ function table(terminal: Terminal, header: readonly string[], rows: readonly str
   return [styled(terminal, 'bold', head), ...lines];
 }
 
-function timeText(timeMs: number): string {
+function formatTime(timeMs: number): string {
   return `${new Date(timeMs).toISOString().slice(0, 19)}Z`;
 }

@@ -65,7 +65,7 @@ export async function loadImageFile(
 }
 
 /** Fetches an image before pods need it. Uses the credentials of `docker login`, if there are any. */
-export async function pullImageByName(host: CommandHost, dataDirectory: string, text: string): Promise<void> {
+export async function pullImageByName(host: CommandHost, dataDirectory: string, reference: string): Promise<void> {
   const { world, terminal } = host;
   const name = await withImages(host, dataDirectory, async (images) => {
     const line = new LiveLine(terminal);
@@ -74,7 +74,7 @@ export async function pullImageByName(host: CommandHost, dataDirectory: string, 
       showing = showProgress(images, line);
     }, progressMs);
     try {
-      return await images.pull(text, await readRegistryCredentials(host, parseReference(text)));
+      return await images.pull(reference, await readRegistryCredentials(host, parseReference(reference)));
     } finally {
       timer.cancel();
       await showing;

@@ -132,13 +132,13 @@ export function stepLines(
   const prefix = `${step.isMain ? '*' : ' '} ${String(step.number).padStart(3)} ${offsetText(step.timeMs - startMs).padStart(widths.time)}`;
   const causes = step.causes.map((cause) => `${cause.step}${inferenceText(cause)}`);
   const causesText = causes.length === 0 ? '' : `<- ${causes.join(', ')}`;
-  const texts = wrapText(width, `${step.text}${step.inferred ? ' (inferred)' : ''}`);
+  const wrappedLines = wrapText(width, `${step.text}${step.inferred ? ' (inferred)' : ''}`);
   const style = isFailure(step) ? 'red' : 'bold';
-  const painted = texts.map((text) =>
+  const painted = wrappedLines.map((text) =>
     step.isMain || isFailure(step) ? styled(terminal, style, text) : text,
   );
   if (causesText !== '') {
-    const fits = `${texts.at(-1)}  ${causesText}`.length <= width;
+    const fits = `${wrappedLines.at(-1)}  ${causesText}`.length <= width;
     painted.push(`${fits ? `${painted.pop()}  ` : ''}${styled(terminal, 'dim', causesText)}`);
   }
   const waited = wait && `${waitText(wait)} ${wait.setting} ${settingText(wait)}`;

@@ -19,7 +19,7 @@ export async function status(
   const knownCluster = await clusterOf(host, dataDirectory);
   const pending = clusterStatus(host, knownCluster);
   const [reported, empty] = await Promise.all([pending, probeApi(host, knownCluster, pending)]);
-  const { health, text } = healthOf(reported, empty !== undefined);
+  const { health, text: healthText } = healthOf(reported, empty !== undefined);
   if (output === 'json') {
     terminal.print(JSON.stringify({ ...reported, health, servicesWithoutEndpoints: empty }, null, 2));
   } else {
@@ -28,7 +28,7 @@ export async function status(
     const unfinished = (await hasPendingWork(host.world, knownCluster.cluster)) ? [unfinishedChange] : [];
     for (const line of new Set([...remediesOf(reported.components), ...unfinished]))
       terminal.print(adaptQuotedCommands(host, dataDirectory, line));
-    for (const line of [...emptyServiceLines(empty ?? []), `${reported.api} ${text}`])
+    for (const line of [...emptyServiceLines(empty ?? []), `${reported.api} ${healthText}`])
       terminal.print(adaptQuotedCommands(host, dataDirectory, line));
   }
   return reported.ready ? 0 : 1;

@@ -53,14 +53,14 @@ export class LogPrinter {
       this.note(`the last line from ${this.#partialLineSource} is incomplete and continues later`);
     }
     this.#partialLineSource = this.#format === 'raw' && line.partial ? source : undefined;
-    this.#buffer += `${this.#textOf(line)}${this.#partialLineSource === undefined ? '\n' : ''}`;
+    this.#buffer += `${this.#formatLine(line)}${this.#partialLineSource === undefined ? '\n' : ''}`;
   }
 
   /**
    * The line's text must not go through `terminalLine`, which would turn any style markers in it into
    * colours.
    */
-  #textOf(line: LogLine): string {
+  #formatLine(line: LogLine): string {
     if (this.#format === 'json')
       return printable(JSON.stringify({ time: new Date(line.timeMs).toISOString(), ...line }));
     if (this.#format === 'raw') return printable(line.text);

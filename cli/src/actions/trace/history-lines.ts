@@ -24,7 +24,7 @@ export function historyLines(
     }
     if (revision.followsGap) lines.push(`${indent}(writes are missing here: no apiserver has reported them)`);
     const author = styled(terminal, 'bold', authorOf(revision).padEnd(width));
-    const lead = `${String(revision.revision).padStart(7)}  ${dim(timeText(timeMs).padEnd(12))}`;
+    const lead = `${String(revision.revision).padStart(7)}  ${dim(formatTime(timeMs).padEnd(12))}`;
     lines.push(`${lead}  ${author}  ${summaryOf(revision, index === 0)}`);
     const reason = because ?? (user === undefined ? undefined : `by ${user}`);
     if (reason !== undefined) lines.push(`${indent}${dim(reason)}`);
@@ -34,7 +34,7 @@ export function historyLines(
   return lines;
 }
 
-function timeText(timeMs: number | null): string {
+function formatTime(timeMs: number | null): string {
   return timeMs === null
     ? 'time unknown'
     : new Date(timeMs).toISOString().slice(11, timeMs % 1_000 === 0 ? 19 : 23);

@@ -1,7 +1,7 @@
 import {
-  actionText,
+  formatAction,
   type Finding,
-  fieldTexts,
+  formatFieldChanges,
   isProblem,
   nameOf,
   type ObjectChange,
@@ -31,7 +31,7 @@ export function diagnosisLines(terminal: Terminal, diagnosis: Diagnosis): string
     const [symptom = '', ...rest] = findingLines(finding, lastKnown === undefined).map(printable);
     if (failures && index === 0 && !works)
       rest.unshift(
-        `  failed connections: at least ${failures.count}, most recently at ${timeText(failures.toMs)}`,
+        `  failed connections: at least ${failures.count}, most recently at ${formatTime(failures.toMs)}`,
       );
     return [...(index > 0 ? [''] : []), styled(terminal, styles[finding.state], symptom), ...rest];
   });
@@ -51,7 +51,7 @@ export function diagnosisLines(terminal: Terminal, diagnosis: Diagnosis): string
 
 /** Formats the warning that the API is down, with the source and age of the data used instead. */
 export function outageLines({ reason, source, asOfMs, ageMs = 0 }: LastKnown): string[] {
-  const age = asOfMs === undefined ? 'of unknown age' : `as of ${timeText(asOfMs)} (${ago(ageMs)})`;
+  const age = asOfMs === undefined ? 'of unknown age' : `as of ${formatTime(asOfMs)} (${ago(ageMs)})`;
   const sourceLines = source === undefined ? [] : [`Using the last known objects from ${source}, ${age}.`];
   return [`The API is unavailable: ${reason}.`, ...sourceLines].map(printable);
 }
@@ -89,11 +89,11 @@ function changeTitle({ isInferred, isCircumstantial }: ObjectChange, state: Find
 
 function changeLines(title: string, change: ObjectChange): string[] {
   return [
-    `${title}: ${change.user} ${actionText(change, 'past')} at ${timeText(change.timeMs)}`,
-    ...fieldTexts(change).map((text) => `  ${text}`),
+    `${title}: ${change.user} ${formatAction(change, 'past')} at ${formatTime(change.timeMs)}`,
+    ...formatFieldChanges(change).map((text) => `  ${text}`),
   ];
 }
 
-function timeText(timeMs: number): string {
+function formatTime(timeMs: number): string {
   return `${new Date(timeMs).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
 }

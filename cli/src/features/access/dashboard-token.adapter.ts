@@ -29,13 +29,13 @@ export function dashboardToken(
     post.setTimeout(timeoutMs, () => post.destroy(new Error(`no response within ${timeoutMs} ms`)));
     post.on('error', (error) => fail(error.message));
     post.on('response', (response) => {
-      let text = '';
+      let responseText = '';
       response.on('data', (chunk: Buffer) => {
-        text = (text + chunk.toString()).slice(0, responseBytesMax);
+        responseText = (responseText + chunk.toString()).slice(0, responseBytesMax);
       });
       response.on('end', () => {
-        const token = parseToken(text);
-        if (token === undefined) fail(`${response.statusCode} ${text}`);
+        const token = parseToken(responseText);
+        if (token === undefined) fail(`${response.statusCode} ${responseText}`);
         else resolve(token);
       });
     });
@@ -56,9 +56,9 @@ export async function hasHttpDashboard(origin: string): Promise<boolean> {
   }
 }
 
-function parseToken(text: string): string | undefined {
+function parseToken(responseText: string): string | undefined {
   try {
-    const { token }: { token?: unknown } = JSON.parse(text);
+    const { token }: { token?: unknown } = JSON.parse(responseText);
     return typeof token === 'string' ? token : undefined;
   } catch {
     return undefined; // The body is not JSON. The caller prints it as text.

@@ -61,8 +61,8 @@ function headerOf(path: string, sizeBytes: number, mtimeSeconds: number): Buffer
 }
 
 function trailerOf(digest: string): Buffer {
-  const text = Buffer.from(`${digest}\n`);
-  return Buffer.concat([headerOf(entryNames.checksum, text.length, 0), text], trailerBytes);
+  const digestLine = Buffer.from(`${digest}\n`);
+  return Buffer.concat([headerOf(entryNames.checksum, digestLine.length, 0), digestLine], trailerBytes);
 }
 
 export async function* writeArchive(content: ArchiveContent): AsyncGenerator<Uint8Array> {
@@ -75,9 +75,9 @@ export async function* writeArchive(content: ArchiveContent): AsyncGenerator<Uin
 }
 
 async function* entriesOf({ manifest, snapshot, volumes, gaps }: ArchiveContent): AsyncGenerator<Uint8Array> {
-  const text = Buffer.from(encodeDocument(format, manifest, 2));
+  const manifestBytes = Buffer.from(encodeDocument(format, manifest, 2));
   const seconds = Date.parse(manifest.created) / 1_000;
-  yield Buffer.concat([headerOf(entryNames.manifest, text.length, seconds), text, padding(text.length)]);
+  yield Buffer.concat([headerOf(entryNames.manifest, manifestBytes.length, seconds), manifestBytes, padding(manifestBytes.length)]);
   yield headerOf(entryNames.snapshot, snapshot.bytes, seconds);
   yield* snapshot.chunks;
   yield padding(snapshot.bytes);

@@ -3,7 +3,7 @@ import { type FileTopology, topologyOfFile } from '@kubelab/supervisor/container
 import { componentServices } from './compose-components.js';
 import { profileServices } from './compose-profiles.js';
 import { toolServices } from './compose-tools.js';
-import { type ComposeService, servicesText } from './yaml-text.js';
+import { type ComposeService, formatServices } from './yaml-text.js';
 
 const head = `# A kubelab cluster with a container for each component: \`docker compose up --build\`. No container is privileged.
 # See docs/tasks/compose.md for the guide and the variables. Use Compose v2 or later: on current Docker engines,
@@ -69,7 +69,7 @@ export function composeFile(file: FileTopology): string {
   return `${head}
 ${anchors}
 services:
-${servicesText(services)}networks:
+${formatServices(services)}networks:
   cluster:
     ipam:
       config: [{ subnet: "${netExpression}.0/24" }]

@@ -10,7 +10,7 @@ import {
   fileTopologyVariable,
   identityFiles,
   topologyOfFile,
-  topologyText,
+  serializeTopology,
 } from '@kubelab/supervisor/containers';
 import { instancesOf, localPort, programOf, type Topology } from '@kubelab/topology';
 import { mountPoint } from '../../host/shared-directory.js';
@@ -41,7 +41,7 @@ const userFileCapabilities = ['CHOWN', 'DAC_OVERRIDE', 'FOWNER'];
  */
 export function toolServices(file: FileTopology): ComposeService[] {
   const topology = topologyOfFile(file);
-  const variables = { [fileTopologyVariable]: topologyText(file) };
+  const variables = { [fileTopologyVariable]: serializeTopology(file) };
   return [
     setUpService(topology, variables),
     supervisorService(topology, variables),

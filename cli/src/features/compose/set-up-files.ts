@@ -105,14 +105,14 @@ export async function writeHostFiles(
 }
 
 /**
- * Reports whether a kubeconfig has the server, certificates and key of `text`. Every `docker compose start`
+ * Reports whether a kubeconfig has the server, certificates and key of `newKubeconfig`. Every `docker compose start`
  * reruns set-up, and overwriting such a file would discard the user's namespace and contexts.
  */
-async function hasSameCredentials({ disk }: World, path: string, text: string): Promise<boolean> {
+async function hasSameCredentials({ disk }: World, path: string, newKubeconfig: string): Promise<boolean> {
   if (!(await disk.exists(path))) return false;
   const accessOf = (config: string): string[] => config.match(/https:[^\s"']+|[\w+/=]{100,}/g) ?? [];
   const present = accessOf(new TextDecoder().decode(await disk.readFile(path)));
-  return accessOf(text).every((value) => present.includes(value));
+  return accessOf(newKubeconfig).every((value) => present.includes(value));
 }
 
 /**

@@ -1,7 +1,7 @@
 import { swarmContainers, swarmPrefixLength } from '@kubelab/supervisor/containers';
 import type { Topology } from '@kubelab/topology';
 import { keyFilesOf, secretName, swarmServices, volumeOwner } from './swarm-services.js';
-import { servicesText } from './yaml-text.js';
+import { formatServices } from './yaml-text.js';
 
 const head = `# A kubelab cluster as a Swarm stack on three machines, any one of which may fail. docs/tasks/swarm.md is the guide.
 # It is generated from packages/topology by \`npm run generate\`.
@@ -70,7 +70,7 @@ export function swarmFile(topology: Topology): string {
   const secrets = [...new Set(containers.flatMap(keyFilesOf))].map(secretName);
   return `${head}
 services:
-${servicesText(swarmServices(topology))}networks:
+${formatServices(swarmServices(topology))}networks:
   cluster:
     driver: overlay
     ipam:

@@ -7,13 +7,13 @@ import {
   type FileTopology,
   type Instances,
   topologyOfFile,
-  topologyText,
+  serializeTopology,
 } from '@kubelab/supervisor/containers';
 import type { Topology } from '@kubelab/topology';
 import { componentServices } from './compose-components.js';
 import { anchors, volumeNames, volumesText } from './compose-file.js';
 import { identityVolume } from './compose-tools.js';
-import { type ComposeService, servicesText } from './yaml-text.js';
+import { type ComposeService, formatServices } from './yaml-text.js';
 
 const head = `# The differences between the compose file and the cluster after \`./kubelab add\` and \`remove\`, which write this file.
 # docs/tasks/compose.md explains it. Your own changes belong in docker-compose.override.yml.
@@ -64,7 +64,7 @@ export function topologyFile(file: FileTopology, cluster: Instances, before: Top
   const services = [
     {
       name: 'set-up',
-      fields: { environment: { [changedTopologyVariable]: topologyText(founders) }, volumes },
+      fields: { environment: { [changedTopologyVariable]: serializeTopology(founders) }, volumes },
     },
     { name: 'supervisor', fields: { volumes } },
     ...desiredServices.flatMap((service) => differenceOf(service, base.get(service.name))),
@@ -76,7 +76,7 @@ x-removed: [${removed.join(', ')}]
 
 ${anchors}
 services:
-${servicesText(services)}${volumesText(['state', ...volumeNames(services)])}`;
+${formatServices(services)}${volumesText(['state', ...volumeNames(services)])}`;
 }
 
 /**

@@ -15,7 +15,7 @@ export interface ComposeService {
 const shortMax = 90;
 
 /** Returns the text below `services:`, with an empty line after each service. */
-export function servicesText(services: readonly ComposeService[]): string {
+export function formatServices(services: readonly ComposeService[]): string {
   return services
     .map(({ name, comment = [], fields }) => {
       const lines = [...comment.map((line) => `# ${line}`), ...yamlText({ [name]: fields }).split('\n')];

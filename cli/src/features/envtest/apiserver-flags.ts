@@ -43,20 +43,20 @@ export interface ApiserverSettings {
 export async function readApiserverFlags(world: World, flags: Flags, warn: Warn): Promise<ApiserverSettings> {
   const port = flags.wholeNumber('secure-port', 6443);
   if (port < 1 || port > 65_535) throw flags.invalid('secure-port', 'from 1 to 65535');
-  const range = parsePortRange(flags.text('service-node-port-range', '30000-32767'));
+  const range = parsePortRange(flags.getString('service-node-port-range', '30000-32767'));
   if (range === undefined) throw flags.invalid('service-node-port-range', 'a range like 30000-32767');
-  const advertised = flags.text('advertise-address', loopback);
+  const advertised = flags.getString('advertise-address', loopback);
   if (!/^\d+(\.\d+){3}$/.test(advertised) || advertised.split('.').some((part) => Number(part) > 255))
     throw flags.invalid('advertise-address', 'an IPv4 address');
   const verbosity = flags.wholeNumber('v', 0);
-  const clientCaFile = flags.text('client-ca-file');
+  const clientCaFile = flags.getString('client-ca-file');
   return {
     config: {
-      secureListen: { host: flags.text('bind-address', loopback), port },
+      secureListen: { host: flags.getString('bind-address', loopback), port },
       advertise: { host: advertised === '0.0.0.0' ? loopback : advertised, port },
       serviceCidr: readServiceCidr(flags),
       nodePorts: { preferred: [], reserved: [], range },
-      compactionIntervalMs: readCompactionInterval(flags.text('etcd-compaction-interval', '5m0s')),
+      compactionIntervalMs: readCompactionInterval(flags.getString('etcd-compaction-interval', '5m0s')),
       authorizationModes: readModes(flags),
       defaultTolerationSeconds: flags.wholeNumber(
         'default-not-ready-toleration-seconds',
@@ -81,7 +81,7 @@ export async function readApiserverFlags(world: World, flags: Flags, warn: Warn)
 
 function readServiceCidr(flags: Flags): string {
   const name = 'service-cluster-ip-range';
-  const given = `--${name}=${flags.text(name, '10.0.0.0/24')}`;
+  const given = `--${name}=${flags.getString(name, '10.0.0.0/24')}`;
   return parseFlags({ [name]: { kind: 'cidrs', description: '' } }, [given])[name];
 }
 
@@ -115,8 +115,8 @@ async function readPem({ disk }: World, path: string, content: keyof typeof pemP
 }
 
 async function readCertificate(world: World, flags: Flags): Promise<ApiserverSettings['certificate']> {
-  const certFile = flags.text('tls-cert-file') || join(flags.required('cert-dir'), 'apiserver.crt');
-  const keyFile = flags.text('tls-private-key-file') || join(flags.required('cert-dir'), 'apiserver.key');
+  const certFile = flags.getString('tls-cert-file') || join(flags.required('cert-dir'), 'apiserver.crt');
+  const keyFile = flags.getString('tls-private-key-file') || join(flags.required('cert-dir'), 'apiserver.key');
   const certPem = await readPem(world, certFile, 'certificate');
   const keyPem = await readPem(world, keyFile, 'private key');
   if (!new X509Certificate(certPem).checkPrivateKey(createPrivateKey(keyPem)))
@@ -129,7 +129,7 @@ async function readCertificate(world: World, flags: Flags): Promise<ApiserverSet
  * allow several key files, and an issuer that is not a URL.
  */
 async function readTokens(world: World, flags: Flags, warn: Warn): Promise<Tokens> {
-  const tokenFile = flags.text('token-auth-file');
+  const tokenFile = flags.getString('token-auth-file');
   const defaults = await readTokenFlags(world, {
     tokenFile,
     signingKeyFile: '',
@@ -154,9 +154,9 @@ async function readTokens(world: World, flags: Flags, warn: Warn): Promise<Token
 
 async function readFrontProxy(world: World, flags: Flags, warn: Warn): Promise<TlsMaterial | undefined> {
   const files = {
-    caFile: flags.text('requestheader-client-ca-file'),
-    certFile: flags.text('proxy-client-cert-file'),
-    keyFile: flags.text('proxy-client-key-file'),
+    caFile: flags.getString('requestheader-client-ca-file'),
+    certFile: flags.getString('proxy-client-cert-file'),
+    keyFile: flags.getString('proxy-client-key-file'),
   };
   const paths = Object.values(files);
   if (!paths.includes('')) return readFrontProxyFlags(world, files);

@@ -30,15 +30,15 @@ export async function startKubeApiserver(
   { args, env, warn, writeLog, print }: Invocation,
 ): Promise<Server> {
   const flags = new GoFlags(apiserverFlags, args, warn);
-  const version = flags.text('kubernetes-version') || undefined;
+  const version = flags.getString('kubernetes-version') || undefined;
   const kubernetesVersion = readVersion('--kubernetes-version', version);
   const components = await readVariables(env);
   const settings = await readApiserverFlags(world, flags, warn);
   const audit = await readAuditFlags(
     world,
     {
-      policyFile: flags.text('audit-policy-file'),
-      logPath: flags.text('audit-log-path'),
+      policyFile: flags.getString('audit-policy-file'),
+      logPath: flags.getString('audit-log-path'),
       maxSizeMiB: flags.wholeNumber('audit-log-maxsize', 0),
       maxBackups: flags.wholeNumber('audit-log-maxbackup', 0),
       maxAgeDays: flags.wholeNumber('audit-log-maxage', 0),

@@ -38,28 +38,28 @@ export class GoFlags<Name extends string> {
   }
 
   /** Returns the flag's value. If the flag is repeated, the last value wins. */
-  text(name: Name, fallback = ''): string {
+  getString(name: Name, fallback = ''): string {
     return this.#values.get(name)?.at(-1) || fallback;
   }
 
   required(name: Name): string {
-    if (this.text(name) === '') throw new UsageError(`--${name} is required`, 2);
-    return this.text(name);
+    if (this.getString(name) === '') throw new UsageError(`--${name} is required`, 2);
+    return this.getString(name);
   }
 
   boolean(name: Name, fallback: boolean): boolean {
-    const text = this.text(name, String(fallback));
+    const text = this.getString(name, String(fallback));
     if (!/^([01tf]|true|false)$/i.test(text)) throw this.invalid(name, 'true or false');
     return /^[1t]/i.test(text);
   }
 
   wholeNumber(name: Name, fallback: number): number {
-    const text = this.text(name, String(fallback));
+    const text = this.getString(name, String(fallback));
     if (!/^\d{1,15}$/.test(text)) throw this.invalid(name, 'a whole number');
     return Number(text);
   }
 
-  invalid(name: Name, expected: string, value = this.text(name)): UsageError {
+  invalid(name: Name, expected: string, value = this.getString(name)): UsageError {
     return new UsageError(`--${name} must be ${expected}, not '${value}'`, 2);
   }
 }

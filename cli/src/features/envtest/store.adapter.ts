@@ -25,9 +25,9 @@ export async function openSuiteStore(
     {
       store: 'etcd',
       servers,
-      caFile: flags.text('etcd-cafile'),
-      certFile: flags.text('etcd-certfile'),
-      keyFile: flags.text('etcd-keyfile'),
+      caFile: flags.getString('etcd-cafile'),
+      certFile: flags.getString('etcd-certfile'),
+      keyFile: flags.getString('etcd-keyfile'),
     },
     config.tls,
   );

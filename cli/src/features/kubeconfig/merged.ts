@@ -99,8 +99,8 @@ async function readMergeRecord(
   if (!(await world.disk.exists(file))) return undefined;
   const { path, context, ...rest } = decodeDocument(file, await world.disk.readFile(file), format);
   if (typeof path !== 'string' || typeof context !== 'string') return undefined;
-  const text = (value: unknown) => (typeof value === 'string' ? value : undefined);
-  return { path, name: context, previous: text(rest.previous), authority: text(rest.authority) };
+  const asString = (value: unknown) => (typeof value === 'string' ? value : undefined);
+  return { path, name: context, previous: asString(rest.previous), authority: asString(rest.authority) };
 }
 
 function contextNameOf({ dataDirectory }: KubeconfigHost, cluster: ClusterOptions): string {

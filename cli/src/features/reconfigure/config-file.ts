@@ -103,15 +103,15 @@ function parseInstances(
 
 function parseNodeSettings(node: YamlNode): InstanceSettings {
   const fields = fieldsOf(node, 'a node', ['cpu', 'memory', 'zone', 'labels', 'taints']);
-  const text = (name: string) => {
+  const fieldText = (name: string) => {
     const field = fields.get(name);
     return field && textOf(field.node, name);
   };
   const zone = fields.get('zone');
   const labels = [...fieldsOf(fields.get('labels')?.node, 'labels')];
   const settings = {
-    cpu: text('cpu'),
-    memory: text('memory'),
+    cpu: fieldText('cpu'),
+    memory: fieldText('memory'),
     zone: zone && exactTextOf(zone.node, 'zone'),
     labels: Object.fromEntries(labels.map(([key, field]) => [key, labelValueOf(field.node, key)])),
     taints: itemsOf(fields.get('taints')?.node, 'taints').map((item) => textOf(item, 'a taint')),

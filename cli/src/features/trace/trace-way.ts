@@ -127,12 +127,12 @@ function ownerOfTime({ name, component }: SpanRecord): string {
 
 /** Returns the subject of a span as users name it: `default/web`, not the API path or the store's key. */
 export function spanSubject({ name, attributes }: SpanRecord): string {
-  const text = (key: string) => (attributes[key] === undefined ? '' : String(attributes[key]));
-  const object = text('k8s.object') || text('k8s.pod.name') || text('kubelab.service');
+  const attributeText = (key: string) => (attributes[key] === undefined ? '' : String(attributes[key]));
+  const object = attributeText('k8s.object') || attributeText('k8s.pod.name') || attributeText('kubelab.service');
   if (object !== '') return object.replace(/^\//, '');
-  const key = text('kubelab.store.key');
+  const key = attributeText('kubelab.store.key');
   if (key.startsWith('/registry/')) return key.split('/').slice(4).join('/');
-  const path = text('url.path');
+  const path = attributeText('url.path');
   if (name.startsWith('apply ')) return '';
   const [, namespace, objectName] = /\/namespaces\/([^/]+)\/[^/]+\/([^/]+)/.exec(path) ?? [];
   return objectName === undefined ? key : `${namespace}/${objectName}`;

@@ -26,8 +26,8 @@ export const signatures: Scenario = {
       const path = '/apis/certificates.k8s.io/v1/certificatesigningrequests?dryRun=All';
       return session.request({ label, method: 'POST', path, body: { metadata: { name: 'a' }, spec } });
     };
-    for (const [algorithm, text] of Object.entries(requests)) {
-      const der = Buffer.from(text, 'base64');
+    for (const [algorithm, base64Der] of Object.entries(requests)) {
+      const der = Buffer.from(base64Der, 'base64');
       await send(algorithm, der);
       // Change the subject from CN=a to CN=b, which invalidates the signature.
       der.write('b', der.indexOf('\x01a') + 1);

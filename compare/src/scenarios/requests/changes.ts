@@ -67,13 +67,13 @@ function shouldChange(
   { sample: { only, skip = [], fixed = [] } }: Subject,
   { path, key }: FieldNode,
 ): boolean {
-  const text = path.join('.');
-  if (laterFields.test(key) || fixed.includes(text) || skip.some((prefix) => text.startsWith(`${prefix}.`)))
+  const dottedPath = path.join('.');
+  if (laterFields.test(key) || fixed.includes(dottedPath) || skip.some((prefix) => dottedPath.startsWith(`${prefix}.`)))
     return false;
-  if (only !== undefined) return only.some((prefix) => `${text}.`.startsWith(`${prefix}.`));
+  if (only !== undefined) return only.some((prefix) => `${dottedPath}.`.startsWith(`${prefix}.`));
   return (
-    kindSpecificMetadata.test(text) ||
-    !/^(apiVersion|kind|metadata)\b|\.metadata\.(?!labels|annotations|name$)/.test(text)
+    kindSpecificMetadata.test(dottedPath) ||
+    !/^(apiVersion|kind|metadata)\b|\.metadata\.(?!labels|annotations|name$)/.test(dottedPath)
   );
 }
 

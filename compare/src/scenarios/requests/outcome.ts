@@ -64,14 +64,14 @@ function refusalOf(status: unknown, { unordered }: Context): object {
   const { reason, message, details } = status;
   const causes = isObject(details) && Array.isArray(details.causes) ? details.causes.filter(isObject) : [];
   if (reason !== 'Invalid' || causes.length === 0) return { reason, message: maskRandom(String(message)) };
-  const texts = [...new Set(causes.map((cause) => `${cause.field}: ${cause.message}`))];
+  const causeTexts = [...new Set(causes.map((cause) => `${cause.field}: ${cause.message}`))];
   const lines = causes.map((cause) =>
     maskRandom(`${cause.reason} ${cause.field}: ${maskKnownDifferences(String(cause.message))}`),
   );
   return {
     reason,
     message: maskRandom(
-      String(message).replace(texts.length > 1 ? `[${texts.join(', ')}]` : texts.join(), 'CAUSES'),
+      String(message).replace(causeTexts.length > 1 ? `[${causeTexts.join(', ')}]` : causeTexts.join(), 'CAUSES'),
     ),
     // Kubernetes runs some checks twice. Remove the duplicate causes, as its error message and kubectl do.
     causes: [...new Set(unordered ? lines.sort() : lines)],

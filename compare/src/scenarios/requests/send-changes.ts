@@ -80,9 +80,9 @@ function statusUpdate({ object }: Subject, path: string): Verb {
 async function send(session: Session, subject: Subject, changes: readonly Change[], verb: Verb) {
   const { object, sample } = subject;
   const title = `${verb.name} ${object.kind} ${object.metadata.name}`;
-  const text = JSON.stringify(object);
+  const objectJson = JSON.stringify(object);
   const context = {
-    sent: text,
+    sent: objectJson,
     usual: new Map(),
     recorded: verb.recorded,
     unordered: sample.unordered === true,
@@ -92,13 +92,13 @@ async function send(session: Session, subject: Subject, changes: readonly Change
     label: title,
     select: (response) => outcomeOf(response, context),
   });
-  const usual = fieldsOf(baselineResponse.body, text);
+  const usual = fieldsOf(baselineResponse.body, objectJson);
   for (const change of changes.filter(verb.takes)) {
     const value = JSON.stringify(change.value) ?? 'missing';
     await session.request({
       ...verb.request([operationOf(change, object)]),
       label: `${title} ${change.path.join('.')} = ${value.replace(/a{300}/g, 'LONG').slice(0, 200)}`,
-      select: (response) => outcomeOf(response, { ...context, usual, sent: text + value }),
+      select: (response) => outcomeOf(response, { ...context, usual, sent: objectJson + value }),
     });
   }
 }

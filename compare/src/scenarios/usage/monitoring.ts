@@ -48,10 +48,10 @@ const activity = withWebhook(
 );
 
 /** Returns the parts of a metric that queries rely on: its type, the names of its labels, and its buckets. */
-function shapeOf(text: string, name: string): object {
-  const series = text.match(new RegExp(`^${name}(_bucket)?[{ ].*`, 'gm'))?.join() ?? '';
+function shapeOf(metricsText: string, name: string): object {
+  const series = metricsText.match(new RegExp(`^${name}(_bucket)?[{ ].*`, 'gm'))?.join() ?? '';
   return {
-    type: new RegExp(`# TYPE ${name} (\\w+)`).exec(text)?.[1],
+    type: new RegExp(`# TYPE ${name} (\\w+)`).exec(metricsText)?.[1],
     labels: [...new Set(series.match(/\w+(?==")/g))].sort(),
     buckets: [...new Set(series.match(/(?<=\ble=")\d[^"]*/g))].map(Number),
   };

@@ -17,7 +17,7 @@ export const namespace: BuiltInKind = {
 };
 
 /** Formats the usage of the `limits.*` resources, or of all others: `cpu: 1/2, pods: 3/10`. */
-function quotaText(limits: boolean) {
+function quotaUsageCell(limits: boolean) {
   return ({ status }: ResourceQuota) =>
     Object.entries(status?.hard ?? {})
       .filter(([name]) => name.startsWith('limits.') === limits)
@@ -34,8 +34,8 @@ export const resourceQuota: BuiltInKind = {
   validator: quotaValidator,
   columns: [
     nameColumn,
-    column<ResourceQuota>('Request', quotaText(false)),
-    column<ResourceQuota>('Limit', quotaText(true)),
+    column<ResourceQuota>('Request', quotaUsageCell(false)),
+    column<ResourceQuota>('Limit', quotaUsageCell(true)),
     ageColumn,
   ],
 };

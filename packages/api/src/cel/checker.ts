@@ -189,8 +189,8 @@ class Checker {
     const { functions } = this.#declarations;
     if (name === '_?._') {
       const [operand, field] = args;
-      const text = field?.node === 'const' ? String(field.value) : '';
-      return operand === undefined ? types.error : this.#field(at, operand, text, true);
+      const fieldName = field?.node === 'const' ? String(field.value) : '';
+      return operand === undefined ? types.error : this.#field(at, operand, fieldName, true);
     }
     if (name === 'format') for (const arg of args) this.#mixed.add(arg);
     const actual = args.map((arg) => this.typeOf(arg));

@@ -194,8 +194,8 @@ export const joinCost: CostRule = {
     const [list] = args;
     const count = sizeAt(args, 0);
     const separators = { min: Math.max(0, count.min - 1), max: Math.max(0, count.max - 1) };
-    const texts = product(count, list?.itemSize ?? unknownSize);
-    const size = args.length < 2 ? texts : sum(texts, product(sizeAt(args, 1), separators));
+    const itemsSize = product(count, list?.itemSize ?? unknownSize);
+    const size = args.length < 2 ? itemsSize : sum(itemsSize, product(sizeAt(args, 1), separators));
     return { cost: scaled(size, perCharacter), size };
   },
 };

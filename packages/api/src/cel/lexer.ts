@@ -25,7 +25,7 @@ const ident = /[A-Za-z_]\w*/y;
 const quoted = /`([\w.\-/ ]+)`/y;
 const number =
   /0[xX][0-9a-fA-F]+[uU]?|(?:\d+\.\d+(?:[eE][+-]?\d+)?|\.\d+(?:[eE][+-]?\d+)?|\d+[eE][+-]?\d+)|\d+[uU]?/y;
-const text = new RegExp(
+const stringPattern = new RegExp(
   [
     /([rRbB]{0,2})"""([\s\S]*?(?<!\\)(?:\\\\)*)"""/,
     /([rRbB]{0,2})'''([\s\S]*?(?<!\\)(?:\\\\)*)'''/,
@@ -55,11 +55,11 @@ export function tokenize(source: string): Token[] {
     match(space);
     const start = at;
     if (at >= source.length) return [...tokens, { type: 'end', text: '<EOF>', at }];
-    const literal = match(text);
+    const literal = match(stringPattern);
     const digits = literal === null ? match(number) : null;
     if (literal !== null) {
       const parts = literal.slice(1).filter((part) => part !== undefined);
-      const value = textValue(parts[0] ?? '', parts[1] ?? '', start);
+      const value = decodeStringLiteral(parts[0] ?? '', parts[1] ?? '', start);
       tokens.push({ type: 'literal', text: literal[0], at: start, value });
     } else if (digits !== null)
       tokens.push({ type: 'literal', text: digits[0], at: start, value: numberValue(digits[0], start) });
@@ -118,7 +118,7 @@ const simpleEscapes: Readonly<Record<string, string>> = {
 /**
  * Decodes escape sequences. In a bytes literal, `\xff` and `\377` are bytes. In strings they are code points.
  */
-function textValue(prefix: string, body: string, at: number): Value {
+function decodeStringLiteral(prefix: string, body: string, at: number): Value {
   const isBytes = /b/i.test(prefix);
   if (/r/i.test(prefix)) return isBytes ? new Uint8Array(Buffer.from(body)) : body;
   const pieces: (string | number)[] = [];

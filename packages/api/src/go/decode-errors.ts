@@ -106,6 +106,6 @@ export function goKindOf(name: string): string {
   if (name.startsWith('[]')) return 'slice';
   if (name.startsWith('map[') || name === 'v1.ResourceList') return 'map';
   if (!name.includes('.')) return name;
-  const isNamedText = Object.values(namedGoTypes).some((row) => row.split(/ |=(?:\[\])?/).includes(name));
-  return isNamedText ? 'string' : 'struct';
+  const isNamedStringType = Object.values(namedGoTypes).some((row) => row.split(/ |=(?:\[\])?/).includes(name));
+  return isNamedStringType ? 'string' : 'struct';
 }

@@ -28,10 +28,10 @@ export function goDifference(old: unknown, current: unknown): string {
       hunks.at(-1)?.push(change);
     else hunks.push([change]);
   }
-  return hunks.map((changes) => hunkText(changes, before, after)).join('');
+  return hunks.map((changes) => formatHunk(changes, before, after)).join('');
 }
 
-function hunkText(changes: readonly Span[], before: readonly string[], after: readonly string[]): string {
+function formatHunk(changes: readonly Span[], before: readonly string[], after: readonly string[]): string {
   const marked = (mark: string, lines: readonly string[]) => lines.map((line) => `${mark}${line}\n`).join('');
   const { oldFrom = 0, newFrom = 0 } = changes[0] ?? {};
   const { oldTo = 0, newTo = 0 } = changes.at(-1) ?? {};

@@ -22,12 +22,12 @@ export function isKubeObject(value: unknown): value is KubeObject {
 
 /** Parses a request body. Throws ApiError 400 if the body is not valid JSON or not UTF-8. */
 export function parseJson(bytes: Uint8Array): unknown {
-  return parseBodyText(bodyText(bytes));
+  return parseBodyText(decodeBody(bytes));
 }
 
 /** Like parseJson, and also returns the paths of repeated keys. */
 export function parseJsonStrictly(bytes: Uint8Array): { value: unknown; duplicates: string[] } {
-  return parseTextStrictly(bodyText(bytes));
+  return parseTextStrictly(decodeBody(bytes));
 }
 
 /** Like parseJsonStrictly, for a body that is already decoded. */
@@ -68,7 +68,7 @@ function endOfString(text: string, start: number): number {
   }
 }
 
-function bodyText(bytes: Uint8Array): string {
+function decodeBody(bytes: Uint8Array): string {
   return decodeText(bytes, (why) => statusErrors.badRequest(`error decoding JSON: ${why}`));
 }
 

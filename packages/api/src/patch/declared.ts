@@ -15,7 +15,7 @@ import { mistypedValues } from './mistyped.js';
  * undefined if there are none. Throws ApiError 400 if a value has the wrong type. `unknownFields` are those
  * that decodeObject() returned, if the caller has decoded the intent already.
  */
-export function undeclaredText(
+export function undeclaredFieldsMessage(
   kind: KindInfo,
   intent: unknown,
   unknownFields: readonly string[] = decodeObject(kind, intent).unknownFields,
@@ -26,7 +26,7 @@ export function undeclaredText(
     kind.custom === undefined && isObject(intent)
       ? undeclaredFields(kind.schema, intent, '', cluster)
       : unknownFields.map((field) => `.${field}`);
-  return errorsText(fields.map((field) => `${field}: field not declared in schema`));
+  return joinErrors(fields.map((field) => `${field}: field not declared in schema`));
 }
 
 /** Like decodeObject(), but values of a wrong type get the error of server-side apply. */
@@ -38,7 +38,7 @@ export function decodeIntent(
   const checkTypes = () => {
     if (!isKubeObject(intent) || intent.kind !== kind.kind) return;
     const messages = mistypedValues(kind.schema, intent);
-    if (messages.length > 0) throw untypedIntentError(kind, intent, errorsText(messages));
+    if (messages.length > 0) throw untypedIntentError(kind, intent, joinErrors(messages));
   };
   // Decoding only notices wrong types in built-in kinds.
   if (kind.custom !== undefined) checkTypes();
@@ -50,7 +50,7 @@ export function decodeIntent(
   }
 }
 
-function errorsText(messages: readonly string[]): string {
+function joinErrors(messages: readonly string[]): string {
   return messages.length === 1
     ? messages.join('')
     : `errors:\n${messages.map((message) => `  ${message}`).join('\n')}`;

@@ -153,10 +153,10 @@ function keyDefault({ type }: Field, key: string): unknown {
 /** Returns the path element of an item: `k:{"containerPort":80,"protocol":"TCP"}`. */
 export function itemKey(field: Field, item: JsonObject): string {
   const only = field.mapKeys.length === 1 ? field.mapKeys[0] : undefined;
-  const text = only === undefined ? undefined : item[only];
+  const keyValue = only === undefined ? undefined : item[only];
   // Fast path for the common case: a single string key, such as a name.
-  if (typeof text === 'string')
-    return `k:{${only === 'name' ? '"name"' : JSON.stringify(only)}:${JSON.stringify(text)}}`;
+  if (typeof keyValue === 'string')
+    return `k:{${only === 'name' ? '"name"' : JSON.stringify(only)}:${JSON.stringify(keyValue)}}`;
   const entries = [...field.mapKeys].sort().flatMap((key): [string, unknown][] => {
     const value = item[key] ?? keyDefault(field, key);
     return value === undefined ? [] : [[key, value]];

@@ -39,11 +39,11 @@ export function levelErrors(schema: Schema, level: Level, path: string): FieldEr
   errors.push(...extensionConflictErrors(schema, path));
   errors.push(...valueRuleErrors(schema, path));
   if (isEmbedded(schema) && type !== 'object') {
-    const text = 'must be object if x-kubernetes-embedded-resource is true';
+    const detail = 'must be object if x-kubernetes-embedded-resource is true';
     errors.push(
       type === ''
-        ? fieldErrors.required(`${path}.type`, text)
-        : fieldErrors.invalid(`${path}.type`, type, text),
+        ? fieldErrors.required(`${path}.type`, detail)
+        : fieldErrors.invalid(`${path}.type`, type, detail),
     );
   } else if (type === '' && !isIntOrString(schema) && !preservesUnknown(schema))
     errors.push(fieldErrors.required(`${path}.type`, emptyTypeTexts[level]));
@@ -61,11 +61,11 @@ const emptyTypeTexts: Readonly<Record<Level, string>> = {
 
 function extensionConflictErrors(schema: Schema, path: string): FieldError[] {
   const errors: FieldError[] = [];
-  const text = 'must be false if x-kubernetes-int-or-string is true';
+  const detail = 'must be false if x-kubernetes-int-or-string is true';
   if (isIntOrString(schema) && preservesUnknown(schema))
-    errors.push(fieldErrors.invalid(`${path}.x-kubernetes-preserve-unknown-fields`, true, text));
+    errors.push(fieldErrors.invalid(`${path}.x-kubernetes-preserve-unknown-fields`, true, detail));
   if (isIntOrString(schema) && isEmbedded(schema))
-    errors.push(fieldErrors.invalid(`${path}.x-kubernetes-embedded-resource`, true, text));
+    errors.push(fieldErrors.invalid(`${path}.x-kubernetes-embedded-resource`, true, detail));
   if (isEmbedded(schema) && schema.additionalProperties !== undefined)
     errors.push(
       fieldErrors.forbidden(
@@ -180,11 +180,11 @@ function nestedErrors(schema: Schema, path: string): FieldError[] {
   if (items !== undefined) errors.push(...nestedErrors(items, `${path}.items`));
   for (const [name, property] of propertiesOf(schema))
     errors.push(...nestedErrors(property, `${path}.properties[${name}]`));
-  for (const [name, text] of nestedForbidden) {
+  for (const [name, detail] of nestedForbidden) {
     const given = schema[name];
     const empty =
       given === undefined || given === '' || given === false || (Array.isArray(given) && given.length === 0);
-    if (!empty) errors.push(fieldErrors.forbidden(`${path}.${name}`, text));
+    if (!empty) errors.push(fieldErrors.forbidden(`${path}.${name}`, detail));
   }
   if (propertyOf(schema, 'metadata') !== undefined)
     errors.push(

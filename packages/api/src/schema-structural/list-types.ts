@@ -39,9 +39,9 @@ function duplicates(schema: Schema, list: readonly unknown[], path: string): Fie
   return list.flatMap((item, at) => {
     const key = type === 'map' ? (isObject(item) ? listKeyOf(schema, item) : undefined) : item;
     if (key === undefined) return [];
-    const text = equalityText(key);
-    const timesSeen = seen.get(text) ?? 0;
-    seen.set(text, timesSeen + 1);
+    const keyText = equalityText(key);
+    const timesSeen = seen.get(keyText) ?? 0;
+    seen.set(keyText, timesSeen + 1);
     // Each duplicate is reported once, at its second occurrence.
     return timesSeen === 1 ? [fieldErrors.duplicate(`${path}[${at}]`, key)] : [];
   });

@@ -23,16 +23,16 @@ export function cidrWarnings(range: Cursor<string>): string[] {
   if (cidr === undefined) return [];
   const network = `${formatIp(networkOf(cidr))}/${cidr.prefix}`;
   const single = `${formatIp(cidr.address)}/${cidr.address.version === 4 ? 32 : 128}`;
-  const texts: string[] = [];
+  const messages: string[] = [];
   if (networkOf(cidr).bits !== cidr.address.bits)
-    texts.push(
+    messages.push(
       `CIDR value "${range.text}" is ambiguous in this context (should be "${network}" or "${single}"?)`,
     );
   if (parseCidr(range.text)?.address.version !== cidr.address.version)
-    texts.push(`non-standard CIDR value "${range.text}" ${futureText}: use "${network}"`);
-  if (texts.length === 0 && range.text !== network)
-    texts.push(`IPv6 CIDR value "${range.text}" should be in RFC 5952 canonical format ("${network}")`);
-  return texts.map((text) => `${range.path}: ${text}`);
+    messages.push(`non-standard CIDR value "${range.text}" ${futureText}: use "${network}"`);
+  if (messages.length === 0 && range.text !== network)
+    messages.push(`IPv6 CIDR value "${range.text}" should be in RFC 5952 canonical format ("${network}")`);
+  return messages.map((text) => `${range.path}: ${text}`);
 }
 
 function balancerWarnings(object: Cursor<Pick<Ingress, 'status'>>): string[] {

@@ -15,8 +15,8 @@ function deprecationOf(key: string): string | undefined {
  * '' to omit it.
  */
 export function labelWarnings(key: Cursor<string>, subject = `${key.text} is `): string[] {
-  const text = deprecationOf(key.text);
-  return text === undefined ? [] : [`${key.path}: ${subject}${text}`];
+  const advice = deprecationOf(key.text);
+  return advice === undefined ? [] : [`${key.path}: ${subject}${advice}`];
 }
 
 export function* nodeTermWarnings(term: Cursor<NodeSelectorTerm>): Iterable<string> {

@@ -24,9 +24,9 @@ export function overlapWarnings({ name, configMap, secret, downwardAPI, projecte
   const sources = projected?.sources ?? [];
   const files: VolumeFile[] = [];
   for (const source of sources) for (const file of filesOf(source)) files.push(file);
-  const texts = warningsFor('Projected', files);
+  const messages = warningsFor('Projected', files);
   const hasEmpty = sources.some((source) => Object.keys(source).length === 0);
-  return hasEmpty ? [`volume "${name}" (Projected) has no sources provided`, ...texts] : texts;
+  return hasEmpty ? [`volume "${name}" (Projected) has no sources provided`, ...messages] : messages;
 }
 
 function filesOf({ configMap, secret, downwardAPI, serviceAccountToken }: VolumeProjection): VolumeFile[] {
@@ -44,10 +44,10 @@ function overlaps(files: readonly VolumeFile[]): string[] {
     source === undefined ? `"${path}"` : `"${path}" (${source})`;
   const contains = ({ path }: VolumeFile, inner: VolumeFile) =>
     inner.path.startsWith(path) && (inner.path[path.length] ?? '/') === '/';
-  const texts: string[] = [];
+  const messages: string[] = [];
   for (const [at, file] of files.entries())
     for (const earlier of files.slice(0, at))
-      if (texts.length < filesMax && (contains(file, earlier) || contains(earlier, file)))
-        texts.push(`${describe(file)} with ${describe(earlier)}`);
-  return texts;
+      if (messages.length < filesMax && (contains(file, earlier) || contains(earlier, file)))
+        messages.push(`${describe(file)} with ${describe(earlier)}`);
+  return messages;
 }

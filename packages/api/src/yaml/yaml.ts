@@ -37,7 +37,7 @@ function tryParseJson(text: string): unknown {
 }
 
 /** Decodes the text of a request's body. Throws ApiError 400 for other encodings than UTF-8 and UTF-16. */
-export function yamlTextOf(bytes: Uint8Array): string {
+export function decodeYamlBody(bytes: Uint8Array): string {
   return decodeText(bytes, yamlError);
 }
 

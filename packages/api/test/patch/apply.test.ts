@@ -217,15 +217,15 @@ t.test('a duplicate key in an applied list is refused', async (t) => {
   const ports = (...list: object[]) => ({ metadata: { name: 's' }, spec: { ports: list } });
   const twice = ports({ port: 80, name: 'a' }, { port: 80, protocol: 'TCP', name: 'b' });
   const afterFirst = apply(serviceKind, 'one', undefined, ports({ port: 80 }));
-  const text =
+  const expectedError =
     '500 failed to create typed patch object (/s; /v1, Kind=Service): .spec.ports: duplicate entries for key [port=80,protocol="TCP"]';
   t.equal(
     apiErrorOf(() => apply(serviceKind, 'one', afterFirst, twice)),
-    text,
+    expectedError,
   );
   t.equal(
     apiErrorOf(() => apply(serviceKind, 'one', undefined, twice)),
-    text,
+    expectedError,
     'on creation too',
   );
   t.match(

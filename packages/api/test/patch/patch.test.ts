@@ -252,15 +252,15 @@ t.test('a patch cannot nest a document too deeply', async (t) => {
     path: `/${at + 1}${end}`,
   }));
   const chains = Object.fromEntries(Array.from({ length: 91 }, (_, at) => [String(at), chain(90)]));
-  const text = /^422 .*nested deeper than 100 levels$/;
+  const expectedError = /^422 .*nested deeper than 100 levels$/;
   t.match(
     apiErrorOf(() => jsonPatch(chains, nestingMoves)),
-    text,
+    expectedError,
   );
   const copied = [...nestingMoves, { op: 'copy', from: '/90', path: '/b' }];
   t.match(
     apiErrorOf(() => jsonPatch(chains, copied)),
-    text,
+    expectedError,
   );
 });
 

@@ -201,9 +201,9 @@ t.test('for an invalid value, the error names the problem', async (t) => {
   ];
   const target = { spec: { containers: named('a') } };
   for (const [spec, expectedError] of rows) {
-    const text = patchError({ spec }, target);
-    t.match(text, /^400 |^500 .* declared merge key/, JSON.stringify(spec));
-    t.match(text, expectedError);
+    const errorText = patchError({ spec }, target);
+    t.match(errorText, /^400 |^500 .* declared merge key/, JSON.stringify(spec));
+    t.match(errorText, expectedError);
   }
 });
 

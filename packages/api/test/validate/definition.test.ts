@@ -1,7 +1,7 @@
 import t from 'tap';
 import { type CustomResourceDefinition, crdKind, type Schema, validate } from '../../src/index.js';
 
-const text = { type: 'string' };
+const stringSchema = { type: 'string' };
 const root = 'spec.validation.openAPIV3Schema';
 const spec = `${root}.properties[spec]`;
 const object = (properties: Record<string, Schema>, more: Schema = {}): Schema => ({
@@ -231,17 +231,17 @@ const schemas: readonly (readonly [schema: Schema, findings: readonly string[]])
     { type: 'string', oneOf: [{ nullable: true }] },
     [`${spec}.oneOf[0].nullable: Forbidden: must be false to be structural`],
   ],
-  [object({ a: text }, { anyOf: [{ properties: { a: { minLength: 1 } } }] }), []],
-  [object({ a: text }, { anyOf: [{ properties: { b: { minLength: 1 } } }] }), []],
+  [object({ a: stringSchema }, { anyOf: [{ properties: { a: { minLength: 1 } } }] }), []],
+  [object({ a: stringSchema }, { anyOf: [{ properties: { b: { minLength: 1 } } }] }), []],
   [{ type: 'object', additionalProperties: false }, []],
   [
-    { type: 'array', items: text, uniqueItems: true },
+    { type: 'array', items: stringSchema, uniqueItems: true },
     [
       `${spec}.uniqueItems: Forbidden: uniqueItems cannot be set to true since the runtime complexity becomes quadratic`,
     ],
   ],
   [
-    object({ a: text }, { additionalProperties: { type: 'string' } }),
+    object({ a: stringSchema }, { additionalProperties: { type: 'string' } }),
     [`${spec}.additionalProperties: Forbidden: additionalProperties and properties are mutual exclusive`],
   ],
   [
@@ -263,7 +263,7 @@ const schemas: readonly (readonly [schema: Schema, findings: readonly string[]])
     ],
   ],
   [
-    { type: 'array', items: text, 'x-kubernetes-list-map-keys': ['a'] },
+    { type: 'array', items: stringSchema, 'x-kubernetes-list-map-keys': ['a'] },
     [
       `${spec}.x-kubernetes-list-type: Required value: must be map if x-kubernetes-list-map-keys is non-empty`,
     ],
@@ -277,7 +277,7 @@ const schemas: readonly (readonly [schema: Schema, findings: readonly string[]])
   [
     {
       type: 'array',
-      items: object({ a: text }),
+      items: object({ a: stringSchema }),
       'x-kubernetes-list-type': 'map',
       'x-kubernetes-list-map-keys': ['a'],
     },
@@ -288,7 +288,7 @@ const schemas: readonly (readonly [schema: Schema, findings: readonly string[]])
   [
     {
       type: 'array',
-      items: object({ a: text }, { required: ['a'] }),
+      items: object({ a: stringSchema }, { required: ['a'] }),
       'x-kubernetes-list-type': 'map',
       'x-kubernetes-list-map-keys': ['a', 'b'],
     },
@@ -307,7 +307,7 @@ const schemas: readonly (readonly [schema: Schema, findings: readonly string[]])
     [`${spec}.type: Invalid value: "string": must be array if x-kubernetes-list-type is specified`],
   ],
   [
-    { type: 'array', items: text, 'x-kubernetes-list-type': 'bag' },
+    { type: 'array', items: stringSchema, 'x-kubernetes-list-type': 'bag' },
     [`${spec}.x-kubernetes-list-type: Unsupported value: "bag": supported values: "atomic", "set", "map"`],
   ],
   [
@@ -322,7 +322,7 @@ const schemas: readonly (readonly [schema: Schema, findings: readonly string[]])
   ],
   [
     {
-      ...text,
+      ...stringSchema,
       'x-kubernetes-validations': [
         { rule: ' ' },
         { rule: 'true', message: 'a\nb', reason: 'A', fieldPath: '.a' },
@@ -341,7 +341,7 @@ const schemas: readonly (readonly [schema: Schema, findings: readonly string[]])
     [`${spec}.default: Invalid value: "string":  in body must be of type integer: "string"`],
   ],
   [
-    object({ a: text }, { default: { b: 1 } }),
+    object({ a: stringSchema }, { default: { b: 1 } }),
     [`${spec}.default: Invalid value: {"b":1}: must not have unknown fields`],
   ],
 ];
@@ -393,7 +393,7 @@ t.test('a webhook path with thousands of invalid segments produces only ten erro
 });
 
 t.test('fields in anyOf at the root must also be described outside of it', async (t) => {
-  const openAPIV3Schema = object({ a: text }, { anyOf: [{ properties: { b: { minLength: 1 } } }] });
+  const openAPIV3Schema = object({ a: stringSchema }, { anyOf: [{ properties: { b: { minLength: 1 } } }] });
   t.strictSame(validationErrors(crdWith({}, { schema: { openAPIV3Schema } })), [
     `${root}.properties[b]: Required value: because it is defined in ${root}.anyOf[0].properties[b]`,
   ]);

@@ -205,18 +205,18 @@ t.test("validation of a Lease's duration and transitions", async (t) => {
   ]);
 });
 
-const ipText = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)';
-const dnsText = /^(.*): a lowercase RFC 1123 (label|subdomain) .*$/;
+const invalidIpMessage = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)';
+const dnsExplanationPattern = /^(.*): a lowercase RFC 1123 (label|subdomain) .*$/;
 
 t.test('validation of the addresses and ports in Endpoints subsets', async (t) => {
   const subsets = (...list: object[]) =>
-    errorsOf(endpointsKind, { subsets: list }).map((text) => text.replace(dnsText, '$1'));
+    errorsOf(endpointsKind, { subsets: list }).map((text) => text.replace(dnsExplanationPattern, '$1'));
   t.strictSame(subsets({ addresses: [{ ip: '127.64.0.1' }, { ip: 'fd00::1' }], ports: [{ port: 80 }] }), []);
   t.strictSame(subsets({ ports: [{ port: 80 }] }), [
     'subsets[0]: Required value: must specify `addresses` or `notReadyAddresses`',
   ]);
   t.strictSame(subsets({ addresses: [{ ip: '01.2.3.4' }], notReadyAddresses: [{ ip: '1:2' }] }), [
-    `subsets[0].notReadyAddresses[0].ip: Invalid value: "1:2": ${ipText}`,
+    `subsets[0].notReadyAddresses[0].ip: Invalid value: "1:2": ${invalidIpMessage}`,
     'subsets[0].notReadyAddresses[0].ip: Invalid value: "1:2": must be a valid IP address',
   ]);
   t.strictSame(
@@ -252,7 +252,7 @@ t.test(
         endpointSliceKind,
         { addressType: 'IPv4', endpoints: [], ...more },
         old && { addressType: 'IPv4', endpoints: [], ...old },
-      ).map((text) => text.replace(dnsText, '$1'));
+      ).map((text) => text.replace(dnsExplanationPattern, '$1'));
     const endpoints = (...addresses: string[]) => [{ addresses }];
     t.strictSame(
       slice({ endpoints: endpoints('127.64.0.1'), ports: [{ name: '', port: 80 }, { name: 'b' }] }),
@@ -353,7 +353,7 @@ t.test('a RoleBinding needs valid subjects and a valid roleRef, and cannot chang
 
 t.test("validation of a Service's ports, type, external name and cluster IPs", async (t) => {
   const service = (spec: object, old?: object) =>
-    errorsOf(serviceKind, { spec }, old && { spec: old }).map((text) => text.replace(dnsText, '$1'));
+    errorsOf(serviceKind, { spec }, old && { spec: old }).map((text) => text.replace(dnsExplanationPattern, '$1'));
   t.strictSame(service({ ports: [{ port: 80, targetPort: 'web' }] }), []);
   t.strictSame(service({}), ['spec.ports: Required value']);
   t.strictSame(service({ clusterIP: 'None' }), [], 'a headless Service needs no ports');

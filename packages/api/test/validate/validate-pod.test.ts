@@ -6,14 +6,14 @@ import { findings, podWith } from '../support.js';
 const podErrors = (spec: object, container: object = {}) => findings(podKind, podWith(spec, container));
 const containerErrors = (container: object) => podErrors({}, container);
 const named = (...names: string[]) => names.map((name) => ({ name, image: 'i' }));
-const labelText =
+const invalidLabelMessage =
   "a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', and must start and end with an alphanumeric character (e.g. 'my-name',  or '123-abc', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?')";
 
 /** Each row has a test title, the container's fields, and the expected errors in order. */
 const containerRows: readonly (readonly [string, object, readonly string[]])[] = [
   ['no name', { name: undefined }, ['name: Required value']],
   ['an empty name', { name: '' }, ['name: Required value']],
-  ['a name in capitals', { name: 'A' }, [`name: Invalid value: "A": ${labelText}`]],
+  ['a name in capitals', { name: 'A' }, [`name: Invalid value: "A": ${invalidLabelMessage}`]],
   ['a name with dots', { name: 'a.b' }, ['name: Invalid value: "a.b": must not contain dots']],
   [
     'a long name',
@@ -243,7 +243,7 @@ t.test('volumes have unique names and one source each', async (t) => {
   ]);
   t.strictSame(podErrors({ volumes: [{ emptyDir: {} }, { name: 'B_' }] }), [
     'spec.volumes[0].name: Required value',
-    `spec.volumes[1].name: Invalid value: "B_": ${labelText}`,
+    `spec.volumes[1].name: Invalid value: "B_": ${invalidLabelMessage}`,
   ]);
   t.strictSame(podErrors({ volumes: [{ name: 'a', emptyDir: {}, secret: { secretName: 's' } }] }), [
     'spec.volumes[0].secret: Forbidden: may not specify more than 1 volume type',

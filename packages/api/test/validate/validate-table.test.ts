@@ -3,7 +3,7 @@
 
 import { ipText as ip, type Row, type Table, testTables } from '../table-support.js';
 
-const cidrText = 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)';
+const invalidCidrMessage = 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)';
 
 const ports = [{ port: 80 }];
 const services: readonly Row[] = [
@@ -60,7 +60,7 @@ const services: readonly Row[] = [
   ],
   [
     { ports, type: 'LoadBalancer', loadBalancerSourceRanges: ['x'] },
-    `spec.LoadBalancerSourceRanges[0]: Invalid value: "x": ${cidrText}`,
+    `spec.LoadBalancerSourceRanges[0]: Invalid value: "x": ${invalidCidrMessage}`,
   ],
   [
     { ports, loadBalancerClass: 'e.com/c' },
@@ -282,7 +282,7 @@ const policies: readonly Row[] = [
   ],
   [
     ingressFrom({ ipBlock: { cidr: '10.0.0.0/8', except: ['x'] } }),
-    `spec.ingress[0].from[0].ipBlock.except[0]: Invalid value: "x": ${cidrText}`,
+    `spec.ingress[0].from[0].ipBlock.except[0]: Invalid value: "x": ${invalidCidrMessage}`,
   ],
   [ingressFrom({}), 'spec.ingress[0].from[0]: Required value: must specify a peer'],
 ];

@@ -20,13 +20,13 @@ const almostIpv6 = fc.array(group, { maxLength: 9 }).map((groups) => groups.join
 const almostIpv4 = fc.array(fc.constantFrom('0', '10', '255', '256', '01', ''), { maxLength: 5 });
 
 t.test('isIP accepts the same strings as isIP of node:net', async () => {
-  const texts = fc.oneof(
+  const candidateStrings = fc.oneof(
     fc.ipV4(),
     fc.ipV6(),
     almostIpv6,
     almostIpv4.map((parts) => parts.join('.')),
   );
-  fc.assert(fc.property(texts, (text) => isIP(text) === nodeIsIP(text)));
+  fc.assert(fc.property(candidateStrings, (text) => isIP(text) === nodeIsIP(text)));
 });
 
 t.test('an address is formatted like the host of a URL', async () => {

@@ -9,7 +9,7 @@ t.test('validation of CronJob schedules', async (t) => {
     findings(knownKind('batch', 'v1', 'CronJob'), {
       metadata: { name: 'x' },
       spec: { schedule, jobTemplate: { spec: { template: jobPodTemplate } } },
-    }).map((text) => text.replace(/^spec.schedule: Invalid value: ".*?": /, ''));
+    }).map((message) => message.replace(/^spec.schedule: Invalid value: ".*?": /, ''));
   for (const schedule of [
     '* * * * *',
     '0 0 1 1 0',
@@ -31,5 +31,5 @@ t.test('validation of CronJob schedules', async (t) => {
     ['1-2-3 * * * *', 'too many hyphens: 1-2-3'],
     ['@never', 'unrecognized descriptor: @never'],
   ] as const;
-  for (const [schedule, text] of cases) t.strictSame(scheduleErrors(schedule), [text]);
+  for (const [schedule, message] of cases) t.strictSame(scheduleErrors(schedule), [message]);
 });

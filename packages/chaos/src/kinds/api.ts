@@ -11,7 +11,7 @@ import type { FaultType } from '../fault-type.js';
 import { FaultError, type FieldReader, faultLimits, namespacePattern, show } from '../fields.js';
 import { input } from '../form.js';
 import { formatDuration } from '../quantities.js';
-import { flag, list, text, whole } from '../schema.js';
+import { flag, list, stringSchema, whole } from '../schema.js';
 import { trafficCarriers, trafficEffects } from '../traffic.js';
 
 type EffectSettings = Pick<
@@ -32,13 +32,13 @@ export const api: FaultType<ApiFault> = {
   effects: (fault, { instanceNames }) => trafficEffects(fault, instanceNames),
   scope: { text: describeClients, needs: () => [trafficCarriers.api.component] },
   properties: {
-    effect: { ...text('For api: the effect on each matching request.'), enum: [...apiEffects] },
-    user: text('For api: only requests from this user.'),
-    group: text('For api: only requests from users in this group.'),
-    serviceAccount: text('For api: only requests from this service account, as NAMESPACE/NAME.'),
-    userAgent: text('For api: only requests whose User-Agent begins with this text.'),
+    effect: { ...stringSchema('For api: the effect on each matching request.'), enum: [...apiEffects] },
+    user: stringSchema('For api: only requests from this user.'),
+    group: stringSchema('For api: only requests from users in this group.'),
+    serviceAccount: stringSchema('For api: only requests from this service account, as NAMESPACE/NAME.'),
+    userAgent: stringSchema('For api: only requests whose User-Agent begins with this text.'),
     verbs: list({ type: 'string', enum: [...apiVerbs] }, apiVerbs.length, 'For api: only these verbs.'),
-    resource: text('For api: only this resource, such as pods, deployments.apps or widgets/status.'),
+    resource: stringSchema('For api: only this resource, such as pods, deployments.apps or widgets/status.'),
     skip: whole(0, 'For api: the number of matching requests to let through before the fault applies.'),
     code: { type: 'integer', enum: [...apiFaultCodes], description: 'For the effect fail: the HTTP status.' },
     retryAfterSeconds: whole(1, 'For the code 429: the value of Retry-After. Default: 1.'),
@@ -228,7 +228,7 @@ function describeClients({ user, serviceAccount, group, userAgent }: ApiFault): 
 
 function describeEffect({ effect, code, delayMs = 0, revision, anyVersion }: EffectSettings): string {
   const delay = formatDuration(delayMs);
-  const texts: Record<EffectSettings['effect'], string> = {
+  const descriptions: Record<EffectSettings['effect'], string> = {
     fail: `requests fail with ${code}`,
     loseAnswer: 'responses are lost',
     delay: `requests are ${delay} late`,
@@ -236,5 +236,5 @@ function describeEffect({ effect, code, delayMs = 0, revision, anyVersion }: Eff
     lagWatch: `watches are ${delay} behind`,
     staleList: revision === undefined ? 'lists are stale' : `lists show revision ${revision}`,
   };
-  return `${texts[effect]}${anyVersion ? ', as with resourceVersion=0' : ''}`;
+  return `${descriptions[effect]}${anyVersion ? ', as with resourceVersion=0' : ''}`;
 }

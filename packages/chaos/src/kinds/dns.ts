@@ -32,7 +32,7 @@ export const dns: FaultType<DnsFault> = {
       );
     const delay = fields.duration('delay', { most: faultLimits.delayMsMax });
     const names = fields.readNames('names', faultLimits.namesMax, 'names: [db, api.example.com]');
-    const given = fields.text('answer');
+    const given = fields.readString('answer');
     const answer = dnsAnswers.find((candidate) => candidate === given);
     if (given !== undefined && answer === undefined)
       throw new FaultError(

@@ -4,7 +4,7 @@ import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError, faultLimits } from '../fields.js';
 import { input } from '../form.js';
 import { formatBandwidth, formatDuration, formatRate } from '../quantities.js';
-import { flag, list, rate, text, time } from '../schema.js';
+import { flag, list, rate, stringSchema, time } from '../schema.js';
 
 /**
  * Disturbs messages that `from` sends to `to`; `*` means every component. Loss, duplication and reordering
@@ -58,10 +58,10 @@ export const link: FaultType<LinkFault> = {
   },
   scope: { text: ({ from, to }) => `${from} -> ${to}`, needs: ({ from, to }) => [from, to] },
   properties: {
-    from: text(
+    from: stringSchema(
       "For a link: the sender; '*' means every component. Between pods: db-0, shop/app=db or shop/*. For isolate: api.",
     ),
-    to: text("For a link: the receiver; '*' means every component. Between pods: the other pods."),
+    to: stringSchema("For a link: the receiver; '*' means every component. Between pods: the other pods."),
     delay: time(
       'For link, dns, podDelay, podLink and api: the delay of each message, response or request. Examples:',
     ),
@@ -69,7 +69,7 @@ export const link: FaultType<LinkFault> = {
     lossRate: rate('For link and podLink: the fraction of messages or packets that are lost, from 0 to 1.'),
     duplicateRate: rate('For a link: the fraction of datagrams, from 0 to 1.'),
     reorderRate: rate('For a link: the fraction of datagrams, from 0 to 1.'),
-    bandwidth: text('For link and podLink: the bandwidth limit, such as 64KB/s or 1MiB/s.'),
+    bandwidth: stringSchema('For link and podLink: the bandwidth limit, such as 64KB/s or 1MiB/s.'),
     blocked: flag('For a link: all messages are lost, or those listed in `messages`.'),
     messages: list(
       { type: 'string' },

@@ -2,22 +2,22 @@ import type { PodSelection } from '../effect.js';
 import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError, faultLimits, podNamePattern } from '../fields.js';
 import { input } from '../form.js';
-import { text, whole } from '../schema.js';
+import { stringSchema, whole } from '../schema.js';
 
 /** Deletes pods without a grace period. */
 export interface PodFault extends WithDuration, PodSelection {
   readonly kind: 'podKill';
 }
 
-const podsText = ({ namespace, name, selector }: PodFault) => `${namespace}/${name ?? selector ?? ''}`;
+const describePods = ({ namespace, name, selector }: PodFault) => `${namespace}/${name ?? selector ?? ''}`;
 
 export const podKill: FaultType<PodFault> = {
   kind: 'podKill',
   isInstant: true,
   parse(fields) {
-    const namespace = fields.text('namespace') ?? 'default';
-    const selector = fields.text('selector');
-    const name = fields.text('name');
+    const namespace = fields.readString('namespace') ?? 'default';
+    const selector = fields.readString('selector');
+    const name = fields.readString('name');
     if ((name === undefined) === (selector === undefined))
       throw new FaultError(fields.path('selector'), 'set either a selector (app=web) or a name');
     return {
@@ -33,12 +33,12 @@ export const podKill: FaultType<PodFault> = {
     if (name !== undefined) return `kill pod ${namespace}/${name}`;
     return `kill ${count === 1 ? 'a pod' : `${count} pods`} of ${namespace}/${selector ?? ''}`;
   },
-  effects: (fault) => [{ kind: 'pods', at: podsText(fault), fault }],
-  scope: { text: podsText, needs: () => [] },
+  effects: (fault) => [{ kind: 'pods', at: describePods(fault), fault }],
+  scope: { text: describePods, needs: () => [] },
   properties: {
-    namespace: text('For pods: their namespace. For api: only requests in this namespace.'),
-    selector: text('For pods: a label selector such as app=web.'),
-    name: text('For a pod: its name. For api: only objects with this name; a trailing * is a wildcard.'),
+    namespace: stringSchema('For pods: their namespace. For api: only requests in this namespace.'),
+    selector: stringSchema('For pods: a label selector such as app=web.'),
+    name: stringSchema('For a pod: its name. For api: only objects with this name; a trailing * is a wildcard.'),
     count: whole(
       1,
       'For pods: how many are deleted. For api: how many requests are affected; all by default.',

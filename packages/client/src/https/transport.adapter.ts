@@ -99,6 +99,6 @@ async function send(server: HttpsServer, { method, path, query = {}, body, signa
 }
 
 function headOf({ statusCode = 0, headers }: IncomingMessage) {
-  const texts = Object.entries(headers).map(([name, value]): [string, string] => [name, String(value)]);
-  return { code: statusCode, headers: Object.fromEntries(texts) };
+  const headerEntries = Object.entries(headers).map(([name, value]): [string, string] => [name, String(value)]);
+  return { code: statusCode, headers: Object.fromEntries(headerEntries) };
 }

@@ -113,9 +113,9 @@ const table: Readonly<Record<StoreErrorCode, EtcdError>> = {
 
 const prefix = 'etcdserver: ';
 
-const codeOfText = new Map<string, StoreErrorCode>();
+const storeCodesByMessage = new Map<string, StoreErrorCode>();
 for (const [code, { texts }] of Object.entries(table))
-  for (const text of texts) if (isStoreErrorCode(code)) codeOfText.set(`${prefix}${text}`, code);
+  for (const text of texts) if (isStoreErrorCode(code)) storeCodesByMessage.set(`${prefix}${text}`, code);
 
 function isStoreErrorCode(code: string): code is StoreErrorCode {
   return Object.hasOwn(table, code);
@@ -133,7 +133,7 @@ export interface GrpcStatus {
 export function toGrpcStatus(error: unknown): GrpcStatus {
   if (!(error instanceof StoreError)) return { code: grpcCodes.internal, details: textOf(error) };
   const { grpc, texts } = table[error.code];
-  const isKnownText = codeOfText.get(error.message) === error.code;
+  const isKnownText = storeCodesByMessage.get(error.message) === error.code;
   const details = isKnownText || error.code === 'invalidArgument' ? error.message : `${prefix}${texts[0]}`;
   return { code: grpcCodes[grpc], details };
 }
@@ -157,7 +157,7 @@ const neverSent =
  * before it failed.
  */
 export function fromGrpcStatus(status: GrpcStatus, options: { readonly write: boolean }): StoreError {
-  const knownCode = codeOfText.get(status.details);
+  const knownCode = storeCodesByMessage.get(status.details);
   const unsent =
     (status.code === grpcCodes.unavailable && neverSent.test(status.details)) ||
     status.details === `${prefix}rpc not supported for learner`;

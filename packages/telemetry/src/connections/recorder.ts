@@ -1,7 +1,7 @@
 import type { Timer, Timers } from '@kubelab/world';
 import type { Telemetry } from '../contract.js';
 import type { Attempt, AttemptResult, Hop, HopClient, HopStart, Outcome, StallCause } from './contract.js';
-import { attemptText, hasFailed } from './words.js';
+import { describeAttempt, hasFailed } from './words.js';
 
 /**
  * Limits of recorded connections per second. Further connections are only counted. "Watched" means that a
@@ -195,9 +195,9 @@ export class HopTrace {
   giveUp(noEndpointReason = 'the Service has no ready endpoint for this client'): void {
     const last = this.#attempts.at(-1);
     if (last === undefined) this.end('refused', noEndpointReason);
-    else if (last.result === 'denied') this.end('denied', attemptText(last));
-    else if (this.#attempts.length === 1) this.end('refused', attemptText(last));
-    else this.end('refused', `all ${this.#attempts.length} attempts failed; ${attemptText(last)}`);
+    else if (last.result === 'denied') this.end('denied', describeAttempt(last));
+    else if (this.#attempts.length === 1) this.end('refused', describeAttempt(last));
+    else this.end('refused', `all ${this.#attempts.length} attempts failed; ${describeAttempt(last)}`);
   }
 
   /** `action` completes a sentence that begins with the backend's name. */

@@ -3,7 +3,7 @@
 
 import { type Attempt, type Connection, type Hop, systemServices } from './contract.js';
 
-export function attemptText({ name, address, node, result, policy }: Attempt): string {
+export function describeAttempt({ name, address, node, result, policy }: Attempt): string {
   const backend = node === undefined ? name : `${name} on ${node}`;
   switch (result) {
     case 'connected':
@@ -72,7 +72,7 @@ export function remarkOn(connection: Connection): string {
   if (stall !== undefined) return stall.detail;
   if (outcome === 'ok' && reason !== '') return reason;
   const [firstFailure, ...more] = failedAttempts(connection);
-  if (firstFailure !== undefined) return attemptText(firstFailure) + (more.length > 0 ? `, and ${more.length} more` : '');
+  if (firstFailure !== undefined) return describeAttempt(firstFailure) + (more.length > 0 ? `, and ${more.length} more` : '');
   return hasNextHop(lastHop(connection))
     ? 'the pod is unknown: the next hop left no record, as with nftables, where the kernel chooses'
     : '';

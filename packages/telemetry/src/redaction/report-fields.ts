@@ -11,14 +11,14 @@ const generatedToken = /(?=[a-z]{0,15}\d)[a-z\d]{16}/i;
  */
 export function isHiddenInReports(kind: string, field: string, values: readonly unknown[]): boolean {
   if (kind === 'Secret' || field.startsWith('binaryData.')) return true;
-  const texts = values.map((value = '') => (typeof value === 'string' ? value : JSON.stringify(value)));
+  const valueTexts = values.map((value = '') => (typeof value === 'string' ? value : JSON.stringify(value)));
   const path = field.replace(/\[[^\]]*\]/g, '').split('.');
   if (classifyField(path) === 'structure' && !/\.(value|path|url)$/.test(field)) {
-    return texts.some((text) => redactText(text) !== text);
+    return valueTexts.some((text) => redactText(text) !== text);
   }
   // Ignore the container's name, so that a container called "auth" does not have all its fields hidden.
   if (mentionsCredential(field.replace(/^.*ontainers\[[^\]]*/, ''))) return true;
-  return texts.some(
+  return valueTexts.some(
     (text) => mentionsCredential(text) || resemblesCredential(text) || generatedToken.test(text),
   );
 }

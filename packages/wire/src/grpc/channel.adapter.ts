@@ -45,7 +45,7 @@ export class GrpcChannel {
         ':path': path,
         'content-type': 'application/grpc',
         te: 'trailers',
-        'grpc-timeout': timeoutText(timeoutMs),
+        'grpc-timeout': formatGrpcTimeout(timeoutMs),
       });
       const parts: Buffer[] = [];
       let size = 0;
@@ -120,7 +120,7 @@ function socketTo(path: string): Socket {
  * Returns the value of `grpc-timeout`, which has at most eight digits and a unit: milliseconds, or
  * seconds if that is too long. Pure.
  */
-export function timeoutText(ms: number): string {
+export function formatGrpcTimeout(ms: number): string {
   const [whole, max] = [Math.max(1, Math.round(ms)), 99_999_999];
   return whole <= max ? `${whole}m` : `${Math.min(max, Math.ceil(whole / 1000))}S`;
 }

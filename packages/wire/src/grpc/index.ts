@@ -1,4 +1,4 @@
-export { GrpcChannel, timeoutText } from './channel.adapter.js';
+export { GrpcChannel, formatGrpcTimeout } from './channel.adapter.js';
 export {
   type Call,
   type GrpcClient,

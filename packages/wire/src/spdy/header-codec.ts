@@ -42,8 +42,8 @@ export class HeaderCodec {
       bytes.writeUInt32BE(value);
       return bytes;
     };
-    const texts = [...headers].flat().map((text) => Buffer.from(text));
-    const parts = texts.flatMap((bytes) => [number(bytes.length), bytes]);
+    const encodedStrings = [...headers].flat().map((text) => Buffer.from(text));
+    const parts = encodedStrings.flatMap((bytes) => [number(bytes.length), bytes]);
     return processBlock(this.#deflate, concatBytes([number(headers.size), ...parts]));
   }
 

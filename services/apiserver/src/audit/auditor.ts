@@ -167,16 +167,16 @@ export class RequestAudit {
     const { info, attributes } = this.#request;
     if (!info.resource || 'path' in attributes) return undefined;
     const metadata = isObject(sent) && isObject(sent.metadata) ? sent.metadata : {};
-    const text = (value: unknown) => (typeof value === 'string' && value !== '' ? value : undefined);
+    const nonEmptyString = (value: unknown) => (typeof value === 'string' && value !== '' ? value : undefined);
     return {
       resource: attributes.resource,
-      namespace: text(attributes.namespace),
-      name: text(attributes.name || metadata.name),
-      uid: text(metadata.uid),
-      apiGroup: text(info.group),
+      namespace: nonEmptyString(attributes.namespace),
+      name: nonEmptyString(attributes.name || metadata.name),
+      uid: nonEmptyString(metadata.uid),
+      apiGroup: nonEmptyString(info.group),
       apiVersion: info.version,
-      resourceVersion: text(metadata.resourceVersion),
-      subresource: text(info.subresource),
+      resourceVersion: nonEmptyString(metadata.resourceVersion),
+      subresource: nonEmptyString(info.subresource),
     };
   }
 }

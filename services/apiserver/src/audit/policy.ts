@@ -32,17 +32,17 @@ function parseRules(text: string): AuditRule[] {
 function parseRule(node: YamlNode, policy: Fields): AuditRule {
   const rule = new Fields(node, 'a rule', ['level', ...selectors, ...shared]);
   const resources = rule.list('resources').map(parseResources);
-  const namespaces = rule.texts('namespaces');
-  const nonResourceURLs = rule.texts('nonResourceURLs');
+  const namespaces = rule.readStrings('namespaces');
+  const nonResourceURLs = rule.readStrings('nonResourceURLs');
   if (nonResourceURLs.length > 0 && resources.length + namespaces.length > 0)
     throw policyError(node, 'a rule with nonResourceURLs cannot have resources or namespaces');
   if (!nonResourceURLs.every((url) => /^(\*|\/[^*]*\*?)$/.test(url)))
     throw policyError(node, 'nonResourceURLs begin with /, and may have a * only at their end');
   return {
     level: rule.oneOf('level', levels),
-    users: rule.texts('users'),
-    userGroups: rule.texts('userGroups'),
-    verbs: rule.texts('verbs'),
+    users: rule.readStrings('users'),
+    userGroups: rule.readStrings('userGroups'),
+    verbs: rule.readStrings('verbs'),
     resources,
     namespaces,
     nonResourceURLs,
@@ -55,9 +55,9 @@ function parseRule(node: YamlNode, policy: Fields): AuditRule {
 
 function parseResources(node: YamlNode): GroupResources {
   const fields = new Fields(node, 'an item of resources', ['group', 'resources', 'resourceNames']);
-  const group = fields.text('group');
-  const resources = fields.texts('resources');
-  const resourceNames = fields.texts('resourceNames');
+  const group = fields.readString('group');
+  const resources = fields.readStrings('resources');
+  const resourceNames = fields.readStrings('resourceNames');
   if (!/^([a-z\d.-]*|\*)$/.test(group))
     throw policyError(node, 'group must be * or the name of an API group, without a version');
   if (resourceNames.length > 0 && resources.length === 0)
@@ -97,12 +97,12 @@ class Fields {
     return node?.items ?? [];
   }
 
-  text(name: string): string {
+  readString(name: string): string {
     const node = this.#values.get(name);
     return node === undefined ? '' : textOf(node, name);
   }
 
-  texts(name: string): string[] {
+  readStrings(name: string): string[] {
     return this.list(name).map((item) => textOf(item, `an item of ${name}`));
   }
 }

@@ -169,15 +169,15 @@ function metadataProblem(
   { metadata }: KubeObject,
 ): string | undefined {
   if (!isObject(given)) return `invalid metadata.${field} of type ${goType(given)} in converted object`;
-  const texts: Record<string, string> = {};
+  const stringMap: Record<string, string> = {};
   for (const [key, value] of Object.entries(given)) {
     if (typeof value !== 'string')
       return `metadata.${field}[${key}] must be a string, but is ${goType(value)} in converted object`;
-    texts[key] = value;
+    stringMap[key] = value;
   }
-  if (JSON.stringify(texts) === JSON.stringify(metadata[field])) return undefined;
+  if (JSON.stringify(stringMap) === JSON.stringify(metadata[field])) return undefined;
   const errors: FieldError[] =
-    field === 'labels' ? labelErrors(texts, 'metadata.labels') : annotationErrors(texts);
+    field === 'labels' ? labelErrors(stringMap, 'metadata.labels') : annotationErrors(stringMap);
   const [first, ...others] = errors.map((error) => `${error.field}: ${error.message}`);
   return first !== undefined && others.length > 0 ? `[${[first, ...others].join(', ')}]` : first;
 }

@@ -28,13 +28,13 @@ export function decideNames(
   const taken = takenNames(definition, competingCrds);
   const conflicts: { readonly reason: string; readonly message: string }[] = [];
   const checkAvailable = (names: string | readonly string[], used: ReadonlySet<string>, reason: string) => {
-    const texts = [names]
+    const messages = [names]
       .flat()
       .filter((name) => used.has(name))
       .map((name) => `"${name}" is already in use`);
-    if (texts.length > 0)
-      conflicts.push({ reason, message: texts.length > 1 ? `[${texts.join(', ')}]` : texts.join('') });
-    return texts.length === 0;
+    if (messages.length > 0)
+      conflicts.push({ reason, message: messages.length > 1 ? `[${messages.join(', ')}]` : messages.join('') });
+    return messages.length === 0;
   };
   const accepted: Names = { plural: '', kind: '', ...definition.status?.acceptedNames };
   if (checkAvailable(requestedNames.plural, taken.resources, 'PluralConflict')) accepted.plural = requestedNames.plural;

@@ -20,7 +20,7 @@ const listMeta = 'io.k8s.apimachinery.pkg.apis.meta.v1.ListMeta';
  * These descriptions begin like those of Kubernetes, because programs look for these words in the output of
  * `kubectl explain`.
  */
-const metadataText =
+const metadataDescription =
   "Standard object's metadata: name, namespace, labels and the other fields that all kinds share.";
 const apiVersion = {
   type: 'string',
@@ -57,7 +57,7 @@ export function customSwagger(served: readonly ServedVersion[]): SwaggerPart {
     const name = openApiName(kind.group, kind.version, kind.kind);
     const plain = toV2Schema(schema);
     const properties = isObject(plain.properties) ? plain.properties : {};
-    const metadata = { ...reference('v2', objectMeta), description: metadataText };
+    const metadata = { ...reference('v2', objectMeta), description: metadataDescription };
     const baseSchema = { type: 'object', 'x-kubernetes-group-version-kind': [gvk(kind)] };
     // If properties were listed, clients would reject all other fields.
     definitions[name] = preservesUnknown(schema)
@@ -116,7 +116,7 @@ function ref(name: string): object {
 function resourceSchema(schema: Schema, kind: KindInfo): object {
   const metadata = {
     ...ref(objectMeta),
-    description: metadataText,
+    description: metadataDescription,
   };
   return {
     ...schema,

@@ -14,7 +14,7 @@ import {
   type KindInfo,
   type KubeObject,
   statusErrors,
-  undeclaredText,
+  undeclaredFieldsMessage,
   untypedIntentError,
   type Versioned,
 } from '@kubelab/api';
@@ -150,7 +150,7 @@ function decodeDeclared(kind: KindInfo, intent: unknown, cluster: Versioned): Ku
       `invalid object type: ${goText(apiVersion).includes('/') ? '' : '/'}${goText(apiVersion)}, Kind=${goText(named)}`,
     );
   const { object, unknownFields } = decodeIntent(kind, intent, cluster);
-  const text = undeclaredText(kind, intent, unknownFields, cluster);
+  const text = undeclaredFieldsMessage(kind, intent, unknownFields, cluster);
   if (text !== undefined) throw untypedIntentError(kind, object, text);
   return object;
 }

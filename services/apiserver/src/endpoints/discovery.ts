@@ -84,11 +84,11 @@ function resourceList(
 function inOrder(kinds: readonly KindInfo[]): readonly KindInfo[] {
   if (kinds.some(({ custom }) => custom !== undefined)) return kinds;
   return kinds
-    .map((kind) => ({ ...kind, subresources: kind.subresources.toSorted(byText(({ name }) => name)) }))
-    .sort(byText(({ resource }) => resource));
+    .map((kind) => ({ ...kind, subresources: kind.subresources.toSorted(compareBy(({ name }) => name)) }))
+    .sort(compareBy(({ resource }) => resource));
 }
 
-function byText<T>(textOf: (value: T) => string): (a: T, b: T) => number {
+function compareBy<T>(textOf: (value: T) => string): (a: T, b: T) => number {
   return (a, b) => (textOf(a) < textOf(b) ? -1 : 1);
 }
 

@@ -20,7 +20,7 @@ export interface ListOptions {
 
 /** Throws 400 for values that cannot be parsed and 422 for forbidden combinations. */
 export function readListOptions(query: Query, verb: 'list' | 'watch'): ListOptions {
-  const text = (name: string) => query[name]?.[0] ?? '';
+  const readParameter = (name: string) => query[name]?.[0] ?? '';
   const limit = readInteger(query, 'limit') ?? 0;
   const timeoutSeconds = readInteger(query, 'timeoutSeconds');
   const sendInitialEvents =
@@ -29,10 +29,10 @@ export function readListOptions(query: Query, verb: 'list' | 'watch'): ListOptio
     verb === 'watch' ? watchOptionErrors(query, sendInitialEvents !== undefined) : listOptionErrors(query);
   if (errors.length > 0)
     throw statusErrors.invalid({ group: 'meta.k8s.io', kind: 'ListOptions' }, '', errors);
-  const match = text('resourceVersionMatch');
+  const match = readParameter('resourceVersionMatch');
   return {
     limit: Math.max(0, limit),
-    continue: text('continue'),
+    continue: readParameter('continue'),
     resourceVersion: readResourceVersion(query),
     match: match === 'Exact' || match === 'NotOlderThan' ? match : undefined,
     sendInitialEvents,

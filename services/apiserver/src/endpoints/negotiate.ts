@@ -11,7 +11,7 @@ import {
   parseYaml,
   statusErrors,
   yamlText,
-  yamlTextOf,
+  decodeYamlBody,
 } from '@kubelab/api';
 import { ProtobufError } from '@kubelab/wire/protobuf';
 import type { MetaVersion } from '../printers/partial.js';
@@ -163,7 +163,7 @@ export function parseBody(call: ApiCall): ParsedBody {
   if (call.body.byteLength > bodyBytesMax) throw statusErrors.tooLarge(bodyBytesMax);
   if (type === yamlType || type === 'application/apply-patch+yaml') {
     const duplicates: string[] = [];
-    return { value: parseYaml(yamlTextOf(call.body), yamlLengthMax, duplicates), duplicates };
+    return { value: parseYaml(decodeYamlBody(call.body), yamlLengthMax, duplicates), duplicates };
   }
   if (type === protobufType) return { value: fromProtobuf(call.body), duplicates: [] };
   if (type !== jsonType && !Object.hasOwn(patchTypes, type))

@@ -247,12 +247,12 @@ export function deleteOptionsOf(body: Record<string, unknown>): DeleteOptions {
       fieldErrors.notSupported('propagationPolicy', policy, ['Foreground', 'Background', 'Orphan', 'nil']),
     );
   const conditions = isObject(body.preconditions) ? body.preconditions : {};
-  const text = (value: unknown) => (typeof value === 'string' ? value : undefined);
+  const asString = (value: unknown) => (typeof value === 'string' ? value : undefined);
   return {
     // Kubernetes treats a negative grace period as one second.
     gracePeriodSeconds: typeof grace !== 'number' ? undefined : grace < 0 ? 1 : grace,
     propagationPolicy,
-    preconditions: { uid: text(conditions.uid), resourceVersion: text(conditions.resourceVersion) },
+    preconditions: { uid: asString(conditions.uid), resourceVersion: asString(conditions.resourceVersion) },
   };
 }
 

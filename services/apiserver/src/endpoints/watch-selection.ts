@@ -5,7 +5,7 @@ import { type ObjectFilter, selection } from './list.js';
 /** A kind's filter cache is cleared when it reaches this size. Open watches keep using their filters. */
 const selectionsMax = 32;
 /** Filters with a longer cache key are not cached. */
-const textLengthMax = 512;
+const keyLengthMax = 512;
 const selections = new WeakMap<KindInfo, Map<string, ObjectFilter>>();
 
 /**
@@ -18,10 +18,10 @@ export function watchSelection(
   { namespace, name }: { readonly namespace: string; readonly name: string },
   { query }: Pick<ApiCall, 'query'>,
 ): ObjectFilter {
-  const text = JSON.stringify([namespace, name, query.labelSelector, query.fieldSelector]);
+  const key = JSON.stringify([namespace, name, query.labelSelector, query.fieldSelector]);
   const filters = selections.get(kind) ?? new Map<string, ObjectFilter>();
-  const selects = filters.get(text) ?? selection(kind, namespace, name, { query }).selects;
+  const selects = filters.get(key) ?? selection(kind, namespace, name, { query }).selects;
   if (filters.size >= selectionsMax) filters.clear();
-  if (text.length <= textLengthMax) selections.set(kind, filters.set(text, selects));
+  if (key.length <= keyLengthMax) selections.set(kind, filters.set(key, selects));
   return selects;
 }

@@ -18,12 +18,12 @@ export function seatsOf(
   { levelSeats, count }: { readonly levelSeats: number; readonly count: () => number },
 ): number {
   if (!info.resource || info.verb !== 'list') return 1;
-  const text = (name: string) => query[name]?.[0] ?? '';
-  if (/(^|,)metadata\.name=/.test(text('fieldSelector'))) return 1;
+  const readParameter = (name: string) => query[name]?.[0] ?? '';
+  if (/(^|,)metadata\.name=/.test(readParameter('fieldSelector'))) return 1;
   const stored = count();
-  const limit = Number(text('limit')) || stored;
-  const isPage = text('continue') !== '' || (limit < stored && text('resourceVersion') !== '0');
-  const isSelected = text('labelSelector') !== '' || text('fieldSelector') !== '';
+  const limit = Number(readParameter('limit')) || stored;
+  const isPage = readParameter('continue') !== '' || (limit < stored && readParameter('resourceVersion') !== '0');
+  const isSelected = readParameter('labelSelector') !== '' || readParameter('fieldSelector') !== '';
   const read = !isPage ? stored : isSelected ? stored + limit : 2 * limit;
   const most = Math.max(1, Math.floor(levelSeats * shareMax));
   return Math.min(most, Math.max(1, Math.ceil(read / objectsPerSeat)));

@@ -78,12 +78,12 @@ function merged(sources: readonly AsyncIterable<Message>[]): AsyncIterable<Messa
 }
 
 async function readErrorStream(stream: ClientStream | undefined): Promise<Uint8Array> {
-  let text: Uint8Array = noBytes;
+  let bytes: Uint8Array = noBytes;
   for await (const part of stream?.data ?? []) {
-    text = Buffer.concat([text, part]);
-    if (text.length > errorBytesMax) break;
+    bytes = Buffer.concat([bytes, part]);
+    if (bytes.length > errorBytesMax) break;
   }
-  return text;
+  return bytes;
 }
 
 /**

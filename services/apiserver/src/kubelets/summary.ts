@@ -8,8 +8,8 @@ const windowMs = 10_000;
  * Translates the Summary API of Kubernetes' kubelet (k8s.io/kubelet, stats/v1alpha1) to the usage report
  * format of kubelab's kubelet. The report uses `nodeName`, and ignores the node name in the summary.
  */
-export function usageOfSummary(nodeName: string, text: string): object {
-  const { node, pods } = fieldsOf(parsed(text));
+export function usageOfSummary(nodeName: string, summaryJson: string): object {
+  const { node, pods } = fieldsOf(parsed(summaryJson));
   const timeMs = Date.parse(String(fieldsOf(fieldsOf(node).cpu).time));
   if (Number.isNaN(timeMs)) throw new WireError('unavailable', 'the kubelet has not measured its node yet');
   return {
@@ -29,9 +29,9 @@ function usageOf(name: unknown, stats: unknown) {
   return { name, cpuNanoCores: fieldsOf(cpu).usageNanoCores, memoryBytes: fieldsOf(memory).workingSetBytes };
 }
 
-function parsed(text: string): unknown {
+function parsed(summaryJson: string): unknown {
   try {
-    return JSON.parse(text);
+    return JSON.parse(summaryJson);
   } catch {
     throw new WireError('unavailable', "the kubelet's summary is no JSON");
   }

@@ -66,13 +66,13 @@ function pathItem(item: unknown): EncodedField[] {
 
 function operation(item: Record<string, unknown>): EncodedField[] {
   return [
-    ...texts(1, item.tags),
-    ...texts(5, item.operationId),
-    ...texts(6, item.produces),
-    ...texts(7, item.consumes),
+    ...textFields(1, item.tags),
+    ...textFields(5, item.operationId),
+    ...textFields(6, item.produces),
+    ...textFields(7, item.consumes),
     ...list(item.parameters).map((parameter) => messageField(8, parametersItem(parameter))),
     messageField(9, responses(item.responses)),
-    ...texts(10, item.schemes),
+    ...textFields(10, item.schemes),
     ...extensions(13, item),
   ];
 }
@@ -85,7 +85,7 @@ function responses(value: unknown): EncodedField[] {
   return Object.entries(isObject(value) ? value : {}).map(([code, response]) => {
     if (!isObject(response)) return named(1, code, []);
     const body = messageField(2, [messageField(1, schema(response.schema))]);
-    return named(1, code, [messageField(1, [...texts(1, response.description), body])]);
+    return named(1, code, [messageField(1, [...textFields(1, response.description), body])]);
   });
 }
 
@@ -94,14 +94,14 @@ function parametersItem(value: unknown): EncodedField[] {
   if (!isObject(value)) return [];
   const required = value.required === true;
   if (value.in === 'body') {
-    const body = [...texts(2, value.name), ...texts(3, 'body'), boolField(4, required)];
+    const body = [...textFields(2, value.name), ...textFields(3, 'body'), boolField(4, required)];
     return [messageField(1, [messageField(1, [...body, messageField(5, schema(value.schema))])])];
   }
   const inPath = value.in === 'path';
   // Path parameters have no allow_empty_value, so their later fields have other numbers
   // than those of query parameters.
-  const commonFields = [boolField(1, required), ...texts(2, value.in), ...texts(4, value.name)];
-  const typed = [...commonFields, ...texts(inPath ? 5 : 6, value.type)];
+  const commonFields = [boolField(1, required), ...textFields(2, value.in), ...textFields(4, value.name)];
+  const typed = [...commonFields, ...textFields(inPath ? 5 : 6, value.type)];
   return [messageField(1, [messageField(2, [messageField(inPath ? 4 : 3, typed)])])];
 }
 
@@ -109,15 +109,15 @@ function schema(value: unknown): EncodedField[] {
   if (!isObject(value)) return [];
   const { items, additionalProperties, properties } = value;
   return [
-    ...texts(1, value.$ref),
-    ...texts(2, value.format),
-    ...texts(4, value.description),
-    ...texts(19, value.required),
+    ...textFields(1, value.$ref),
+    ...textFields(2, value.format),
+    ...textFields(4, value.description),
+    ...textFields(19, value.required),
     ...list(value.enum).map((choice) => messageField(20, any(choice))),
     ...(isObject(additionalProperties)
       ? [messageField(21, [messageField(1, schema(additionalProperties))])]
       : []),
-    ...(typeof value.type === 'string' ? [messageField(22, texts(1, value.type))] : []),
+    ...(typeof value.type === 'string' ? [messageField(22, textFields(1, value.type))] : []),
     ...(isObject(items) ? [messageField(23, [messageField(1, schema(items))])] : []),
     ...(isObject(properties)
       ? [
@@ -142,7 +142,7 @@ function any(value: unknown): EncodedField[] {
   return [textField(2, `${jsonText(value)}\n`)];
 }
 
-function texts(field: number, value: unknown): EncodedField[] {
+function textFields(field: number, value: unknown): EncodedField[] {
   return (typeof value === 'string' ? [value] : list(value).filter((entry) => typeof entry === 'string')).map(
     (text) => textField(field, text),
   );

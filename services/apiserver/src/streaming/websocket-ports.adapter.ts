@@ -5,7 +5,7 @@ import {
   forwardToKubelet,
   fromBinary,
   fromText,
-  isText,
+  isBase64Protocol,
   readMessages,
   sendOnChannel,
 } from './websocket.adapter.js';
@@ -20,18 +20,18 @@ export async function portsOverWebSocket(
   protocol: string,
   upgrade: Extract<Upgrade, { type: 'portForward' }>,
 ): Promise<void> {
-  const text = isText(protocol);
+  const isBase64 = isBase64Protocol(protocol);
   const streams = upgrade.ports.map((port) => upgrade.dial(port));
   ws.on('error', () => ws.terminate());
   ws.on('close', () => upgrade.close());
   readMessages(ws, async (raw) => {
-    const { channel, payload } = text ? fromText(raw) : fromBinary(raw);
+    const { channel, payload } = isBase64 ? fromText(raw) : fromBinary(raw);
     const stream = channel % 2 === 0 ? streams[channel / 2] : undefined;
     if (stream !== undefined) await forwardToKubelet(stream, null, payload);
   });
   const relays = streams.map((stream, index) => {
     const port = upgrade.ports[index] ?? 0;
-    return relay(ws, { stream, port, data: 2 * index, text });
+    return relay(ws, { stream, port, data: 2 * index, text: isBase64 });
   });
   await Promise.all(relays);
   ws.close(1000);
@@ -43,18 +43,18 @@ async function relay(
     stream,
     port,
     data,
-    text,
+    text: isBase64,
   }: { readonly stream: WireStream; readonly port: number; readonly data: number; readonly text: boolean },
 ): Promise<void> {
   const portBytes = Uint8Array.of(port & 0xff, port >> 8);
-  await sendOnChannel(ws, data, portBytes, text);
-  await sendOnChannel(ws, data + 1, portBytes, text);
+  await sendOnChannel(ws, data, portBytes, isBase64);
+  await sendOnChannel(ws, data + 1, portBytes, isBase64);
   try {
     for await (const { payload } of stream)
-      if (payload.length > 0) await sendOnChannel(ws, data, payload, text);
+      if (payload.length > 0) await sendOnChannel(ws, data, payload, isBase64);
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     const why = new TextEncoder().encode(`error forwarding port ${port}: ${error.message}`);
-    await sendOnChannel(ws, data + 1, why, text);
+    await sendOnChannel(ws, data + 1, why, isBase64);
   }
 }

@@ -27,7 +27,7 @@ export const commandProtocols: readonly string[] = [
 const v1Protocols: readonly string[] = ['channel.k8s.io', 'base64.channel.k8s.io', ''];
 
 /** Whether messages are base64 text that begins with the channel's digit. */
-export function isText(protocol: string): boolean {
+export function isBase64Protocol(protocol: string): boolean {
   return protocol.includes('base64.channel');
 }
 
@@ -72,12 +72,12 @@ export async function commandOverWebSocket(
   upgrade: Extract<Upgrade, { type: 'command' }>,
 ): Promise<void> {
   const { stream } = upgrade;
-  const text = isText(protocol);
+  const isBase64 = isBase64Protocol(protocol);
   const isV1 = v1Protocols.includes(protocol);
   ws.on('error', () => ws.terminate());
   ws.on('close', () => upgrade.close());
   readMessages(ws, async (raw) => {
-    const { channel, payload } = text ? fromText(raw) : fromBinary(raw);
+    const { channel, payload } = isBase64 ? fromText(raw) : fromBinary(raw);
     const closesChannel = channel === closeChannel && protocol === 'v5.channel.k8s.io';
     if (!closesChannel) return forwardToKubelet(stream, { channel }, payload);
     stream.send({ head: { channel: payload[0] ?? closeChannel, end: true }, payload: noBytes });
@@ -86,13 +86,13 @@ export async function commandOverWebSocket(
     for await (const { head, payload } of stream) {
       const channel = channelHead(head)?.channel;
       const data = channel === channels.error && isV1 ? failureText(payload) : payload;
-      if (channel !== undefined && data !== undefined) await sendOnChannel(ws, channel, data, text);
+      if (channel !== undefined && data !== undefined) await sendOnChannel(ws, channel, data, isBase64);
     }
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     const { status } = apiError('InternalError', `the kubelet's stream broke: ${error.message}`);
     const data = new TextEncoder().encode(isV1 ? status.message : JSON.stringify(status));
-    await sendOnChannel(ws, channels.error, data, text);
+    await sendOnChannel(ws, channels.error, data, isBase64);
   }
   ws.close(1000);
 }
@@ -142,10 +142,10 @@ export function sendOnChannel(
   ws: WebSocket,
   channel: number,
   payload: Uint8Array,
-  text: boolean,
+  isBase64: boolean,
 ): Promise<void> {
   if (ws.readyState !== WebSocket.OPEN) return Promise.resolve();
-  const message = text
+  const message = isBase64
     ? `${channel}${Buffer.from(payload).toString('base64')}`
     : Buffer.concat([Uint8Array.of(channel), payload]);
   return new Promise((resolve) => ws.send(message, () => resolve()));

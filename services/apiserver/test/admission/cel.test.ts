@@ -5,7 +5,7 @@ import { CelEnvironment, CompileError, EvaluationError, types } from '@kubelab/a
 import t from 'tap';
 import { compileRules } from '../../src/crd/cel/rules.js';
 
-const text: Schema = { type: 'string' };
+const stringSchema: Schema = { type: 'string' };
 const integer: Schema = { type: 'integer' };
 const byName: Schema = { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] };
 
@@ -14,27 +14,27 @@ const fields: Record<string, Schema> = {
   a: integer,
   b: integer,
   f: { type: 'number' },
-  s: text,
+  s: stringSchema,
   flag: { type: 'boolean' },
   l: { type: 'array', items: integer },
-  words: { type: 'array', items: text },
-  o: { type: 'object', properties: { x: text, y: integer } },
-  m: { type: 'object', additionalProperties: text },
+  words: { type: 'array', items: stringSchema },
+  o: { type: 'object', properties: { x: stringSchema, y: integer } },
+  m: { type: 'object', additionalProperties: stringSchema },
   t: { type: 'string', format: 'date-time' },
   d: { type: 'string', format: 'duration' },
   bytes: { type: 'string', format: 'byte' },
   i: { 'x-kubernetes-int-or-string': true },
   n: { type: 'string', nullable: true },
   open: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },
-  'dash-ed': text,
-  'dot.ted': text,
-  namespace: text,
-  json: text,
-  constructor: text,
+  'dash-ed': stringSchema,
+  'dot.ted': stringSchema,
+  namespace: stringSchema,
+  json: stringSchema,
+  constructor: stringSchema,
   nl: { type: 'array', nullable: true, items: integer },
-  no: { type: 'object', nullable: true, properties: { a: text } },
-  refs: { type: 'array', items: { type: 'object', properties: { p: text, namespace: text } } },
-  items: { type: 'array', ...byName, items: { type: 'object', properties: { name: text, v: integer } } },
+  no: { type: 'object', nullable: true, properties: { a: stringSchema } },
+  refs: { type: 'array', items: { type: 'object', properties: { p: stringSchema, namespace: stringSchema } } },
+  items: { type: 'array', ...byName, items: { type: 'object', properties: { name: stringSchema, v: integer } } },
 };
 
 type Rule = NonNullable<Schema['x-kubernetes-validations']>[number];
@@ -333,7 +333,7 @@ t.test('transition rules compare with the old object', async (t) => {
 t.test('rules on list items can use oldSelf only if the list has keys', async (t) => {
   const item: Schema = {
     type: 'object',
-    properties: { name: text, v: integer },
+    properties: { name: stringSchema, v: integer },
     'x-kubernetes-validations': [{ rule: 'self.v == oldSelf.v', message: 'v stays' }],
   };
   const list = (more: Schema): Schema => ({
@@ -421,17 +421,17 @@ t.test('rules that could take too long are refused', async (t) => {
   const advice =
     '(try simplifying the rule, or adding maxItems, maxProperties, and maxLength where arrays, maps, and strings are declared)';
   const nested = 'self.l.all(x, self.l.all(y, x == y))';
-  t.strictSame(costs({ items: text }, nested), [
+  t.strictSame(costs({ items: stringSchema }, nested), [
     `${rulePath}.rule: Forbidden: estimated rule cost exceeds budget by factor of more than 100x ${advice}`,
     `${rulePath}.rule: Forbidden: contributed to estimated rule cost total exceeding cost limit for entire OpenAPIv3 schema`,
     `schema: Forbidden: x-kubernetes-validations estimated rule cost total for entire OpenAPIv3 schema exceeds budget by factor of more than 100x ${advice}`,
   ]);
-  t.strictSame(costs({ items: { ...text, maxLength: 10 }, maxItems: 100 }, nested), []);
+  t.strictSame(costs({ items: { ...stringSchema, maxLength: 10 }, maxItems: 100 }, nested), []);
   const either = { items: { 'x-kubernetes-int-or-string': true }, maxItems: 10 };
   t.strictSame(costs(either, "self.l.all(x, type(x) == string ? x == '100%' : x == 1)"), []);
   for (const parse of ['quantity', 'ip', 'cidr'])
     t.strictSame(
-      costs({ items: text, maxItems: 2 }, `${parse}(self.l[0]) == ${parse}(self.l[1])`),
+      costs({ items: stringSchema, maxItems: 2 }, `${parse}(self.l[0]) == ${parse}(self.l[1])`),
       [],
       parse,
     );
@@ -442,9 +442,9 @@ t.test('rules that could take too long are refused', async (t) => {
   );
   // Istio's ServiceEntry has such a rule. Kubernetes assumes that the elements of a computed list are short.
   const computed = '(has(self.l) ? self.l : []).exists(x, x.contains("/"))';
-  t.strictSame(costs({ items: { ...text, maxLength: 64 }, maxItems: 256 }, computed), []);
-  t.match(costs({ items: text, maxItems: 256 }, 'self.l.exists(x, x.contains("/"))'), [/exceeds budget/]);
-  const item: Schema = { ...text, maxLength: 100 };
+  t.strictSame(costs({ items: { ...stringSchema, maxLength: 64 }, maxItems: 256 }, computed), []);
+  t.match(costs({ items: stringSchema, maxItems: 256 }, 'self.l.exists(x, x.contains("/"))'), [/exceeds budget/]);
+  const item: Schema = { ...stringSchema, maxLength: 100 };
   t.match(costs({ items: item, maxItems: 1000 }, nested), [/ exceeds budget by factor of [\d.]+x /]);
 });
 

@@ -248,7 +248,7 @@ t.test('invalid policies are rejected', async (t) => {
       `spec.variables[0].expression: Invalid value: "Object{}": compilation failed: ${undeclared}`,
     ],
   ];
-  for (const [more, text] of cases) {
+  for (const [more, expectedError] of cases) {
     const spec = {
       matchConstraints: podConstraints(['CREATE']),
       reinvocationPolicy: 'Never',
@@ -259,7 +259,7 @@ t.test('invalid policies are rejected', async (t) => {
     const response = await server.call('POST', `${registration}/mutatingadmissionpolicies`, { body });
     t.equal(
       failed(response),
-      `422 MutatingAdmissionPolicy.admissionregistration.k8s.io "wrong" is invalid: ${text}`,
+      `422 MutatingAdmissionPolicy.admissionregistration.k8s.io "wrong" is invalid: ${expectedError}`,
     );
   }
 });
@@ -303,6 +303,6 @@ t.test('a policy for v1 of a custom resource also mutates updates through v2', a
   await eventually('the policy is in effect', async () => (await update()).at('spec.size') === 6);
   t.equal((await update()).at('apiVersion'), 'example.com/v2');
   await policy('tags', 'Object{spec: Object.spec{tags: ["a"]}}');
-  const text = `${denied('tags')} ${atomicError}: .spec.tags`;
-  await eventually('atomic lists are refused', async () => failed(await update()) === text);
+  const expectedError = `${denied('tags')} ${atomicError}: .spec.tags`;
+  await eventually('atomic lists are refused', async () => failed(await update()) === expectedError);
 });

@@ -73,9 +73,9 @@ t.test("an invalid webhook response gets Kubernetes' error message", async (t) =
     ],
   ] as const;
   const create = () => server.call('POST', maps, { body: { metadata: { name: 'broken' } } });
-  for (const [response, text] of cases) {
+  for (const [response, expectedError] of cases) {
     hooks.answers.set('/a', () => response);
-    t.match(failed(await create()), text);
+    t.match(failed(await create()), expectedError);
   }
   hooks.answers.set('/a', () => ({ allowed: false, status: { reason: 'Own' } }));
   t.equal((await create()).at('reason'), 'Own');
@@ -180,7 +180,7 @@ t.test('failurePolicy applies if a webhook does not respond', async (t) => {
       /expected response.uid="/,
     ],
   ];
-  for (const [name, reply, text] of cases) {
+  for (const [name, reply, expectedError] of cases) {
     hooks.answers.set('/strict', reply);
     const response = await createConfigMap('m');
     t.equal(response.code, 500, name);
@@ -188,7 +188,7 @@ t.test('failurePolicy applies if a webhook does not respond', async (t) => {
       String(response.at('message')),
       /^Internal error occurred: failed calling webhook "strict.example.com": /,
     );
-    t.match(String(response.at('message')), text, name);
+    t.match(String(response.at('message')), expectedError, name);
   }
   const metadata = (await call('GET', `${validating}/test`)).at('metadata');
   const body = { metadata, webhooks: [hook('strict', { failurePolicy: 'Ignore' })] };

@@ -46,8 +46,8 @@ t.test('a cluster may use RSA keys', async (t) => {
 });
 
 t.test('a static token file authenticates users, and its errors do not reveal tokens', async (t) => {
-  const text = 'secret-1,ann,7,"devs,ops"\n\n# nobody\nsecret-2,bob,8\n';
-  const staticTokens = readStaticTokens(text);
+  const tokenFileText = 'secret-1,ann,7,"devs,ops"\n\n# nobody\nsecret-2,bob,8\n';
+  const staticTokens = readStaticTokens(tokenFileText);
   const server = await readyServer(undefined, undefined, { ...defaultTokenConfig(), staticTokens });
   t.teardown(() => server.stop());
   t.strictSame((await whoami(server, 'secret-1')).at('status.userInfo'), {

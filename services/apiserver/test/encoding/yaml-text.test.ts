@@ -50,7 +50,7 @@ spec:
 });
 
 t.test('strings that look like other types are quoted', async (t) => {
-  const texts = [
+  const ambiguousScalars = [
     '',
     'true',
     'No',
@@ -89,7 +89,7 @@ t.test('strings that look like other types are quoted', async (t) => {
     '---',
   ];
   for (const text of [
-    ...texts,
+    ...ambiguousScalars,
     ...more,
     'a\n b\n',
     'a\n\n',
@@ -109,20 +109,20 @@ t.test('strings that look like other types are quoted', async (t) => {
 });
 
 t.test('written YAML is parsed to the same value, by the rules of YAML 1.1 and 1.2', async (t) => {
-  const text = fc.oneof(
+  const arbitraryText = fc.oneof(
     fc.string(),
     fc.string({ unit: fc.constantFrom('a', ' ', '\n', ':', '#', '-', '1', "'", 'é', '\t') }),
   );
   const { value } = fc.letrec((tie) => ({
     value: fc.oneof(
       { maxDepth: 4 },
-      text,
+      arbitraryText,
       fc.integer(),
       fc.boolean(),
       fc.constant(null),
       fc.array(tie('value'), { maxLength: 3 }),
       fc.dictionary(
-        text.filter((key) => key !== '__proto__'),
+        arbitraryText.filter((key) => key !== '__proto__'),
         tie('value'),
         { maxKeys: 3 },
       ),

@@ -164,26 +164,26 @@ t.test('discovery and schema', async (t) => {
   });
 
   t.test('health checks have the format of Kubernetes', async (t) => {
-    const text = async (path: string, query: Record<string, string> = {}) => {
+    const fetchHealth = async (path: string, query: Record<string, string> = {}) => {
       const response = await call('GET', path, { query });
       return [response.code, response.text];
     };
-    t.strictSame(await text('/livez'), [200, 'ok']);
-    t.strictSame(await text('/livez', { verbose: '' }), [
+    t.strictSame(await fetchHealth('/livez'), [200, 'ok']);
+    t.strictSame(await fetchHealth('/livez', { verbose: '' }), [
       200,
       '[+]ping ok\n[+]log ok\n[+]etcd ok\nlivez check passed\n',
     ]);
-    t.strictSame(await text('/livez', { verbose: '', exclude: 'log' }), [
+    t.strictSame(await fetchHealth('/livez', { verbose: '', exclude: 'log' }), [
       200,
       '[+]ping ok\n[+]log excluded: ok\n[+]etcd ok\nlivez check passed\n',
     ]);
-    t.strictSame(await text('/livez', { verbose: 'true', exclude: 'x' }), [
+    t.strictSame(await fetchHealth('/livez', { verbose: 'true', exclude: 'x' }), [
       200,
       '[+]ping ok\n[+]log ok\n[+]etcd ok\nwarn: some health checks cannot be excluded: no matches for "x"\nlivez check passed\n',
     ]);
-    t.strictSame(await text('/livez/ping'), [200, 'ok']);
+    t.strictSame(await fetchHealth('/livez/ping'), [200, 'ok']);
     t.equal((await call('GET', '/livez/none')).code, 404);
-    t.strictSame(await text('/readyz/poststarthook/bootstrap'), [200, 'ok']);
+    t.strictSame(await fetchHealth('/readyz/poststarthook/bootstrap'), [200, 'ok']);
     t.match(
       (await call('GET', '/readyz', { query: { verbose: '' } })).text,
       /^\[\+\]ping ok\n[\s\S]*readyz check passed\n$/,
@@ -193,14 +193,14 @@ t.test('discovery and schema', async (t) => {
       server.store.away = false;
     });
     for (;;) {
-      const [code, report] = await text('/readyz', { exclude: 'etcd' });
+      const [code, report] = await fetchHealth('/readyz', { exclude: 'etcd' });
       t.equal(code, 200, 'an excluded check is skipped');
       t.equal(report, 'ok');
       if ((await call('GET', '/readyz')).code === 500) break;
       await new Promise((resolve) => setTimeout(resolve, 50));
     }
-    t.match((await text('/readyz'))[1], /\[-\]etcd failed: reason withheld\n[\s\S]*readyz check failed\n$/);
-    t.match((await text('/readyz/etcd'))[1], /^internal server error: /);
+    t.match((await fetchHealth('/readyz'))[1], /\[-\]etcd failed: reason withheld\n[\s\S]*readyz check failed\n$/);
+    t.match((await fetchHealth('/readyz/etcd'))[1], /^internal server error: /);
   });
 
   t.test('the root page lists all paths', async (t) => {

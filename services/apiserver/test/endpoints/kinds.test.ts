@@ -141,10 +141,10 @@ t.test('every kind', async (t) => {
       }));
       const columnNames = (wide: boolean) =>
         columns.filter((column) => column.priority > 0 === wide).map((column) => column.name);
-      const text = [columnNames(false).join(' '), columnNames(true).join(' ')]
+      const headerLine = [columnNames(false).join(' '), columnNames(true).join(' ')]
         .filter((part) => part !== '')
         .join(' | ');
-      t.equal(text, headers);
+      t.equal(headerLine, headers);
       for (const cell of printed.rows[0]?.cells ?? [undefined])
         t.match(typeof cell, /^(string|number|boolean)$/, `a cell of ${kind.kind}`);
       if (cells !== undefined) t.match(printed.rows[0]?.cells, cells, 'cells');

@@ -266,8 +266,8 @@ t.test('objects', async (t) => {
       message: /Found "true" in references for K\/a and K\/b$/,
     });
     const headers = { 'content-type': 'application/json' };
-    const text = await call('POST', configMaps, { body: new TextEncoder().encode('hi'), headers });
-    t.match(statusOf(text), {
+    const plainTextResponse = await call('POST', configMaps, { body: new TextEncoder().encode('hi'), headers });
+    t.match(statusOf(plainTextResponse), {
       code: 400,
       message: /^the object provided is unrecognized \(must be of type ConfigMap\): .* \(6869\)$/,
     });

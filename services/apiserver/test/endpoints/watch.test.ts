@@ -68,7 +68,7 @@ t.test('lists and watches', async (t) => {
     const labelled = await call('GET', `${configMaps}/w1`);
     await call('DELETE', `${configMaps}/w1`);
     await eventually('three events', () => watch.events.length >= 3);
-    t.strictSame(watch.text(), ['ADDED w1', 'MODIFIED w1', 'DELETED w1']);
+    t.strictSame(watch.summaries(), ['ADDED w1', 'MODIFIED w1', 'DELETED w1']);
     t.strictSame(watch.events[1]?.object, labelled.json);
     t.equal(watch.traces[0], store.keepsTraces ? made.headers.traceparent : undefined);
     watch.stop();
@@ -86,7 +86,7 @@ t.test('lists and watches', async (t) => {
       await label('s1', { tier: 'x' });
       await call('DELETE', `${configMaps}/s1`);
       await eventually('three events', () => watch.events.length >= 3);
-      t.strictSame(watch.text(), ['DELETED s1', 'ADDED s1', 'DELETED s1']);
+      t.strictSame(watch.summaries(), ['DELETED s1', 'ADDED s1', 'DELETED s1']);
       watch.stop();
     },
   );

@@ -1,10 +1,10 @@
 import t from 'tap';
 import { eventually, readyServer } from '../harness.js';
-import { collection, crdOf, cronTab, cronTabs, text } from './cron-tabs.js';
+import { collection, crdOf, cronTab, cronTabs, stringSchema } from './cron-tabs.js';
 
 const merge = { 'content-type': 'application/merge-patch+json' };
 const apply = { 'content-type': 'application/apply-patch+yaml' };
-const list = { type: 'array', maxItems: 9, items: text };
+const list = { type: 'array', maxItems: 9, items: stringSchema };
 
 t.test('changing a CRD that has stored objects', async (t) => {
   const server = await readyServer();
@@ -44,11 +44,11 @@ t.test('changing a CRD that has stored objects', async (t) => {
   };
 
   await t.test('an empty patch stores new defaults and drops pruned fields', async (t) => {
-    await applyCrd({ a: text, b: text });
+    await applyCrd({ a: stringSchema, b: stringSchema });
     await create('forms', { a: 'old' });
-    await applyCrd({ b: { ...text, default: 'new' } });
+    await applyCrd({ b: { ...stringSchema, default: 'new' } });
     await patch('forms', {});
-    await applyCrd({ a: text, b: text });
+    await applyCrd({ a: stringSchema, b: stringSchema });
     t.strictSame((await call('GET', `${collection}/forms`)).at('spec'), { b: 'new' });
   });
 
@@ -60,7 +60,7 @@ t.test('changing a CRD that has stored objects', async (t) => {
       storage: name === 'v1',
       schema: { openAPIV3Schema: { type: 'object', properties } },
     });
-    const body = crdOf(names, [version('v1', { a: text }), version('v2', { a: text, b: text })], 'a.io');
+    const body = crdOf(names, [version('v1', { a: stringSchema }), version('v2', { a: stringSchema, b: stringSchema })], 'a.io');
     await call('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', { body });
     const olds = '/apis/a.io/v2/namespaces/default/olds';
     await eventually('served', async () => (await call('GET', olds)).code === 200);
@@ -85,7 +85,7 @@ t.test('changing a CRD that has stored objects', async (t) => {
   await t.test('unchanged values may violate new validation rules (ratcheting)', async (t) => {
     await applyCrd({ tags: list });
     await create('rules', { tags: ['a', 'a'] });
-    const items = { ...text, 'x-kubernetes-validations': [{ rule: "self != 'a'" }] };
+    const items = { ...stringSchema, 'x-kubernetes-validations': [{ rule: "self != 'a'" }] };
     await applyCrd({ tags: { ...list, items, 'x-kubernetes-list-type': 'set' } });
     t.match(await patch('rules', { metadata: { labels: { a: 'b' } } }), {
       code: 200,
@@ -104,7 +104,7 @@ t.test('changing a CRD that has stored objects', async (t) => {
   });
 
   await t.test('when a map becomes atomic, the manager of an entry owns the whole map', async (t) => {
-    const map = { type: 'object', additionalProperties: text };
+    const map = { type: 'object', additionalProperties: stringSchema };
     const set = (name: string) =>
       applyAs(name, `${collection}/owners`, cronTab('owners', { map: { [name]: '' } }));
     await applyCrd({ map });
@@ -129,13 +129,13 @@ t.test('changing a CRD that has stored objects', async (t) => {
   });
 
   await t.test('formats, defaults and embedded objects are checked', async (t) => {
-    t.match((await applyCrd({ a: { ...text, format: 'colour' } })).headers.warning, 'unrecognized format');
+    t.match((await applyCrd({ a: { ...stringSchema, format: 'colour' } })).headers.warning, 'unrecognized format');
     const refused = await applyCrd({
-      a: { ...text, default: 'a', 'x-kubernetes-validations': [{ rule: "self != 'a'" }] },
+      a: { ...stringSchema, default: 'a', 'x-kubernetes-validations': [{ rule: "self != 'a'" }] },
     });
     t.match(refused.at('message'), /default: .*failed rule/);
     await applyCrd({
-      a: { type: 'object', 'x-kubernetes-embedded-resource': true, properties: { b: text } },
+      a: { type: 'object', 'x-kubernetes-embedded-resource': true, properties: { b: stringSchema } },
     });
     t.equal((await create('new', { a: { apiVersion: 'v1', kind: 1 } })).code, 400);
     t.equal(

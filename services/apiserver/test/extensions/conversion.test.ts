@@ -25,7 +25,7 @@ interface Request {
   readonly objects: Item[];
 }
 
-const text = { type: 'string' };
+const stringSchema = { type: 'string' };
 const versionOf = (name: string, storage: boolean, properties: object) => ({
   name,
   served: true,
@@ -35,8 +35,8 @@ const versionOf = (name: string, storage: boolean, properties: object) => ({
   },
 });
 const versions = (stored: 'v1' | 'v1beta1') => [
-  versionOf('v1', stored === 'v1', { host: text, port: { ...text, default: '80' }, note: text }),
-  versionOf('v1beta1', stored === 'v1beta1', { hostPort: text, note: text }),
+  versionOf('v1', stored === 'v1', { host: stringSchema, port: { ...stringSchema, default: '80' }, note: stringSchema }),
+  versionOf('v1beta1', stored === 'v1beta1', { hostPort: stringSchema, note: stringSchema }),
 ];
 
 function convertObject(object: Item, apiVersion: string): Item {

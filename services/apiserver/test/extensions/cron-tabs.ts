@@ -1,6 +1,6 @@
 /** Fixtures for the custom resource tests: a CronTab CRD that uses most schema features. */
 
-export const text = { type: 'string' };
+export const stringSchema = { type: 'string' };
 const integer = { type: 'integer' };
 
 interface CrdNames {
@@ -19,14 +19,14 @@ export const schema = {
       required: ['cronSpec'],
       properties: {
         cronSpec,
-        image: text,
+        image: stringSchema,
         color: { type: 'string', enum: ['red', 'blue'] },
         replicas: { type: 'integer', minimum: 1, maximum: 10, default: 1 },
         ports: {
           type: 'array',
           'x-kubernetes-list-type': 'map',
           'x-kubernetes-list-map-keys': ['name'],
-          items: { type: 'object', required: ['name'], properties: { name: text, port: integer } },
+          items: { type: 'object', required: ['name'], properties: { name: stringSchema, port: integer } },
         },
         routes: {
           type: 'array',
@@ -35,10 +35,10 @@ export const schema = {
           items: {
             type: 'object',
             required: ['port'],
-            properties: { port: integer, proto: { ...text, default: 'http' } },
+            properties: { port: integer, proto: { ...stringSchema, default: 'http' } },
           },
         },
-        tags: { type: 'array', 'x-kubernetes-list-type': 'set', items: text },
+        tags: { type: 'array', 'x-kubernetes-list-type': 'set', items: stringSchema },
         extra: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },
       },
       'x-kubernetes-validations': [
@@ -46,7 +46,7 @@ export const schema = {
         { rule: '!has(oldSelf.image) || self.image == oldSelf.image', message: 'image is immutable' },
       ],
     },
-    status: { type: 'object', properties: { replicas: integer, labelSelector: text } },
+    status: { type: 'object', properties: { replicas: integer, labelSelector: stringSchema } },
   },
 };
 export const version = {

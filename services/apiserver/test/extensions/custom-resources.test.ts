@@ -1,7 +1,7 @@
 import t from 'tap';
 import { createInProcessTransport } from '../../src/index.js';
 import { type ApiResult, admin, eventually, pick, readyServer, type TestServer } from '../harness.js';
-import { collection, crdOf, cronTab, cronTabs, schema, text, version } from './cron-tabs.js';
+import { collection, crdOf, cronTab, cronTabs, schema, stringSchema, version } from './cron-tabs.js';
 
 const crds = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const merge = { 'content-type': 'application/merge-patch+json' };
@@ -274,13 +274,13 @@ t.test('after a schema change, stored objects are pruned and defaulted by the ne
     ...more,
   });
   const names = { plural: 'crontabs', kind: 'CronTab' };
-  await createCrd(server, crdOf(names, [simple('v1', { storage: true }, { a: text, b: text })]));
+  await createCrd(server, crdOf(names, [simple('v1', { storage: true }, { a: stringSchema, b: stringSchema })]));
   await server.call('POST', collection, { body: cronTab('x', { a: 'a', b: 'b' }) });
   const path = `${crds}/crontabs.stable.example.com`;
   const versions = [
-    simple('v1', {}, { a: text, c: { type: 'string', default: 'd' } }),
-    simple('v2', { storage: true }, { a: text }),
-    simple('v1beta1', { deprecated: true }, { a: text }),
+    simple('v1', {}, { a: stringSchema, c: { type: 'string', default: 'd' } }),
+    simple('v2', { storage: true }, { a: stringSchema }),
+    simple('v1beta1', { deprecated: true }, { a: stringSchema }),
   ];
   t.equal((await server.call('PATCH', path, { body: { spec: { versions } }, headers: merge })).code, 200);
   await eventually(

@@ -22,12 +22,12 @@ import { servedForm } from '../../src/storage/stored-object.js';
 import { object } from './random-objects.js';
 
 function randomObjects(kind: KindInfo): KubeObject[] {
-  const text = fc.string({ unit: fc.constantFrom(...'a"\\,:{}[]\né😀'), size: 'medium' });
+  const arbitraryText = fc.string({ unit: fc.constantFrom(...'a"\\,:{}[]\né😀'), size: 'medium' });
   const metadata = fc.record({
-    name: text,
+    name: arbitraryText,
     generation: fc.maxSafeInteger(),
-    labels: fc.dictionary(text, text, { maxKeys: 2 }),
-    managedFields: text.map((key) => [{ manager: 'm'.repeat(key.length), fieldsV1: { [key]: { '.': {} } } }]),
+    labels: fc.dictionary(arbitraryText, arbitraryText, { maxKeys: 2 }),
+    managedFields: arbitraryText.map((key) => [{ manager: 'm'.repeat(key.length), fieldsV1: { [key]: { '.': {} } } }]),
   });
   const samples = fc.sample(fc.tuple(fc.gen(), metadata), { seed: 1, numRuns: kind === podKind ? 150 : 10 });
   return samples.map(([draw, metadata]) => ({

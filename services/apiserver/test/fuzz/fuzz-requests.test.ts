@@ -17,7 +17,7 @@ const firstPage = await server.call('GET', '/api/v1/configmaps', { query: { limi
 const token = String(firstPage.at('metadata.continue'));
 
 /** Parameter values: strings that are valid for some parameter, edge cases, and random strings. */
-const text = fc.oneof(
+const parameterValue = fc.oneof(
   {
     weight: 4,
     arbitrary: fc.constantFrom('', '0', '1', '-1', 'true', 'false', 'a', 'NaN', '1e3', '9007199254740993'),
@@ -47,7 +47,7 @@ const key = fc.constantFrom(
   'spec.nodeName',
   'x',
 );
-const value = fc.oneof(fc.constantFrom('b', '1', 'c3', ''), text);
+const value = fc.oneof(fc.constantFrom('b', '1', 'c3', ''), parameterValue);
 
 const labelSelector = fc.oneof(
   fc
@@ -67,7 +67,7 @@ const labelSelector = fc.oneof(
   fc
     .array(fc.constantFrom('a', 'in', 'notin', '(', ')', ',', '=', '!', ' ', '\\', '<'), { maxLength: 12 })
     .map((parts) => parts.join('')),
-  text,
+  parameterValue,
 );
 const fieldSelector = fc.oneof(
   fc
@@ -76,7 +76,7 @@ const fieldSelector = fc.oneof(
       { maxLength: 3 },
     )
     .map((parts) => parts.join(',')),
-  text,
+  parameterValue,
 );
 const continueToken = fc.oneof(
   fc.constant(token),
@@ -84,10 +84,10 @@ const continueToken = fc.oneof(
     .tuple(fc.nat({ max: token.length }), fc.constantFrom('', 'A', '=', '%'))
     .map(([index, by]) => token.slice(0, index) + by + token.slice(index + 1)),
   fc
-    .record({ v: text, rv: fc.oneof(fc.integer(), text), start: text })
+    .record({ v: parameterValue, rv: fc.oneof(fc.integer(), parameterValue), start: parameterValue })
     .map((parts) => Buffer.from(JSON.stringify(parts)).toString('base64url')),
   fc.uint8Array({ maxLength: 40 }).map((bytes) => Buffer.from(bytes).toString('base64')),
-  text,
+  parameterValue,
 );
 
 const query = fc.record(
@@ -95,24 +95,24 @@ const query = fc.record(
     labelSelector,
     fieldSelector,
     continue: continueToken,
-    limit: text,
-    resourceVersion: text,
-    resourceVersionMatch: fc.oneof(fc.constantFrom('Exact', 'NotOlderThan'), text),
-    timeoutSeconds: text,
-    allowWatchBookmarks: text,
-    sendInitialEvents: text,
-    pretty: text,
-    includeObject: fc.oneof(fc.constantFrom('None', 'Object', 'Metadata'), text),
-    fieldManager: text,
-    fieldValidation: fc.oneof(fc.constantFrom('Strict', 'Warn', 'Ignore'), text),
-    dryRun: fc.oneof(fc.constant('All'), text),
-    force: text,
-    propagationPolicy: fc.oneof(fc.constantFrom('Foreground', 'Background', 'Orphan'), text),
-    gracePeriodSeconds: text,
-    orphanDependents: text,
-    container: text,
-    tailLines: text,
-    unknown: text,
+    limit: parameterValue,
+    resourceVersion: parameterValue,
+    resourceVersionMatch: fc.oneof(fc.constantFrom('Exact', 'NotOlderThan'), parameterValue),
+    timeoutSeconds: parameterValue,
+    allowWatchBookmarks: parameterValue,
+    sendInitialEvents: parameterValue,
+    pretty: parameterValue,
+    includeObject: fc.oneof(fc.constantFrom('None', 'Object', 'Metadata'), parameterValue),
+    fieldManager: parameterValue,
+    fieldValidation: fc.oneof(fc.constantFrom('Strict', 'Warn', 'Ignore'), parameterValue),
+    dryRun: fc.oneof(fc.constant('All'), parameterValue),
+    force: parameterValue,
+    propagationPolicy: fc.oneof(fc.constantFrom('Foreground', 'Background', 'Orphan'), parameterValue),
+    gracePeriodSeconds: parameterValue,
+    orphanDependents: parameterValue,
+    container: parameterValue,
+    tailLines: parameterValue,
+    unknown: parameterValue,
   },
   { requiredKeys: [] },
 );
@@ -129,7 +129,7 @@ const accept = fc.oneof(
     '*/*;q=0.1',
     ';;=,',
   ),
-  text,
+  parameterValue,
 );
 const headers = fc.record(
   {
@@ -141,17 +141,17 @@ const headers = fc.record(
         'application/vnd.kubernetes.protobuf',
         'application/merge-patch+json',
       ),
-      text,
+      parameterValue,
     ),
-    'user-agent': text,
-    'impersonate-user': fc.oneof(fc.constantFrom('jane', 'system:serviceaccount:default:default'), text),
-    'impersonate-group': text,
-    'impersonate-uid': text,
-    'impersonate-extra-a': text,
-    'if-none-match': text,
-    'accept-encoding': text,
-    traceparent: text,
-    origin: text,
+    'user-agent': parameterValue,
+    'impersonate-user': fc.oneof(fc.constantFrom('jane', 'system:serviceaccount:default:default'), parameterValue),
+    'impersonate-group': parameterValue,
+    'impersonate-uid': parameterValue,
+    'impersonate-extra-a': parameterValue,
+    'if-none-match': parameterValue,
+    'accept-encoding': parameterValue,
+    traceparent: parameterValue,
+    origin: parameterValue,
   },
   { requiredKeys: [] },
 );
@@ -182,7 +182,7 @@ const segment = fc.oneof(
     '',
   ),
   fc.constantFrom('%2f', '%', '%zz', '..', '.', '%00', 'é', 'x'.repeat(300)),
-  text.map((segment) => segment.replaceAll('/', '')),
+  parameterValue.map((segment) => segment.replaceAll('/', '')),
 );
 const knownPath = fc.constantFrom(
   '/api/v1/configmaps',
@@ -269,11 +269,11 @@ t.test('deletions with any options delete only the named objects', async (t) => 
       {
         kind: fc.constantFrom('DeleteOptions', 'Pod'),
         apiVersion: fc.constantFrom('v1', 'x/y'),
-        gracePeriodSeconds: fc.oneof(fc.integer(), text),
-        propagationPolicy: text,
-        preconditions: fc.oneof(fc.record({ uid: text, resourceVersion: text }, { requiredKeys: [] }), text),
-        dryRun: fc.oneof(fc.constant(['All']), text),
-        orphanDependents: fc.oneof(fc.boolean(), text),
+        gracePeriodSeconds: fc.oneof(fc.integer(), parameterValue),
+        propagationPolicy: parameterValue,
+        preconditions: fc.oneof(fc.record({ uid: parameterValue, resourceVersion: parameterValue }, { requiredKeys: [] }), parameterValue),
+        dryRun: fc.oneof(fc.constant(['All']), parameterValue),
+        orphanDependents: fc.oneof(fc.boolean(), parameterValue),
       },
       { requiredKeys: [] },
     ),

@@ -8,7 +8,7 @@ const depthMax = 7;
 export type Draw = fc.GeneratorValue;
 
 /** Texts that are valid for some field, so that not every object fails at the first check. */
-const texts = fc.constantFrom(
+const sampleStrings = fc.constantFrom(
   'a',
   'a.b',
   'a.b.c',
@@ -51,7 +51,7 @@ function randomScalar(draw: Draw, type: string): unknown {
     case 'any':
       return draw(fc.constantFrom, { a: 1 }, 'x', 1, [], true);
     default:
-      return draw(() => texts);
+      return draw(() => sampleStrings);
   }
 }
 
@@ -68,7 +68,7 @@ function randomValue(draw: Draw, type: FieldType, depth: number, allowed: readon
         randomValue(draw, type.of, depth + 1, allowed),
       );
     case 'map':
-      return { [draw(() => texts)]: randomValue(draw, type.of, depth + 1, allowed) };
+      return { [draw(() => sampleStrings)]: randomValue(draw, type.of, depth + 1, allowed) };
     case 'object':
       return depth > depthMax ? {} : object(draw, type.name, depth);
     default:

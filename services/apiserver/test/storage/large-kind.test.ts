@@ -40,8 +40,8 @@ t.test('a wire client receives a list that exceeds the message size limit', asyn
   const server = await readyServer();
   t.teardown(() => server.stop());
   const { world, caPem, apiserver } = server;
-  const texts = [...'abcdefghi'].map((letter) => letter.repeat(1_000_000));
-  for (const text of texts)
+  const largeValues = [...'abcdefghi'].map((letter) => letter.repeat(1_000_000));
+  for (const text of largeValues)
     await server.call('POST', path, { body: { metadata: { name: text[0] }, data: { text } } });
   const { pem, keyPem } = requestFor([
     [commonName('ann')],
@@ -61,7 +61,7 @@ t.test('a wire client receives a list that exceeds the message size limit', asyn
     .for<ConfigMap>(knownKind('', 'v1', 'ConfigMap'))
     .list({ namespace: 'default' });
   t.strictSame(
-    items.map(({ data }) => texts.indexOf(data?.text ?? '')),
-    [...texts.keys()],
+    items.map(({ data }) => largeValues.indexOf(data?.text ?? '')),
+    [...largeValues.keys()],
   );
 });

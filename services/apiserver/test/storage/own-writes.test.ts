@@ -9,7 +9,7 @@ import { WrittenValue } from '../../src/storage/stored-json.js';
 import { StoredObject } from '../../src/storage/stored-object.js';
 
 const key = '/registry/core/configmaps/default/a';
-const text = (data: string) =>
+const configMapJson = (data: string) =>
   `${JSON.stringify({ kind: 'ConfigMap', apiVersion: 'v1', metadata: { name: 'a' }, data: { data } })}\n`;
 const event = (value: string) => ({
   key: Buffer.from(key),
@@ -22,7 +22,7 @@ const event = (value: string) => ({
 
 t.test('a cached local write equals the decoded object, even after it left the event window', async (t) => {
   const writes = new OwnWrites();
-  const kv = event(text('ü\n"resourceVersion"'));
+  const kv = event(configMapJson('ü\n"resourceVersion"'));
   writes.add(key, new WrittenValue(kv.value.toString()));
   const json = writes.take(key, kv);
   t.ok(json);
@@ -36,8 +36,8 @@ t.test('a cached local write equals the decoded object, even after it left the e
 
 t.test("the cached value of a failed write is not used for another writer's event", async (t) => {
   const writes = new OwnWrites();
-  writes.add(key, new WrittenValue(text('mine')));
-  t.equal(writes.take(key, event(text('ours'))), undefined);
+  writes.add(key, new WrittenValue(configMapJson('mine')));
+  t.equal(writes.take(key, event(configMapJson('ours'))), undefined);
 });
 
 t.test('namespace and name are selected by the key, without decoding the object', async (t) => {

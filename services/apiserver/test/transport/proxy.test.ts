@@ -276,8 +276,8 @@ t.test('proxy and log subresources', async (t) => {
       const [code] = await once(ws, 'close');
       t.equal(code, 1000);
       t.equal(received[0]?.length, 0, 'the first message is empty');
-      const isText = protocols[0]?.startsWith('base64') === true;
-      const parts = received.map((part) => (isText ? Buffer.from(part.toString(), 'base64') : part));
+      const isBase64 = protocols[0]?.startsWith('base64') === true;
+      const parts = received.map((part) => (isBase64 ? Buffer.from(part.toString(), 'base64') : part));
       t.equal(Buffer.concat(parts).toString(), text, protocols.join());
     }
   });

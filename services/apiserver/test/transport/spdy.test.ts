@@ -23,7 +23,7 @@ import { portForwardOverSpdy } from '../../src/streaming/spdy/port-forward.js';
 import { fakeWireStream, Pipe } from './stream-pair.js';
 
 const world = createRealWorld({ host: 'spdy-test' });
-const bytes = (text: string) => new TextEncoder().encode(text);
+const bytes = (toText: string) => new TextEncoder().encode(toText);
 const text = (data: Uint8Array) => new TextDecoder().decode(data);
 
 /** An SPDY client like kubectl. It opens streams, sends data, and collects what the server sends. */

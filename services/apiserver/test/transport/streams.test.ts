@@ -188,11 +188,11 @@ t.test('streams', async (t) => {
       );
       await once(ws, 'open');
       t.equal(ws.protocol, protocol);
-      const text = protocol.includes('base64');
-      ws.send(text ? `0${Buffer.from('hello').toString('base64')}` : Buffer.from('\0hello'));
+      const isBase64 = protocol.includes('base64');
+      ws.send(isBase64 ? `0${Buffer.from('hello').toString('base64')}` : Buffer.from('\0hello'));
       await eventually('the input is echoed', () => received.length > 0);
       t.strictSame(received, [
-        text ? `text 1${Buffer.from('hello').toString('base64')}` : 'binary \x01hello',
+        isBase64 ? `text 1${Buffer.from('hello').toString('base64')}` : 'binary \x01hello',
       ]);
       if (protocol.startsWith('v5')) {
         ws.send(Uint8Array.of(255, 0));
@@ -200,7 +200,7 @@ t.test('streams', async (t) => {
         t.equal(code, 1000);
         t.equal(received[1], 'binary \x03{"status":"Success"}');
       } else {
-        ws.send(text ? '255' : Uint8Array.of(255, 0));
+        ws.send(isBase64 ? '255' : Uint8Array.of(255, 0));
         ws.close();
         await once(ws, 'close');
         t.equal(received.length, 1, 'before version 5 a client cannot close a channel');
@@ -221,14 +221,14 @@ t.test('streams', async (t) => {
       const name = protocols[0] ?? 'none';
       const ws = dial(server, exec, protocols);
       const received: Buffer[] = [];
-      const isText = name.startsWith('base64');
+      const isBase64 = name.startsWith('base64');
       ws.on('message', (part) => {
         if (!Buffer.isBuffer(part)) return;
-        received.push(isText ? Buffer.from(part.subarray(1).toString(), 'base64') : part.subarray(1));
+        received.push(isBase64 ? Buffer.from(part.subarray(1).toString(), 'base64') : part.subarray(1));
       });
       await once(ws, 'open');
       t.equal(ws.protocol, protocols[0] ?? '');
-      ws.send(isText ? `0${data.toString('base64')}` : Buffer.concat([Buffer.from('\0'), data]));
+      ws.send(isBase64 ? `0${data.toString('base64')}` : Buffer.concat([Buffer.from('\0'), data]));
       const size = () => received.reduce((sum, part) => sum + part.length, 0);
       await eventually('all input is echoed', () => size() >= data.length);
       t.ok(Buffer.concat(received).equals(data), name);

@@ -179,14 +179,14 @@ export async function checkPods(
       metadata.deletionTimestamp === undefined && (on === undefined || spec?.nodeName === on),
   );
   const matching = what === 'ready' ? candidates.filter(isReady) : candidates;
-  const podTexts = items.map((pod) => podText(pod));
+  const podTexts = items.map((pod) => describePod(pod));
   return {
     holds: matching.length === count,
     saw: `${countOf(matching.length, what === 'ready' ? 'ready pod' : 'pod')}${podTexts.length === 0 ? '' : ` (${podTexts.join(', ')})`}`,
   };
 }
 
-function podText(pod: Pod): string {
+function describePod(pod: Pod): string {
   const state =
     pod.metadata.deletionTimestamp !== undefined ? 'terminating' : isReady(pod) ? 'ready' : 'not ready';
   const owner = ownerOf(pod.metadata) === undefined ? ' and has no owner' : '';

@@ -15,7 +15,7 @@ export function textOf(map: YamlMap, field: string): string | undefined {
   throw errorAt(node ?? map, `${field} must be a string`);
 }
 
-export function textsOf(map: YamlMap, field: string): string[] {
+export function readStringList(map: YamlMap, field: string): string[] {
   const node = fieldOf(map, field);
   if (node === undefined) return [];
   if (node.is !== 'list') throw errorAt(node, `${field} must be a list of strings`);

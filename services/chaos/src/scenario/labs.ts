@@ -24,8 +24,8 @@ export class Labs {
     // One at a time: parsing all labs in one turn of the event loop would delay other requests and pings.
     for (const name of await this.#listNames()) {
       const { title, goal, look, stage, steps } = await this.#scenario(name);
-      const texts = steps.map(({ text }) => text);
-      labs.push({ name, title, goal, look, ...stage, steps: texts, outline: steps.map(outlineOf) });
+      const stepTexts = steps.map(({ text }) => text);
+      labs.push({ name, title, goal, look, ...stage, steps: stepTexts, outline: steps.map(outlineOf) });
     }
     return labs;
   }

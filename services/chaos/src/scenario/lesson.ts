@@ -1,7 +1,7 @@
 /** Parses the explanatory fields of a scenario: lessons, dashboard hints and incident roles. */
 import type { YamlMap } from '@kubelab/api';
 import type { Illustration } from '@kubelab/chaos';
-import { errorAt, fieldOf, rejectUnknownFields, requiredText, textOf, textsOf } from './fields.js';
+import { errorAt, fieldOf, rejectUnknownFields, requiredText, textOf, readStringList } from './fields.js';
 import { incidentRoles, type Step } from './scenario.js';
 
 export const stageFields = ['show', 'highlight', 'view'];
@@ -11,8 +11,8 @@ export function stageOf(map: YamlMap): Illustration {
   if (view !== undefined && !/^\/(\w[\w/-]*)?$/.test(view))
     throw errorAt(map, `view must be a path like /raft, not '${view}'`);
   return {
-    ...(map.fields.has('show') && { show: textsOf(map, 'show') }),
-    ...(map.fields.has('highlight') && { highlight: textsOf(map, 'highlight') }),
+    ...(map.fields.has('show') && { show: readStringList(map, 'show') }),
+    ...(map.fields.has('highlight') && { highlight: readStringList(map, 'highlight') }),
     ...(view !== undefined && { view }),
   };
 }
@@ -29,7 +29,7 @@ export function lessonOf(step: YamlMap): Pick<Step, 'lesson'> {
       explain,
       ...(ask !== undefined && { ask }),
       ...(answer !== undefined && { answer }),
-      ...(node.fields.has('look') && { look: textsOf(node, 'look') }),
+      ...(node.fields.has('look') && { look: readStringList(node, 'look') }),
       ...stageOf(node),
     },
   };

@@ -17,7 +17,7 @@ export function parseObservations(head: unknown): Observation[] {
 function parseObservation(given: unknown): Observation {
   const fields = propertiesOf(given);
   const invalid = (name: string) => new WireError('invalidArgument', `an observation has an invalid ${name}`);
-  const text = (name: string, pattern: RegExp) => {
+  const readString = (name: string, pattern: RegExp) => {
     const value = fields[name];
     if (typeof value === 'string' && pattern.test(value)) return value;
     throw invalid(name);
@@ -28,8 +28,8 @@ function parseObservation(given: unknown): Observation {
     throw invalid(name);
   };
   return {
-    service: text('service', /^[-a-z0-9]{1,63}\/[-a-z0-9]{1,63}$/),
-    port: text('port', /^[-a-z0-9]{0,63}$/),
+    service: readString('service', /^[-a-z0-9]{1,63}\/[-a-z0-9]{1,63}$/),
+    port: readString('port', /^[-a-z0-9]{0,63}$/),
     method: 'client',
     fromMs: number('fromMs'),
     toMs: number('toMs'),

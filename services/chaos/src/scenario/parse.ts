@@ -13,7 +13,7 @@ import {
 import { describeFault, FaultError, formatDuration, parseDuration } from '@kubelab/chaos';
 import { UserFileError } from '@kubelab/world';
 import { conditionAdvice, isPattern, parseCondition } from './condition.js';
-import { choice, errorAt, fieldOf, itemsOf, rejectUnknownFields, textOf, textsOf } from './fields.js';
+import { choice, errorAt, fieldOf, itemsOf, rejectUnknownFields, textOf, readStringList } from './fields.js';
 import { incidentOf, lessonOf, stageFields, stageOf } from './lesson.js';
 import { needsVerdict } from './needs.js';
 import {
@@ -115,7 +115,7 @@ export function parseScenario(text: string, files: ScenarioFiles = {}, options: 
   return {
     title: textOf(root, 'title') ?? 'a scenario',
     goal: textOf(root, 'goal') ?? '',
-    look: textsOf(root, 'look'),
+    look: readStringList(root, 'look'),
     stage: stageOf(root),
     hasVerdict,
     hasClient: client !== undefined,

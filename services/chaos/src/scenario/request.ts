@@ -10,16 +10,16 @@ const scenarioBytesMax = 2 ** 20;
  * are too large.
  */
 export function filesOfRequest(scenario: string, files: unknown): ScenarioFiles {
-  const texts = Object.entries(isRecord(files) ? files : {}).map(
+  const fileEntries = Object.entries(isRecord(files) ? files : {}).map(
     ([name, text]) => [name, String(text)] as const,
   );
-  const size = scenario.length + texts.reduce((sum, [, text]) => sum + text.length, 0);
+  const size = scenario.length + fileEntries.reduce((sum, [, text]) => sum + text.length, 0);
   if (size > scenarioBytesMax)
     throw new WireError(
       'invalidArgument',
       `a scenario and its files must not exceed ${scenarioBytesMax} characters`,
     );
-  return Object.fromEntries(texts);
+  return Object.fromEntries(fileEntries);
 }
 
 export function rethrowAsInvalidArgument(error: unknown): never {

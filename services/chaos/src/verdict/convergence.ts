@@ -159,10 +159,10 @@ function addressesOf(pods: readonly Pod[], family: string): string[] {
 }
 
 function describeMismatch(what: string, actualAddresses: readonly string[], expectedAddresses: readonly string[]): string[] {
-  const text = (addresses: readonly string[]) => [...new Set(addresses)].sort().join(', ') || 'nothing';
-  return text(actualAddresses) === text(expectedAddresses)
+  const formatAddresses = (addresses: readonly string[]) => [...new Set(addresses)].sort().join(', ') || 'nothing';
+  return formatAddresses(actualAddresses) === formatAddresses(expectedAddresses)
     ? []
-    : [`${what} list ${text(actualAddresses)}, but the ready pods have ${text(expectedAddresses)}`];
+    : [`${what} list ${formatAddresses(actualAddresses)}, but the ready pods have ${formatAddresses(expectedAddresses)}`];
 }
 
 function isActive({ metadata, status }: Pod): boolean {

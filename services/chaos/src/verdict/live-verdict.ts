@@ -182,12 +182,12 @@ export class LiveVerdict {
 
   /** Reports the current state and every change, at most twice a second, until the signal aborts. */
   async follow(onReport: (report: VerdictReport) => void, signal: AbortSignal): Promise<void> {
-    let lastText = '';
+    let lastJson = '';
     while (!signal.aborted) {
       const report = this.status();
-      const text = JSON.stringify(report);
-      if (text !== lastText) onReport(report);
-      lastText = text;
+      const reportJson = JSON.stringify(report);
+      if (reportJson !== lastJson) onReport(report);
+      lastJson = reportJson;
       await this.#dependencies.context.world.timers.sleep(followEveryMs);
     }
   }

@@ -40,6 +40,6 @@ export function certificateFor(
 function read(secret: Secret | undefined): Certificate | undefined {
   const { 'tls.crt': cert = '', 'tls.key': key = '' } = secret?.data ?? {};
   if (cert === '' || key === '') return undefined;
-  const text = (base64: string) => Buffer.from(base64, 'base64').toString();
-  return { cert: text(cert), key: text(key) };
+  const decode = (base64: string) => Buffer.from(base64, 'base64').toString();
+  return { cert: decode(cert), key: decode(key) };
 }

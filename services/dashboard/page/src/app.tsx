@@ -146,7 +146,7 @@ function Navigation() {
 
 /** A one-line summary of the cluster's health. Screen readers announce its changes. */
 function Health() {
-  const text = useComputed(() => {
+  const summary = useComputed(() => {
     if (connection.value === 'closed') return { tone: 'bad', words: 'Connection lost' };
     const all = components.value;
     if (all.length === 0) return { tone: 'plain', words: 'Connecting' };
@@ -159,9 +159,9 @@ function Health() {
     };
   });
   return (
-    <p class={`health health-${text.value.tone}`} role="status" aria-live="polite">
+    <p class={`health health-${summary.value.tone}`} role="status" aria-live="polite">
       <span class="dot" aria-hidden="true" />
-      {text.value.words}
+      {summary.value.words}
     </p>
   );
 }

@@ -44,7 +44,7 @@ export function setQuery(changes: Readonly<Record<string, string | undefined>>):
     if (value === undefined || value === '') next.delete(name);
     else next.set(name, value);
   }
-  const text = next.toString();
-  history.replaceState(null, '', `#${path}${text === '' ? '' : `?${text}`}`);
+  const queryString = next.toString();
+  history.replaceState(null, '', `#${path}${queryString === '' ? '' : `?${queryString}`}`);
   hash.value = location.hash;
 }

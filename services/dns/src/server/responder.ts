@@ -192,7 +192,7 @@ export class Responder {
         body: {
           question: query.question.labels.join('.'),
           result: rcode,
-          answers: answer && recordTexts(answer),
+          answers: answer && formatRecords(answer),
         },
       }),
     );
@@ -204,7 +204,7 @@ export class Responder {
  * Formats the answer records for the message trace. Includes only the data of address and name records,
  * because a TXT record may hold a token.
  */
-function recordTexts(answer: Buffer): string[] {
+function formatRecords(answer: Buffer): string[] {
   return (decode(answer).answers ?? []).map(
     (record) =>
       `${record.name} ${record.type}${'data' in record && /^(A|AAAA|CNAME|PTR)$/.test(record.type) ? ` ${record.data}` : ''}`,

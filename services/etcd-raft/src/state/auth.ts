@@ -9,7 +9,7 @@ import {
 } from '@kubelab/store';
 import type { Permission } from '../etcd-server.js';
 import type { BackendMeta } from '../mvcc/backend.js';
-import { type AuthOperation, readPermission, readTexts, writePermission, writeTexts } from './entry.js';
+import { type AuthOperation, readPermission, readStrings, writePermission, writeStrings } from './entry.js';
 import { covers, isValidRange, mergePermissions, type RangePermissions } from './permissions.js';
 
 export interface User {
@@ -336,7 +336,7 @@ export class AuthStore {
   #saveUser(user: User): void {
     this.#users.set(user.name, user);
     const writer = new ByteWriter(160).text(user.passwordHash).uint(user.passwordRevision);
-    writeTexts(writer, user.roles);
+    writeStrings(writer, user.roles);
     this.#meta().put(userPrefix + user.name, writer.finish());
   }
 
@@ -353,7 +353,7 @@ function readUser(name: string, reader: ByteReader): User {
     name,
     passwordHash: reader.text(),
     passwordRevision: reader.uint(),
-    roles: readTexts(reader),
+    roles: readStrings(reader),
   };
 }
 

@@ -17,6 +17,6 @@ export function sampledTraceOf(data: Uint8Array): Traceparent | undefined {
   // to avoid creating a string.
   const digit = data[traceAt + traceLength - 1] ?? 0;
   if (digit === 0x30) return undefined;
-  const text = Buffer.from(data.buffer, data.byteOffset + traceAt, traceLength).toString('latin1');
-  return isSampled(text) ? text : undefined;
+  const traceparent = Buffer.from(data.buffer, data.byteOffset + traceAt, traceLength).toString('latin1');
+  return isSampled(traceparent) ? traceparent : undefined;
 }

@@ -165,10 +165,10 @@ function writeCommand(writer: ByteWriter, command: Exclude<Command, { type: 'txn
       writeAuth(writer, command.operation);
       return;
     case 'memberPublish':
-      writeTexts(writer.text(command.id).text(command.name), command.clientUrls);
+      writeStrings(writer.text(command.id).text(command.name), command.clientUrls);
       return;
     case 'memberUpdate':
-      writeTexts(writer.text(command.id), command.peerUrls);
+      writeStrings(writer.text(command.id), command.peerUrls);
       return;
     default:
       command satisfies never;
@@ -247,9 +247,9 @@ function readCommand(reader: ByteReader, type: Command['type']): Command {
     case 'auth':
       return { type, operation: readAuth(reader) };
     case 'memberPublish':
-      return { type, id: reader.text(), name: reader.text(), clientUrls: readTexts(reader) };
+      return { type, id: reader.text(), name: reader.text(), clientUrls: readStrings(reader) };
     case 'memberUpdate':
-      return { type, id: reader.text(), peerUrls: readTexts(reader) };
+      return { type, id: reader.text(), peerUrls: readStrings(reader) };
     default:
       return type satisfies never;
   }
@@ -307,12 +307,12 @@ function readRange(reader: ByteReader): Range {
   return reader.flags(1) === 0 ? { key } : { key, rangeEnd: reader.bytes() };
 }
 
-export function writeTexts(writer: ByteWriter, texts: readonly string[]): void {
+export function writeStrings(writer: ByteWriter, texts: readonly string[]): void {
   writer.uint(texts.length);
   for (const text of texts) writer.text(text);
 }
 
-export function readTexts(reader: ByteReader): readonly string[] {
+export function readStrings(reader: ByteReader): readonly string[] {
   return Array.from({ length: reader.count() }, () => reader.text());
 }
 

@@ -10,7 +10,7 @@ import {
   readConfiguration,
   writeConfiguration,
 } from '../raft/configuration.js';
-import { readTexts, writeTexts } from './entry.js';
+import { readStrings, writeStrings } from './entry.js';
 
 /**
  * Describes a new member. It is stored in the `context` field of the Raft configuration entry that adds the
@@ -33,7 +33,7 @@ export const noMember: MemberId = '0'.repeat(16);
 /** The first 8 bytes of SHA-256 over the texts, each preceded by its length. Never equals noMember. */
 function idOf(texts: readonly string[]): string {
   const writer = new ByteWriter();
-  writeTexts(writer, texts);
+  writeStrings(writer, texts);
   const id = createHash('sha256').update(writer.finish()).digest('hex').slice(0, 16);
   return id === noMember ? `${'0'.repeat(15)}1` : id;
 }
@@ -57,14 +57,14 @@ export function initialClusterId(token: string, members: readonly MemberId[]): C
 
 export function encodeMemberInfo(members: readonly MemberInfo[]): Uint8Array {
   const writer = new ByteWriter().uint(members.length);
-  for (const { id, name, peerUrls } of members) writeTexts(writer.text(id).text(name), peerUrls);
+  for (const { id, name, peerUrls } of members) writeStrings(writer.text(id).text(name), peerUrls);
   return writer.finish();
 }
 
 export function decodeMemberInfo(context: Uint8Array): readonly MemberInfo[] {
   if (context.byteLength === 0) return [];
   const reader = new ByteReader(context);
-  const readMember = () => ({ id: reader.text(), name: reader.text(), peerUrls: readTexts(reader) });
+  const readMember = () => ({ id: reader.text(), name: reader.text(), peerUrls: readStrings(reader) });
   return Array.from({ length: reader.count() }, readMember);
 }
 
@@ -93,7 +93,7 @@ export class MemberTable {
     for (const [key, value] of meta.entries(memberPrefix)) {
       const reader = new ByteReader(value);
       const id = key.slice(memberPrefix.length);
-      const member = { id, name: reader.text(), peerUrls: readTexts(reader), clientUrls: readTexts(reader) };
+      const member = { id, name: reader.text(), peerUrls: readStrings(reader), clientUrls: readStrings(reader) };
       this.#members.set(id, member);
     }
     for (const [key] of meta.entries(removedPrefix)) this.#removed.add(key.slice(removedPrefix.length));
@@ -173,8 +173,8 @@ export class MemberTable {
     const { id, name, peerUrls, clientUrls } = member;
     this.#members.set(id, member);
     const writer = new ByteWriter().text(name);
-    writeTexts(writer, peerUrls);
-    writeTexts(writer, clientUrls);
+    writeStrings(writer, peerUrls);
+    writeStrings(writer, clientUrls);
     this.#meta().put(memberPrefix + id, writer.finish());
   }
 }

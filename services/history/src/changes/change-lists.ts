@@ -7,7 +7,7 @@ import type { Query } from '../recorder.js';
 import { readNumber, readPeriod, readString } from '../request-fields.js';
 import type { Gaps } from '../storage/gaps.js';
 import { type ChangeLog, type ChangeSearch, tags } from './change-log.js';
-import { positionText, readLimit, readPosition, readRevision, readStrings } from './fields.js';
+import { formatPosition, readLimit, readPosition, readRevision, readStrings } from './fields.js';
 import { Latest } from './latest.js';
 import { createAccessCheck } from './permissions.js';
 
@@ -23,7 +23,7 @@ export async function listChanges(log: ChangeLog, gaps: Gaps, query: Query): Pro
   return {
     changes,
     more,
-    position: positionText(position),
+    position: formatPosition(position),
     oldestMs,
     gaps: await gaps.find(readPeriod(fields), ({ lane }) => lane === 'changes'),
   };

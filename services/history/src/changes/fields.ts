@@ -25,7 +25,7 @@ export function readStrings(fields: Fields, name: string, countMax: number): str
 }
 
 /** Encodes a position in the change log. Clients pass the text back as `after` to get only newer changes. */
-export function positionText({ segment, bytes }: Position): string {
+export function formatPosition({ segment, bytes }: Position): string {
   return `${segment}:${bytes}`;
 }
 

@@ -20,9 +20,9 @@ export function summariesOf(spans: readonly SpanRecord[]): TraceSummary[] {
 
 function summaryOf(span: SpanRecord): TraceSummary {
   const { traceId, startMs, endMs, instance, name, attributes } = span;
-  const text = (attribute: string) => String(attributes[attribute] ?? '');
-  const about = subjectAttributes.map(text).find((value) => value !== '') ?? '';
-  const user = text('http.request.method') === '' ? '' : text('enduser.id');
+  const readAttribute = (attribute: string) => String(attributes[attribute] ?? '');
+  const about = subjectAttributes.map(readAttribute).find((value) => value !== '') ?? '';
+  const user = readAttribute('http.request.method') === '' ? '' : readAttribute('enduser.id');
   const first = { name, instance, about, user, isRoot: span.parentSpanId === '' };
   const summary = {
     traceId,
@@ -34,9 +34,9 @@ function summaryOf(span: SpanRecord): TraceSummary {
     error: errorOf(span),
   };
   if (user === '') return summary;
-  const [action, object] = [text('kubelab.request') || name, text('k8s.object')];
+  const [action, object] = [readAttribute('kubelab.request') || name, readAttribute('k8s.object')];
   const [, kind] = action.split(/[ /]/);
-  const request = { startMs, action, object, user, code: Number(text('http.response.status_code')) };
+  const request = { startMs, action, object, user, code: Number(readAttribute('http.response.status_code')) };
   return { request, mentions: kind === 'Event' ? [] : [`${kind} ${object}`, user], ...summary };
 }
 
@@ -107,13 +107,13 @@ export function traceFilter(search: string, onlyFailed: boolean): (trace: TraceS
     const hasFailed = error !== undefined || (request?.code ?? 0) >= 400;
     if (onlyFailed && !hasFailed) return false;
     const failure = hasFailed ? `failed ${request?.code ?? ''} ${error ?? ''}` : '';
-    const text = [first.name, first.about, first.user, request?.action, failure, ...components, ...mentions]
+    const searchableText = [first.name, first.about, first.user, request?.action, failure, ...components, ...mentions]
       .join(' ')
       .toLowerCase();
     const objects = mentions.map((mention) => mention.toLowerCase().split(/[ /]/));
     return words.every(
       ({ word, kind, name }) =>
-        text.includes(word) ||
+        searchableText.includes(word) ||
         traceId.startsWith(word) ||
         objects.some((parts) => parts[0] === kind && (name === undefined || parts.at(-1)?.startsWith(name))),
     );

@@ -26,9 +26,9 @@ export function changedFields({ change, before, after }: Edit): FieldChange[] {
         visit(field === '' ? part.slice(1) : `${field}${part}`, a.get(part), b.get(part));
     } else if (!field.endsWith('].name')) {
       const isSecret = isHiddenInReports(change.kind, field, [oldValue, newValue]);
-      const text = (value: unknown) =>
-        value === undefined ? undefined : isSecret ? hiddenValue : valueText(value);
-      changes.push({ field, old: text(oldValue), new: text(newValue) });
+      const displayValue = (value: unknown) =>
+        value === undefined ? undefined : isSecret ? hiddenValue : formatValue(value);
+      changes.push({ field, old: displayValue(oldValue), new: displayValue(newValue) });
     }
   };
   visit('', before, after);
@@ -41,7 +41,7 @@ function partsOf(value: unknown = {}): Map<string, unknown> | undefined {
   return new Map(value.map((item, index) => [`[${item.name || index}]`, item]));
 }
 
-function valueText(value: unknown): string {
+function formatValue(value: unknown): string {
   const text = JSON.stringify(value);
   return text.length > valueLengthMax ? `${text.slice(0, valueLengthMax)}...` : text;
 }

@@ -31,5 +31,5 @@ export { diagnoseDenial } from './policies.js';
 export { hasOldValue } from './program-failure.js';
 export { backendsOf, hasOtherController, portOf } from './routes.js';
 export { withStrandedClients } from './stranded-clients.js';
-export { actionText, counted, fieldTexts, kubectlArgsOf, nameOf, remedyOf } from './words.js';
+export { formatAction, counted, formatFieldChanges, kubectlArgsOf, nameOf, remedyOf } from './words.js';
 export { controllerOf, is, selects, sourceOf } from './workload-state.js';

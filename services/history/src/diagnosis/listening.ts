@@ -40,16 +40,16 @@ export async function listeningOn(
   if (sample.isTruncated || (protocol === 'UDP' && sample.lacksUdp) || pod.spec?.hostNetwork)
     return { state: 'unknown' };
   if (matching.length > 0) {
-    const text = `listens only on ${socketsText(matching)}, so it refuses connections to its pod IP`;
+    const text = `listens only on ${formatSockets(matching)}, so it refuses connections to its pod IP`;
     return { state: 'wrongAddress', text, sockets: matching };
   }
   const sockets = sample.listening;
   const text = `does not listen on port ${port}/${protocol}`;
   if (sockets.length === 0) return { state: 'none', text, sockets };
-  return { state: 'wrongPort', text: `${text}; it listens on ${socketsText(sockets)}`, sockets };
+  return { state: 'wrongPort', text: `${text}; it listens on ${formatSockets(sockets)}`, sockets };
 }
 
-function socketsText(sockets: readonly ListeningSocket[]): string {
+function formatSockets(sockets: readonly ListeningSocket[]): string {
   const texts = sockets.slice(0, addressesMax).map(({ address, port, protocol }) => {
     const host = address.includes(':') ? `[${address}]` : address;
     return `${host}:${port}${protocol === 'TCP' ? '' : `/${protocol}`}`;

@@ -20,13 +20,13 @@ export function counted(count: number, noun: string): string {
 }
 
 /** `changes Service default/web with kubectl-patch`. The caller prepends the author of the change. */
-export function actionText(change: ObjectChange, tense: 'present' | 'past' = 'present'): string {
+export function formatAction(change: ObjectChange, tense: 'present' | 'past' = 'present'): string {
   const verb = `${verbs[change.type]}${tense === 'past' ? 'd' : 's'}`;
   return `${verb} ${nameOf(change)}${change.manager === '' ? '' : ` with ${change.manager}`}`;
 }
 
 /** `spec.replicas: 3 -> 0` */
-export function fieldTexts({ kind, type, fields }: ObjectChange): string[] {
+export function formatFieldChanges({ kind, type, fields }: ObjectChange): string[] {
   const before = ({ old = '(not set)' }: FieldChange) => (type === 'created' ? '' : `${old} -> `);
   return fields.map((change) =>
     kind === 'Secret' && change.old === change.new
@@ -41,10 +41,10 @@ export function fieldTexts({ kind, type, fields }: ObjectChange): string[] {
  */
 export function remedyOf({ changes, remedy, fix }: Finding): string | undefined {
   const last = changes.findLast(({ isCircumstantial }) => !isCircumstantial);
-  return [fix ?? (last && undoText(last)), remedy].filter(Boolean).join(' ') || undefined;
+  return [fix ?? (last && formatUndoAdvice(last)), remedy].filter(Boolean).join(' ') || undefined;
 }
 
-function undoText(change: ObjectChange): string {
+function formatUndoAdvice(change: ObjectChange): string {
   const { kind, type, fields } = change;
   const [{ field, old } = { field: '', old: undefined }] = fields;
   const object = kubectlArgsOf(change);

@@ -31,8 +31,8 @@ export async function takeOverRun({ world, folder, telemetry, compose }: Recorde
   const [running, stopped] = [`${folder.path}/running`, `${folder.path}/stopped`];
   const isOrderly = !(await disk.exists(running));
   const path = isOrderly ? stopped : running;
-  const text = (await disk.exists(path)) ? Buffer.from(await disk.readFile(path)).toString() : '';
-  const [time, container] = text.split(' ');
+  const markerText = (await disk.exists(path)) ? Buffer.from(await disk.readFile(path)).toString() : '';
+  const [time, container] = markerText.split(' ');
   const now = () => String(Math.round(telemetry.tracer.nowMs()));
   let file: DiskFile | undefined;
   await folder.attempt(async () => {

@@ -38,14 +38,14 @@ export const selectAll: Selection = {
 
 /** Throws WireError if the filter is invalid, or names something that the reader may not see. */
 export async function selectionOf({ fields, reader }: Query): Promise<Selection> {
-  const text = (name: string) => readString(fields, name) || undefined;
-  const [namespace, pod, container, node, owner, selector] = podFields.map(text);
-  const component = text('component');
+  const readFilterField = (name: string) => readString(fields, name) || undefined;
+  const [namespace, pod, container, node, owner, selector] = podFields.map(readFilterField);
+  const component = readFilterField('component');
   const requirements = parseSelector(selector ?? '');
-  const matcher = textMatcher(text('grep'), text('traceId'));
+  const matcher = textMatcher(readFilterField('grep'), readFilterField('traceId'));
   const { sinceMs = 0, untilMs = Number.POSITIVE_INFINITY } = readPeriod(fields);
-  const of = subjectOf(text('of'), {
-    pods: podFields.some((name) => text(name) !== undefined),
+  const of = subjectOf(readFilterField('of'), {
+    pods: podFields.some((name) => readFilterField(name) !== undefined),
     components: component !== undefined,
   });
   if (of === 'components') reader.requireOperator('the logs of components');

@@ -3,7 +3,7 @@
 
 import type { Step, StepCause, Subject } from '@kubelab/telemetry';
 import type { Finding, Link, ObjectChange, Ref } from '../diagnosis/contract.js';
-import { actionText, fieldTexts, kubectlArgsOf, nameOf, remedyOf } from '../diagnosis/words.js';
+import { formatAction, formatFieldChanges, kubectlArgsOf, nameOf, remedyOf } from '../diagnosis/words.js';
 
 export function subjectOf({ kind, namespace, name }: Ref): Subject {
   return `${kind.toLowerCase()}/${namespace}/${name}`;
@@ -17,7 +17,7 @@ const causeOf = ({ kind, subject }: Step, isInferred = false): StepCause => ({
 });
 
 function changeStep(change: ObjectChange): Step {
-  const text = [actionText(change), fieldTexts(change).join('; ')].filter(Boolean).join(': ');
+  const text = [formatAction(change), formatFieldChanges(change).join('; ')].filter(Boolean).join(': ');
   return { kind: 'app.changed', subject: subjectOf(change), actor: change.user, text, timeMs: change.timeMs };
 }
 

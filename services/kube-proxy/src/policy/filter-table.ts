@@ -150,7 +150,7 @@ function ruleLines(input: RuleInput): string[] {
 function portMatches(ports: readonly Ports[], direction: Direction, pod: PodFacts): string[] {
   const ranges = new Map<string, Set<string>>();
   for (const entry of ports) {
-    const texts =
+    const portTexts =
       'first' in entry
         ? [entry.first === entry.last ? `${entry.first}` : `${entry.first}-${entry.last}`]
         : direction === 'egress'
@@ -158,13 +158,13 @@ function portMatches(ports: readonly Ports[], direction: Direction, pod: PodFact
           : resolveNamedPort(pod, entry).map(String);
     const protocolRanges = ranges.get(entry.protocol) ?? new Set();
     ranges.set(entry.protocol, protocolRanges);
-    for (const text of texts) protocolRanges.add(text);
+    for (const text of portTexts) protocolRanges.add(text);
   }
-  return [...ranges].flatMap(([protocol, texts]) => {
-    if (texts.size === 0) return [];
+  return [...ranges].flatMap(([protocol, portTexts]) => {
+    if (portTexts.size === 0) return [];
     const name = protocol.toLowerCase();
     // One match per range instead of a set in braces, where nft rejects overlapping ranges.
-    return [...texts].map((text) =>
+    return [...portTexts].map((text) =>
       text === '0-65535' ? `meta l4proto ${name} ` : `${name} dport ${text} `,
     );
   });

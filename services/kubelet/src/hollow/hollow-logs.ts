@@ -20,7 +20,7 @@ export function hollowLogs(world: World, nodeOf: NodeLookup): StreamHandler {
     const { runtime, manager } = node;
     const run = await selectRun({ world, runtime, waitingOf: manager.waitingOf.bind(manager) }, options);
     stream.send({ head: { code: 200, headers: { 'content-type': 'text/plain' } }, payload: noBytes });
-    const text = new LogFormatter(options);
+    const formatter = new LogFormatter(options);
     let leftBytes = options.limitBytes;
     let nextLine: number | undefined;
     while (!signal.aborted) {
@@ -28,7 +28,7 @@ export function hollowLogs(world: World, nodeOf: NodeLookup): StreamHandler {
       const hasExited = (await runtime.ContainerStatus(run.id))?.state !== 'CONTAINER_RUNNING';
       const { dropped, lines } = runtime.logOf(run.id);
       nextLine ??= dropped + lines.length - (options.tailLines ?? lines.length);
-      const payload = text
+      const payload = formatter
         .of(lines.slice(Math.max(0, nextLine - dropped)).map(entryOf))
         .subarray(0, leftBytes);
       nextLine = dropped + lines.length;

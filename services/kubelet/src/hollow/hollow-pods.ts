@@ -173,8 +173,8 @@ export class HollowPods {
       runtime.adopt(hollowPod(pod, rules));
       return 0;
     }
-    const text = hollowSetting(annotationsWithRules(pod, rules), 'start-delay') ?? '';
-    const delayMs = periodMs(text) ?? this.#options.startDelayMs;
+    const delaySetting = hollowSetting(annotationsWithRules(pod, rules), 'start-delay') ?? '';
+    const delayMs = periodMs(delaySetting) ?? this.#options.startDelayMs;
     const scheduled = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled')?.lastTransitionTime;
     const sinceMs = Date.parse(scheduled ?? pod.metadata.creationTimestamp ?? '');
     return Number.isNaN(sinceMs) ? 0 : sinceMs + delayMs - this.#options.world.clock.nowMs();

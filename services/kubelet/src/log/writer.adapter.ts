@@ -126,10 +126,10 @@ export class LogWriter {
     this.#scanContainers();
     // Open the pipe read-write, so that it does not report EOF when a shim closes it.
     const fd = openSync(control, O_RDWR | O_NONBLOCK);
-    let text = '';
+    let partialLine = '';
     new Socket({ fd, readable: true, writable: false }).on('data', (chunk: Buffer) => {
-      const lines = (text + chunk.toString()).split('\n');
-      text = lines.pop() ?? '';
+      const lines = (partialLine + chunk.toString()).split('\n');
+      partialLine = lines.pop() ?? '';
       for (const directory of lines) this.#openPipes(directory);
     });
     this.#scanContainers();

@@ -43,7 +43,7 @@ export async function freeDiskBytes(world: World, directory: string): Promise<nu
 }
 
 /** The reasons and messages of Kubernetes' kubelet. */
-const texts = {
+const conditionTexts = {
   MemoryPressure: {
     True: { reason: 'KubeletHasInsufficientMemory', message: 'kubelet has insufficient memory available' },
     False: { reason: 'KubeletHasSufficientMemory', message: 'kubelet has sufficient memory available' },
@@ -64,5 +64,5 @@ function pressure(type: Pressure['type'], isUnderPressure: boolean | undefined):
     return { type, status: 'Unknown', reason, message: 'kubelet cannot measure it here' };
   }
   const status = isUnderPressure ? 'True' : 'False';
-  return { type, status, ...texts[type][status] };
+  return { type, status, ...conditionTexts[type][status] };
 }

@@ -253,7 +253,7 @@ export class PodManager {
     };
     const from = { ...this.#options, tokens: this.#tokens, objects: this.#objects, lastKnown, knownSinceMs };
     return {
-      volumeText: hasFeature(world, 'EnvFiles') ? volumeText : undefined,
+      readVolumeFile: hasFeature(world, 'EnvFiles') ? volumeText : undefined,
       ...envSources(from, pod, sandbox),
     };
   }

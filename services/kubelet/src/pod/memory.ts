@@ -40,7 +40,7 @@ export interface PodMemory extends PodTrace {
 }
 
 export interface StatusWrite {
-  readonly text: string;
+  readonly statusJson: string;
   readonly startedMs: number;
   readonly cancel: AbortController;
   readonly done: Promise<void>;

@@ -18,7 +18,7 @@ export async function readResolvConf(world: World, path: string): Promise<string
   return stubAddress.test(text) ? ((await readText(world, systemdResolvConfPath)) ?? text) : text;
 }
 
-export function resolvConfText({ servers, searches, options }: DnsConfig): string {
+export function formatResolvConf({ servers, searches, options }: DnsConfig): string {
   return [
     ...servers.map((server) => `nameserver ${server}\n`),
     ...(searches.length > 0 ? [`search ${searches.join(' ')}\n`] : []),

@@ -116,13 +116,13 @@ export function containerLogs(dependencies: LogDependencies): StreamHandler {
       stream.send({ head: { code: 200, headers: { 'content-type': 'text/plain' } }, payload: noBytes });
       // Like in Kubernetes, take the last lines first, then leave out those before `since`.
       if (options.tailLines !== undefined) await reader.seekTail(options.tailLines);
-      const text = new LogFormatter(options);
+      const formatter = new LogFormatter(options);
       let bytesLeft = options.limitBytes;
       let isFinished = false;
       while (!signal.aborted && bytesLeft > 0) {
         const entries = await reader.next();
         if (entries.length > 0) {
-          const payload = text.of(entries).subarray(0, bytesLeft);
+          const payload = formatter.of(entries).subarray(0, bytesLeft);
           bytesLeft -= payload.length;
           if (payload.length > 0 && !stream.send({ head: {}, payload })) return;
           await stream.writable();

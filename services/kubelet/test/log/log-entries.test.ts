@@ -2,16 +2,16 @@ import t from 'tap';
 import { contentBytesMax, encodeEntries, logTime, parseEntries, tailOffset } from '../../src/log/entry.js';
 
 const bytes = (text: string) => new TextEncoder().encode(text);
-const text = (data: Uint8Array) => new TextDecoder().decode(data);
+const toText = (data: Uint8Array) => new TextDecoder().decode(data);
 const time = logTime(Date.UTC(2026, 0, 2, 3, 4, 5, 678));
 const encoded = (content: string) =>
   new Uint8Array(Buffer.concat(encodeEntries('stdout', time, bytes(content))));
 
 t.test('log entries have the format of CRI: time, stream, partial or full, text', (t) => {
   t.equal(time, '2026-01-02T03:04:05.678000000Z');
-  t.equal(text(encoded('one\n\ntwo')), `${time} stdout F one\n${time} stdout F \n${time} stdout P two\n`);
+  t.equal(toText(encoded('one\n\ntwo')), `${time} stdout F one\n${time} stdout F \n${time} stdout P two\n`);
   const errors = Buffer.concat(encodeEntries('stderr', time, bytes('x\n')));
-  t.equal(text(errors), `${time} stderr F x\n`);
+  t.equal(toText(errors), `${time} stderr F x\n`);
   t.match(parseEntries(errors).entries, [{ time, stream: 'stderr', endsLine: true }]);
   t.end();
 });
@@ -20,10 +20,10 @@ t.test('output is decoded to the same bytes, however it is split', (t) => {
   const output = `a\n\n${'long'.repeat(contentBytesMax)}\r\n${'x'.repeat(contentBytesMax)}\nend without end`;
   for (const size of [1, 7, 1_000, output.length]) {
     let log = '';
-    for (let offset = 0; offset < output.length; offset += size) log += text(encoded(output.slice(offset, offset + size)));
+    for (let offset = 0; offset < output.length; offset += size) log += toText(encoded(output.slice(offset, offset + size)));
     const { entries, bytes: used } = parseEntries(bytes(log));
     t.equal(used, log.length);
-    t.equal(entries.map(({ content }) => text(content)).join(''), output);
+    t.equal(entries.map(({ content }) => toText(content)).join(''), output);
   }
   const half = encoded('one\ntwo\n').subarray(0, -1);
   t.equal(parseEntries(half).entries.length, 1, 'an entry that is being written is left for later');
@@ -40,7 +40,7 @@ t.test("containerd's shorter or non-UTC timestamps are normalized", (t) => {
   const log = bytes(rows.map(([written]) => `${written} stderr F said\n`).join(''));
   const { entries } = parseEntries(log);
   t.strictSame(
-    entries.map((entry) => [entry.time, entry.stream, text(entry.content)]),
+    entries.map((entry) => [entry.time, entry.stream, toText(entry.content)]),
     rows.map(([, time]) => [time, 'stderr', 'said\n']),
   );
   t.equal(parseEntries(log.subarray(tailOffset(log, 1, true).offset)).entries.length, 1);
@@ -52,7 +52,7 @@ t.test('tail counts lines, not log entries', (t) => {
   // Returns the text of the last `count` lines, and how many lines remain to be found in the previous file.
   const last = (count: number, isEnd = true) => {
     const { offset, left } = tailOffset(log, count, isEnd);
-    const contents = parseEntries(log.subarray(offset)).entries.map(({ content }) => text(content));
+    const contents = parseEntries(log.subarray(offset)).entries.map(({ content }) => toText(content));
     return [contents.join(''), left];
   };
   t.strictSame(

@@ -92,8 +92,8 @@ t.test('when a log writer is killed, another one continues without losing lines'
   const { directory, ended } = run(
     `echo before; while [ ! -e ${triggerFile} ]; do sleep 0.02; done; echo after`,
   );
-  const text = () => logTail(world, `${directory}/log`, 10);
-  while ((await text()) !== 'before\n') await world.timers.sleep(10);
+  const readLog = () => logTail(world, `${directory}/log`, 10);
+  while ((await readLog()) !== 'before\n') await world.timers.sleep(10);
   await killWriter(dataDirectory);
   const second = run('echo said while nobody wrote');
   appendFileSync(triggerFile, '');
@@ -101,7 +101,7 @@ t.test('when a log writer is killed, another one continues without losing lines'
   await writer.ensure();
   await Promise.all([ended, second.ended]);
   await Promise.all([directory, second.directory].map(waitUntilDrained));
-  t.equal(await text(), 'before\nafter\n');
+  t.equal(await readLog(), 'before\nafter\n');
   t.equal(await logTail(world, `${second.directory}/log`, 10), 'said while nobody wrote\n');
 });
 

@@ -279,20 +279,20 @@ t.test('the components that carry out other fields read them', async (t) => {
 
 t.test('a pod with a field that is not supported gets a warning, and does not start', async (t) => {
   const { events, reconcile } = await startManager(t);
-  for (const [index, [spec, text]] of [...Object.values(refused), ...refusedValues].entries()) {
+  for (const [index, [spec, expectedText]] of [...Object.values(refused), ...refusedValues].entries()) {
     const name = `refused-${index}`;
     await reconcile(name, { containers: [], ...container({}), ...spec });
     const podEvents = events.get(name) ?? [];
-    const isRefused = podEvents.some((event) => event.startsWith('Warning') && event.includes(text));
-    t.ok(isRefused && !podEvents.some((event) => event.includes('Started')), text, { found: podEvents });
+    const isRefused = podEvents.some((event) => event.startsWith('Warning') && event.includes(expectedText));
+    t.ok(isRefused && !podEvents.some((event) => event.includes('Started')), expectedText, { found: podEvents });
   }
 });
 
 t.test('a pod with a setting that is not enforced starts with a warning', async (t) => {
   const { events, reconcile } = await startManager(t);
-  for (const [index, [spec, text]] of [...Object.values(unenforced), ...unenforcedValues].entries()) {
+  for (const [index, [spec, expectedText]] of [...Object.values(unenforced), ...unenforcedValues].entries()) {
     await reconcile(`warned-${index}`, { containers: [], ...container({}), ...spec });
-    t.match(events.get(`warned-${index}`)?.join(), new RegExp(`Warning NotEnforced .*${text}.*Started`));
+    t.match(events.get(`warned-${index}`)?.join(), new RegExp(`Warning NotEnforced .*${expectedText}.*Started`));
   }
 });
 

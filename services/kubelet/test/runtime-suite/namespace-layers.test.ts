@@ -61,7 +61,7 @@ async function unpack(
     const layer = { blobPath, digest: digestOf(blob), diffId: digestOf(archive), sizeBytes: blob.length };
     await applyLayer(root, layer, { toolsDirectory, budget });
   }
-  return { root, text: (path: string) => readFileSync(join(root, path), 'utf8') };
+  return { root, readText: (path: string) => readFileSync(join(root, path), 'utf8') };
 }
 
 function testWithNamespaces(name: string, run: (t: Test) => Promise<void>): void {
@@ -74,7 +74,7 @@ function testWithNamespaces(name: string, run: (t: Test) => Promise<void>): void
 testWithNamespaces('an image writes nothing outside of itself, whatever its links say', async (t) => {
   mkdirSync(outside);
   writeFileSync(join(outside, 'file'), 'the machine’s');
-  const { root, text } = await unpack([
+  const { root, readText } = await unpack([
     [
       { name: 'absolute', type: '2', target: outside },
       { name: 'upwards', type: '2', target: `${'../'.repeat(20)}${outside.slice(1)}` },
@@ -92,10 +92,10 @@ testWithNamespaces('an image writes nothing outside of itself, whatever its link
   ]);
   t.strictSame(readdirSync(outside), ['file']);
   t.equal(readFileSync(join(outside, 'file'), 'utf8'), 'the machine’s');
-  t.equal(text(join(outside, 'new')), 'inside', 'links resolve inside the image');
-  t.equal(text(join(outside, 'other')), 'inside');
+  t.equal(readText(join(outside, 'new')), 'inside', 'links resolve inside the image');
+  t.equal(readText(join(outside, 'other')), 'inside');
   t.notOk(existsSync(join(root, outside, 'same-layer')), 'removed by the opaque whiteout');
-  t.equal(text('to-file'), 'a file of its own');
+  t.equal(readText('to-file'), 'a file of its own');
   await t.rejects(
     unpack([[{ name: 'stolen', type: '1', target: join(outside, 'file') }]]),
     /No such file/,
@@ -113,7 +113,7 @@ testWithNamespaces(
   'device nodes are left out; pipes, hard links, modes and file capabilities are kept',
   async (t) => {
     const capability = '\x01\x00\x00\x02\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00';
-    const { root, text } = await unpack([
+    const { root, readText } = await unpack([
       [
         { name: 'disk', type: '4' },
         { name: 'null', type: '3' },
@@ -134,7 +134,7 @@ testWithNamespaces(
     t.strictSame(readdirSync(root).sort(), ['again', 'marked', 'pipe', 'server']);
     t.ok(lstatSync(join(root, 'pipe')).isFIFO());
     t.strictSame(
-      [text('server'), text('again')],
+      [readText('server'), readText('again')],
       ['newer', 'program'],
       'the hard link keeps the old content',
     );
@@ -149,7 +149,7 @@ testWithNamespaces(
 
 testWithNamespaces('an upper layer replaces entries of another type, and applies whiteouts', async (t) => {
   const umlaut = Buffer.from('größe\n').toString('latin1');
-  const { root, text } = await unpack([
+  const { root, readText } = await unpack([
     [
       { name: 'folder/a', text: 'x' },
       { name: 'linked/a', text: 'x' },
@@ -174,9 +174,9 @@ testWithNamespaces('an upper layer replaces entries of another type, and applies
       { name: '.wh..wh.plnk', type: '5' },
     ],
   ]);
-  t.equal(text('folder'), 'a file');
+  t.equal(readText('folder'), 'a file');
   t.equal(readlinkSync(join(root, 'linked')), 'data');
-  t.equal(text('file/b'), 'b');
+  t.equal(readText('file/b'), 'b');
   t.ok(lstatSync(join(root, 'link')).isDirectory());
   t.strictSame(readdirSync(join(root, 'merged')), ['a', 'b']);
   t.strictSame(readdirSync(join(root, 'data')), ['kept']);

@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { promisify } from 'node:util';
-import { GrpcError, grpcCode, timeoutText } from '@kubelab/wire/grpc';
+import { GrpcError, grpcCode, formatGrpcTimeout } from '@kubelab/wire/grpc';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { linuxContainer, linuxSandbox } from '../../src/pod/containers/linux-config.js';
@@ -275,10 +275,10 @@ t.test('names of sysctls are sent with dots', async (t) => {
 });
 
 t.test('timeouts use the gRPC format, even with a long grace period', async (t) => {
-  t.equal(timeoutText(120_000), '120000m');
-  t.equal(timeoutText(0), '1m');
-  t.equal(timeoutText(30 * 24 * 3_600_000 + 120_000), '2592120S');
-  t.equal(timeoutText(Number.MAX_SAFE_INTEGER), '99999999S');
+  t.equal(formatGrpcTimeout(120_000), '120000m');
+  t.equal(formatGrpcTimeout(0), '1m');
+  t.equal(formatGrpcTimeout(30 * 24 * 3_600_000 + 120_000), '2592120S');
+  t.equal(formatGrpcTimeout(Number.MAX_SAFE_INTEGER), '99999999S');
 });
 
 t.test('a container that was just removed has no log to rotate', async (t) => {

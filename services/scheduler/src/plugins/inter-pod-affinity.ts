@@ -89,11 +89,11 @@ function countMatching(
         : lookup.namespaces().filter((namespace) => namespaceSelector.matches(lookup.labelsOf(namespace)));
     return { term, namespaces: new Set([...term.namespaces, ...chosen]) };
   });
-  const texts = selectors.map(
+  const selectorTexts = selectors.map(
     ({ term, namespaces }) => `${term.selector.text}@${[...namespaces].sort().join(',')}`,
   );
   return snapshot.count({
-    key: `affinity|${topologyKey}|${texts.join('&')}`,
+    key: `affinity|${topologyKey}|${selectorTexts.join('&')}`,
     topologyKey,
     includes: () => true,
     count: ({ pods }) => {

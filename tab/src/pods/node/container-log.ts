@@ -19,13 +19,13 @@ export class ContainerLog implements SimulatedLog {
   }
 
   write(stream: Stream, written: string): void {
-    const texts = (this.#unfinished[stream] + written)
+    const lineTexts = (this.#unfinished[stream] + written)
       .split('\n')
       .map((text) =>
         text.length <= lineLengthMax ? text : `${text.slice(0, lineLengthMax).replace(/\p{Cs}$/u, '')} [cut]`,
       );
-    this.#unfinished[stream] = texts.pop() ?? '';
-    for (const text of texts) this.lines.push({ timeMs: this.#clock.nowMs(), stream, text });
+    this.#unfinished[stream] = lineTexts.pop() ?? '';
+    for (const text of lineTexts) this.lines.push({ timeMs: this.#clock.nowMs(), stream, text });
     this.dropped += this.lines.splice(0, this.lines.length - linesMax).length;
   }
 

@@ -100,7 +100,7 @@ function curlFailure(
   { failure, target: { host, port } }: ConnectError,
   timeoutMs: number,
 ): readonly [code: number, text: string] {
-  const texts: Record<Failure, [number, string]> = {
+  const failureMessages: Record<Failure, [number, string]> = {
     noName: [6, `Could not resolve host: ${host}`],
     noDns: [6, `Could not resolve host: ${host} (no usable response from the DNS servers)`],
     refused: [7, `Failed to connect to ${host} port ${port}: Connection refused`],
@@ -108,7 +108,7 @@ function curlFailure(
     timeout: [28, `Connection timed out after ${timeoutMs} milliseconds`],
     reset: [56, 'Recv failure: Connection reset by peer'],
   };
-  return texts[failure];
+  return failureMessages[failure];
 }
 
 const curl: Program = async (task, args) => {
@@ -163,7 +163,7 @@ const wget: Program = async (task, args) => {
   });
   if (response instanceof ConnectError) {
     const { host } = response.target;
-    const texts: Record<Failure, string> = {
+    const failureMessages: Record<Failure, string> = {
       noName: `bad address '${host}'`,
       noDns: `bad address '${host}'`,
       refused: `can't connect to remote host (${host}): Connection refused`,
@@ -171,7 +171,7 @@ const wget: Program = async (task, args) => {
       timeout: 'download timed out',
       reset: 'error getting response: Connection reset by peer',
     };
-    throw new ProgramError(texts[response.failure]);
+    throw new ProgramError(failureMessages[response.failure]);
   }
   if (options.has('S')) task.stderr(formatResponseHead(response));
   if (response.status >= 400)

@@ -52,13 +52,13 @@ const top: Program = (task) => {
 const free: Program = (task, args) => {
   const options = new Options(args, 'm h');
   const [total, used] = [nodeSize.memoryBytes, containerOf(task).usage().memoryBytes];
-  const text = (bytes: number) =>
+  const formatBytes = (bytes: number) =>
     `${Math.round(bytes / 2 ** (args.length > 0 ? 20 : 10))}${options.has('h') ? 'Mi' : ''}`;
   return printLines(
     task,
     tableLines([
       ['', 'total', 'used', 'free'],
-      ['Mem:', ...[total, used, total - used].map(text)],
+      ['Mem:', ...[total, used, total - used].map(formatBytes)],
     ]),
   );
 };

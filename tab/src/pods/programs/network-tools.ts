@@ -15,10 +15,10 @@ export const reverseName = (ip: string): string => `${ip.split('.').reverse().jo
 
 export function recordData(answer: Answer): string {
   if (answer.type === 'A' || answer.type === 'AAAA') return answer.data;
-  return `${answerText(answer).join('').split(' = ')[1]}.`;
+  return `${formatAnswer(answer).join('').split(' = ')[1]}.`;
 }
 
-function answerText(answer: Answer): string[] {
+function formatAnswer(answer: Answer): string[] {
   switch (answer.type) {
     case 'A':
     case 'AAAA':
@@ -56,7 +56,7 @@ const nslookup: Program = async (task, args) => {
     return 1;
   }
   task.stdout(`Server:\t\t${servers[0]}\nAddress:\t${servers[0]}:53\n\n`);
-  if (lookup.outcome === 'found') return printLines(task, lookup.answers.flatMap(answerText));
+  if (lookup.outcome === 'found') return printLines(task, lookup.answers.flatMap(formatAnswer));
   task.stdout(`** server can't find ${name}: ${lookup.outcome}\n`);
   return 1;
 };
@@ -149,14 +149,14 @@ const nc: Program = async (task, args) => {
     .catch(asFailure);
   const failure = server instanceof ConnectError ? server.failure : undefined;
   if (failure === 'noName' || failure === 'noDns') throw new ProgramError(`bad address '${host}'`);
-  const texts = {
+  const failureMessages = {
     refused: 'Connection refused',
     reset: 'Connection reset by peer',
     unreachable: 'No route to host',
     timeout: 'Connection timed out',
   };
   if (options.has('v'))
-    task.stderr(`${host} (${host}:${port}) ${failure === undefined ? 'open' : texts[failure]}\n`);
+    task.stderr(`${host} (${host}:${port}) ${failure === undefined ? 'open' : failureMessages[failure]}\n`);
   return failure === undefined ? 0 : 1;
 };
 

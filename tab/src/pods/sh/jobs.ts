@@ -9,7 +9,7 @@ const firstPid = 1_000;
 export interface ShellJob {
   readonly number: number;
   readonly pid: number;
-  readonly text: string;
+  readonly commandLine: string;
   readonly killer: AbortController;
   readonly ended: Promise<number>;
 }
@@ -37,7 +37,7 @@ export class Jobs {
     return Object.assign(new Jobs(), { running, lastPid: this.lastPid });
   }
 
-  start(task: Task, text: string, work: (task: Task) => Promise<number>): ShellJob {
+  start(task: Task, commandLine: string, work: (task: Task) => Promise<number>): ShellJob {
     if (this.running.length >= jobsMax) throw new ProgramError(`can't fork: ${jobsMax} jobs are running`, 2);
     const signal = this.#lifetime ?? task.signal;
     const killer = new AbortController();
@@ -50,7 +50,7 @@ export class Jobs {
     const job: ShellJob = {
       number: (this.running.at(-1)?.number ?? 0) + 1,
       pid: this.lastPid,
-      text,
+      commandLine,
       killer,
       ended,
     };

@@ -65,7 +65,7 @@ export function unmetLimits(metrics: ClientMetrics, limits: Limits): string[] {
   });
 }
 
-export function limitsText(limits: Limits): string {
+export function formatLimits(limits: Limits): string {
   return limitNames
     .flatMap((name) => {
       const limit = limits[name];

@@ -68,7 +68,7 @@ export function diagnose(result: CaseResult, lines: readonly string[], evidence:
     ({ explains = [], workload, symptom, changes = [], ...finding }) => ({
       ...finding,
       workload: workload && { kind: workload.kind, namespace: workload.namespace, name: workload.name },
-      symptom: symptom ?? symptomText(fullRow, explains),
+      symptom: symptom ?? describeSymptom(fullRow, explains),
       changes,
     }),
   );
@@ -146,7 +146,7 @@ function fallbackFinding({ result, symptoms, services, why, gaps, overload }: Ro
   };
 }
 
-function symptomText(row: Row, explains: readonly Attempt[]): string {
+function describeSymptom(row: Row, explains: readonly Attempt[]): string {
   const { result, attempts } = row;
   if (explains.length === 0) return sentence(result.failures[0] ?? '');
   const errors = explains.filter((attempt) => attempt.result !== 'stall');

@@ -93,7 +93,7 @@ export function graceSeconds({ spec }: WorkloadRecord): number {
   return spec.terminationGracePeriodSeconds ?? 30;
 }
 
-export function probeText({ httpGet, tcpSocket, grpc }: Probe = {}): string {
+export function describeProbe({ httpGet, tcpSocket, grpc }: Probe = {}): string {
   if (httpGet !== undefined) return `GET ${httpGet.path?.split('?')[0] ?? '/'}`;
   if (tcpSocket !== undefined) return `TCP port ${tcpSocket.port}`;
   return grpc === undefined ? 'a command' : 'gRPC';

@@ -128,7 +128,7 @@ export function isInUse(row: Row, workload: WorkloadRecord): boolean {
 
 /** Quotes the last error logged in the period, as a sentence with a leading space, or returns ''. */
 export function loggedError(pod: PodRecord, { fromMs, toMs }: Period): string {
-  const texts = pod.logs
+  const logMessages = pod.logs
     .flatMap(({ lines }) => lines)
     .flatMap((line) => {
       const [time = '', ...words] = line.split(' ');
@@ -137,8 +137,8 @@ export function loggedError(pod: PodRecord, { fromMs, toMs }: Period): string {
     // Indented lines belong to stack traces.
     .filter((text) => !/^(\s|\\t)/.test(text));
   const text =
-    texts.findLast((line) => /fatal|panic/i.test(line)) ??
-    texts.findLast((line) => /error|exception|fail|cannot|refused|timeout/i.test(line));
+    logMessages.findLast((line) => /fatal|panic/i.test(line)) ??
+    logMessages.findLast((line) => /error|exception|fail|cannot|refused|timeout/i.test(line));
   return text === undefined ? '' : ` ${nameOf(pod)} logged "${text}".`;
 }
 

@@ -28,7 +28,7 @@ function placementLines({ pods, nodes, why, gaps }: Evidence): string[] {
   const rows = pods.map(({ key, node, address, changes, removedMs }) => {
     const last = removedMs === undefined ? changes.at(-1) : undefined;
     const zone = nodes.find((change) => change.node === node)?.zone;
-    return [key, node ?? '-', zone ?? '-', address ?? '-', last ? stateText(last) : 'deleted'];
+    return [key, node ?? '-', zone ?? '-', address ?? '-', last ? formatPodState(last) : 'deleted'];
   });
   return [
     ...columns([['POD', 'NODE', 'ZONE', 'IP', 'LAST STATE'], ...rows]),
@@ -44,7 +44,7 @@ function eventLines({ pods, endpoints, nodes, events }: Evidence): readonly stri
       (event): Entry => [event.timeMs, event.object, `${event.type} ${event.reason}: ${event.message}`],
     ),
     ...pods.flatMap(({ uid, changes, removedMs }): Entry[] => [
-      ...changes.map((change): Entry => [change.timeMs, `Pod/${podNamesByUid.get(uid)}`, stateText(change)]),
+      ...changes.map((change): Entry => [change.timeMs, `Pod/${podNamesByUid.get(uid)}`, formatPodState(change)]),
       ...(removedMs === undefined ? [] : [[removedMs, `Pod/${podNamesByUid.get(uid)}`, 'deleted'] as const]),
     ]),
     ...endpoints.map(({ timeMs, service, ready }): Entry => {
@@ -60,7 +60,7 @@ function eventLines({ pods, endpoints, nodes, events }: Evidence): readonly stri
   );
 }
 
-function stateText({ isReady, isTerminating, unschedulable, containers }: PodChange): string {
+function formatPodState({ isReady, isTerminating, unschedulable, containers }: PodChange): string {
   const states = containers.map(
     ({ name, state, restarts, lastExit }) =>
       `${name}: ${state}${lastExit ? ` (restarts: ${restarts}, last exit code: ${lastExit.code})` : ''}`,

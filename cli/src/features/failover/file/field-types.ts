@@ -127,7 +127,7 @@ export function textOrList(description: string): Field<readonly YamlNode[]> {
   };
 }
 
-export function texts(description: string): Field<string[]> {
+export function textList(description: string): Field<string[]> {
   return {
     schema: list(description).schema,
     read: (map, name) => optionalItems(map, name).map((item) => stringOf(item, `an item of ${name}`)),

@@ -31,7 +31,7 @@ import {
   section,
   text,
   textOrList,
-  texts,
+  textList,
   unparsed,
   withDefault,
 } from './field-types.js';
@@ -100,8 +100,8 @@ export const clientFields = {
   },
   image: {
     image: nonEmptyText('The image of your own client.'),
-    command: texts("Replaces the image's entrypoint."),
-    args: texts('The arguments of the command.'),
+    command: textList("Replaces the image's entrypoint."),
+    args: textList('The arguments of the command.'),
     env: dictionary('Environment variables.', optional({ type: 'string' }, stringOf)),
     ...programFields,
   },

@@ -66,7 +66,7 @@ function mentionedHosts(workload: KubeObject, objects: readonly KubeObject[]): S
     ({ metadata }) =>
       metadata.namespace === workload.metadata.namespace && references.includes(`"${metadata.name}"`),
   );
-  const texts = [
+  const configValues = [
     ...containers.flatMap(({ command, args, env }) => [command, args, env?.map(({ value }) => value)].flat()),
     ...ofKind(used, 'ConfigMap').flatMap(({ data }) => Object.values(data ?? {})),
     ...ofKind(used, 'Secret').flatMap(({ data, stringData }) => [
@@ -75,7 +75,7 @@ function mentionedHosts(workload: KubeObject, objects: readonly KubeObject[]): S
     ]),
   ];
   // Extract possible host names. A word after a single slash is a path segment, so it is skipped.
-  const hostNames = texts.join(' ').match(/(?<![\w.-]|[^/]\/)[\w.-]+/g) ?? [];
+  const hostNames = configValues.join(' ').match(/(?<![\w.-]|[^/]\/)[\w.-]+/g) ?? [];
   // db-0.db.shop names a pod behind the Service db.
   return new Set(hostNames.flatMap((name) => name.split('.', /^[^.]+-\d+\./.test(name) ? 2 : 1)));
 }

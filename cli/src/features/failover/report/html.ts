@@ -1,7 +1,7 @@
 import { htmlFile, savedIncident } from '@kubelab/history/incident-file';
 import { element, type Markup } from '@kubelab/history/incident-markup';
 import type { Incident } from '@kubelab/history/incidents';
-import { limitsText } from '../client/limits.js';
+import { formatLimits } from '../client/limits.js';
 import type { CaseResult, TestReport } from '../contract.js';
 import { patchText } from '../fixes/patches.js';
 import {
@@ -135,7 +135,7 @@ function evidenceLinks(folder: string): Markup {
 
 function caseMarkup(result: CaseResult): Markup {
   const { id, verdict, faults, failures, notes, output, incidents, rerun, causes = [], evidence } = result;
-  const limits = limitsText(result.limits);
+  const limits = formatLimits(result.limits);
   return element(
     'section',
     { class: 'story-card case', id },

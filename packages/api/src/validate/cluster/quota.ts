@@ -20,7 +20,7 @@ const resourcesOfScope = new Map([
   ['PriorityClass', podResources],
   ['VolumeAttributesClass', ['persistentvolumeclaims', 'requests.storage']],
 ]);
-const existsText =
+const mustBeExistsMessage =
   "must be 'Exists' when scope is any of ResourceQuotaScopeTerminating, ResourceQuotaScopeNotTerminating, " +
   'ResourceQuotaScopeBestEffort, ResourceQuotaScopeNotBestEffort or ResourceQuotaScopeCrossNamespacePodAffinity';
 
@@ -83,7 +83,7 @@ function checkConflicts(scopes: readonly string[], field: Cursor<unknown>): void
 function checkScopeOperator(expression: Cursor<ScopedResourceSelectorRequirement>): void {
   const { scopeName = '', operator } = expression.fields;
   if (resourcesOfScope.has(scopeName) && !scopeName.endsWith('Class') && operator !== 'Exists')
-    expression.at('operator').invalid(existsText);
+    expression.at('operator').invalid(mustBeExistsMessage);
   if (operator === 'In' || operator === 'NotIn')
     expression.need(
       'values',

@@ -109,17 +109,17 @@ function checkDeviceClaim(claim: Cursor<DeviceClaim>): void {
 
 function checkDeviceRequest(request: Cursor<DeviceRequest>): void {
   const [exactly, subRequests] = [request.given('exactly'), request.given('firstAvailable')];
-  const text = 'exactly one of `exactly` or `firstAvailable` is required';
+  const exactlyOneText = 'exactly one of `exactly` or `firstAvailable` is required';
   const checkSubRequest = (subRequest: Cursor<DeviceSubRequest>) => {
     subRequest.at('name').format(dnsLabel);
     checkExactRequest(subRequest);
   };
   request.at('name').format(dnsLabel);
-  if (exactly && subRequests) request.invalid(`${text}, but multiple fields are set`, null);
+  if (exactly && subRequests) request.invalid(`${exactlyOneText}, but multiple fields are set`, null);
   else if (exactly) checkExactRequest(exactly);
   else if (subRequests)
     checkList(subRequests, checkSubRequest, { max: 8, key: (subRequest) => subRequest.at('name') });
-  else request.required(text);
+  else request.required(exactlyOneText);
 }
 
 function checkExactRequest(request: Cursor<ExactDeviceRequest>): void {

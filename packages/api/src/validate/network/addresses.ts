@@ -6,22 +6,22 @@ import type { Versioned } from '../../version.js';
 import type { Cursor } from '../cursor.js';
 import { dns1035Label, dnsLabel, type Format, portName } from '../formats.js';
 
-const ipText = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)';
-const cidrText = 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)';
+const invalidIpMessage = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)';
+const invalidCidrMessage = 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)';
 export const protocols = ['SCTP', 'TCP', 'UDP'];
 
 /** Legacy IP fields accept leading zeros and IPv4-mapped addresses, with a warning (KEP-4858). */
-const legacyIp: Format = (text) => (isIP(standardIp(text)) === 0 ? [ipText] : []);
-export const legacyCidr: Format = (text) => (parseCidr(standardCidr(text)) === undefined ? [cidrText] : []);
+const legacyIp: Format = (text) => (isIP(standardIp(text)) === 0 ? [invalidIpMessage] : []);
+export const legacyCidr: Format = (text) => (parseCidr(standardCidr(text)) === undefined ? [invalidCidrMessage] : []);
 
 const unambiguousIp: Format = (text) => {
-  if (legacyIp(text).length > 0) return [ipText];
+  if (legacyIp(text).length > 0) return [invalidIpMessage];
   if (isIP(text) === 0) return ['must not have leading 0s'];
   return isIP(text) === isIP(standardIp(text)) ? [] : ['must not be an IPv4-mapped IPv6 address'];
 };
 
 const unambiguousCidr: Format = (text) => {
-  if (legacyCidr(text).length > 0) return [cidrText];
+  if (legacyCidr(text).length > 0) return [invalidCidrMessage];
   const cidr = parseCidr(text);
   if (cidr === undefined || /\/0\d/.test(text)) return ['must not have leading 0s in IP or prefix length'];
   if (cidr.address.version !== parseCidr(standardCidr(text))?.address.version)
@@ -80,8 +80,8 @@ export function checkPort(port: Cursor<number | string>): void {
 }
 
 /** Whether the list has exactly one IPv4 and one IPv6 address or CIDR. */
-export function isDualStack(texts: readonly string[]): boolean {
-  const versions = texts.map(
+export function isDualStack(addresses: readonly string[]): boolean {
+  const versions = addresses.map(
     (text) => parseCidr(standardCidr(text))?.address.version ?? isIP(standardIp(text)),
   );
   return versions.length === 2 && versions.includes(4) && versions.includes(6);

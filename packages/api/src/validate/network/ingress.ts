@@ -97,9 +97,9 @@ export const ingressClassValidator: Validator<IngressClass> = {
     if (parameters === undefined) return;
     checkTypedReference(parameters);
     const [scope, namespace] = [parameters.at('scope'), parameters.given('namespace')];
-    const text = `\`parameters.scope\` is set to '${scope.text}'`;
+    const scopeDetail = `\`parameters.scope\` is set to '${scope.text}'`;
     if (!scope.oneOf()) return;
-    if (scope.text === 'Cluster') namespace?.forbidden(text);
-    else (namespace ?? parameters.need('namespace', text))?.format(dnsLabel);
+    if (scope.text === 'Cluster') namespace?.forbidden(scopeDetail);
+    else (namespace ?? parameters.need('namespace', scopeDetail))?.format(dnsLabel);
   },
 };

@@ -70,7 +70,7 @@ function checkEphemeral(
   pod: PodContext,
   targets: ReadonlySet<string>,
 ): void {
-  const text = 'cannot be set for an Ephemeral Container';
+  const forbiddenText = 'cannot be set for an Ephemeral Container';
   const seenNames = new Set(targets);
   for (const container of list.items()) {
     checkContainer(container, pod);
@@ -80,10 +80,10 @@ function checkEphemeral(
     if (target !== undefined && !targets.has(target.text)) target.notFound();
     for (const name of forbiddenInEphemeral)
       if (name !== 'resources' || Object.keys(container.at(name).fields).length > 0)
-        container.given(name)?.forbidden(text);
+        container.given(name)?.forbidden(forbiddenText);
     for (const mount of container.each('volumeMounts')) {
-      mount.given('subPath')?.forbidden(text);
-      mount.given('subPathExpr')?.forbidden(text);
+      mount.given('subPath')?.forbidden(forbiddenText);
+      mount.given('subPathExpr')?.forbidden(forbiddenText);
     }
   }
 }

@@ -76,18 +76,18 @@ function checkResourceMetric(metric: Cursor<MetricSpec>, sourceName: 'resource' 
     target.at('averageValue').forbidden('may not set both a target raw value and a target utilization');
 }
 
-const targetTexts = {
+const missingTargetMessages = {
   object: 'must set either a target value or averageValue',
   external: 'must set either a target value for metric or a per-pod target',
   pods: 'must specify a positive target averageValue',
 };
 
-function checkCustomMetric(metric: Cursor<MetricSpec>, sourceName: keyof typeof targetTexts): void {
+function checkCustomMetric(metric: Cursor<MetricSpec>, sourceName: keyof typeof missingTargetMessages): void {
   if (sourceName === 'object') checkReference(metric.at(sourceName).at('describedObject'));
   metric.at(sourceName).at('metric').need('name', 'must specify a metric name')?.format(pathSegment);
   const target = metric.at(sourceName).at('target');
   checkTarget(target);
-  if (sourceName === 'pods' || target.fields.value === undefined) target.need('averageValue', targetTexts[sourceName]);
+  if (sourceName === 'pods' || target.fields.value === undefined) target.need('averageValue', missingTargetMessages[sourceName]);
   if (sourceName === 'external' && target.fields.averageValue !== undefined)
     target.given('value')?.forbidden('may not set both a target value for metric and a per-pod target');
 }

@@ -98,14 +98,14 @@ export class Expressions {
    * Like check(), but allows only the variables and fields in `declared`. Use this stricter check only for
    * new expressions, because already stored expressions might not pass.
    */
-  checkNew(text: string, expectedType: ResultType, declared: CelDeclarations): void {
-    this.#parse(text, new CelEnvironment({ variables: declared, hasPatches: this.#hasPatches }));
-    this.check(text, expectedType);
+  checkNew(expression: string, expectedType: ResultType, declared: CelDeclarations): void {
+    this.#parse(expression, new CelEnvironment({ variables: declared, hasPatches: this.#hasPatches }));
+    this.check(expression, expectedType);
   }
 
   /** Throws ExpressionError if the text does not compile or has another result type than `expectedType`. */
-  check(text: string, expectedType: ResultType): void {
-    const given = formatType(this.#compile(text).type);
+  check(expression: string, expectedType: ResultType): void {
+    const given = formatType(this.#compile(expression).type);
     // Fields and variables have the type dyn, and may contain strings and booleans, but no patches.
     const mayFit = given === 'dyn' && (expectedType === 'bool' || expectedType === 'string');
     if (expectedType === 'one of [string null_type]' && ['string', 'null_type', 'null', 'dyn'].includes(given))
@@ -118,8 +118,8 @@ export class Expressions {
    * `values` must come from fromJson or be a LazyMap. `budget` is reduced by the cost. Throws
    * ExpressionError, or OutOfBudgetError if the budget is exceeded.
    */
-  evaluate(text: string, values: CelVariables, budget: Budget): Value {
-    const program = this.#compile(text);
+  evaluate(expression: string, values: CelVariables, budget: Budget): Value {
+    const program = this.#compile(expression);
     let value: Value | ExpressionError;
     try {
       value = program.evaluate((name) => values[name], { limit: costMax, budget });
@@ -132,11 +132,11 @@ export class Expressions {
     return value;
   }
 
-  #compile(text: string): CelProgram {
-    const cachedProgram = this.#programs.get(text);
-    this.#programs.delete(text);
-    const program = cachedProgram ?? this.#parse(text);
-    this.#programs.set(text, program);
+  #compile(expression: string): CelProgram {
+    const cachedProgram = this.#programs.get(expression);
+    this.#programs.delete(expression);
+    const program = cachedProgram ?? this.#parse(expression);
+    this.#programs.set(expression, program);
     for (const oldest of this.#programs.keys()) {
       if (this.#programs.size <= programsMax) break;
       this.#programs.delete(oldest);
@@ -144,10 +144,10 @@ export class Expressions {
     return program;
   }
 
-  #parse(text: string, environment = this.#environment): CelProgram {
-    if (text.trim() === '') throw new ExpressionError('expression is not specified');
+  #parse(expression: string, environment = this.#environment): CelProgram {
+    if (expression.trim() === '') throw new ExpressionError('expression is not specified');
     try {
-      return environment.compile(text);
+      return environment.compile(expression);
     } catch (error) {
       if (error instanceof CompileError) throw new ExpressionError(`compilation failed: ${error.message}`);
       throw error;

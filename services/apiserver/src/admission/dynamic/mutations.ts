@@ -11,7 +11,7 @@ import {
   mergeIntent,
   repeatedItem,
   statusErrors,
-  undeclaredText,
+  undeclaredFieldsMessage,
 } from '@kubelab/api';
 import { EvaluationError, misplacedTypes, toJson, type Value } from '@kubelab/api/cel';
 import { ExpressionError, type ResultType } from './expressions.js';
@@ -76,7 +76,7 @@ function mergeApplyConfiguration(kind: KindInfo, object: KubeObject, result: Val
   const given = jsonOf(result);
   const intent = { ...(isObject(given) ? given : {}), apiVersion: groupVersionOf(kind), kind: kind.kind };
   const { object: typed } = decoded(kind, intent, untyped);
-  const problem = undeclaredText(kind, intent) ?? repeatedItem(kind.schema, typed);
+  const problem = undeclaredFieldsMessage(kind, intent) ?? repeatedItem(kind.schema, typed);
   if (problem !== undefined) throw untyped(problem);
   const atomic = atomicFields(kind.schema, typed);
   if (atomic.length > 0)

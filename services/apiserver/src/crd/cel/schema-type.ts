@@ -66,7 +66,7 @@ export class SchemaTypes {
       case 'number':
         return { type: types.double, bytesMin: 1 };
       case 'string':
-        return ofText(schema);
+        return stringTypeOf(schema);
       case 'array': {
         const items = itemsOf(schema);
         const item = items === undefined ? undefined : this.of(items, isEmbedded(items), itemName(typeName));
@@ -115,7 +115,7 @@ export const itemName = (list: string) => `${list}.@idx`;
 export const valueName = (map: string) => `${map}.@elem`;
 export const propertyName = (object: string, property: string) => `${object}.${property}`;
 
-function ofText({ format = '', maxLength, enum: values = [] }: Schema): SchemaType {
+function stringTypeOf({ format = '', maxLength, enum: values = [] }: Schema): SchemaType {
   const knownFormat = Object.hasOwn(formats, format) ? formats[format] : undefined;
   if (knownFormat !== undefined) {
     const [type, bytesMin, sizeMax] = knownFormat;
@@ -129,7 +129,7 @@ function ofText({ format = '', maxLength, enum: values = [] }: Schema): SchemaTy
 
 /** Rules can always use a resource's kind and name, even if the schema does not contain them. */
 function withResourceFields(schema: Schema): Schema {
-  const text: Schema = { type: 'string' };
-  const metadata: Schema = { type: 'object', properties: { name: text, generateName: text } };
-  return { ...schema, properties: { ...schema.properties, apiVersion: text, kind: text, metadata } };
+  const stringSchema: Schema = { type: 'string' };
+  const metadata: Schema = { type: 'object', properties: { name: stringSchema, generateName: stringSchema } };
+  return { ...schema, properties: { ...schema.properties, apiVersion: stringSchema, kind: stringSchema, metadata } };
 }

@@ -125,7 +125,7 @@ function scaleOf(object: KubeObject, paths: ScalePaths): Scale {
     return typeof value === 'number' ? value : 0;
   };
   const selector = paths.selector && getAt(object, paths.selector);
-  const text = paths === builtInPaths ? selectorText(object, selector) : selector;
+  const selectorString = paths === builtInPaths ? selectorText(object, selector) : selector;
   return {
     kind: 'Scale',
     apiVersion: 'autoscaling/v1',
@@ -133,7 +133,7 @@ function scaleOf(object: KubeObject, paths: ScalePaths): Scale {
     spec: count(paths.spec) === 0 ? {} : { replicas: count(paths.spec) },
     status: {
       replicas: count(paths.status),
-      ...(typeof text === 'string' && text !== '' ? { selector: text } : {}),
+      ...(typeof selectorString === 'string' && selectorString !== '' ? { selector: selectorString } : {}),
     },
   };
 }

@@ -151,7 +151,7 @@ function readSpec(value: unknown, defaultAudiences: readonly string[]): Spec {
   if (errors.length > 0) throw statusErrors.invalid({ group, kind: 'TokenRequest' }, '', errors);
   const audiences = Array.isArray(spec.audiences) ? spec.audiences.map(String) : [];
   const bound = isObject(spec.boundObjectRef) ? spec.boundObjectRef : undefined;
-  const text = (name: string) => (typeof bound?.[name] === 'string' ? bound[name] : '');
+  const boundField = (name: string) => (typeof bound?.[name] === 'string' ? bound[name] : '');
   return {
     audiences: audiences.length === 0 ? defaultAudiences : audiences,
     asked: audiences,
@@ -159,7 +159,7 @@ function readSpec(value: unknown, defaultAudiences: readonly string[]): Spec {
     bound:
       bound === undefined
         ? undefined
-        : { apiVersion: text('apiVersion'), kind: text('kind'), name: text('name'), uid: text('uid') },
+        : { apiVersion: boundField('apiVersion'), kind: boundField('kind'), name: boundField('name'), uid: boundField('uid') },
   };
 }
 

@@ -19,7 +19,7 @@ import { CompileError, compileDeviceSelector, formatType, isTooComplex } from '@
 import type { Strategy } from '../strategy.js';
 
 const adminLabel = 'resource.kubernetes.io/admin-access';
-const adminText = `admin access to devices requires the \`${adminLabel}: true\` label on the containing namespace`;
+const adminAccessMessage = `admin access to devices requires the \`${adminLabel}: true\` label on the containing namespace`;
 
 export type FindNamespace = (name: string) => Promise<KubeObject | undefined>;
 
@@ -98,7 +98,7 @@ async function adminErrors(
   const namespace = await findNamespace(metadata.namespace ?? '');
   return namespace?.metadata.labels?.[adminLabel] === 'true'
     ? []
-    : [fieldErrors.forbidden(`${field}[${adminIndex}].adminAccess`, adminText)];
+    : [fieldErrors.forbidden(`${field}[${adminIndex}].adminAccess`, adminAccessMessage)];
 }
 
 function selectorErrors(selectors: readonly DeviceSelector[] | undefined, field: string): FieldError[] {

@@ -17,7 +17,7 @@ const staticBand = 16;
 
 /** A CIDR from which Services get their ClusterIPs. A cluster has one range for each IP family. */
 export class ServiceRange {
-  readonly text: string;
+  readonly cidrText: string;
   readonly family: IpFamily;
   readonly #cidr: Cidr;
   /** Number of addresses that dynamic allocation considers, counting the network address. */
@@ -26,7 +26,7 @@ export class ServiceRange {
   constructor(text: string) {
     const cidr = parseCidr(text);
     if (cidr === undefined) throw new Error(`the range of service addresses is not a CIDR: ${text}`);
-    this.text = `${formatIp(networkOf(cidr))}/${cidr.prefix}`;
+    this.cidrText = `${formatIp(networkOf(cidr))}/${cidr.prefix}`;
     this.family = cidr.address.version === 4 ? 'IPv4' : 'IPv6';
     this.#cidr = cidr;
     // IPv4 has a broadcast address at the end of each network.

@@ -68,7 +68,7 @@ export class ServiceAllocator {
 
   /** The Service CIDRs, starting with the default IP family. */
   get cidrs(): readonly string[] {
-    return this.#ranges.map(({ text }) => text);
+    return this.#ranges.map(({ cidrText }) => cidrText);
   }
 
   prepareCreate(service: Service): void {
@@ -127,7 +127,7 @@ export class ServiceAllocator {
     for (const address of spec?.clusterIPs ?? []) {
       if (address === 'None' || held.has(addressKey(address)) || (await this.#serves(address))) continue;
       const range = this.#ranges.find(({ family }) => family === ipFamilyOf(address)) ?? this.#ranges[0];
-      const why = `the provided IP (${address}) is not in the valid range. The range of valid IPs is ${range?.text}`;
+      const why = `the provided IP (${address}) is not in the valid range. The range of valid IPs is ${range?.cidrText}`;
       throw statusErrors.invalid(serviceKind, metadata.name, [
         fieldErrors.invalid('spec.clusterIPs', spec?.clusterIPs, `failed to allocate IP ${address}: ${why}`),
       ]);

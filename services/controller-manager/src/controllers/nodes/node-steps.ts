@@ -1,6 +1,6 @@
 import { type Pod, type Taint, tolerates } from '@kubelab/api';
 import { type CallContext, keyOf, podSubject } from '@kubelab/client';
-import { failureOf, type StepWait, secondsText, type Tracer } from '@kubelab/telemetry';
+import { failureOf, type StepWait, formatSeconds, type Tracer } from '@kubelab/telemetry';
 import type { NodeLimits } from './node-heartbeats.js';
 import { evictAtMs } from './taint-eviction.js';
 
@@ -165,11 +165,11 @@ export class NodeSteps {
     if (reason === 'silent')
       return {
         setting: '--node-monitor-grace-period-ms',
-        value: secondsText(silenceMs),
+        value: formatSeconds(silenceMs),
         kubernetes: gracePeriod,
         since: 'the last heartbeat',
       };
     const kubernetes = '50 s without heartbeats (--node-monitor-grace-period)';
-    return { setting: '--node-restart-grace-period-ms', value: secondsText(restartMs), kubernetes };
+    return { setting: '--node-restart-grace-period-ms', value: formatSeconds(restartMs), kubernetes };
   }
 }

@@ -9,7 +9,7 @@ import {
   tolerates,
 } from '@kubelab/api';
 import { type CallContext, keyOf, podSubject } from '@kubelab/client';
-import { type Step, secondsText } from '@kubelab/telemetry';
+import { type Step, formatSeconds } from '@kubelab/telemetry';
 import { disrupt } from '../../common/disrupt.js';
 import { lostPodsOf } from '../../common/lost-pods.js';
 import type { Controller, ControllerContext } from '../../controller.js';
@@ -154,7 +154,7 @@ function evictionStep(pod: Pod, taints: readonly Taint[]): Step {
     subject: podSubject(pod),
     text: `evicts pod ${keyOf(pod)} from ${node}: ${reason}${getField(consequences, owner ?? 'none') ?? ''}`,
     causes: isLost ? [{ kind: 'node.tainted', subject: `node/${node}` }] : [],
-    wait: toleratedMs === 0 ? undefined : { setting, value: secondsText(toleratedMs), kubernetes: '300 s' },
+    wait: toleratedMs === 0 ? undefined : { setting, value: formatSeconds(toleratedMs), kubernetes: '300 s' },
     remedy:
       owner === 'StatefulSet' && isLost
         ? `Pod ${keyOf(pod)} waits for ${node}. If that is off for good, release its pods and disks: kubectl taint node ${node} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute`

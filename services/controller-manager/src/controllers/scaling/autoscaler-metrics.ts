@@ -114,13 +114,13 @@ export function proposeReplicas(input: ScalingInput): Proposal | string {
         };
   };
   const average = Math.floor(used / groups.measured.length) / 1000;
-  const text = source.name === 'memory' ? bytesText(Math.floor(average)) : milliText(average);
+  const averageText = source.name === 'memory' ? formatBytes(Math.floor(average)) : formatMilli(average);
   if (averageUtilization === undefined) {
     const target = milli(quantityValue(averageValue));
     const ratioOf = (total: number, pods: readonly Pod[]) => Math.floor(total / pods.length) / target;
     const replicas = replicasFor(input, groups, { used, ratioOf, busy: () => target });
     const what = spec.pods === undefined ? `${source.name} resource` : `pods metric ${spec.pods.metric.name}`;
-    return { replicas, status: toMetricStatus({ averageValue: text }), what };
+    return { replicas, status: toMetricStatus({ averageValue: averageText }), what };
   }
   const missing = missingRequest(input.pods, source.name, container);
   if (missing !== undefined) return missing;
@@ -134,7 +134,7 @@ export function proposeReplicas(input: ScalingInput): Proposal | string {
     ratioOf: (total, pods) => percentOf(total, pods) / averageUtilization,
     busy: (pod) => (request(pod) * Math.max(100, averageUtilization)) / 100,
   });
-  const status = toMetricStatus({ averageUtilization: utilization, averageValue: text });
+  const status = toMetricStatus({ averageUtilization: utilization, averageValue: averageText });
   const scope = container === undefined ? 'resource' : 'container resource';
   return { replicas, status, what: `${source.name} ${scope} utilization (percentage of request)` };
 }
@@ -271,13 +271,13 @@ const sum = (values: readonly number[]): number => values.reduce((total, value) 
 const milli = (value: number): number => Math.ceil(Number((value * 1000).toPrecision(15)));
 
 /** Rounds up to thousandths: `1500m`, `2`. */
-export function milliText(value: number): string {
+export function formatMilli(value: number): string {
   const text = `${milli(value)}m`;
   return parseQuantity(text)?.text ?? text;
 }
 
 /** Uses the largest binary suffix that leaves a whole number: `100Mi`. */
-function bytesText(bytes: number): string {
+function formatBytes(bytes: number): string {
   const text = bytes % 1024 === 0 ? `${bytes / 1024}Ki` : undefined;
   return text === undefined ? String(bytes) : (parseQuantity(text)?.text ?? text);
 }

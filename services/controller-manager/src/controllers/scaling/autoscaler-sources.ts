@@ -15,14 +15,14 @@ import type { ControllerContext } from '../../controller.js';
 import { isReady } from '../../pods.js';
 import {
   isWithinTolerance,
-  milliText,
+  formatMilli,
   type PodUsage,
   type Proposal,
   proposeReplicas,
   readPodMetrics,
   type ScalingInput,
 } from './autoscaler-metrics.js';
-import { goSelectorText } from './go-selector.js';
+import { formatGoSelector } from './go-selector.js';
 import { kindOfReference, resourceOf } from './scale-target.js';
 
 /** An adapter, such as prometheus-adapter, serves these APIs. */
@@ -131,12 +131,12 @@ async function byCustomMetric(
 }
 
 const describeExternalMetric = ({ name, selector }: MetricIdentifier): string =>
-  `external metric ${name}(${goSelectorText(selector)})`;
+  `external metric ${name}(${formatGoSelector(selector)})`;
 
 /** Describes a metric for an "unable to get" error, in Kubernetes' wording. */
 function subjectOf({ pods, object, external }: MetricSpec, namespace: string): string {
   if (external !== undefined)
-    return `external metric ${namespace}/${external.metric.name}/${goSelectorText(external.metric.selector)}: `;
+    return `external metric ${namespace}/${external.metric.name}/${formatGoSelector(external.metric.selector)}: `;
   const about = `metric ${(pods ?? object)?.metric.name}: `;
   if (object === undefined) return about;
   const { kind, name } = object.describedObject;
@@ -176,11 +176,11 @@ function byTotal(
     const isOnTarget = isWithinTolerance(total / (targetPerPod * currentReplicas), tolerance);
     return {
       replicas: isOnTarget ? currentReplicas : Math.ceil(total / targetPerPod),
-      current: { averageValue: milliText(total / Math.max(1, currentReplicas)) },
+      current: { averageValue: formatMilli(total / Math.max(1, currentReplicas)) },
     };
   }
   const ratio = total / quantityValue(target.value);
-  const current = { value: milliText(total) };
+  const current = { value: formatMilli(total) };
   if (currentReplicas === 0) return { replicas: Math.ceil(ratio), current };
   if (isWithinTolerance(ratio, tolerance)) return { replicas: currentReplicas, current };
   const ready = pods.filter((pod: Pod) => pod.status?.phase === 'Running' && isReady(pod));

@@ -18,7 +18,7 @@ import type { Controller, ControllerContext } from '../../controller.js';
 import { disruptionBudgetKind } from '../../kinds.js';
 import { controllerOf } from '../../owners.js';
 import { isReady } from '../../pods.js';
-import { goSelectorText } from './go-selector.js';
+import { formatGoSelector } from './go-selector.js';
 import { getScale, hasScale, kindOfReference, resourceOf } from './scale-target.js';
 import { resetStaleDisruption, staleAtMs } from './stale-disruption.js';
 
@@ -113,7 +113,7 @@ function recordProblems(
     const message = `Failed to calculate the number of expected pods: ${expected}`;
     recordEvent('Warning', 'CalculateExpectedPodCountFailed', message);
   } else if (!countsPods(budget) && pods.some((pod) => controllerOf(pod) === undefined)) {
-    const selector = goSelectorText(budget.spec?.selector);
+    const selector = formatGoSelector(budget.spec?.selector);
     const message =
       `Pods selected by this PodDisruptionBudget (selector: ${selector}) were found to be unmanaged. ` +
       'As a result, the status of the PDB cannot be calculated correctly, which may result in undefined ' +

@@ -1,7 +1,7 @@
 import type { LabelSelector } from '@kubelab/api';
 
 /** Formats a selector as Go prints it in Kubernetes' messages. */
-export function goSelectorText(selector: LabelSelector | undefined): string {
+export function formatGoSelector(selector: LabelSelector | undefined): string {
   if (selector === undefined) return 'nil';
   const { matchLabels = {}, matchExpressions = [] } = selector;
   const labels = Object.keys(matchLabels)

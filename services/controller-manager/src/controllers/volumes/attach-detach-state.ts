@@ -66,7 +66,7 @@ export function mayDetach(attachment: string, node: Node | undefined, unwantedMs
  * Returns Kubernetes' Event message for a pod whose volume is attached to another node. Pods in other
  * namespaces are counted, but not named.
  */
-export function multiAttachText(volume: string, pod: Pod, users: readonly Pod[]): string {
+export function formatMultiAttachError(volume: string, pod: Pod, users: readonly Pod[]): string {
   const sameNamespace = users.filter(({ metadata }) => metadata.namespace === pod.metadata.namespace);
   const otherCount = users.length - sameNamespace.length;
   const parts = [

@@ -26,7 +26,7 @@ import {
   attachmentOf,
   isManaged,
   mayDetach,
-  multiAttachText,
+  formatMultiAttachError,
   needsVolumes,
   unmountWaitMs,
   type DesiredVolume,
@@ -246,7 +246,7 @@ class AttachDetach {
           (user) => needsVolumes(user) && holders.includes(user.spec?.nodeName ?? ''),
         );
         if (holders.length > 0)
-          for (const pod of pods) warn(pod, multiAttachText(volume.metadata.name, pod, users));
+          for (const pod of pods) warn(pod, formatMultiAttachError(volume.metadata.name, pod, users));
         continue;
       }
       if (attachment.status?.attached === true || attachment.metadata.deletionTimestamp !== undefined)

@@ -13,14 +13,14 @@ export function planRollback(
   { current, old }: Sets,
 ): { readonly next: Deployment; readonly event: EventInput } | undefined {
   const { metadata } = deployment;
-  const { [rollbackAnnotation]: text = '', ...annotations } = metadata.annotations ?? {};
-  if (!/^-?\d{1,18}$/.test(text)) return undefined;
+  const { [rollbackAnnotation]: revisionText = '', ...annotations } = metadata.annotations ?? {};
+  if (!/^-?\d{1,18}$/.test(revisionText)) return undefined;
   const next = { ...deployment, metadata: { ...metadata, annotations } };
   const refused = (reason: string, message: string) => ({
     next,
     event: { type: 'Warning', reason, message } as const,
   });
-  const targetRevision = BigInt(text);
+  const targetRevision = BigInt(revisionText);
   const set =
     targetRevision === 0n
       ? old.toSorted(byRevision).at(-1)

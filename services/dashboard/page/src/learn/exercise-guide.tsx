@@ -13,7 +13,7 @@ import { link } from '../router.js';
 import { tab } from '../tab/tab.js';
 import { Notice } from '../ui/notice.js';
 import { Command } from './command.js';
-import { Paragraphs, topicText, WithCode } from './exercise-text.js';
+import { Paragraphs, formatTopicAndLevel, WithCode } from './exercise-text.js';
 import {
   activity,
   checking,
@@ -65,7 +65,7 @@ function ExerciseSlide(props: {
   const { exercise } = props;
   useStage(exercise.topic === 'First steps' ? { show: ['pods', 'nodes', 'services'] } : {}, exercise.name);
   return (
-    <Slide key={exercise.name} above={topicText(exercise)} title={exercise.title} page={0} foot={props.foot}>
+    <Slide key={exercise.name} above={formatTopicAndLevel(exercise)} title={exercise.title} page={0} foot={props.foot}>
       <blockquote class="callout callout-plain" aria-label="A user reports">
         <Paragraphs text={exercise.symptom} />
       </blockquote>

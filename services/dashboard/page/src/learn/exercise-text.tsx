@@ -41,6 +41,6 @@ export function Paragraphs({ text }: { readonly text: string }) {
   );
 }
 
-export function topicText({ topic, level }: ExerciseSummary): string {
+export function formatTopicAndLevel({ topic, level }: ExerciseSummary): string {
   return `${topic} · ${['easy', 'medium'][level - 1] ?? 'hard'}`;
 }

@@ -3,7 +3,7 @@ import { useEffect } from 'preact/hooks';
 import { link } from '../router.js';
 import { Notice } from '../ui/notice.js';
 import { Catalog, Entries, type Entry } from './catalog.js';
-import { topicText, WithCode } from './exercise-text.js';
+import { formatTopicAndLevel, WithCode } from './exercise-text.js';
 import { easiestFirst, followExercises, openExercise, whyUnavailable } from './exercises.js';
 import { MaterialLoader } from './material.js';
 import { isCompleted, resetProgress } from './progress.js';
@@ -45,7 +45,7 @@ function entryOf(exercise: ExerciseSummary): Entry {
     isDone: isCompleted('exercise', name),
     badges: (
       <>
-        <span class="badge">{topicText(exercise)}</span>
+        <span class="badge">{formatTopicAndLevel(exercise)}</span>
         {openExercise.value?.name === name ? <span class="badge badge-accent">started</span> : null}
         {obstacle === undefined ? null : <span class="badge badge-warn">{obstacle}</span>}
       </>

@@ -1,5 +1,5 @@
 import {
-  attemptText,
+  describeAttempt,
   type Connection,
   type Hop,
   hasNextHop,
@@ -46,7 +46,7 @@ export function stepsOf({ questions, hops }: Connection): ConnectionStep[] {
           isFailed: result === 'denied',
         });
       if (result === 'denied' && policy !== undefined) continue;
-      const text = attemptText(attempt);
+      const text = describeAttempt(attempt);
       const [subject, rest] = text.startsWith(name) ? [name, text.slice(name.length + 1)] : ['Fault:', text];
       steps.push({ afterMs, actor: subject, text: rest, isFailed: result !== 'connected' });
     }

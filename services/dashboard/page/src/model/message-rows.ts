@@ -33,7 +33,7 @@ export function messageRows(messages: readonly ListedMessage[], filter: string):
     .filter((message) => {
       const { from, to, kind, key, answerTo } = message;
       if (answerTo !== undefined && / (ok|2\d\d)$/.test(kind)) return false;
-      const text = `${from} ${to} ${kind} ${key} ${Object.values(rowTexts(message)).join(' ')}`.toLowerCase();
+      const text = `${from} ${to} ${kind} ${key} ${Object.values(formatRow(message)).join(' ')}`.toLowerCase();
       return words.every((word) => text.includes(word));
     })
     .slice(0, rowsMax);
@@ -42,7 +42,7 @@ export function messageRows(messages: readonly ListedMessage[], filter: string):
 const apiPath = /^\/(?:api|apis\/[^/]+)\/[^/]+(?:\/namespaces\/([^/]+))?\/([^/ ]+)(?:\/([^/ ]+)(\/\w+)?)?/;
 
 /** Shortens a request for a narrow row: `POST pods/binding` and `default/web`. */
-export function rowTexts(message: ListedMessage): { readonly title: string; readonly subject: string } {
+export function formatRow(message: ListedMessage): { readonly title: string; readonly subject: string } {
   const path = subjectOf(message);
   const [, namespace, resource, name, subresource = ''] = apiPath.exec(path) ?? [];
   if (resource === undefined) return { title: message.kind, subject: message.key };

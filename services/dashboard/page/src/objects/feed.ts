@@ -221,8 +221,8 @@ export class Feed<Item extends { readonly key: string }> {
       resourceVersion: this.#revision,
     };
     const given = Object.entries(query).filter((entry): entry is [string, string] => entry[1] !== undefined);
-    const text = new URLSearchParams([...given, ['kubelab.accept', tableMediaType]]);
-    const socket = transport.openSocket(`${this.#options.path}?${text}`);
+    const searchParams = new URLSearchParams([...given, ['kubelab.accept', tableMediaType]]);
+    const socket = transport.openSocket(`${this.#options.path}?${searchParams}`);
     let opened = false;
     let expired = false;
     this.#socket = socket;

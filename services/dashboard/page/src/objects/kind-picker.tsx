@@ -14,9 +14,9 @@ export function KindPicker(props: {
   const id = useId();
   const input = useRef<HTMLInputElement>(null);
   const [open, setOpen] = useState(false);
-  const [text, setText] = useState('');
+  const [searchText, setText] = useState('');
   const [activeIndex, setAt] = useState(0);
-  const matches = open ? searchKinds(props.kinds, text) : [];
+  const matches = open ? searchKinds(props.kinds, searchText) : [];
   const show = () => {
     setText('');
     setAt(0);
@@ -52,7 +52,7 @@ export function KindPicker(props: {
         autocomplete="off"
         spellcheck={false}
         placeholder={title}
-        value={open ? text : title}
+        value={open ? searchText : title}
         onFocus={show}
         onBlur={() => setOpen(false)}
         onInput={(event) => {

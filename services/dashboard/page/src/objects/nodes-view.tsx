@@ -147,7 +147,7 @@ function Card({ load }: { readonly load: NodeLoad }) {
           allocatable: node.allocatable.cpu,
           capacity: node.capacity.cpu,
         }}
-        text={cpuText}
+        format={cpuText}
       />
       <Meter
         title="Memory"
@@ -158,7 +158,7 @@ function Card({ load }: { readonly load: NodeLoad }) {
           allocatable: node.allocatable.memoryBytes,
           capacity: node.capacity.memoryBytes,
         }}
-        text={bytesText}
+        format={bytesText}
       />
       <div class="o-node-pods">
         <h3>
@@ -225,19 +225,19 @@ interface Amount {
 function Meter(props: {
   readonly title: string;
   readonly of: Amount;
-  readonly text: (amount: number) => string;
+  readonly format: (amount: number) => string;
 }) {
-  const { title, of, text } = props;
+  const { title, of, format } = props;
   const share = shareOf(of.requested, of.used, of.allocatable);
-  const words = `${text(of.requested)} requested${of.used === undefined ? '' : `, ${text(of.used)} used`}`;
-  const full = `${text(of.allocatable)} allocatable of ${text(of.capacity)}; limits add up to ${text(of.limit)}`;
+  const words = `${format(of.requested)} requested${of.used === undefined ? '' : `, ${format(of.used)} used`}`;
+  const full = `${format(of.allocatable)} allocatable of ${format(of.capacity)}; limits add up to ${format(of.limit)}`;
   return (
     <div class="o-meter" title={full}>
       <div class="o-meter-head">
         <h3>{title}</h3>
         <span class={share.over ? 'o-bad' : 'muted'}>{words}</span>
         <span class="spacer" />
-        <span class="number">{text(of.allocatable)}</span>
+        <span class="number">{format(of.allocatable)}</span>
       </div>
       <meter
         class="visually-hidden"

@@ -20,8 +20,8 @@ export function listLink(
   query: Readonly<Record<string, string>> = {},
 ): string {
   const given = Object.entries(query).filter(([, value]) => value !== '');
-  const text = new URLSearchParams(given).toString();
-  return `${link('/objects', kindKey(kind))}${text === '' ? '' : `?${text}`}`;
+  const queryString = new URLSearchParams(given).toString();
+  return `${link('/objects', kindKey(kind))}${queryString === '' ? '' : `?${queryString}`}`;
 }
 
 export function podLink(namespace: string, name: string, tab?: string): string {

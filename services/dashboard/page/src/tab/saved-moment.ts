@@ -67,8 +67,8 @@ function stored<Value>(key: string): Value | undefined {
 export function urlOf(moment: string): string {
   const { path, query } = route.peek();
   const others = new URLSearchParams([...query].filter(([name]) => name !== 'moment' && name !== 'seed'));
-  const text = [others.toString(), `moment=${moment}`].filter(Boolean).join('&');
-  return new URL(`#${path}?${text}`, location.href).href;
+  const queryString = [others.toString(), `moment=${moment}`].filter(Boolean).join('&');
+  return new URL(`#${path}?${queryString}`, location.href).href;
 }
 
 function ignoreStorageErrors<T>(work: () => T): T | undefined {

@@ -13,14 +13,14 @@ export function UntilField(props: {
         class="input"
         type="datetime-local"
         step={1}
-        value={localText(new Date(props.untilMs ?? Number.NaN))}
+        value={formatLocalDateTime(new Date(props.untilMs ?? Number.NaN))}
         onChange={(event) => choose(event.currentTarget.value)}
       />
     </label>
   );
 }
 
-function localText(date: Date): string {
+function formatLocalDateTime(date: Date): string {
   const shifted = new Date(date.getTime() - date.getTimezoneOffset() * 60_000);
   return Number.isNaN(shifted.getTime()) ? '' : shifted.toISOString().slice(0, 19);
 }

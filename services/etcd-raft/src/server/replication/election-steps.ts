@@ -4,7 +4,7 @@ import {
   type StepCause,
   type StepWait,
   type Subject,
-  secondsText,
+  formatSeconds,
   type Telemetry,
 } from '@kubelab/telemetry';
 import { membersOf } from '../../raft/configuration.js';
@@ -223,7 +223,7 @@ export class ElectionSteps {
 
   #electionTimeoutWait(): StepWait {
     const ms = this.#dependencies.electionTimeoutMs();
-    const value = `${secondsText(ms)} to ${secondsText(2 * ms)}`;
+    const value = `${formatSeconds(ms)} to ${formatSeconds(2 * ms)}`;
     return {
       setting: '--election-timeout',
       value,

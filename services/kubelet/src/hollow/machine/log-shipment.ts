@@ -88,12 +88,12 @@ async function sendNewLines(
     const lines = log.lines.slice(Math.max(0, start));
     if (lines.length > 0) {
       const times = lines.map(({ timeMs }) => Math.floor(timeMs));
-      const texts = lines.map(
+      const formattedLines = lines.map(
         (line) => `${linePrefix(line.timeMs, line.stream === 'stdout' ? 'o' : 'e')}${line.text}\n`,
       );
       tail.cursor = { position: String(log.dropped + log.lines.length), number: cursor.number + 1 };
       const extent = { fromMs: Math.min(...times), toMs: Math.max(...times), dropped: Math.max(0, -start) };
-      send({ type: 'lines', id, origin, cursor: tail.cursor, ...extent }, Buffer.from(texts.join('')));
+      send({ type: 'lines', id, origin, cursor: tail.cursor, ...extent }, Buffer.from(formattedLines.join('')));
     }
     if (present.has(id)) continue;
     send({ type: 'end', id });

@@ -1,6 +1,6 @@
 import type { Container, Pod, PodStatus, Probe } from '@kubelab/api';
 import { keyOf, podSubject } from '@kubelab/client';
-import { type StepCause, type StepWait, secondsText, type Tracer } from '@kubelab/telemetry';
+import { type StepCause, type StepWait, formatSeconds, type Tracer } from '@kubelab/telemetry';
 import type { Clock } from '@kubelab/world';
 import type { ContainerStatus } from '../../runtime/cri.js';
 import type { ContainerMemory, PodMemory } from '../memory.js';
@@ -190,7 +190,7 @@ function probeWait({ spec }: Pod): StepWait | undefined {
 function backOffWait(delayMs: number): StepWait {
   return {
     setting: 'the back-off (--container-restart-backoff-ms, doubled after each crash)',
-    value: secondsText(delayMs),
+    value: formatSeconds(delayMs),
     kubernetes: '10 s, doubled up to 300 s',
   };
 }

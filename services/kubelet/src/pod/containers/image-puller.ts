@@ -360,12 +360,12 @@ async function reportProgress(
   const message =
     progress === undefined
       ? `Unpacking image "${pull.image}"`
-      : `Still pulling image "${pull.image}"${progressText(progress)}`;
+      : `Still pulling image "${pull.image}"${formatProgress(progress)}`;
   containerMemory.waiting = { reason: 'ContainerCreating', message };
   event('Normal', 'Pulling', message);
 }
 
-function progressText({
+function formatProgress({
   doneBytes,
   totalBytes,
 }: {

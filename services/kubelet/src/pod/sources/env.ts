@@ -60,7 +60,7 @@ export interface EnvSources {
    * Reads a file in a volume, for `fileKeyRef`. Returns undefined if the file is missing. The method is
    * omitted if the cluster's Kubernetes version lacks the EnvFiles feature.
    */
-  readonly volumeText?: ((volume: string, path: string) => Promise<string | undefined>) | undefined;
+  readonly readVolumeFile?: ((volume: string, path: string) => Promise<string | undefined>) | undefined;
   /** Lists ClusterTrustBundles. Rejects with ApiError. */
   trustBundles(fieldSelector: string): Promise<readonly ClusterTrustBundle[]>;
   /** Absent on simulated nodes. */
@@ -145,10 +145,10 @@ async function resolveValueFrom(
 
 async function fileValue(
   { volumeName, path, key, optional }: FileKeySelector,
-  { volumeText }: EnvSources,
+  { readVolumeFile }: EnvSources,
 ): Promise<string | undefined> {
-  if (volumeText === undefined) return undefined;
-  const { value, invalidLine } = findInEnvFile((await volumeText(volumeName, path)) ?? '', key);
+  if (readVolumeFile === undefined) return undefined;
+  const { value, invalidLine } = findInEnvFile((await readVolumeFile(volumeName, path)) ?? '', key);
   if (invalidLine !== undefined)
     throw new ConfigError(`couldn't parse env file: line ${invalidLine} of "${path}" is not NAME='value'`);
   if (value === undefined && optional !== true)

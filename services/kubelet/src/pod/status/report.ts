@@ -104,17 +104,17 @@ export class StatusReporter {
     });
     // Ignore the times of conditions in the comparison: they change only together with the conditions.
     const conditionsWithoutTimes = status.conditions?.map(({ lastTransitionTime: _time, ...rest }) => rest);
-    const text = JSON.stringify({ ...status, conditions: conditionsWithoutTimes });
+    const statusJson = JSON.stringify({ ...status, conditions: conditionsWithoutTimes });
     const nowMs = world.clock.monotonicMs();
     const { slowWrite } = memory;
     if (slowWrite !== undefined) {
-      if (slowWrite.text !== text && nowMs - slowWrite.startedMs >= outdatedWriteMs) slowWrite.cancel.abort();
+      if (slowWrite.statusJson !== statusJson && nowMs - slowWrite.startedMs >= outdatedWriteMs) slowWrite.cancel.abort();
       return undefined;
     }
     // The mirror Pod of a static pod was recreated and has no status yet.
     const isNewMirror = pod.status?.podIP === undefined && memory.written !== undefined && isStaticPod(pod);
-    if (memory.written === text && !isNewMirror && isCurrent(pod, status)) return undefined;
-    const write = { text, startedMs: nowMs, cancel: new AbortController() };
+    if (memory.written === statusJson && !isNewMirror && isCurrent(pod, status)) return undefined;
+    const write = { statusJson, startedMs: nowMs, cancel: new AbortController() };
     return { ...write, done: this.#write(pod, memory, status, write) };
   }
 
@@ -122,7 +122,7 @@ export class StatusReporter {
     pod: Pod,
     memory: PodMemory,
     status: PodStatus,
-    { text, cancel }: Omit<StatusWrite, 'done'>,
+    { statusJson, cancel }: Omit<StatusWrite, 'done'>,
   ): Promise<void> {
     const { world, client, tracer } = this.#dependencies;
     const { namespace, name } = pod.metadata;
@@ -135,7 +135,7 @@ export class StatusReporter {
         .for<Pod>(podKind)
         .patch(target, 'strategic', patch, { trace: memory.trace, signal: cancel.signal, ...limit });
       recordReadiness({ tracer, clock: world.clock }, { pod, memory }, status, timeMs);
-      memory.written = text;
+      memory.written = statusJson;
       memory.writtenVersion = updated.metadata.resourceVersion;
     } catch (error) {
       if (!isNotFound(error)) throw error; // The pod was deleted; the informer will report it.

@@ -71,10 +71,10 @@ export async function observeExit(
   const { config, podSandboxId, process: shim } = file;
   const directory = inventory.directory(id);
   const alive = shim !== undefined && (await world.processes.isAlive(shim));
-  const text = await readText(world, `${directory}/exit`);
-  if (text === undefined && alive) return file;
+  const exitText = await readText(world, `${directory}/exit`);
+  if (exitText === undefined && alive) return file;
   // The container's first process still runs if only its monitor was killed.
-  await killRecordedProcesses(world, directory, text === undefined ? undefined : [monitorFiles.record]);
+  await killRecordedProcesses(world, directory, exitText === undefined ? undefined : [monitorFiles.record]);
   // When PID 1 exits, the kernel kills all processes in its PID namespace. A container that shares a PID
   // namespace can leave processes behind.
   const { pid = 'CONTAINER' } = inventory.findSandbox(podSandboxId)?.linux?.namespaceOptions ?? {};
@@ -84,7 +84,7 @@ export async function observeExit(
   await waitForLogDrain(world, directory);
   const interrupted = await world.disk.exists(`${directory}/${interruptedFile}`);
   const kills = (await cgroups?.oomKills(podSandboxId, cgroupNameOf(config))) ?? 0;
-  const exitCode = text === undefined || text === '' ? 137 : Number(text);
+  const exitCode = exitText === undefined || exitText === '' ? 137 : Number(exitText);
   const lacksIds =
     exitCode !== 0 &&
     hasSingleId() &&

@@ -1,7 +1,7 @@
 import type { World } from '@kubelab/world';
 import type { PodSandbox } from '../cri.js';
 import { readText } from '../process/files.js';
-import { resolvConfText } from '../resolv-conf.js';
+import { formatResolvConf } from '../resolv-conf.js';
 
 /**
  * Returns the files that all containers of a pod share as /etc/hosts, /etc/hostname
@@ -36,7 +36,7 @@ export async function podFiles(
     'etc-hosts': `${hosts.join('\n')}\n`,
     'etc-hostname': hostNetwork ? await readHostFile('/etc/hostname') : `${hostname}\n`,
     'resolv.conf':
-      dnsConfig === undefined ? await readHostFile('/etc/resolv.conf') : resolvConfText(dnsConfig),
+      dnsConfig === undefined ? await readHostFile('/etc/resolv.conf') : formatResolvConf(dnsConfig),
   };
 }
 

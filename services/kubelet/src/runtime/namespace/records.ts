@@ -30,6 +30,6 @@ export const nodeFileName = 'namespace.json';
 export function nodeNames(dataDirectory: string): { readonly bridge: string; readonly cgroup: string } {
   let hash = 0x811c9dc5;
   for (const byte of new TextEncoder().encode(dataDirectory)) hash = Math.imul(hash ^ byte, 0x01000193) >>> 0;
-  const text = hash.toString(16).padStart(8, '0');
-  return { bridge: `kl-${text}`, cgroup: `kubelab-${text}` };
+  const hexHash = hash.toString(16).padStart(8, '0');
+  return { bridge: `kl-${hexHash}`, cgroup: `kubelab-${hexHash}` };
 }

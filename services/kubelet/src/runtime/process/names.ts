@@ -1,7 +1,7 @@
 import { currentOf, type MayChange } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 import type { PodSandbox } from '../cri.js';
-import { resolvConfText } from '../resolv-conf.js';
+import { formatResolvConf } from '../resolv-conf.js';
 import { writeScratch } from './files.js';
 
 /** The DNS servers of the cluster. */
@@ -48,7 +48,7 @@ export class PodDnsSetup {
   /** Writes the pod's resolv.conf. */
   async prepare({ directory, linux }: PodSandbox): Promise<void> {
     if (linux?.dnsConfig === undefined || !(await this.#mayBind())) return;
-    const text = resolvConfText(linux.dnsConfig);
+    const text = formatResolvConf(linux.dnsConfig);
     await writeScratch(this.#world, `${directory}/${fileName}`, text, 0o644);
   }
 

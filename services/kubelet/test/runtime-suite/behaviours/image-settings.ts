@@ -36,8 +36,8 @@ export const imageSettings: readonly Behaviour[] = [
           { name: 'image', mountPath, subPath },
         ],
       });
-      const text = 'cat /image/data/seed /part/seed; touch /part/x 2>&1; grep " /image " /proc/mounts';
-      const pod = withImageVolume(node, 'of-image', 'app', script(text, mounts('/part', 'opt/data')));
+      const scriptText = 'cat /image/data/seed /part/seed; touch /part/x 2>&1; grep " /image " /proc/mounts';
+      const pod = withImageVolume(node, 'of-image', 'app', script(scriptText, mounts('/part', 'opt/data')));
       assert.match(await pod.output(), /^(of the image\n){2}.*Read-only file system\n.* ro,.*nodev/);
       for (const [name, reference, more, event] of [
         ['image-lacks', 'app', mounts('/part', 'var/run'), /"var\/run" is not a folder of the image/],
@@ -67,8 +67,8 @@ export const imageSettings: readonly Behaviour[] = [
     run: async (node) => {
       const ids = 'echo $(id -u) $(id -g) $HOME; cat /proc/self/status';
       const identityOf = async (name: string, securityContext: object) => {
-        const text = await createAppPod(node, name, script(ids), { securityContext }).output();
-        return `${text.split('\n')[0]}; ${/^Groups:\s*(.*?)\s*$/m.exec(text)?.[1]}`;
+        const output = await createAppPod(node, name, script(ids), { securityContext }).output();
+        return `${output.split('\n')[0]}; ${/^Groups:\s*(.*?)\s*$/m.exec(output)?.[1]}`;
       };
       const identities = await Promise.all([
         identityOf('user-image', {}),
@@ -89,11 +89,11 @@ export const imageSettings: readonly Behaviour[] = [
     name: 'an image’s VOLUME has the image’s files, and is writable with readOnlyRootFilesystem',
     not,
     run: async (node) => {
-      const text =
+      const scriptText =
         'cat /data/seed; for at in /data /cache /opt; do touch $at/x 2>/dev/null && echo $at; done';
       const securityContext = { readOnlyRootFilesystem: true, runAsUser: 0 };
       assert.equal(
-        await createAppPod(node, 'image-volume', script(text, { securityContext })).output(),
+        await createAppPod(node, 'image-volume', script(scriptText, { securityContext })).output(),
         'of the image\n/data\n/cache\n',
       );
     },
@@ -102,8 +102,8 @@ export const imageSettings: readonly Behaviour[] = [
     name: 'an image’s STOPSIGNAL is used to stop its container',
     not,
     run: async (node) => {
-      const text = 'trap "exit 3" QUIT; trap "exit 15" TERM; echo up; while :; do sleep 0.05; done';
-      const pod = createAppPod(node, 'stop-signal', script(text));
+      const scriptText = 'trap "exit 3" QUIT; trap "exit 15" TERM; echo up; while :; do sleep 0.05; done';
+      const pod = createAppPod(node, 'stop-signal', script(scriptText));
       await pod.untilLogged('up');
       await pod.ready();
       assert.equal((await pod.delete(30))[0]?.state?.terminated?.exitCode, 3);
@@ -120,9 +120,9 @@ export const imageSettings: readonly Behaviour[] = [
         },
       ];
       const volumeMounts = [{ name: 'about', mountPath: '/var/run/about' }];
-      const text = 'test -f /run/resolver/resolv.conf && cat /run/missing/about/name';
+      const scriptText = 'test -f /run/resolver/resolv.conf && cat /run/missing/about/name';
       assert.equal(
-        await createAppPod(node, 'dangling', script(text, { volumeMounts }), { volumes }).output(),
+        await createAppPod(node, 'dangling', script(scriptText, { volumeMounts }), { volumes }).output(),
         'dangling',
       );
     },

@@ -11,14 +11,14 @@ const not = { process: 'everything runs as the kubelet’s user' };
 function runWithVolume(
   node: Node,
   name: string,
-  text: string,
+  scriptText: string,
   { volume, subPath, ...spec }: Partial<PodSpec> & { volume: Omit<Volume, 'name'>; subPath?: string },
 ): Promise<string> {
   const volumeMounts = [{ name: 'v', mountPath: '/v', ...(subPath === undefined ? {} : { subPath }) }];
   return TestPod.create(node, name, {
     restartPolicy: 'Never',
     volumes: [{ name: 'v', ...volume }],
-    containers: [script(`exec 2>&1; cd /v; ${text}`, { volumeMounts })],
+    containers: [script(`exec 2>&1; cd /v; ${scriptText}`, { volumeMounts })],
     ...spec,
   }).output();
 }
@@ -116,8 +116,8 @@ export const owners: readonly Behaviour[] = [
       const volume = createBoundPvc(node, 'local', { local: { path } });
       const inspect = async (fsGroupChangePolicy: string) => {
         const securityContext = { runAsUser: 1000, fsGroup: 2000, fsGroupChangePolicy };
-        const text = 'touch new; stat -c "%u %g %a" . old';
-        const output = await runWithVolume(node, `local-${node.pods.length}`, text, {
+        const scriptText = 'touch new; stat -c "%u %g %a" . old';
+        const output = await runWithVolume(node, `local-${node.pods.length}`, scriptText, {
           volume,
           securityContext,
         });

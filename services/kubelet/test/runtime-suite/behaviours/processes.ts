@@ -81,9 +81,9 @@ export const processes: readonly Behaviour[] = [
     not: { process: 'the hook lasts as long as that process' },
     run: async (node) => {
       const postStart = { exec: { command: ['sh', '-c', '(sleep 1; echo late && touch /tmp/late) &'] } };
-      const text = 'until [ -e /tmp/late ]; do sleep 0.05; done; echo written; exec sleep 60';
+      const scriptText = 'until [ -e /tmp/late ]; do sleep 0.05; done; echo written; exec sleep 60';
       await create(node, 'hook-child', {
-        containers: [script(text, { lifecycle: { postStart } })],
+        containers: [script(scriptText, { lifecycle: { postStart } })],
       }).untilLogged('written');
     },
   },
@@ -91,8 +91,8 @@ export const processes: readonly Behaviour[] = [
     name: 'a container can close its terminal and open it again',
     not: { process: hostProcessReason },
     run: async (node) => {
-      const text = 'exec >/dev/null 2>&1 </dev/null; sleep 0.3; echo again >/dev/console; sleep 0.3';
-      const pod = create(node, 'reopened', { ...neverRestart, containers: [script(text, { tty: true })] });
+      const scriptText = 'exec >/dev/null 2>&1 </dev/null; sleep 0.3; echo again >/dev/console; sleep 0.3';
+      const pod = create(node, 'reopened', { ...neverRestart, containers: [script(scriptText, { tty: true })] });
       assert.match(await pod.output(), /^again/);
     },
   },

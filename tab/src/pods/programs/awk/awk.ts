@@ -18,13 +18,13 @@ const assignmentSyntax = /^([A-Za-z_]\w*)=(.*)$/s;
 export async function awk(task: Task, args: readonly string[]): Promise<number> {
   const options = new Options(args, 'F= v= f=', { endAtWord: true });
   const programFiles = options.all('f').map((name) => readFile(task, name));
-  const text = programFiles.length > 0 ? programFiles.join('\n') : options.words.shift();
-  if (text === undefined)
+  const programText = programFiles.length > 0 ? programFiles.join('\n') : options.words.shift();
+  if (programText === undefined)
     throw new ProgramError("usage: awk [-F SEPARATOR] [-v NAME=VALUE] 'PROGRAM' [FILE...]", 2);
   if (options.words.some((word) => assignmentSyntax.test(word))) {
     throw new UnsupportedError('assignments after the program; use -v');
   }
-  const { begin, rules, end } = parseAwk(text);
+  const { begin, rules, end } = parseAwk(programText);
   const interpreter = new Machine(task.stdout);
   applyOptions(interpreter, options);
   const hasExited = interpreter.runAll(begin) === 'exit';

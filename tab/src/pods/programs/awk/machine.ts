@@ -51,7 +51,7 @@ export class Machine {
         this.#write(memory.count(this.#join(statement.args, 'OFS') + memory.setting('ORS')));
         return undefined;
       case 'printf':
-        this.#write(memory.count(this.#text({ kind: 'call', name: 'sprintf', args: statement.args })));
+        this.#write(memory.count(this.#evaluateText({ kind: 'call', name: 'sprintf', args: statement.args })));
         return undefined;
       case 'if':
         return this.run(this.holds(statement.condition) ? statement.body : statement.otherwise);
@@ -95,7 +95,7 @@ export class Machine {
       case 'field':
         return this.#reference(expression).get();
       case 'regex':
-        return Number(compileRegex(expression.text).test(this.#text(wholeRecord)));
+        return Number(compileRegex(expression.text).test(this.#evaluateText(wholeRecord)));
       case 'group': {
         const [item, ...more] = expression.items;
         if (item === undefined || more.length > 0)
@@ -136,18 +136,18 @@ export class Machine {
     if (operator === '&&') return Number(this.holds(left) && this.holds(right));
     if (operator === '||') return Number(this.holds(left) || this.holds(right));
     if (!operator.endsWith('~')) return applyOperator(operator, this.#evaluate(left), this.#evaluate(right));
-    const text = this.#text(left);
+    const text = this.#evaluateText(left);
     return Number(compileRegex(this.#regexText(right)).test(text) === (operator === '~'));
   }
 
   #call({ name, args }: ExpressionOf<'call'>): Value {
     const [first = wholeRecord, second = wholeRecord, third] = args;
-    if (name === 'split') return this.#split(this.#text(first), second, third);
+    if (name === 'split') return this.#split(this.#evaluateText(first), second, third);
     if (name === 'sub' || name === 'gsub') {
       const target = third ?? wholeRecord;
       if (!isTarget(target)) throw new UnsupportedError(`${name}() on a value that cannot be assigned to`);
       const regex = compileRegex(this.#regexText(first));
-      const replacement = this.#text(second);
+      const replacement = this.#evaluateText(second);
       const reference = this.#reference(target);
       const { text, count } = substitute(toText(reference.get()), {
         regex,
@@ -192,12 +192,12 @@ export class Machine {
   }
 
   #join(expressions: readonly Expression[], separatorName: 'OFS' | 'SUBSEP'): string {
-    const texts = expressions.map((expression) => this.#text(expression));
+    const texts = expressions.map((expression) => this.#evaluateText(expression));
     const separator = this.memory.setting(separatorName);
     return texts.reduce((all, text) => checkLength(all + separator + text));
   }
 
-  #text(expression: Expression): string {
+  #evaluateText(expression: Expression): string {
     return toText(this.#evaluate(expression));
   }
 
@@ -206,7 +206,7 @@ export class Machine {
     if (expression.kind === 'group' && expression.items[0]?.kind === 'regex') {
       throw new UnsupportedError('a regular expression in parentheses');
     }
-    return expression.kind === 'regex' ? expression.text : this.#text(expression);
+    return expression.kind === 'regex' ? expression.text : this.#evaluateText(expression);
   }
 
   #countStep(): void {

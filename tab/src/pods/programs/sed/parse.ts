@@ -92,7 +92,7 @@ class Parser {
       case 'a':
       case 'i':
       case 'c':
-        return { kind: letter, text: this.#text(letter) };
+        return { kind: letter, text: this.#parseText(letter) };
       case 'q':
         if (this.#scanner.sees(/[ \t]*\d/y)) throw new UnsupportedError('q with an exit code');
         return { kind: letter };
@@ -109,7 +109,7 @@ class Parser {
   }
 
   /** Reads the text of `a TEXT`, `a\TEXT`, or `a\` with the text on the next line. */
-  #text(letter: string): string {
+  #parseText(letter: string): string {
     const scanner = this.#scanner;
     scanner.accept(/[ \t]*(\\\n?)?/y);
     if (scanner.sees(/$|\n|(?<=\\)\\/y))

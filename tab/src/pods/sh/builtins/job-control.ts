@@ -7,8 +7,8 @@ import type { Builtin } from './contract.js';
 
 const jobs: Builtin = (task, args, { state }) => {
   const showsPids = new Options(args, 'p').has('p');
-  const lines = state.jobs.running.map(({ number, pid, text }) =>
-    showsPids ? `${pid}` : `[${number}]  Running  ${text}`,
+  const lines = state.jobs.running.map(({ number, pid, commandLine }) =>
+    showsPids ? `${pid}` : `[${number}]  Running  ${commandLine}`,
   );
   return printLines(task, lines);
 };
@@ -46,7 +46,7 @@ const pkill: Builtin = async (task, args, { state }) => {
   if (name === undefined) throw new ProgramError('pkill: specify a program name', 2);
   const [mainProcess] = task.system.tasks;
   if (task.system.container && mainProcess?.title?.startsWith(name)) return runProgram(task, ['kill', '1']);
-  const matching = state.jobs.running.filter(({ text }) => text.includes(name));
+  const matching = state.jobs.running.filter(({ commandLine }) => commandLine.includes(name));
   for (const { killer } of matching) killer.abort();
   await Promise.all(matching.map(({ ended }) => ended));
   return matching.length > 0 ? 0 : 1;

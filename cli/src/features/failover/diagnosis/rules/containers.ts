@@ -7,7 +7,7 @@ import { humanDuration } from '@kubelab/chaos';
 import type { PodRecord, Timed, WorkloadRecord } from '../../evidence/contract.js';
 import { addReadinessProbe, containerChange, replaceHandler } from '../remedies.js';
 import { type Attempt, type Finding, faultAt, type Row, successRate, symptomsIn } from '../row.js';
-import { probeText, serverOf } from '../settings.js';
+import { describeProbe, serverOf } from '../settings.js';
 import {
   stateAt,
   canServe,
@@ -170,7 +170,7 @@ function killedWithoutApi(row: Row, workload: WorkloadRecord, kill: ProbeKill): 
   return killedBystander(row, workload, kill).map((finding) => ({
     ...finding,
     explains: symptomsSince(row, faultAt(row, kill.event.timeMs)?.fromMs ?? row.startMs),
-    evidence: `While only the apiservers were stopped, ${nameOf(kill.pod)} was restarted. Its liveness probe is ${probeText(kill.container.livenessProbe)}.`,
+    evidence: `While only the apiservers were stopped, ${nameOf(kill.pod)} was restarted. Its liveness probe is ${describeProbe(kill.container.livenessProbe)}.`,
   }));
 }
 
@@ -204,7 +204,7 @@ function killedBystander(
       certainty: isConfirmed && isRejected && killed.length >= workload.replicas ? 'observed' : 'likely',
       workload,
       explains: wasServing ? symptomsSince(row, firstMs) : undefined,
-      evidence: `The fault (${fault.text}) did not hit ${nameOf(pod)}, but it was restarted after ${humanDuration(event.timeMs - fault.fromMs)}. Its liveness probe is ${probeText(livenessProbe)}.${wasServing ? ' Requests had succeeded until the first restart.' : ''}`,
+      evidence: `The fault (${fault.text}) did not hit ${nameOf(pod)}, but it was restarted after ${humanDuration(event.timeMs - fault.fromMs)}. Its liveness probe is ${describeProbe(livenessProbe)}.${wasServing ? ' Requests had succeeded until the first restart.' : ''}`,
       advice: 'Let the liveness probe check only the process itself. A restart cannot repair a dependency.',
       changes: port === undefined ? [] : [containerChange(workload, container, { livenessProbe: probe })],
     },

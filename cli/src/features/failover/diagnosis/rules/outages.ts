@@ -13,7 +13,7 @@ import {
   spreadReplicas,
 } from '../remedies.js';
 import { type Attempt, type Finding, faultAt, overlaps, type Row, successRate, symptomsIn } from '../row.js';
-import { budgetsOf, probeText, resolveIntOrPercent, serverOf, statefulReason } from '../settings.js';
+import { budgetsOf, describeProbe, resolveIntOrPercent, serverOf, statefulReason } from '../settings.js';
 import {
   stateAt,
   canServe,
@@ -40,7 +40,7 @@ interface Outage extends Period {
   readonly fault: FaultPeriod;
   /** The pods that were available before the fault. */
   readonly pods: readonly PodRecord[];
-  readonly text: string;
+  readonly summary: string;
 }
 
 type Reason = Pick<Finding, 'id' | 'evidence' | 'advice' | 'changes'>;
@@ -50,8 +50,8 @@ function outagesIn(row: Row, workload: WorkloadRecord): Outage[] {
     const fault = faultAt(row, period.fromMs);
     if (fault === undefined) return [];
     const pods = podsOf(row, workload).filter((pod) => isAvailable(row, pod, fault.fromMs - 1));
-    const text = `${workload.name} had no available pod for ${humanDuration(period.toMs - period.fromMs)}.`;
-    return { ...period, workload, fault, pods, text };
+    const summary = `${workload.name} had no available pod for ${humanDuration(period.toMs - period.fromMs)}.`;
+    return { ...period, workload, fault, pods, summary };
   });
 }
 
@@ -88,7 +88,7 @@ export function unreadyBystanders(row: Row, workload: WorkloadRecord): Finding[]
         certainty: isRejected && (probe.failureThreshold ?? 3) > 1 ? 'observed' : 'likely',
         workload,
         explains: symptomsOf(row, outage),
-        evidence: `${outage.text} The readiness probe (${probeText(probe)}) failed in pods that the fault (${fault.text}) did not hit, while requests still succeeded.`,
+        evidence: `${outage.summary} The readiness probe (${describeProbe(probe)}) failed in pods that the fault (${fault.text}) did not hit, while requests still succeeded.`,
         advice: 'Let the readiness probe check only what the pod needs to handle requests.',
         changes: setReadinessProbe(row, workload, knownRequest(row, workload, 'probe')),
       },
@@ -134,7 +134,7 @@ function findingsOf(row: Row, outage: Outage, certainty: Finding['certainty']): 
 }
 
 function reasonsOf(row: Row, outage: Outage): Reason[] {
-  const { workload, fault, pods, text } = outage;
+  const { workload, fault, pods, summary } = outage;
   const [pod] = pods;
   // Custom scenario steps do not record their target pods, so a terminating pod or a NotReady node also
   // counts.
@@ -146,7 +146,7 @@ function reasonsOf(row: Row, outage: Outage): Reason[] {
   if (row.result.name === 'rolling-restart' && workload.kind === 'Deployment')
     return rolloutReasons(row, outage);
   if (workload.replicas === 1) {
-    const evidence = `${text} The fault hit its only replica, ${nameOf(pod)}.`;
+    const evidence = `${summary} The fault hit its only replica, ${nameOf(pod)}.`;
     return [{ id: 'single-replica', evidence, ...addReplica(row, workload) }];
   }
   const hasFailed = row.nodes.some(({ node, isReady }) => node === pod.node && !isReady);
@@ -157,7 +157,7 @@ function reasonsOf(row: Row, outage: Outage): Reason[] {
   ];
 }
 
-function placementReasons({ nodes }: Row, { workload, pods, text }: Outage): Reason[] {
+function placementReasons({ nodes }: Row, { workload, pods, summary }: Outage): Reason[] {
   const zoneOf = (pod: PodRecord): string | undefined => nodes.find(({ node }) => node === pod.node)?.zone;
   const [node, ...otherNodes] = new Set(pods.map((pod) => pod.node));
   const [zone, ...otherZones] = new Set(pods.map(zoneOf));
@@ -166,14 +166,14 @@ function placementReasons({ nodes }: Row, { workload, pods, text }: Outage): Rea
   return [
     {
       id: isOneNode ? 'replicas-on-one-node' : 'replicas-in-one-zone',
-      evidence: `${text} Its ${pods.length} replicas all ran ${isOneNode ? `on ${node}` : `in zone ${zone}`}.`,
+      evidence: `${summary} Its ${pods.length} replicas all ran ${isOneNode ? `on ${node}` : `in zone ${zone}`}.`,
       advice: 'Add a topology spread constraint, and remove the rules that keep the replicas together.',
       changes: spreadReplicas(workload, isOneNode ? hostnameKey : 'topology.kubernetes.io/zone'),
     },
   ];
 }
 
-function rolloutReasons(row: Row, { workload, text }: Outage): Reason[] {
+function rolloutReasons(row: Row, { workload, summary }: Outage): Reason[] {
   const { type, rollingUpdate: { maxUnavailable = 0 } = {} } = workload.strategy ?? {};
   if (type !== 'Recreate' && resolveIntOrPercent(maxUnavailable, workload) < workload.replicas) return [];
   const sign = statefulReason(row, workload);
@@ -183,16 +183,16 @@ function rolloutReasons(row: Row, { workload, text }: Outage): Reason[] {
   return [
     {
       id: 'rollout-stops-all',
-      evidence: `${text} With ${setting}, all old pods stopped before a new one was ready.`,
+      evidence: `${summary} With ${setting}, all old pods stopped before a new one was ready.`,
       advice: sign ? `${advice}, but only if old and new pods can run together: ${sign}.` : `${advice}.`,
       changes: sign ? [] : [change(workload, { strategy })],
     },
   ];
 }
 
-function budgetReason(row: Row, { workload, text }: Outage): Reason {
+function budgetReason(row: Row, { workload, summary }: Outage): Reason {
   const [budget] = budgetsOf(row, workload);
-  const evicted = `${text} The drain evicted all replicas before a replacement was ready.`;
+  const evicted = `${summary} The drain evicted all replicas before a replacement was ready.`;
   if (budget !== undefined)
     return {
       id: 'no-disruption-budget',

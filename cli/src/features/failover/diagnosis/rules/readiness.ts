@@ -14,7 +14,7 @@ import {
   setReadinessProbe,
 } from '../remedies.js';
 import { type Attempt, type Finding, faultAt, type Row, successRate, symptomsIn } from '../row.js';
-import { probeText, serverOf } from '../settings.js';
+import { describeProbe, serverOf } from '../settings.js';
 import {
   stateAt,
   eventsOf,
@@ -111,7 +111,7 @@ function probeDefect(
   if (probe.tcpSocket || (probe.exec && !hasFailed && frozenMs > seconds * 1_000))
     return {
       id: 'probe-misses-hang',
-      evidence: `Its readiness probe (${probeText(probe)}) needs no response from the server.`,
+      evidence: `Its readiness probe (${describeProbe(probe)}) needs no response from the server.`,
       advice: 'Use a readiness probe that sends a request and waits for the response.',
       changes: setReadinessProbe(row, workload, knownRequest(row, workload, 'probe')),
     };
@@ -165,7 +165,7 @@ export function prematureEndpoint(row: Row, workload: WorkloadRecord): Finding[]
         {
           ...base,
           id: 'ready-too-early',
-          evidence: `${observation} Its readiness probe (${probeText(probe)}) had already succeeded.`,
+          evidence: `${observation} Its readiness probe (${describeProbe(probe)}) had already succeeded.`,
           ...awaitStartup(row, workload),
         },
       ];

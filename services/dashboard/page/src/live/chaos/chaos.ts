@@ -73,7 +73,7 @@ function followVerdict(): void {
 }
 
 /** Injects a fault and reports the result. Returns its id, or undefined if it was rejected. */
-export async function inject(fault: FaultInput, text: string): Promise<string | undefined> {
+export async function inject(fault: FaultInput, description: string): Promise<string | undefined> {
   if (clockSpeed.value === 0) chaosMessage.value = 'The fault takes effect when you resume the cluster';
   return showingErrors(async () => {
     const { id } = await call<{ id: string }>(engine, 'chaos.inject', {
@@ -81,7 +81,7 @@ export async function inject(fault: FaultInput, text: string): Promise<string | 
       origin: 'page',
       reason: 'from the dashboard',
     });
-    chaosMessage.value = `${text}: done (fault ${id})`;
+    chaosMessage.value = `${description}: done (fault ${id})`;
     return id;
   });
 }

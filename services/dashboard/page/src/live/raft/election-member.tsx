@@ -5,7 +5,7 @@ import { type RaftMoment, roleText, termAt } from '../../model/raft-history.js';
 import { partsOfComponent } from '../../model/scene.js';
 import { boxStyle } from '../topology/box-style.js';
 import { highlightClass } from '../topology/scene.js';
-import { isLow, secondsText, useElectionTimer } from './election-timer.js';
+import { isLow, formatSeconds, useElectionTimer } from './election-timer.js';
 import { raftHistory } from './history.js';
 import { shortName } from './short-name.js';
 import { Votes } from './votes.js';
@@ -42,7 +42,7 @@ export function ElectionMember(props: {
         <span class="elector-role">{status === undefined ? card.words : roleText(status.role)}</span>
         {status === undefined ? null : <Vote status={status} momentMs={momentMs} />}
         {timer === undefined ? null : (
-          <span class="elector-timer number">timer {secondsText(timer.leftMs)} s</span>
+          <span class="elector-timer number">timer {formatSeconds(timer.leftMs)} s</span>
         )}
       </span>
       {status === undefined ? null : <Log status={status} indexes={props.indexes} />}

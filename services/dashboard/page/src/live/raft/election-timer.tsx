@@ -50,8 +50,8 @@ export function ElectionTimer(props: ElectionTimerProps) {
   const share = Math.min(1, timer.leftMs / timer.timeoutMs);
   return (
     <div class={`raft-timer ${isLow(timer) ? 'raft-timer-low' : ''}`}>
-      <span class="raft-timer-label">Election timer ({secondsText(timer.timeoutMs)} s)</span>
-      <span class="number raft-timer-left">{secondsText(timer.leftMs)} s remaining</span>
+      <span class="raft-timer-label">Election timer ({formatSeconds(timer.timeoutMs)} s)</span>
+      <span class="number raft-timer-left">{formatSeconds(timer.leftMs)} s remaining</span>
       <span class="raft-timer-track" aria-hidden="true">
         <span class="raft-timer-bar" style={{ width: `${100 * share}%` }} />
       </span>
@@ -59,6 +59,6 @@ export function ElectionTimer(props: ElectionTimerProps) {
   );
 }
 
-export function secondsText(ms: number): string {
+export function formatSeconds(ms: number): string {
   return (ms / 1_000).toFixed(2);
 }

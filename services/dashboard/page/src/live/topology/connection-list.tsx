@@ -33,14 +33,14 @@ export function ConnectionList(props: {
   readonly selected: string;
   readonly select: (what: string) => void;
 }) {
-  const [text, onlyFailures] = [useSignal(''), useSignal(false)];
+  const [searchText, onlyFailures] = [useSignal(''), useSignal(false)];
   const frozen = useSignal<readonly Connection[] | undefined>(undefined);
   const freeze = () => (frozen.value ??= connections.value);
   const unfreeze = () => (frozen.value = undefined);
   const selectedConnections = (frozen.value ?? connections.value).filter(isSelectedBy(props.selected));
   const shown = (onlyFailures.value ? selectedConnections.filter(hasProblem) : selectedConnections)
     .filter((connection) =>
-      `${connection.id} ${connection.service} ${routeText(connection)}`.includes(text.value.trim()),
+      `${connection.id} ${connection.service} ${routeText(connection)}`.includes(searchText.value.trim()),
     )
     .slice(-rowsMax)
     .reverse();
@@ -59,7 +59,7 @@ export function ConnectionList(props: {
           type="search"
           placeholder="Name or ID"
           aria-label="Find a connection"
-          onInput={({ currentTarget }) => (text.value = currentTarget.value)}
+          onInput={({ currentTarget }) => (searchText.value = currentTarget.value)}
         />
         <label>
           <input

@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { bytesText, clockText } from '../../model/format.js';
 import { groupOf } from '../../model/kinds.js';
-import { messageRows, rowTexts, withMessages } from '../../model/message-rows.js';
+import { messageRows, formatRow, withMessages } from '../../model/message-rows.js';
 import { route, setQuery } from '../../router.js';
 import { Check } from '../../ui/check.js';
 import { ActiveFaults } from '../chaos/active-faults.js';
@@ -107,7 +107,7 @@ function Message(props: {
 }) {
   const { from, to, kind, timeMs, bytes } = props.record;
   const [a, b] = props.ends;
-  const { title, subject } = rowTexts(props.record);
+  const { title, subject } = formatRow(props.record);
   return (
     <li>
       <button

@@ -40,7 +40,7 @@ export function kindsOf(document: unknown): Kind[] {
 function kindOf(group: string, version: string, resource: Record<string, unknown>): Kind | undefined {
   const response = isObject(resource.responseKind) ? resource.responseKind : {};
   const kind = textOf(response.kind);
-  const verbs = textsOf(resource.verbs);
+  const verbs = asStrings(resource.verbs);
   if (kind === '' || !verbs.includes('list') || !verbs.includes('get')) return undefined;
   return {
     group,
@@ -49,8 +49,8 @@ function kindOf(group: string, version: string, resource: Record<string, unknown
     resource: textOf(resource.resource),
     namespaced: resource.scope === 'Namespaced',
     verbs,
-    shortNames: textsOf(resource.shortNames),
-    categories: textsOf(resource.categories),
+    shortNames: asStrings(resource.shortNames),
+    categories: asStrings(resource.categories),
     subresources: listOf(resource.subresources).map((entry) => textOf(entry.subresource)),
   };
 }
@@ -149,7 +149,7 @@ function listOf(value: unknown): Record<string, unknown>[] {
   return Array.isArray(value) ? value.filter(isObject) : [];
 }
 
-function textsOf(value: unknown): string[] {
+function asStrings(value: unknown): string[] {
   return Array.isArray(value)
     ? value.filter((element): element is string => typeof element === 'string')
     : [];

@@ -75,10 +75,10 @@ function workloadOf({ metadata }: Pod): string {
 
 const failureReasons = /BackOff|Err|Error|OOM|Evicted|Invalid|Failed|NodeLost|DeadlineExceeded|Unexpected/;
 
-export function podTone({ metadata, spec, status }: Pod, text: string): PodTone {
+export function podTone({ metadata, spec, status }: Pod, statusText: string): PodTone {
   if (metadata.deletionTimestamp !== undefined) return 'deleting';
   if (status?.phase === 'Succeeded') return 'done';
-  if (status?.phase === 'Failed' || failureReasons.test(text)) return 'failed';
+  if (status?.phase === 'Failed' || failureReasons.test(statusText)) return 'failed';
   if (spec?.nodeName === undefined || spec.nodeName === '') return 'pending';
   const isReady = status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True');
   return isReady === true ? 'ready' : 'starting';

@@ -48,30 +48,30 @@ export function parseTable(value: unknown): Table | undefined {
     rows: arrayOf(value.rows)
       .filter(isObject)
       .map(({ cells, object }) => ({ cells: arrayOf(cells), object: isObject(object) ? object : {} })),
-    resourceVersion: text(metadata.resourceVersion),
-    continueToken: text(metadata.continue),
+    resourceVersion: stringOrEmpty(metadata.resourceVersion),
+    continueToken: stringOrEmpty(metadata.continue),
   };
 }
 
 function columnOf(value: Record<string, unknown>): Column {
   return {
-    name: text(value.name),
-    type: text(value.type),
-    description: text(value.description),
+    name: stringOrEmpty(value.name),
+    type: stringOrEmpty(value.type),
+    description: stringOrEmpty(value.description),
     priority: typeof value.priority === 'number' ? value.priority : 0,
   };
 }
 
 export function rowOf({ cells, object }: RawRow): Row {
   const metadata = isObject(object.metadata) ? object.metadata : {};
-  const namespace = text(metadata.namespace);
-  const name = text(metadata.name);
+  const namespace = stringOrEmpty(metadata.namespace);
+  const name = stringOrEmpty(metadata.name);
   return {
     key: keyOf(namespace, name),
     namespace,
     name,
-    uid: text(metadata.uid),
-    createdMs: Date.parse(text(metadata.creationTimestamp)),
+    uid: stringOrEmpty(metadata.uid),
+    createdMs: Date.parse(stringOrEmpty(metadata.creationTimestamp)),
     deleting: typeof metadata.deletionTimestamp === 'string',
     cells: cells.map(cellOf),
   };
@@ -160,6 +160,6 @@ function arrayOf(value: unknown): unknown[] {
   return Array.isArray(value) ? value : [];
 }
 
-function text(value: unknown): string {
+function stringOrEmpty(value: unknown): string {
   return typeof value === 'string' ? value : '';
 }

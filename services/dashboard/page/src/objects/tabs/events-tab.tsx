@@ -135,13 +135,13 @@ function eventLine(object: JsonObject): EventLine {
   const source = isObject(object.source) ? object.source : {};
   const time = (...values: unknown[]) =>
     Date.parse(String(values.find((value) => typeof value === 'string' && value !== '')));
-  const text = (value: unknown) => (typeof value === 'string' ? value : '');
+  const stringOrEmpty = (value: unknown) => (typeof value === 'string' ? value : '');
   return {
-    key: `${text(metadata.namespace)}/${text(metadata.name)}`,
-    type: text(object.type),
-    reason: text(object.reason),
-    message: text(object.message),
-    source: text(object.reportingComponent) || text(source.component),
+    key: `${stringOrEmpty(metadata.namespace)}/${stringOrEmpty(metadata.name)}`,
+    type: stringOrEmpty(object.type),
+    reason: stringOrEmpty(object.reason),
+    message: stringOrEmpty(object.message),
+    source: stringOrEmpty(object.reportingComponent) || stringOrEmpty(source.component),
     count: Number(series.count ?? object.count ?? 1),
     lastMs: time(series.lastObservedTime, object.lastTimestamp, object.eventTime, object.firstTimestamp),
   };

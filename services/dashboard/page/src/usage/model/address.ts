@@ -54,22 +54,22 @@ export type QueryChanges = Readonly<Record<string, string | undefined>>;
 const isLength = (name: string): name is UsageViewState['last'] => Object.hasOwn(periodLengths, name);
 
 export function parseUsageViewState(query: URLSearchParams): UsageViewState {
-  const text = (name: string) => query.get(name) ?? '';
-  const time = (name: string) => (/^\d{1,14}(\.\d+)?$/.test(text(name)) ? Number(text(name)) : undefined);
-  const [last, top] = [text('last'), text('top')];
-  const isOfPods = ['namespace', 'workload', 'pod'].some((name) => text(name) !== '');
-  const implied = text('component') !== '' ? 'components' : isOfPods ? 'pods' : 'nodes';
+  const getParameter = (name: string) => query.get(name) ?? '';
+  const time = (name: string) => (/^\d{1,14}(\.\d+)?$/.test(getParameter(name)) ? Number(getParameter(name)) : undefined);
+  const [last, top] = [getParameter('last'), getParameter('top')];
+  const isOfPods = ['namespace', 'workload', 'pod'].some((name) => getParameter(name) !== '');
+  const implied = getParameter('component') !== '' ? 'components' : isOfPods ? 'pods' : 'nodes';
   return {
-    scope: usageScopes.find((scope) => scope === text('of')) ?? implied,
+    scope: usageScopes.find((scope) => scope === getParameter('of')) ?? implied,
     sinceMs: time('sinceMs'),
     untilMs: time('untilMs'),
     last: isLength(last) ? last : '15m',
-    node: text('node'),
-    namespace: text('namespace'),
-    workload: text('workload'),
-    pod: text('pod'),
-    component: text('component'),
-    by: podGroupings.find((by) => by === text('by')) ?? 'pod',
+    node: getParameter('node'),
+    namespace: getParameter('namespace'),
+    workload: getParameter('workload'),
+    pod: getParameter('pod'),
+    component: getParameter('component'),
+    by: podGroupings.find((by) => by === getParameter('by')) ?? 'pod',
     top: isMetric(top) ? top : 'cpu',
   };
 }

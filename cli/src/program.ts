@@ -38,9 +38,9 @@ export function createProgram(baseHost: CommandHost, exit: (code: number) => voi
   };
 
   const sections = commandGroups(exit).map(({ title, commands }) => {
-    const before = program.commands.length;
+    const previousCount = program.commands.length;
     for (const add of commands) add(program, host, data, withCode);
-    const added = program.commands.slice(before);
+    const added = program.commands.slice(previousCount);
     return { title, rows: added.map((command) => [command.name(), command.description()] as const) };
   });
   for (const add of hiddenCommands) add(program, host, data, withCode);

@@ -347,9 +347,9 @@ t.test(
   'a restore into the same cluster leaves objects unchanged; unusable objects are refused',
   async (t) => {
     const { keys, values } = keysOf(fromCompose);
-    const before = [...values];
+    const originalValues = [...values];
     t.strictSame(adaptToTarget(keys, targetOf({ ...cluster, nodes: 2, containers: true }, 'old')), []);
-    t.strictSame([...values], before);
+    t.strictSame([...values], originalValues);
     t.throws(() => adaptToTarget(keys, targetOf({ ...cluster, nodes: 0 }, 'old')), /has no node/);
     const ipv6 = keysOf({ 'core/services/default/six': { spec: { clusterIP: 'fd00::5' } } });
     t.throws(() => adaptToTarget(ipv6.keys, targetOf(cluster, '')), /default\/six.*--ip-families/);

@@ -60,7 +60,7 @@ t.test('set-up leaves the files of a running cluster of processes alone', async 
   await writeCluster(world, processes);
   await world.disk.writeFileAtomic(join(out, 'supervisor.pid'), '1\n');
   const lock = await world.disk.lock(out, { holder: 'the test', waitMs: 0 });
-  const before = clusterFiles();
+  const originalFiles = clusterFiles();
   const numbers = ['--port=26443', '--port-prefix=2', '--published=6497=27000'];
   const setUp = () =>
     kubelab(
@@ -72,12 +72,12 @@ t.test('set-up leaves the files of a running cluster of processes alone', async 
       `--kubeconfig=${out}/kubeconfig`,
     );
   await setUp();
-  t.strictSame(clusterFiles(), before);
+  t.strictSame(clusterFiles(), originalFiles);
   await lock.release();
   await setUp();
   t.match(
     clusterFiles(),
-    [before[0], 'https://127.0.0.1:26443', before[2], before[3]],
+    [originalFiles[0], 'https://127.0.0.1:26443', originalFiles[2], originalFiles[3]],
     'once the lock is free, set-up replaces the kubeconfig',
   );
 });

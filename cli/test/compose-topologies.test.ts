@@ -45,8 +45,8 @@ const add = (kind: string, own = {}): Change => ({ action: 'add', kind, own });
 const remove = (name: string): Change => ({ action: 'remove', name, force: false });
 
 function applyChanges(cluster: ClusterOptions, ...changes: readonly Change[]): ClusterOptions {
-  return changes.reduce((before, change) => {
-    const started = beginChange(before, change);
+  return changes.reduce((currentCluster, change) => {
+    const started = beginChange(currentCluster, change);
     return started.names.reduce(finish, started.cluster);
   }, cluster);
 }
@@ -62,12 +62,12 @@ t.test('no change alters a service that stays, so Compose recreates none', async
   ];
   let cluster = defaults;
   for (const change of changes) {
-    const before = servicesOf(cluster);
+    const previousServices = servicesOf(cluster);
     const stages = [beginChange(cluster, change).cluster, applyChanges(cluster, change)];
     const changed = stages
       .flatMap((stage) => [...servicesOf(stage)])
       .filter(
-        ([name, fields]) => before.has(name) && JSON.stringify(before.get(name)) !== JSON.stringify(fields),
+        ([name, fields]) => previousServices.has(name) && JSON.stringify(previousServices.get(name)) !== JSON.stringify(fields),
       );
     t.strictSame(changed, [], JSON.stringify(change));
     cluster = applyChanges(cluster, change);

@@ -158,7 +158,7 @@ t.test('the supervisor waits until all components are ready, and names the missi
 });
 
 t.test('a kill counts as a restart, and the next action waits for the new process', async (t) => {
-  const before = await statusOf('node-1');
+  const statusBefore = await statusOf('node-1');
   t.strictSame(await control('kill', 'kubelet'), ['node-1 running']);
   t.notOk((await statusOf('node-1'))?.needsDocker, 'Docker restarts it automatically');
   t.strictSame(await control('pause', 'node-1'), ['node-1 running']);
@@ -167,7 +167,7 @@ t.test('a kill counts as a restart, and the next action waits for the new proces
   await supervisor.untilReady();
   const after = await statusOf('node-1');
   t.match(after, { state: 'running', restarts: 1 });
-  t.not(after?.startTime, before?.startTime);
+  t.not(after?.startTime, statusBefore?.startTime);
 });
 
 t.test('`kubelab stop` leaves pods running, and --whole-node stops them even after a stop', async (t) => {

@@ -19,11 +19,11 @@ const commentsOf = (text: string) => text.match(/# note.*/g);
  */
 function roundTrip(text: string, assertSame: (actual: unknown, expected: unknown) => void): string {
   const read = (yaml: string) => parse(yaml, { merge: true }) ?? {};
-  const before = read(text);
-  const [clusters, users, contexts] = ['clusters', 'users', 'contexts'].map((key) => before[key] ?? []);
+  const originalConfig = read(text);
+  const [clusters, users, contexts] = ['clusters', 'users', 'contexts'].map((key) => originalConfig[key] ?? []);
   const merged = addContext(text, entry);
   assertSame(read(merged), {
-    ...before,
+    ...originalConfig,
     clusters: [...clusters, { name, cluster: entry.cluster }],
     users: [...users, { name, user: entry.user }],
     contexts: [...contexts, { name, context: { cluster: name, user: name } }],
@@ -31,11 +31,11 @@ function roundTrip(text: string, assertSame: (actual: unknown, expected: unknown
   });
   const after = withoutContext(merged);
   assertSame(read(after), {
-    ...before,
+    ...originalConfig,
     clusters,
     users,
     contexts,
-    'current-context': before['current-context'] ?? '',
+    'current-context': originalConfig['current-context'] ?? '',
   });
   assertSame(commentsOf(after), commentsOf(text));
   return after;

@@ -82,7 +82,7 @@ t.test("the kubeconfig is changed under kubectl's lock file, and keeps its mode 
   t.ok(lstatSync(link).isSymbolicLink());
   t.equal(statSync(real).mode & 0o777, 0o640);
   t.equal(readFileSync(`${real}.before-kubelab`, 'utf8'), userKubeconfig);
-  const before = readFileSync(real, 'utf8');
+  const originalText = readFileSync(real, 'utf8');
   await t.rejects(
     changeKubeconfig(world, link, { change: () => addContext('a: [', entry), backup: true }),
     /was not changed: .*not valid YAML/,
@@ -92,7 +92,7 @@ t.test("the kubeconfig is changed under kubectl's lock file, and keeps its mode 
     changeKubeconfig(world, link, { change: () => 'x', backup: true }),
     /another program is changing this kubeconfig/,
   );
-  t.equal(readFileSync(real, 'utf8'), before);
+  t.equal(readFileSync(real, 'utf8'), originalText);
 });
 
 t.test(

@@ -43,7 +43,7 @@ t.test('a new cluster runs pods as containers if possible, and otherwise as proc
   ) =>
     resolveRuntime(
       requested,
-      { before: undefined, nodes: 2, ...cluster },
+      { previousOptions: undefined, nodes: 2, ...cluster },
       {
         containers: async () => (missing.length === 0 ? containerSupport : { missing }),
         onUnavailable: (feature) => unavailable.push(feature),
@@ -51,15 +51,15 @@ t.test('a new cluster runs pods as containers if possible, and otherwise as proc
     );
   t.strictSame(await choose({}, {}), { runtime: 'namespace', ...containerSupport });
   t.strictSame(await choose({ runtime: 'process' }, {}), { runtime: 'process' });
-  t.strictSame(await choose({}, { before: {} }), { runtime: 'process' }, 'old clusters keep processes');
+  t.strictSame(await choose({}, { previousOptions: {} }), { runtime: 'process' }, 'old clusters keep processes');
   t.strictSame(await choose({}, { nodes: 0 }), { runtime: 'process' }, 'no node runs pods');
   t.strictSame(unavailable, []);
   t.strictSame(await choose({}, {}, 'a setting', 'a program'), { runtime: 'process' });
   t.strictSame(unavailable, ['containers (pods run as host processes)']);
-  for (const before of [undefined, { runtime: 'namespace' }] as const)
+  for (const previousOptions of [undefined, { runtime: 'namespace' }] as const)
     await t.rejects(
-      choose(before === undefined ? { runtime: 'namespace' } : {}, { before }, 'a setting'),
-      before === undefined
+      choose(previousOptions === undefined ? { runtime: 'namespace' } : {}, { previousOptions }, 'a setting'),
+      previousOptions === undefined
         ? /needs a setting. --runtime process works/
         : /needs a setting. A new cluster with --runtime process works/,
     );

@@ -11,8 +11,8 @@ const kubernetesVersion = parseVersion('1.36');
 
 t.test('new clusters get the newest Kubernetes version; existing ones keep or upgrade theirs', async (t) => {
   const notes: string[] = [];
-  const choose = (versionText: string, before?: object) =>
-    chooseVersion(readVersion('X', versionText), before, {
+  const choose = (versionText: string, existingCluster?: object) =>
+    chooseVersion(readVersion('X', versionText), existingCluster, {
       remedy: 'Wipe it',
       printNote: (line) => notes.push(line),
     });

@@ -160,13 +160,13 @@ export class RecordingSession implements Session {
   async settle(): Promise<void> {
     for (let round = 0, quiet = 0; quiet < quietRounds; round += 1) {
       if (round === settleRoundsMax) return this.record('until nothing changes', timedOut);
-      const before = this.#changes;
+      const changesBefore = this.#changes;
       await this.#context.mirror.refresh();
       await sleep(roundMs);
       // This request only serves to make each poll take longer on a busy machine, where the controllers are
       // slower too.
       await this.get('namespaces/default');
-      quiet = this.#changes === before ? quiet + 1 : 0;
+      quiet = this.#changes === changesBefore ? quiet + 1 : 0;
     }
   }
 

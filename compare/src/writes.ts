@@ -30,15 +30,15 @@ export class WriteTracker {
     const { method = 'GET', path } = request;
     if (method === 'GET' || path.includes('dryRun=')) return { answer: await this.#api.send(request) };
     const isChange = method === 'PUT' || method === 'PATCH';
-    const before = isChange ? (await this.#api.send({ path: path.replace(/\?.*/, '') })).body : undefined;
+    const oldObject = isChange ? (await this.#api.send({ path: path.replace(/\?.*/, '') })).body : undefined;
     const answer = await this.#api.send(request);
     const { body: after } = answer;
     if (!isStored(after)) return { answer };
     if (!volatileKinds.includes(after.kind))
       this.#written.set(`${after.kind} ${after.metadata.namespace ?? ''}/${after.metadata.name}`, after);
-    if (!isStored(before)) return { answer };
+    if (!isStored(oldObject)) return { answer };
     const counters = ['resourceVersion', 'generation'] as const;
-    return { answer, moved: counters.filter((name) => before.metadata[name] !== after.metadata[name]) };
+    return { answer, moved: counters.filter((name) => oldObject.metadata[name] !== after.metadata[name]) };
   }
 
   /**
@@ -69,9 +69,9 @@ function isStored(body: unknown): body is KubeObject {
 }
 
 /** Ignores metadata and status, which controllers also write. Snapshots compare those fields. */
-function changedFields(before: KubeObject, after: KubeObject): object {
+function changedFields(oldObject: KubeObject, after: KubeObject): object {
   const content = ({ metadata: _metadata, status: _status, ...rest }: KubeObject) => rest;
-  return differences(content(before), content(after))
+  return differences(content(oldObject), content(after))
     .map(({ path, actual }) => ({ path: path.join('.'), [path.at(-1) ?? '']: actual ?? null }))
     .sort((a, b) => String(a.path).localeCompare(String(b.path)));
 }

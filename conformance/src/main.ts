@@ -157,14 +157,14 @@ async function check(path: string, selected: readonly Behaviour[]): Promise<Resu
   const connection = await Connection.open(path);
   const facts = await detectClusterFacts(connection, values);
   if (!json) print(`${selected.length} checks, ${connection.server.href} (${facts.version})`);
-  const before = recordedOutcomes();
+  const previousOutcomes = recordedOutcomes();
   const outcomes = await runBehaviours(connection, facts, selected, {
     jobs,
     runId: randomBytes(3).toString('hex'),
     report: (outcome) => json || show(outcome),
     reportFirst: (outcome) =>
       json || print(`again      ${outcome.area}: ${outcome.title}\n        ${outcome.note}`),
-    isKnownFailure: (outcome) => findOutcome(before, outcome)?.state === 'fails',
+    isKnownFailure: (outcome) => findOutcome(previousOutcomes, outcome)?.state === 'fails',
   });
   connection.close();
   return { version: facts.version, outcomes };
@@ -188,12 +188,12 @@ async function checkKubernetes(path: string): Promise<number> {
 
 /** Prints the result, writes the record, and returns the exit code. */
 function finish({ version, outcomes }: Result): number {
-  const before = recordedOutcomes();
-  const worse = regressions(before, outcomes);
+  const previousOutcomes = recordedOutcomes();
+  const worse = regressions(previousOutcomes, outcomes);
   const shouldWrite = words.length === 0 && (worse.length === 0 || values.accept);
   // Keeps the rows of other areas, including rows that another run has written meanwhile.
   const rows = behaviours.flatMap(
-    (behaviour) => findOutcome(outcomes, behaviour) ?? findOutcome(before, behaviour) ?? [],
+    (behaviour) => findOutcome(outcomes, behaviour) ?? findOutcome(previousOutcomes, behaviour) ?? [],
   );
   if (shouldWrite) {
     writeFileSync(recordPath, recordJson(rows));

@@ -29,9 +29,9 @@ t.test('conformance results round-trip through record.json, and are rendered as 
 });
 
 t.test('a behaviour that passed before and fails now is a regression', async (t) => {
-  const before = [outcome('a', 'passes'), outcome('b', 'fails'), outcome('c', 'passes')];
+  const recordedOutcomes = [outcome('a', 'passes'), outcome('b', 'fails'), outcome('c', 'passes')];
   const now = [outcome('a', 'fails'), outcome('b', 'fails'), outcome('c', 'not run'), outcome('d', 'fails')];
-  t.strictSame(regressions(before, now), [outcome('a', 'fails')]);
+  t.strictSame(regressions(recordedOutcomes, now), [outcome('a', 'fails')]);
 });
 
 t.test('a check that passes only when it is repeated is recorded with its first failure', async (t) => {

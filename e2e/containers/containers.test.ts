@@ -172,7 +172,7 @@ runTests([...dockerFaultRows, ...chaosFaultRows, ...reconfigureRows]);
 
 t.test('the state is the same after all containers have exited and started', async (t) => {
   await cluster.kubelab('verdict', 'stop');
-  const before = await namesOf(cluster.kubectl, 'configmaps');
+  const configMapsBefore = await namesOf(cluster.kubectl, 'configmaps');
   const lastIncident = async () => (await incidentsOf(cluster)).at(-1)?.title;
   const incident = await lastIncident();
   const client = curlLoad('http://127.0.0.1:30080/', 150);
@@ -186,7 +186,7 @@ t.test('the state is the same after all containers have exited and started', asy
     await cluster.compose(end);
     await cluster.compose(...(begin as [string]));
     await cluster.untilReady();
-    t.strictSame(await namesOf(cluster.kubectl, 'configmaps'), before, `after ${end}`);
+    t.strictSame(await namesOf(cluster.kubectl, 'configmaps'), configMapsBefore, `after ${end}`);
     await untilEchoRuns(cluster);
     const responds = async () => (await curl('http://127.0.0.1:30080/')).code === 200;
     await until('the NodePort answers', responds, { timeoutMs: waitTimeoutMs });

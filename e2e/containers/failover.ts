@@ -34,8 +34,8 @@ const reportedOutageTest: ClusterTest = {
     await until('writes succeed', async () => servedAtMs.length > 3, waitOptions);
     const sinceMs = Date.now();
     await pause(cluster, leader);
-    const before = servedAtMs.length;
-    const isServed = async () => servedAtMs.length > before + 20;
+    const successesBefore = servedAtMs.length;
+    const isServed = async () => servedAtMs.length > successesBefore + 20;
     const findIncident = async () => {
       const all: IncidentSummary[] = JSON.parse(await cluster.kubelab('incidents', '-o', 'json'));
       return all.findLast(

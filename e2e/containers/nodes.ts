@@ -190,11 +190,11 @@ const faults: ClusterTest = {
     const processesOf = async (service: string) =>
       docker('top', await cluster.container(service), '-eo', 'pid,args');
     const pidsOfPods = async () => (await processesOf('node-2')).match(/^\d+(?=.*server\.mjs)/gm);
-    const before = await pidsOfPods();
-    t.ok(before);
+    const pidsBefore = await pidsOfPods();
+    t.ok(pidsBefore);
     await cluster.kubelab('kill', 'node-2');
     await untilRecovered(0);
-    t.strictSame(await pidsOfPods(), before, 'the same processes run after the kubelet was killed');
+    t.strictSame(await pidsOfPods(), pidsBefore, 'the same processes run after the kubelet was killed');
 
     await cluster.compose('restart', 'node-2');
     await untilRecovered(1);

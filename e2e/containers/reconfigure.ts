@@ -30,7 +30,7 @@ const growsAndShrinks: ClusterTest = {
     const { kubectl, kubelab, compose } = cluster;
     const { writes, requests } = startLoad(cluster, 'reshape');
     t.teardown(() => Promise.all([writes.stop(), requests.stop()]));
-    const before = await startTimesOf(cluster);
+    const initialStartTimes = await startTimesOf(cluster);
     await expectChange(t, cluster, 'add member', 'etcd-raft-3 added');
     if (!isBrief) await expectChange(t, cluster, 'add member', 'etcd-raft-4 added');
     await expectChange(t, cluster, 'add node --cpu=3 --zone=b', 'node-3 added');
@@ -45,7 +45,7 @@ const growsAndShrinks: ClusterTest = {
       [['node-3', '3']],
     );
     const grown = await startTimesOf(cluster);
-    t.has(grown, before, 'no container was started again');
+    t.has(grown, initialStartTimes, 'no container was started again');
     t.hasProps(grown, [isBrief ? 'etcd-raft-3' : 'etcd-raft-4', 'machine-4', 'node-4', 'kube-proxy-4']);
     await compose('up', '--detach');
     t.strictSame(await startTimesOf(cluster), grown, '`docker compose up` restarts no container');

@@ -120,7 +120,7 @@ const filesOf = () =>
 t.test('`up` rejects the data directory of a running cluster, and changes nothing', async (t) => {
   const pids = async () => (await cluster.components()).map(({ name, pid }) => ({ name, pid }));
   await cluster.untilReady();
-  const [before, pidsBefore] = [filesOf(), await pids()];
+  const [filesBefore, pidsBefore] = [filesOf(), await pids()];
   for (const detach of [[], ['--detach']]) {
     const { code, stderr } = await cluster.kubelabResult('up', '--port', String(port + 1_000), ...detach);
     t.equal(code, 1);
@@ -129,7 +129,7 @@ t.test('`up` rejects the data directory of a running cluster, and changes nothin
       /is in use by the cluster at port 14443 \(process \d+ on .*For a second cluster, use --name NAME/,
     );
   }
-  t.strictSame(filesOf(), before);
+  t.strictSame(filesOf(), filesBefore);
   await cluster.untilReady();
   t.strictSame(await pids(), pidsBefore, 'the same processes run');
 });

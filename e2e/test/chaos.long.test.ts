@@ -83,9 +83,9 @@ t.test('link faults delay, throttle and drop messages, and can select a message 
   await injectAndHeal(
     words.map((word) => (word === 'node' ? 'kubelet' : word)),
     async () => {
-      const before = await echoPods();
+      const podsBefore = await echoPods();
       const startedMs = performance.now();
-      await cluster.kubectl()('scale', 'deployment/echo', `--replicas=${before.length + 1}`);
+      await cluster.kubectl()('scale', 'deployment/echo', `--replicas=${podsBefore.length + 1}`);
       await cluster.kubectl()('rollout', 'status', 'deployment/echo', '--timeout=60s');
       return performance.now() - startedMs >= 2_000;
     },
@@ -112,13 +112,13 @@ t.test('disk faults replace the leader or crash a member, and clock faults shift
 });
 
 t.test('pods', async (t) => {
-  const before = await echoPods();
+  const podsBefore = await echoPods();
   const output = await cluster.kubelab('chaos', 'inject', 'pod', 'default/app=echo', '--count', '2');
-  const gone = before.filter((pod) => output.includes(pod.replace('pod/', '')));
+  const gone = podsBefore.filter((pod) => output.includes(pod.replace('pod/', '')));
   t.equal(gone.length, 2, output.trim());
   await eventually('new pods replace the deleted pods', async () => {
     const now = await echoPods();
-    return now.length === before.length && gone.every((pod) => !now.includes(pod));
+    return now.length === podsBefore.length && gone.every((pod) => !now.includes(pod));
   });
 });
 

@@ -98,13 +98,13 @@ t.test('the state is the same after `kubelab down` and `kubelab up`', async (t) 
     );
     return createHash('sha256').update(text).digest('hex');
   };
-  const before = await digest();
+  const hashBefore = await digest();
   const uids = new Set((await untilPods(kubectl, 3)).map((pod) => pod.uid));
   const pids = (await cluster.components()).map((component) => component.pid);
   await cluster.down();
   for (const pid of pids) t.throws(() => process.kill(pid ?? 0, 0), 'no process is left');
   await cluster.up();
-  t.equal(await digest(), before);
+  t.equal(await digest(), hashBefore);
   t.strictSame(new Set((await untilPods(kubectl, 3)).map((pod) => pod.uid)), uids);
   await until('the Service answers', async () => (await curl(echoUrl)).code === 200, {
     timeoutMs: waitTimeoutMs,

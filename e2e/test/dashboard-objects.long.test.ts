@@ -272,8 +272,8 @@ t.test('logs can be followed and searched; a command runs in a terminal', { time
   const count = async () =>
     Number(/(\d+) lines/.exec((await page.locator('.o-logs [role=status]').textContent()) ?? '')?.[1] ?? 0);
   await until('lines appear', async () => (await count()) > 5, waitOptions);
-  const before = await count();
-  await until('more lines appear', async () => (await count()) > before, waitOptions);
+  const countBefore = await count();
+  await until('more lines appear', async () => (await count()) > countBefore, waitOptions);
 
   await cluster.kubelab('kill', 'dashboard-0');
   const countAtKill = await count();

@@ -187,15 +187,15 @@ t.test('the topology shows components, traffic, and the messages of a link', asy
     page
       .locator('canvas')
       .evaluate((canvas) => Number('framesDrawn' in canvas ? canvas.framesDrawn : undefined));
-  const before = await framesDrawn();
+  const framesBefore = await framesDrawn();
   await t.resolves(
-    until('a new frame is drawn', async () => (await framesDrawn()) > before, { timeoutMs: waitTimeoutMs }),
+    until('a new frame is drawn', async () => (await framesDrawn()) > framesBefore, { timeoutMs: waitTimeoutMs }),
   );
 });
 
 t.test('a component is killed in the dashboard, which shows its recovery', async (t) => {
   const { page, open } = currentDashboard();
-  const before = (await cluster.component('scheduler-0')).pid;
+  const pidBefore = (await cluster.component('scheduler-0')).pid;
   await page.locator('[data-component=scheduler-0]').click();
   await page.getByText('Chooses a node for each new pod.').waitFor();
   await page.locator('.component-log li').first().waitFor();
@@ -207,7 +207,7 @@ t.test('a component is killed in the dashboard, which shows its recovery', async
   await page.waitForSelector('text=/Kill scheduler-0: done/');
   await page.locator('[data-component=scheduler-0] .node-restarts').waitFor({ timeout: waitTimeoutMs });
   await page.locator('[data-component=scheduler-0].node-running').waitFor({ timeout: waitTimeoutMs });
-  t.not((await cluster.component('scheduler-0')).pid, before, 'the scheduler has a new process');
+  t.not((await cluster.component('scheduler-0')).pid, pidBefore, 'the scheduler has a new process');
   const notice = page.locator('.happenings li', { hasText: /scheduler-0 (is back after|was restarted)/ });
   await notice.first().waitFor({ timeout: waitTimeoutMs });
   await open('#/chaos');
@@ -220,7 +220,7 @@ t.test('the Raft view shows a new leader, and can rewind to the old leader', asy
   await page.locator('.raft-leader').waitFor();
   const leader = (await page.locator('.raft-leader h2').textContent()) ?? '';
   const moment = page.getByRole('slider', { name: 'Moment' });
-  const before = await moment.inputValue();
+  const timeBeforeKill = await moment.inputValue();
   await cluster.kubelab('kill', leader);
   await page
     .locator('.raft-events li', { hasText: /leader in term/ })
@@ -231,7 +231,7 @@ t.test('the Raft view shows a new leader, and can rewind to the old leader', asy
     async () => (await page.locator('.raft-leader h2').allTextContents()).some((name) => name !== leader),
     { timeoutMs: waitTimeoutMs },
   );
-  await moment.fill(before);
+  await moment.fill(timeBeforeKill);
   await page.waitForSelector('text=Go to live');
   t.equal(
     (await page.locator('.raft-leader h2').textContent()) ?? '',

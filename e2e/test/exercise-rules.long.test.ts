@@ -29,7 +29,7 @@ for (const { name, runsInTab } of exercises)
 t.test('an exercise can be ended unsolved, which reverts its changes', options, async (t) => {
   const nodes = "kubectl get nodes -o 'jsonpath={.items[*].spec}{.items[*].metadata.labels}'";
   await mustSucceed('kubelab exercise end && kubectl taint node node-1 mine=yes:PreferNoSchedule');
-  const before = await mustSucceed(nodes);
+  const nodesBefore = await mustSucceed(nodes);
   for (const name of [
     'frozen',
     'first-birthday',
@@ -40,7 +40,7 @@ t.test('an exercise can be ended unsolved, which reverts its changes', options, 
   ])
     await mustSucceed(`kubelab exercise start ${name}`);
   await mustSucceed('kubectl label node node-1 tried=this && kubelab exercise end && kubelab status');
-  t.equal(await mustSucceed(nodes), before);
+  t.equal(await mustSucceed(nodes), nodesBefore);
   t.match(await runCommand('kubelab exercise hint'), { code: 1, output: /no exercise is open/ });
 });
 

@@ -97,8 +97,8 @@ t.test('a new watch works after each apiserver has been killed', async (t) => {
 
 t.test('pods keep running when their kubelet is killed, and the restarted kubelet adopts them', async (t) => {
   const kubectl = cluster.kubectl();
-  const before = await untilPods(kubectl, 3);
-  const node = before[0]?.node ?? 'node-1';
+  const podsBefore = await untilPods(kubectl, 3);
+  const node = podsBefore[0]?.node ?? 'node-1';
   await kill(cluster, node);
   t.ok((await podsBehind(echoUrl, 9)).size === 3, 'all pods respond while their kubelet is gone');
   await cluster.untilReady();
@@ -112,7 +112,7 @@ t.test('pods keep running when their kubelet is killed, and the restarted kubele
   );
   t.strictSame(
     new Set((await readyPods(kubectl)).map((pod) => pod.uid)),
-    new Set(before.map((pod) => pod.uid)),
+    new Set(podsBefore.map((pod) => pod.uid)),
   );
 });
 
@@ -177,10 +177,10 @@ t.test('an external kill -9 becomes an incident, and all incidents survive a clu
     titles: (await incidentsOf(cluster)).map(({ title }) => title),
     loss: await nodeLossRecords(cluster, lostNodeIncident),
   });
-  const before = await retained();
-  t.match(before.loss, { lines: [{ text: String }], nodes: [{ name: 'node-1' }] });
+  const historyBefore = await retained();
+  t.match(historyBefore.loss, { lines: [{ text: String }], nodes: [{ name: 'node-1' }] });
   await cluster.down();
   await cluster.up();
   await untilPods(cluster.kubectl(), 3);
-  t.strictSame(await retained(), before);
+  t.strictSame(await retained(), historyBefore);
 });

@@ -69,8 +69,8 @@ t.test('--follow loses and repeats nothing when history-0 is killed', async (t) 
   const printed = () => linesOf(follower.output().stdout);
   await until('--follow prints', async () => printed().length > 0, waitOptions);
   await cluster.kubelab('kill', 'history-0', '--no-wait');
-  const before = printed().length;
-  await until('--follow prints again', async () => printed().length > before + 10, waitOptions);
+  const countBefore = printed().length;
+  await until('--follow prints again', async () => printed().length > countBefore + 10, waitOptions);
   await follower.interrupt();
   t.strictSame(
     printed(),

@@ -83,13 +83,13 @@ privilegedTest("without forwarding, root's cluster has a network of its own, and
     ['outcomes.json'],
   );
   const selfTestTime = () => statSync(join(data, 'proof/outcomes.json')).mtimeMs;
-  const before = selfTestTime();
+  const firstSelfTestTime = selfTestTime();
   t.equal((await kubelab('down')).code, 0);
 
   await runInside('sysctl', '-w', 'net.ipv4.ip_forward=1');
   t.equal((await kubelab('up', ...flags)).code, 0);
   t.match(readClusterConfig(), { placement: 'namespaces' });
-  t.equal(selfTestTime(), before, 'the cached result of the test container is reused');
+  t.equal(selfTestTime(), firstSelfTestTime, 'the cached result of the test container is reused');
   process.kill(Number(readFileSync(join(data, 'supervisor.pid'), 'utf8')), 'SIGKILL');
   const group = nodeNames(data).cgroup;
   const isGone = async () =>

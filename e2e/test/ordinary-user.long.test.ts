@@ -230,9 +230,9 @@ t.test('an ordinary user can run real containers', async (t) => {
     (await kubelab('status', '-o', 'json')).stdout,
   );
   const pids = components.map(({ pid }) => String(pid));
-  const before = processes();
+  const hostPids = processes();
   t.strictSame(
-    pids.filter((pid) => !before.includes(pid)),
+    pids.filter((pid) => !hostPids.includes(pid)),
     [],
     '`kubelab status` reports host PIDs',
   );

@@ -96,10 +96,10 @@ t.test('Chromium', async (t) => {
   await page.getByText('deployment.apps/web created').waitFor();
   t.equal(await page.getByText('service/web exposed').count(), 0, 'a rewind forgets later commands');
   const workersStarted = () => site.requests.filter(({ url }) => url.includes('/worker-')).length;
-  const before = workersStarted();
+  const workerStartsBefore = workersStarted();
   await page.reload();
   t.equal(await momentOf(page), rewound, 'the cluster state survives a reload');
-  t.equal(workersStarted(), before, 'the worker outlives the reload, so nothing is replayed');
+  t.equal(workersStarted(), workerStartsBefore, 'the worker outlives the reload, so nothing is replayed');
   await page.getByText('deployment.apps/web created').waitFor();
 
   await page.evaluate(`location.hash = '#/?moment=${moment.slice(0, -20)}'`);

@@ -58,12 +58,12 @@ t.test(
     await page.locator('.health-good').waitFor();
     await page.reload(); // Clears the list of recent events.
     const leading = '[data-component^=etcd-raft].node-leads';
-    const before = (await page.locator(leading, { hasText: 'term' }).getAttribute('data-component')) ?? '';
+    const oldLeader = (await page.locator(leading, { hasText: 'term' }).getAttribute('data-component')) ?? '';
     await page.locator('.node', { hasText: 'term' }).nth(2).waitFor();
     await page.getByRole('button', { name: 'Kill the leader' }).click();
-    await page.locator(`${leading}:not([data-component=${before}])`).waitFor();
+    await page.locator(`${leading}:not([data-component=${oldLeader}])`).waitFor();
     const lines = page.locator('.happenings li');
-    await lines.filter({ hasText: `${before} is back after` }).waitFor();
+    await lines.filter({ hasText: `${oldLeader} is back after` }).waitFor();
     const incidentLink = lines.getByRole('link', { name: 'is the new leader' });
     await incidentLink.first().waitFor();
     const eventTexts = (await lines.allTextContents()).reverse();
@@ -74,14 +74,14 @@ t.test(
       'a busy machine may need another election, but each is listed once',
     );
     const failureIndex = eventTexts.findIndex((text) =>
-      new RegExp(`${before} (is down|is not responding)`).test(text),
+      new RegExp(`${oldLeader} (is down|is not responding)`).test(text),
     );
     const electionIndex = eventTexts.findIndex((text) => text.includes('is the new leader'));
     t.ok(failureIndex >= 0 && failureIndex < electionIndex, eventTexts.join('; '));
-    t.notMatch(eventTexts[electionIndex], before);
+    t.notMatch(eventTexts[electionIndex], oldLeader);
     await incidentLink.last().click();
     await page.waitForURL(/#\/incidents\/\d+$/);
-    await page.getByText(before).first().waitFor();
+    await page.getByText(oldLeader).first().waitFor();
   },
 );
 

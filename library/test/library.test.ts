@@ -83,7 +83,7 @@ const openHandles = () =>
 t.test('a cluster runs controllers, and stop() removes everything that it created', async (t) => {
   const parent = mkdtempSync(join(tmpdir(), 'kubelab-library-'));
   t.teardown(() => rmSync(parent, { recursive: true, force: true }));
-  const before = openHandles();
+  const handlesBefore = openHandles();
   const cluster = await startCluster({ directory: parent, name: 'one' });
   const { path, object, text: yaml } = cluster.kubeconfig;
   t.equal(readFileSync(path, 'utf8'), yaml);
@@ -106,9 +106,9 @@ t.test('a cluster runs controllers, and stop() removes everything that it create
   t.type(await watch, SyntaxError, 'the response is complete');
   t.strictSame(readdirSync(parent), [], 'no file is left');
   await eventually('nothing held', async () =>
-    openHandles().join() === before.join() ? true : undefined,
+    openHandles().join() === handlesBefore.join() ? true : undefined,
   ).catch(() => {});
-  t.strictSame(openHandles(), before, 'no handle is left');
+  t.strictSame(openHandles(), handlesBefore, 'no handle is left');
   await t.rejects(call(cluster, 'GET', '/version'), 'nobody listens');
 });
 
@@ -123,7 +123,7 @@ t.test('a stopped cluster frees its memory, although its Cluster object is still
   };
   const warmUpCluster = await startCluster(); // Loads the code before the measurement.
   await warmUpCluster.stop();
-  const before = await usedBytes();
+  const baselineBytes = await usedBytes();
   const cluster = await startCluster();
   for (let index = 0; index < 12; index += 1) {
     const metadata = { name: `large-${index}` };
@@ -131,11 +131,11 @@ t.test('a stopped cluster frees its memory, although its Cluster object is still
     const { code } = await call(cluster, 'POST', '/api/v1/namespaces/default/configmaps', { metadata, data });
     t.equal(code, 201);
   }
-  const running = (await usedBytes()) - before;
+  const running = (await usedBytes()) - baselineBytes;
   await cluster.stop();
   t.ok(running > 20_000_000, `${running} bytes while it ran`);
   // Sockets release their last buffers a few event loop iterations later.
-  const isFree = async () => ((await usedBytes()) - before < running / 4 ? true : undefined);
+  const isFree = async () => ((await usedBytes()) - baselineBytes < running / 4 ? true : undefined);
   t.ok(await eventually('the memory of the cluster is freed', isFree));
   t.match(cluster.url, /^https:/);
 });
@@ -193,7 +193,7 @@ t.test('without the Deployment controller, a Deployment gets no ReplicaSet', asy
 });
 
 t.test('a node runs pods; stop() kills their processes', async (t) => {
-  const before = openHandles();
+  const handlesBefore = openHandles();
   const cluster = await startCluster({ nodes: 1, name: 'noded' });
   t.teardown(() => cluster.stop());
   const folder = join(cluster.kubeconfig.path, '..');
@@ -219,7 +219,7 @@ t.test('a node runs pods; stop() kills their processes', async (t) => {
   t.notOk(pids.some(isAlive), 'no process is left');
   t.notOk(existsSync(folder), 'no file is left');
   // Node.js releases a child process once the system reports its exit, which can be a moment later.
-  await eventually('no handle', async () => (openHandles().join() === before.join() ? true : undefined));
+  await eventually('no handle', async () => (openHandles().join() === handlesBefore.join() ? true : undefined));
 });
 
 /** Invalid options and the expected error messages. */

@@ -114,7 +114,7 @@ t.test('a path without CRDs causes a warning, and the cluster starts', async (t)
 
 t.test('if the API refuses an object, the error names it and its file, and the cluster stops', async (t) => {
   const pathOf = createProject(t);
-  const before = process.getActiveResourcesInfo().filter((kind) => kind === 'TCPServerWrap').length;
+  const serverCountBefore = process.getActiveResourcesInfo().filter((kind) => kind === 'TCPServerWrap').length;
   const starting = startCluster({ ...withoutScheduler, manifests: [pathOf('manifests')] });
   await t.rejects(starting, {
     name: 'ManifestError',
@@ -123,7 +123,7 @@ t.test('if the API refuses an object, the error names it and its file, and the c
     file: pathOf('manifests/2-site.yml'),
   });
   t.ok(await starting.catch((error: unknown) => error instanceof ManifestError));
-  t.equal(process.getActiveResourcesInfo().filter((kind) => kind === 'TCPServerWrap').length, before);
+  t.equal(process.getActiveResourcesInfo().filter((kind) => kind === 'TCPServerWrap').length, serverCountBefore);
 });
 
 t.test('an invalid path or object is rejected with an error that names it', async (t) => {

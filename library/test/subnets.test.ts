@@ -39,11 +39,11 @@ t.test('an embedded cluster claims its subnet until it stops', async (t) => {
     const results = await Promise.all(addresses.map(({ host, port }) => canListen(host, port)));
     return addresses.filter((_, index) => results[index]).map(({ host }) => host);
   };
-  const before = await unclaimedAddresses();
+  const freeBefore = await unclaimedAddresses();
   const cluster = await startCluster();
   const during = await unclaimedAddresses();
   // Other clusters may start and stop at the same time.
-  const taken = before.filter((host) => !during.includes(host));
+  const taken = freeBefore.filter((host) => !during.includes(host));
   t.ok(taken.length > 0);
   await cluster.stop();
   const after = await unclaimedAddresses();

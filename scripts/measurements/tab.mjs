@@ -34,7 +34,7 @@ async function measure(browser) {
   const started = await cpuTimesMs(system);
   await page.waitForTimeout(settleMs);
   const bytes = site.requests.reduce((sum, request) => sum + request.bytes, 0);
-  const before = await cpuTimesMs(system);
+  const usageBefore = await cpuTimesMs(system);
   await page.waitForTimeout(idleMs);
   const after = await cpuTimesMs(system);
   const { moment } = JSON.parse(
@@ -50,8 +50,8 @@ async function measure(browser) {
     'kB for the first view, with gzip': bytes / 1_000,
     's until the cluster is ready': readyMs / 1_000,
     "s of the worker's thread until then": started.worker / 1_000,
-    "% of a core when idle: the worker's thread": (100 * (after.worker - before.worker)) / idleMs,
-    '% of a core when idle: the whole tab, without animations': (100 * (after.all - before.all)) / idleMs,
+    "% of a core when idle: the worker's thread": (100 * (after.worker - usageBefore.worker)) / idleMs,
+    '% of a core when idle: the whole tab, without animations': (100 * (after.all - usageBefore.all)) / idleMs,
     [`s to open a link to minute ${replayedMinutes}`]: replay.readyMs / 1_000,
     "s of the worker's thread for that link": replayed.worker / 1_000,
     's to reload the page then': reloadMs / 1_000,
@@ -71,9 +71,9 @@ async function undoAndReload(page, system) {
   }
   // Waits until the spare workers have caught up, as they would have in a real session.
   for (let busyMs = Number.POSITIVE_INFINITY; busyMs > 400; ) {
-    const before = await cpuTimesMs(system);
+    const usageBefore = await cpuTimesMs(system);
     await page.waitForTimeout(3_000);
-    busyMs = (await cpuTimesMs(system)).worker - before.worker;
+    busyMs = (await cpuTimesMs(system)).worker - usageBefore.worker;
   }
   const { megabytes } = await cpuTimesMs(system);
   const timed = async (action, result) => {

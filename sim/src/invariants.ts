@@ -37,20 +37,20 @@ export class RaftInvariants {
 
   observe(name: string, { status, applied, raft }: RaftObservation): void {
     const { role, term } = status;
-    const before = this.#progress.get(name);
+    const previousProgress = this.#progress.get(name);
     if (role === 'leader') {
       const termLeader = this.#leaders.get(term);
       if (termLeader !== undefined && termLeader !== name)
         throw new Violation('election safety', `term ${term} has two leaders, ${termLeader} and ${name}`);
       this.#leaders.set(term, name);
-      if (before?.role !== 'leader' || before.term !== term) this.#checkLeaderCompleteness(name, term, raft);
-      else if (status.lastIndex < before.lastIndex)
+      if (previousProgress?.role !== 'leader' || previousProgress.term !== term) this.#checkLeaderCompleteness(name, term, raft);
+      else if (status.lastIndex < previousProgress.lastIndex)
         throw new Violation('leader append-only', `${name} shortened its log in term ${term}`);
     }
-    if (before !== undefined && status.appliedIndex < before.appliedIndex) {
+    if (previousProgress !== undefined && status.appliedIndex < previousProgress.appliedIndex) {
       throw new Violation(
         'applied index monotonic',
-        `${name} went from ${before.appliedIndex} back to ${status.appliedIndex}`,
+        `${name} went from ${previousProgress.appliedIndex} back to ${status.appliedIndex}`,
       );
     }
     for (const entry of applied)

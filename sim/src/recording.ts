@@ -85,10 +85,10 @@ export class SimulationRecorder {
   status(name: string, now: { readonly up: boolean; readonly role: string; readonly ready: boolean }): void {
     // Forget the last status, so that the first status after a restart is recorded.
     if (!now.up) this.#raft.delete(name);
-    const before = this.#status.get(name);
+    const previous = this.#status.get(name);
     const state = !now.up ? 'stopped' : now.ready ? 'running' : 'starting';
-    if (before?.state === state && before.role === now.role) return;
-    const restarts = (this.#restarts.get(name) ?? 0) + (before?.state === 'stopped' && now.up ? 1 : 0);
+    if (previous?.state === state && previous.role === now.role) return;
+    const restarts = (this.#restarts.get(name) ?? 0) + (previous?.state === 'stopped' && now.up ? 1 : 0);
     this.#restarts.set(name, restarts);
     const status: RecordedStatus = {
       name,
@@ -123,10 +123,10 @@ export class SimulationRecorder {
       leader: memberName(status.leader),
       ...(role === 'leader' ? { followers: followersOf(raft, memberName) } : {}),
     };
-    const before = this.#raft.get(name);
+    const previous = this.#raft.get(name);
     const nowMs = this.#simulation.nowMs;
-    const isTransition = before === undefined || electionStateChanged(before.record, record);
-    if (!isTransition && (nowMs - before.atMs < raftEveryMs || hasSameIndexes(before.record, record))) return;
+    const isTransition = previous === undefined || electionStateChanged(previous.record, record);
+    if (!isTransition && (nowMs - previous.atMs < raftEveryMs || hasSameIndexes(previous.record, record))) return;
     this.#raft.set(name, { record, atMs: nowMs });
     this.#add({ t: nowMs, raft: [record] });
     if (isTransition) this.status(name, { up: true, role, ready: true });
@@ -171,13 +171,13 @@ interface InjectedFault {
   readonly injectedAtMs: number;
 }
 
-function electionStateChanged(before: RaftMemberStatus, now: RaftMemberStatus): boolean {
+function electionStateChanged(previous: RaftMemberStatus, now: RaftMemberStatus): boolean {
   const { role, term, vote, leader } = now;
-  return before.role !== role || before.term !== term || before.vote !== vote || before.leader !== leader;
+  return previous.role !== role || previous.term !== term || previous.vote !== vote || previous.leader !== leader;
 }
 
-function hasSameIndexes(before: RaftMemberStatus, now: RaftMemberStatus): boolean {
-  return before.appliedIndex === now.appliedIndex && before.lastIndex === now.lastIndex;
+function hasSameIndexes(previous: RaftMemberStatus, now: RaftMemberStatus): boolean {
+  return previous.appliedIndex === now.appliedIndex && previous.lastIndex === now.lastIndex;
 }
 
 function kindOf(name: string): string {

@@ -27,8 +27,8 @@ export async function shrinkSchedule(
     best = schedule;
     progress(best, runs);
   };
-  for (let before = -1; before !== size(best); ) {
-    before = size(best);
+  for (let previousSize = -1; previousSize !== size(best); ) {
+    previousSize = size(best);
     for (const { rest } of omissions(() => best.faults)) await attempt({ ...best, faults: rest });
     for (const { rest } of omissions(() => best.clients)) await attempt({ ...best, clients: rest });
   }

@@ -36,10 +36,10 @@ function keepWriting(store: SimulatedStore) {
   }, 200);
   return async () => {
     timer.cancel();
-    const before = [...acknowledged];
+    const expectedKeys = [...acknowledged];
     const { kvs } = await store.run(client.range({ key: Buffer.from('/k/'), rangeEnd: Buffer.from('/k0') }));
     const stored = new Set(kvs.map(({ key }) => Buffer.from(key).toString()));
-    return { written: before.length, lost: before.filter((name) => !stored.has(name)) };
+    return { written: expectedKeys.length, lost: expectedKeys.filter((name) => !stored.has(name)) };
   };
 }
 
@@ -82,13 +82,13 @@ t.test('a removal that would lose the quorum is refused, but the dead member can
   const store = await startStore(1);
   store.kill('etcd-raft-2');
   await store.pass(3_000);
-  const before = store.stored;
+  const optionsBefore = store.stored;
   for (const change of [remove(0), replace(0)])
     await t.rejects(
       store.run(store.reconfigurer.accept(change)),
       /need 2 of 2 members, and etcd-raft-2 is down/,
     );
-  t.equal(store.stored, before);
+  t.equal(store.stored, optionsBefore);
   for (const change of [remove(2), remove(0)]) {
     await store.run(store.reconfigurer.accept(change));
     await store.untilSettled();

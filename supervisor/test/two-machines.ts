@@ -39,9 +39,9 @@ export async function twoMachines(t: Test) {
   const packetCount = () => Number(/packets (\d+)/.exec(router.run('nft list table ip test'))?.[1]);
   /** Sends a datagram to each address, and returns how many leaked to the router's external interface. */
   const leavingFrom = ({ run }: typeof firstMachine, addresses: readonly string[]) => {
-    const before = packetCount();
+    const countBefore = packetCount();
     run(addresses.map((address) => `echo >/dev/udp/${address}/9 || :`).join('\n'));
-    return packetCount() - before;
+    return packetCount() - countBefore;
   };
   // The bridge's ports need a moment until they forward. A refused TCP connection proves that packets pass in
   // both directions.

@@ -45,11 +45,11 @@ for (const [command, losesNode] of [
 
 t.test('a frozen program makes no progress, and a killed one restarts in place', async (t) => {
   await sh('kubelab chaos inject pause pod/client');
-  const before = await sh('kubectl logs client');
+  const logsBefore = await sh('kubectl logs client');
   await pass(run, 2_000);
-  t.equal(await sh('kubectl logs client'), before);
+  t.equal(await sh('kubectl logs client'), logsBefore);
   await sh('kubelab chaos heal; sleep 1');
-  t.ok((await sh('kubectl logs client')).length > before.length);
+  t.ok((await sh('kubectl logs client')).length > logsBefore.length);
   await sh('kubelab chaos inject kill pod/client; sleep 2');
   t.match(
     await sh(

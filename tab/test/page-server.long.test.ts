@@ -105,9 +105,9 @@ t.test('reads, watches and speed changes do not affect the simulation', async (t
 t.test('time is paused in a hidden tab, and the dashboard can read objects while etcd is down', async (t) => {
   const page = openDashboard(t);
   await page.call('setHidden', true);
-  const before = await page.call('moment');
+  const momentBefore = await page.call('moment');
   await sleep(300);
-  t.equal(await page.call('moment'), before);
+  t.equal(await page.call('moment'), momentBefore);
   await t.rejects(page.call('setSpeed', Number.NaN), /between 0.001 and 100/);
   await t.rejects(page.call('drop', 1), /already arrived/);
   await page.call('setHidden', false);

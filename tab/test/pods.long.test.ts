@@ -75,9 +75,9 @@ t.test('requests depend on the DNS, kube-proxy, policies and faults', async (t) 
    * Runs a command, then returns curl's exit codes for the Service name, the ClusterIP and the pod IP. 6 is a
    * DNS failure, 7 a failed connection, 28 a timeout and 56 a reset.
    */
-  const exitCodesAfter = (before: string) =>
+  const exitCodesAfter = (command: string) =>
     sh(
-      `{ ${before}; sleep 1; } &>/dev/null; kubectl exec client -- sh -c 'for to in web ${service} ${direct}; do curl -sm 0.5 -o /dev/null $to; printf "$? "; done'`,
+      `{ ${command}; sleep 1; } &>/dev/null; kubectl exec client -- sh -c 'for to in web ${service} ${direct}; do curl -sm 0.5 -o /dev/null $to; printf "$? "; done'`,
     );
   t.equal(await exitCodesAfter(':'), '0 0 0 ');
   t.equal(await exitCodesAfter('kubelab stop dns'), '6 0 0 ');

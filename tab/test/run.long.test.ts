@@ -22,7 +22,7 @@ t.test('an election advances message by message, and a dropped vote forces anoth
   const vote = await stepTo('RequestVoteReply');
   t.match(vote, { isDatagram: true, raft: { rejected: false } });
   t.equal(leaders().length, 0);
-  const before = run.moment();
+  const momentBefore = run.moment();
   await run.apply({ type: 'drop', message: vote.id });
   const next = await stepTo('RequestVoteReply');
   t.equal(next.raft?.term, Number(vote.raft?.term) + 1);
@@ -37,13 +37,13 @@ t.test('an election advances message by message, and a dropped vote forces anoth
   await pass(run, 3_000);
 
   const rewound = await startRun(3);
-  await rewound.replay(decodeMoment(encodeMoment(run.momentAt(before.atUs))));
-  t.strictSame(rewound.moment(), before, 'a rewind reaches the moment before the drop');
+  await rewound.replay(decodeMoment(encodeMoment(run.momentAt(momentBefore.atUs))));
+  t.strictSame(rewound.moment(), momentBefore, 'a rewind reaches the moment before the drop');
   t.ok(rewound.isPrefixOf(run.moment()));
-  t.notOk(rewound.isPrefixOf({ ...run.moment(), seed: before.seed + 1 }));
-  t.notOk(rewound.isPrefixOf(run.momentAt(before.atUs - 1)), 'a run is not a prefix of an earlier moment');
+  t.notOk(rewound.isPrefixOf({ ...run.moment(), seed: momentBefore.seed + 1 }));
+  t.notOk(rewound.isPrefixOf(run.momentAt(momentBefore.atUs - 1)), 'a run is not a prefix of an earlier moment');
   t.notOk(
-    run.isPrefixOf({ ...run.moment(), inputs: before.inputs }),
+    run.isPrefixOf({ ...run.moment(), inputs: momentBefore.inputs }),
     'a run is not a prefix of a moment that lacks one of its inputs',
   );
   await rewound.replay(run.moment());
@@ -67,10 +67,10 @@ t.test('a dropped request breaks its connection, and never arrives', async (t) =
 });
 
 t.test('an input that is too large for a link is refused', async (t) => {
-  const before = run.moment();
+  const momentBefore = run.moment();
   await t.rejects(
     run.apply({ type: 'file', name: 'large', text: 'x'.repeat(limits.inputBytesMax) }),
     /512 KiB/,
   );
-  t.strictSame(run.moment(), before);
+  t.strictSame(run.moment(), momentBefore);
 });

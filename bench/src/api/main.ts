@@ -87,14 +87,14 @@ async function measureRow(row: ApiRow, cluster: ApiCluster, seconds: number): Pr
       await sleep(pingEveryMs);
     }
   })();
-  const before = cpuTimes(cluster);
+  const cpuBefore = cpuTimes(cluster);
   const measurement = await row.measure(cluster, seconds);
   const after = cpuTimes(cluster);
   isFinished = true;
   await pings;
   const { lagMs, residentMiB } = await cluster.vitals();
   const usPerOperation = (process: keyof CpuMetrics) =>
-    ((after[process] - before[process]) * 1_000) / measurement.count;
+    ((after[process] - cpuBefore[process]) * 1_000) / measurement.count;
   const cpuUs = {
     store: usPerOperation('store'),
     apiserver: usPerOperation('apiserver'),

@@ -49,14 +49,14 @@ async function idlePercent(project: BenchProject): Promise<{
 }> {
   const filter = `label=com.docker.compose.project=${project.name}`;
   const ids = project.run('docker', 'ps', '--quiet', '--no-trunc', '--filter', filter).split('\n');
-  const before = engineSeconds(ids);
+  const cpuBefore = engineSeconds(ids);
   const startedMs = performance.now();
   await sleep(idleMs);
   const after = engineSeconds(ids);
   const percent = (seconds: number) => (100_000 * seconds) / (performance.now() - startedMs);
   return {
-    containersPercent: percent(after.containers - before.containers),
-    enginePercent: percent(after.engine - before.engine),
+    containersPercent: percent(after.containers - cpuBefore.containers),
+    enginePercent: percent(after.engine - cpuBefore.engine),
   };
 }
 

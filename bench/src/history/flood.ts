@@ -64,12 +64,12 @@ export async function measureFlood(
     if (waitedMs > 4 * silenceMaxMs) throw new Error('no line of the pod was stored');
     await sleep(pollMs);
   }
-  const before = pids.map(([, pid]) => processMetrics(pid).cpuSeconds);
+  const cpuSecondsBefore = pids.map(([, pid]) => processMetrics(pid).cpuSeconds);
   const delaysMs = await quietDelaysMs(history, seconds);
   const cpuPercent = Object.fromEntries(
     pids.map(([name, pid], index) => [
       name,
-      (100 * (processMetrics(pid).cpuSeconds - (before[index] ?? 0))) / seconds,
+      (100 * (processMetrics(pid).cpuSeconds - (cpuSecondsBefore[index] ?? 0))) / seconds,
     ]),
   );
   const quietDelayMs = { median: median(delaysMs), max: Math.max(...delaysMs) };

@@ -61,11 +61,11 @@ function retainedBytes(): number {
 }
 
 async function measureSideBySide() {
-  const before = retainedBytes();
+  const bytesBefore = retainedBytes();
   const startedMs = performance.now();
   const all = await Promise.all(Array.from({ length: concurrentClusters }, () => timeToFirstResponse()));
   const sideBySideMs = performance.now() - startedMs;
-  const memoryBytes = (retainedBytes() - before) / concurrentClusters;
+  const memoryBytes = (retainedBytes() - bytesBefore) / concurrentClusters;
   const cpu = process.cpuUsage();
   await new Promise((resolve) => setTimeout(resolve, idleMs));
   const { user, system } = process.cpuUsage(cpu);

@@ -106,7 +106,7 @@ async function measure(access: AdminCredentials, options: LoadOptions): Promise<
   const busy: ChildProcess[] = [];
   try {
     const url = await deploy(api);
-    const before = await readyPods(api);
+    const podsBefore = await readyPods(api);
     for (let count = 0; count < options.busy; count += 1)
       busy.push(spawn(process.execPath, ['-e', 'for (;;);'], { stdio: 'ignore' }));
     const endMs = performance.now() + options.seconds * 1000;
@@ -133,7 +133,7 @@ async function measure(access: AdminCredentials, options: LoadOptions): Promise<
       requests: latenciesMs.length,
       failed: failures.length,
       slowestMs: Math.max(...latenciesMs),
-      ...(await countFalseAlarms(api, before)),
+      ...(await countFalseAlarms(api, podsBefore)),
       failures: failures.slice(0, 5),
     };
   } finally {
@@ -191,7 +191,7 @@ async function readyPods(api: Api): Promise<Pod[]> {
   );
 }
 
-async function countFalseAlarms(api: Api, before: readonly Pod[]) {
+async function countFalseAlarms(api: Api, podsBefore: readonly Pod[]) {
   const { items: events } = (await api.call('GET', '/api/v1/events')) as { items: Event[] };
   const { items: after } = (await api.call('GET', podsPath)) as { items: Pod[] };
   const count = (reason: string, kind: string) =>
@@ -203,7 +203,7 @@ async function countFalseAlarms(api: Api, before: readonly Pod[]) {
   return {
     nodesNotReady: count('NodeNotReady', 'Node'),
     evictions: count('TaintManagerEviction', 'Pod'),
-    podsReplaced: before.filter(({ metadata }) => !remainingUids.has(metadata.uid)).length,
+    podsReplaced: podsBefore.filter(({ metadata }) => !remainingUids.has(metadata.uid)).length,
     restarts: containerStatuses.reduce((sum, { restartCount }) => sum + (restartCount ?? 0), 0),
   };
 }

@@ -96,11 +96,11 @@ async function measureAlternately(
 }
 
 async function measure(proxy: ProxyServer, row: Row): Promise<Sample> {
-  const before = proxy.cpuSeconds();
+  const cpuSecondsBefore = proxy.cpuSeconds();
   const headers = row.headers.flatMap((header) => ['-H', header]);
   const url = `http://127.0.0.1:${proxy.port}${row.path}`;
   const output = await run('wrk', ['-t1', `-c${clients}`, '-d1s', ...headers, url]);
-  const cpuSeconds = proxy.cpuSeconds() - before;
+  const cpuSeconds = proxy.cpuSeconds() - cpuSecondsBefore;
   const requests = Number(/(\d+) requests in/.exec(output)?.[1]);
   const took = Number(/requests in ([\d.]+)s/.exec(output)?.[1]);
   if (!(requests > 0) || !(took > 0)) throw new Error(`unexpected output of wrk:\n${output}`);

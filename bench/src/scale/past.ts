@@ -84,7 +84,7 @@ async function repeatEpisode(
  * Subtracts `agoMs` from the timestamps in fields such as `timeMs`, and those at the beginning of log lines.
  */
 function backdateText(text: string, agoMs: number): string {
-  return text.replace(/(Ms":|\n)(\d{13})/g, (_, before, time) => `${before}${Number(time) - agoMs}`);
+  return text.replace(/(Ms":|\n)(\d{13})/g, (_, prefix, time) => `${prefix}${Number(time) - agoMs}`);
 }
 
 function backdateHead(head: BlockHead, agoMs: number): BlockHead {

@@ -45,7 +45,7 @@ async function measure(workload: Workload, options: SchedulerBenchOptions): Prom
   const { log } = silentTelemetry(world, 'scheduler', 'bench');
   for (let index = 0; index < options.nodes; index += 1) api.put('nodes', hollowNode(index));
   for (const { resource, object } of workload.objects) api.put(resource, object);
-  for (const pod of workload.before(options.nodes, options.pods)) api.put('pods', pod);
+  for (const pod of workload.existingPods(options.nodes, options.pods)) api.put('pods', pod);
   const scheduler = new Scheduler({
     world,
     log,

@@ -7,7 +7,7 @@ import type { KubeObject, Node, Pod } from '@kubelab/api';
 export interface Workload {
   readonly name: string;
   /** Pods that already exist and are bound when the scheduler starts. */
-  readonly before: (nodes: number, podCount: number) => readonly Pod[];
+  readonly existingPods: (nodes: number, podCount: number) => readonly Pod[];
   readonly pendingPods: (count: number) => readonly Pod[];
   readonly objects: readonly { readonly resource: string; readonly object: KubeObject }[];
 }
@@ -87,12 +87,12 @@ const affinityTerm = (topologyKey: string, group: string) => ({
 });
 
 export const workloads: readonly Workload[] = [
-  { name: 'basic', before: () => [], pendingPods: plainPods, objects: [] },
+  { name: 'basic', existingPods: () => [], pendingPods: plainPods, objects: [] },
   // The most common case: pods of a ReplicaSet, spread by the scheduler's default constraints.
-  { name: 'replicaset', before: () => [], pendingPods: plainPods, objects: [replicaSet] },
+  { name: 'replicaset', existingPods: () => [], pendingPods: plainPods, objects: [replicaSet] },
   {
     name: 'affinity',
-    before: () => [],
+    existingPods: () => [],
     // Ten groups; all pods of a group must be in the same zone.
     pendingPods: (count) =>
       generatePods(count, (index) => {
@@ -104,7 +104,7 @@ export const workloads: readonly Workload[] = [
   },
   {
     name: 'anti-affinity',
-    before: () => [],
+    existingPods: () => [],
     // Four groups; a node can have only one pod of each group.
     pendingPods: (count) =>
       generatePods(count, (index) => {
@@ -118,7 +118,7 @@ export const workloads: readonly Workload[] = [
   },
   {
     name: 'spreading',
-    before: () => [],
+    existingPods: () => [],
     pendingPods: (count) =>
       generatePods(count, (index) =>
         buildPod(
@@ -147,7 +147,7 @@ export const workloads: readonly Workload[] = [
   {
     name: 'preemption',
     // All nodes are full of pods with low priority, so each new pod has to preempt one.
-    before: (nodes) =>
+    existingPods: (nodes) =>
       generatePods(nodes * 4, (index) => {
         const victim = buildPod(
           `low-${index}`,

@@ -144,13 +144,13 @@ class Driver {
     await Promise.all(ready);
     const fromMs = clock.monotonicMs() + warmUpSeconds * 1_000;
     const untilMs = fromMs + seconds * 1_000;
-    let before: number | undefined;
+    let warmUpEvents: number | undefined;
     for (let puts = 0; clock.monotonicMs() < untilMs; puts += 1) {
-      if (clock.monotonicMs() > fromMs) before ??= received;
+      if (clock.monotonicMs() > fromMs) warmUpEvents ??= received;
       while (puts - received / clients > aheadMax && clock.monotonicMs() < untilMs) await timers.sleep(0);
       await this.#store(0).txn(this.#put(bytes(`watched/${puts % 100}`)));
     }
-    const operations = received - (before ?? 0);
+    const operations = received - (warmUpEvents ?? 0);
     return { operations, seconds: (clock.monotonicMs() - fromMs) / 1_000, p50Ms: 0, p99Ms: 0 };
   }
 

@@ -111,14 +111,14 @@ export async function measureComponents(cluster: BenchCluster, work: () => Promi
   const running = (await cluster.processes.components()).flatMap(({ name, kind, pid }) =>
     pid === null ? [] : [{ name, kind, pid }],
   );
-  const before = new Map(running.map(({ name, pid }) => [name, processMetrics(pid).cpuSeconds]));
+  const cpuSecondsBefore = new Map(running.map(({ name, pid }) => [name, processMetrics(pid).cpuSeconds]));
   const startedMs = performance.now();
   await work();
   const seconds = (performance.now() - startedMs) / 1000;
   return new Map(
     running.map(({ name, kind, pid }) => {
       const after = processMetrics(pid);
-      const usedSeconds = after.cpuSeconds - (before.get(name) ?? 0);
+      const usedSeconds = after.cpuSeconds - (cpuSecondsBefore.get(name) ?? 0);
       return [name, { ...after, kind, usedSeconds, cpuPercent: (100 * usedSeconds) / seconds }];
     }),
   );

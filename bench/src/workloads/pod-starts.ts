@@ -61,11 +61,11 @@ export async function measurePodStarts(node: StartedNode, manyPods: number): Pro
   }
   const execMs = await measureExec(cluster, client);
   await removeAll(client);
-  const before = await podMemory(node);
+  const bytesBefore = await podMemory(node);
   const secondsBefore = await nodeCpuSeconds(node);
   const many = await measurePodTimes(client, { name: 'many', pods: manyPods, probed: true, image });
   const cpuSecondsPerPod = ((await nodeCpuSeconds(node)) - secondsBefore) / manyPods;
-  const bytesPerPod = ((await podMemory(node)) - before) / manyPods;
+  const bytesPerPod = ((await podMemory(node)) - bytesBefore) / manyPods;
   const batchMetrics = { manyPods, manyReadyMs: many.allReadyMs, bytesPerPod, cpuSecondsPerPod };
   return { oneReadyMs: median(times), oneStartedMs: median(withoutProbe), ...batchMetrics, execMs };
 }

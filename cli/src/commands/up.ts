@@ -44,7 +44,7 @@ export function addUp(
     .option(
       '--without <kind>',
       `omit a component (${optionalKinds.join(', ')}) until you run 'kubelab add KIND'; can be repeated`,
-      (text: string, before: readonly string[] = []) => [...before, ...text.split(',')],
+      (text: string, earlierKinds: readonly string[] = []) => [...earlierKinds, ...text.split(',')],
     )
     .option('--hollow-nodes <n>', 'number of extra simulated nodes, whose pods run no processes', wholeNumber)
     .addOption(

@@ -38,7 +38,7 @@ async function measure(testBed: TestBed, fault: FaultName): Promise<Row[]> {
   const rounds = await faults[fault](testBed);
   await Promise.all(applications.map((application) => application.untilReady()));
   const readyMs = Date.now();
-  const before = await Promise.all(applications.map(replicaStates));
+  const statesBefore = await Promise.all(applications.map(replicaStates));
   await sleep(observationMs[faultKinds[fault] === 'planned' ? 'planned' : 'failure']);
   const after = await Promise.all(applications.map(replicaStates));
   return applications.map(({ name }, index) => ({
@@ -47,7 +47,7 @@ async function measure(testBed: TestBed, fault: FaultName): Promise<Row[]> {
     rounds: rounds[index] ?? [],
     readyMs,
     endMs: Date.now(),
-    isStable: before[index] === after[index],
+    isStable: statesBefore[index] === after[index],
     load: loadavg()[0] ?? 0,
   }));
 }

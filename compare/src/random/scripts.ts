@@ -25,7 +25,7 @@ import type { RandomChoice } from './pick.js';
  * failing script is shrunk.
  */
 export interface ScriptMaker {
-  readonly before?: string;
+  readonly setupSteps?: string;
   step(): string;
   readonly after?: string;
   /** The handler of the test webhook. In a script, $CLIENT expands to this webhook's clientConfig. */
@@ -33,9 +33,9 @@ export interface ScriptMaker {
 }
 
 export function scenarioOfScript(name: string, maker: ScriptMaker, steps: readonly string[]): Scenario {
-  const { before = [], after = [], respond = () => ({}) } = maker;
+  const { setupSteps = [], after = [], respond = () => ({}) } = maker;
   const numbered = steps.flatMap((step, index) => [step, `step ${index + 1}`]);
-  return withWebhook(name, respond, lines(['', before, numbered, after].flat()));
+  return withWebhook(name, respond, lines(['', setupSteps, numbered, after].flat()));
 }
 
 /** Changes a CRD that has two custom resources: its rules, defaults, storage version and versions. */
@@ -70,7 +70,7 @@ export function crdScript(pick: RandomChoice): ScriptMaker {
   ]);
   return {
     respond: renameAddress,
-    before: lines([
+    setupSteps: lines([
       define(
         `${version('v2', fields('host'))}, ${version('v1', fields('address'))}`,
         pick(webhookConversion, webhookConversion, ''),
@@ -126,7 +126,7 @@ export function webhookScript(pick: RandomChoice): ScriptMaker {
     );
   };
   return {
-    before: 'POST v1/secrets {metadata: {name: a}}',
+    setupSteps: 'POST v1/secrets {metadata: {name: a}}',
     step: () => lines([configure(), 'settle', write(), write(), write()]),
     respond: ({ object }) => {
       const { answer = '', calls = '0' } = object?.metadata.labels ?? {};

@@ -39,8 +39,8 @@ function untilUsed(lab: Lab, amounts: Record<string, string>, name = 'quota') {
 /** Checks that a quota's usage tracks the creation and deletion of an object. */
 async function checkCounted(lab: Lab, resource: string, plural: string, hard = '5'): Promise<void> {
   await createQuota(lab, { [resource]: hard });
-  const before = await lab.until('resourcequotas', 'quota', { status: { used: { [resource]: /./ } } });
-  const base = Number(valueAt(before.status, 'used', resource));
+  const initialQuota = await lab.until('resourcequotas', 'quota', { status: { used: { [resource]: /./ } } });
+  const base = Number(valueAt(initialQuota.status, 'used', resource));
   await lab.create(plural, await sample(plural).draft(lab));
   await untilUsed(lab, { [resource]: String(base + 1) });
   await lab.remove(plural);

@@ -334,7 +334,7 @@ export const daemonSets: readonly Behaviour[] = [
     async (lab) => {
       await createDaemonSet(lab);
       await untilOnEveryNode(lab);
-      const before = (await lab.list('pods')).items;
+      const podsBefore = (await lab.list('pods')).items;
       await setTemplate(lab, 'daemonsets', missingImage);
       await lab.untilList('pods', 'app=web', including({ spec: missingImage }));
       await setTemplate(lab, 'daemonsets', { containers: [idleContainer] });
@@ -343,9 +343,9 @@ export const daemonSets: readonly Behaviour[] = [
         (pod) => fieldAt(pod, 'metadata.deletionTimestamp') === undefined,
       );
       const retained = after.filter(({ metadata }) =>
-        before.some((earlier) => earlier.metadata.uid === metadata.uid),
+        podsBefore.some((earlier) => earlier.metadata.uid === metadata.uid),
       );
-      expect(retained.length, before.length - 1, 'pods that stayed');
+      expect(retained.length, podsBefore.length - 1, 'pods that stayed');
       for (const pod of retained) expect(fieldAt(pod, 'status.containerStatuses.0.restartCount'), 0);
     },
     { needs: ['two nodes'] },

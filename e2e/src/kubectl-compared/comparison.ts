@@ -131,10 +131,10 @@ export class Comparison {
 
 async function untilOutputSettles({ output, code }: Command, waitMsMax: number): Promise<number | 'runs'> {
   for (let waitedMs = 0; waitedMs < waitMsMax; waitedMs += quietMs) {
-    const before = output.stdout;
+    const previousStdout = output.stdout;
     const ended = await Promise.race([code, sleep(quietMs)]);
     if (typeof ended === 'number') return ended;
-    if (before !== '' && before === output.stdout) break;
+    if (previousStdout !== '' && previousStdout === output.stdout) break;
   }
   return 'runs';
 }

@@ -60,9 +60,9 @@ export function parseTemplate(text: string): TemplateNode[] {
   return top;
 }
 
-function applyTrimMarkers(text: string, before = '', after = ''): string {
+function applyTrimMarkers(text: string, previousAction = '', after = ''): string {
   if (text.includes('{{')) throw badTemplate('an action is not closed');
-  const rest = /\s-$/.test(before) ? text.trimStart() : text;
+  const rest = /\s-$/.test(previousAction) ? text.trimStart() : text;
   return /^-\s/.test(after) ? rest.trimEnd() : rest;
 }
 

@@ -189,8 +189,8 @@ function withAnnotations(
   object: KubeObject,
   values: Readonly<Record<string, object>>,
 ): KubeObject['metadata'] {
-  const { annotations: before, ...metadata } = object.metadata;
-  const annotations = { ...before };
+  const { annotations: existingAnnotations, ...metadata } = object.metadata;
+  const annotations = { ...existingAnnotations };
   for (const [name, value] of Object.entries(values))
     if (Array.isArray(value) && value.length === 0) delete annotations[prefix + name];
     else annotations[prefix + name] = JSON.stringify(value);

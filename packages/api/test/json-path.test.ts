@@ -7,9 +7,9 @@ t.test('recursive descent (..) finds fields at any depth, and stays fast when it
   t.strictSame(parseJsonPath('..a..a')?.(object), [object.a.a, 1, 1]);
   let deep: object = { a: 'end' };
   for (let level = 0; level < 90; level += 1) deep = { a: deep };
-  const before = process.cpuUsage();
+  const cpuAtStart = process.cpuUsage();
   t.ok(parseJsonPath('..a'.repeat(12))?.(deep).includes('end'));
-  const { user, system } = process.cpuUsage(before);
+  const { user, system } = process.cpuUsage(cpuAtStart);
   t.ok(user + system < 1_000_000, `${user + system} µs`);
 });
 

@@ -21,9 +21,9 @@ t.test('shareParts leaves the JSON of both objects unchanged', async (t) => {
   for (const spec of specs) {
     for (const other of specs) {
       const pair = [objectOf('a', spec), objectOf('a', other)] as const;
-      const before = JSON.stringify(pair);
+      const originalJson = JSON.stringify(pair);
       shareParts(...pair);
-      t.equal(JSON.stringify(pair), before);
+      t.equal(JSON.stringify(pair), originalJson);
     }
   }
 });

@@ -19,8 +19,8 @@ export function decodeWithDefaults(kind: KindInfo, body: object): KubeObject {
 
 /** Returns all validation errors as `field: message`. */
 export function findings(kind: KindInfo, body: object, old?: object, subresource = ''): string[] {
-  const before = old === undefined ? undefined : decodeWithDefaults(kind, old);
-  return errorTexts(validate(kind, decodeWithDefaults(kind, body), before, subresource));
+  const oldObject = old === undefined ? undefined : decodeWithDefaults(kind, old);
+  return errorTexts(validate(kind, decodeWithDefaults(kind, body), oldObject, subresource));
 }
 
 /** Formats errors as `field: message`, without the diff that follows some messages. */

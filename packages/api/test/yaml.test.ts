@@ -175,9 +175,9 @@ t.test('a body of 600 kB is parsed quickly', async (t) => {
     ['empty lines of Windows', ' \r\n', '---\na: 1'],
   ] as const) {
     const text = unit.repeat(600_000 / unit.length) + end;
-    const before = process.cpuUsage();
+    const cpuBefore = process.cpuUsage();
     parseYaml(text);
-    const { user, system } = process.cpuUsage(before);
+    const { user, system } = process.cpuUsage(cpuBefore);
     t.ok(user + system < 2_500_000, `${what}: ${user + system} µs`);
   }
 });

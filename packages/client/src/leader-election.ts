@@ -208,7 +208,7 @@ export class LeaderElector {
       this.#observe(lease);
       if (this.#heldByAnother() && this.#untilExpiryMs() > 0 && !(await this.#holderExited())) return false;
       const expiredAfterMs = this.#untilExpiryMs() > 0 ? undefined : this.#leaseDurationMs();
-      const takeover = { before: this.#lastHolder, isReleased: !this.#heldByAnother(), expiredAfterMs };
+      const takeover = { previousHolder: this.#lastHolder, isReleased: !this.#heldByAnother(), expiredAfterMs };
       const timeMs = this.#options.tracer?.nowMs();
       this.#observe(await this.#leases.update(this.#withSelfAsHolder(lease), this.#callOptions()));
       if (this.#leading === undefined)

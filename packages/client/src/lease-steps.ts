@@ -18,7 +18,7 @@ interface Elector {
 
 interface Takeover {
   /** The previous holder, if one is known. */
-  readonly before: string | undefined;
+  readonly previousHolder: string | undefined;
   /** True if no other instance held the Lease at the time of the takeover. */
   readonly isReleased: boolean;
   /** The Lease's duration if it had expired. Undefined if it was taken before it expired. */
@@ -30,14 +30,14 @@ interface Takeover {
 
 /** Records that this instance has acquired a Lease, and why the Lease was available. */
 export function recordTakeover({ tracer, name, identity }: Elector, takeover: Takeover): void {
-  const { before, isReleased, expiredAfterMs, timeMs } = takeover;
+  const { previousHolder, isReleased, expiredAfterMs, timeMs } = takeover;
   const subject = `lease/${name}` as const;
   const ownLoss: StepCause = { kind: 'lease.lost', subject, otherwise: true };
   const recordAcquired = (cause: StepCause) => {
     const text = `takes the Lease ${name}, and is the active one`;
     tracer?.step({ kind: 'lease.acquired', subject, text, causes: [cause] });
   };
-  if (before === undefined || before === identity) {
+  if (previousHolder === undefined || previousHolder === identity) {
     const start = { kind: 'component.started', subject: `component/${identity}`, withinMs: 60_000 } as const;
     recordAcquired(takeover.hasLed ? ownLoss : start);
     return;
@@ -55,10 +55,10 @@ export function recordTakeover({ tracer, name, identity }: Elector, takeover: Ta
   tracer?.step({
     kind: 'lease.holderLost',
     subject,
-    text: `finds the Lease ${name} free: its holder ${before} ${reason}`,
+    text: `finds the Lease ${name} free: its holder ${previousHolder} ${reason}`,
     causes: [
-      { ...failureOf(before), inferred: hasExpired ? true : undefined },
-      { ...ownLoss, subject: `component/${before}`, withinMs: outageMs, inferred: true },
+      { ...failureOf(previousHolder), inferred: hasExpired ? true : undefined },
+      { ...ownLoss, subject: `component/${previousHolder}`, withinMs: outageMs, inferred: true },
     ],
     wait,
     timeMs,

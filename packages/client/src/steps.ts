@@ -24,7 +24,7 @@ export interface EndpointChange {
 /** Compares the ready pods in two versions of an EndpointSlice. */
 export function endpointChanges(
   { namespace, service }: { readonly namespace: string | undefined; readonly service: string },
-  before: readonly Endpoint[],
+  oldEndpoints: readonly Endpoint[],
   after: readonly Endpoint[],
 ): EndpointChange[] {
   const podsOf = (endpoints: readonly Endpoint[], matches: (conditions: Endpoint['conditions']) => boolean) =>
@@ -32,7 +32,7 @@ export function endpointChanges(
       endpoints.flatMap(({ targetRef, conditions }) => (matches(conditions) ? (targetRef?.name ?? []) : [])),
     );
   const isReady = (conditions: Endpoint['conditions']) => conditions?.ready !== false;
-  const [readyBefore, readyAfter] = [podsOf(before, isReady), podsOf(after, isReady)];
+  const [readyBefore, readyAfter] = [podsOf(oldEndpoints, isReady), podsOf(after, isReady)];
   const staying = podsOf(after, (conditions) => conditions?.terminating !== true);
   const changed = [
     ...[...readyBefore].filter((pod) => !readyAfter.has(pod)),

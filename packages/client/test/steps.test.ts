@@ -3,7 +3,7 @@ import { endpointChanges } from '../src/steps.js';
 
 t.test("a Service's endpoint changes list only pods that became ready or stopped being ready", async (t) => {
   const endpoint = (name: string, conditions = {}) => ({ addresses: [], targetRef: { name }, conditions });
-  const before = ['same', 'sick', 'ending', 'gone'].map((name) => endpoint(name));
+  const oldEndpoints = ['same', 'sick', 'ending', 'gone'].map((name) => endpoint(name));
   const after = [
     endpoint('same', { ready: true }),
     endpoint('sick', { ready: false }),
@@ -13,7 +13,7 @@ t.test("a Service's endpoint changes list only pods that became ready or stopped
   // "+" marks a pod that became ready, "-" a pod that is no longer ready, and "leaves" a terminating or
   // deleted pod.
   t.strictSame(
-    endpointChanges({ namespace: 'shop', service: 'web' }, before, after).map(
+    endpointChanges({ namespace: 'shop', service: 'web' }, oldEndpoints, after).map(
       ({ pod, isAdded, isLeaving }) => `${isAdded ? '+' : '-'}${pod}${isLeaving ? ' leaves' : ''}`,
     ),
     ['-sick', '-ending leaves', '-gone leaves', '+new'],

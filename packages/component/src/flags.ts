@@ -91,9 +91,9 @@ export function updateFlags<S extends Readonly<Record<string, FlagSpec>>>(
   return Object.entries(flags).flatMap(([name, value]) => {
     const next: unknown = updated[name];
     if (!(value instanceof Changing && next instanceof Changing)) return [];
-    const before: unknown = value.current;
+    const previousValue: unknown = value.current;
     value.set(next.current);
-    return value.current === before ? [] : [name];
+    return value.current === previousValue ? [] : [name];
   });
 }
 

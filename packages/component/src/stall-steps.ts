@@ -33,19 +33,19 @@ export function watchOwnStalls(
   const subject = `component/${instance}` as const;
   const tickMs = ticksMs[component] ?? tickDefaultMs;
   const read = () => ({ atMs: clock.monotonicMs(), ...cpuTimes() });
-  let before = read();
+  let previousSample = read();
   let shortageAtMs = Number.NEGATIVE_INFINITY;
   let reportedLimit: number | undefined;
   let timer: Timer;
   const tick = () => {
     const now = read();
-    const elapsedMs = now.atMs - before.atMs;
-    const throttledMs = (now.throttledMs ?? 0) - (before.throttledMs ?? 0);
-    const cpuLimit = throttledMs > elapsedMs / 2 ? (now.cpuLimit ?? before.cpuLimit) : undefined;
+    const elapsedMs = now.atMs - previousSample.atMs;
+    const throttledMs = (now.throttledMs ?? 0) - (previousSample.throttledMs ?? 0);
+    const cpuLimit = throttledMs > elapsedMs / 2 ? (now.cpuLimit ?? previousSample.cpuLimit) : undefined;
     // Depending on the kernel, the time in the run queue may not include throttling.
-    const waitedMs = Math.max(now.waitedMs - before.waitedMs, cpuLimit === undefined ? 0 : throttledMs);
-    const unexplainedMs = elapsedMs - tickMs - waitedMs - (now.ranMs - before.ranMs);
-    before = now;
+    const waitedMs = Math.max(now.waitedMs - previousSample.waitedMs, cpuLimit === undefined ? 0 : throttledMs);
+    const unexplainedMs = elapsedMs - tickMs - waitedMs - (now.ranMs - previousSample.ranMs);
+    previousSample = now;
     timer = timers.setTimeout(tick, tickMs);
     const untilMs = tracer.nowMs();
     const earliestMs = untilMs - elapsedMs;

@@ -33,10 +33,10 @@ type Totals = ReturnType<typeof totalsOf>;
  */
 export function sampleUsage({ clock, timers }: World, telemetry: Telemetry): { cancel(): void } {
   const { metrics, journal, instance: name } = telemetry;
-  let before = { atMs: clock.monotonicMs(), totals: totalsOf(metrics.read()) };
+  let previous = { atMs: clock.monotonicMs(), totals: totalsOf(metrics.read()) };
   return atSampleTimes({ timers, nowMs: () => clock.nowMs() }, (timeMs) => {
     const atMs = clock.monotonicMs();
-    if (atMs - before.atMs < windowMinMs) return;
+    if (atMs - previous.atMs < windowMinMs) return;
     const now = metrics.read();
     const totals = totalsOf(now);
     const values: UsageValues = {
@@ -44,22 +44,22 @@ export function sampleUsage({ clock, timers }: World, telemetry: Telemetry): { c
       queued: now.sum('workqueue_depth'),
       pending: now.sum('scheduler_pending_pods'),
       openConnections: now.sum('kubelab_proxy_open_connections'),
-      ...changes(before.totals, totals, (atMs - before.atMs) / 1_000),
+      ...changes(previous.totals, totals, (atMs - previous.atMs) / 1_000),
     };
-    before = { atMs, totals };
+    previous = { atMs, totals };
     journal.add('usage', JSON.stringify(sampleOf({ scope: 'components', timeMs }, [{ name, values }])));
   });
 }
 
-function changes(before: Totals, now: Totals, seconds: number): UsageValues {
-  const earlier = new Map(Object.entries(before.counters));
+function changes(previous: Totals, now: Totals, seconds: number): UsageValues {
+  const earlier = new Map(Object.entries(previous.counters));
   const rates = Object.entries(now.counters).map(([name, total]) => [
     name,
     total === undefined ? undefined : Math.max(0, total - (earlier.get(name) ?? 0)) / seconds,
   ]);
-  const commit = latency(before.commit, now.commit);
-  const fsync = latency(before.fsync, now.fsync);
-  const request = latency(before.request, now.request);
+  const commit = latency(previous.commit, now.commit);
+  const fsync = latency(previous.fsync, now.fsync);
+  const request = latency(previous.request, now.request);
   return {
     ...Object.fromEntries(rates),
     commit: commit?.mean,
@@ -68,7 +68,7 @@ function changes(before: Totals, now: Totals, seconds: number): UsageValues {
     fsyncP99: fsync?.p99,
     request: request?.mean,
     requestP99: request?.p99,
-    scheduling: latency(before.scheduling, now.scheduling)?.mean,
+    scheduling: latency(previous.scheduling, now.scheduling)?.mean,
   };
 }
 
@@ -76,14 +76,14 @@ function changes(before: Totals, now: Totals, seconds: number): UsageValues {
  * Returns the mean and 99th percentile between two readings of a histogram, or undefined if it has no new
  * observations. The percentile is interpolated within its bucket, like Prometheus' histogram_quantile().
  */
-function latency(before: Distribution | undefined, now: Distribution | undefined) {
-  const count = (now?.count ?? 0) - (before?.count ?? 0);
+function latency(previous: Distribution | undefined, now: Distribution | undefined) {
+  const count = (now?.count ?? 0) - (previous?.count ?? 0);
   if (now === undefined || count <= 0) return undefined;
-  const mean = (now.sum - (before?.sum ?? 0)) / count;
+  const mean = (now.sum - (previous?.sum ?? 0)) / count;
   let rank = count * 0.99;
   let lower = 0;
   for (const [bucket, upper] of now.bounds.entries()) {
-    const inBucket = (now.counts[bucket] ?? 0) - (before?.counts[bucket] ?? 0);
+    const inBucket = (now.counts[bucket] ?? 0) - (previous?.counts[bucket] ?? 0);
     if (inBucket >= rank) return { mean, p99: lower + ((upper - lower) * rank) / inBucket };
     rank -= inBucket;
     lower = upper;

@@ -17,7 +17,7 @@ t.test("shrinkHeap compacts a fragmented heap without invalidating V8's code cac
   for (let index = 0; index < objects.length; index += 4) objects[index] = undefined;
   collectGarbage('major');
   collectGarbage('major');
-  const before = gapBytes();
+  const unusedBefore = gapBytes();
   // This timer keeps the process alive while the garbage collection is pending.
   const timer = setInterval(() => undefined, 1_000);
   await shrinkHeap().finally(() => clearInterval(timer));
@@ -27,6 +27,6 @@ t.test("shrinkHeap compacts a fragmented heap without invalidating V8's code cac
     "the young generation's memory is released",
   );
   const after = gapBytes();
-  t.ok(after < before / 2, `from ${before} to ${after} bytes, among ${objects.length} objects`);
+  t.ok(after < unusedBefore / 2, `from ${unusedBefore} to ${after} bytes, among ${objects.length} objects`);
   t.equal(cachedDataVersionTag(), tag);
 });

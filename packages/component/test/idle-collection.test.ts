@@ -26,13 +26,13 @@ function fakeProcess() {
    * triggered. `work` is the CPU time and garbage added before each check.
    */
   const checks = async (count: number, work = { cpuMs: 0, garbage: 0 }) => {
-    const before = memory.collections;
+    const collectionsBefore = memory.collections;
     for (let index = 0; index < count; index += 1) {
       memory.cpuMs += work.cpuMs;
       memory.garbage += work.garbage;
       await check();
     }
-    return memory.collections - before;
+    return memory.collections - collectionsBefore;
   };
   return { memory, checks };
 }

@@ -11,10 +11,10 @@ const overlapMs = 15_000;
 export function sortChanges<T extends Pick<Change, 'timeMs' | 'revision'>>(changes: readonly T[]): T[] {
   const sorted: T[] = [];
   for (const change of changes.toSorted((a, b) => a.timeMs - b.timeMs)) {
-    const before = sorted.findLastIndex(
+    const predecessorIndex = sorted.findLastIndex(
       ({ revision, timeMs }) => revision <= change.revision || change.timeMs - timeMs > overlapMs,
     );
-    sorted.splice(before + 1, 0, change);
+    sorted.splice(predecessorIndex + 1, 0, change);
   }
   return sorted;
 }

@@ -27,11 +27,11 @@ export function summaryOf(incident: Incident): SummarySection[] {
  */
 function causeTexts({ effect, steps }: Incident): string[] {
   const symptom = steps.find(({ kind }) => kind === 'app.failing');
-  const before = steps.filter(({ number }) => number < (symptom?.number ?? 0));
-  const change = before.find(({ kind }) => kind === 'app.changed');
-  const finding = before.find(({ kind }) => kind === 'app.affected');
+  const stepsBeforeSymptom = steps.filter(({ number }) => number < (symptom?.number ?? 0));
+  const change = stepsBeforeSymptom.find(({ kind }) => kind === 'app.changed');
+  const finding = stepsBeforeSymptom.find(({ kind }) => kind === 'app.affected');
   const failure = effect === undefined ? [] : [effect.failure];
-  const isSymptomFirst = symptom !== undefined && before.every(({ kind }) => kind.startsWith('app.'));
+  const isSymptomFirst = symptom !== undefined && stepsBeforeSymptom.every(({ kind }) => kind.startsWith('app.'));
   if (change === undefined && !isSymptomFirst) return failure;
   const isCertain = steps.some(({ causes }) =>
     causes.some(({ step, inferred }) => step === change?.number && !inferred),

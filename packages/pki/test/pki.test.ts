@@ -166,9 +166,9 @@ t.test('a certificate can be replaced by an expired one, and the next start rene
     t.ok(expired.verify(new X509Certificate(await read(world, 'ca.crt')).publicKey), 'signed by the same CA');
     await ensurePki(world, directory, [request]);
     t.ok(Date.parse(new X509Certificate(await read(world, 'node-1.crt')).validTo) > nowMs + 300 * dayMs);
-    const before = await read(world, 'node-1.crt');
+    const previousPem = await read(world, 'node-1.crt');
     await reissueCertificate(world, directory, request);
-    t.not(await read(world, 'node-1.crt'), before, 'a valid certificate is replaced too');
+    t.not(await read(world, 'node-1.crt'), previousPem, 'a valid certificate is replaced too');
   });
 });
 

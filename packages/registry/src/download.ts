@@ -23,13 +23,13 @@ export interface Download {
 export async function download({ timers }: World, writer: BlobWriter, source: Download): Promise<void> {
   const { descriptor, signal } = source;
   for (let attempt = 1; writer.bytes < descriptor.size; attempt += 1) {
-    const before = writer.bytes;
+    const bytesBefore = writer.bytes;
     try {
       await appendResponse(writer, source);
     } catch (error) {
       if (signal?.aborted === true) throw signal.reason;
       // A connection that made progress resets the count of attempts.
-      if (writer.bytes > before) attempt = 0;
+      if (writer.bytes > bytesBefore) attempt = 0;
       if (error instanceof DiskError || !isBrokenConnection(error) || attempt >= attemptsMax) throw error;
       await timers.sleep(retryMs, signal);
     }

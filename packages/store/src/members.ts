@@ -154,11 +154,11 @@ export class Members {
    */
   #replace(addresses: readonly Address[]): void {
     if (addresses.length === 0) return;
-    const [before, home] = [this.#members, this.#memberAt(this.#home)];
+    const [previousMembers, home] = [this.#members, this.#memberAt(this.#home)];
     const findExisting = ({ host, port }: Address) =>
-      before.find(({ address }) => address.host === host && address.port === port);
+      previousMembers.find(({ address }) => address.host === host && address.port === port);
     this.#members = addresses.map((address) => findExisting(address) ?? new Member(address, this.#dial));
-    for (const member of before) if (!this.#members.includes(member)) member.retire();
+    for (const member of previousMembers) if (!this.#members.includes(member)) member.retire();
     const homeIndex = this.#members.indexOf(home);
     this.#home = homeIndex >= 0 ? homeIndex : this.#world.random.int(addresses.length);
     // The leader that could not be found may be among the new members.

@@ -4,7 +4,7 @@ import { changesOf } from '../src/contents/object-changes.js';
 t.test(
   'changes between two states are listed by field, except fields that every write changes',
   async (t) => {
-    const before = {
+    const oldObject = {
       metadata: { name: 'web', resourceVersion: '5', managedFields: [1] },
       spec: { replicas: 1, containers: [{ name: 'a', image: 'x' }] },
     };
@@ -27,7 +27,7 @@ t.test(
         conditions: [{ type: 'Ready', status: 'False', reason: 'Starting', lastTransitionTime: 'now' }],
       },
     };
-    t.strictSame(changesOf(before, after), [
+    t.strictSame(changesOf(oldObject, after), [
       'metadata.labels.tier = front',
       'metadata.labels[example.com/of] = us',
       'spec.replicas 1 -> 3',

@@ -293,10 +293,10 @@ class FrameReader extends ByteReader {
     return new ProtocolError(`invalid frame: ${message}`);
   }
 
-  /** `before`: the previous frame of the same message. */
-  frame(before: Frame | undefined): Frame {
+  /** `previousFrame`: the previous frame of the same message. */
+  frame(previousFrame: Frame | undefined): Frame {
     const code = this.u8();
-    if (code === repeatCode) return this.#repeated(before);
+    if (code === repeatCode) return this.#repeated(previousFrame);
     const type = types[code];
     switch (type) {
       case 'request':
@@ -329,9 +329,9 @@ class FrameReader extends ByteReader {
   }
 
   /** Returns the same message object, so that receivers need to decode its payload only once. */
-  #repeated(before: Frame | undefined): Frame {
-    if (before?.type !== 'streamMessage') throw new ProtocolError('nothing to repeat');
-    const { type, message, trace } = before;
+  #repeated(previousFrame: Frame | undefined): Frame {
+    if (previousFrame?.type !== 'streamMessage') throw new ProtocolError('nothing to repeat');
+    const { type, message, trace } = previousFrame;
     return this.#requireEnd({ type, id: this.uint(), message, trace });
   }
 

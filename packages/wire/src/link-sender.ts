@@ -101,8 +101,8 @@ export class LinkSender {
 
   #enqueue(parts: readonly Uint8Array[], fault: LinkFault | undefined, exchange: number | undefined): void {
     const alone = fault?.kinds !== undefined;
-    const before = this.#delayed.findLast((queued) => !queued.alone || queued.exchange === exchange);
-    if (fault === undefined && before === undefined) {
+    const predecessor = this.#delayed.findLast((queued) => !queued.alone || queued.exchange === exchange);
+    if (fault === undefined && predecessor === undefined) {
       this.#connection.send(parts);
       return;
     }
@@ -110,14 +110,14 @@ export class LinkSender {
     const nowMs = this.#world.clock.monotonicMs();
     const dueMs =
       nowMs + this.#transmitMs(fault, bytes) + this.#delayMs(fault) + this.#retransmissionMs(fault);
-    const atMs = Math.max(before?.atMs ?? 0, dueMs);
+    const atMs = Math.max(predecessor?.atMs ?? 0, dueMs);
     // A frame that only waits for its own exchange delays no other exchange.
     const item = {
       parts,
       bytes,
       atMs,
       exchange,
-      alone: fault === undefined ? before?.alone === true : alone,
+      alone: fault === undefined ? predecessor?.alone === true : alone,
     };
     const place = this.#delayed.findLastIndex((queued) => queued.atMs <= atMs) + 1;
     this.#delayed.splice(place, 0, item);

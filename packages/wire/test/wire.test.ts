@@ -419,9 +419,9 @@ t.test('a connection is pinged often only while a caller waits for a response', 
     const client = hosts.dial(counted, ['a']);
     const sentWithin = async (ms: number) => {
       await timers.sleep(5_000);
-      const before = sent;
+      const countBefore = sent;
       await timers.sleep(ms);
-      return sent - before;
+      return sent - countBefore;
     };
     await client.request('echo', message(0));
     t.equal(await sentWithin(20_000), 0, 'no pings while the connection is idle');

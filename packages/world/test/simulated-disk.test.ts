@@ -16,12 +16,12 @@ async function drive<T>(simulation: Simulation, body: (disk: Disk) => Promise<T>
   return done;
 }
 
-/** For each seed: runs `before`, cuts the power, and returns what `inspect` finds. */
-async function afterCrash<T>(before: (disk: Disk) => Promise<unknown>, inspect: (disk: Disk) => Promise<T>) {
+/** For each seed: runs `prepare`, cuts the power, and returns what `inspect` finds. */
+async function afterCrash<T>(prepare: (disk: Disk) => Promise<unknown>, inspect: (disk: Disk) => Promise<T>) {
   const outcomes: T[] = [];
   for (const seed of seeds) {
     const simulation = createSimulation({ seed });
-    await drive(simulation, before);
+    await drive(simulation, prepare);
     simulation.crash('a');
     outcomes.push(await drive(simulation, inspect));
   }

@@ -89,7 +89,7 @@ export function createHandler(dependencies: HandlerDependencies): ApiHandler {
 
       // 4. Apply injected faults.
       state.faulty = dependencies.faults.request(call, info);
-      if (state.faulty !== undefined) await state.faulty.before();
+      if (state.faulty !== undefined) await state.faulty.beforeRequest();
 
       // 5. Wait for seats (priority and fairness).
       const seats = takeSeats(dependencies, state, call);

@@ -238,7 +238,7 @@ async function testWatches(t: Test): Promise<void> {
 
 async function testStaleLists(t: Test): Promise<void> {
   await create('old');
-  const before = await revision();
+  const revisionBefore = await revision();
   const fault = inject(t, { effect: 'staleList', resource: 'configmaps' });
   await server.call('DELETE', `${configMaps}/old`);
   const after = await revision();
@@ -247,7 +247,7 @@ async function testStaleLists(t: Test): Promise<void> {
     (await server.call('GET', configMaps, { query: { ...query, fieldSelector } })).at('items.length');
   const resourceVersionMatch = 'NotOlderThan';
   t.equal(await count({ resourceVersion: '0', limit: '500' }), 1);
-  t.equal(await count({ resourceVersion: before, resourceVersionMatch }), 1);
+  t.equal(await count({ resourceVersion: revisionBefore, resourceVersionMatch }), 1);
   t.equal(await count({ resourceVersion: after, resourceVersionMatch }), 0, 'never older than requested');
   t.equal(await count({}), 0, 'a consistent list is current');
   t.match(fault.warnings, [/without a resourceVersion/]);

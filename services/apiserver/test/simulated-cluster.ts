@@ -200,8 +200,8 @@ export class SimulatedCluster {
    * controllers undo each other's work.
    */
   async advance(ms: number): Promise<void> {
-    const before = this.simulation.events;
-    const eventsMax = before + eventsPerSecondMax * Math.ceil(ms / 1_000);
+    const eventsBefore = this.simulation.events;
+    const eventsMax = eventsBefore + eventsPerSecondMax * Math.ceil(ms / 1_000);
     await this.simulation.run({
       untilMs: this.simulation.nowMs + ms,
       until: () => this.simulation.events > eventsMax,

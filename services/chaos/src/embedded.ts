@@ -105,10 +105,10 @@ export class EmbeddedEngine implements FaultEngine {
   }
 
   #update(id: string, { hits, warnings }: AppliedFault, change: Partial<FaultRecord> = {}): void {
-    const before = this.#records.get(id);
-    if (before === undefined) return;
-    const record = { ...before, hits, warnings, ...change };
-    if (deepEqual(record, before)) return;
+    const previousRecord = this.#records.get(id);
+    if (previousRecord === undefined) return;
+    const record = { ...previousRecord, hits, warnings, ...change };
+    if (deepEqual(record, previousRecord)) return;
     this.#records.set(id, record);
     for (const listener of this.#listeners) listener(record);
   }

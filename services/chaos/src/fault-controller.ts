@@ -287,18 +287,18 @@ export class FaultController {
 
   /** Writes the status if it changed, and an Event if the phase changed. */
   async #writeStatus(object: FaultObject, status: FaultObjectStatus): Promise<void> {
-    const before = object.status ?? {};
-    const merged = { ...before, ...status };
+    const oldStatus = object.status ?? {};
+    const merged = { ...oldStatus, ...status };
     // Remove the end time of the previous injection.
     if (status.phase === 'Injected' || status.phase === 'Pending') merged.healedAt = undefined;
     if ((merged.phase === 'Injected' || merged.phase === 'Healed') && merged.injectedAt !== undefined)
       merged.conditions ??= [{ type: 'Injected', status: 'True', lastTransitionTime: merged.injectedAt }];
-    if (deepEqual(JSON.parse(JSON.stringify(merged)), before)) return;
+    if (deepEqual(JSON.parse(JSON.stringify(merged)), oldStatus)) return;
     const { name } = object.metadata;
     await this.#faults.patch({ name, subresource: 'status' }, 'merge', {
       status: { ...merged, healedAt: merged.healedAt ?? null },
     });
-    if (merged.phase === before.phase && merged.id === before.id) return;
+    if (merged.phase === oldStatus.phase && merged.id === oldStatus.id) return;
     const type = merged.phase === 'Failed' ? 'Warning' : 'Normal';
     this.#events.record(object, { type, reason: merged.phase ?? 'Pending', message: merged.message ?? '' });
   }

@@ -104,9 +104,9 @@ export function supervisorControl(
       await control('stop', request);
     },
     asleep: async (request) => {
-      const before = request.from === 'down' ? 'stopped' : await change('pause', request);
+      const previousState = request.from === 'down' ? 'stopped' : await change('pause', request);
       // A stopped or restarting component has no process to pause, so it must be started and then paused.
-      if (before !== 'stopped' && before !== 'restarting') return;
+      if (previousState !== 'stopped' && previousState !== 'restarting') return;
       await control('start', { name: request.name, wholeNode: false });
       await control('pause', request);
     },

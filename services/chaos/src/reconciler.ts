@@ -165,11 +165,11 @@ export class Reconciler {
    * the same data from the stored fault, and the data is saved when the fault finishes.
    */
   #recordApplied(name: string, desired: DesiredFaults): void {
-    const before = this.#owned.get(name) ?? noFaults;
-    const links = [...new Set([...before.links, ...desired.links.keys()])];
-    const world = before.world || hasWorldFault(desired);
-    const traffic = before.traffic === true || desired.traffic;
-    const process = before.process ?? (desired.process === 'running' ? null : { wholeNode: false });
+    const previousFaults = this.#owned.get(name) ?? noFaults;
+    const links = [...new Set([...previousFaults.links, ...desired.links.keys()])];
+    const world = previousFaults.world || hasWorldFault(desired);
+    const traffic = previousFaults.traffic === true || desired.traffic;
+    const process = previousFaults.process ?? (desired.process === 'running' ? null : { wholeNode: false });
     if (links.length > 0 || world || traffic || process !== null)
       this.#owned.set(name, { links, world, traffic, process });
   }

@@ -84,12 +84,12 @@ export function withActivity(
   reported: readonly FaultActivity[],
 ): FaultEntry | undefined {
   const { record } = entry;
-  const { [name]: before, ...others } = entry.activities ?? {};
+  const { [name]: previousActivity, ...others } = entry.activities ?? {};
   const current = activityOf(record.id, reported);
-  if (JSON.stringify(current) === JSON.stringify(before)) return undefined;
+  if (JSON.stringify(current) === JSON.stringify(previousActivity)) return undefined;
   if (current === undefined) return { ...entry, activities: others };
   const activities = { ...entry.activities, [name]: current };
-  const hits = (record.hits ?? 0) + Math.max(0, current.hits - (before?.hits ?? 0));
+  const hits = (record.hits ?? 0) + Math.max(0, current.hits - (previousActivity?.hits ?? 0));
   // Hits are not counted for node faults. These also block the kubelet's messages, so dropped packets alone
   // do not show whether the fault had an effect.
   const countsHits = isTrafficFault(record.fault) || (record.fault.kind === 'isolate' && 'pods' in record);

@@ -62,9 +62,9 @@ function trafficService(name: string, hits: Map<string, number>): WireService {
     unary: {
       [methods.list]: list,
       [methods.set]: ({ head }) => {
-        const before = new Map(hits);
+        const previousHits = new Map(hits);
         hits.clear();
-        for (const { id } of propertiesOf(head).faults as { id: string }[]) hits.set(id, before.get(id) ?? 0);
+        for (const { id } of propertiesOf(head).faults as { id: string }[]) hits.set(id, previousHits.get(id) ?? 0);
         return list();
       },
     },

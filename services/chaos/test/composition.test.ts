@@ -101,11 +101,11 @@ class Run {
       await this.cluster.wait(2 * startupMs);
       isOver = true;
     });
-    for (let before: string[] = []; !isOver; await this.cluster.wait(startupMs)) {
+    for (let previouslyMissing: string[] = []; !isOver; await this.cluster.wait(startupMs)) {
       const facts = observedFacts(this.cluster);
       const missing = held.filter((key) => !(key in facts));
-      assert.deepEqual({ weakened: missing.filter((key) => before.includes(key)) }, { weakened: [] });
-      before = missing;
+      assert.deepEqual({ weakened: missing.filter((key) => previouslyMissing.includes(key)) }, { weakened: [] });
+      previouslyMissing = missing;
     }
     return work;
   }

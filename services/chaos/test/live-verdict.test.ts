@@ -123,8 +123,8 @@ t.test('with the verdict off, etcd members are polled only during and shortly af
     t.equal(report.leaderlessMs, 0);
 
     await timers.sleep(20_000);
-    const before = pollCount();
+    const pollsBefore = pollCount();
     await timers.sleep(10_000);
-    t.equal(pollCount(), before);
+    t.equal(pollCount(), pollsBefore);
   });
 });

@@ -173,7 +173,7 @@ t.test('a loss of ready pods that never recovers is reported', (t) => {
   const readiness = new ReadinessLog();
   readiness.set(0, new Map([['ReplicaSet default/web', 2]]));
   readiness.set(20, new Map([['ReplicaSet default/web', 1]]));
-  const loss = { owner: 'ReplicaSet default/web', before: 2, least: 1, wholeAtMs: Number.POSITIVE_INFINITY };
+  const loss = { owner: 'ReplicaSet default/web', readyBefore: 2, least: 1, wholeAtMs: Number.POSITIVE_INFINITY };
   t.strictSame(readiness.losses(10, new Map([['ReplicaSet default/web', 2]])), [loss]);
   t.strictSame(
     readiness.losses(10, new Map([['ReplicaSet default/web', 1]])),

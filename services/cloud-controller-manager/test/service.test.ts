@@ -43,14 +43,14 @@ t.test(
     await cluster.addNode('node-1');
     cluster.run(machineProvider({ loadBalancers: { range: '127.160.0.0/30' } }));
     for (const name of ['a', 'b']) await cluster.balancer(name);
-    const before = [await cluster.published('a'), await cluster.published('b')];
+    const originalAddresses = [await cluster.published('a'), await cluster.published('b')];
     await cluster.end();
     await cluster.patch(serviceKind, 'a', { spec: { type: 'ClusterIP' } });
     await cluster.balancer('c');
     const { resourceVersion } = (await cluster.get(serviceKind, 'b')).metadata;
     cluster.run(machineProvider({ loadBalancers: { range: '127.160.0.0/30' } }));
-    t.equal(await cluster.published('c'), before[0], 'Service c gets the address that Service a released');
-    t.equal(await cluster.addressOf('b'), before[1]);
+    t.equal(await cluster.published('c'), originalAddresses[0], 'Service c gets the address that Service a released');
+    t.equal(await cluster.addressOf('b'), originalAddresses[1]);
     t.equal(
       (await cluster.get(serviceKind, 'b')).metadata.resourceVersion,
       resourceVersion,

@@ -126,12 +126,12 @@ class AggregatedKinds {
   }
 
   #replace(discoveredKinds: readonly KindInfo[]): void {
-    const before = this.kinds;
+    const previousKinds = this.kinds;
     // Reuse the KindInfo object of an unchanged kind, because shared informers are keyed by that object.
-    this.kinds = discoveredKinds.map((kind) => before.find((previousKind) => deepEqual(previousKind, kind)) ?? kind);
+    this.kinds = discoveredKinds.map((kind) => previousKinds.find((previousKind) => deepEqual(previousKind, kind)) ?? kind);
     for (const follower of this.#followers) {
-      for (const kind of before.filter(isCollectable)) if (!this.kinds.includes(kind)) follower.went(kind);
-      for (const kind of this.kinds.filter(isCollectable)) if (!before.includes(kind)) follower.came(kind);
+      for (const kind of previousKinds.filter(isCollectable)) if (!this.kinds.includes(kind)) follower.went(kind);
+      for (const kind of this.kinds.filter(isCollectable)) if (!previousKinds.includes(kind)) follower.came(kind);
     }
   }
 }

@@ -170,7 +170,7 @@ t.test('during a surge, a node counts as updated only after its old pod is gone'
 t.test('a revision and a pod stored by an earlier kubelab release trigger no rollout', async (t) => {
   const env = [{ name: 'CPU', valueFrom: { resourceFieldRef: { resource: 'limits.cpu' } } }];
   const containers = [{ name: 'main', image: 'node:1', env }];
-  const before = async (cluster: TestCluster) => {
+  const beforeControllers = async (cluster: TestCluster) => {
     const { spec } = await cluster.create(daemonSetKind, daemonSet({}, { containers }));
     const stored = JSON.stringify(spec?.template, (key, value) => (key === 'divisor' ? undefined : value));
     const metadata = {
@@ -193,7 +193,7 @@ t.test('a revision and a pod stored by an earlier kubelab release trigger no rol
       spec: { containers, nodeName: 'node-1' },
     });
   };
-  const cluster = await TestCluster.start(t, { controllers: ['daemonset'], before });
+  const cluster = await TestCluster.start(t, { controllers: ['daemonset'], beforeControllers });
   await cluster.advance(2_000);
   t.equal((await status(cluster))?.updatedNumberScheduled, 1);
   t.equal((await cluster.list(controllerRevisionKind)).length, 1);

@@ -150,7 +150,7 @@ t.test('a broken image leads to ProgressDeadlineExceeded, and a rollback recover
 });
 
 t.test('revisions are exact 64-bit integers; an invalid one counts as 0', async (t) => {
-  for (const [before, after] of [
+  for (const [oldRevision, after] of [
     ['9007199254740993', '9007199254740994'],
     ['1234567890123456789', '1234567890123456790'],
     ['many', '1'],
@@ -162,11 +162,11 @@ t.test('revisions are exact 64-bit integers; an invalid one counts as 0', async 
     const [old] = await sets(cluster);
     await cluster.patch(deploymentKind, 'web', { spec: { paused: true } });
     await cluster.patch(deploymentKind, 'web', withImage('node:2'));
-    const annotations = { 'deployment.kubernetes.io/revision': before };
+    const annotations = { 'deployment.kubernetes.io/revision': oldRevision };
     await cluster.patch(replicaSetKind, old?.metadata.name ?? '', { metadata: { annotations } });
     await cluster.patch(deploymentKind, 'web', { spec: { paused: false } });
     await cluster.until('rolled', () => isDone(cluster));
-    t.equal((await get(cluster)).metadata.annotations?.['deployment.kubernetes.io/revision'], after, before);
+    t.equal((await get(cluster)).metadata.annotations?.['deployment.kubernetes.io/revision'], after, oldRevision);
   }
 });
 

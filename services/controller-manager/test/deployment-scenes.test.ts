@@ -116,13 +116,13 @@ t.test('Progressing is renewed by any progress, and fails only after the deadlin
     lastTransitionTime: atSecond(-9),
   };
   const renewed = { ...updated, lastUpdateTime: atSecond(601) };
-  const progressingAfter = (seconds: number, before: object, spec = {}) => {
+  const progressingAfter = (seconds: number, previousStatus: object, spec = {}) => {
     const status = {
       replicas: 3,
       updatedReplicas: 1,
       availableReplicas: 3,
       conditions: [updated],
-      ...before,
+      ...previousStatus,
     };
     return rolloutStatus(
       deployment({ replicas: 3, ...spec }, status),
@@ -135,8 +135,8 @@ t.test('Progressing is renewed by any progress, and fails only after the deadlin
     reason: 'ProgressDeadlineExceeded',
     lastTransitionTime: atSecond(601),
   });
-  for (const before of [{ replicas: 4 }, { availableReplicas: 2 }, { replicas: 2, updatedReplicas: 0 }])
-    t.hasStrict(progressingAfter(601, before), renewed);
+  for (const previousStatus of [{ replicas: 4 }, { availableReplicas: 2 }, { replicas: 2, updatedReplicas: 0 }])
+    t.hasStrict(progressingAfter(601, previousStatus), renewed);
   t.equal(progressingAfter(601, {}, { progressDeadlineSeconds: 2 ** 31 - 1 }), undefined);
 });
 

@@ -94,7 +94,7 @@ t.test('Endpoints left by a deleted Service are removed; those that await their 
   });
   const cluster = await TestCluster.start(t, {
     controllers: ['endpoints'],
-    before: async (early) => {
+    beforeControllers: async (early) => {
       await early.create(endpointsKind, manualEndpoints('left'));
       await early.create(endpointsKind, manualEndpoints('kept'));
       const { selector: _selector, ...spec } = service().spec ?? {};

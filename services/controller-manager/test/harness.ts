@@ -23,7 +23,7 @@ export interface ClusterSetup extends Versioned {
   readonly script?: (pod: Pod) => PodScript;
   readonly options?: Partial<ControllerOptions>;
   /** Prepares the cluster before the controllers start. */
-  readonly before?: (cluster: TestCluster) => Promise<void>;
+  readonly beforeControllers?: (cluster: TestCluster) => Promise<void>;
   readonly seed?: number;
   /** The address ranges of Services. Default: one IPv4 range. */
   readonly serviceCidr?: string;
@@ -71,7 +71,7 @@ export class TestCluster extends SimulatedCluster {
     await cluster.until('the apiserver is ready', () => simulated.apiserver.ready());
     for (const name of setup.nodes ?? ['node-1']) await cluster.addNode(name);
     if (setup.script !== undefined) cluster.#startFakeKubelets(setup.script);
-    await setup.before?.(cluster);
+    await setup.beforeControllers?.(cluster);
     cluster.#runControllers(setup);
     t.teardown(() => cluster.#stop());
     return cluster;

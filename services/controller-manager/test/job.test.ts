@@ -106,7 +106,7 @@ t.test('failed pods are replaced with growing delays, up to backoffLimit', async
   const created = (await cluster.listPods())
     .map((pod) => Date.parse(pod.metadata.creationTimestamp ?? ''))
     .sort();
-  const gaps = created.slice(1).map((createdAtMs, before) => createdAtMs - (created[before] ?? 0));
+  const gaps = created.slice(1).map((createdAtMs, previousIndex) => createdAtMs - (created[previousIndex] ?? 0));
   t.ok((gaps[0] ?? 0) >= 10_000 && (gaps[1] ?? 0) >= 20_000, `${gaps} ms apart`);
 });
 

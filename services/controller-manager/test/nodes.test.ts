@@ -273,7 +273,7 @@ t.test('pods of a node that was deleted while no controller ran are removed', as
   const cluster = await TestCluster.start(t, {
     controllers: ['pod-garbage-collector'],
     nodes: ['node-1', 'node-2'],
-    before: async (early) => {
+    beforeControllers: async (early) => {
       await early.create(podKind, makePod('a', 'node-1'));
       await early.create(podKind, makePod('b', 'node-2'));
       await early.delete(nodeKind, 'node-1');

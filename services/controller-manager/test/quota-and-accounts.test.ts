@@ -64,7 +64,7 @@ t.test('stale quota usage is recalculated when the controller starts', async (t)
   const hard = { pods: '3' };
   const cluster = await TestCluster.start(t, {
     controllers: ['resourcequota'],
-    before: async (early) => {
+    beforeControllers: async (early) => {
       const quota = {
         apiVersion: 'v1',
         kind: 'ResourceQuota',

@@ -91,11 +91,11 @@ t.test('a failed or deleted pod is recreated with the same name', async (t) => {
   const cluster = await start(t);
   await cluster.create(statefulSetKind, set(2));
   await cluster.until('2 ready', async () => (await status(cluster))?.readyReplicas === 2);
-  const before = await cluster.get<Pod>(podKind, 'db-0');
+  const originalPod = await cluster.get<Pod>(podKind, 'db-0');
   await cluster.patch(podKind, 'db-0', { status: { phase: 'Failed', conditions: [] } }, 'status');
   await cluster.until('another db-0', async () => {
     const now = (await cluster.listPods())[0];
-    return now?.metadata.uid !== before.metadata.uid && now?.metadata.name === 'db-0';
+    return now?.metadata.uid !== originalPod.metadata.uid && now?.metadata.name === 'db-0';
   });
   t.match(await cluster.events('SuccessfulDelete'), [
     'SuccessfulDelete: delete Pod db-0 in StatefulSet db successful',
@@ -249,12 +249,12 @@ t.test('a PVC deleted before its pod is scheduled is recreated; a refused PVC is
     'both',
     async () => (await claims()).length === 2 && (await listPodNames(cluster)).length === 2,
   );
-  const before = await claims();
+  const originalClaims = await claims();
   await cluster.delete(persistentVolumeClaimKind, 'data-db-1');
   // Any change to the StatefulSet triggers a reconciliation.
   await cluster.patch(statefulSetKind, 'db', { metadata: { annotations: { look: 'again' } } });
   await cluster.until('again', async () => (await claims()).length === 2, 10_000);
-  t.not((await claims())[1]?.uid, before[1]?.uid);
+  t.not((await claims())[1]?.uid, originalClaims[1]?.uid);
   t.strictSame(cluster.errors, []);
   isQuotaFull = true;
   await cluster.patch(statefulSetKind, 'db', { spec: { replicas: 3 } });

@@ -103,11 +103,11 @@ export function createComponentClients(
   let all = peers.values();
   let names = all.map(({ name }) => name);
   const stopFollowing = onChange(components, () => {
-    const before = all;
+    const previousPeers = all;
     all = peers.values();
     names = all.map(({ name }) => name);
-    for (const peer of before) if (!all.includes(peer)) report(peer.name, 'removed');
-    for (const peer of all) if (!before.includes(peer)) report(peer.name, 'added');
+    for (const peer of previousPeers) if (!all.includes(peer)) report(peer.name, 'removed');
+    for (const peer of all) if (!previousPeers.includes(peer)) report(peer.name, 'added');
   });
   const requireClient = (name: string): WireClient => {
     const client = peers.get(name)?.client;

@@ -36,7 +36,7 @@ t.test('search text is escaped, and not treated as a regular expression', async 
 t.test('rows grow at both ends, show each gap once, and stay within their limit', async (t) => {
   const gaps = [gapAt(2), gapAt(6)];
   const log = new LogRows(8, response([5, 6], { gaps, older: 'x' }));
-  t.strictSame([shown(log), log.before], [[5, 'gap', 6], 'x']);
+  t.strictSame([shown(log), log.olderCursor], [[5, 'gap', 6], 'x']);
   const { firstNumber } = log;
   log.addOlder(response([1, 2], { gaps }));
   t.strictSame(
@@ -47,7 +47,7 @@ t.test('rows grow at both ends, show each gap once, and stay within their limit'
   log.addNewer(response([7, 8, 9], { gaps }));
   t.strictSame(shown(log), ['gap', 2, 5, 'gap', 6, 7, 8, 9]);
   t.strictSame(
-    [log.firstNumber, log.hasOlder, log.before, log.firstLineMs],
+    [log.firstNumber, log.hasOlder, log.olderCursor, log.firstLineMs],
     [firstNumber - 2, true, undefined, 2],
   );
 });

@@ -125,7 +125,7 @@ t.test('DNS servers create their Service and add themselves to it', async (t) =>
 
 t.test('a running server that is wrongly reported as exited ends up ready again', async (t) => {
   const { api, ends } = await startBoth();
-  const before = api.slicesByName.get('kube-dns-dns-1');
+  const originalSlice = api.slicesByName.get('kube-dns-dns-1');
   ends.get('dns-0')?.();
   await advance(0);
   // The exit report was false: dns-0 still runs, and marks itself ready again when its informer shows the
@@ -133,7 +133,7 @@ t.test('a running server that is wrongly reported as exited ends up ready again'
   t.ok(api.ready().includes('dns-1'));
   await advance(10);
   t.strictSame(api.ready(), ['dns-0', 'dns-1']);
-  t.equal(api.slicesByName.get('kube-dns-dns-1'), before, 'the slice of dns-1 is unchanged');
+  t.equal(api.slicesByName.get('kube-dns-dns-1'), originalSlice, 'the slice of dns-1 is unchanged');
 });
 
 t.test('an unresponsive server is removed, but is not removed again after it adds itself back', async (t) => {

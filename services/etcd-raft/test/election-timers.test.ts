@@ -84,16 +84,16 @@ t.test(
       await readAll();
       cluster.crash(leader);
       await cluster.wait(100);
-      const before = await readAll();
-      await cluster.wait(Math.min(...before.map(({ electionTimer }) => electionTimer?.leftMs ?? 0)) - 30);
+      const initialStatuses = await readAll();
+      await cluster.wait(Math.min(...initialStatuses.map(({ electionTimer }) => electionTimer?.leftMs ?? 0)) - 30);
       t.match(await readAll(), [{ leader }, { leader }]);
       await cluster.wait(60);
       t.ok((await readAll()).some((member) => member.leader !== leader));
       await cluster.until(() => cluster.leaderName() !== undefined);
       await cluster.leader().txn(txnOf(put('key', 'value')), caller());
       const { terms = [], term } = await statusReader(cluster, cluster.leaderName() ?? '')();
-      t.strictSame(terms.at(-1), { index: Math.max(...before.map(({ lastIndex }) => lastIndex)) + 1, term });
-      t.equal(terms.at(-2)?.term, before[0]?.term);
+      t.strictSame(terms.at(-1), { index: Math.max(...initialStatuses.map(({ lastIndex }) => lastIndex)) + 1, term });
+      t.equal(terms.at(-2)?.term, initialStatuses[0]?.term);
     });
   },
 );

@@ -102,9 +102,9 @@ t.test('a learner replicates the log, but becomes a voter only when it is promot
   t.strictSame(configurationOf(memberById(rafts, 'd')), { voters: 'abc', outgoing: '', learners: 'd' });
   t.equal(memberById(rafts, 'd').log.commit, a.log.commit);
   a.append([bytes('x')]);
-  const before = a.log.commit;
+  const previousCommit = a.log.commit;
   live([a, memberById(rafts, 'd')], 1);
-  t.equal(a.log.commit, before, 'a leader and a learner are not a majority');
+  t.equal(a.log.commit, previousCommit, 'a leader and a learner are not a majority');
   live(rafts, 2);
   t.match(change(a, { type: 'promote', id: 'd' }), { term: 1 });
   live(rafts, 2);

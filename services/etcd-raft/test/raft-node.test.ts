@@ -239,12 +239,12 @@ t.test('a replacement is acknowledged after the group leaves the joint configura
 
 t.test('leadership can be transferred, but only by the leader and to a known member', async (t) => {
   const group = await startGroup(4);
-  const before = group.leader().node;
-  const to = initial.find((id) => id !== before.status().id) ?? '';
+  const oldLeader = group.leader().node;
+  const to = initial.find((id) => id !== oldLeader.status().id) ?? '';
   await group.run(async () => {
-    await before.transferLeadership(to);
+    await oldLeader.transferLeadership(to);
     t.equal(group.leader().node.status().id, to);
-    t.match(await rejectionOf(before.transferLeadership(to)), { reason: 'notLeader' });
+    t.match(await rejectionOf(oldLeader.transferLeadership(to)), { reason: 'notLeader' });
     t.match(await rejectionOf(group.leader().node.transferLeadership('x')), { reason: 'badTransferee' });
   });
 });
@@ -296,9 +296,9 @@ t.test('snapshots of a large state are written in proportion to new data', async
   const listSnapshots = async () =>
     (await disk.list('/data/snapshots')).filter((name) => name.endsWith('.snap'));
   await group.run(async () => {
-    const before = await listSnapshots();
+    const initialSnapshots = await listSnapshots();
     await propose(group, 16, 400_000);
-    while ((await listSnapshots()).length === before.length) await group.wait(10);
+    while ((await listSnapshots()).length === initialSnapshots.length) await group.wait(10);
     const large = await listSnapshots();
     await propose(group, 100);
     await group.wait(1_000);

@@ -33,11 +33,11 @@ export class ScriptGroup {
   /** Gives a member an input, processes its Ready, and prints how its state changed. */
   act(id: string, input: (raft: Raft) => void): void {
     const raft = memberById(this.rafts, id);
-    const before = describeState(raft);
+    const previousState = describeState(raft);
     input(raft);
     const { messages, snapshotsWanted, readStates } = processReady(raft);
     this.#inFlight.push(...messages, ...snapshotsWanted.map((to) => snapshotOf(raft, to)));
-    const changes = describeState(raft).filter((part) => !before.includes(part));
+    const changes = describeState(raft).filter((part) => !previousState.includes(part));
     if (changes.length > 0) this.print(`  ${id}: ${changes.join(' ')}`);
     for (const { context, index } of readStates)
       this.print(`  ${id}: read ${context} may be answered at index ${index}`);

@@ -110,7 +110,7 @@ await t.test('an incident stays readable under the same ID after its steps have 
   const { simulation, pass, source, history, run, restart, startSource, queryHistory } = await setUp();
   simulation.crash('dns-0');
   await pass(15);
-  const before = await queryHistory<Incident>('incident', { id: 1 });
+  const incidentBefore = await queryHistory<Incident>('incident', { id: 1 });
   for (const batch of upTo(10)) {
     for (const pod of upTo(400))
       source.tracer.step({
@@ -124,11 +124,11 @@ await t.test('an incident stays readable under the same ID after its steps have 
   await restart();
   await pass(15);
   const steps = (await queryHistory<HistoryStatus>('status')).parts.find(({ name }) => name === 'steps');
-  t.ok((steps?.oldestMs ?? 0) > before.startMs, 'its steps are gone');
+  t.ok((steps?.oldestMs ?? 0) > incidentBefore.startMs, 'its steps are gone');
   const after = await queryHistory<Incident>('incident', { id: 1 });
   // The duration of its outage kept growing until the steps expired.
-  t.strictSame(after, { ...before, state: 'unknown', effect: after.effect, freshness: after.freshness });
-  t.strictSame(after.effect?.timelines, before.effect?.timelines);
+  t.strictSame(after, { ...incidentBefore, state: 'unknown', effect: after.effect, freshness: after.freshness });
+  t.strictSame(after.effect?.timelines, incidentBefore.effect?.timelines);
   await t.rejects(queryHistory('incident', { id: 2 }), {
     code: 'notFound',
     message: 'there is no incident 2',

@@ -153,11 +153,11 @@ await t.test('an evicted incident does not return under a new ID', async (t) => 
   }
   const faults = async () => (await list()).incidents.filter(({ title }) => /^\d+$/.test(title));
   await pass(30);
-  const before = await faults();
-  t.ok(before.length > 0 && before.length < 39, 'some were evicted');
+  const incidentsBefore = await faults();
+  t.ok(incidentsBefore.length > 0 && incidentsBefore.length < 39, 'some were evicted');
   await crashAndRestart();
   t.strictSame(
-    [...before, ...(await faults())].filter(({ id, title }) => `${id}` !== title).map(({ id }) => id),
+    [...incidentsBefore, ...(await faults())].filter(({ id, title }) => `${id}` !== title).map(({ id }) => id),
     [],
   );
 });

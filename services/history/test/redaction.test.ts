@@ -178,11 +178,11 @@ t.test('redactText masks credentials, but keeps names that only resemble them', 
 });
 
 t.test('redacting long repetitive text takes linear time', async (t) => {
-  const before = process.cpuUsage();
+  const cpuBefore = process.cpuUsage();
   for (const piece of ['a', '-', ':', '://', 'eyJ-', '?', 'pw=', "pw='", ' ']) {
     const text = piece.repeat(200_000 / piece.length);
     for (const redact of Object.values(destinations)) redact(setting('a', text));
     redactOutput(text, { pod: undefined });
   }
-  t.ok(process.cpuUsage(before).user < 10_000_000);
+  t.ok(process.cpuUsage(cpuBefore).user < 10_000_000);
 });

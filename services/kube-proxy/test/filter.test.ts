@@ -44,9 +44,9 @@ function rules(
 }
 
 t.test('a new pod changes elements of sets, but no rules', async (t) => {
-  const before = [createPod('db-0', 2), createPod('web-0', 3), createPod('web-1', 104)];
-  const old = rules([fromWeb], before);
-  const next = rules([fromWeb], [...before, createPod('db-1', 4), createPod('web-2', 105)]);
+  const initialPods = [createPod('db-0', 2), createPod('web-0', 3), createPod('web-1', 104)];
+  const old = rules([fromWeb], initialPods);
+  const next = rules([fromWeb], [...initialPods, createPod('db-1', 4), createPod('web-2', 105)]);
   const [chain = ''] = [...old.chains.keys()].filter((name) => name !== 'forward');
   const [set = ''] = [...old.sets.keys()].filter((name) => name.startsWith('p') && name !== 'pods');
   t.strictSame(old.chains.get(chain), [`ip saddr @${set} tcp dport 5432 return`, 'drop']);

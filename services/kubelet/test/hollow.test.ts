@@ -145,14 +145,14 @@ t.test('nodes are registered, and their lease renewals are spread evenly over ti
   t.equal(cluster.api.list('nodes').length, 200);
   const [firstLease] = cluster.api.list('leases');
   t.ok(firstLease);
-  const before = cluster.api.writes.length;
+  const writesBefore = cluster.api.writes.length;
   const perSecond: number[] = [];
   for (let second = 0; second < 20; second += 1) {
     const from = cluster.api.writes.length;
     await cluster.pass(1_000);
     perSecond.push(cluster.api.writes.length - from);
   }
-  const total = cluster.api.writes.length - before;
+  const total = cluster.api.writes.length - writesBefore;
   t.ok(total >= 390 && total <= 410, `one lease each 10 s: ${total} in 20 s`);
   t.ok(Math.max(...perSecond) < 60, `no second has far more than the average of 20: ${perSecond.join(' ')}`);
   cluster.stop();
@@ -380,14 +380,14 @@ t.test('a restarted hollow kubelet keeps the addresses, runs and restarts of its
   originalCluster.add('web');
   originalCluster.add('ends', { annotations: { 'hollow.kubelab.dev/run-duration': '60s' } });
   await originalCluster.pass(5_000);
-  const before = originalCluster.pod('web')?.status;
+  const statusBefore = originalCluster.pod('web')?.status;
   originalCluster.stop();
   await originalCluster.pass(10_000);
   const second = startFleet(2, { on: originalCluster });
   second.add('new');
   await second.pass(5_000);
-  t.strictSame(second.pod('web')?.status, before);
-  t.not(second.pod('new')?.status?.podIP, before?.podIP, 'an IP that is in use is not assigned again');
+  t.strictSame(second.pod('web')?.status, statusBefore);
+  t.not(second.pod('new')?.status?.podIP, statusBefore?.podIP, 'an IP that is in use is not assigned again');
   await second.pass(35_000);
   t.equal(mainStatus(second.pod('ends'))?.restartCount, 0);
   await second.pass(10_000);
@@ -398,13 +398,13 @@ t.test('a restarted hollow kubelet keeps the addresses, runs and restarts of its
 t.test('500 nodes and 2,000 pods: every pod runs after one status write', async (t) => {
   const cluster = startFleet(500);
   await cluster.pass(20_000);
-  const before = cluster.api.writes.length;
+  const writesBefore = cluster.api.writes.length;
   for (let index = 0; index < 2_000; index += 1) cluster.add(`pod-${index}`, { node: index % 500 });
   await cluster.pass(5_000);
   const pods = Array.from({ length: 2_000 }, (_, index) => cluster.pod(`pod-${index}`)?.status);
   t.equal(pods.filter((status) => status?.phase === 'Running').length, 2_000);
   const statuses = cluster.api.writes
-    .slice(before)
+    .slice(writesBefore)
     .filter(({ request }) => request.path.endsWith('/status')).length;
   t.equal(statuses, 2_000, 'one status write per pod');
   t.equal(new Set(pods.map((status) => status?.podIP)).size, 2_000);

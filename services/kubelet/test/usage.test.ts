@@ -71,7 +71,7 @@ function counters(seconds: number, runs: readonly Run[]): Counters {
 const namesOf = (name: string) => ({ uid: name, name, namespace: 'default', workload: '' });
 
 t.test('the usage of pods and of the node is computed from two samples', async (t) => {
-  const before = counters(100, [
+  const previousCounters = counters(100, [
     { pod: 'steady', attempt: 0, cpuSeconds: 50, bytes: 1_000 },
     { pod: 'restarted', attempt: 3, cpuSeconds: 9 },
     { pod: 'crashing', attempt: 1 },
@@ -87,7 +87,7 @@ t.test('the usage of pods and of the node is computed from two samples', async (
     return Object.assign(pod, { metadata: { name, uid: name }, status: { phase } });
   };
   const input = {
-    before,
+    previousCounters,
     now,
     initialSamples: [{ id: 'brief_main_0', pod: namesOf('brief'), cpuNanoSeconds: 3e9, memoryBytes: 70 }],
     podIdentities: ['steady', 'restarted', 'crashing', 'done'].map(namesOf),
@@ -103,7 +103,7 @@ t.test('the usage of pods and of the node is computed from two samples', async (
   });
   t.has(node.values, { cpu: 1, memory: 370, received: 200, restarts: 2, pods: 3 });
   t.has(node.values, { cpuUnrequested: 2.5, memoryUnrequested: 3_000, cpuUnused: 3, memoryUnused: 3_630 });
-  const firstSampleValues = ratesOf({ ...input, before: undefined }).node.values;
+  const firstSampleValues = ratesOf({ ...input, previousCounters: undefined }).node.values;
   t.strictSame(
     [firstSampleValues.cpu, firstSampleValues.received, firstSampleValues.restarts],
     [undefined, undefined, 0],

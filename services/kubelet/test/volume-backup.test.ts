@@ -170,7 +170,7 @@ t.test('no entry leaves its volume', async (t) => {
       /something other than a file/,
     ],
   ];
-  const before = listing(`${root}/outside`);
+  const listingBefore = listing(`${root}/outside`);
   for (const [entries, reason] of cases)
     await t.rejects(foldersIn(root).stage(volume, Readable.from(entries)), reason);
   const toFile = entry(`${volume}/f`, 'symlink', `${root}/outside/new`);
@@ -184,7 +184,7 @@ t.test('no entry leaves its volume', async (t) => {
   await foldersIn(root).stage(volume, Readable.from([...twice, entry(`${volume}/out/new`, 'file')]));
   t.ok(fs.lstatSync(`${root}/volumes/.staged-v/f`).isFile(), 'a later entry replaces a link');
   await t.rejects(foldersIn(root).stage('volumes/..', Readable.from([top])), /names no volume/);
-  t.strictSame(listing(`${root}/outside`), before);
+  t.strictSame(listing(`${root}/outside`), listingBefore);
 });
 
 t.test('only administrators may access volume data', async (t) => {

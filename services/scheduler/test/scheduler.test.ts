@@ -272,14 +272,14 @@ t.test('decisions are stored; a what-if request changes nothing', async (t) => {
       refused: [{ plugin: 'NodeUnschedulable', reasons: ['node(s) were unschedulable'], nodes: ['b'] }],
     },
   ]);
-  const before = api.writes.length;
+  const writeCountBefore = api.writes.length;
   t.match(scheduler.whatIf(makePod('q', withRequests('9'))), {
     outcome: 'unschedulable',
     message: '0/2 nodes are available: 1 Insufficient cpu, 1 node(s) were unschedulable.',
   });
   t.match(scheduler.whatIf(makePod('q', withRequests('1'))), { outcome: 'scheduled', node: 'a' });
   await advance(500);
-  t.equal(api.writes.length, before);
+  t.equal(api.writes.length, writeCountBefore);
   t.strictSame(scheduler.decisions('default/q'), []);
 });
 

@@ -183,9 +183,9 @@ function* toldConnections(truth: GroundTruth, incidents: readonly Incident[]): I
 /** The reported recovery time must be the end of an outage, and must not change later. */
 function* workedAgain(truth: GroundTruth, incidents: readonly Incident[]): Iterable<string> {
   for (const { id, title, effect, recoveredMs = 0 } of incidents) {
-    const before = truth.earlier.find((reported) => reported.id === id && reported.recoveredMs !== undefined);
-    if (before !== undefined && !isNear(before.recoveredMs ?? 0, recoveredMs))
-      yield `the recovery of '${title}' has moved by ${Math.round(recoveredMs - (before.recoveredMs ?? 0))} ms`;
+    const earlierReport = truth.earlier.find((reported) => reported.id === id && reported.recoveredMs !== undefined);
+    if (earlierReport !== undefined && !isNear(earlierReport.recoveredMs ?? 0, recoveredMs))
+      yield `the recovery of '${title}' has moved by ${Math.round(recoveredMs - (earlierReport.recoveredMs ?? 0))} ms`;
     const outages = [
       ...(effect?.noWrites ?? [])
         .map(toPeriod)

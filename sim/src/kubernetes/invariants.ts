@@ -108,9 +108,9 @@ export class ClusterInvariants {
   #checkReplicaSet(change: Change, set: ReplicaSet): void {
     const size = change.object === undefined ? 0 : (set.spec?.replicas ?? 0);
     this.#setPodLimit(set, size);
-    const before = is<ReplicaSet>(change.old, 'ReplicaSet') ? (change.old.spec?.replicas ?? 0) : 0;
+    const previousSize = is<ReplicaSet>(change.old, 'ReplicaSet') ? (change.old.spec?.replicas ?? 0) : 0;
     const owner = ownerOf(set);
-    if (size <= before || owner === undefined) return;
+    if (size <= previousSize || owner === undefined) return;
     const sets = this.#dependencies.history
       .list<ReplicaSet>('ReplicaSet')
       .filter((candidate) => ownerOf(candidate) === owner);

@@ -34,11 +34,11 @@ export async function controlContainers(
   wholeNode: boolean,
 ): Promise<ProcessState[]> {
   const controls = targets.map((target) => new ContainerControl(dependencies, target));
-  const before = await Promise.all(controls.map((control) => control.settled()));
-  const refusals = new Set(before.flatMap((status) => refusalReason(status, action) ?? []));
+  const previousStatuses = await Promise.all(controls.map((control) => control.settled()));
+  const refusals = new Set(previousStatuses.flatMap((status) => refusalReason(status, action) ?? []));
   if (refusals.size > 0) throw new WireError('failedPrecondition', [...refusals].join('; '));
   await Promise.all(controls.map((control) => control.carryOut(action, wholeNode)));
-  return before.map(({ state }) => (state === 'starting' || state === 'unresponsive' ? 'running' : state));
+  return previousStatuses.map(({ state }) => (state === 'starting' || state === 'unresponsive' ? 'running' : state));
 }
 
 function refusalReason(status: ComponentStatus, action: ControlAction): string | undefined {

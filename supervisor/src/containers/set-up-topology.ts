@@ -49,10 +49,10 @@ export async function chooseInstances(
   if ((await isReconfigured(world, dataDirectory)) || differOnlyInPhases(stored, fromComposeFile))
     return pickInstances(stored);
   // Members keep the list of all members in their volumes, so a different list would split the etcd cluster.
-  const [before, now] = [membersOf(stored), membersOf(fromComposeFile)];
-  if (before.join() === now.join()) return fromComposeFile;
+  const [storedMembers, now] = [membersOf(stored), membersOf(fromComposeFile)];
+  if (storedMembers.join() === now.join()) return fromComposeFile;
   throw new UsageError(
-    `the volumes of this project belong to a cluster with ${before.length} etcd members, but this Compose file has ${now.length}. Go back to the earlier file, and change the members with './kubelab add member' or './kubelab remove NAME'. Or delete the cluster's data with 'docker compose down --volumes --remove-orphans'`,
+    `the volumes of this project belong to a cluster with ${storedMembers.length} etcd members, but this Compose file has ${now.length}. Go back to the earlier file, and change the members with './kubelab add member' or './kubelab remove NAME'. Or delete the cluster's data with 'docker compose down --volumes --remove-orphans'`,
   );
 }
 

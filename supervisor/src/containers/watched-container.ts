@@ -170,10 +170,10 @@ export class WatchedContainers {
 
   /** Watches exactly these components from now on. */
   async follow(specs: readonly ComponentSpec[]): Promise<void> {
-    const before = this.#all;
+    const previousContainers = this.#all;
     this.#all = specs.map((spec) => this.named(spec.name) ?? this.#watch(spec));
     await Promise.all(
-      before.filter((container) => !this.#all.includes(container)).map(({ client }) => client.close()),
+      previousContainers.filter((container) => !this.#all.includes(container)).map(({ client }) => client.close()),
     );
   }
 

@@ -66,9 +66,9 @@ export class Processes implements InstanceDriver {
     await prepareComponents(this.#host.world, cluster);
     await writeCluster(this.#host.world, cluster);
     this.#cluster = cluster;
-    const before = this.all;
+    const previousProcesses = this.all;
     this.#syncSpecs(components(cluster));
-    for (const managed of before.filter(({ spec }) => !this.#byName.has(spec.name))) {
+    for (const managed of previousProcesses.filter(({ spec }) => !this.#byName.has(spec.name))) {
       await managed.stop(stopGraceMs);
       this.#prober.forget(managed.spec.name);
     }

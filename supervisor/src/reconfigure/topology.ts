@@ -136,12 +136,12 @@ function kindOf(cluster: TopologyOptions, name: string): ComponentKind {
 }
 
 function add(cluster: ClusterOptions, kind: string, settings: InstanceSettings): StartedChange {
-  const before = instanceNumbers(cluster, kind);
+  const currentNumbers = instanceNumbers(cluster, kind);
   const scaling = findScalableKind(kind);
   if (scaling === undefined) return addOmittedKind(cluster, kind);
-  if (before.length >= scaling.max)
+  if (currentNumbers.length >= scaling.max)
     throw new UsageError(`a cluster can have at most ${scaling.max} ${scaling.word}s`);
-  const numbers = resizedNumbers(cluster, kind, before.length + 1);
+  const numbers = resizedNumbers(cluster, kind, currentNumbers.length + 1);
   const name = nameOf(descriptionOf(kind), numbers.at(-1) ?? 0);
   const grown = withNumbers(cluster, kind, numbers);
   return { cluster: withSettings(grown, name, { ...settings, phase: 'joining' }), names: [name] };

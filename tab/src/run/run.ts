@@ -108,10 +108,10 @@ export class Run {
    * flight.
    */
   async step(filter: MessageFilter): Promise<Step> {
-    const before = this.messages.pending(filter);
-    if (before[0] !== undefined) await this.advanceTo(microsecondOf(before[0].arrivesAtMs));
+    const pendingBefore = this.messages.pending(filter);
+    if (pendingBefore[0] !== undefined) await this.advanceTo(microsecondOf(pendingBefore[0].arrivesAtMs));
     await this.advanceTo(this.#nowUs + stepUsMax, () => this.messages.pending(filter).length > 0);
-    const delivered = before.filter(({ id }) => this.messages.find(id) === undefined);
+    const delivered = pendingBefore.filter(({ id }) => this.messages.find(id) === undefined);
     return { delivered, pending: this.messages.pending(filter) };
   }
 

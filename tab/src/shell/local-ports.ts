@@ -27,7 +27,7 @@ export class LocalPorts {
   }
 
   /** Wraps a network client, so that connections to localhost reach these listeners first. */
-  before({ client, world }: Pick<System, 'client' | 'world'>): System['client'] {
+  wrapClient({ client, world }: Pick<System, 'client' | 'world'>): System['client'] {
     const find = ({ host, port }: Address) =>
       /^(localhost|127\.0\.0\.1|0\.0\.0\.0)$/.test(host) ? this.#listeners.get(port) : undefined;
     return {

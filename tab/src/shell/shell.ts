@@ -94,7 +94,7 @@ export function startShell(context: ShellEnvironment): Shell {
     for (const [name, program] of Object.entries(sessionPrograms))
       programs.set(name, (task, args) => program(session, task, args));
     const client = context.pods.outsideClient(world, settings.namespace);
-    const system = { ...machine, programs, client: ports.before({ client, world }) };
+    const system = { ...machine, programs, client: ports.wrapClient({ client, world }) };
     const shell = new Interpreter({ args: ['sh'], lastCode, ...persistentState });
     lastCode = await killable(
       {

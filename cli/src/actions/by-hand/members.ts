@@ -28,18 +28,18 @@ const retryMs = 200;
  * are safe to repeat, even after an interruption.
  */
 export async function addLearner(host: CommandHost, directory: string, name: string): Promise<void> {
-  const before = await requireKind(host, directory, 'etcd-raft');
-  const member = requireMember(before, name);
-  const learner = (await observeMachine(host, before)).components.find(({ isLearner }) => isLearner);
+  const originalCluster = await requireKind(host, directory, 'etcd-raft');
+  const member = requireMember(originalCluster, name);
+  const learner = (await observeMachine(host, originalCluster)).components.find(({ isLearner }) => isLearner);
   if (learner !== undefined && learner.name !== name)
     throw new UsageError(
       `etcd accepts one learner at a time; first run 'kubelab by-hand promote ${learner.name}'`,
     );
-  if (isAdded(before, name) && learner === undefined) throw new UsageError(`${name} is already a member`);
+  if (isAdded(originalCluster, name) && learner === undefined) throw new UsageError(`${name} is already a member`);
   const withJoiningMember = (cluster: ClusterOptions) =>
     withRunningStore(withPhase(withInstance(cluster, member), name, 'joining'));
-  const added = components(withJoiningMember(before)).filter((spec) => spec.name === name);
-  await changeMembers(host, before, async (members) => {
+  const added = components(withJoiningMember(originalCluster)).filter((spec) => spec.name === name);
+  await changeMembers(host, originalCluster, async (members) => {
     // A member that is not in cluster.json yet is listed by its URL instead of its name.
     const present = (await members.list()).map((listedMember) => listedMember.name);
     for (const spec of added)
@@ -49,7 +49,7 @@ export async function addLearner(host: CommandHost, directory: string, name: str
   await changeCluster(host, directory, withJoiningMember);
   printHint(
     host,
-    before,
+    originalCluster,
     `${name} is a learner: it replicates the data but does not vote. Next: '${startCommand(name)}'`,
   );
 }

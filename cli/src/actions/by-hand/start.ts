@@ -36,10 +36,10 @@ export async function start(host: CommandHost, directory: string, componentNames
 
 /** Adds the component to the cluster, and prints the command that starts it. */
 export async function printLine(host: CommandHost, directory: string, name: string): Promise<void> {
-  const before = await requireByHand(host, directory);
-  const instance = requireInstance(before, name);
-  const facts = await observeMachine(host, before);
-  const { flags } = await registerComponent(host, before, instance, facts);
+  const originalCluster = await requireByHand(host, directory);
+  const instance = requireInstance(originalCluster, name);
+  const facts = await observeMachine(host, originalCluster);
+  const { flags } = await registerComponent(host, originalCluster, instance, facts);
   if (factsOf(facts, name).pid !== undefined)
     host.terminal.progress(`${name} is already running; stop it first: 'kubelab by-hand stop ${name}'`);
   for (const line of shellLines(host.root, instance, flags)) host.terminal.print(line);
@@ -47,31 +47,31 @@ export async function printLine(host: CommandHost, directory: string, name: stri
 
 async function registerComponent(
   host: CommandHost,
-  before: ClusterOptions,
+  originalCluster: ClusterOptions,
   instance: Instance,
   facts: Facts,
 ) {
   const obstacle = startProblem(facts, factsOf(facts, instance.name));
   if (obstacle !== undefined) throw new UsageError(obstacle);
-  const cluster = await changeCluster(host, before.dataDirectory, (latest) => withInstance(latest, instance));
+  const cluster = await changeCluster(host, originalCluster.dataDirectory, (latest) => withInstance(latest, instance));
   const flags = flagsByHand(cluster, instance, { root: host.root, pageHost: host.env.KUBELAB_PAGE_HOST });
   return { cluster, flags };
 }
 
-async function startComponent(host: CommandHost, before: ClusterOptions, instance: Instance): Promise<void> {
+async function startComponent(host: CommandHost, originalCluster: ClusterOptions, instance: Instance): Promise<void> {
   const { world, terminal } = host;
   const { name, description } = instance;
-  const facts = await observeMachine(host, before);
+  const facts = await observeMachine(host, originalCluster);
   const { pid, isStatic, isAdded, isLearner } = factsOf(facts, name);
   if (pid === undefined && isStatic)
     throw new UsageError(
       `${name} is a static pod, which only its kubelet starts: '${startCommand(firstNode)}'`,
     );
   if (pid !== undefined) {
-    await changeCluster(host, before.dataDirectory, (latest) => withInstance(latest, instance));
+    await changeCluster(host, originalCluster.dataDirectory, (latest) => withInstance(latest, instance));
     return terminal.print(`${name} is already running (pid ${pid})`);
   }
-  const { cluster, flags: common } = await registerComponent(host, before, instance, facts);
+  const { cluster, flags: common } = await registerComponent(host, originalCluster, instance, facts);
   const paths = logPaths(cluster, name);
   const flags: Flag[] = [...common, ['log-file', shortPath(host.root, paths.log)]];
   await world.disk.remove(paths.errors);
@@ -103,7 +103,7 @@ async function startComponent(host: CommandHost, before: ClusterOptions, instanc
     return printHint(host, cluster, `${name} is running (pid ${child.pid}), but ${quorumLoss}`);
   terminal.print(`${name} is ${styled(terminal, 'green', 'ready')} (${role}, pid ${child.pid})`);
   const address = addressText(kubectlAddress(cluster));
-  if (address !== addressText(kubectlAddress(before)))
+  if (address !== addressText(kubectlAddress(originalCluster)))
     terminal.print(`The kubeconfig now points to https://${address}.`);
 }
 

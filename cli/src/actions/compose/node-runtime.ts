@@ -13,8 +13,8 @@ export async function chooseRuntime(
   dataDirectory: string,
   { runtime: chosen, proxyMode, nodesFolder }: NodeOptions,
 ): Promise<RuntimeName> {
-  const before = (await readCluster(world, dataDirectory))?.runtime;
-  const runtime = chosen || before || (nodesFolder === undefined ? 'process' : 'namespace');
+  const recordedRuntime = (await readCluster(world, dataDirectory))?.runtime;
+  const runtime = chosen || recordedRuntime || (nodesFolder === undefined ? 'process' : 'namespace');
   if (proxyMode === 'nftables' && runtime !== 'namespace')
     throw new UsageError(
       'KUBELAB_PROXY_MODE=nftables needs KUBELAB_RUNTIME=namespace, because pods need a network of their own (docs/tasks/runtimes.md). Without KUBELAB_PROXY_MODE, Services work with both runtimes',

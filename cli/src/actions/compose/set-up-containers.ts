@@ -117,12 +117,12 @@ async function versionOf(
   options: ContainerOptions,
 ) {
   const requestedVersion = readVersion(versionVariable, env[versionVariable]);
-  const before = await readCluster(world, dataDirectory);
+  const existingCluster = await readCluster(world, dataDirectory);
   // Applies no default version here: with Docker Swarm, the volumes may hold an older cluster although this
   // folder is new, and Compose files of kubelab 0.12 and earlier do not pass a version.
-  if (before === undefined && (options.anyAddress || env[versionVariable] === undefined)) return requestedVersion;
+  if (existingCluster === undefined && (options.anyAddress || env[versionVariable] === undefined)) return requestedVersion;
   const deletion = options.anyAddress ? "'s volumes and folder" : " with 'docker compose down --volumes'";
-  return chooseVersion(requestedVersion, before, {
+  return chooseVersion(requestedVersion, existingCluster, {
     remedy: `Unset ${versionVariable}, or delete the cluster${deletion}`,
     printNote: (line) => terminal.print(line),
   });

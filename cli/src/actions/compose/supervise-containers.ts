@@ -140,14 +140,14 @@ async function startTimeMs(
  * once, when two consecutive statuses show no progress.
  */
 export function createSlowStartReporter(): (status: ClusterStatus, overload?: string) => string[] {
-  let before = '';
+  let previousNames = '';
   let hasAdvised = false;
   return (status, overload) => {
     const pendingNames = status.components.flatMap(({ ready, name }) => (ready ? [] : name)).join(', ');
     if (pendingNames === '' || hasAdvised) return [];
     if (overload !== undefined) return [`kubelab is starting slowly: ${overload}. Waiting for ${pendingNames}`];
-    hasAdvised = pendingNames === before;
-    before = pendingNames;
+    hasAdvised = pendingNames === previousNames;
+    previousNames = pendingNames;
     return hasAdvised ? waitingLines(status) : [`kubelab is still starting; waiting for ${pendingNames}`];
   };
 }

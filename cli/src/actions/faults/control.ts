@@ -75,7 +75,7 @@ export async function control(
         ? client.control(report?.request ?? request)
         : controlEach(host, client, request, names),
     );
-    const unchanged = all.filter(({ before }) => isNoOp(request, before));
+    const unchanged = all.filter(({ before: previousState }) => isNoOp(request, previousState));
     const changed = all.filter((target) => !unchanged.includes(target)).map(({ name }) => name);
     if (changed.length > 0) host.terminal.print(`${changed.join(' and ')} ${pastTense[request.action]}`);
     for (const target of unchanged)
@@ -116,18 +116,18 @@ async function controlEach(
   return (await Promise.all([...names].map((name) => client.control({ ...request, name })))).flat();
 }
 
-function isNoOp({ action, wholeNode }: ControlRequest, before: string): boolean {
+function isNoOp({ action, wholeNode }: ControlRequest, previousState: string): boolean {
   // Killing a whole node that is restarting does have an effect: the node then stays down.
-  if (action === 'kill' && wholeNode) return before === 'stopped';
-  return noOpStates[action]?.some((state) => state === before) === true;
+  if (action === 'kill' && wholeNode) return previousState === 'stopped';
+  return noOpStates[action]?.some((state) => state === previousState) === true;
 }
 
-export function noOpMessage(action: ControlAction, { name, before }: AffectedComponent): string {
-  if (action === 'start' && before === 'paused')
+export function noOpMessage(action: ControlAction, { name, before: previousState }: AffectedComponent): string {
+  if (action === 'start' && previousState === 'paused')
     return `${name} is paused, not stopped; use 'kubelab resume ${name}'`;
-  if (action === 'resume' && before === 'stopped')
+  if (action === 'resume' && previousState === 'stopped')
     return `${name} is stopped, not paused; use 'kubelab start ${name}'`;
-  const state = before === 'restarting' ? 'being restarted' : before;
+  const state = previousState === 'restarting' ? 'being restarted' : previousState;
   return `${name} is ${action === 'start' || action === 'resume' ? 'already ' : ''}${state}: nothing to do`;
 }
 

@@ -53,7 +53,7 @@ async function followStart(
   for (;;) {
     const status = await progress(ready);
     const all = status?.components ?? [];
-    const before = ready;
+    const previousReadyCount = ready;
     ready = all.filter((component) => component.ready).length;
     for (const component of all.filter(({ name, ready }) => ready && !shown.has(name))) {
       shown.add(component.name);
@@ -79,7 +79,7 @@ async function followStart(
     const faults = isStuck ? await activeFaults() : [];
     if (faults.length > 0) return terminal.progress(faultWarning(missing, faults));
     if (await deadline.hasPassed()) throw notReadyError(status, elapsed());
-    if (status === undefined || ready === before) await world.timers.sleep(pollMs);
+    if (status === undefined || ready === previousReadyCount) await world.timers.sleep(pollMs);
   }
 }
 

@@ -18,7 +18,7 @@ export interface LogsOptions extends Selection {
   readonly output: LogFormat;
 }
 
-const tailBeforeFollowing = 100;
+const defaultFollowTail = 100;
 const traceIdLength = 32;
 
 /**
@@ -61,7 +61,7 @@ export async function printLogs(
   const { follow = false } = request;
   const filter = { ...request.filter, traceId: await expandTraceId(queryLogs, request.filter.traceId) };
   const usesDefaultTail = follow && filter.sinceMs === undefined;
-  const count = request.tail ?? (usesDefaultTail ? tailBeforeFollowing : Number.POSITIVE_INFINITY);
+  const count = request.tail ?? (usesDefaultTail ? defaultFollowTail : Number.POSITIVE_INFINITY);
   const printer = new LogPrinter(terminal, request.output, world.clock.nowMs());
   const seen = new SeenGaps();
   let position = '';

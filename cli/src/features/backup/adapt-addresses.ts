@@ -52,8 +52,8 @@ export function adaptServices(keys: BackupKeys, { network }: RestoreTarget): str
     const { metadata, spec } = service;
     if (spec === undefined || parseIp(spec.clusterIP ?? '') === undefined) return undefined;
     const serviceKey = `${metadata.namespace}/${metadata.name}`;
-    const before = spec.clusterIPs ?? [spec.clusterIP ?? ''];
-    const after = before.map((address) => {
+    const oldIps = spec.clusterIPs ?? [spec.clusterIP ?? ''];
+    const after = oldIps.map((address) => {
       const next = isStillValid(address) ? address : remapAddress(ranges, address);
       if (next === undefined)
         throw new UsageError(
@@ -64,9 +64,9 @@ export function adaptServices(keys: BackupKeys, { network }: RestoreTarget): str
       taken.add(next);
       return next;
     });
-    if (before.every(isStillValid)) return undefined;
+    if (oldIps.every(isStillValid)) return undefined;
     count += 1;
-    for (const address of before) keys.delete(`${allocationPrefix}${address}`);
+    for (const address of oldIps) keys.delete(`${allocationPrefix}${address}`);
     for (const address of after) keys.put(`${allocationPrefix}${address}`, serviceKey);
     Object.assign(spec, { clusterIP: after[0], clusterIPs: after });
     moveLoadBalancer(service, balancers);

@@ -147,8 +147,8 @@ export class RunningClusterDriver implements RestoreDriver {
   }
 
   async resume(revision: number): Promise<void> {
-    const { before, after } = this.#backup.minors;
-    if (after !== before) await this.#changeVersion(after);
+    const { oldMinor, after } = this.#backup.minors;
+    if (after !== oldMinor) await this.#changeVersion(after);
     const members = Object.keys(storeMembers(this.#knownCluster.cluster));
     await this.#control(this.#hasContainers ? 'restart' : 'start', members, {
       text: 'starts the restored etcd members',

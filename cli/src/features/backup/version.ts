@@ -14,7 +14,7 @@ import type { BackupKeys } from './stored-objects.js';
  */
 export interface MinorVersions {
   readonly saved: number;
-  readonly before: number;
+  readonly oldMinor: number;
   readonly after: number;
 }
 
@@ -28,24 +28,24 @@ export function restoredMinorVersions(
   cluster: ClusterOptions,
   caPem: string,
 ): MinorVersions {
-  const [saved, before] = [storedMinorVersion(keys), minorOf(cluster)];
-  if (saved > before) {
+  const [saved, oldMinor] = [storedMinorVersion(keys), minorOf(cluster)];
+  if (saved > oldMinor) {
     const setting = cluster.containers === true ? versionVariable : '--kubernetes-version';
     throw new UsageError(
-      `the backup is from Kubernetes 1.${saved}, but this cluster runs 1.${before}; start it with ${setting}=1.${saved} first`,
+      `the backup is from Kubernetes 1.${saved}, but this cluster runs 1.${oldMinor}; start it with ${setting}=1.${saved} first`,
     );
   }
   // `isStrict` is false if the user has not chosen a version explicitly.
   const mayAdoptVersion = cluster.containers === true && cluster.kubernetesVersion?.isStrict === false;
-  return { saved, before, after: mayAdoptVersion && isFromOtherCluster(keys, caPem) ? saved : before };
+  return { saved, oldMinor, after: mayAdoptVersion && isFromOtherCluster(keys, caPem) ? saved : oldMinor };
 }
 
-export function versionNotes({ saved, before, after }: MinorVersions): string[] {
+export function versionNotes({ saved, oldMinor, after }: MinorVersions): string[] {
   if (saved < after) return [`the objects are upgraded from Kubernetes 1.${saved} to 1.${after}`];
-  if (after === before) return [];
+  if (after === oldMinor) return [];
   return [
     `this cluster switches to the backup's Kubernetes 1.${saved}; ` +
-      `to upgrade it later, set ${versionVariable}=1.${before}`,
+      `to upgrade it later, set ${versionVariable}=1.${oldMinor}`,
   ];
 }
 

@@ -113,10 +113,10 @@ export function longestSilence(
   faults: readonly InjectedFault[],
 ): CheckReport['longestUnavailability'] {
   let longest = { ms: 0, atMs: 0 };
-  let before = 0;
+  let previousMs = 0;
   for (const atMs of [...responseTimesMs.filter((ms) => ms <= endMs).sort((a, b) => a - b), endMs]) {
-    if (atMs - before > longest.ms) longest = { ms: atMs - before, atMs: before };
-    before = atMs;
+    if (atMs - previousMs > longest.ms) longest = { ms: atMs - previousMs, atMs: previousMs };
+    previousMs = atMs;
   }
   const fault = faults.find(
     (candidate) => candidate.atMs <= longest.atMs + longest.ms && candidate.untilMs >= longest.atMs,

@@ -7,15 +7,15 @@ import type { PendingDockerWork } from './docker-note.js';
 
 /**
  * Extends the pending work: services that are only in `now` must be started, and services that are only in
- * `before` must be removed.
+ * `oldServices` must be removed.
  */
 export function withDifference(
   pending: PendingDockerWork,
-  { before, now }: { readonly before: readonly string[]; readonly now: readonly string[] },
+  { oldServices, now }: { readonly oldServices: readonly string[]; readonly now: readonly string[] },
 ): PendingDockerWork {
   return {
-    start: now.filter((name) => pending.start.includes(name) || !before.includes(name)),
-    remove: [...new Set([...pending.remove, ...before])].filter((name) => !now.includes(name)),
+    start: now.filter((name) => pending.start.includes(name) || !oldServices.includes(name)),
+    remove: [...new Set([...pending.remove, ...oldServices])].filter((name) => !now.includes(name)),
   };
 }
 

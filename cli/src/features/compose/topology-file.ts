@@ -44,17 +44,17 @@ export function parseTopologyServices(file: FileTopology, text: string): Topolog
 }
 
 /**
- * Returns the topology file that adapts the base Compose file to the cluster's current components. `before`
+ * Returns the topology file that adapts the base Compose file to the cluster's current components. `previousServices`
  * lists the services of the previous topology file. docs/design/decisions/0005-shapes-in-compose.md has the
  * reasons.
  */
-export function topologyFile(file: FileTopology, cluster: Instances, before: TopologyServices): string {
+export function topologyFile(file: FileTopology, cluster: Instances, previousServices: TopologyServices): string {
   const founders = asInitialInstances(cluster);
   const topology = topologyOfFile({ ...founders, nodePorts: file.nodePorts });
   const base = new Map(componentServices(topologyOfFile(file)).map((service) => [service.name, service]));
   const desiredServices = componentServices(topology);
   const active = desiredServices.map(({ name }) => name);
-  const allNames = [...new Set([...base.keys(), ...before.active, ...before.removed, ...active])].sort();
+  const allNames = [...new Set([...base.keys(), ...previousServices.active, ...previousServices.removed, ...active])].sort();
   const removed = allNames.filter((name) => !active.includes(name));
   // Compose recreates the supervisor's container when its mounts change. Volumes of removed instances stay
   // mounted, so this happens only when an instance with a new name is added.

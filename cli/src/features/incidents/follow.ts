@@ -14,12 +14,12 @@ type Host = Pick<CommandHost, 'terminal'> & { readonly world: Pick<CommandHost['
 
 /** Returns the id of the latest ongoing incident. If there is none, waits for the next failure. */
 export async function nextIncident(host: Host, history: HistoryClient): Promise<number> {
-  const { incidents: before } = await history.query<IncidentList>('incidents');
-  const ongoing = before.findLast(({ state }) => state === 'ongoing');
+  const { incidents: existingIncidents } = await history.query<IncidentList>('incidents');
+  const ongoing = existingIncidents.findLast(({ state }) => state === 'ongoing');
   if (ongoing !== undefined) return ongoing.id;
   host.terminal.progress('waiting for the next failure; press Ctrl-C to stop');
-  const latest = before.at(-1);
-  const knownIds = new Set(before.map(({ id }) => id));
+  const latest = existingIncidents.at(-1);
+  const knownIds = new Set(existingIncidents.map(({ id }) => id));
   const warn = delayWarner(host);
   for (;;) {
     const { incidents, freshness } = await queryAfterPause<IncidentList>(host, history, 'incidents', {

@@ -10,9 +10,9 @@ import { isPortInUse } from '../machine/port.adapter.js';
 /** Returns the address to advertise: the flag's value, or else the address that the cluster last used. */
 export function chooseAdvertiseAddress(
   flag: string | undefined,
-  before: string | undefined,
+  previousAddress: string | undefined,
 ): string | undefined {
-  if (flag === undefined) return before;
+  if (flag === undefined) return previousAddress;
   if (flag === 'none') return undefined;
   const octet = '(25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)';
   const firstOctet = Number(new RegExp(`^${octet}(\\.${octet}){3}$`).exec(flag)?.[1]);

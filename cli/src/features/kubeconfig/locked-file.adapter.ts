@@ -26,14 +26,14 @@ export async function changeKubeconfig(
   return uninterrupted(async () => {
     await takeLock(lock, timers);
     try {
-      const before = await readText(disk, target);
-      const after = applyChange(path, before ?? '', change);
-      const old = before === undefined ? undefined : await stat(target);
+      const oldText = await readText(disk, target);
+      const after = applyChange(path, oldText ?? '', change);
+      const old = oldText === undefined ? undefined : await stat(target);
       const mode = old === undefined ? privateMode : old.mode & 0o777;
       const isPublic = (mode & readableByOthers) !== 0;
-      if (after === undefined || after === before) return { isPublic };
-      if (backup && before !== undefined)
-        await disk.writeFileAtomic(`${target}.before-kubelab`, before, { mode: privateMode });
+      if (after === undefined || after === oldText) return { isPublic };
+      if (backup && oldText !== undefined)
+        await disk.writeFileAtomic(`${target}.before-kubelab`, oldText, { mode: privateMode });
       await disk.writeFileAtomic(target, after, { mode });
       // Keeps the owner. Under sudo the file would otherwise belong to root, and be unreadable to the user.
       if (old !== undefined && process.getuid?.() === 0) await chown(target, old.uid, old.gid);

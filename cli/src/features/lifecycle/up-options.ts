@@ -63,22 +63,22 @@ export async function clusterOf(
 ): Promise<ClusterOptions> {
   const { world } = host;
   requireSystem(host);
-  const before = await readCluster(world, dataDirectory);
-  if (before?.byHand) throw new NoSupervisor(before);
+  const previousOptions = await readCluster(world, dataDirectory);
+  if (previousOptions?.byHand) throw new NoSupervisor(previousOptions);
   const requested = {
-    port: flags.port ?? before?.port ?? (await initialPort(host, dataDirectory)),
-    ...(await chooseTopology(host, before, flags)),
-    hollowNodes: flags.hollowNodes ?? before?.hollowNodes ?? 0,
+    port: flags.port ?? previousOptions?.port ?? (await initialPort(host, dataDirectory)),
+    ...(await chooseTopology(host, previousOptions, flags)),
+    hollowNodes: flags.hollowNodes ?? previousOptions?.hollowNodes ?? 0,
     schedulerConfig:
-      flags.schedulerConfig === undefined ? before?.schedulerConfig : host.resolvePath(flags.schedulerConfig),
-    dnsUpstream: flags.dnsUpstream ?? before?.dnsUpstream,
-    advertiseAddress: chooseAdvertiseAddress(flags.advertiseAddress, before?.advertiseAddress),
-    proxyMode: flags.proxyMode ?? before?.proxyMode,
+      flags.schedulerConfig === undefined ? previousOptions?.schedulerConfig : host.resolvePath(flags.schedulerConfig),
+    dnsUpstream: flags.dnsUpstream ?? previousOptions?.dnsUpstream,
+    advertiseAddress: chooseAdvertiseAddress(flags.advertiseAddress, previousOptions?.advertiseAddress),
+    proxyMode: flags.proxyMode ?? previousOptions?.proxyMode,
     dataDirectory,
-    auditPolicyFile: chooseAuditPolicy(host, flags.auditPolicyFile ?? before?.auditPolicyFile),
-    kubernetesVersion: versionOf(host, flags, before ?? (await pendingBackupVersion(world, dataDirectory))),
-    ...chooseTuning(flags, before),
-    ...chooseIpFamilies(flags, before),
+    auditPolicyFile: chooseAuditPolicy(host, flags.auditPolicyFile ?? previousOptions?.auditPolicyFile),
+    kubernetesVersion: versionOf(host, flags, previousOptions ?? (await pendingBackupVersion(world, dataDirectory))),
+    ...chooseTuning(flags, previousOptions),
+    ...chooseIpFamilies(flags, previousOptions),
   };
   if (!flags.prepared) {
     if (requested.nodes > 0) await requireNodeAddresses();
@@ -89,7 +89,7 @@ export async function clusterOf(
     containerRuntimeEndpoint,
   }: Partial<ClusterOptions>): Promise<ContainerSupport> => {
     if (flags.prepared) return { placement, ociRuntime };
-    const requirements = { dataDirectory, before, ociRuntime, ipv6: requested.ipFamilies === 'ipv4,ipv6' };
+    const requirements = { dataDirectory, previousOptions, ociRuntime, ipv6: requested.ipFamilies === 'ipv4,ipv6' };
     if (containerRuntimeEndpoint === undefined)
       return chooseContainerSetup(host, requirements, onUnavailable);
     // containerd runs the containers, but kubelab still sets up their network.
@@ -98,7 +98,7 @@ export async function clusterOf(
   };
   const cluster = {
     ...requested,
-    ...(await resolveRuntime(flags, { before, nodes: requested.nodes }, { containers, onUnavailable })),
+    ...(await resolveRuntime(flags, { previousOptions, nodes: requested.nodes }, { containers, onUnavailable })),
   };
   if (!flags.prepared) await requireCompatibleRuntime(world, cluster);
   const hasProcessPods = cluster.runtime === 'process' && cluster.nodes > 0;
@@ -110,8 +110,8 @@ export async function clusterOf(
   return cluster;
 }
 
-function versionOf({ terminal }: CommandHost, flags: UpFlags, before: Versioned | undefined) {
-  return chooseVersion(readVersion('--kubernetes-version', flags.kubernetesVersion), before, {
+function versionOf({ terminal }: CommandHost, flags: UpFlags, previousOptions: Versioned | undefined) {
+  return chooseVersion(readVersion('--kubernetes-version', flags.kubernetesVersion), previousOptions, {
     remedy: "For another cluster, add --name NAME, or delete this one with 'kubelab down --wipe'",
     printNote: (line) => terminal.progress(line),
   });

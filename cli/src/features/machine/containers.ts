@@ -18,7 +18,7 @@ import { readOutcomes, writeOutcomes } from './self-test-cache.js';
 
 export interface ContainerRequirements {
   /** The options of the cluster's last start, if the cluster runs pods as containers. */
-  readonly before: ClusterOptions | undefined;
+  readonly previousOptions: ClusterOptions | undefined;
   /** The OCI runtime that the user requested, if any. */
   readonly ociRuntime: OciRuntimeName | undefined;
   readonly ipv6: boolean;
@@ -30,7 +30,7 @@ export interface ContainerRequirements {
  */
 export async function detectContainerSupport(
   host: CommandHost,
-  { before, ociRuntime, ipv6 }: ContainerRequirements,
+  { previousOptions, ociRuntime, ipv6 }: ContainerRequirements,
   selfTest: MachineChecks['selfTest'],
 ): Promise<WorkingRuntime | UnmetRequirements> {
   const { world } = host;
@@ -48,10 +48,10 @@ export async function detectContainerSupport(
       unmetRequirements(world, [placement === 'user-namespace' ? placement : 'rights']),
     selfTest,
   };
-  const mayChoosePlacement = host.uid === 0 && before === undefined;
+  const mayChoosePlacement = host.uid === 0 && previousOptions === undefined;
   return findWorkingRuntime(
     checks,
-    mayChoosePlacement ? undefined : placementOf(host, before ?? { runtime: 'namespace' }),
+    mayChoosePlacement ? undefined : placementOf(host, previousOptions ?? { runtime: 'namespace' }),
   );
 }
 

@@ -50,7 +50,7 @@ export async function examineMachine(host: CommandHost, dataDirectory: string): 
   if (host.platform === 'win32') return { unsupported: windowsUnsupportedMessage };
   if (!(await hasNodeAddresses())) return { unsupported: noNodeAddressesMessage };
   const cluster = await readCluster(host.world, dataDirectory);
-  const before =
+  const previousOptions =
     cluster?.runtime === 'namespace' && cluster.containerRuntimeEndpoint === undefined ? cluster : undefined;
   const folder = `${await nearestFolder(host, dataDirectory)}/.kubelab-doctor.${host.pid}`;
   try {
@@ -63,7 +63,7 @@ export async function examineMachine(host: CommandHost, dataDirectory: string): 
   }
   try {
     return {
-      containers: await examineContainers(host, folder, before),
+      containers: await examineContainers(host, folder, previousOptions),
       clusterHasProcesses: cluster?.runtime === 'process' && cluster.containers !== true,
       lowPorts: await mayListenAt(80),
       kubectl: await findOnPath(host, 'kubectl'),
@@ -76,7 +76,7 @@ export async function examineMachine(host: CommandHost, dataDirectory: string): 
 async function examineContainers(
   host: CommandHost,
   folder: string,
-  before: ClusterOptions | undefined,
+  previousOptions: ClusterOptions | undefined,
 ): Promise<ContainerFacts | UnmetRequirements> {
   const { world } = host;
   let abilities: NodeCapabilities | undefined;
@@ -92,7 +92,7 @@ async function examineContainers(
     abilities ??= result.abilities;
     return undefined;
   };
-  const searchResult = await detectContainerSupport(host, { before, ociRuntime: undefined, ipv6: false }, attempt);
+  const searchResult = await detectContainerSupport(host, { previousOptions, ociRuntime: undefined, ipv6: false }, attempt);
   if ('missing' in searchResult) return searchResult;
   if (abilities === undefined) throw new Error('containers were found without a proof');
   const { placement } = searchResult;
@@ -107,7 +107,7 @@ async function examineContainers(
   const natPrograms = await Promise.all(['nft', 'iptables'].map((name) => findProgram(world, name)));
   // For an existing cluster, `detectContainerSupport` tries only the cluster's current placement. The reasons
   // why the host network is unavailable must then be looked up here.
-  const keepsOwnNetwork = host.uid === 0 && before !== undefined && placement !== 'machine';
+  const keepsOwnNetwork = host.uid === 0 && previousOptions !== undefined && placement !== 'machine';
   return {
     ...searchResult,
     missingForMachine: keepsOwnNetwork

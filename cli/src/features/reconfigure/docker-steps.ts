@@ -147,8 +147,8 @@ export class DockerSteps {
     } catch (error) {
       // The change may have been stored although its response was lost.
       if (error instanceof NoSupervisor) await this.#waitForSupervisor(unresponsiveMsMax);
-      const [before, { own: settings = {} }] = [this.#knownCluster.cluster.own, await this.#readStoredCluster()];
-      const started = Object.keys(settings).filter((name) => settings[name]?.phase && !before?.[name]?.phase);
+      const [previousSettings, { own: settings = {} }] = [this.#knownCluster.cluster.own, await this.#readStoredCluster()];
+      const started = Object.keys(settings).filter((name) => settings[name]?.phase && !previousSettings?.[name]?.phase);
       if (error instanceof NoSupervisor && started.length > 0) return started;
       if (earlier === undefined && isDeepStrictEqual(await this.#readStoredCluster(), this.#knownCluster.cluster))
         await this.#removePendingWork();
@@ -221,17 +221,17 @@ export class DockerSteps {
     const { world } = this.#host;
     const { machineCopy } = this.#paths;
     const cluster = await this.#readStoredCluster();
-    const before = parseTopologyServices(this.#file, await this.#checkout.readTopologyFile());
+    const previousServices = parseTopologyServices(this.#file, await this.#checkout.readTopologyFile());
     const now = serviceNames(topologyOfFile({ ...this.#file, ...pickInstances(cluster) }));
     const { start, remove } = (await readPendingWork(world, machineCopy)) ?? noPendingWork;
     // Skips leaving instances: the user may be removing an instance whose container failed to start.
     const pendingStarts = start.filter((name) => !isLeaving(cluster, name));
     const pending = withDifference(
       { start: [...pendingStarts, ...toStart(cluster)], remove },
-      { before: before.active, now },
+      { oldServices: previousServices.active, now },
     );
     await this.#writePendingWork(pending);
-    await this.#checkout.writeTopologyFile(topologyFile(this.#file, cluster, before));
+    await this.#checkout.writeTopologyFile(topologyFile(this.#file, cluster, previousServices));
     const copy = (await readCluster(world, machineCopy)) ?? { ...cluster, fromMachine: true };
     await writeCluster(world, { ...copy, ...pickInstances(cluster), dataDirectory: machineCopy });
     await copyOwnership(machineCopy, [clusterPaths(machineCopy).clusterFile]);

@@ -24,21 +24,21 @@ export interface TopologyFlags {
  */
 export async function chooseTopology(
   { world }: Pick<CommandHost, 'world'>,
-  before: ClusterOptions | undefined,
+  previousOptions: ClusterOptions | undefined,
   { nodes, without = [], described }: TopologyFlags,
 ): Promise<TopologyOptions> {
   let topology: TopologyOptions = {
-    nodes: before?.nodes ?? defaultNodes,
-    ...(before?.members === undefined ? {} : { members: before.members }),
-    numbers: before?.numbers,
-    own: before?.own,
+    nodes: previousOptions?.nodes ?? defaultNodes,
+    ...(previousOptions?.members === undefined ? {} : { members: previousOptions.members }),
+    numbers: previousOptions?.numbers,
+    own: previousOptions?.own,
   };
   if (described !== undefined) {
     if (nodes !== undefined && described.instances.kubelet !== undefined)
       throw new UsageError('--nodes cannot be used if the --config file sets nodes', 2);
-    const folders = namesIn(topology, 'etcd-raft').map((name) => `${before?.dataDirectory}/${name}`);
+    const folders = namesIn(topology, 'etcd-raft').map((name) => `${previousOptions?.dataDirectory}/${name}`);
     const hasRun =
-      before !== undefined &&
+      previousOptions !== undefined &&
       (await Promise.all(folders.map((path) => world.disk.exists(path)))).includes(true);
     // If --nodes is given, keep the existing nodes here. Otherwise the config file would reset them to the
     // default count.

@@ -37,10 +37,10 @@ function withInstances<T extends TopologyOptions>(
   kind: string,
   { desiredInstances, hasRun }: { readonly desiredInstances: readonly InstanceSettings[]; readonly hasRun: boolean },
 ): T {
-  const before = hasRun ? instanceNumbers(cluster, kind) : [];
+  const existingNumbers = hasRun ? instanceNumbers(cluster, kind) : [];
   const numbers = resizedNumbers(cluster, kind, desiredInstances.length).sort((a, b) => a - b);
   const hasState = kind === 'etcd-raft' || kind === 'kubelet';
-  const leaving = hasState ? before.filter((number) => !numbers.includes(number)) : [];
+  const leaving = hasState ? existingNumbers.filter((number) => !numbers.includes(number)) : [];
   const instanceName = (number: number) => nameOf(descriptionOf(kind), number);
   let next = withNumbers(cluster, kind, [...numbers, ...leaving]);
   for (const number of leaving) next = withPhase(next, instanceName(number), 'leaving');
@@ -49,7 +49,7 @@ function withInstances<T extends TopologyOptions>(
     const joins =
       kind === 'kubelet'
         ? [old, settings].some(({ labels, taints }) => labels !== undefined || taints !== undefined)
-        : kind === 'etcd-raft' && hasRun && !before.includes(number);
+        : kind === 'etcd-raft' && hasRun && !existingNumbers.includes(number);
     const phase = old.phase ?? (joins ? 'joining' : undefined);
     next = withPhase(
       withSettings(next, instanceName(number), old.joins ? { ...settings, joins: true } : settings),
@@ -57,5 +57,5 @@ function withInstances<T extends TopologyOptions>(
       phase,
     );
   }
-  return kind === 'etcd-raft' && hasRun && numbers.length !== before.length ? withRunningStore(next) : next;
+  return kind === 'etcd-raft' && hasRun && numbers.length !== existingNumbers.length ? withRunningStore(next) : next;
 }

@@ -2,14 +2,14 @@ import type { ClusterOptions } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
 
 /**
- * Returns the IP families for `kubelab up`. `before` are the options of the cluster's last start. An existing
+ * Returns the IP families for `kubelab up`. `previousOptions` are the options of the cluster's last start. An existing
  * cluster cannot change its IP families, because its nodes' pod CIDRs are immutable.
  */
 export function chooseIpFamilies(
   requested: Pick<ClusterOptions, 'ipFamilies'>,
-  before: Pick<ClusterOptions, 'ipFamilies'> | undefined,
+  previousOptions: Pick<ClusterOptions, 'ipFamilies'> | undefined,
 ): Pick<ClusterOptions, 'ipFamilies'> {
-  const existingFamilies = before === undefined ? undefined : (before.ipFamilies ?? 'ipv4');
+  const existingFamilies = previousOptions === undefined ? undefined : (previousOptions.ipFamilies ?? 'ipv4');
   if (
     existingFamilies !== undefined &&
     requested.ipFamilies !== undefined &&

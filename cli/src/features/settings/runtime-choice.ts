@@ -16,20 +16,20 @@ export type ContainerSupport =
  */
 export async function resolveRuntime(
   requested: RuntimeOptions,
-  cluster: { readonly before: RuntimeOptions | undefined; readonly nodes: number },
+  cluster: { readonly previousOptions: RuntimeOptions | undefined; readonly nodes: number },
   machine: {
     containers(chosen: RuntimeOptions): Promise<ContainerSupport>;
     onUnavailable(feature: string): void;
   },
 ): Promise<ResolvedRuntime> {
-  const chosen = chooseRuntime(requested, cluster.before);
+  const chosen = chooseRuntime(requested, cluster.previousOptions);
   if (chosen.runtime === 'process') return { runtime: 'process' };
   // A cluster with only hollow nodes runs no pods, so it needs no containers.
   if (chosen.runtime === undefined && cluster.nodes === 0) return { runtime: 'process' };
   const containers = await machine.containers(chosen);
   if (!('missing' in containers)) return { ...chosen, ...containers, runtime: 'namespace' };
   const needs = containers.missing.join('; ');
-  const other = cluster.before === undefined ? '--runtime process' : 'A new cluster with --runtime process';
+  const other = cluster.previousOptions === undefined ? '--runtime process' : 'A new cluster with --runtime process';
   if (chosen.runtime !== undefined)
     throw new UsageError(
       `--runtime namespace needs ${needs}. ${other} works without it (docs/tasks/runtimes.md)`,
@@ -40,13 +40,13 @@ export async function resolveRuntime(
 
 /**
  * Returns the runtime that the flags and the cluster determine, or an undefined runtime if the choice depends
- * on what this machine supports. `before` are the options of the cluster's last start. The runtime of an
+ * on what this machine supports. `previousOptions` are the options of the cluster's last start. The runtime of an
  * existing cluster cannot change, because addresses differ between runtimes and are part of certificates and
  * stored Services. A cluster that uses containerd or CRI-O counts as `namespace`, because its pods also have
  * their own network namespaces.
  */
-export function chooseRuntime(requested: RuntimeOptions, before: RuntimeOptions | undefined): RuntimeOptions {
-  const { containerRuntimeEndpoint: endpoint = before?.containerRuntimeEndpoint } = requested;
+export function chooseRuntime(requested: RuntimeOptions, previousOptions: RuntimeOptions | undefined): RuntimeOptions {
+  const { containerRuntimeEndpoint: endpoint = previousOptions?.containerRuntimeEndpoint } = requested;
   if (endpoint !== undefined && requested.runtime === 'process')
     throw new UsageError('--container-runtime-endpoint cannot be used with --runtime process', 2);
   if (requested.ociRuntime !== undefined && (endpoint !== undefined || requested.runtime === 'process'))
@@ -56,11 +56,11 @@ export function chooseRuntime(requested: RuntimeOptions, before: RuntimeOptions 
     );
   const needsContainers = endpoint !== undefined || requested.ociRuntime !== undefined;
   const runtime = requested.runtime ?? (needsContainers ? 'namespace' : undefined);
-  const existingRuntime = before === undefined ? undefined : (before.runtime ?? 'process');
+  const existingRuntime = previousOptions === undefined ? undefined : (previousOptions.runtime ?? 'process');
   const changes = existingRuntime !== undefined && runtime !== undefined && runtime !== existingRuntime;
   if (
     changes ||
-    (existingRuntime !== undefined && endpoint !== before?.containerRuntimeEndpoint && !hasEndpoint(before))
+    (existingRuntime !== undefined && endpoint !== previousOptions?.containerRuntimeEndpoint && !hasEndpoint(previousOptions))
   )
     throw new UsageError(
       `this cluster was created with --runtime ${existingRuntime}; delete it with 'kubelab down --wipe', or start another one with --name NAME`,
@@ -73,4 +73,4 @@ export function chooseRuntime(requested: RuntimeOptions, before: RuntimeOptions 
 }
 
 /** A cluster that was made with a CRI endpoint may change that endpoint. Other clusters cannot add one. */
-const hasEndpoint = (before: RuntimeOptions | undefined) => before?.containerRuntimeEndpoint !== undefined;
+const hasEndpoint = (previousOptions: RuntimeOptions | undefined) => previousOptions?.containerRuntimeEndpoint !== undefined;

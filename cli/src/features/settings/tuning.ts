@@ -99,8 +99,8 @@ export interface TuningFlags {
 }
 
 /** Takes each setting from its flag, or else from the cluster's previous start. */
-export function chooseTuning(flags: TuningFlags, before: Tuning | undefined): Tuning {
-  const strict = flags.strict ?? before?.strict;
+export function chooseTuning(flags: TuningFlags, previousTuning: Tuning | undefined): Tuning {
+  const strict = flags.strict ?? previousTuning?.strict;
   if (strict && flags.timings === 'kubelab')
     throw new UsageError(
       "a strict cluster uses Kubernetes' timings; omit --timings kubelab, or use --strict=false",
@@ -108,11 +108,11 @@ export function chooseTuning(flags: TuningFlags, before: Tuning | undefined): Tu
     );
   return {
     strict,
-    endpointDelay: flags.endpointDelay ?? before?.endpointDelay,
-    historyMiB: flags.historyMib ?? before?.historyMiB,
-    historyHours: flags.historyHours ?? before?.historyHours,
-    electOnDisconnect: flags.electOnDisconnect ?? before?.electOnDisconnect,
-    timings: flags.timings ?? before?.timings,
+    endpointDelay: flags.endpointDelay ?? previousTuning?.endpointDelay,
+    historyMiB: flags.historyMib ?? previousTuning?.historyMiB,
+    historyHours: flags.historyHours ?? previousTuning?.historyHours,
+    electOnDisconnect: flags.electOnDisconnect ?? previousTuning?.electOnDisconnect,
+    timings: flags.timings ?? previousTuning?.timings,
   };
 }
 

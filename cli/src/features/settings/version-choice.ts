@@ -25,23 +25,23 @@ export function readVersion(source: string, text = ''): KubernetesVersion | unde
 
 /**
  * Returns the Kubernetes version to run: the requested version, or else the version that the cluster last
- * ran. `before` is undefined for a new cluster. Throws UsageError for a downgrade; `remedy` explains how to
+ * ran. `previousOptions` is undefined for a new cluster. Throws UsageError for a downgrade; `remedy` explains how to
  * get a new cluster instead.
  */
 export function chooseVersion(
   requestedVersion: KubernetesVersion | undefined,
-  before: Versioned | undefined,
+  previousOptions: Versioned | undefined,
   { remedy, printNote }: { readonly remedy: string; readonly printNote: (line: string) => void },
 ): KubernetesVersion | undefined {
-  if (before === undefined) return requestedVersion ?? newestVersion;
-  if (requestedVersion === undefined) return before.kubernetesVersion;
-  const stored = minorOf(before);
+  if (previousOptions === undefined) return requestedVersion ?? newestVersion;
+  if (requestedVersion === undefined) return previousOptions.kubernetesVersion;
+  const stored = minorOf(previousOptions);
   const reason = downgradeReason({ stored, wanted: requestedVersion.minor });
   if (reason !== undefined) throw new UsageError(`${reason}. ${remedy}`);
   if (requestedVersion.minor > stored) printNote(`note: upgrading Kubernetes from 1.${stored} to 1.${requestedVersion.minor}`);
   // A cluster created with lenient API validation never switches to strict validation, because its stored pod
   // templates must still be able to create pods.
-  const isStrict = requestedVersion.isStrict && before.kubernetesVersion?.isStrict === true;
+  const isStrict = requestedVersion.isStrict && previousOptions.kubernetesVersion?.isStrict === true;
   if (requestedVersion.isStrict && !isStrict)
     printNote('note: this cluster keeps lenient validation; strict validation needs a new cluster');
   return { ...requestedVersion, isStrict };

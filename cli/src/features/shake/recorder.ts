@@ -45,7 +45,7 @@ export class Recorder {
   readonly #identitiesByUid = new Map<string, ObjectIdentity>();
   /** The last time of each distinct request since the last change. */
   readonly #requestsMs = new Map<string, number>();
-  readonly #revisionsBefore = new WeakMap<ObservedRequest, number>();
+  readonly #revisionAtRequest = new WeakMap<ObservedRequest, number>();
   readonly #reportedEvents = new Set<string>();
   readonly #repeats = new Map<
     string,
@@ -79,10 +79,10 @@ export class Recorder {
     const target = this.identityOf(resource, object);
     const ignored = ignoredFieldsOf(this.#ignores, target);
     if (ignored === 'all') return;
-    const before = this.#objects.get(keyOf(target));
+    const previousObject = this.#objects.get(keyOf(target));
     this.#objects.set(keyOf(target), object);
     if (isHeartbeat(resource, object)) return;
-    const paths = type === 'MODIFIED' ? changedPaths(before, object, ignored) : undefined;
+    const paths = type === 'MODIFIED' ? changedPaths(previousObject, object, ignored) : undefined;
     if (paths?.length === 0) return;
     this.add({ is: 'change', type, target, object, revision });
     this.changes += 1;
@@ -94,7 +94,7 @@ export class Recorder {
 
   /** Returns the request's object, or undefined if the object is ignored. */
   request(request: ObservedRequest): ObjectIdentity | undefined {
-    this.#revisionsBefore.set(request, this.#revision);
+    this.#revisionAtRequest.set(request, this.#revision);
     const target = this.#targetOf(request, undefined);
     if (target === undefined) return undefined;
     const { verb, allowsStale } = request;
@@ -121,7 +121,7 @@ export class Recorder {
     }
     const target = this.#targetOf(request, request.subresource === '' ? object : undefined);
     if (target === undefined) return undefined;
-    const isNewer = Number(object?.metadata.resourceVersion) > (this.#revisionsBefore.get(request) ?? 0);
+    const isNewer = Number(object?.metadata.resourceVersion) > (this.#revisionAtRequest.get(request) ?? 0);
     // A deletion always counts as an effect: removing the last finalizer returns the old resourceVersion.
     const mayDelete = request.verb === 'delete' || object?.metadata.deletionTimestamp !== undefined;
     const hadEffect = code < 300 && (object === undefined || mayDelete || isNewer);

@@ -51,10 +51,10 @@ export function historyOf(
   return states.map((state, index) => {
     const { revision, version, trace, change, followsGap = false } = state;
     const type = change?.type ?? (version === 1 ? 'created' : 'updated');
-    const before = type === 'created' ? undefined : states[index - 1];
+    const previousState = type === 'created' ? undefined : states[index - 1];
     const write = writeSpanOf(state, spans);
     const causes = write === undefined ? [] : causesOf(write, byId);
-    const guess = inferWriter(state, followsGap ? undefined : before);
+    const guess = inferWriter(state, followsGap ? undefined : previousState);
     const user = change?.user ?? causes[0]?.attributes['enduser.id'];
     return {
       revision,
@@ -63,7 +63,7 @@ export function historyOf(
       managers: (change === undefined ? guess.entries : [change]).map(managerText),
       user: user === undefined ? undefined : String(user),
       timeMs: change?.timeMs ?? write?.startMs ?? guess.timeMs,
-      changes: before === undefined ? [] : differences(before, state, hideValues),
+      changes: previousState === undefined ? [] : differences(previousState, state, hideValues),
       because: reasonOf(causes),
       firstCause: firstCauseOf(causes),
       traceId: traceIdOf(trace),
@@ -93,13 +93,13 @@ export function writeSpanOf(
   return writes.find(wroteRevision) ?? writes[0];
 }
 
-function differences(before: StoredState, state: StoredState, hideValues: boolean): string[] {
-  const change = state.change ?? before.change;
+function differences(previousState: StoredState, state: StoredState, hideValues: boolean): string[] {
+  const change = state.change ?? previousState.change;
   // Masks credentials in a state from the store, as the history does, so that both can be compared.
   const comparable = ({ object }: StoredState): unknown =>
     change === undefined ? object : JSON.parse(withoutCredentials(change, JSON.stringify(object)));
   const keys = (state.change?.changedKeys ?? []).map((key) => `data[${key}] changed`);
-  return [...keys, ...changesOf(comparable(before), comparable(state), hideValues)];
+  return [...keys, ...changesOf(comparable(previousState), comparable(state), hideValues)];
 }
 
 /**
@@ -108,15 +108,15 @@ function differences(before: StoredState, state: StoredState, hideValues: boolea
  */
 function inferWriter(
   { object, version }: StoredState,
-  before: StoredState | undefined,
+  previousState: StoredState | undefined,
 ): { readonly entries: readonly ManagedFieldsEntry[]; readonly timeMs: number | null } {
   const entriesOf = ({ metadata }: Partial<KubeObject>) => metadata?.managedFields ?? [];
   const timeOf = (time: string | undefined) => Date.parse(time ?? '') || null;
   if (version === 1)
     return { entries: entriesOf(object), timeMs: timeOf(object.metadata?.creationTimestamp) };
-  if (before === undefined) return { entries: [], timeMs: null };
+  if (previousState === undefined) return { entries: [], timeMs: null };
   const entryKey = (entry: ManagedFieldsEntry) => `${managerText(entry)} ${entry.operation} ${entry.time}`;
-  const earlier = new Set(entriesOf(before.object).map(entryKey));
+  const earlier = new Set(entriesOf(previousState.object).map(entryKey));
   const entries = entriesOf(object).filter((entry) => !earlier.has(entryKey(entry)));
   return { entries, timeMs: timeOf(entries[0]?.time) };
 }

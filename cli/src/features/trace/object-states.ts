@@ -169,20 +169,20 @@ async function linksOf({ kept, current, store }: Sources): Promise<RevisionLink[
   return links;
 }
 
-function follows({ previous }: RevisionLink, before: RevisionLink | undefined): boolean {
-  if (previous === 0) return before?.version === 0;
-  return previous === 'renewal' || previous === before?.revision;
+function follows({ previous }: RevisionLink, previousLink: RevisionLink | undefined): boolean {
+  if (previous === 0) return previousLink?.version === 0;
+  return previous === 'renewal' || previous === previousLink?.revision;
 }
 
 /** Fills in unknown versions, by counting writes forwards and backwards from the known ones. */
 function countVersions(links: readonly RevisionLink[]): void {
   const pairs = links.flatMap((link, index) => {
-    const before = links[index - 1];
-    return link.previous === before?.revision ? [{ before, link, writes: link.record?.heartbeats ?? 1 }] : [];
+    const previousLink = links[index - 1];
+    return link.previous === previousLink?.revision ? [{ before: previousLink, link, writes: link.record?.heartbeats ?? 1 }] : [];
   });
-  for (const { before, link, writes } of pairs) if (before.version) link.version ??= before.version + writes;
-  for (const { before, link, writes } of pairs.reverse())
-    if (link.version) before.version ??= link.version - writes;
+  for (const { before: previousLink, link, writes } of pairs) if (previousLink.version) link.version ??= previousLink.version + writes;
+  for (const { before: previousLink, link, writes } of pairs.reverse())
+    if (link.version) previousLink.version ??= link.version - writes;
 }
 
 function stateOf({ revision, version, record, kv }: RevisionLink): StoredState {

@@ -275,6 +275,6 @@ export function call(at: number, name: string, ...args: Expr[]): Expr {
 export function qualifiedName(expr: Expr): string | undefined {
   if (expr.node === 'ident') return expr.name;
   if (expr.node !== 'select' || expr.isTest) return undefined;
-  const before = qualifiedName(expr.operand);
-  return before === undefined ? undefined : `${before}.${expr.field}`;
+  const qualifier = qualifiedName(expr.operand);
+  return qualifier === undefined ? undefined : `${qualifier}.${expr.field}`;
 }

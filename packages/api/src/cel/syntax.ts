@@ -89,10 +89,10 @@ export class CompileError extends Error {
 const snippetLengthMax = 16_384;
 
 function describe(source: string, { at, message }: Problem): string {
-  const before = source.slice(0, at).split('\n');
-  const column = [...(before.at(-1) ?? '')].length;
-  const head = `ERROR: <input>:${before.length}:${column + 1}: ${message}`;
-  const line = (source.split('\n')[before.length - 1] ?? '').replaceAll('\t', ' ');
+  const linesUpToError = source.slice(0, at).split('\n');
+  const column = [...(linesUpToError.at(-1) ?? '')].length;
+  const head = `ERROR: <input>:${linesUpToError.length}:${column + 1}: ${message}`;
+  const line = (source.split('\n')[linesUpToError.length - 1] ?? '').replaceAll('\t', ' ');
   if (line.length > snippetLengthMax) return head;
   const isWide = (letter: string) => (letter.codePointAt(0) ?? 0) > 127;
   const letters = [...line];

@@ -21,9 +21,9 @@ export class TypeBindings {
    * Whether each actual type is assignable to its expected type. Type parameters are bound only on success.
    */
   assign(given: readonly Type[], expected: readonly Type[]): boolean {
-    const before = new Map(this.#bindings);
+    const savedBindings = new Map(this.#bindings);
     const isAssignable = this.#areAssignable(given, expected);
-    if (!isAssignable) this.#bindings = before;
+    if (!isAssignable) this.#bindings = savedBindings;
     return isAssignable;
   }
 

@@ -18,46 +18,46 @@ interface Span {
  * Obershelp). Common diff libraries would produce different hunks than Kubernetes.
  */
 export function goDifference(old: unknown, current: unknown): string {
-  const [before = [], after = []] = [old, current].map((value) =>
+  const [oldLines = [], after = []] = [old, current].map((value) =>
     escapedLikeGo(JSON.stringify(value, null, 1)).split('\n'),
   );
   const hunks: Span[][] = [];
-  for (const change of changedSpans(before, after)) {
+  for (const change of changedSpans(oldLines, after)) {
     const previous = hunks.at(-1)?.at(-1);
     if (previous !== undefined && change.oldFrom - previous.oldTo <= 2 * contextLines)
       hunks.at(-1)?.push(change);
     else hunks.push([change]);
   }
-  return hunks.map((changes) => formatHunk(changes, before, after)).join('');
+  return hunks.map((changes) => formatHunk(changes, oldLines, after)).join('');
 }
 
-function formatHunk(changes: readonly Span[], before: readonly string[], after: readonly string[]): string {
+function formatHunk(changes: readonly Span[], oldLines: readonly string[], after: readonly string[]): string {
   const marked = (mark: string, lines: readonly string[]) => lines.map((line) => `${mark}${line}\n`).join('');
   const { oldFrom = 0, newFrom = 0 } = changes[0] ?? {};
   const { oldTo = 0, newTo = 0 } = changes.at(-1) ?? {};
-  const [lead, trail] = [Math.min(contextLines, oldFrom), Math.min(contextLines, before.length - oldTo)];
+  const [lead, trail] = [Math.min(contextLines, oldFrom), Math.min(contextLines, oldLines.length - oldTo)];
   const range = (from: number, to: number) => `${from - lead + 1},${to - from + lead + trail}`;
   let text = `@@ -${range(oldFrom, oldTo)} +${range(newFrom, newTo)} @@\n`;
   let at = oldFrom - lead;
   for (const change of changes) {
-    text += marked(' ', before.slice(at, change.oldFrom));
-    text += marked('-', before.slice(change.oldFrom, change.oldTo));
+    text += marked(' ', oldLines.slice(at, change.oldFrom));
+    text += marked('-', oldLines.slice(change.oldFrom, change.oldTo));
     text += marked('+', after.slice(change.newFrom, change.newTo));
     at = change.oldTo;
   }
-  return text + marked(' ', before.slice(at, at + trail));
+  return text + marked(' ', oldLines.slice(at, at + trail));
 }
 
-function changedSpans(before: readonly string[], after: readonly string[]): Span[] {
+function changedSpans(oldLines: readonly string[], after: readonly string[]): Span[] {
   const changes: Span[] = [];
-  const pending: Span[] = [{ oldFrom: 0, oldTo: before.length, newFrom: 0, newTo: after.length }];
+  const pending: Span[] = [{ oldFrom: 0, oldTo: oldLines.length, newFrom: 0, newTo: after.length }];
   let steps = 0;
   for (let span = pending.pop(); span !== undefined; span = pending.pop()) {
     if (span.oldFrom === span.oldTo && span.newFrom === span.newTo) continue;
     const cost = (span.oldTo - span.oldFrom) * (span.newTo - span.newFrom);
     const isAffordable = steps + cost <= stepsMax;
     if (isAffordable) steps += cost;
-    const common = (isAffordable ? longestBlock : outerBlock)(before, after, span);
+    const common = (isAffordable ? longestBlock : outerBlock)(oldLines, after, span);
     if (common === undefined) changes.push(span);
     else
       pending.push(
@@ -69,14 +69,14 @@ function changedSpans(before: readonly string[], after: readonly string[]): Span
 }
 
 /** Returns the longest block of common lines, or the first such block if there is a tie. */
-function longestBlock(before: readonly string[], after: readonly string[], span: Span): Span | undefined {
+function longestBlock(oldLines: readonly string[], after: readonly string[], span: Span): Span | undefined {
   let [best, bestLength]: [Span | undefined, number] = [undefined, 0];
   // The lengths of the blocks that end in the previous line, by their diagonal.
   const lengths = new Int32Array(span.oldTo - span.oldFrom + span.newTo - span.newFrom);
   for (let oldAt = span.oldFrom; oldAt < span.oldTo; oldAt += 1)
     for (let newAt = span.newFrom; newAt < span.newTo; newAt += 1) {
       const diagonal = newAt - span.newFrom + span.oldTo - oldAt;
-      const length = before[oldAt] === after[newAt] ? (lengths[diagonal] ?? 0) + 1 : 0;
+      const length = oldLines[oldAt] === after[newAt] ? (lengths[diagonal] ?? 0) + 1 : 0;
       lengths[diagonal] = length;
       if (length <= bestLength) continue;
       bestLength = length;
@@ -86,12 +86,12 @@ function longestBlock(before: readonly string[], after: readonly string[], span:
 }
 
 /** Returns the common lines at the start or else at the end, which takes linear time. */
-function outerBlock(before: readonly string[], after: readonly string[], span: Span): Span | undefined {
+function outerBlock(oldLines: readonly string[], after: readonly string[], span: Span): Span | undefined {
   const { oldFrom, oldTo, newFrom, newTo } = span;
   const lengthMax = Math.min(oldTo - oldFrom, newTo - newFrom);
   let length = 0;
-  while (length < lengthMax && before[oldFrom + length] === after[newFrom + length]) length += 1;
+  while (length < lengthMax && oldLines[oldFrom + length] === after[newFrom + length]) length += 1;
   if (length > 0) return { ...span, oldTo: oldFrom + length, newTo: newFrom + length };
-  while (length < lengthMax && before[oldTo - length - 1] === after[newTo - length - 1]) length += 1;
+  while (length < lengthMax && oldLines[oldTo - length - 1] === after[newTo - length - 1]) length += 1;
   return length > 0 ? { ...span, oldFrom: oldTo - length, newFrom: newTo - length } : undefined;
 }

@@ -59,9 +59,9 @@ function rewrite(plan: Plan, value: unknown, change: Rewrite): unknown {
   if (!isObject(value)) return value;
   let result = plan.nullable.length === 0 ? value : change(value, plan.nullable);
   for (const { name, plan: inner } of plan.below) {
-    const before = result[name];
-    const after = before === undefined ? before : rewrite(inner, before, change);
-    if (after === before) continue;
+    const oldValue = result[name];
+    const after = oldValue === undefined ? oldValue : rewrite(inner, oldValue, change);
+    if (after === oldValue) continue;
     if (result === value) result = { ...value };
     result[name] = after;
   }

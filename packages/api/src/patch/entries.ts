@@ -56,11 +56,11 @@ function withoutAtomicParts(type: FieldType, field: Field | undefined, set: Fiel
   if (type.is === 'scalar' || isEmpty(set)) return set;
   if (isLeaf(type, field, type.is === 'list' ? [] : {})) return emptySet;
   let result = set;
-  for (const [element, before] of Object.entries(set)) {
+  for (const [element, oldSubset] of Object.entries(set)) {
     const inner = type.is === 'object' ? objectType(type.name).get(element.slice(2)) : undefined;
     const innerType = type.is === 'object' ? inner?.type : type.of;
-    const after = innerType === undefined ? before : withoutAtomicParts(innerType, inner, before);
-    if (after !== before) result = { ...result, [element]: after };
+    const after = innerType === undefined ? oldSubset : withoutAtomicParts(innerType, inner, oldSubset);
+    if (after !== oldSubset) result = { ...result, [element]: after };
   }
   return result;
 }

@@ -49,8 +49,8 @@ export function conversionErrors(
  * be replaced by an invalid one.
  */
 function caBundleErrors(caBundle: string, old: CustomResourceDefinition | undefined): FieldError[] {
-  const before = old?.spec?.conversion?.webhook?.clientConfig?.caBundle ?? '';
-  if (caBundle === '' || isCaBundle(caBundle) || old === undefined || (before !== '' && !isCaBundle(before)))
+  const oldBundle = old?.spec?.conversion?.webhook?.clientConfig?.caBundle ?? '';
+  if (caBundle === '' || isCaBundle(caBundle) || old === undefined || (oldBundle !== '' && !isCaBundle(oldBundle)))
     return [];
   const why = 'unable to load root certificates: unable to parse bytes as PEM block';
   return [fieldErrors.invalid(`${clientConfigField}.caBundle`, caBundle, why)];

@@ -55,9 +55,9 @@ export function formatWarnings(spec: Spec | undefined, old: Spec | undefined): s
     schemasOf(crdSpec).flatMap(({ type, format }) =>
       type === 'string' && format && !isKnownFormat(format) ? format : [],
     );
-  const before = new Set(unknownFormats(old));
+  const oldFormats = new Set(unknownFormats(old));
   return unknownFormats(spec).flatMap((format) =>
-    before.has(format) ? [] : `unrecognized format ${JSON.stringify(format)}`,
+    oldFormats.has(format) ? [] : `unrecognized format ${JSON.stringify(format)}`,
   );
 }
 

@@ -105,10 +105,10 @@ export function isUnchangedValue(schema: Schema, value: unknown, old: unknown): 
     );
   if (schema['x-kubernetes-list-type'] !== 'map' || !Array.isArray(value) || !Array.isArray(old))
     return deepEqual(value, old);
-  const before = (item: unknown, at: number) =>
+  const previousItemOf = (item: unknown, at: number) =>
     deepEqual(item, old[at]) ? item : oldItem(schema, old, item);
   return (
     value.length === old.length &&
-    value.every((item, at) => isUnchangedValue(itemsOf(schema) ?? {}, item, before(item, at)))
+    value.every((item, at) => isUnchangedValue(itemsOf(schema) ?? {}, item, previousItemOf(item, at)))
   );
 }

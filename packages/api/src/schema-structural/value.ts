@@ -232,7 +232,7 @@ function checkObject(schema: Schema, object: JsonObject, path: string, old: unkn
     errors.push(fieldErrors.tooMany(displayPath(path), count, maxProperties));
   const fieldPath = (name: string) => (path === '' ? name : `${path}.${name}`);
   const additional = additionalOf(schema);
-  const before = isObject(old) ? old : {};
+  const oldObject = isObject(old) ? old : {};
   if (schema.additionalProperties === false && !preservesUnknown(schema))
     for (const name of Object.keys(object))
       if (propertyOf(schema, name) === undefined)
@@ -240,10 +240,10 @@ function checkObject(schema: Schema, object: JsonObject, path: string, old: unkn
           fieldErrors.invalid(displayPath(path), name, `${fieldPath(name)} in body is a forbidden property`),
         );
   for (const [name, property] of propertiesOf(schema))
-    if (Object.hasOwn(object, name)) add(result, check(property, object[name], fieldPath(name), before[name]));
+    if (Object.hasOwn(object, name)) add(result, check(property, object[name], fieldPath(name), oldObject[name]));
   if (additional !== undefined)
     for (const [name, value] of Object.entries(object))
       if (propertyOf(schema, name) === undefined)
-        add(result, check(additional, value, fieldPath(name), before[name]));
+        add(result, check(additional, value, fieldPath(name), oldObject[name]));
   for (const name of required) if (!Object.hasOwn(object, name)) errors.push(fieldErrors.required(fieldPath(name)));
 }

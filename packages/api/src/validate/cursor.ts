@@ -167,9 +167,9 @@ export class Cursor<T> {
 
   /** Whether `checks` report no error. */
   passes(checks: () => void): boolean {
-    const before = this.errors.length;
+    const errorCountBefore = this.errors.length;
     checks();
-    return this.errors.length === before;
+    return this.errors.length === errorCountBefore;
   }
 
   required(detail = ''): void {

@@ -109,13 +109,13 @@ function withField(outline: YamlOutline, key: string, value: string | readonly u
     );
   const span = outline.value(key);
   if (span === undefined) return withEntry(outline, root, { [key]: value });
-  const before = source.slice(0, span.start);
+  const textBefore = source.slice(0, span.start);
   if (root.isFlow || typeof value === 'string' || value.length === 0) {
     const text = root.isFlow ? jsonText(value) : readableYaml(value).trimEnd();
-    return `${before}${span.start === span.end ? ' ' : ''}${text}${source.slice(span.end)}`;
+    return `${textBefore}${span.start === span.end ? ' ' : ''}${text}${source.slice(span.end)}`;
   }
   const withList = inserted(source, outline.lineEnd(span.end), linesOf(outline, root.start, value));
-  return before.replace(/ $/, '') + withList.slice(span.end);
+  return textBefore.replace(/ $/, '') + withList.slice(span.end);
 }
 
 /** Appends an entry to a list or map. `addition` is an array with one item, or an object with one field. */

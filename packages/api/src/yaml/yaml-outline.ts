@@ -94,8 +94,8 @@ export class YamlOutline {
    */
   #blockEntries({ start, end }: Span): Span[] {
     const firstSign = this.syntax[start] === '-' ? '-' : '[^\\s-]';
-    const beforeEntry = new RegExp(`\\n {${start - this.lineStart(start)}}${firstSign}`, 'g');
-    const breaks = [...this.syntax.slice(start, end).matchAll(beforeEntry)].map(({ index }) => start + index);
+    const entryStartPattern = new RegExp(`\\n {${start - this.lineStart(start)}}${firstSign}`, 'g');
+    const breaks = [...this.syntax.slice(start, end).matchAll(entryStartPattern)].map(({ index }) => start + index);
     return [start, ...breaks].map((from, index) => this.#trimmed(from, breaks[index] ?? end));
   }
 

@@ -73,9 +73,9 @@ t.test('paths are formatted as in server-side apply conflict messages', async (t
 
 t.test('differences between two objects are listed by item and field', async (t) => {
   const podWith = (...containers: object[]) => ({ spec: { containers } });
-  const before = podWith({ name: 'a', image: '1', args: ['x'] }, { name: 'b', image: '1' });
+  const oldPod = podWith({ name: 'a', image: '1', args: ['x'] }, { name: 'b', image: '1' });
   const after = podWith({ name: 'b', image: '2' }, { name: 'a', image: '1', args: ['x', 'y'] }, { name: 'c' });
-  const { changed, removed } = compareObjects(podKind.schema, before, after);
+  const { changed, removed } = compareObjects(podKind.schema, oldPod, after);
   t.strictSame(uniqueSortedPaths(paths(changed).map((path) => [pathText(path)])), [
     '.spec.containers[name="a"].args',
     '.spec.containers[name="b"].image',
@@ -85,7 +85,7 @@ t.test('differences between two objects are listed by item and field', async (t)
   t.strictSame(paths(removed), []);
   t.strictSame(
     uniqueSortedPaths(
-      paths(compareObjects(podKind.schema, before, podWith({ name: 'a', image: '1' })).removed).map((p) => [
+      paths(compareObjects(podKind.schema, oldPod, podWith({ name: 'a', image: '1' })).removed).map((p) => [
         pathText(p),
       ]),
     ),

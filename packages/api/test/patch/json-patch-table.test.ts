@@ -117,14 +117,14 @@ const rows: readonly Row[] = [
 
 for (const [name, document, patch, result] of rows) {
   t.test(`JSON patch: ${name}`, async (t) => {
-    const before = structuredClone(document);
+    const snapshot = structuredClone(document);
     if (result === 422)
       t.match(
         apiErrorOf(() => jsonPatch(document, patch)),
         /^422 /,
       );
     else t.strictSame(jsonPatch(document, patch), result);
-    t.strictSame(document, before, 'the target is unchanged');
+    t.strictSame(document, snapshot, 'the target is unchanged');
   });
 }
 
@@ -164,8 +164,8 @@ const merges: readonly (readonly [name: string, target: unknown, patch: unknown,
 
 for (const [name, target, patch, result] of merges) {
   t.test(`merge patch: ${name}`, async (t) => {
-    const before = structuredClone(target);
+    const snapshot = structuredClone(target);
     t.strictSame(mergePatch(target, patch), result);
-    t.strictSame(target, before, 'the target is unchanged');
+    t.strictSame(target, snapshot, 'the target is unchanged');
   });
 }

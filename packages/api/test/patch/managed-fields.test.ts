@@ -128,13 +128,13 @@ t.test('long lists with several managers take linear time', async (t) => {
     const container = { name: 'c', image: 'i', env: reversed ? env.reverse() : env };
     return { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' }, spec: { containers: [container] } };
   };
-  const before = process.cpuUsage();
+  const cpuAtStart = process.cpuUsage();
   const afterFirst = applyIntent({ ...contextOf(podKind, 'a'), force: false }, undefined, podWith('x', 4_000));
   const second = applyIntent({ ...contextOf(podKind, 'b'), force: true }, afterFirst, podWith('y', 4_000, true));
   const changed = podWith('z', 4_000);
   trackUpdate(contextOf(podKind, 'c'), second, { ...changed, metadata: structuredClone(second.metadata) });
   const last = applyIntent({ ...contextOf(podKind, 'b'), force: true }, second, podWith('y', 1));
-  const { user, system } = process.cpuUsage(before);
+  const { user, system } = process.cpuUsage(cpuAtStart);
   t.equal(JSON.stringify(last.spec).match(/"value":"y"/g)?.length, 1);
   t.ok(user + system < 4_000_000, `${user + system} µs`);
 });
@@ -155,7 +155,7 @@ t.test('merging large objects that shrink, or cause conflicts, takes linear time
   const force = false;
   const pod = applyIntent({ ...contextOf(podKind, 'a'), force }, undefined, podWith(count, 'x'));
   const map = applyIntent({ ...contextOf(configMapKind, 'a'), force }, undefined, mapWith(2 * count));
-  const before = process.cpuUsage();
+  const cpuAtStart = process.cpuUsage();
   const shrunk = applyIntent({ ...contextOf(podKind, 'a'), force }, pod, podWith(1, 'x'));
   t.strictSame(shrunk.spec, podWith(1, 'x').spec);
   t.strictSame(applyIntent({ ...contextOf(configMapKind, 'a'), force }, map, mapWith(1)).data, { k0: '' });
@@ -163,7 +163,7 @@ t.test('merging large objects that shrink, or cause conflicts, takes linear time
     applyIntent({ ...contextOf(podKind, 'b'), force }, pod, podWith(count, 'y')),
   );
   t.equal(causes.length, count);
-  const { user, system } = process.cpuUsage(before);
+  const { user, system } = process.cpuUsage(cpuAtStart);
   t.ok(user + system < 5_000_000, `${user + system} µs`);
 });
 

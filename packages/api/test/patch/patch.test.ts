@@ -212,14 +212,14 @@ const additionalRows: readonly Row[] = [
 
 for (const row of [...appendixA, ...additionalRows]) {
   t.test(`JSON patch: ${row.name}`, async (t) => {
-    const before = structuredClone(row.document);
+    const snapshot = structuredClone(row.document);
     if (row.refused === undefined) t.strictSame(jsonPatch(row.document, row.patch), row.result);
     else
       t.match(
         apiErrorOf(() => jsonPatch(row.document, row.patch)),
         new RegExp(`^${row.refused} `),
       );
-    t.strictSame(row.document, before, 'the target is unchanged');
+    t.strictSame(row.document, snapshot, 'the target is unchanged');
   });
 }
 
@@ -289,9 +289,9 @@ const mergeRows: readonly (readonly [unknown, unknown, unknown])[] = [
 
 for (const [original, patch, result] of mergeRows) {
   t.test(`merge patch: ${JSON.stringify(original)} with ${JSON.stringify(patch)}`, async (t) => {
-    const before = structuredClone(original);
+    const snapshot = structuredClone(original);
     t.strictSame(mergePatch(original, patch), result);
-    t.strictSame(original, before, 'the target is unchanged');
+    t.strictSame(original, snapshot, 'the target is unchanged');
   });
 }
 

@@ -401,10 +401,10 @@ const rows: readonly Row[] = [
 
 for (const row of rows) {
   t.test(row.name, async (t) => {
-    const before = structuredClone(row.target);
+    const snapshot = structuredClone(row.target);
     const patch = () => strategicMergePatch(schemaOf(row.kind ?? 'pods'), row.target, row.patch);
     if (row.refused === undefined) t.strictSame(patch(), row.result);
     else t.match(apiErrorOf(patch), row.refused);
-    t.strictSame(row.target, before, 'the target is unchanged');
+    t.strictSame(row.target, snapshot, 'the target is unchanged');
   });
 }

@@ -12,13 +12,13 @@ const named = (...names: string[]) => names.map((name) => ({ name }));
 
 t.test('objects and maps are merged, null removes, and the original stays unchanged', async (t) => {
   const target = { metadata: { labels: { a: '1', b: '2' } }, spec: { nodeName: 'n' } };
-  const before = structuredClone(target);
+  const snapshot = structuredClone(target);
   const patch = { metadata: { labels: { a: null, c: '3' } }, spec: { nodeName: null } };
   t.strictSame(strategicMergePatch(podKind.schema, target, patch), {
     metadata: { labels: { b: '2', c: '3' } },
     spec: {},
   });
-  t.strictSame(target, before);
+  t.strictSame(target, snapshot);
 });
 
 t.test('a list of objects is merged by its key', async (t) => {
@@ -248,9 +248,9 @@ t.test('long lists take linear time', async (t) => {
   const target = { spec: { containers: [{ name: 'c', env: env('x') }] } };
   const order = env().reverse();
   const container = { name: 'c', '$setElementOrder/env': order, env: env('y').reverse() };
-  const before = process.cpuUsage();
+  const cpuAtStart = process.cpuUsage();
   const patched = strategicMergePatch(podKind.schema, target, { spec: { containers: [container] } });
-  const { user, system } = process.cpuUsage(before);
+  const { user, system } = process.cpuUsage(cpuAtStart);
   t.strictSame(patched, { spec: { containers: [{ name: 'c', env: env('y').reverse() }] } });
   t.ok(user + system < 2_000_000, `${user + system} µs`);
 });

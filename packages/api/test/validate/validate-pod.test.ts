@@ -320,8 +320,8 @@ t.test('validation of tolerations', async (t) => {
 });
 
 /** Validates an update of a pod's spec. Cuts the long list of mutable fields from the error messages. */
-const updateErrors = (before: object, after: object) =>
-  findings(podKind, podWith(after), podWith(before)).map((text) => text.replace(/ than `spec.*/, ''));
+const updateErrors = (oldSpec: object, after: object) =>
+  findings(podKind, podWith(after), podWith(oldSpec)).map((text) => text.replace(/ than `spec.*/, ''));
 const immutableError = 'spec: Forbidden: pod updates may not change fields other';
 
 t.test('a pod update may add tolerations or change tolerationSeconds, but not remove any', async (t) => {
@@ -384,8 +384,8 @@ t.test('validation of a pod with very long lists takes linear time', async (t) =
     },
     { volumeMounts: list((index) => ({ name: 'v', mountPath: `/${index}` })) },
   );
-  const before = process.cpuUsage();
+  const cpuAtStart = process.cpuUsage();
   t.strictSame(findings(podKind, pod, pod), []);
-  const { user, system } = process.cpuUsage(before);
+  const { user, system } = process.cpuUsage(cpuAtStart);
   t.ok(user + system < 5_000_000, `${user + system} µs`);
 });

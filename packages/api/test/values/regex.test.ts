@@ -25,7 +25,7 @@ t.test('common CRD patterns are accepted', async (t) => {
 });
 
 t.test('a pattern whose repetitions expand too far is refused before it is compiled', async (t) => {
-  const before = process.cpuUsage();
+  const cpuBefore = process.cpuUsage();
   for (const pattern of [
     '(?:.{1,1000}b)'.repeat(100),
     '\\pL{1000}'.repeat(100),
@@ -37,16 +37,16 @@ t.test('a pattern whose repetitions expand too far is refused before it is compi
     `${'['.repeat(40_000)}]{1000}(?:.{1000}b){60}`,
   ])
     t.throws(() => compilePattern(pattern), { name: 'SyntaxError', message: /^expression too large: / });
-  const { user, system } = process.cpuUsage(before);
+  const { user, system } = process.cpuUsage(cpuBefore);
   t.ok(user + system < 2_000_000, `${user + system} µs`);
 });
 
 t.test('a trailing backslash does not slow down rejecting an unterminated character class', async (t) => {
   const unterminated = '[[:a'.repeat(12_000);
   const cost = (pattern: string) => {
-    const before = process.cpuUsage();
+    const cpuBefore = process.cpuUsage();
     t.throws(() => compilePattern(pattern), { name: 'SyntaxError' });
-    return process.cpuUsage(before).user;
+    return process.cpuUsage(cpuBefore).user;
   };
   const [usual, withBackslash] = [cost(unterminated), cost(`${unterminated}\\`)];
   t.ok(withBackslash < 3 * usual, `${withBackslash} µs, and ${usual} µs without it`);

@@ -15,7 +15,7 @@ export interface Counterexample<State, Operation> {
   readonly history: readonly HistoryEntry<Operation>[];
   readonly order: Order<State, Operation>;
   /** Number of operations in the partition's history before it was shrunk. */
-  readonly operationsBefore: number;
+  readonly originalOperationCount: number;
 }
 
 /**
@@ -43,7 +43,7 @@ export function findCounterexample<State, Operation>(
     partition: violation.partition,
     history: shrunk,
     order: searchOrder(model, shrunk),
-    operationsBefore: violation.history.length,
+    originalOperationCount: violation.history.length,
   };
 }
 
@@ -111,7 +111,7 @@ export function describeCounterexample<State, Operation>(counterexample: Counter
     });
   const state = order.placed.at(-1)?.state ?? model.initial;
   return [
-    `no order explains these ${history.length} of ${counterexample.operationsBefore} operations on ${counterexample.partition} (${model.name}):`,
+    `no order explains these ${history.length} of ${counterexample.originalOperationCount} operations on ${counterexample.partition} (${model.name}):`,
     ...lines.map((line) => `  ${line}`),
     `  after the ${order.placed.length} that could be placed, the state is ${model.describeState(state)}`,
   ];

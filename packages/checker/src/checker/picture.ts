@@ -58,7 +58,7 @@ export function counterexampleHtml<State, Operation>(
 <main>
 <h1>${escapeHtml(options.title)}</h1>
 <p><strong>${escapeHtml(partition)}</strong> (${escapeHtml(model.name)}) is not linearizable.
-Of ${counterexample.operationsBefore} operations these ${history.length} are enough to show it; none of them can be left out.</p>
+Of ${counterexample.originalOperationCount} operations these ${history.length} are enough to show it; none of them can be left out.</p>
 <p>${explanation}</p>
 <div class="scroll">
 ${counterexampleSvg(counterexample)}
@@ -214,11 +214,11 @@ function effectsSvg<State, Operation>(
   y: (row: number) => number,
 ): string {
   let nextFreeX = 0;
-  let before = counterexample.model.describeState(counterexample.model.initial);
+  let previousState = counterexample.model.describeState(counterexample.model.initial);
   return steps(counterexample, bars, x, y)
     .filter((step) => {
-      const changed = step.state !== before;
-      before = step.state;
+      const changed = step.state !== previousState;
+      previousState = step.state;
       return changed;
     })
     .map((step) => {

@@ -60,8 +60,8 @@ export class MonotonicReads {
    * counts as a new reader. Returns a description of the violation, or undefined.
    */
   read(reader: string, revision: number): string | undefined {
-    const before = this.#seen.get(reader) ?? 0;
-    if (revision < before) return `${reader} read revision ${revision} after ${before}`;
+    const lastRevision = this.#seen.get(reader) ?? 0;
+    if (revision < lastRevision) return `${reader} read revision ${revision} after ${lastRevision}`;
     this.#seen.set(reader, revision);
     return undefined;
   }

@@ -144,9 +144,9 @@ class Client {
     const { name, world, recorder } = this.#dependencies;
     // This read is serializable, so the expected value may be old. The swap is then refused
     // and returns the current value.
-    const before = await this.#range(key, true);
-    if (before === undefined) return;
-    const expected = before.get(key);
+    const valuesBefore = await this.#range(key, true);
+    if (valuesBefore === undefined) return;
+    const expected = valuesBefore.get(key);
     const value = this.#uniqueValue();
     const calledAtMs = world.clock.monotonicMs();
     const outcome = await this.#commit(
@@ -208,17 +208,17 @@ class Client {
     const readAtMs = world.clock.monotonicMs();
     const read = await this.#commit(`read ${group}`, [], keys.map(get), [], readAtMs);
     if (typeof read === 'string') return;
-    const before = keys.map((key): [string, Value] => [key, valuesOf(read.answer).get(key)]);
+    const valuesBefore = keys.map((key): [string, Value] => [key, valuesOf(read.answer).get(key)]);
     const base = { type: 'txn' as const, group };
     recorder.txns.push({
       client: name,
-      operation: { ...base, compare: [], puts: [], succeeded: true, found: before },
+      operation: { ...base, compare: [], puts: [], succeeded: true, found: valuesBefore },
       calledAtMs: readAtMs,
       returnedAtMs: world.clock.monotonicMs(),
     });
     const puts = keys.map((key): [string, Value] => [key, this.#uniqueValue()]);
     const calledAtMs = world.clock.monotonicMs();
-    const compare = before.map(([key, value]) => equals(key, value));
+    const compare = valuesBefore.map(([key, value]) => equals(key, value));
     const outcome = await this.#commit(
       `txn ${group}`,
       compare,
@@ -234,7 +234,7 @@ class Client {
       client: name,
       operation: {
         ...base,
-        compare: before,
+        compare: valuesBefore,
         puts,
         succeeded,
         found: seen === undefined ? [] : keys.map((key): [string, Value] => [key, seen.get(key)]),

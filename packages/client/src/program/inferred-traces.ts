@@ -61,8 +61,8 @@ export class InferredTraces {
       const change = { span, atMs: this.#clock.monotonicMs() };
       const { uid = '', ownerReferences = [] } = event.object.metadata;
       for (const owner of ownerReferences) this.#remember(owner.uid, change);
-      const before = this.#changes.get(`${resource} ${key}`);
-      if (before?.awaitsEcho === true) before.awaitsEcho = false;
+      const previousChange = this.#changes.get(`${resource} ${key}`);
+      if (previousChange?.awaitsEcho === true) previousChange.awaitsEcho = false;
       else for (const name of [`${resource} ${key}`, uid]) this.#remember(name, change);
     }
   }

@@ -54,13 +54,13 @@ export class ObservedLease {
     if (isOwnPath) this.#usesElection = true;
     const lease = isOwnPath || path === leasesPath ? parseLease(response) : undefined;
     if (lease?.metadata.name !== this.#options.lease || query?.dryRun !== undefined) return response;
-    const before = this.#lease;
+    const previousLease = this.#lease;
     this.#lease = lease;
     this.#usesElection = true;
     const holder = lease.spec?.holderIdentity ?? '';
     if (this.#term !== undefined && this.#term.identity !== holder) this.#loseLease(undefined);
     if (holder === '' || method === 'GET' || method === 'DELETE') return response;
-    if (this.#term === undefined) this.#startTerm(holder, before);
+    if (this.#term === undefined) this.#startTerm(holder, previousLease);
     this.#expiry?.cancel();
     const durationMs = durationMsOf(lease);
     this.#expiry = this.#options.world.timers.setTimeout(() => this.#loseLease(durationMs), durationMs);
@@ -75,15 +75,15 @@ export class ObservedLease {
     this.#term = undefined;
   }
 
-  #startTerm(identity: string, before: Lease | undefined): void {
+  #startTerm(identity: string, previousLease: Lease | undefined): void {
     const { telemetry, lease, name, lead } = this.#options;
     telemetry.log.info({ lease, identity }, 'started leading');
     recordTakeover(
       { tracer: telemetry.tracer, name: lease, identity: name },
       {
-        before: before && holderNameOf(before),
-        isReleased: !before?.spec?.holderIdentity,
-        expiredAfterMs: before && durationMsOf(before),
+        previousHolder: previousLease && holderNameOf(previousLease),
+        isReleased: !previousLease?.spec?.holderIdentity,
+        expiredAfterMs: previousLease && durationMsOf(previousLease),
         timeMs: undefined,
         hasLed: this.#hasLed,
       },

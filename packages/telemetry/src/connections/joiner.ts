@@ -73,19 +73,19 @@ export class ConnectionJoiner {
   }
 
   #hopsUpTo(hop: Hop): Connection['hops'] {
-    const before = this.#byUpstream.get(hop.source);
-    if (before === undefined || !hasNextHop(before) || roles.indexOf(before.role) <= roles.indexOf(hop.role))
+    const previousHop = this.#byUpstream.get(hop.source);
+    if (previousHop === undefined || !hasNextHop(previousHop) || roles.indexOf(previousHop.role) <= roles.indexOf(hop.role))
       return [hop];
     // Source ports are reused, so the two hops must also overlap in time.
-    const afterMs = hop.startMs - before.startMs;
+    const afterMs = hop.startMs - previousHop.startMs;
     const isDuring =
-      afterMs > -clockSkewMs && (before.outcome === 'open' || afterMs < before.durationMs + clockSkewMs);
+      afterMs > -clockSkewMs && (previousHop.outcome === 'open' || afterMs < previousHop.durationMs + clockSkewMs);
     if (!isDuring) return [hop];
     // An immediate reset looks like a refusal to the sender, but this hop proves that the attempt arrived.
-    const attempts = before.attempts.map((attempt) =>
-      attempt === before.attempts.at(-1) ? { ...attempt, result: 'connected' as const } : attempt,
+    const attempts = previousHop.attempts.map((attempt) =>
+      attempt === previousHop.attempts.at(-1) ? { ...attempt, result: 'connected' as const } : attempt,
     );
-    return [...this.#hopsUpTo({ ...before, attempts }), hop];
+    return [...this.#hopsUpTo({ ...previousHop, attempts }), hop];
   }
 
   /** Returns undefined if another hop reports the connection. */
@@ -123,9 +123,9 @@ export class ConnectionJoiner {
     const all = this.#queries.get(label) ?? [];
     const matching = all.filter(({ question: { timeMs }, source }) => {
       const flow = this.#byUpstream.get(source);
-      const isBefore =
+      const precedesConnection =
         flow !== undefined && flow.startMs <= firstHop.startMs && firstHop.startMs - timeMs < queryWindowMs;
-      return isBefore && clientHostOf(flow) === clientHostOf(firstHop);
+      return precedesConnection && clientHostOf(flow) === clientHostOf(firstHop);
     });
     if (
       !matching.some(({ question }) => question.name.toLowerCase().startsWith(`${label}.${namespace}.svc.`))

@@ -56,9 +56,9 @@ type Fields = Readonly<Record<string, unknown>>;
 
 /**
  * Returns a copy of an object, a list or a patch without the values that may be secret, and without
- * managedFields. If `before` is given, hidden values that differ from that earlier state are marked as new.
+ * managedFields. If `previousObject` is given, hidden values that differ from that earlier state are marked as new.
  */
-export function withoutSecrets({ group, resource }: Resource, object: unknown, before?: unknown): unknown {
+export function withoutSecrets({ group, resource }: Resource, object: unknown, previousObject?: unknown): unknown {
   const copy = (value: unknown, path: FieldPath, parent: Fields, showsValues: boolean): unknown => {
     if (path.length > depthMax || value instanceof Uint8Array) return hidden;
     if (Array.isArray(value))
@@ -74,7 +74,7 @@ export function withoutSecrets({ group, resource }: Resource, object: unknown, b
     if (value === null || value === undefined) return value;
     if (showsValues ? isHarmless(value, path, parent) : identityPaths.test(path.join('.')))
       return typeof value === 'bigint' ? String(value) : value;
-    return (valueAt(before, ...path) ?? value) === value ? hidden : hiddenAndChanged;
+    return (valueAt(previousObject, ...path) ?? value) === value ? hidden : hiddenAndChanged;
   };
   const isTableOfEvents = resource === 'events' && valueAt(object, 'kind') === 'Table';
   const showsValues = visibleResources.get(group)?.includes(resource) === true && !isTableOfEvents;

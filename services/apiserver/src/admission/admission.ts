@@ -156,8 +156,8 @@ class KeyedMutex {
   readonly #last = new Map<string, Promise<unknown>>();
 
   async take<T>(key: string, work: () => Promise<T>): Promise<T> {
-    const before = this.#last.get(key) ?? Promise.resolve();
-    const result = before.then(work, work);
+    const previousWork = this.#last.get(key) ?? Promise.resolve();
+    const result = previousWork.then(work, work);
     this.#last.set(key, result);
     try {
       return await result;

@@ -60,7 +60,7 @@ function recordStorage(object: KubeObject): void {
   const { spec } = object as CustomResourceDefinition;
   const stored = spec?.versions?.find(({ storage }) => storage)?.name;
   const status = isObject(object.status) ? object.status : {};
-  const before = Array.isArray(status.storedVersions) ? status.storedVersions.map(String) : [];
-  if (stored === undefined || before.includes(stored)) return;
-  object.status = { ...status, storedVersions: [...before, stored] };
+  const storedVersions = Array.isArray(status.storedVersions) ? status.storedVersions.map(String) : [];
+  if (stored === undefined || storedVersions.includes(stored)) return;
+  object.status = { ...status, storedVersions: [...storedVersions, stored] };
 }

@@ -38,7 +38,7 @@ export class FaultyRequest {
   }
 
   /** Called before the request is applied. Rejects with an ApiError if a fault fails the request. */
-  async before(): Promise<void> {
+  async beforeRequest(): Promise<void> {
     for (const observer of this.#observers) observer.request?.(this.request);
     for (const active of this.#matching('delay'))
       if (await active.match(this.#call, this.request)) await this.#delay(active);

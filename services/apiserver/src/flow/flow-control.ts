@@ -181,13 +181,13 @@ export class FlowControl {
       // If the level has become exempt, its waiting requests start now.
       level.dispatch();
     }
-    const before = new Map(this.#flows.map((flow) => [flow.schema.metadata.name, flow]));
+    const previousFlows = new Map(this.#flows.map((flow) => [flow.schema.metadata.name, flow]));
     this.#flows = schemas.flatMap((schema) => {
       const { name, uid = '' } = schema.metadata;
       const level = this.#levels.get(schema.spec?.priorityLevelConfiguration.name ?? '');
       // A schema without its level has no effect.
       if (level === undefined) return [];
-      const counts = before.get(name)?.counts ?? { executing: 0, seats: 0, dispatched: 0 };
+      const counts = previousFlows.get(name)?.counts ?? { executing: 0, seats: 0, dispatched: 0 };
       const headers = {
         'x-kubernetes-pf-flowschema-uid': uid,
         'x-kubernetes-pf-prioritylevel-uid': level.config.metadata.uid ?? '',

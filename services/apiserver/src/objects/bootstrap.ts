@@ -309,11 +309,11 @@ export class Bootstrap {
   /** Deletes events one hour after their last occurrence. */
   async #pruneEvents(): Promise<void> {
     const { apiObjects, world } = this.#dependencies;
-    const before = world.clock.nowMs() - eventTtlMs;
+    const cutoffMs = world.clock.nowMs() - eventTtlMs;
     for (const stored of apiObjects.storage.cache(eventKind).all()) {
       const seenMs = this.#eventTimesMs.get(stored) ?? lastSeenMs(stored.peek() as Event);
       this.#eventTimesMs.set(stored, seenMs);
-      if (seenMs >= before) continue;
+      if (seenMs >= cutoffMs) continue;
       const { namespace = '', name } = stored.peek().metadata;
       await this.#objects.delete({ kind: eventKind, namespace, name });
     }

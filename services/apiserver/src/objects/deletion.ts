@@ -63,14 +63,14 @@ function withDeletionTime(scope: RequestScope, old: KubeObject, graceSeconds: nu
   const next = deepClone(old);
   const { metadata } = next;
   const nowMs = scope.world.clock.nowMs();
-  const before = metadata.deletionGracePeriodSeconds;
+  const previousGrace = metadata.deletionGracePeriodSeconds;
   // A second deletion takes effect only if its grace period is shorter than the stored one.
-  if (metadata.deletionTimestamp === undefined || (before !== undefined && graceSeconds < before)) {
+  if (metadata.deletionTimestamp === undefined || (previousGrace !== undefined && graceSeconds < previousGrace)) {
     // The grace period counts from the first delete request. If it has already expired, the kubelet still
     // gets one second.
     const { deletionTimestamp } = metadata;
     const beganMs =
-      deletionTimestamp === undefined ? nowMs : Date.parse(deletionTimestamp) - (before ?? 0) * 1000;
+      deletionTimestamp === undefined ? nowMs : Date.parse(deletionTimestamp) - (previousGrace ?? 0) * 1000;
     const endMs = beganMs + graceSeconds * 1000;
     metadata.deletionTimestamp = timestamp(Math.max(endMs, nowMs));
     metadata.deletionGracePeriodSeconds = endMs < nowMs ? Math.min(graceSeconds, 1) : graceSeconds;
@@ -99,8 +99,8 @@ export function canBeRemoved(object: KubeObject): boolean {
 /** No finalizers can be added to an object that is being deleted. */
 export function finalizerErrors(next: KubeObject, old: KubeObject): FieldError[] {
   if (old.metadata.deletionTimestamp === undefined) return [];
-  const before = new Set(old.metadata.finalizers ?? []);
-  const added = (next.metadata.finalizers ?? []).filter((finalizer) => !before.has(finalizer));
+  const oldFinalizers = new Set(old.metadata.finalizers ?? []);
+  const added = (next.metadata.finalizers ?? []).filter((finalizer) => !oldFinalizers.has(finalizer));
   if (added.length === 0) return [];
   const list = [...new Set(added)]
     .sort()

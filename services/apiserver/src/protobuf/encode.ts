@@ -84,18 +84,18 @@ function typeOf(object: object): { apiVersion: string; kind: string } {
 
 function writeEnvelope(apiVersion: string, kind: string, message: () => void): void {
   writer.bytes(unknownEnd);
-  const before = writer.size;
+  const sizeBefore = writer.size;
   message();
-  writer.prefix(2, writer.size - before);
+  writer.prefix(2, writer.size - sizeBefore);
   writeTypeMeta(apiVersion, kind);
   writer.bytes(magic);
 }
 
 function writeTypeMeta(apiVersion: string, kind: string): void {
-  const before = writer.size;
+  const sizeBefore = writer.size;
   writeText(2, kind);
   writeText(1, apiVersion);
-  writer.prefix(1, writer.size - before);
+  writer.prefix(1, writer.size - sizeBefore);
 }
 
 function writeObject(apiVersion: string, kind: string, object: object): void {
@@ -112,9 +112,9 @@ function writeWholeList(apiVersion: string, kind: string, values: Readonly<Recor
   if (metadata > items) writeListMeta(apiVersion, values.metadata);
   const all = Array.isArray(values.items) ? values.items : [];
   for (let index = all.length - 1; index >= 0; index -= 1) {
-    const before = writer.size;
+    const sizeBefore = writer.size;
     writeMessage(compiled(item), requireObject(all[index], 'items'), 0);
-    writer.prefix(items, writer.size - before);
+    writer.prefix(items, writer.size - sizeBefore);
   }
   if (metadata < items) writeListMeta(apiVersion, values.metadata);
 }
@@ -131,7 +131,7 @@ function listNumbers(apiVersion: string): { readonly metadata: number; readonly 
 function writeListMeta(apiVersion: string, metadata: unknown): void {
   const spec = lookUp('ListMeta', 'meta/v1');
   if (spec === undefined) throw new ProtobufError('the type ListMeta is not known');
-  const before = writer.size;
+  const sizeBefore = writer.size;
   writeMessage(compiled(spec), isObject(metadata) ? metadata : {}, 0);
-  writer.prefix(listNumbers(apiVersion).metadata, writer.size - before);
+  writer.prefix(listNumbers(apiVersion).metadata, writer.size - sizeBefore);
 }

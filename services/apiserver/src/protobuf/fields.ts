@@ -107,9 +107,9 @@ export function writeMember(field: FieldEncoding, value: unknown, depth: number)
 }
 
 export function writeField(field: FieldEncoding, value: unknown, depth: number, number = field.number): void {
-  const before = writer.size;
+  const sizeBefore = writer.size;
   field.write(value, field.name, depth);
-  if (field.wireType === 2) writer.varint(writer.size - before);
+  if (field.wireType === 2) writer.varint(writer.size - sizeBefore);
   writer.varint(number * 8 + field.wireType);
 }
 
@@ -124,17 +124,17 @@ function writeMap(field: FieldEncoding, value: unknown, depth: number): void {
   const entries = requireObject(value, field.name);
   for (const key of Object.keys(entries).sort().reverse()) {
     const entry = entries[key] ?? undefined;
-    const before = writer.size;
+    const sizeBefore = writer.size;
     if (entry !== undefined || field.type !== '[]byte') writeField(field, entry, depth, 2);
     writeText(1, key);
-    writer.prefix(field.number, writer.size - before);
+    writer.prefix(field.number, writer.size - sizeBefore);
   }
 }
 
 export function writeText(number: number, text: string): void {
-  const before = writer.size;
+  const sizeBefore = writer.size;
   writer.text(text);
-  writer.prefix(number, writer.size - before);
+  writer.prefix(number, writer.size - sizeBefore);
 }
 
 function writeNumber(number: number, value: number): void {

@@ -117,7 +117,7 @@ function memberOf({ byName }: Layout, json: Buffer, key: Token): Member | undefi
 
 function writeValue({ field, inner, isString, isRawJson }: Member, json: Buffer, value: Token): void {
   const { start, end } = value;
-  const before = writer.size;
+  const sizeBefore = writer.size;
   if (isString && json[start] === quote && !value.hasEscapes) {
     writer.range(json, start + 1, end - 1);
   } else if (inner !== undefined && json[start] === openBrace) {
@@ -129,5 +129,5 @@ function writeValue({ field, inner, isString, isRawJson }: Member, json: Buffer,
     writeField(field, parseToken(json, value) ?? undefined, 0);
     return;
   }
-  writer.prefix(field.number, writer.size - before);
+  writer.prefix(field.number, writer.size - sizeBefore);
 }

@@ -15,14 +15,14 @@ export function undoEvents(
   events: readonly Change[],
   { prefix, after }: { readonly prefix: string; readonly after: string },
 ): StoredObject[] {
-  const before = new Map<string, StoredObject | undefined>();
+  const originalByKey = new Map<string, StoredObject | undefined>();
   for (const { current, previous } of events) {
     const key = (current ?? previous)?.key ?? '';
     // An object's state before all events is the previous state in its first event.
-    if (key.startsWith(prefix) && key > after && !before.has(key)) before.set(key, previous);
+    if (key.startsWith(prefix) && key > after && !originalByKey.has(key)) originalByKey.set(key, previous);
   }
-  if (before.size === 0) return objects;
-  const retained = objects.filter(({ key }) => !before.has(key));
-  for (const previous of before.values()) if (previous !== undefined) retained.push(previous);
+  if (originalByKey.size === 0) return objects;
+  const retained = objects.filter(({ key }) => !originalByKey.has(key));
+  for (const previous of originalByKey.values()) if (previous !== undefined) retained.push(previous);
   return retained.sort((a, b) => (a.key < b.key ? -1 : 1));
 }

@@ -343,25 +343,25 @@ export class WatchCache implements FeedListener {
     // The loaded state was newer than the feed and already contains this event.
     if (kv.modRevision <= this.#revision) return;
     const current = type === 'put' ? tryDecode(this.kind, kv, this.own.take(key, kv)) : undefined;
-    const before = this.#objects.get(key) ?? this.#undecodable.get(key);
+    const previousObject = this.#objects.get(key) ?? this.#undecodable.get(key);
     if (current instanceof UndecodableError) {
       this.#objects.delete(key);
-      this.#markUndecodable(current, before);
+      this.#markUndecodable(current, previousObject);
       return;
     }
     // Watchers still have the object from before its value became undecodable. They receive the repair or
     // deletion as a change of that object.
     if (this.#undecodable.delete(key)) {
       this.#decodableFrom = kv.modRevision;
-      if (before !== undefined) this.#objects.set(before);
+      if (previousObject !== undefined) this.#objects.set(previousObject);
     }
     const apply = () => this.#apply(current, key, kv.modRevision, kv.trace);
     if (current === undefined || !isStoredAsServed(this.kind)) apply();
     else current.withValue(kv.value, apply);
   }
 
-  #markUndecodable(error: UndecodableError, before: StoredObject | undefined): void {
-    this.#undecodable.set(error.key, before);
+  #markUndecodable(error: UndecodableError, previousObject: StoredObject | undefined): void {
+    this.#undecodable.set(error.key, previousObject);
     this.#log.error(
       { resource: this.kind.resource, key: error.key, error },
       'a stored value is not an object and is left out',

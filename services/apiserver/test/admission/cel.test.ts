@@ -55,8 +55,8 @@ function errorText(rule: string, spec: unknown, old?: unknown, more?: Partial<Ru
   const compiled = rulesFor(rule, more);
   if (compiled.errors.length > 0)
     return compiled.errors.map(({ field, message }) => `${field}: ${message}`).join('; ');
-  const before = old === undefined ? undefined : { spec: old };
-  const errors = compiled.validate({ spec }, before);
+  const oldObject = old === undefined ? undefined : { spec: old };
+  const errors = compiled.validate({ spec }, oldObject);
   return errors.map(({ field, message }) => `${field}: ${message}`).join('; ');
 }
 

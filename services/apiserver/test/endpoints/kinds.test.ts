@@ -74,7 +74,7 @@ t.test('every kind', async (t) => {
       const collection = objectPath(kind, namespace);
       const path = objectPath(kind, namespace, name);
 
-      const before = String((await call('GET', collection)).at('metadata.resourceVersion'));
+      const startRevision = String((await call('GET', collection)).at('metadata.resourceVersion'));
       const created = await call('POST', collection, {
         body: { metadata: { name }, ...body },
         query: { fieldValidation: 'Strict' },
@@ -166,7 +166,7 @@ t.test('every kind', async (t) => {
       }
       t.equal((await call('GET', path)).code, 404);
       t.strictSame(
-        await watchUntilDeleted(server, collection, before, name),
+        await watchUntilDeleted(server, collection, startRevision, name),
         { types: ['ADDED', 'MODIFIED', 'DELETED'], versions: [groupVersionOf(kind)] },
         'watch',
       );

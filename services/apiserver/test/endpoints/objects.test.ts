@@ -57,10 +57,10 @@ t.test('objects', async (t) => {
   });
 
   t.test('a no-op update or patch keeps the resourceVersion', async (t) => {
-    const before = await call('GET', `${configMaps}/a`);
-    const put = await call('PUT', `${configMaps}/a`, { body: before.json });
+    const originalResponse = await call('GET', `${configMaps}/a`);
+    const put = await call('PUT', `${configMaps}/a`, { body: originalResponse.json });
     const patched = await call('PATCH', `${configMaps}/a`, { body: { data: { x: '1' } }, headers: merge });
-    const originalVersion = before.at('metadata.resourceVersion');
+    const originalVersion = originalResponse.at('metadata.resourceVersion');
     t.strictSame(
       [put, patched].map((response) => response.at('metadata.resourceVersion')),
       [originalVersion, originalVersion],

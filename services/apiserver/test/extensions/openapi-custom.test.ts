@@ -15,7 +15,7 @@ t.test('a CRD appears in the v2 document, as JSON and protobuf, until the CRD is
   const json = async () =>
     (await call('GET', '/openapi/v2', { headers: { accept: 'application/json' } })).json;
   const binary = async () => call('GET', '/openapi/v2', { headers: { accept: protobuf } });
-  const before = await binary();
+  const documentBefore = await binary();
   const schema = {
     type: 'object',
     properties: {
@@ -105,14 +105,14 @@ t.test('a CRD appears in the v2 document, as JSON and protobuf, until the CRD is
   );
 
   const after = await binary();
-  t.ok(Buffer.from(after.bytes).subarray(0, before.bytes.length).equals(Buffer.from(before.bytes)));
-  t.ok(Buffer.from(after.bytes).subarray(before.bytes.length).includes(schemaName));
-  t.not(after.headers.etag, before.headers.etag);
+  t.ok(Buffer.from(after.bytes).subarray(0, documentBefore.bytes.length).equals(Buffer.from(documentBefore.bytes)));
+  t.ok(Buffer.from(after.bytes).subarray(documentBefore.bytes.length).includes(schemaName));
+  t.not(after.headers.etag, documentBefore.headers.etag);
   t.equal((await binary()).headers.etag, after.headers.etag, 'the ETag is stable');
 
   await call('DELETE', `${definitions}/${name}`);
   await eventually('the definition is removed', async () => (await definitionOf(schemaName)) === undefined);
-  t.equal((await binary()).headers.etag, before.headers.etag);
+  t.equal((await binary()).headers.etag, documentBefore.headers.etag);
 });
 
 t.test('OpenAPI v2 lets the defaults and enums of a CRD schema have any type', async (t) => {

@@ -117,15 +117,15 @@ async function patchAndVerify(
   body: unknown,
   query: Record<string, string>,
 ): Promise<void> {
-  const before = await send(server, { method: 'GET', path });
+  const storedBefore = await send(server, { method: 'GET', path });
   const bytes = new TextEncoder().encode(JSON.stringify(body));
   const headers = { 'content-type': type };
   const response = await send(server, { method: 'PATCH', path, body: bytes, headers, query });
   const after = await send(server, { method: 'GET', path });
-  const expectedState = response.code < 300 && query.dryRun === undefined ? response : before;
+  const expectedState = response.code < 300 && query.dryRun === undefined ? response : storedBefore;
   if (!deepEqual(after.json, expectedState.json))
     throw new Error(
-      `answered ${response.code} ${response.text}\n stored ${after.text}\n before ${before.text}`,
+      `answered ${response.code} ${response.text}\n stored ${after.text}\n before ${storedBefore.text}`,
     );
 }
 

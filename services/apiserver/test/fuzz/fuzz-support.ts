@@ -44,7 +44,7 @@ export async function send(server: TestServer, request: FuzzRequest): Promise<Fu
     request.body === undefined || request.body instanceof Uint8Array
       ? request.body
       : new TextEncoder().encode(JSON.stringify(request.body));
-  const before = process.cpuUsage();
+  const cpuUsageBefore = process.cpuUsage();
   const control = new AbortController();
   const stream = await transport.stream({
     ...request,
@@ -56,7 +56,7 @@ export async function send(server: TestServer, request: FuzzRequest): Promise<Fu
   if (!isStream) for await (const { bytes } of stream) chunks.push(bytes);
   control.abort();
   stream.cancel();
-  const { user, system } = process.cpuUsage(before);
+  const { user, system } = process.cpuUsage(cpuUsageBefore);
   const text = Buffer.concat(chunks).toString();
   const summary = `${describe(request)} -> ${stream.code} ${text.slice(0, 500)}`;
   if (stream.code >= 500 && !expected500Errors.test(text)) throw new Error(summary);

@@ -85,14 +85,14 @@ async function startStorage(test: {
 t.test('unused kinds are preloaded, so that a first watch can start at an earlier revision', async (t) => {
   const { storage, store } = await startStorage(t);
   await storage.loadRemainingKinds();
-  const before = await storage.currentRevision();
+  const startRevision = await storage.currentRevision();
   await store.put('ConfigMap', 'a');
   const cache = storage.cache(configMapKind);
   t.ok(cache.loaded);
-  cache.assertRetained(before);
+  cache.assertRetained(startRevision);
   await storage.fresh(configMapKind);
   const seen: string[] = [];
-  cache.subscribe(before, {
+  cache.subscribe(startRevision, {
     event: ({ current }) => seen.push(current?.object.metadata.name ?? ''),
     gone: () => t.fail('the revision should still be cached'),
   });
@@ -211,16 +211,16 @@ t.test('a write whose response is lost is applied exactly once, even with concur
     await store.put('ConfigMap', name);
     await store.put('ConfigMap', name);
   };
-  const before = await storage.currentRevision();
+  const startRevision = await storage.currentRevision();
   store.loses = { executed: true, meanwhile: () => writeTwice('a') };
   const made = await storage.create(configMapKind, configMap('a'), write);
-  t.equal(made.metadata.resourceVersion, String(before + 1), 'the lost write created the object');
+  t.equal(made.metadata.resourceVersion, String(startRevision + 1), 'the lost write created the object');
 
   const old = await storage.get(configMapKind, 'default', 'a');
   if (old === undefined) throw new Error('the object is missing');
   store.loses = { executed: true, meanwhile: () => writeTwice('a') };
   const next = await storage.replace(configMapKind, old, { ...old, data: { key: 'value' } }, write);
-  t.equal(next.metadata.resourceVersion, String(before + 4));
+  t.equal(next.metadata.resourceVersion, String(startRevision + 4));
 
   const last = await storage.get(configMapKind, 'default', 'a');
   store.loses = { executed: true, meanwhile: () => store.put('ConfigMap', 'a') };

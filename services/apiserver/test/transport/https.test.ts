@@ -187,13 +187,13 @@ t.test('HTTPS', async (t) => {
       collect();
       return process.memoryUsage().heapUsed;
     };
-    const before = used();
+    const heapBefore = used();
     const long = 'x'.repeat(900_000);
     for (let count = 0; count < 30; count += 1) {
       t.equal((await sendRequest(server, `/version?${long}`)).code, 200);
       t.equal((await sendRequest(server, `/apis/${long}/v1/things`)).code, 403);
     }
-    const retainedMiB = (used() - before) / 2 ** 20;
+    const retainedMiB = (used() - heapBefore) / 2 ** 20;
     t.ok(retainedMiB < 15, `${retainedMiB} MiB of 54`);
   });
 

@@ -58,9 +58,9 @@ t.test('rewriting a page takes time in proportion to its length', async (t) => {
   for (const unit of ['<a', '<a "', '<title></title>', '<!---->', '<a href=/b>']) {
     const reader = new HtmlLinkRewriter((link) => link);
     const piece = unit.repeat(64_000 / unit.length);
-    const before = process.cpuUsage();
+    const cpuUsageBefore = process.cpuUsage();
     for (let count = 0; count < 8; count += 1) reader.push(piece);
-    const { user, system } = process.cpuUsage(before);
+    const { user, system } = process.cpuUsage(cpuUsageBefore);
     t.ok(user + system < 1_500_000, `${unit}: ${user + system} µs`);
   }
 });

@@ -230,7 +230,7 @@ t.test('proxy and log subresources', async (t) => {
   t.test('HEAD leaves no connection to the kubelet behind', async (t) => {
     const countSockets = () =>
       process.getActiveResourcesInfo().filter((name) => name === 'TCPSocketWrap').length;
-    const before = countSockets();
+    const socketsBefore = countSockets();
     const client = connectHttp2(`https://127.0.0.1:${port}`, tls);
     for (let round = 0; round < 10; round += 1) {
       t.equal((await sendRequest(`${podsPath}/box:${app.port}/proxy/a`, 'HEAD')).code, 200);
@@ -240,7 +240,7 @@ t.test('proxy and log subresources', async (t) => {
     }
     client.destroy();
     await new Promise((resolve) => setTimeout(resolve, 300));
-    t.ok(countSockets() < before + 5, `${before} connections before, ${countSockets()} afterwards`);
+    t.ok(countSockets() < socketsBefore + 5, `${socketsBefore} connections before, ${countSockets()} afterwards`);
   });
 
   t.test('the proxy of a Service reaches only pods of its own namespace', async (t) => {

@@ -29,13 +29,13 @@ function isFromController({ key }: Taint): boolean {
 }
 
 /** Restores the saved settings of a node, unless the node was deleted. Rejects with ApiError. */
-export async function restoreNode(client: Client, before: NodeSettings): Promise<void> {
+export async function restoreNode(client: Client, savedSettings: NodeSettings): Promise<void> {
   const nodes = client.for<Node>(nodeKind);
   for (let attempt = 1; ; attempt += 1) {
     try {
-      const node = await nodes.get(undefined, before.name);
-      if (!deepEqual(settingsOf(node), before))
-        await nodes.patch({ name: before.name }, 'merge', restorePatch(before, node));
+      const node = await nodes.get(undefined, savedSettings.name);
+      if (!deepEqual(settingsOf(node), savedSettings))
+        await nodes.patch({ name: savedSettings.name }, 'merge', restorePatch(savedSettings, node));
       return;
     } catch (error) {
       if (isNotFound(error)) return;

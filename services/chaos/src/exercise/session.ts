@@ -123,8 +123,8 @@ export class ExerciseSession {
     openAttemptOf(await this.#file.read());
     return this.#serialized(async (cluster) => {
       const progress = await this.#file.read();
-      const before = openAttemptOf(progress);
-      const attempt = { ...before, ...(await changeOf(before, cluster)) };
+      const currentAttempt = openAttemptOf(progress);
+      const attempt = { ...currentAttempt, ...(await changeOf(currentAttempt, cluster)) };
       const solved = new Set(progress.solved);
       if (attempt.check?.passed === true) solved.add(attempt.source.name);
       await this.#save({ solved: [...solved].slice(-solvedMax), attempt });

@@ -164,8 +164,8 @@ function podMetrics(
     return { rescheduleMs, text: [`all lost pods were replaced after ${humanDuration(rescheduleMs)}`] };
   }
   const text = unrecovered.map(
-    ({ owner, before, least }) =>
-      `${owner} had ${before} ready pods, then only ${least}, and still has too few`,
+    ({ owner, readyBefore, least }) =>
+      `${owner} had ${readyBefore} ready pods, then only ${least}, and still has too few`,
   );
   return { rescheduleMs: null, text: ['there are still fewer ready pods than before', ...text] };
 }

@@ -10,7 +10,7 @@ interface Change {
 /** How many ready pods an owner (a ReplicaSet, a StatefulSet, ...) lost, and when it had recovered. */
 export interface Loss {
   readonly owner: string;
-  readonly before: number;
+  readonly readyBefore: number;
   /** The lowest number of ready pods during the period. */
   readonly least: number;
   /** When the owner had all its ready pods again, or Infinity if it has not recovered yet. */
@@ -44,9 +44,9 @@ export class ReadinessLog {
    * number, and a deleted owner lost nothing.
    */
   losses(fromMs: number, desiredReplicas: ReadonlyMap<string, number>, toMs = Number.POSITIVE_INFINITY): Loss[] {
-    const before = new Map<string, number>();
-    for (const { owner, atMs, ready } of this.#changes) if (atMs <= fromMs) before.set(owner, ready);
-    return [...before].flatMap(([owner, readyBefore]) => {
+    const initialCounts = new Map<string, number>();
+    for (const { owner, atMs, ready } of this.#changes) if (atMs <= fromMs) initialCounts.set(owner, ready);
+    return [...initialCounts].flatMap(([owner, readyBefore]) => {
       const goal = Math.min(readyBefore, desiredReplicas.get(owner) ?? 0);
       const later = this.#changes.filter(
         (change) => change.owner === owner && change.atMs > fromMs && change.atMs <= toMs,
@@ -55,7 +55,7 @@ export class ReadinessLog {
       if (goal === 0 || least >= goal) return [];
       const lastShort = later.findLastIndex(({ ready }) => ready < goal);
       const wholeAtMs = later[lastShort + 1]?.atMs ?? Number.POSITIVE_INFINITY;
-      return [{ owner, before: goal, least, wholeAtMs }];
+      return [{ owner, readyBefore: goal, least, wholeAtMs }];
     });
   }
 }

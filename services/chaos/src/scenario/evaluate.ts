@@ -137,9 +137,9 @@ function checkLeader(
   const currentLeader = now();
   const saw = currentLeader === undefined ? 'there is no leader' : `${currentLeader} is the leader`;
   if (what === 'is absent') return { holds: currentLeader === undefined, saw };
-  const before = leaderBefore === undefined ? '' : `; the previous leader was ${leaderBefore}`;
+  const previousLeaderText = leaderBefore === undefined ? '' : `; the previous leader was ${leaderBefore}`;
   const holds = currentLeader !== undefined && (currentLeader === leaderBefore) === (what === 'stays');
-  return { holds, saw: `${saw}${before}` };
+  return { holds, saw: `${saw}${previousLeaderText}` };
 }
 
 async function checkWrites(

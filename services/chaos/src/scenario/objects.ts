@@ -42,10 +42,10 @@ export class ObjectWriter {
     // A `lentObject` is an object that is written with a temporary grant.
     const write = async (is: 'object' | 'lentObject') => {
       const isRetryable = is === 'object' ? isTransient : isRetryableAfterGrant;
-      const before = await withRetry(world, () => readObject(client, target), isRetryable);
-      if (before !== undefined) {
+      const originalObject = await withRetry(world, () => readObject(client, target), isRetryable);
+      if (originalObject !== undefined) {
         const isCreatedByScenario = this.#undoLog.all.some(
-          (entry) => 'uid' in entry && entry.uid === before.metadata.uid,
+          (entry) => 'uid' in entry && entry.uid === originalObject.metadata.uid,
         );
         if (is === 'lentObject' && !isCreatedByScenario)
           throw new StepFailure(
@@ -85,12 +85,12 @@ export class ObjectWriter {
   }
 
   async patchTemporarily(target: ObjectName, merge: unknown): Promise<void> {
-    const before = await withRetry(this.#dependencies.world, () =>
+    const originalObject = await withRetry(this.#dependencies.world, () =>
       readObject(this.#dependencies.client, target),
     );
     const position = this.#undoLog.all.length;
-    if (before !== undefined)
-      await this.#undoLog.add({ is: 'patch', target, inverse: inverseOf(merge, before), position });
+    if (originalObject !== undefined)
+      await this.#undoLog.add({ is: 'patch', target, inverse: inverseOf(merge, originalObject), position });
     await patchObject(this.#dependencies, target, merge);
   }
 
@@ -122,13 +122,13 @@ function isRetryableAfterGrant(error: ApiError): boolean {
   return isTransient(error) || isDenied(error);
 }
 
-/** Returns the merge patch that undoes `merge`, by restoring the values from `before`. */
-function inverseOf(merge: unknown, before: unknown): unknown {
-  if (!isObject(merge) || !isObject(before)) return before ?? null;
+/** Returns the merge patch that undoes `merge`, by restoring the values from `originalObject`. */
+function inverseOf(merge: unknown, originalObject: unknown): unknown {
+  if (!isObject(merge) || !isObject(originalObject)) return originalObject ?? null;
   return Object.fromEntries(
     Object.entries(merge).map(([key, value]) => [
       key,
-      inverseOf(value, before[key] ?? (sharedMaps.includes(key) ? {} : undefined)),
+      inverseOf(value, originalObject[key] ?? (sharedMaps.includes(key) ? {} : undefined)),
     ]),
   );
 }

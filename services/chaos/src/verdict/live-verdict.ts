@@ -162,16 +162,16 @@ export class LiveVerdict {
     const running = this.#running;
     if (running === undefined) return this.#last;
     const { store, watch, controllers, services, transport, starting } = running;
-    const before = this.status();
+    const reportBeforeStop = this.status();
     this.#running = undefined;
     const servicesStopped = services.stop();
     await Promise.all([store.stop(), watch.stop(), servicesStopped, starting]);
     // Keep the controllers' earlier state: the deletion of the verdict's own objects would show them as not
     // converged.
-    const report = { ...this.#reportOf(running), controllers: before.controllers };
+    const report = { ...this.#reportOf(running), controllers: reportBeforeStop.controllers };
     controllers.stop();
     await transport.close();
-    const state = isViolated(report) ? 'violated' : before.state;
+    const state = isViolated(report) ? 'violated' : reportBeforeStop.state;
     this.#last = { ...report, state: 'off' };
     return { ...report, state };
   }

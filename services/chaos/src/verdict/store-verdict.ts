@@ -214,13 +214,13 @@ export class StoreVerdict {
 
   /** Opens the next window. The previous one is closed after its last client has left it. */
   #rotateWindow(): void {
-    const before = this.#window;
-    if (before === undefined || this.#stopping.signal.aborted || this.#waiting >= closingMax) return;
-    const seen = before.recorder.revisions.reduce((most, { revision }) => Math.max(most, revision), 0);
+    const previousWindow = this.#window;
+    if (previousWindow === undefined || this.#stopping.signal.aborted || this.#waiting >= closingMax) return;
+    const seen = previousWindow.recorder.revisions.reduce((most, { revision }) => Math.max(most, revision), 0);
     // The new prefix has no history, so the watches can start at any revision that the store has reached.
     const from = Math.max(seen, this.#latest?.revision ?? 0, 1);
-    this.#window = this.#open(before.number + 1, from);
-    this.#close(before);
+    this.#window = this.#open(previousWindow.number + 1, from);
+    this.#close(previousWindow);
   }
 
   /** After end(), the client finishes its operation and disconnects. */

@@ -47,10 +47,10 @@ export function followPods<T extends KubeObject>(
   pods.handle({
     changed: (pod, old, trace) => {
       onPodEvent(pod, old === undefined ? 'created' : 'changed', trace);
-      const before = old === undefined ? undefined : controllerOf(old);
+      const previousOwner = old === undefined ? undefined : controllerOf(old);
       // The previous owner has lost this pod, and may need a replacement.
-      if (before?.kind === kind.kind && before.uid !== controllerOf(pod)?.uid)
-        queue.add(`${pod.metadata.namespace}/${before.name}`, trace);
+      if (previousOwner?.kind === kind.kind && previousOwner.uid !== controllerOf(pod)?.uid)
+        queue.add(`${pod.metadata.namespace}/${previousOwner.name}`, trace);
     },
     deleted: (pod, trace) => onPodEvent(pod, 'deleted', trace),
   });

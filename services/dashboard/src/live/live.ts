@@ -42,10 +42,10 @@ export function createLiveData(
   const api: ApiMonitor = new ApiMonitor(context.world, () => polls.states());
   const polls = pollStatus(context, calls, {
     changed: () => viewers.statesChanged(),
-    responded: (state, before) => {
+    responded: (state, previousState) => {
       api.responded(state);
       // An apiserver that is cut off from etcd would keep its watches open without sending events.
-      const hasLostEtcd = state.component === 'apiserver' && before.ready && !state.ready;
+      const hasLostEtcd = state.component === 'apiserver' && previousState.ready && !state.ready;
       if (hasLostEtcd && api.health().state === 'current') leave(state.name);
     },
     silent: leave,

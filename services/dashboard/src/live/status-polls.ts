@@ -55,7 +55,7 @@ export interface StatusPolls {
 export interface StatusListener {
   readonly changed: () => void;
   /** Called after each response. */
-  readonly responded?: (state: ComponentState, before: ComponentState) => void;
+  readonly responded?: (state: ComponentState, previousState: ComponentState) => void;
   /** Called once when a component has not responded for a while, and again only after it has responded. */
   readonly silent: (name: string) => void;
 }
@@ -76,9 +76,9 @@ export function pollStatus(
   const states = new Map<string, ComponentState>();
   const stateOf = (name: string) => states.get(name) ?? unknownState(name);
   const set = (after: ComponentState) => {
-    const before = stateOf(after.name);
+    const previousState = stateOf(after.name);
     states.set(after.name, after);
-    if (JSON.stringify(urgentFields(before)) !== JSON.stringify(urgentFields(after))) listener.changed();
+    if (JSON.stringify(urgentFields(previousState)) !== JSON.stringify(urgentFields(after))) listener.changed();
   };
   const poll = async (name: string) => {
     const requestedAtMs = clock.nowMs();
@@ -92,9 +92,9 @@ export function pollStatus(
     if (isRecord(head)) {
       missedPolls.delete(name);
       respondedAtMs.set(name, clock.nowMs());
-      const before = stateOf(name);
-      set(stateFromResponse(before, head, clock.nowMs()));
-      return listener.responded?.(stateOf(name), before);
+      const previousState = stateOf(name);
+      set(stateFromResponse(previousState, head, clock.nowMs()));
+      return listener.responded?.(stateOf(name), previousState);
     }
     if (isStarting(name)) return;
     const lastMs = respondedAtMs.get(name) ?? requestedAtMs;
@@ -183,20 +183,20 @@ export function isResponding({ state }: ComponentState): boolean {
 }
 
 function stateFromResponse(
-  before: ComponentState,
+  previousState: ComponentState,
   head: Record<string, unknown>,
   nowMs: number,
 ): ComponentState {
-  const { name, restarts } = before;
+  const { name, restarts } = previousState;
   const uptimeMs = numberOf(head.uptimeMs);
-  const restarted = uptimeMs !== null && before.uptimeMs !== null && uptimeMs < before.uptimeMs;
-  const isNewProcess = restarted || before.uptimeMs === null;
+  const restarted = uptimeMs !== null && previousState.uptimeMs !== null && uptimeMs < previousState.uptimeMs;
+  const isNewProcess = restarted || previousState.uptimeMs === null;
   const ready = head.ready === true;
   return {
     name,
     component: name.startsWith('endpoint-') ? 'endpoint' : textOf(head.component),
     state: ready ? 'running' : 'starting',
-    sinceMs: isNewProcess ? nowMs - (uptimeMs ?? 0) : isResponding(before) ? before.sinceMs : nowMs,
+    sinceMs: isNewProcess ? nowMs - (uptimeMs ?? 0) : isResponding(previousState) ? previousState.sinceMs : nowMs,
     role: textOf(head.role),
     ...(typeof head.program === 'string' ? { program: head.program } : {}),
     ready,
@@ -212,14 +212,14 @@ function stateFromResponse(
  * until it responds.
  */
 function stateWithoutResponse(
-  before: ComponentState,
+  previousState: ComponentState,
   state: 'silent' | 'down',
   atMs: number,
 ): ComponentState {
-  const sinceMs = isResponding(before) ? atMs : before.sinceMs;
+  const sinceMs = isResponding(previousState) ? atMs : previousState.sinceMs;
   return {
-    ...before,
-    state: before.state === 'down' ? 'down' : state,
+    ...previousState,
+    state: previousState.state === 'down' ? 'down' : state,
     sinceMs,
     ready: false,
     role: '',

@@ -134,7 +134,7 @@ async function acquire(
   const key = Buffer.concat([prefix, Buffer.from(lease.toString(16))]);
   const candidate = await createCandidate(server, { key, lease, value }, caller);
   try {
-    const header = await waitForOlder(server, { prefix, before: candidate.revision }, caller);
+    const header = await waitForOlder(server, { prefix, beforeRevision: candidate.revision }, caller);
     const lockRange = await server.range({ key }, caller);
     if (lockRange.kvs[0]?.createRevision !== candidate.revision)
       throw invalidArgument('mutex: session is expired');
@@ -191,7 +191,7 @@ async function runIfKeyOwned(
  */
 async function waitForOlder(
   server: EtcdServer,
-  { prefix, before }: { readonly prefix: Uint8Array; readonly before: number },
+  { prefix, beforeRevision }: { readonly prefix: Uint8Array; readonly beforeRevision: number },
   caller: Caller,
 ): Promise<ResponseHeader | undefined> {
   for (;;) {
@@ -202,7 +202,7 @@ async function waitForOlder(
         rangeEnd: prefixEnd(prefix),
         sortTarget: 'createRevision',
         sortOrder: 'descend',
-        maxCreateRevision: before - 1,
+        maxCreateRevision: beforeRevision - 1,
         limit: 1,
         keysOnly: true,
       },

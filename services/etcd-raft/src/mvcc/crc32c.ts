@@ -19,8 +19,8 @@ function makeTables(): Int32Array {
     entries[byte] = crc;
   }
   for (let index = 256; index < entries.length; index += 1) {
-    const before = entries[index - 256] ?? 0;
-    entries[index] = (before >>> 8) ^ (entries[before & 0xff] ?? 0);
+    const previousCrc = entries[index - 256] ?? 0;
+    entries[index] = (previousCrc >>> 8) ^ (entries[previousCrc & 0xff] ?? 0);
   }
   return entries;
 }

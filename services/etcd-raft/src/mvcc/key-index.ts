@@ -76,9 +76,9 @@ export class KeyIndex {
       if (leaf.names.length > leafLengthMax) this.#split(leafIndex, leaf, position);
       return;
     }
-    const before = newestOf(versions);
-    before.supersededAt = version.main;
-    leaf.live += (version.deleted ? 0 : 1) - (before.deleted ? 0 : 1);
+    const previousVersion = newestOf(versions);
+    previousVersion.supersededAt = version.main;
+    leaf.live += (version.deleted ? 0 : 1) - (previousVersion.deleted ? 0 : 1);
     if (Array.isArray(versions)) versions.push(version);
     else leaf.versions[position] = [versions, version];
   }
@@ -235,12 +235,12 @@ export class KeyIndex {
 
   /** Merges a leaf that has become small into the previous one, if that leaves enough room. */
   #mergeIfSmall(leafIndex: number, leaf: Leaf): void {
-    const before = this.#leaves[leafIndex - 1];
-    if (before === undefined || leaf.names.length * 8 > leafLengthMax) return;
-    if ((before.names.length + leaf.names.length) * 2 > leafLengthMax) return;
-    before.names.push(...leaf.names);
-    before.versions.push(...leaf.versions);
-    before.live += leaf.live;
+    const previousLeaf = this.#leaves[leafIndex - 1];
+    if (previousLeaf === undefined || leaf.names.length * 8 > leafLengthMax) return;
+    if ((previousLeaf.names.length + leaf.names.length) * 2 > leafLengthMax) return;
+    previousLeaf.names.push(...leaf.names);
+    previousLeaf.versions.push(...leaf.versions);
+    previousLeaf.live += leaf.live;
     this.#leaves.splice(leafIndex, 1);
     this.#firstNames.splice(leafIndex, 1);
   }

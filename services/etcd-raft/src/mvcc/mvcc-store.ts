@@ -422,9 +422,9 @@ export class MvccStore {
   /** `prevKv` is omitted if a compaction removed it. */
   readonly #toEvent = (version: Version, prevKv: boolean): StoreEvent => {
     const type = version.deleted ? 'delete' : 'put';
-    const before = prevKv ? this.#index.versionAt(version.name, version.main - 1) : undefined;
+    const previousVersion = prevKv ? this.#index.versionAt(version.name, version.main - 1) : undefined;
     const kv = this.#toKv(version);
-    return before === undefined ? { type, kv } : { type, kv, prevKv: this.#toKv(before) };
+    return previousVersion === undefined ? { type, kv } : { type, kv, prevKv: this.#toKv(previousVersion) };
   };
 
   #clear(): void {

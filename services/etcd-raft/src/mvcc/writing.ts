@@ -62,8 +62,8 @@ export class Transaction {
   readonly #trace: Uint8Array;
   #changes = 0;
 
-  constructor(before: number, trace: Traceparent | undefined, target: TxnTarget) {
-    this.#baseRevision = before;
+  constructor(baseRevision: number, trace: Traceparent | undefined, target: TxnTarget) {
+    this.#baseRevision = baseRevision;
     this.#target = target;
     this.#trace =
       trace === undefined || trace.length > traceLengthMax ? noBytes : Buffer.from(trace, 'latin1');
@@ -77,28 +77,28 @@ export class Transaction {
   put(put: PutOperation): KeyValue | undefined {
     const { leases } = this.#target;
     const name = keyName(put.key);
-    const before = this.#target.currentVersion(name);
+    const previousVersion = this.#target.currentVersion(name);
     const prevKv =
-      before !== undefined && (put.prevKv === true || put.ignoreValue === true)
-        ? this.#target.toKv(before)
+      previousVersion !== undefined && (put.prevKv === true || put.ignoreValue === true)
+        ? this.#target.toKv(previousVersion)
         : undefined;
     const value = put.ignoreValue === true && prevKv !== undefined ? prevKv.value : put.value;
-    const leaseBefore = before?.lease ?? noLease;
-    const lease = put.ignoreLease === true ? leaseBefore : (put.lease ?? noLease);
+    const previousLease = previousVersion?.lease ?? noLease;
+    const lease = put.ignoreLease === true ? previousLease : (put.lease ?? noLease);
     const main = this.#baseRevision + 1;
     const version = new Version({
-      name: before?.name ?? name,
+      name: previousVersion?.name ?? name,
       main,
       sub: this.#changes,
-      createRevision: before?.createRevision ?? main,
-      version: (before?.version ?? 0) + 1,
+      createRevision: previousVersion?.createRevision ?? main,
+      version: (previousVersion?.version ?? 0) + 1,
       lease,
       valueLength: value.byteLength,
       traceLength: this.#trace.byteLength,
     });
     this.#write(version, [put.key, value, this.#trace]);
-    if (lease === leaseBefore) return prevKv;
-    if (leaseBefore !== noLease) leases.detach(Buffer.from(put.key), leaseBefore);
+    if (lease === previousLease) return prevKv;
+    if (previousLease !== noLease) leases.detach(Buffer.from(put.key), previousLease);
     if (lease !== noLease) leases.attach(Buffer.from(put.key), lease);
     return prevKv;
   }

@@ -21,7 +21,7 @@ export class Progress {
    * The value of recentActive before the last quorum check, because right after a check recentActive is false
    * for every follower.
    */
-  #activeBefore = false;
+  #wasActive = false;
   /** The last commit index sent to the follower. */
   sentCommit = 0;
   /** The latest round of heartbeats that the follower has acknowledged. */
@@ -38,17 +38,17 @@ export class Progress {
 
   toJSON(): unknown {
     const { state, match, next, recentActive, sentCommit, round } = this;
-    const before = [this.#activeBefore, this.#probing, this.#inflight];
-    return [state, match, next, recentActive, sentCommit, round, ...before];
+    const privateState = [this.#wasActive, this.#probing, this.#inflight];
+    return [state, match, next, recentActive, sentCommit, round, ...privateState];
   }
 
   /** The follower has responded recently and has acknowledged entries. */
   get isThere(): boolean {
-    return this.match > 0 && (this.recentActive || this.#activeBefore);
+    return this.match > 0 && (this.recentActive || this.#wasActive);
   }
 
   quorumChecked(): void {
-    this.#activeBefore = this.recentActive;
+    this.#wasActive = this.recentActive;
     this.recentActive = false;
   }
 

@@ -60,9 +60,9 @@ export class Model {
   txn(request: TxnRequest): ModelResult {
     this.#begin();
     try {
-      const before = this.stateAt(this.revision);
-      this.#check(request, before);
-      const { succeeded, responses } = this.#run(request, before);
+      const initialState = this.stateAt(this.revision);
+      this.#check(request, initialState);
+      const { succeeded, responses } = this.#run(request, initialState);
       this.#commit();
       return { revision: this.revision, succeeded, responses };
     } catch (error) {
@@ -112,13 +112,13 @@ export class Model {
   }
 
   /** Checks puts before reads, on the branches that will be taken. */
-  #check(request: TxnRequest, before: State): void {
-    const taken = [...this.#takenOperations(request, before)];
+  #check(request: TxnRequest, initialState: State): void {
+    const taken = [...this.#takenOperations(request, initialState)];
     for (const operation of taken) {
       if (operation.type !== 'put') continue;
       if (
         (operation.ignoreValue === true || operation.ignoreLease === true) &&
-        !before.has(text(operation.key))
+        !initialState.has(text(operation.key))
       )
         throw new Refusal('keyNotFound');
       const { lease = 0n } = operation;
@@ -129,18 +129,18 @@ export class Model {
       if (operation.type === 'range') this.#checkRevision(operation.revision ?? 0);
   }
 
-  *#takenOperations(request: TxnRequest, before: State): Iterable<Operation> {
-    for (const operation of holdsAll(request, before) ? request.success : request.failure)
-      if (operation.type === 'txn') yield* this.#takenOperations(operation, before);
+  *#takenOperations(request: TxnRequest, initialState: State): Iterable<Operation> {
+    for (const operation of holdsAll(request, initialState) ? request.success : request.failure)
+      if (operation.type === 'txn') yield* this.#takenOperations(operation, initialState);
       else yield operation;
   }
 
-  #run(request: TxnRequest, before: State): { succeeded: boolean; responses: OperationResponse[] } {
-    const succeeded = holdsAll(request, before);
+  #run(request: TxnRequest, initialState: State): { succeeded: boolean; responses: OperationResponse[] } {
+    const succeeded = holdsAll(request, initialState);
     const responses = (succeeded ? request.success : request.failure).map((operation): OperationResponse => {
       switch (operation.type) {
         case 'txn':
-          return { type: 'txn', ...this.#run(operation, before) };
+          return { type: 'txn', ...this.#run(operation, initialState) };
         case 'range':
           return this.#range(operation);
         case 'deleteRange': {
@@ -169,10 +169,10 @@ export class Model {
   }
 
   #put(key: string, { value, lease }: Pick<KeyValue, 'value' | 'lease'>): void {
-    const before = this.#workingState.get(key);
+    const previousKv = this.#workingState.get(key);
     const modRevision = this.revision + 1;
-    const createRevision = before?.createRevision ?? modRevision;
-    const version = (before?.version ?? 0) + 1;
+    const createRevision = previousKv?.createRevision ?? modRevision;
+    const version = (previousKv?.version ?? 0) + 1;
     this.#workingState.set(key, { key: bytes(key), value, createRevision, modRevision, version, lease });
     this.#event('put', key, text(value));
   }

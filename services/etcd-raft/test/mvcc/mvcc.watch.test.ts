@@ -185,14 +185,14 @@ function checkWatch(testWatch: TestWatch, model: Model): void {
       if (event.revision > reason.compactRevision)
         throw new Error('canceled although it had passed the compacted revision');
   for (const [i, event] of reader.events.entries()) {
-    const before = expectedEvents[i]?.prevValue;
+    const previousValue = expectedEvents[i]?.prevValue;
     const hasPrevKv = event.prevKv !== undefined;
-    if (hasPrevKv && (testWatch.request.prevKv !== true || text(event.prevKv.value) !== before))
-      throw new Error(`prevKv ${text(event.prevKv.value)} instead of ${before}`);
+    if (hasPrevKv && (testWatch.request.prevKv !== true || text(event.prevKv.value) !== previousValue))
+      throw new Error(`prevKv ${text(event.prevKv.value)} instead of ${previousValue}`);
     if (
       !hasPrevKv &&
       testWatch.request.prevKv === true &&
-      before !== undefined &&
+      previousValue !== undefined &&
       model.compactRevision === 0
     )
       throw new Error('prevKv is missing');

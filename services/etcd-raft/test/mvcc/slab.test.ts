@@ -17,11 +17,11 @@ t.test('values stay intact when their slab is compressed, and when they move to 
   const all = Array.from({ length: 4_000 }, (_, index) => place(Buffer.alloc(1_000, `${index} `)));
   const noise = place(randomBytes(300_000));
   const slabs = [all[2_000], all.at(-1), noise].map((entry) => entry?.placed.slab);
-  const before = slabs.map((slab) => slab?.bytes);
+  const originalBuffers = slabs.map((slab) => slab?.bytes);
   t.notOk(arena.packNext(), 'recently used slabs are not compressed');
   while (arena.packNext());
   t.strictSame(
-    slabs.map((slab, index) => slab?.bytes !== before[index]),
+    slabs.map((slab, index) => slab?.bytes !== originalBuffers[index]),
     [true, false, false],
     'a full slab is compressed, but not the slab being filled or a slab of random data',
   );

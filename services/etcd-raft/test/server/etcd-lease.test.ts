@@ -60,13 +60,13 @@ t.test('the response to a renewal has a revision from before the renewal', async
     const { id } = await group.leader().leaseGrant({ id: 0n, ttl: 60 }, caller());
     const [name = ''] = memberNames.filter((candidate) => candidate !== group.leaderName());
     const server = group.of(name);
-    const before = await server.txn(txnOf(put('x', '1')), caller());
+    const firstWrite = await server.txn(txnOf(put('x', '1')), caller());
     const slow = { delayMs: 1_000, kinds: ['peer.leaseKeepAlive'] };
     group.members.get(name)?.links.set(group.leaderName() ?? '', slow);
     const startedMs = group.simulation.nowMs;
     const renewal = server.leaseKeepAlive(id, caller());
     await server.txn(txnOf(put('x', '2')), caller());
-    t.equal((await renewal).header.revision, before.header.revision);
+    t.equal((await renewal).header.revision, firstWrite.header.revision);
     t.ok(group.simulation.nowMs - startedMs >= 1_000, 'the renewal was delayed until after the second write');
   });
 });

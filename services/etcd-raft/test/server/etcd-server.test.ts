@@ -83,10 +83,10 @@ t.test('a read-only transaction adds no log entry, and sees the latest write', a
   await group.run(async () => {
     await group.leader().txn(txnOf(put('k', '1')), caller());
     await group.until(hasConverged(group));
-    const before = group.members.get('a')?.state.appliedIndex;
+    const appliedIndex = group.members.get('a')?.state.appliedIndex;
     const { responses } = await group.follower().txn(txnOf({ type: 'range', key: bytes('k') }), caller());
     t.match(responses[0], { type: 'range', count: 1 });
-    t.equal(group.members.get('a')?.state.appliedIndex, before);
+    t.equal(group.members.get('a')?.state.appliedIndex, appliedIndex);
   });
 });
 
@@ -264,7 +264,7 @@ t.test('acknowledged writes survive a crash of all members', async (t) => {
     for (let i = 0; i < 60; i += 1) await server.txn(txnOf(put(`k${i % 7}`, `${i}`)), caller());
     await server.auth.roleAdd('reader', caller());
     const { members } = await server.memberList({ linearizable: true }, caller());
-    const before = await server.status(caller());
+    const statusBeforeCrash = await server.status(caller());
     for (const name of memberNames) group.crash(name);
     await group.startAll(memberNames);
     await group.until(hasConverged(group));
@@ -272,7 +272,7 @@ t.test('acknowledged writes survive a crash of all members', async (t) => {
     t.equal(await get(after, 'k3'), '59');
     t.strictSame((await after.memberList({ linearizable: true }, caller())).members, members);
     t.strictSame((await after.auth.roleList(caller())).roles, ['reader']);
-    t.equal((await after.status(caller())).header.revision, before.header.revision);
+    t.equal((await after.status(caller())).header.revision, statusBeforeCrash.header.revision);
     const left = await after.leaseTimeToLive({ id, keys: true }, caller());
     t.strictSame(left.keys.map(text), ['leased']);
     t.ok(left.ttl > 590);

@@ -106,7 +106,7 @@ t.test('permissions apply to the granted ranges until they are revoked, also aft
     t.equal(store.checkUser(nobody)?.message, 'etcdserver: user name is empty');
     t.equal(store.checkUser({ ...nobody, internal: true }), undefined);
   }
-  const before = principalOf(auth, 'alice');
+  const stalePrincipal = principalOf(auth, 'alice');
   auth.apply({
     type: 'roleRevokePermission',
     role: 'app',
@@ -114,7 +114,7 @@ t.test('permissions apply to the granted ranges until they are revoked, also aft
     rangeEnd: permission.rangeEnd,
   });
   t.equal(
-    auth.checkRange(before, { key: key('app/1') }, 'read')?.message,
+    auth.checkRange(stalePrincipal, { key: key('app/1') }, 'read')?.message,
     'etcdserver: revision of auth store is old',
   );
   t.equal(

@@ -28,10 +28,10 @@ t.test('duplicate and invalid grants are refused; revoking a lease returns its s
 
 t.test('leases and checkpoints survive a restart, and only the leader expires leases', async (t) => {
   const meta = new MetaMap();
-  const before = createLessor(meta);
-  before.grant(0x7fffffffffffffffn, 600, 0);
-  before.grant(2n, 5, 0);
-  before.checkpoint([{ id: 0x7fffffffffffffffn, remainingTtl: 200 }], 0);
+  const originalLessor = createLessor(meta);
+  originalLessor.grant(0x7fffffffffffffffn, 600, 0);
+  originalLessor.grant(2n, 5, 0);
+  originalLessor.checkpoint([{ id: 0x7fffffffffffffffn, remainingTtl: 200 }], 0);
   const after = createLessor(meta);
   t.strictSame(after.ids(), [2n, 0x7fffffffffffffffn]);
   t.match(after.get(0x7fffffffffffffffn), { ttl: 600, remainingTtl: 200 });

@@ -135,12 +135,12 @@ t.test('a reopened LMDB state reports its applied index and the configuration at
   const voters = ids.slice(0, 2);
   state.applyConfiguration(202, { ...configuration, voters }, new Uint8Array(0));
   state.finishBatch(202);
-  const before = state.fingerprint();
+  const fingerprint = state.fingerprint();
   await state.store.close('over');
   const reopened = open(new LmdbBackend({ path }));
   t.strictSame(reopened.durable, { index: 202, configuration: { ...configuration, voters } });
   t.equal(reopened.appliedIndex, 202);
-  t.equal(reopened.fingerprint(), before);
+  t.equal(reopened.fingerprint(), fingerprint);
   t.strictSame(reopened.lessor.ids(), state.lessor.ids());
   for (const id of state.lessor.ids()) t.strictSame(reopened.lessor.keys(id), state.lessor.keys(id));
   t.equal(reopened.members.list.length, 2);

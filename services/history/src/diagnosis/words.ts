@@ -27,11 +27,11 @@ export function formatAction(change: ObjectChange, tense: 'present' | 'past' = '
 
 /** `spec.replicas: 3 -> 0` */
 export function formatFieldChanges({ kind, type, fields }: ObjectChange): string[] {
-  const before = ({ old = '(not set)' }: FieldChange) => (type === 'created' ? '' : `${old} -> `);
+  const oldValuePrefix = ({ old = '(not set)' }: FieldChange) => (type === 'created' ? '' : `${old} -> `);
   return fields.map((change) =>
     kind === 'Secret' && change.old === change.new
       ? `${change.field}: changed (the values are hidden)`
-      : `${change.field}: ${before(change)}${change.new ?? '(not set)'}`,
+      : `${change.field}: ${oldValuePrefix(change)}${change.new ?? '(not set)'}`,
   );
 }
 

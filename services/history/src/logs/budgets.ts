@@ -29,14 +29,14 @@ export class Budgets {
    * `timeMs` is when the pod wrote them, so catching up after a partition does not count as a flood.
    */
   charge(pod: string, bytes: number, timeMs: number): number {
-    const before = this.#budgetsByPod.get(pod);
-    const seconds = Math.max(0, timeMs - (before?.timeMs ?? timeMs)) / 1000;
+    const previousBudget = this.#budgetsByPod.get(pod);
+    const seconds = Math.max(0, timeMs - (previousBudget?.timeMs ?? timeMs)) / 1000;
     const balances = this.#allowances.map(({ bytesPerSecond, burstBytes }, index) => {
-      const refilled = (before?.balances[index] ?? burstBytes) + seconds * bytesPerSecond;
+      const refilled = (previousBudget?.balances[index] ?? burstBytes) + seconds * bytesPerSecond;
       return Math.max(-burstBytes, Math.min(burstBytes, refilled) - bytes);
     });
     this.#budgetsByPod.delete(pod);
-    this.#budgetsByPod.set(pod, { timeMs: Math.max(timeMs, before?.timeMs ?? 0), balances });
+    this.#budgetsByPod.set(pod, { timeMs: Math.max(timeMs, previousBudget?.timeMs ?? 0), balances });
     const [oldest] = this.#budgetsByPod.keys();
     if (this.#budgetsByPod.size > podsMax && oldest !== undefined) this.#budgetsByPod.delete(oldest);
     const index = balances.findIndex((balance) => balance >= 0);

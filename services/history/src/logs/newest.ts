@@ -23,21 +23,21 @@ interface Candidate {
  */
 export class NewestLines {
   readonly #limits: PageLimits;
-  readonly #before: LineKey | undefined;
+  readonly #beforeKey: LineKey | undefined;
   #candidates: Candidate[] = [];
   #bytes = 0;
   /** The newest line that did not fit. */
   #floor: LineKey | undefined;
 
-  /** `before` is the pagination cursor: lines with this key or a later one are ignored. */
-  constructor(limits: PageLimits, before: LineKey | undefined) {
+  /** `beforeKey` is the pagination cursor: lines with this key or a later one are ignored. */
+  constructor(limits: PageLimits, beforeKey: LineKey | undefined) {
     this.#limits = limits;
-    this.#before = before;
+    this.#beforeKey = beforeKey;
   }
 
   /** Whether lines of this period may change the result. */
   wants({ fromMs, toMs }: { readonly fromMs: number; readonly toMs: number }): boolean {
-    return toMs >= (this.#floor?.[0] ?? 0) && fromMs <= (this.#before?.[0] ?? fromMs);
+    return toMs >= (this.#floor?.[0] ?? 0) && fromMs <= (this.#beforeKey?.[0] ?? fromMs);
   }
 
   offer({ head, body }: Block<LinesHead>, { origin, starts }: Hits): void {
@@ -45,7 +45,7 @@ export class NewestLines {
     for (const start of starts.toReversed()) {
       const key: LineKey = [timeAt(body, start), head.order, start];
       if (this.#floor !== undefined && compare(key, this.#floor) < 0) continue;
-      if (this.#before !== undefined && compare(key, this.#before) >= 0) continue;
+      if (this.#beforeKey !== undefined && compare(key, this.#beforeKey) >= 0) continue;
       const line = lineAt(origin, body, start);
       const bytes = jsonBytes(line);
       this.#candidates.push({ key, line, bytes });

@@ -68,8 +68,8 @@ export class EndpointSeries {
   within({ sinceMs, untilMs }: { readonly sinceMs: number; readonly untilMs: number }): Map<string, Point[]> {
     const pointsByService = new Map<string, Point[]>();
     for (const [service, { points }] of this.#entries) {
-      const before = points.findLastIndex(({ timeMs }) => timeMs < sinceMs);
-      const firstIndex = points[before]?.isDeleted ? before + 1 : Math.max(before, 0);
+      const lastEarlierIndex = points.findLastIndex(({ timeMs }) => timeMs < sinceMs);
+      const firstIndex = points[lastEarlierIndex]?.isDeleted ? lastEarlierIndex + 1 : Math.max(lastEarlierIndex, 0);
       const pointsInPeriod = points.slice(firstIndex).filter(({ timeMs }) => timeMs <= untilMs);
       if (pointsInPeriod.length > 0) pointsByService.set(service, pointsInPeriod);
     }

@@ -94,9 +94,9 @@ export function noteEndpoints(
   { endpoints, traffic, watch }: Measurements,
   { service, timeMs, ready }: EndpointRecord,
 ): void {
-  const before = endpoints.of(service).at(-2)?.ready ?? 0;
+  const previousReadyCount = endpoints.of(service).at(-2)?.ready ?? 0;
   if (ready > 0) traffic.reset(service, timeMs);
-  requestCheck(watch, service, timeMs, ready === 0 && before > 0);
+  requestCheck(watch, service, timeMs, ready === 0 && previousReadyCount > 0);
 }
 
 export function noteDeniedQueries(

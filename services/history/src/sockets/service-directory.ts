@@ -58,7 +58,7 @@ export class ServiceDirectory {
   }
 
   #noteSlice(slice: EndpointSlice, timeMs: number, isDeleted: boolean): void {
-    const before = this.#slices.get(keyOf(slice))?.ready;
+    const previousReadyTimes = this.#slices.get(keyOf(slice))?.ready;
     this.#index = undefined;
     this.#slices.delete(keyOf(slice));
     if (isDeleted || this.#slices.size >= objectsMax) return;
@@ -69,7 +69,7 @@ export class ServiceDirectory {
     this.#slices.set(keyOf(slice), {
       service: `${namespace}/${labels?.['kubernetes.io/service-name']}`,
       ports: slice.ports ?? [],
-      ready: new Map(ready.map((address) => [address, before?.get(address) ?? timeMs])),
+      ready: new Map(ready.map((address) => [address, previousReadyTimes?.get(address) ?? timeMs])),
     });
   }
 

@@ -104,13 +104,13 @@ export class PodFaults implements FaultList<PodNetworkFault> {
   }
 
   set(faults: readonly DesiredFault<PodNetworkFault>[]): Promise<void> {
-    const before = this.#desired;
+    const previousFaults = this.#desired;
     this.#desired = faults.map(
-      (desired) => before.find(({ id }) => id === desired.id) ?? new ActivePodFault(desired),
+      (desired) => previousFaults.find(({ id }) => id === desired.id) ?? new ActivePodFault(desired),
     );
     return this.#change({
-      added: this.#desired.filter((active) => !before.includes(active)),
-      healed: before.filter((active) => !this.#desired.includes(active)),
+      added: this.#desired.filter((active) => !previousFaults.includes(active)),
+      healed: previousFaults.filter((active) => !this.#desired.includes(active)),
     });
   }
 

@@ -22,8 +22,8 @@ export const dataGapWarning = (path: string, what: string): BackupWarning => ({
   text: `${quoteTarName(path)} ${what}`,
 });
 
-const isUnchanged = (before: Stats, after: Stats) =>
-  before.size === after.size && before.mtimeMs === after.mtimeMs;
+const isUnchanged = (statsBefore: Stats, after: Stats) =>
+  statsBefore.size === after.size && statsBefore.mtimeMs === after.mtimeMs;
 
 /**
  * Yields the tar entry of one file in a volume backup, and then a warning if the file changed while it was
@@ -36,11 +36,11 @@ export async function* packFile(
 ): AsyncGenerator<Buffer | BackupWarning> {
   let stats = opened;
   for (let reads = 0; reads < readsMax && stats.size <= smallBytesMax; reads += 1) {
-    const before = stats;
-    const data = Buffer.alloc(before.size);
+    const statsBefore = stats;
+    const data = Buffer.alloc(statsBefore.size);
     const sizeBytes = await readFully(handle, data, 0);
     stats = await handle.stat();
-    if (sizeBytes < data.length || !isUnchanged(before, stats)) continue;
+    if (sizeBytes < data.length || !isUnchanged(statsBefore, stats)) continue;
     yield Buffer.concat([
       tarHeader({ type: 'file', sizeBytes, ...headerOf(path, stats) }),
       data,

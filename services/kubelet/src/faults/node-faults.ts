@@ -116,15 +116,15 @@ export class NodeFaults implements FaultableNode {
 
   async #set(faults: readonly NodeFault[]): Promise<void> {
     const { world, dataDirectory } = this.#options;
-    const before = this.#file;
-    if (before === undefined && faults.length === 0) return;
-    const healed = (before?.faults ?? [])
+    const previousFile = this.#file;
+    if (previousFile === undefined && faults.length === 0) return;
+    const healed = (previousFile?.faults ?? [])
       .map(({ id }) => id)
       .filter((old) => !faults.some(({ id }) => id === old));
     if (healed.length > 0) await this.freezer.thaw((holder) => healed.includes(holder));
     for (const id of healed) this.#frozen.delete(id);
-    const hasCuts = before?.hasCuts === true || faults.some(({ fault }) => fault.action !== 'freeze');
-    if (faults.length > 0 && JSON.stringify(faults) !== JSON.stringify(before?.faults)) {
+    const hasCuts = previousFile?.hasCuts === true || faults.some(({ fault }) => fault.action !== 'freeze');
+    if (faults.length > 0 && JSON.stringify(faults) !== JSON.stringify(previousFile?.faults)) {
       await writeRecord(world, faultFileOf(dataDirectory), { faults, hasCuts });
       this.#file = { faults, hasCuts };
     }

@@ -42,9 +42,9 @@ export async function removePart(world: Disk, logPath: string, part: number): Pr
   const { disk } = world;
   const path = `${logPath}/${part}`;
   try {
-    const before = await readRemovedParts(world, logPath);
-    if (before.part > part) return;
-    let { lines } = before;
+    const removedParts = await readRemovedParts(world, logPath);
+    if (removedParts.part > part) return;
+    let { lines } = removedParts;
     const file = await disk.open(path);
     try {
       for (let offset = 0; ; ) {

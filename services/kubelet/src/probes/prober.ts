@@ -161,11 +161,11 @@ async function tryProbe(
   const result = await probeUntilListening(dependencies, probe, target, state);
   if (result.ok) state.passedMs = startedMs;
   state.busy = false;
-  const before = state.counter.verdict;
+  const previousVerdict = state.counter.verdict;
   state.counter.take(result.ok);
   const title = `${kind.charAt(0).toUpperCase()}${kind.slice(1)}`;
   if (!result.ok) dependencies.unhealthy(`${title} probe failed: ${result.output}`);
-  if (state.counter.verdict === before) return;
+  if (state.counter.verdict === previousVerdict) return;
   span?.rename(`probe ${kind}`);
   span?.set('k8s.container.ready', result.ok);
   span?.end(result.ok ? undefined : result.output);

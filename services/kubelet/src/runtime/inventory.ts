@@ -148,9 +148,9 @@ export class Inventory<Sandbox extends StoredSandbox> {
    * Saves the sandbox and returns the saved record. Increments `attempt` if the pause process has changed.
    */
   async saveSandbox(changed: Sandbox): Promise<Sandbox> {
-    const before = this.#sandboxes.get(changed.id);
-    const isNew = changed.pause !== undefined && changed.pause.startToken !== before?.pause?.startToken;
-    const sandbox = isNew ? { ...changed, attempt: (before?.attempt ?? 0) + 1 } : changed;
+    const previousSandbox = this.#sandboxes.get(changed.id);
+    const isNew = changed.pause !== undefined && changed.pause.startToken !== previousSandbox?.pause?.startToken;
+    const sandbox = isNew ? { ...changed, attempt: (previousSandbox?.attempt ?? 0) + 1 } : changed;
     this.hold(sandbox);
     await writeSandbox(this.#options.world, sandbox);
     return sandbox;

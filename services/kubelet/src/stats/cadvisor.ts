@@ -77,10 +77,10 @@ export class Cadvisor {
 
   async #measureFolders(running: readonly ContainerStatus[]): Promise<void> {
     const atMs = this.#dependencies.world.clock.monotonicMs();
-    const before = this.#folderSizes;
+    const previousSizes = this.#folderSizes;
     this.#folderSizes = new Map();
     for (const { id, logPath } of running.filter(({ logPath }) => logPath !== '')) {
-      const cachedSize = before.get(id);
+      const cachedSize = previousSizes.get(id);
       const isFresh = cachedSize !== undefined && atMs - cachedSize.atMs < diskUsageIntervalMs;
       this.#folderSizes.set(id, isFresh ? cachedSize : { atMs, bytes: await diskUse(posix.dirname(logPath)) });
     }

@@ -125,15 +125,15 @@ export class StatsCollector {
 
   #cpuRate(id: string, cpuNanoSeconds: number): number | undefined {
     const nowMs = this.#dependencies.world.clock.monotonicMs();
-    const before = this.#cpuSamples.get(id);
-    const tookMs = nowMs - (before?.atMs ?? nowMs);
-    if (before !== undefined && tookMs < windowMinMs) return before.cpuNanoCores;
+    const previousSample = this.#cpuSamples.get(id);
+    const tookMs = nowMs - (previousSample?.atMs ?? nowMs);
+    if (previousSample !== undefined && tookMs < windowMinMs) return previousSample.cpuNanoCores;
     // The difference may be negative: the CPU time of an exited process is lost unless its parent waited for
     // it.
     const cpuNanoCores =
-      before === undefined
+      previousSample === undefined
         ? undefined
-        : Math.max(0, Math.round(((cpuNanoSeconds - before.cpuNanoSeconds) * 1000) / tookMs));
+        : Math.max(0, Math.round(((cpuNanoSeconds - previousSample.cpuNanoSeconds) * 1000) / tookMs));
     this.#cpuSamples.set(id, { atMs: nowMs, cpuNanoSeconds, cpuNanoCores });
     return cpuNanoCores;
   }

@@ -33,9 +33,9 @@ export interface InitialSample extends Pick<Usage, 'cpuNanoSeconds' | 'memoryByt
 
 export interface RatesInput {
   /** Undefined for the first sample of a kubelet, which therefore has no rates. */
-  readonly before: Counters | undefined;
+  readonly previousCounters: Counters | undefined;
   readonly now: Counters;
-  /** The first measurements of the containers that have started since `before`. */
+  /** The first measurements of the containers that have started since `previousCounters`. */
   readonly initialSamples: readonly InitialSample[];
   /** The pods with a sandbox. */
   readonly podIdentities: readonly PodIdentity[];
@@ -58,15 +58,15 @@ export function workloadOf({ metadata: { ownerReferences, labels } }: Pod): stri
 
 /** Returns the metrics of the pods and of the node between two times. */
 export function ratesOf(input: RatesInput): { readonly pods: Measurement[]; readonly node: Measurement } {
-  const { before, now, initialSamples } = input;
-  const seconds = before === undefined ? undefined : (now.atMs - before.atMs) / 1_000;
+  const { previousCounters, now, initialSamples } = input;
+  const seconds = previousCounters === undefined ? undefined : (now.atMs - previousCounters.atMs) / 1_000;
   const cores = (nanoSeconds: number) => (seconds === undefined ? undefined : nanoSeconds / 1e9 / seconds);
   const earlier = new Map(
-    before?.snapshot.pods.flatMap(({ containers }) =>
+    previousCounters?.snapshot.pods.flatMap(({ containers }) =>
       containers.map(({ id, cpuNanoSeconds }) => [id, cpuNanoSeconds]),
     ),
   );
-  const restarts = restartsOf(before, now);
+  const restarts = restartsOf(previousCounters, now);
   const finished = new Set(input.pods.filter(isFinished).map(({ metadata }) => metadata.uid));
   const podsByUid = new Map(
     [...initialSamples.map(({ pod }) => pod), ...input.podIdentities].map((pod) => [pod.uid, pod]),
@@ -88,7 +88,7 @@ export function ratesOf(input: RatesInput): { readonly pods: Measurement[]; read
     if (used.length === 0 && restarted === 0 && !isAwaitingRestart) return [];
     const interfacesOf = ({ networks }: Counters) =>
       networks?.find((pod) => pod.podSandboxId === uid)?.interfaces;
-    const earlierInterfaces = before?.networks === undefined ? undefined : (interfacesOf(before) ?? []);
+    const earlierInterfaces = previousCounters?.networks === undefined ? undefined : (interfacesOf(previousCounters) ?? []);
     const values = {
       // The CPU time of an exited process is lost unless its parent waited for it, so the counter may fall.
       cpu: cores(
@@ -105,13 +105,13 @@ export function ratesOf(input: RatesInput): { readonly pods: Measurement[]; read
     return [{ values, ...podIdentity }];
   });
   const kubeletCpu = cores(
-    now.snapshot.kubelet.cpuNanoSeconds - (before?.snapshot.kubelet.cpuNanoSeconds ?? 0),
+    now.snapshot.kubelet.cpuNanoSeconds - (previousCounters?.snapshot.kubelet.cpuNanoSeconds ?? 0),
   );
   const nodeCounters = (counters: Counters | undefined) =>
     counters?.nodeInterface && [counters.nodeInterface];
   const values = {
     ...nodeValues(input, pods, kubeletCpu),
-    ...trafficOf(nodeCounters(before), nodeCounters(now), seconds),
+    ...trafficOf(nodeCounters(previousCounters), nodeCounters(now), seconds),
   };
   return { pods, node: { name: now.snapshot.nodeName, values } };
 }
@@ -154,13 +154,13 @@ function nodeValues(
 }
 
 function trafficOf(
-  before: readonly InterfaceUse[] | undefined,
+  previousCounters: readonly InterfaceUse[] | undefined,
   now: readonly InterfaceUse[] | undefined,
   seconds: number | undefined,
 ): UsageValues {
-  if (before === undefined || now === undefined || seconds === undefined) return {};
+  if (previousCounters === undefined || now === undefined || seconds === undefined) return {};
   const rate = (side: 'received' | 'sent') => {
-    const [from = 0, to = 0] = [before, now].map((all) => sum(all.map((use) => use[side].bytes)));
+    const [from = 0, to = 0] = [previousCounters, now].map((all) => sum(all.map((use) => use[side].bytes)));
     // The counters of a new sandbox begin at zero.
     return (to < from ? to : to - from) / seconds;
   };
@@ -171,17 +171,17 @@ function trafficOf(
  * Counts each pod's container restarts between the readings. Uses the runtime's attempt numbers, because the
  * pods' statuses are not updated while the node is partitioned.
  */
-function restartsOf(before: Counters | undefined, now: Counters): Map<string, number> {
+function restartsOf(previousCounters: Counters | undefined, now: Counters): Map<string, number> {
   const attemptsOf = (containers: readonly ContainerStatus[]) => {
     const latest = containers.toSorted((a, b) => a.attempt - b.attempt);
     return new Map(latest.map((status) => [`${status.podSandboxId} ${status.name}`, status]));
   };
-  const earlier = attemptsOf(before?.containers ?? []);
+  const earlier = attemptsOf(previousCounters?.containers ?? []);
   const restarts = new Map<string, number>();
   for (const [key, { podSandboxId, attempt, createdAtMs }] of attemptsOf(now.containers)) {
     const wasRestartedByThisKubelet = attempt > 0 && createdAtMs >= now.snapshot.kubelet.startedAtMs;
     const count =
-      before === undefined ? Number(wasRestartedByThisKubelet) : attempt - (earlier.get(key)?.attempt ?? 0);
+      previousCounters === undefined ? Number(wasRestartedByThisKubelet) : attempt - (earlier.get(key)?.attempt ?? 0);
     restarts.set(podSandboxId, (restarts.get(podSandboxId) ?? 0) + Math.max(0, count));
   }
   return restarts;

@@ -69,7 +69,7 @@ export class UsageSampler {
     this.#identities = this.#identitiesOf(snapshot.pods);
     const podIdentities = [...this.#identities.values()];
     const rates = ratesOf({
-      before: this.#previousCounters,
+      previousCounters: this.#previousCounters,
       now,
       initialSamples,
       podIdentities,

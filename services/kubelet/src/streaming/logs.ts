@@ -85,12 +85,12 @@ export async function selectRun(
   const runs = (await dependencies.runtime.ListContainers(uid))
     .filter((run) => run.name === container && run.state !== 'CONTAINER_CREATED')
     .sort((a, b) => b.attempt - a.attempt);
-  const [latest, before] = runs;
+  const [latest, previousRun] = runs;
   const fail = (text: string) => new WireError('invalidArgument', text);
   if (previous) {
     // While the container waits for its restart, the run that has exited is
     // already the previous one (lastState).
-    const run = waiting !== undefined && latest?.state === 'CONTAINER_EXITED' ? latest : before;
+    const run = waiting !== undefined && latest?.state === 'CONTAINER_EXITED' ? latest : previousRun;
     if (run !== undefined) return run;
     throw fail(`previous terminated container "${container}" in pod "${pod}" not found`);
   }

@@ -73,11 +73,11 @@ async function closeWhenQuiet(
   session: CommandStreams,
 ): Promise<void> {
   for (;;) {
-    const before = pumps.map(({ turns }) => turns);
+    const previousCounts = pumps.map(({ turns }) => turns);
     await world.timers.sleep(quietMs);
     if (pumps.every(({ done }) => done)) return;
     // A pump that waits for the client to read is still active.
-    if (pumps.every(({ done, turns, reading }, index) => done || (reading && turns === before[index])))
+    if (pumps.every(({ done, turns, reading }, index) => done || (reading && turns === previousCounts[index])))
       return session.close();
   }
 }

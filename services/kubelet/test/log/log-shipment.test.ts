@@ -255,8 +255,8 @@ t.test(
     const directory = t.testdir({ small: { log: { 0: entries('stdout', 'kept\n') } }, large: { log: {} } });
     const part = entries('stdout', `${'x'.repeat(9_999)}\n`.repeat(2_300));
     for (const name of ['0', '1', '2']) writeFileSync(`${directory}/large/log/${name}`, part);
-    const before = new RemovedLogs(world, log, `${directory}/removed`);
-    for (const pod of ['small', 'large']) await before.add(logOf(pod, `${directory}/${pod}/log`));
+    const logsBeforeRestart = new RemovedLogs(world, log, `${directory}/removed`);
+    for (const pod of ['small', 'large']) await logsBeforeRestart.add(logOf(pod, `${directory}/${pod}/log`));
     const after = new RemovedLogs(world, log, `${directory}/removed`);
     await after.load();
     await after.trim();

@@ -29,7 +29,7 @@ t.test('a restarted kubelet finds running containers, and reports exits that it 
   const running = (name: string) => () => main(api.pod(name))?.state?.running;
   const started = await eventually('lives runs', running('lives'));
   await eventually('ends runs', running('ends'));
-  const before = await firstKubelet.runtime.ListContainers('uid-lives');
+  const containersBefore = await firstKubelet.runtime.ListContainers('uid-lives');
   await firstKubelet.stop();
 
   const [sandbox] = (await firstKubelet.runtime.ListPodSandbox()).filter(({ name }) => name === 'ends');
@@ -45,7 +45,7 @@ t.test('a restarted kubelet finds running containers, and reports exits that it 
   t.equal(api.pod('ends')?.status?.phase, 'Failed');
   t.equal(main(api.pod('ends'))?.restartCount, 0);
   const after = await second.runtime.ListContainers('uid-lives');
-  t.strictSame(after, before, 'the container was not restarted');
+  t.strictSame(after, containersBefore, 'the container was not restarted');
   t.equal(main(api.pod('lives'))?.restartCount, 0);
   t.strictSame(main(api.pod('lives'))?.state?.running, started);
 });

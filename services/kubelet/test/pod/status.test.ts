@@ -280,13 +280,13 @@ t.test(
   'a status patch keeps the conditions of other clients and removes stale kubelet entries',
   async (t) => {
     const gate = { type: 'example.com/gate', status: 'True' };
-    const before = [
+    const storedConditions = [
       { type: 'Ready', status: 'False', reason: 'ContainersNotReady', message: 'c' },
       { type: 'PodResizeInProgress', status: 'True' },
       gate,
     ];
     const storedPod = {
-      status: { conditions: before, podIPs: [{ ip: '10.0.0.9' }], hostIPs: [{ ip: '10.9.9.9' }] },
+      status: { conditions: storedConditions, podIPs: [{ ip: '10.0.0.9' }], hostIPs: [{ ip: '10.9.9.9' }] },
     };
     const result = status(makePod(), { c: { ...startedAndReady, runs: [run('c', 0)] } });
     const patched = strategicMergePatch(podKind.schema, storedPod, { status: statusPatch(result) });

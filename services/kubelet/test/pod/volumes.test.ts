@@ -382,8 +382,8 @@ t.test(
 
 t.test('modes of volumes do not depend on the umask', async (t) => {
   const { directory, sources, mount } = await setUp(t);
-  const before = process.umask(0o077);
-  t.teardown(() => void process.umask(before));
+  const originalUmask = process.umask(0o077);
+  t.teardown(() => void process.umask(originalUmask));
   sources.objects.set('configmap/app', { key: bytes('') });
   await mount({ name: 'c', configMap: { name: 'app', items: [{ key: 'key', path: 'a/b/key' }] } });
   await mount({ name: 'h', hostPath: { path: `${directory}/made/deep`, type: 'DirectoryOrCreate' } });

@@ -53,13 +53,13 @@ else {
       }
     };
     reconciler.start();
-    const before = await untilWritten();
+    const initialRules = await untilWritten();
     await runScript(machine.world, 'nft flush ruleset');
-    t.equal(await untilWritten(), before);
+    t.equal(await untilWritten(), initialRules);
     await reconciler.stop();
     t.equal(
       await runScript(machine.world, 'nft list ruleset'),
-      before,
+      initialRules,
       'the rule remains after the reconciler stops',
     );
   });

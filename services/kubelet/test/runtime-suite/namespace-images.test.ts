@@ -87,11 +87,11 @@ t.test('all nodes of a machine share images', async (t) => {
     const lower = layer({ name: 'lower', text: randomBytes(1_200_000).toString('latin1') });
     const upper = layer({ name: 'upper', text: last.toString('latin1') });
     registry.addImage('slow', 'latest', [lower, upper]);
-    const before = countUnpacked();
+    const unpackedCountBefore = countUnpacked();
     registry.instead = ({ url }, response) => {
       if (!url?.endsWith(digestOf(upper))) return false;
       const poll = setInterval(() => {
-        if (countUnpacked() <= before) return;
+        if (countUnpacked() <= unpackedCountBefore) return;
         clearInterval(poll);
         // Garbage collection must keep the lower layer, which only the unfinished pull references.
         void nodeB.collect(diskNeverFull).then(() => response.end(upper));
@@ -104,7 +104,7 @@ t.test('all nodes of a machine share images', async (t) => {
     const store = new ImageStore(world, imageStore);
     await store.remove(`${registry.host}/slow:latest`);
     await nodeB.collect(diskNeverFull);
-    t.equal(countUnpacked(), before);
+    t.equal(countUnpacked(), unpackedCountBefore);
   });
 
   await t.test('files are kept while a container or an image needs them', async (t) => {

@@ -300,7 +300,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       });
       await runningPod.ready();
       await exitingPod.ready();
-      const before = await node.kubelet.runtime.ListContainers('uid-lives');
+      const containersBefore = await node.kubelet.runtime.ListContainers('uid-lives');
       const startedAt = runningPod.status()?.state?.running?.startedAt;
       await node.kubelet.stop();
       await world.disk.writeFileAtomic(`${node.directory}/node/pods/uid-ends/volumes/data/end`, '');
@@ -310,7 +310,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       t.equal((await exitingPod.terminated()).exitCode, 3);
       t.strictSame(
         await node.kubelet.runtime.ListContainers('uid-lives'),
-        before,
+        containersBefore,
         'the container was not restarted',
       );
       t.equal(runningPod.status()?.restartCount, 0);
@@ -407,13 +407,13 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
     const pod = create(node, 'earlier', { containers: [script('exec sleep 300')] });
     await pod.ready();
     const folder = `${node.directory}/node/pods/uid-earlier`;
-    const before = await Promise.all(
+    const oldProcesses = await Promise.all(
       ['pause', 'containers/main_0/init'].map((name) => recordedProcess(world, `${folder}/${name}`)),
     );
     for (const name of ['pause.plan', 'containers/main_0/config.json']) rmSync(`${folder}/${name}`);
     await node.restart();
     await pod.until('another run', () => pod.status()?.restartCount === 1 && pod.status()?.ready);
-    for (const process of before) t.ok(process && !(await world.processes.isAlive(process)));
+    for (const process of oldProcesses) t.ok(process && !(await world.processes.isAlive(process)));
     t.notOk(pod.events().some((event) => event.startsWith('BackOff')));
     t.equal(await pod.exec('echo', 'reachable'), 'reachable\n');
   });

@@ -39,14 +39,14 @@ export class DomainCounts {
 
   /** Updates the counts for a node that changed or was deleted. */
   take(name: string, node: NodeInfo | undefined): void {
-    const before = this.#countsByNode.get(name);
+    const previousCount = this.#countsByNode.get(name);
     const value = getField(node?.labels, this.#query.topologyKey);
     const counted = node !== undefined && value !== undefined && this.#query.includes(node);
     const totalPods = counted ? this.#query.count(node) : 0;
-    if (counted && before?.value === value && before.totalPods === totalPods) return;
+    if (counted && previousCount?.value === value && previousCount.totalPods === totalPods) return;
     this.#minima = undefined;
-    if (before !== undefined) {
-      this.#add(before.value, -before.totalPods, -1);
+    if (previousCount !== undefined) {
+      this.#add(previousCount.value, -previousCount.totalPods, -1);
       this.#countsByNode.delete(name);
     }
     if (!counted) return;

@@ -53,17 +53,17 @@ export class Snapshot {
     let reorder = false;
     let copied = 0;
     for (const [name, node] of cache.takeChanged()) {
-      const before = this.#byName.get(name);
-      if (before === undefined && node === undefined) continue;
-      if (before !== undefined && before.generation === node?.generation) continue;
+      const oldNode = this.#byName.get(name);
+      if (oldNode === undefined && node === undefined) continue;
+      if (oldNode !== undefined && oldNode.generation === node?.generation) continue;
       const after = node?.clone();
       copied += 1;
-      this.terms.replace(before, after);
-      this.#countImages(before, after);
+      this.terms.replace(oldNode, after);
+      this.#countImages(oldNode, after);
       if (after === undefined) this.#byName.delete(name);
       else this.#byName.set(name, after);
       const index = this.#indexByName.get(name);
-      if (after !== undefined && index !== undefined && zoneOf(before?.node) === zoneOf(after.node))
+      if (after !== undefined && index !== undefined && zoneOf(oldNode?.node) === zoneOf(after.node))
         this.#nodes[index] = after;
       else reorder = true;
       this.#changes.push(name);
@@ -98,9 +98,9 @@ export class Snapshot {
     return cached.counts;
   }
 
-  #countImages(before: NodeInfo | undefined, after: NodeInfo | undefined): void {
-    if (before?.images === after?.images) return;
-    for (const name of before?.images.keys() ?? []) {
+  #countImages(oldNode: NodeInfo | undefined, after: NodeInfo | undefined): void {
+    if (oldNode?.images === after?.images) return;
+    for (const name of oldNode?.images.keys() ?? []) {
       const nodes = this.imageNodes(name) - 1;
       if (nodes > 0) this.#imageNodes.set(name, nodes);
       else this.#imageNodes.delete(name);

@@ -27,13 +27,13 @@ export class TermIndex {
     preferredAnti: new Map(),
   };
 
-  replace(before: NodeInfo | undefined, after: NodeInfo | undefined): void {
-    const countBefore = before?.podsWithAffinity ?? 0;
+  replace(oldNode: NodeInfo | undefined, after: NodeInfo | undefined): void {
+    const countBefore = oldNode?.podsWithAffinity ?? 0;
     const countAfter = after?.podsWithAffinity ?? 0;
     if (countBefore === 0 && countAfter === 0) return;
-    const sameLabels = before?.labels === after?.labels;
-    const retained = sameLabels ? commonPrefixLength(before?.pods ?? [], after?.pods ?? []) : 0;
-    if (before !== undefined) this.#count(before, retained, -1);
+    const sameLabels = oldNode?.labels === after?.labels;
+    const retained = sameLabels ? commonPrefixLength(oldNode?.pods ?? [], after?.pods ?? []) : 0;
+    if (oldNode !== undefined) this.#count(oldNode, retained, -1);
     if (after !== undefined) this.#count(after, retained, 1);
   }
 

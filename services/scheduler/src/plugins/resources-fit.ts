@@ -192,10 +192,10 @@ export function shapeFunction(shape: Shape): (utilization: number) => number {
   return (utilization: number): number => {
     for (const [index, point] of points.entries()) {
       if (utilization > point.utilization) continue;
-      const before = points[index - 1];
-      if (before === undefined) return point.score;
-      const slope = (point.score - before.score) * (utilization - before.utilization);
-      return before.score + Math.trunc(slope / (point.utilization - before.utilization));
+      const previousPoint = points[index - 1];
+      if (previousPoint === undefined) return point.score;
+      const slope = (point.score - previousPoint.score) * (utilization - previousPoint.utilization);
+      return previousPoint.score + Math.trunc(slope / (point.utilization - previousPoint.utilization));
     }
     return last;
   };

@@ -126,8 +126,8 @@ function accessLog({ system: { files }, stdout }: Task, path = '/var/log/nginx/a
   if (path === 'off') return () => {};
   if (!files.mounts.some((mount) => !mount.isReadOnly && path.startsWith(`${mount.path}/`))) return stdout;
   return (line) => {
-    const before = files.read(path) ?? '';
-    files.write(path, before.length > accessLogLengthMax ? line : before + line);
+    const existingText = files.read(path) ?? '';
+    files.write(path, existingText.length > accessLogLengthMax ? line : existingText + line);
   };
 }
 

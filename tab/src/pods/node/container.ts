@@ -180,9 +180,9 @@ export class Container implements ContainerControl {
     const { id, podSandboxId, startedAtMs } = this.status;
     const { world, tasks } = this.#task.system;
     const { name, cpuNanoCores, memoryBytes } = this.usage();
-    const before = this.#lastSample ?? { atMs: startedAtMs, cpuNanoSeconds: 0 };
+    const previousSample = this.#lastSample ?? { atMs: startedAtMs, cpuNanoSeconds: 0 };
     const atMs = world.clock.nowMs();
-    const cpuNanoSeconds = before.cpuNanoSeconds + (cpuNanoCores * (atMs - before.atMs)) / 1000;
+    const cpuNanoSeconds = previousSample.cpuNanoSeconds + (cpuNanoCores * (atMs - previousSample.atMs)) / 1000;
     this.#lastSample = { atMs, cpuNanoSeconds };
     return { id, podSandboxId, name, cpuNanoSeconds, memoryBytes, processes: tasks.size };
   }

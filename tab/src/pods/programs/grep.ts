@@ -30,7 +30,7 @@ function patternOf(options: Options) {
  */
 function createPrinter(task: Task, options: Options, label: readonly string[]) {
   const context = (name: string) => Math.min(contextLinesMax, options.number(name, options.number('C', 0)));
-  const before: string[] = [];
+  const leadingContext: string[] = [];
   let lineNumber = 0;
   let lastPrintedLine = 0;
   let afterContextLeft = 0;
@@ -42,13 +42,13 @@ function createPrinter(task: Task, options: Options, label: readonly string[]) {
     if (isMatch || afterContextLeft > 0) {
       if (
         lastPrintedLine > 0 &&
-        lineNumber - before.length > lastPrintedLine + 1 &&
+        lineNumber - leadingContext.length > lastPrintedLine + 1 &&
         context('A') + context('B') > 0
       )
         task.stdout('--\n');
-      printLines(task, [...before.splice(0), ...shown]);
+      printLines(task, [...leadingContext.splice(0), ...shown]);
       lastPrintedLine = lineNumber;
-    } else if (before.push(...shown) > context('B')) before.shift();
+    } else if (leadingContext.push(...shown) > context('B')) leadingContext.shift();
     afterContextLeft = isMatch ? context('A') : afterContextLeft - 1;
     return afterContextLeft;
   };

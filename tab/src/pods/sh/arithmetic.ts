@@ -138,10 +138,10 @@ class Parser {
     }
     const step = prefix ?? this.#take(['++', '--']);
     return () => {
-      const before = this.#read(token);
-      if (step === undefined) return before;
-      const after = this.#write(token, apply(step.charAt(0), before, 1n));
-      return prefix === undefined ? before : after;
+      const oldValue = this.#read(token);
+      if (step === undefined) return oldValue;
+      const after = this.#write(token, apply(step.charAt(0), oldValue, 1n));
+      return prefix === undefined ? oldValue : after;
     };
   }
 

@@ -102,10 +102,10 @@ export function isAssignment([first]: Word): boolean {
 export function joinTexts(parts: readonly Part[]): Word {
   const joined: Part[] = [];
   for (const part of parts) {
-    const before = plainText(joined.at(-1));
+    const previousText = plainText(joined.at(-1));
     const text = plainText(part);
-    if (before === undefined || text === undefined) joined.push(part);
-    else joined[joined.length - 1] = unquotedText(before + text);
+    if (previousText === undefined || text === undefined) joined.push(part);
+    else joined[joined.length - 1] = unquotedText(previousText + text);
   }
   return joined;
 }

@@ -119,8 +119,8 @@ export function successRate({ attempts }: Row, { fromMs, toMs }: Period): number
 
 /** The duration of the slowest operation before the first fault. */
 export function requestSeconds({ attempts, startMs }: Row): number {
-  const before = attempts.filter(({ result, toMs }) => result === 'ok' && toMs < startMs);
-  return Math.round(before.reduce((most, { fromMs, toMs }) => Math.max(most, toMs - fromMs), 0) / 1_000);
+  const baselineAttempts = attempts.filter(({ result, toMs }) => result === 'ok' && toMs < startMs);
+  return Math.round(baselineAttempts.reduce((most, { fromMs, toMs }) => Math.max(most, toMs - fromMs), 0) / 1_000);
 }
 
 /** Returns the most recent fault that started at or before `timeMs`. */

@@ -100,14 +100,14 @@ function patchStatus(
 export function comparisonTable({ cases, fixes }: TestReport): string[][] {
   const shown = (cells: readonly string[]): string[] =>
     cells.filter((_cell, index) => !['Fault', 'Replicas', 'p99'].includes(headings[index] ?? ''));
-  const rows = cases.flatMap((before) => {
-    const after = fixes?.reruns.find(({ id }) => id === before.id);
+  const rows = cases.flatMap((originalRow) => {
+    const after = fixes?.reruns.find(({ id }) => id === originalRow.id);
     if (after === undefined) return [];
     const afterCells = shown(cellsOf(after));
-    const cells = shown(cellsOf(before)).map((old, index) =>
+    const cells = shown(cellsOf(originalRow)).map((old, index) =>
       old === '-' && afterCells[index] === '-' ? old : `${old} -> ${afterCells[index]}`,
     );
-    return [[before.id, ...cells.map((cell) => cell.replace(/ \(\S+%\)/g, ''))]];
+    return [[originalRow.id, ...cells.map((cell) => cell.replace(/ \(\S+%\)/g, ''))]];
   });
   return rows.length === 0 ? [] : [['With patches', ...shown(headings)], ...rows];
 }

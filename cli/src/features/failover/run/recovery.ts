@@ -99,17 +99,17 @@ async function listeningPorts({ host, dataDirectory }: Session): Promise<(pod: P
 export async function observePods(session: Session, durationMs: number): Promise<void> {
   const { clock } = session.host.world;
   const startedMs = clock.monotonicMs();
-  const before = await applicationPods(session);
+  const baselinePods = await applicationPods(session);
   const findObstacle = async (): Promise<string | undefined> => {
     const elapsedMs = clock.monotonicMs() - startedMs;
     const pods = await applicationPods(session);
-    const [gone] = missingIn(pods, before);
-    if (gone !== undefined && missingIn(before, pods).length > 0)
+    const [gone] = missingIn(pods, baselinePods);
+    if (gone !== undefined && missingIn(baselinePods, pods).length > 0)
       throw new RuleFailure(
         'stays-up',
         `pod ${gone.metadata.name} was replaced after the application had recovered`,
       );
-    for (const { pod, restarts } of changesSince(before, pods)) {
+    for (const { pod, restarts } of changesSince(baselinePods, pods)) {
       if (pod.metadata.deletionTimestamp !== undefined || (restarts === 0 && isReady(pod))) continue;
       const event = restarts > 0 ? 'restarted' : `stopped being ready (${podState(pod)})`;
       throw new RuleFailure(
@@ -123,8 +123,8 @@ export async function observePods(session: Session, durationMs: number): Promise
   if (obstacle !== undefined) throw new RuleFailure('decided', `the pods could not be observed: ${obstacle}`);
 }
 
-export async function isCrashLooping(session: Session, before: readonly Pod[]): Promise<boolean> {
-  return changesSince(before, await applicationPods(session)).some(
+export async function isCrashLooping(session: Session, baselinePods: readonly Pod[]): Promise<boolean> {
+  return changesSince(baselinePods, await applicationPods(session)).some(
     ({ pod, restarts }) =>
       !isReady(pod) && restarts >= crashLoopRestarts * (pod.spec?.containers.length ?? 1),
   );
@@ -134,9 +134,9 @@ function missingIn(pods: readonly Pod[], expectedPods: readonly Pod[]): Pod[] {
   return expectedPods.filter(({ metadata }) => !pods.some((pod) => pod.metadata.uid === metadata.uid));
 }
 
-function changesSince(before: readonly Pod[], pods: readonly Pod[]): { pod: Pod; restarts: number }[] {
+function changesSince(baselinePods: readonly Pod[], pods: readonly Pod[]): { pod: Pod; restarts: number }[] {
   return pods.flatMap((pod) => {
-    const baselinePod = before.find(({ metadata }) => metadata.uid === pod.metadata.uid);
+    const baselinePod = baselinePods.find(({ metadata }) => metadata.uid === pod.metadata.uid);
     return baselinePod === undefined ? [] : { pod, restarts: restartsOf(pod) - restartsOf(baselinePod) };
   });
 }

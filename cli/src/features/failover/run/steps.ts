@@ -137,10 +137,10 @@ function addFaults(
     if (healedMs !== undefined) findings.held.push({ ...period, toMs: healedMs });
     findings.notes.push(...(record.warnings ?? []));
     if (!hasClient && (!hasPods(application) || (checksHits && record.hits === 0))) continue;
-    const before = podsAtFaults[index] ?? [];
+    const podsAtFault = podsAtFaults[index] ?? [];
     const defect =
-      faultDefect(record, before, application) ??
-      (hasClient ? stepFaultDefect(record, before, lastedMs) : undefined);
+      faultDefect(record, podsAtFault, application) ??
+      (hasClient ? stepFaultDefect(record, podsAtFault, lastedMs) : undefined);
     const miss = describeMissedFault(
       { text: record.text, targets: record.pods?.map(podKey) ?? record.targets },
       knownPods,

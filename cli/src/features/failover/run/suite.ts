@@ -85,10 +85,10 @@ export async function runSuiteFault(round: Omit<Round, 'period'>): Promise<Fault
 async function restart(round: Round): Promise<void> {
   const { session, findings, period } = round;
   const [workload] = round.workloads;
-  const before = await readWorkload(session, workload);
-  const pods = await podsOf(session, before);
+  const originalWorkload = await readWorkload(session, workload);
+  const pods = await podsOf(session, originalWorkload);
   period.pods = pods.map(({ metadata }) => podKey(metadata));
-  if (!rollsOut(before)) {
+  if (!rollsOut(originalWorkload)) {
     findings.notes.push('The update strategy does not replace all pods, so they were deleted one by one.');
     for (const pod of pods.toReversed()) {
       await deletePod(round, pod);
@@ -102,9 +102,9 @@ async function restart(round: Round): Promise<void> {
   };
   await annotate(new Date(session.host.world.clock.nowMs()).toISOString());
   findings.rollBack = () =>
-    annotate(before.spec?.template?.metadata?.annotations?.[restartAnnotation] ?? null);
+    annotate(originalWorkload.spec?.template?.metadata?.annotations?.[restartAnnotation] ?? null);
   for (const pod of pods.toReversed()) {
-    const isBlocked = blockDetector(round, pod, (before.spec?.minReadySeconds ?? 0) * 1_000);
+    const isBlocked = blockDetector(round, pod, (originalWorkload.spec?.minReadySeconds ?? 0) * 1_000);
     await waitForCompletion(round, async () => {
       if ((await refetchPod(session, pod)) === undefined) return undefined;
       const obstacle = (await applicationObstacle(session)) ?? `pod ${pod.metadata.name} still exists`;

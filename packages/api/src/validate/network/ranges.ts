@@ -20,7 +20,7 @@ export const serviceCidrValidator: Validator<ServiceCIDR> = {
   strictFinalizers: true,
   check(object, old) {
     const spec = object.at('spec');
-    const [list, before] = [spec.at('cidrs'), old?.spec?.cidrs ?? []];
+    const [list, oldCidrs] = [spec.at('cidrs'), old?.spec?.cidrs ?? []];
     spec.need('cidrs', 'at least one CIDR required');
     if (list.length > 2) list.invalid('may only hold up to 2 values', spec.shown);
     else {
@@ -34,7 +34,7 @@ export const serviceCidrValidator: Validator<ServiceCIDR> = {
         );
     }
     // Existing CIDRs are immutable, but an update may append a CIDR of the second IP family.
-    if (list.length < before.length) list.immutable(before);
-    else for (const [at, cidr] of list.items().entries()) cidr.immutable(before[at] ?? cidr.value);
+    if (list.length < oldCidrs.length) list.immutable(oldCidrs);
+    else for (const [at, cidr] of list.items().entries()) cidr.immutable(oldCidrs[at] ?? cidr.value);
   },
 };

@@ -69,8 +69,8 @@ export function hasSameFamilies(spec: ServiceSpec, other: ServiceSpec): boolean 
  * The first address and the first family of a Service are immutable. A second address and family can be
  * added, and are released by setting the policy to SingleStack.
  */
-export function checkFamilyChanges(spec: Cursor<ServiceSpec>, before: ServiceSpec): void {
-  if (spec.fields.type === 'ExternalName' || before.type === 'ExternalName') return;
+export function checkFamilyChanges(spec: Cursor<ServiceSpec>, oldSpec: ServiceSpec): void {
+  if (spec.fields.type === 'ExternalName' || oldSpec.type === 'ExternalName') return;
   const checkList = (name: string, list: Cursor<string[]>, old: readonly string[] = []) => {
     if (old.length === 0) return;
     const compared = list.length === old.length ? old : old.slice(0, 1);
@@ -82,8 +82,8 @@ export function checkFamilyChanges(spec: Cursor<ServiceSpec>, before: ServiceSpe
         .at('ipFamilyPolicy')
         .mustEqual('SingleStack', `must be set to 'SingleStack' when releasing the secondary ${name}`);
   };
-  const [addresses, old] = [clusterAddresses(spec.fields), clusterAddresses(before)];
+  const [addresses, old] = [clusterAddresses(spec.fields), clusterAddresses(oldSpec)];
   checkList('clusterIP', spec.at('clusterIPs').holding(addresses), old);
   if (addresses[0] !== 'None' && old[0] !== 'None')
-    checkList('ipFamily', spec.at('ipFamilies'), before.ipFamilies);
+    checkList('ipFamily', spec.at('ipFamilies'), oldSpec.ipFamilies);
 }

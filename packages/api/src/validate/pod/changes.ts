@@ -84,18 +84,18 @@ function checkNarrowed(spec: Cursor<PodSpec>, old: Cursor<PodSpec>): void {
     selector.invalid('only additions to spec.nodeSelector are allowed (no mutations or deletions)');
   const termsOf = (pod: Cursor<PodSpec>) =>
     pod.at('affinity').at('nodeAffinity').at(requiredTerms).at('nodeSelectorTerms');
-  const [terms, before] = [termsOf(spec), termsOf(old).value ?? []];
-  if (before.length === 0) return;
-  if (terms.length !== before.length) {
+  const [terms, oldTerms] = [termsOf(spec), termsOf(old).value ?? []];
+  if (oldTerms.length === 0) return;
+  if (terms.length !== oldTerms.length) {
     terms.invalid('no additions/deletions to non-empty NodeSelectorTerms list are allowed');
     return;
   }
   for (const [at, term] of terms.items().entries()) {
     const keeps = (list: keyof NodeSelectorTerm) =>
-      (before[at]?.[list] ?? []).every((requirement, index) =>
+      (oldTerms[at]?.[list] ?? []).every((requirement, index) =>
         deepEqual(requirement, term.fields[list]?.[index]),
       );
-    const isNarrower = deepEqual(before[at], {})
+    const isNarrower = deepEqual(oldTerms[at], {})
       ? deepEqual(term.value, {})
       : keeps('matchExpressions') && keeps('matchFields');
     if (!isNarrower) term.invalid('only additions are allowed (no mutations or deletions)');
@@ -105,12 +105,12 @@ function checkNarrowed(spec: Cursor<PodSpec>, old: Cursor<PodSpec>): void {
 /** Ephemeral containers can be added, but not changed or removed (KEP-277). */
 export function checkEphemeralChanges(list: Cursor<EphemeralContainer[]>, old: Pod): void {
   const byName = new Map(list.items().map((container) => [container.fields.name, container]));
-  for (const before of list.holding(old.spec?.ephemeralContainers).items()) {
-    const current = byName.get(before.fields.name);
-    const text = `existing ephemeral containers "${before.fields.name}" may not be`;
+  for (const oldContainer of list.holding(old.spec?.ephemeralContainers).items()) {
+    const current = byName.get(oldContainer.fields.name);
+    const text = `existing ephemeral containers "${oldContainer.fields.name}" may not be`;
     if (current === undefined) list.forbidden(`${text} removed\n`);
-    else if (!deepEqual(current.value, before.value))
-      list.forbidden(`${text} changed\n${goDifference(before.shown, current.shown)}`);
+    else if (!deepEqual(current.value, oldContainer.value))
+      list.forbidden(`${text} changed\n${goDifference(oldContainer.shown, current.shown)}`);
   }
 }
 
@@ -127,17 +127,17 @@ export function checkResize(spec: Cursor<PodSpec>, old: Pod): void {
   const pairs = (['initContainers', 'containers'] as const).flatMap((list) =>
     spec.each(list).map((container, at) => ({
       resources: container.at('resources'),
-      before: old.spec?.[list]?.[at]?.resources ?? {},
+      oldResources: old.spec?.[list]?.[at]?.resources ?? {},
       keepsPolicy: deepEqual(container.fields.resizePolicy, old.spec?.[list]?.[at]?.resizePolicy),
       ends: !resizesAll && list === 'initContainers' && container.fields.restartPolicy !== 'Always',
       list,
     })),
   );
-  const podLevel = { resources: spec.at('resources'), before: old.spec?.resources ?? {} };
+  const podLevel = { resources: spec.at('resources'), oldResources: old.spec?.resources ?? {} };
   pairs.push({ ...podLevel, keepsPolicy: true, ends: false, list: 'containers' });
-  for (const { resources, before } of pairs.filter(({ ends }) => !ends))
+  for (const { resources, oldResources } of pairs.filter(({ ends }) => !ends))
     for (const name of ['requests', 'limits'] as const)
-      if (Object.keys(before[name] ?? {}).some((key) => getField(resources.fields[name], key) === undefined))
+      if (Object.keys(oldResources[name] ?? {}).some((key) => getField(resources.fields[name], key) === undefined))
         resources.at(name).forbidden(`resource ${name} cannot be removed`);
   const resizable = { cpu: undefined, memory: undefined };
   const nonResizable = ({ limits, requests, claims }: ResourceRequirements) => [
@@ -145,10 +145,10 @@ export function checkResize(spec: Cursor<PodSpec>, old: Pod): void {
     { ...requests, ...resizable },
     claims,
   ];
-  for (const { resources, before, ends, keepsPolicy, list } of pairs) {
-    if (ends && !deepEqual(resources.fields, before))
+  for (const { resources, oldResources, ends, keepsPolicy, list } of pairs) {
+    if (ends && !deepEqual(resources.fields, oldResources))
       spec.forbidden('resources for non-sidecar init containers are immutable');
-    else if (!keepsPolicy || !deepEqual(nonResizable(resources.fields), nonResizable(before)))
+    else if (!keepsPolicy || !deepEqual(nonResizable(resources.fields), nonResizable(oldResources)))
       spec.forbidden(
         `only cpu and memory resources ${list === 'containers' ? '' : 'for sidecar containers '}are mutable`,
       );

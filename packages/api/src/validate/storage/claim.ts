@@ -94,28 +94,28 @@ function checkDataSource(source: Cursor<TypedObjectReference>): void {
  */
 function checkClaimChanges(claim: Cursor<PersistentVolumeClaim>, old: PersistentVolumeClaim): void {
   const spec = claim.at('spec');
-  const [current, before] = [deepClone(spec.fields), { ...old.spec }];
-  before.volumeName ??= current.volumeName;
+  const [current, oldSpec] = [deepClone(spec.fields), { ...old.spec }];
+  oldSpec.volumeName ??= current.volumeName;
   const annotation = claim.at('metadata').at('annotations').at(classAnnotation);
   const annotated = old.metadata.annotations?.[classAnnotation];
   const setsClass =
-    before.storageClassName === undefined &&
+    oldSpec.storageClassName === undefined &&
     current.storageClassName === (annotated ?? current.storageClassName);
-  if (setsClass) before.storageClassName = current.storageClassName;
+  if (setsClass) oldSpec.storageClassName = current.storageClassName;
   if (!setsClass || annotation.value !== undefined)
     annotation
       .holding(annotation.text)
       .reportedAt(`metadata.annotations.${classAnnotation}`)
       .immutable(annotated ?? '');
-  const [size = '0', oldSize = '0'] = [current, before].map(({ resources }) => resources?.requests?.storage);
+  const [size = '0', oldSize = '0'] = [current, oldSpec].map(({ resources }) => resources?.requests?.storage);
   const isBound = old.status?.phase === 'Bound';
-  if (isBound) current.volumeAttributesClassName = before.volumeAttributesClassName;
+  if (isBound) current.volumeAttributesClassName = oldSpec.volumeAttributesClassName;
   if (current.resources?.requests !== undefined && (isBound || compareQuantities(size, oldSize) === 0))
     current.resources.requests.storage = oldSize;
-  if (!deepEqual(current, before)) {
+  if (!deepEqual(current, oldSpec)) {
     const text =
       'spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims';
-    spec.forbidden(`${text}\n${goDifference(spec.holding(before).shown, spec.holding(current).shown)}`);
+    spec.forbidden(`${text}\n${goDifference(spec.holding(oldSpec).shown, spec.holding(current).shown)}`);
   }
   if (
     compareQuantities(size, oldSize) < 0 &&
@@ -124,11 +124,11 @@ function checkClaimChanges(claim: Cursor<PersistentVolumeClaim>, old: Persistent
     spec
       .reportedAt('spec.resources.requests.storage')
       .forbidden('field can not be less than status.capacity');
-  spec.at('volumeMode').reportedAt('volumeMode').immutable(before.volumeMode);
+  spec.at('volumeMode').reportedAt('volumeMode').immutable(oldSpec.volumeMode);
   const attributes = spec.at('volumeAttributesClassName');
   if (
     old.status?.currentVolumeAttributesClassName !== undefined &&
-    before.volumeAttributesClassName &&
+    oldSpec.volumeAttributesClassName &&
     !attributes.value
   )
     attributes.forbidden(

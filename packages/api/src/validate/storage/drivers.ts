@@ -125,11 +125,11 @@ export const csiNodeValidator: Validator<CSINode> = {
     }
     // An existing driver entry is immutable, except for `allocatable` if the feature is enabled. `mutable`
     // clears that field on both sides of the comparison. A new entry is compared with itself, so it passes.
-    const before = new Map(old?.spec.drivers.map((driver) => [driver.name, driver]));
+    const oldDrivers = new Map(old?.spec.drivers.map((driver) => [driver.name, driver]));
     const mutable = hasFeature(node, 'MutableCSINodeAllocatableCount') ? { allocatable: undefined } : {};
     for (const driver of drivers.items()) {
       const fixed = driver.holding({ ...driver.value, ...mutable }).reportedAt(drivers);
-      fixed.immutable({ ...(before.get(driver.at('name').text) ?? driver.value), ...mutable });
+      fixed.immutable({ ...(oldDrivers.get(driver.at('name').text) ?? driver.value), ...mutable });
     }
   },
 };

@@ -81,19 +81,19 @@ function checkFinishedIndexes(status: Cursor<JobStatus>, spec: Partial<JobSpec>)
     status.at('failedIndexes').invalid(`failedIndexes and completedIndexes overlap at index: ${overlap}`);
 }
 
-function checkTransitions(status: Cursor<JobStatus>, { spec, status: before = {} }: Job): void {
-  const isCleared = (type: string) => hasCondition(before, type) && !hasCondition(status.value, type);
+function checkTransitions(status: Cursor<JobStatus>, { spec, status: oldStatus = {} }: Job): void {
+  const isCleared = (type: string) => hasCondition(oldStatus, type) && !hasCondition(status.value, type);
   for (const type of ['Failed', 'Complete', 'FailureTarget'].filter(isCleared))
     reportConditionError(status, `disable the terminal ${type}=True condition`);
-  status.at('failed').atLeast(before.failed ?? 0, 'cannot decrease the failed counter');
+  status.at('failed').atLeast(oldStatus.failed ?? 0, 'cannot decrease the failed counter');
   const canShrink = spec?.completionMode === 'Indexed' && spec.completions === spec.parallelism;
   if (!canShrink)
-    status.at('succeeded').atLeast(before.succeeded ?? 0, 'cannot decrease the succeeded counter');
-  if (before.completionTime !== undefined) status.given('completionTime')?.immutable(before.completionTime);
+    status.at('succeeded').atLeast(oldStatus.succeeded ?? 0, 'cannot decrease the succeeded counter');
+  if (oldStatus.completionTime !== undefined) status.given('completionTime')?.immutable(oldStatus.completionTime);
   const canRestart =
     spec?.suspend === true ||
-    (hasCondition(before, 'Suspended') && hasCondition(status.value, 'Suspended', 'False'));
-  if (before.startTime !== undefined && status.fields.startTime !== before.startTime && !canRestart)
+    (hasCondition(oldStatus, 'Suspended') && hasCondition(status.value, 'Suspended', 'False'));
+  if (oldStatus.startTime !== undefined && status.fields.startTime !== oldStatus.startTime && !canRestart)
     status.at('startTime').required('startTime cannot be removed for unsuspended job');
   if (isCleared('SuccessCriteriaMet'))
     reportConditionError(status, 'disable the SuccessCriteriaMet=True condition');

@@ -63,12 +63,12 @@ export function mutatingPolicies(dependencies: PluginDependencies): AdmissionPlu
       if (selected.length === 0) return undefined;
       const failures: Failure[] = [];
       const invocations = await invocationsOf(bound, attributes, { selected, failures });
-      const before = again === true ? snapshotsByObject.get(object) : undefined;
+      const previousSnapshots = again === true ? snapshotsByObject.get(object) : undefined;
       const snapshots: Snapshots = new Map();
       snapshotsByObject.set(object, snapshots);
       const originalJson = jsonText(object);
       for (const invocation of invocations) {
-        const snapshot = before?.get(invocation.key);
+        const snapshot = previousSnapshots?.get(invocation.key);
         if (again === true && (snapshot === undefined || snapshot === jsonText(object))) continue;
         const values = await bound.values(attributes, invocation.as);
         const isInvoked = await invoke(attributes, invocation, { values, failures });
@@ -151,14 +151,14 @@ async function invoke(
     }
   };
   if (!attempt(() => meetsConditions(matchConditions, variablesFor(current)))) return false;
-  const before = jsonText(current);
+  const jsonBefore = jsonText(current);
   for (const mutation of mutations)
     attempt(() => {
       current = applyMutation(mutation, as, current, variablesFor(current));
       applyDefaults(as, current);
       return true;
     });
-  if (jsonText(current) !== before) replaceContent(kind, object, await convertObject(current, as, kind));
+  if (jsonText(current) !== jsonBefore) replaceContent(kind, object, await convertObject(current, as, kind));
   return true;
 }
 

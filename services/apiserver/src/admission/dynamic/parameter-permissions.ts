@@ -43,8 +43,8 @@ function policyError(
   dependencies: PluginDependencies,
   { scope: { user }, object, old }: Attributes,
 ): FieldError | undefined {
-  const [paramKind, before] = [object, old].map((policy: Policy | undefined) => policy?.spec?.paramKind);
-  if (paramKind === undefined || deepEqual(paramKind, before) || mayRead(dependencies, user, paramKind, {}))
+  const [paramKind, oldParamKind] = [object, old].map((policy: Policy | undefined) => policy?.spec?.paramKind);
+  if (paramKind === undefined || deepEqual(paramKind, oldParamKind) || mayRead(dependencies, user, paramKind, {}))
     return undefined;
   const what = `all objects of the referenced paramKind (kind=${paramKind.kind}, apiVersion=${paramKind.apiVersion})`;
   return fieldErrors.forbidden(
@@ -58,9 +58,9 @@ async function bindingError(
   { scope: { user }, object, old }: Attributes,
   policyKind: KindInfo,
 ): Promise<FieldError | undefined> {
-  const [spec, before] = [object, old].map((binding: Binding | undefined) => binding?.spec);
+  const [spec, oldSpec] = [object, old].map((binding: Binding | undefined) => binding?.spec);
   const { paramRef, policyName = '' } = spec ?? {};
-  if (paramRef === undefined || deepEqual([paramRef, policyName], [before?.paramRef, before?.policyName]))
+  if (paramRef === undefined || deepEqual([paramRef, policyName], [oldSpec?.paramRef, oldSpec?.policyName]))
     return undefined;
   const policy: Policy | undefined = await dependencies.storage.get(policyKind, '', policyName);
   const { paramKind } = policy?.spec ?? {};

@@ -234,13 +234,13 @@ export function mutatingWebhooks(dependencies: PluginDependencies): AdmissionPlu
     seesRequests: true,
     admit: async (attributes) => {
       const { object, kind, bodyKind, again } = attributes;
-      const before = snapshotsByObject.get(object) ?? new Map<Webhook, string>();
+      const previousSnapshots = snapshotsByObject.get(object) ?? new Map<Webhook, string>();
       const snapshots: Snapshots = new Map();
       snapshotsByObject.set(object, snapshots);
       let changed = false;
       for await (const concerned of hooks.concerned(attributes)) {
         const { hook, as } = concerned;
-        const snapshot = before.get(hook);
+        const snapshot = previousSnapshots.get(hook);
         if (again === true && (snapshot === undefined || snapshot === jsonText(object))) continue;
         const patch = (await hooks.request(attributes, concerned))?.patch;
         const mutated =
@@ -281,7 +281,7 @@ async function patchInPlace(
   object: KubeObject,
   patch: unknown,
 ): Promise<boolean> {
-  const before = { ...object };
+  const originalObject = { ...object };
   let next: KubeObject;
   try {
     const shown = await convertObject(kind === as ? object : deepClone(object), kind, as);
@@ -291,7 +291,7 @@ async function patchInPlace(
     throw statusErrors.internal(messageOf(error).replace(/^.*? cannot be handled[^:]*: /, ''));
   }
   replaceContent(kind, object, next);
-  return !deepEqual(object, before);
+  return !deepEqual(object, originalObject);
 }
 
 /** Either kind of webhook configuration. Their matchConditions are validated in the same way. */

@@ -13,8 +13,8 @@ export function persistentVolumeClaimResize({ storage }: PluginDependencies): Ad
     validate: async ({ kind, object, old, subresource }) => {
       if (subresource !== '') return;
       const { spec, metadata } = object as PersistentVolumeClaim;
-      const before = (old as PersistentVolumeClaim | undefined)?.spec;
-      const [size, oldSize] = [spec, before].map(
+      const oldSpec = (old as PersistentVolumeClaim | undefined)?.spec;
+      const [size, oldSize] = [spec, oldSpec].map(
         (claimSpec) => claimSpec?.resources?.requests?.storage ?? '0',
       );
       if (compareQuantities(size ?? '0', oldSize ?? '0') <= 0) return;

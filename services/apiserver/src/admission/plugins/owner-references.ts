@@ -13,8 +13,8 @@ export function ownerReferencesPermissionEnforcement(dependencies: PluginDepende
     validate: (attributes) => {
       const { scope, operation, kind, subresource, object, old } = attributes;
       const { namespace = '', name, ownerReferences = [] } = object.metadata;
-      const before = old?.metadata.ownerReferences ?? [];
-      if ((kind === podKind && subresource === 'status') || deepEqual(before, ownerReferences)) return;
+      const oldReferences = old?.metadata.ownerReferences ?? [];
+      if ((kind === podKind && subresource === 'status') || deepEqual(oldReferences, ownerReferences)) return;
       const deletion = {
         verb: 'delete',
         group: kind.group,
@@ -25,7 +25,7 @@ export function ownerReferencesPermissionEnforcement(dependencies: PluginDepende
       };
       if (operation === 'UPDATE' && !dependencies.authorizer.allows(scope.user, deletion))
         throw statusErrors.forbidden(kind, name, "cannot set an ownerRef on a resource you can't delete");
-      const blocked = new Set(before.filter(isBlocking).map(({ uid }) => uid));
+      const blocked = new Set(oldReferences.filter(isBlocking).map(({ uid }) => uid));
       for (const owner of ownerReferences)
         if (isBlocking(owner) && !blocked.has(owner.uid)) checkBlocking(dependencies, attributes, owner);
     },

@@ -131,11 +131,11 @@ async function validateNamespaceLabels(
   if (subresource !== '') return;
   const { labels, name } = object.metadata;
   const errors = labelErrors(labels);
-  const before = old?.metadata.labels;
-  if (errors.length > 0 && (operation === 'CREATE' || !deepEqual(errors, labelErrors(before))))
+  const oldLabels = old?.metadata.labels;
+  if (errors.length > 0 && (operation === 'CREATE' || !deepEqual(errors, labelErrors(oldLabels))))
     throw statusErrors.invalid(kind, name, errors);
   const policy = policyOf(labels, 'enforce');
-  if (operation === 'CREATE' || !mayRefuseMore(policy, policyOf(before, 'enforce'))) return;
+  if (operation === 'CREATE' || !mayRefuseMore(policy, policyOf(oldLabels, 'enforce'))) return;
   const all = await lookup.all<Pod>(podKind, name);
   const pods = all.slice(0, existingPodsMax);
   if (pods.length < all.length)

@@ -26,10 +26,10 @@ export function priority({ storage }: PluginDependencies): AdmissionPlugin {
       const { metadata, spec } = object as Pod;
       if (spec === undefined) return;
       if (operation === 'UPDATE') {
-        const before = (old as Pod | undefined)?.spec;
+        const oldSpec = (old as Pod | undefined)?.spec;
         // If the client omits the values that the server set, they are kept.
-        spec.priority ??= before?.priority;
-        spec.preemptionPolicy ??= before?.preemptionPolicy;
+        spec.priority ??= oldSpec?.priority;
+        spec.preemptionPolicy ??= oldSpec?.preemptionPolicy;
         return;
       }
       const className = spec.priorityClassName ?? '';

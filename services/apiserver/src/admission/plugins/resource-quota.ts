@@ -125,11 +125,11 @@ function charge(quota: ResourceQuota, { kind, object, old }: Attributes): Resour
     (resource) => compareQuantities(next[resource] ?? '0', hard[resource] ?? '0') > 0,
   );
   if (exceeded.length > 0) {
-    const [requested, before, limited] = [increase, used, hard].map((list) =>
+    const [requested, usedText, limited] = [increase, used, hard].map((list) =>
       formatResources(pick(list, exceeded)),
     );
     throw refuse(
-      `exceeded quota: ${quota.metadata.name}, requested: ${requested}, used: ${before}, limited: ${limited}`,
+      `exceeded quota: ${quota.metadata.name}, requested: ${requested}, used: ${usedText}, limited: ${limited}`,
     );
   }
   return deepEqual(next, used) ? undefined : next;

@@ -17,7 +17,7 @@ export const storageObjectInUseProtection: AdmissionPlugin = {
   admit: ({ operation, kind, object, subresource }) => {
     const finalizer = finalizers.get(kind);
     if (operation !== 'CREATE' || finalizer === undefined || subresource !== '') return;
-    const before = object.metadata.finalizers ?? [];
-    if (!before.includes(finalizer)) object.metadata.finalizers = [...before, finalizer];
+    const existingFinalizers = object.metadata.finalizers ?? [];
+    if (!existingFinalizers.includes(finalizer)) object.metadata.finalizers = [...existingFinalizers, finalizer];
   },
 };

@@ -215,7 +215,7 @@ class Compiler {
     place: SchemaLocation,
   ): CompiledRule[] {
     const { path, count } = place;
-    const before = this.errors.length;
+    const errorCount = this.errors.length;
     const compile = (what: 'rule' | 'messageExpression') => {
       const field = `${path}.${what}`;
       const program = this.#compile(environment, rule, what, field);
@@ -228,7 +228,7 @@ class Compiler {
     const message = rule.messageExpression ? compile('messageExpression') : undefined;
     const usesOldSelf = program.variables.has('oldSelf');
     this.errors.push(...oldSelfErrors(rule, place, usesOldSelf));
-    if (this.errors.length > before) return [];
+    if (this.errors.length > errorCount) return [];
     const target = resolveFieldPath(schema, rule.fieldPath ?? '');
     return [{ rule, program, message, usesOldSelf, fieldPath: 'path' in target ? target.path : '' }];
   }
@@ -317,9 +317,9 @@ class RuleEvaluator {
   /** A default must pass its rules both as an unchanged and as a new value. `path` is that of the schema. */
   defaults(node: RuleNode, path: string): void {
     const value = node.schema.default;
-    const before = this.errors.length;
+    const errorCount = this.errors.length;
     for (const old of [value, undefined])
-      if (this.errors.length === before) this.node(node, { value, old, path: `${path}.default` });
+      if (this.errors.length === errorCount) this.node(node, { value, old, path: `${path}.default` });
     if (node.items !== undefined) this.defaults(node.items, `${path}.items`);
     for (const [name, property] of node.properties) this.defaults(property, `${path}.properties[${name}]`);
   }

@@ -21,10 +21,10 @@ import type { Aspect } from '../../objects/aspects.js';
 export const ephemeralAspect: Aspect = {
   subresource: 'ephemeralcontainers',
   merge: (_kind, old, sent) => {
-    const [before, requestedSpec] = [(old as Pod).spec, (sent as Pod).spec];
-    if (before === undefined) return old;
+    const [oldSpec, requestedSpec] = [(old as Pod).spec, (sent as Pod).spec];
+    if (oldSpec === undefined) return old;
     const next = deepClone(old) as Pod;
-    next.spec = { ...before, ephemeralContainers: requestedSpec?.ephemeralContainers ?? [] };
+    next.spec = { ...oldSpec, ephemeralContainers: requestedSpec?.ephemeralContainers ?? [] };
     next.metadata.managedFields = sent.metadata.managedFields ?? [];
     applyDefaults(podKind, next);
     Reflect.set(next, 'status', old.status);
@@ -40,16 +40,16 @@ export const ephemeralAspect: Aspect = {
 export const resizeAspect: Aspect = {
   subresource: 'resize',
   merge: (_kind, old, sent) => {
-    const before = (old as Pod).spec;
+    const oldSpec = (old as Pod).spec;
     const requestedSpec = (sent as Pod).spec;
-    if (before === undefined || requestedSpec === undefined) return old;
-    const errors = orderErrors(before, requestedSpec);
+    if (oldSpec === undefined || requestedSpec === undefined) return old;
+    const errors = orderErrors(oldSpec, requestedSpec);
     if (errors.length > 0) throw statusErrors.invalid(podKind, old.metadata.name, errors);
     const next = deepClone(old) as Pod;
-    const spec: PodSpec = { ...before, containers: resized(before.containers, requestedSpec.containers) };
-    if (before.initContainers !== undefined)
-      spec.initContainers = resized(before.initContainers, requestedSpec.initContainers ?? []);
-    if (before.resources !== undefined) spec.resources = requestedSpec.resources ?? {};
+    const spec: PodSpec = { ...oldSpec, containers: resized(oldSpec.containers, requestedSpec.containers) };
+    if (oldSpec.initContainers !== undefined)
+      spec.initContainers = resized(oldSpec.initContainers, requestedSpec.initContainers ?? []);
+    if (oldSpec.resources !== undefined) spec.resources = requestedSpec.resources ?? {};
     next.spec = spec;
     next.metadata.managedFields = sent.metadata.managedFields ?? [];
 
@@ -57,9 +57,9 @@ export const resizeAspect: Aspect = {
   },
 };
 
-function orderErrors(before: PodSpec, requestedSpec: PodSpec): FieldError[] {
+function orderErrors(oldSpec: PodSpec, requestedSpec: PodSpec): FieldError[] {
   return (['containers', 'initContainers'] as const).flatMap((list) => {
-    const [old = [], sent = []] = [before[list], requestedSpec[list]];
+    const [old = [], sent = []] = [oldSpec[list], requestedSpec[list]];
     if (old.length !== sent.length)
       return [fieldErrors.forbidden(`spec.${list}`, `${list} may not be added or removed on resize`)];
     return old.flatMap(({ name }, index) =>
@@ -75,8 +75,8 @@ function orderErrors(before: PodSpec, requestedSpec: PodSpec): FieldError[] {
   });
 }
 
-function resized(before: readonly Container[], requestedContainers: readonly Container[]): Container[] {
-  return before.map((container) => {
+function resized(oldContainers: readonly Container[], requestedContainers: readonly Container[]): Container[] {
+  return oldContainers.map((container) => {
     const same = requestedContainers.find(({ name }) => name === container.name);
     if (same === undefined) return container;
     const resources = { ...same.resources };

@@ -39,11 +39,11 @@ export const certificateStrategy: Strategy = {
     object.spec = old.spec;
     if (subresource === 'status') keepApprovalConditions(object, old);
     for (const condition of subresource === '' ? [] : conditionsOf(object)) {
-      const before = conditionsOf(old).find(
+      const oldCondition = conditionsOf(old).find(
         ({ type, status }) => type === condition.type && status === condition.status,
       );
       condition.lastUpdateTime ??= timestamp(nowMs);
-      condition.lastTransitionTime ??= before?.lastTransitionTime ?? timestamp(nowMs);
+      condition.lastTransitionTime ??= oldCondition?.lastTransitionTime ?? timestamp(nowMs);
     }
   },
 };

@@ -32,10 +32,10 @@ const isAbsent = (address: string): Compare => ({
 /** Creates and deletes the IPAddress objects of a Service in the transaction that writes it (KEP-1880). */
 export function addressCompanions(
   world: World,
-  before: Service | undefined,
+  oldService: Service | undefined,
   after: Service | undefined,
 ): Companions {
-  const [old, now] = [clusterAddresses(before), clusterAddresses(after)];
+  const [old, now] = [clusterAddresses(oldService), clusterAddresses(after)];
   const added = now.filter((address) => !old.includes(address));
   const puts = after === undefined ? [] : added.map((address) => putIpAddress(world, after, address));
   const deletes = old

@@ -2,7 +2,7 @@ import { type FieldError, fieldErrors, hasSameFamilies, type IpFamily, ipFamilyO
 import type { ServiceSpec } from './service-type.js';
 
 export interface FamilyContext {
-  readonly before: ServiceSpec | undefined;
+  readonly oldSpec: ServiceSpec | undefined;
   /** The families of the cluster's service ranges. New Services get the first one. */
   readonly families: readonly IpFamily[];
 }
@@ -14,12 +14,12 @@ const multiple = "must be 'RequireDualStack' or 'PreferDualStack' when multiple"
  * settings that the cluster does not support. Only an update that changes a policy, a family or an address
  * adds or removes a family: Services stay as they are when a cluster gets a second service range or loses it.
  */
-export function completeFamilies(spec: ServiceSpec, { before, families }: FamilyContext): FieldError[] {
-  if (spec.type === 'ExternalName' || familiesAreUnchanged(spec, before)) return [];
+export function completeFamilies(spec: ServiceSpec, { oldSpec, families }: FamilyContext): FieldError[] {
+  if (spec.type === 'ExternalName' || familiesAreUnchanged(spec, oldSpec)) return [];
   const allowsAnyFamily = spec.clusterIP === 'None' && Object.keys(spec.selector ?? {}).length === 0;
-  spec.ipFamilyPolicy ??= before?.ipFamilyPolicy ?? (allowsAnyFamily ? 'RequireDualStack' : 'SingleStack');
+  spec.ipFamilyPolicy ??= oldSpec?.ipFamilyPolicy ?? (allowsAnyFamily ? 'RequireDualStack' : 'SingleStack');
   const errors = [
-    ...(before === undefined ? [] : releaseSecondFamily(spec, before)),
+    ...(oldSpec === undefined ? [] : releaseSecondFamily(spec, oldSpec)),
     ...policyErrors(spec),
     ...inferFamilies(spec, families),
   ];

@@ -19,31 +19,31 @@ export function defaultIpModes({ status }: Service): void {
 }
 
 /** Prepares an updated Service for validation, in place. */
-export function prepareServiceUpdate({ spec }: Service, { spec: before }: Service): void {
-  if (spec === undefined || before === undefined) return;
-  if (before.type === 'ExternalName' && spec.clusterIP) spec.clusterIPs ??= [spec.clusterIP];
-  keepAllocated(spec, before);
-  dropInapplicableFields(spec, before);
+export function prepareServiceUpdate({ spec }: Service, { spec: oldSpec }: Service): void {
+  if (spec === undefined || oldSpec === undefined) return;
+  if (oldSpec.type === 'ExternalName' && spec.clusterIP) spec.clusterIPs ??= [spec.clusterIP];
+  keepAllocated(spec, oldSpec);
+  dropInapplicableFields(spec, oldSpec);
 }
 
 /**
  * Preserves the allocated ClusterIPs and NodePorts if an update omits them. Node ports are matched by the
  * names of the ports.
  */
-function keepAllocated(spec: ServiceSpec, before: ServiceSpec): void {
-  if (spec.type === 'ExternalName' || before.type === 'ExternalName') return;
-  if ((spec.clusterIP ?? '') === '') spec.clusterIP = before.clusterIP;
+function keepAllocated(spec: ServiceSpec, oldSpec: ServiceSpec): void {
+  if (spec.type === 'ExternalName' || oldSpec.type === 'ExternalName') return;
+  if ((spec.clusterIP ?? '') === '') spec.clusterIP = oldSpec.clusterIP;
   // Services that Kubernetes 1.19 and earlier stored have only `clusterIP`.
   if ((spec.clusterIPs ?? []).length === 0)
-    spec.clusterIPs = before.clusterIPs ?? (before.clusterIP ? [before.clusterIP] : undefined);
+    spec.clusterIPs = oldSpec.clusterIPs ?? (oldSpec.clusterIP ? [oldSpec.clusterIP] : undefined);
   // Clients of Kubernetes 1.19 and earlier change only `clusterIP`.
-  if (spec.clusterIP !== before.clusterIP && deepEqual(spec.clusterIPs, before.clusterIPs))
+  if (spec.clusterIP !== oldSpec.clusterIP && deepEqual(spec.clusterIPs, oldSpec.clusterIPs))
     spec.clusterIPs = [spec.clusterIP ?? ''];
-  if (needsHealthCheckPort(spec) && (spec.healthCheckNodePort ?? 0) === 0 && before.healthCheckNodePort)
-    spec.healthCheckNodePort = before.healthCheckNodePort;
+  if (needsHealthCheckPort(spec) && (spec.healthCheckNodePort ?? 0) === 0 && oldSpec.healthCheckNodePort)
+    spec.healthCheckNodePort = oldSpec.healthCheckNodePort;
   if (!needsNodePorts(spec)) return;
   const taken = new Set(spec.ports?.map(({ nodePort }) => nodePort));
-  const byName = new Map(before.ports?.map(({ name, nodePort }) => [name, nodePort]));
+  const byName = new Map(oldSpec.ports?.map(({ name, nodePort }) => [name, nodePort]));
   for (const port of spec.ports ?? []) {
     const nodePort = byName.get(port.name);
     if (!port.nodePort && nodePort && !taken.has(nodePort)) port.nodePort = nodePort;
@@ -80,13 +80,13 @@ const typeFields: readonly TypeField[] = [
  * An update, such as a `kubectl patch`, may change a Service's type and nothing else. Fields that the new
  * type lacks are removed, unless the update changed them too.
  */
-function dropInapplicableFields(spec: ServiceSpec, before: ServiceSpec): void {
-  const inapplicable = typeFields.filter(({ belongs }) => belongs(before) && !belongs(spec));
+function dropInapplicableFields(spec: ServiceSpec, oldSpec: ServiceSpec): void {
+  const inapplicable = typeFields.filter(({ belongs }) => belongs(oldSpec) && !belongs(spec));
   for (const name of inapplicable.flatMap(({ fieldNames }) => fieldNames))
-    if (deepEqual(spec[name], before[name])) delete spec[name];
+    if (deepEqual(spec[name], oldSpec[name])) delete spec[name];
   const hasNodePorts = ({ type }: ServiceSpec) => type === 'NodePort' || type === 'LoadBalancer';
-  if (!hasNodePorts(before) || hasNodePorts(spec)) return;
-  const oldNodePorts = new Set((before.ports ?? []).map(({ nodePort }) => nodePort));
+  if (!hasNodePorts(oldSpec) || hasNodePorts(spec)) return;
+  const oldNodePorts = new Set((oldSpec.ports ?? []).map(({ nodePort }) => nodePort));
   const { ports = [] } = spec;
   if (ports.every(({ nodePort }) => nodePort === undefined || oldNodePorts.has(nodePort)))
     for (const port of ports) delete port.nodePort;

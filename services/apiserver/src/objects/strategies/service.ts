@@ -87,22 +87,22 @@ export class ServiceAllocator {
     this.#completeFamilies(service, old.spec);
   }
 
-  #completeFamilies({ metadata, spec }: Service, before: ServiceSpec | undefined): void {
+  #completeFamilies({ metadata, spec }: Service, oldSpec: ServiceSpec | undefined): void {
     if (spec?.type === 'ExternalName') delete spec.internalTrafficPolicy;
     if (spec === undefined || spec.type === 'ExternalName') return;
     // Earlier releases stored families without checking them.
-    const malformed = before !== undefined && hasSameFamilies(spec, before) ? [] : serviceFamilyErrors(spec);
+    const malformed = oldSpec !== undefined && hasSameFamilies(spec, oldSpec) ? [] : serviceFamilyErrors(spec);
     const errors =
-      malformed.length > 0 ? malformed : completeFamilies(spec, { before, families: this.#families });
+      malformed.length > 0 ? malformed : completeFamilies(spec, { oldSpec, families: this.#families });
     if (errors.length > 0) throw statusErrors.invalid(serviceKind, metadata.name, errors);
   }
 
   async companions(
-    before: KubeObject | undefined,
+    oldService: KubeObject | undefined,
     after: KubeObject | undefined,
     scope?: { readonly dryRun: boolean },
   ): Promise<Companions> {
-    const old = allocationKeys(before as Service | undefined);
+    const old = allocationKeys(oldService as Service | undefined);
     // As in Kubernetes, a dry run accepts a taken address, and a NodePort outside of the range.
     const unchecked = scope?.dryRun
       ? [...allocationKeys(after)].filter((key) => key.startsWith(ipPrefix) || this.#isOutOfRange(key))
@@ -118,7 +118,7 @@ export class ServiceAllocator {
     const deletes = dropped.map((key): Operation => ({ type: 'deleteRange', key }));
     return mergeCompanions(
       { compare, operations: [...puts, ...deletes] },
-      addressCompanions(this.#world, before, after),
+      addressCompanions(this.#world, oldService, after),
     );
   }
 

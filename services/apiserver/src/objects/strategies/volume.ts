@@ -14,9 +14,9 @@ export const volumeStrategy: Strategy = {
   },
   prepareUpdate: ({ status }: PersistentVolume, old: PersistentVolume, subresource, nowMs) => {
     if (subresource !== 'status' || status === undefined) return;
-    const before = old.status?.lastPhaseTransitionTime;
-    if ((status.lastPhaseTransitionTime ?? before) !== before) return;
-    const time = status.phase === old.status?.phase ? before : timestamp(nowMs);
+    const oldTime = old.status?.lastPhaseTransitionTime;
+    if ((status.lastPhaseTransitionTime ?? oldTime) !== oldTime) return;
+    const time = status.phase === old.status?.phase ? oldTime : timestamp(nowMs);
     if (time !== undefined) status.lastPhaseTransitionTime = time;
   },
 };

@@ -64,11 +64,11 @@ export const resourceClaimController: Controller = {
 async function release(context: ControllerContext, claim: ResourceClaim, call: CallContext): Promise<void> {
   const client = context.client.for<ResourceClaim>(resourceClaimKind);
   const { namespace, uid, finalizers = [], deletionTimestamp } = claim.metadata;
-  const before = claim.status?.reservedFor ?? [];
+  const currentConsumers = claim.status?.reservedFor ?? [];
   const reservedFor: ResourceClaimConsumerReference[] = [];
-  for (const consumer of before)
+  for (const consumer of currentConsumers)
     if (await stillNeeds(context, namespace, consumer, call)) reservedFor.push(consumer);
-  const hasShrunk = reservedFor.length < before.length;
+  const hasShrunk = reservedFor.length < currentConsumers.length;
   const isUnused = reservedFor.length === 0;
   if (
     isUnused &&

@@ -153,15 +153,15 @@ function computeStatus(
   readonly ended: readonly (readonly [reason: string, message: string])[];
   readonly unexpected: readonly Job[];
 } {
-  const before = cronJob.status ?? {};
+  const oldStatus = cronJob.status ?? {};
   const ended: [reason: string, message: string][] = [];
   const active: ObjectReference[] = [];
   const unexpected: Job[] = [];
-  let successMs = Date.parse(before.lastSuccessfulTime ?? '1970-01-01T00:00:00Z');
+  let successMs = Date.parse(oldStatus.lastSuccessfulTime ?? '1970-01-01T00:00:00Z');
   for (const job of jobs) {
     const { name, uid, annotations } = job.metadata;
     const type = finishedType(job);
-    const listed = before.active?.find((reference) => reference.uid === uid);
+    const listed = oldStatus.active?.find((reference) => reference.uid === uid);
     // A Job is missing from `status.active` if the controller crashed before the status write. The annotation
     // still identifies the Job as scheduled.
     const isRun = listed !== undefined || annotations?.[scheduledAnnotation] !== undefined;
@@ -172,10 +172,10 @@ function computeStatus(
     if (type === 'Complete')
       successMs = Math.max(successMs, Date.parse(job.status?.completionTime ?? '1970-01-01T00:00:00Z'));
   }
-  for (const reference of before.active ?? [])
+  for (const reference of oldStatus.active ?? [])
     if (!jobs.some((job) => job.metadata.uid === reference.uid))
       ended.push(['MissingJob', `Active job went missing: ${reference.name}`]);
-  const { active: _active, lastSuccessfulTime: _last, ...rest } = before;
+  const { active: _active, lastSuccessfulTime: _last, ...rest } = oldStatus;
   const status = {
     ...rest,
     ...(active.length === 0 ? {} : { active }),
@@ -225,13 +225,13 @@ export function lastDue(
     cursorMs = next;
     if (missed <= missedMax) continue;
     // There are too many missed runs to visit each, so search backwards from the current time.
-    const skipTo = latestBefore(schedule, cursorMs, nowMs);
+    const skipTo = findLatestRun(schedule, cursorMs, nowMs);
     return { atMs: skipTo, missed };
   }
   return { atMs, missed };
 }
 
-function latestBefore(schedule: Schedule, fromMs: number, nowMs: number): number {
+function findLatestRun(schedule: Schedule, fromMs: number, nowMs: number): number {
   let latestRunMs = fromMs;
   for (let windowMs = 60_000; windowMs <= 2 * (nowMs - fromMs); windowMs *= 2) {
     let cursor = Math.max(fromMs, nowMs - windowMs);

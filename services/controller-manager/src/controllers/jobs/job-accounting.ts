@@ -38,15 +38,15 @@ export const isTracked = (pod: Pod): boolean => pod.metadata.finalizers?.include
  * After a crash at any point, either the finalizer or the uid still exists. Pure.
  */
 export function countPods(job: Job, pods: readonly Pod[], ending?: EndingCondition): PodAccounting {
-  const before = job.status ?? {};
+  const oldStatus = job.status ?? {};
   const tracked = pods.filter(isTracked);
   const trackedUids = new Set(tracked.map(uidOf));
-  const { succeeded: wasSucceeded = [], failed: wasFailed = [] } = before.uncountedTerminatedPods ?? {};
+  const { succeeded: wasSucceeded = [], failed: wasFailed = [] } = oldStatus.uncountedTerminatedPods ?? {};
   const succeeded = wasSucceeded.filter((uid) => trackedUids.has(uid));
   const failed = wasFailed.filter((uid) => trackedUids.has(uid));
   const counts = {
-    succeeded: (before.succeeded ?? 0) + wasSucceeded.length - succeeded.length,
-    failed: (before.failed ?? 0) + wasFailed.length - failed.length,
+    succeeded: (oldStatus.succeeded ?? 0) + wasSucceeded.length - succeeded.length,
+    failed: (oldStatus.failed ?? 0) + wasFailed.length - failed.length,
   };
   const uncountedUids = new Set([...succeeded, ...failed]);
   const isNew = (pod: Pod) => !uncountedUids.has(uidOf(pod)) && hasValidIndex(job, pod);
@@ -66,7 +66,7 @@ export function countPods(job: Job, pods: readonly Pod[], ending?: EndingConditi
     } else if ((isFinished(pod) || ending === 'FailureTarget') && judgeFailure(job, pod).action !== 'Ignore')
       failed.push(uidOf(pod));
   }
-  const status = { ...before, ...counts, ...indexes?.status, uncountedTerminatedPods: { succeeded, failed } };
+  const status = { ...oldStatus, ...counts, ...indexes?.status, uncountedTerminatedPods: { succeeded, failed } };
   return { status, release, ended, retried };
 }
 

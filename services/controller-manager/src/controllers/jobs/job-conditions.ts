@@ -94,16 +94,16 @@ export function withSuspension({ spec }: Job, status: JobStatus, nowMs: number):
  * pods have terminated and been counted, Failed or Complete. The counts of a finished job never change.
  */
 export function withOutcome(
-  before: JobStatus,
+  oldStatus: JobStatus,
   outcome: JobOutcome,
   isFinal: boolean,
   nowMs: number,
 ): JobStatus {
   // A finished Job must have a startTime that is not after its completionTime, even if the former leader's
   // clock was ahead.
-  const { startTime = timestamp(nowMs) } = before;
+  const { startTime = timestamp(nowMs) } = oldStatus;
   const condition = { status: 'True', ...outcome };
-  const status = withJobCondition({ ...before, startTime }, condition, nowMs);
+  const status = withJobCondition({ ...oldStatus, startTime }, condition, nowMs);
   if (!isFinal) return status;
   if (outcome.type === 'FailureTarget')
     return withJobCondition(status, { ...condition, type: 'Failed' }, nowMs);

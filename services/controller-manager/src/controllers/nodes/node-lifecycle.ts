@@ -185,22 +185,22 @@ async function syncNode(
   rates: EvictionRates,
   call: CallContext,
 ): Promise<void> {
-  const before = node.spec?.taints ?? [];
+  const oldTaints = node.spec?.taints ?? [];
   const isNotReady = (statusOf(node, 'Ready') ?? 'True') !== 'True';
   const nodes = isNotReady ? context.informer<Node>(nodeKind).list() : [];
   // If no node is ready, the fault is probably in the control plane, so pending evictions are canceled too.
   const hasReadyNode = nodes.some((other) => statusOf(other, 'Ready') === 'True');
-  const mayEvict = hasReadyNode && (before.some(evictsForReadiness) || rates.take(node, nodes));
+  const mayEvict = hasReadyNode && (oldTaints.some(evictsForReadiness) || rates.take(node, nodes));
   if (isNotReady && !mayEvict) context.steps.spared(node.metadata.name, { hasReadyNode });
   const taints = taintsFor(node, mayEvict, timestamp(context.world.clock.nowMs()));
   const labels = outdatedLabels(node);
-  if (deepEqual(taints, before) && labels.length === 0) return;
+  if (deepEqual(taints, oldTaints) && labels.length === 0) return;
   const { name, resourceVersion } = node.metadata;
   const patch = { metadata: { resourceVersion, labels: Object.fromEntries(labels) }, spec: { taints } };
   const timeMs = context.steps.nowMs();
   await context.client.for<Node>(nodeKind).patch({ name }, 'merge', patch, call);
   const evicts = (taint: Taint) => taint.key === unreachable && taint.effect === 'NoExecute';
-  if (taints.some(evicts) && !before.some(evicts))
+  if (taints.some(evicts) && !oldTaints.some(evicts))
     context.steps.tainted(name, context.informer<Pod>(podKind).list(), timeMs, call);
-  if (!isNotReady && before.some(({ key }) => key === unreachable)) context.steps.ready(name, timeMs);
+  if (!isNotReady && oldTaints.some(({ key }) => key === unreachable)) context.steps.ready(name, timeMs);
 }

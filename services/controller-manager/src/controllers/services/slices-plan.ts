@@ -51,13 +51,13 @@ export function planSlices(
     const states = sorted
       .filter((slice) => groupKey(slice) === key)
       .map((slice) => {
-        const before = slice.endpoints ?? [];
-        const endpoints = before.flatMap((endpoint) => {
+        const oldEndpoints = slice.endpoints ?? [];
+        const endpoints = oldEndpoints.flatMap((endpoint) => {
           const desiredEndpoint = missing.get(endpointKey(endpoint));
           missing.delete(endpointKey(endpoint));
           return desiredEndpoint === undefined ? [] : [desiredEndpoint];
         });
-        return { slice, endpoints, changed: !isLabelled(slice) || !deepEqual(before, endpoints) };
+        return { slice, endpoints, changed: !isLabelled(slice) || !deepEqual(oldEndpoints, endpoints) };
       });
     const rest = [...missing.values()];
     for (const state of states.filter(({ changed }) => changed))

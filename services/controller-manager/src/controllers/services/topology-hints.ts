@@ -133,10 +133,10 @@ export class HintReports {
 
   update(service: Service, addressType: string, obstacle: string | undefined): void {
     const key = `${keyOf(service)} ${addressType}`;
-    const before = this.#reported.get(key);
-    const withoutMode = before === enabled ? 'Topology Aware Hints has been disabled' : before;
+    const previousState = this.#reported.get(key);
+    const withoutMode = previousState === enabled ? 'Topology Aware Hints has been disabled' : previousState;
     const state = isTopologyAware(service) ? (obstacle ?? enabled) : withoutMode;
-    if (state === undefined || state === before) return;
+    if (state === undefined || state === previousState) return;
     this.#reported.set(key, state);
     const message = `${state}, addressType: ${addressType}`;
     if (state === enabled)

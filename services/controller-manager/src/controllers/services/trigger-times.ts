@@ -15,13 +15,13 @@ export class TriggerTimes {
    * first call. Returns undefined if there was no transition, for example if a pod was only deleted.
    */
   next(service: Service, pods: readonly Pod[]): string | undefined {
-    const before = this.#seen.get(keyOf(service));
+    const previousTimes = this.#seen.get(keyOf(service));
     const now = new Map(
       pods.map((pod) => [pod.metadata.name, readyCondition(pod)?.lastTransitionTime ?? '']),
     );
     this.#seen.set(keyOf(service), now);
-    if (before === undefined) return service.metadata.creationTimestamp;
-    const changed = [...now].filter(([name, time]) => time > (before.get(name) ?? ''));
+    if (previousTimes === undefined) return service.metadata.creationTimestamp;
+    const changed = [...now].filter(([name, time]) => time > (previousTimes.get(name) ?? ''));
     return changed.map(([, time]) => time).sort()[0];
   }
 

@@ -132,12 +132,12 @@ class AttachDetach {
     const desiredVolumes = this.#desiredVolumes(nodeName);
     const attachments = this.#attachmentsByNode.get(nodeName);
     const live = attachments.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
-    const before = this.#nodeStates.get(nodeName);
+    const previousState = this.#nodeStates.get(nodeName);
     const unwanted = live.map(({ metadata }) => metadata.name).filter((name) => !desiredVolumes.has(name));
     const unwantedSinceMs = new Map(
-      unwanted.map((name) => [name, before?.unwantedSinceMs.get(name) ?? nowMs]),
+      unwanted.map((name) => [name, previousState?.unwantedSinceMs.get(name) ?? nowMs]),
     );
-    const state = { unwantedSinceMs, warnings: before?.warnings ?? new Set<string>() };
+    const state = { unwantedSinceMs, warnings: previousState?.warnings ?? new Set<string>() };
     if (desiredVolumes.size + attachments.length === 0) this.#nodeStates.delete(nodeName);
     else this.#nodeStates.set(nodeName, state);
     // Before a detach, ask the apiserver: the informer may not yet know that the kubelet uses the volume.

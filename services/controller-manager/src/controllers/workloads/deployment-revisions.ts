@@ -76,12 +76,12 @@ export function missingAnnotations(
       ([key, value]) => !notCopied.has(key) && (getField(currentAnnotations, key) ?? '') !== value,
     ),
   );
-  const before = current === undefined ? 0n : revisionOf(current);
+  const currentRevision = current === undefined ? 0n : revisionOf(current);
   const next = highestRevision(old) + 1n;
-  if (before >= next || currentAnnotations[revisionAnnotation] === String(next)) return missing;
+  if (currentRevision >= next || currentAnnotations[revisionAnnotation] === String(next)) return missing;
   missing[revisionAnnotation] = String(next);
-  if (before === 0n) return missing;
-  const history = currentAnnotations[historyAnnotation] ? `${currentAnnotations[historyAnnotation]},${before}` : String(before);
+  if (currentRevision === 0n) return missing;
+  const history = currentAnnotations[historyAnnotation] ? `${currentAnnotations[historyAnnotation]},${currentRevision}` : String(currentRevision);
   const excess = history.length - historyLengthMax;
   missing[historyAnnotation] = excess > 0 ? history.slice(history.indexOf(',', excess - 1) + 1) : history;
   return missing;

@@ -120,13 +120,13 @@ function isSaturated(deployment: Deployment, current: ReplicaSet): boolean {
  */
 function proportion(deployment: Deployment, set: ReplicaSet, toAdd: number, added: number): number {
   const desired = deployment.spec?.replicas ?? 1;
-  const before = Number(set.metadata.annotations?.[maxAnnotation] ?? 0) || (deployment.status?.replicas ?? 0);
+  const previousMax = Number(set.metadata.annotations?.[maxAnnotation] ?? 0) || (deployment.status?.replicas ?? 0);
   const share =
     desired === 0
       ? -sizeOf(set)
-      : before === 0
+      : previousMax === 0
         ? 0
-        : Math.round((sizeOf(set) * (desired + surgeOf(deployment))) / before) - sizeOf(set);
+        : Math.round((sizeOf(set) * (desired + surgeOf(deployment))) / previousMax) - sizeOf(set);
   const left = toAdd - added;
   return toAdd > 0 ? Math.min(share, left) : Math.max(share, left);
 }

@@ -33,7 +33,7 @@ export async function createSet(
   const deployments = context.client.for<Deployment>(deploymentKind);
   try {
     const created = await client.create(set, call);
-    if (replicas > 0) recordScaling(context, deployment, { name, before: 0, replicas }, call);
+    if (replicas > 0) recordScaling(context, deployment, { name, oldReplicas: 0, replicas }, call);
     return created;
   } catch (error) {
     if (!(error instanceof ApiError) || isNamespaceTerminating(error)) throw error;
@@ -87,15 +87,15 @@ export async function scale(
   { set, replicas }: ScaleStep,
   call: CallContext,
 ): Promise<void> {
-  const before = set.spec?.replicas ?? 0;
+  const oldReplicas = set.spec?.replicas ?? 0;
   const annotations = sizeAnnotations(deployment);
   const same = Object.entries(annotations).every(
     ([name, value]) => set.metadata.annotations?.[name] === value,
   );
-  if (before === replicas && same) return;
+  if (oldReplicas === replicas && same) return;
   const { namespace, name } = set.metadata;
   const patch = [
-    { op: 'test', path: '/spec/replicas', value: before },
+    { op: 'test', path: '/spec/replicas', value: oldReplicas },
     { op: 'add', path: '/spec/replicas', value: replicas },
     ...(set.metadata.annotations === undefined ? [{ op: 'add', path: annotationsPath, value: {} }] : []),
     ...Object.entries(annotations).map(([key, value]) => {
@@ -111,16 +111,16 @@ export async function scale(
       throw statusErrors.modified(replicaSetKind, name);
     throw error;
   }
-  if (before !== replicas) recordScaling(context, deployment, { name, before, replicas }, call);
+  if (oldReplicas !== replicas) recordScaling(context, deployment, { name, oldReplicas, replicas }, call);
 }
 
 function recordScaling(
   context: ControllerContext,
   deployment: Deployment,
-  { name, before, replicas }: { readonly name: string; readonly before: number; readonly replicas: number },
+  { name, oldReplicas, replicas }: { readonly name: string; readonly oldReplicas: number; readonly replicas: number },
   { trace }: CallContext,
 ): void {
-  const message = `Scaled ${replicas > before ? 'up' : 'down'} replica set ${name} from ${before} to ${replicas}`;
+  const message = `Scaled ${replicas > oldReplicas ? 'up' : 'down'} replica set ${name} from ${oldReplicas} to ${replicas}`;
   context.events.record(deployment, { type: 'Normal', reason: 'ScalingReplicaSet', message, trace });
 }
 

@@ -164,11 +164,11 @@ function updateProgressing(
   return counted;
 }
 
-function hasProgressed(before: DeploymentStatus, after: DeploymentStatus): boolean {
+function hasProgressed(oldStatus: DeploymentStatus, after: DeploymentStatus): boolean {
   const outdated = ({ replicas = 0, updatedReplicas = 0 }: DeploymentStatus) => replicas - updatedReplicas;
   const growing = ['updatedReplicas', 'readyReplicas', 'availableReplicas'] as const;
   return (
-    outdated(after) < outdated(before) || growing.some((field) => (after[field] ?? 0) > (before[field] ?? 0))
+    outdated(after) < outdated(oldStatus) || growing.some((field) => (after[field] ?? 0) > (oldStatus[field] ?? 0))
   );
 }
 

@@ -61,7 +61,7 @@ function Results({ address }: { readonly address: LogViewState }) {
   const showOlder = async () => {
     // The row limit has been reached, so switch to the time range before the first line instead of adding
     // rows.
-    if (log.before === undefined) return change({ untilMs: log.firstLineMs });
+    if (log.olderCursor === undefined) return change({ untilMs: log.firstLineMs });
     setReading(true);
     await readOlder();
     setReading(false);

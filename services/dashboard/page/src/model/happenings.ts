@@ -82,10 +82,10 @@ export class ActivityLog {
     for (const name of active) {
       // If two instances claim to be active, one claim is stale. The next update shows which.
       if (active.some((other) => other !== name && kindOf(other) === kindOf(name))) continue;
-      const before = this.#active.get(kindOf(name)) ?? name;
+      const previousActive = this.#active.get(kindOf(name)) ?? name;
       this.#active.set(kindOf(name), name);
-      if (before !== name)
-        this.add({ atMs, name, text: `takes over from ${before}`, tone: 'accent', step: 'lease.acquired' });
+      if (previousActive !== name)
+        this.add({ atMs, name, text: `takes over from ${previousActive}`, tone: 'accent', step: 'lease.acquired' });
     }
   }
 

@@ -29,22 +29,22 @@ export class PodMoves {
     nowMs: number,
     owners: readonly { uid: string; desired: number }[] = [],
   ): PodMove[] {
-    const before = this.#previousPods;
+    const previousPods = this.#previousPods;
     const currentPods = new Map(pods.map((pod) => [pod.uid, pod]));
     this.#previousPods = currentPods;
-    if (before === undefined) return [];
-    this.#findLost(before, currentPods, nowMs);
+    if (previousPods === undefined) return [];
+    this.#findLost(previousPods, currentPods, nowMs);
     const missingCountByOwner = new Map(owners.map(({ uid, desired }) => [uid, desired]));
     for (const pod of pods) {
       const count = missingCountByOwner.get(pod.owner);
-      if (count !== undefined && before.has(pod.uid) && !isLost(pod)) missingCountByOwner.set(pod.owner, count - 1);
+      if (count !== undefined && previousPods.has(pod.uid) && !isLost(pod)) missingCountByOwner.set(pod.owner, count - 1);
     }
     // If the owner still has all its desired pods, the pod was scaled down and gets no replacement.
     for (const [uid, { pod }] of this.#lost)
       if ((missingCountByOwner.get(pod.owner) ?? 1) <= 0) this.#lost.delete(uid);
     for (const uid of this.#waiting.keys()) if (!currentPods.has(uid)) this.#waiting.delete(uid);
     return pods.flatMap((to) => {
-      const from = before.has(to.uid) ? this.#waiting.get(to.uid) : this.#takePredecessor(to);
+      const from = previousPods.has(to.uid) ? this.#waiting.get(to.uid) : this.#takePredecessor(to);
       if (from === undefined) return [];
       if (to.node === '') {
         this.#waiting.set(to.uid, from);
@@ -55,12 +55,12 @@ export class PodMoves {
     });
   }
 
-  #findLost(before: ReadonlyMap<string, PodCell>, currentPods: ReadonlyMap<string, PodCell>, nowMs: number): void {
+  #findLost(previousPods: ReadonlyMap<string, PodCell>, currentPods: ReadonlyMap<string, PodCell>, nowMs: number): void {
     for (const [uid, entry] of this.#lost) {
-      if (before.has(uid)) entry.seenMs = nowMs;
+      if (previousPods.has(uid)) entry.seenMs = nowMs;
       else if (nowMs - entry.seenMs > replaceableMs) this.#lost.delete(uid);
     }
-    for (const pod of before.values()) {
+    for (const pod of previousPods.values()) {
       const now = currentPods.get(pod.uid);
       if (pod.owner !== '' && pod.node !== '' && !isLost(pod) && (now === undefined || isLost(now)))
         this.#lost.set(pod.uid, { pod, seenMs: nowMs });

@@ -51,18 +51,18 @@ export class RaftHistory {
   /** Records a status. `timeMs` is clamped, so that a member's samples stay in time order. */
   add(timeMs: number, name: string, status: RaftMemberStatus | undefined): void {
     const samples = this.#members.get(name) ?? [];
-    const before = samples.at(-1);
-    const atMs = Math.max(timeMs, before?.atMs ?? timeMs);
+    const previousSample = samples.at(-1);
+    const atMs = Math.max(timeMs, previousSample?.atMs ?? timeMs);
     const timers = this.#timers.get(name) ?? new ElectionTimers();
     this.#timers.set(name, timers);
     timers.add(atMs, status?.electionTimer);
-    if (before !== undefined && withoutTimer(before.status) === withoutTimer(status)) return;
+    if (previousSample !== undefined && withoutTimer(previousSample.status) === withoutTimer(status)) return;
     samples.push({ atMs, status });
     if (samples.length > samplesMax) samples.shift();
     this.#members.set(name, samples);
-    const isNew = before === undefined ? status?.role === 'learner' : before.isRemoved;
+    const isNew = previousSample === undefined ? status?.role === 'learner' : previousSample.isRemoved;
     if (isNew) this.#addEvent({ atMs, member: name, text: `joins as ${status?.role}`, tone: 'plain' });
-    else if (before !== undefined) this.#addEvent(eventOf(atMs, name, before.status, status));
+    else if (previousSample !== undefined) this.#addEvent(eventOf(atMs, name, previousSample.status, status));
   }
 
   /**

@@ -137,8 +137,8 @@ export function useNodeMetrics(): NodeUsage {
         if (unmounted.signal.aborted) return;
         if (!(error instanceof Error)) throw error;
         const isAbsent = error instanceof ApiError && error.code === 404;
-        setUse((before) => ({
-          ...before,
+        setUse((previousUsage) => ({
+          ...previousUsage,
           missing: isAbsent ? 'The metrics.k8s.io API is not available.' : error.message,
         }));
       }

@@ -82,11 +82,11 @@ export class ElectionSteps {
   look(isRefused = false): void {
     const { role, term, leader, id } = this.#dependencies.raft;
     if (role === this.#role && term === this.#term && leader === this.#leader) return;
-    const before = { role: this.#role, term: this.#term, leader: this.#leader };
+    const previousState = { role: this.#role, term: this.#term, leader: this.#leader };
     [this.#role, this.#term, this.#leader] = [role, term, leader];
-    if (before.leader === id) this.#recordStepDown(term > before.term);
-    else if (before.leader !== undefined && leader === undefined && term === before.term)
-      this.#recordLeaderLost(before.leader, isRefused);
+    if (previousState.leader === id) this.#recordStepDown(term > previousState.term);
+    else if (previousState.leader !== undefined && leader === undefined && term === previousState.term)
+      this.#recordLeaderLost(previousState.leader, isRefused);
     if (role === 'preCandidate') this.#recordPreCampaign();
     else if (role === 'candidate') this.#recordCampaign();
     else if (role === 'leader') this.#recordElected();

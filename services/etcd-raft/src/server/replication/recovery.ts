@@ -133,10 +133,10 @@ function logFrom({ hardState, entries }: WalContents, { index, term }: SnapshotM
 }
 
 /** Restarts the log after a snapshot, and adopts the term of the snapshot's last entry if it is newer. */
-export async function resetTo(wal: Wal, before: HardState, metadata: SnapshotMetadata): Promise<Recovered> {
+export async function resetTo(wal: Wal, previousState: HardState, metadata: SnapshotMetadata): Promise<Recovered> {
   const { index, term, configuration } = metadata;
-  const votedFor = term > before.term ? undefined : before.votedFor;
-  const hardState = { term: Math.max(before.term, term), votedFor, commit: index };
+  const votedFor = term > previousState.term ? undefined : previousState.votedFor;
+  const hardState = { term: Math.max(previousState.term, term), votedFor, commit: index };
   await wal.append({ hardState, snapshot: metadata, entries: [] });
   return { hardState, log: new RaftLog(metadata, [], index), configuration };
 }

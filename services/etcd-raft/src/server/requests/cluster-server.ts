@@ -101,11 +101,11 @@ function checkStarted(
   members: readonly Member[],
   change: { readonly voters: number; readonly started: number },
 ): void {
-  const before = members.filter((member) => !member.isLearner);
-  const started = before.filter((member) => member.name !== '').length + change.started;
-  const voters = before.length + change.voters;
+  const currentVoters = members.filter((member) => !member.isLearner);
+  const started = currentVoters.filter((member) => member.name !== '').length + change.started;
+  const voters = currentVoters.length + change.voters;
   // A cluster of one member may always add a second, which cannot have started yet.
-  if (before.length === 1 && change.voters > 0 && started === 1) return;
+  if (currentVoters.length === 1 && change.voters > 0 && started === 1) return;
   if (started >= Math.floor(voters / 2) + 1) return;
   throw storeError('notEnoughStarted');
 }

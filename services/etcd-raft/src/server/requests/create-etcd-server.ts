@@ -265,9 +265,9 @@ function createLeases(
       originOf(dependencies, caller);
       // Take the header first. The lease may be revoked right after its renewal, and a success must not carry
       // the revocation's revision.
-      const before = header();
+      const initialHeader = header();
       const { ttl } = id <= 0n ? { ttl: -1 } : await forwarder.leaseKeepAlive(id);
-      return { header: before, id, ttl: Math.max(0, ttl) };
+      return { header: initialHeader, id, ttl: Math.max(0, ttl) };
     },
     leaseTimeToLive: async ({ id, keys }, caller) => {
       const { ttl, grantedTtl } = id <= 0n ? { ttl: -1, grantedTtl: 0 } : await forwarder.leaseTimeToLive(id);

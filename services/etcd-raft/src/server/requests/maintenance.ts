@@ -111,9 +111,9 @@ async function alarm(
     throwIf(dependencies.state.auth.checkUser(originOf(dependencies, caller)));
     return { header: dependencies.header(), alarms: alarms.list(memberId, type) };
   }
-  const before = alarms.list(memberId, type);
+  const previousAlarms = alarms.list(memberId, type);
   const header = await submitCommand(dependencies, { type: 'alarm', action, memberId, alarm: type }, caller);
-  return { header, alarms: action === 'deactivate' ? before : alarms.list(memberId, type) };
+  return { header, alarms: action === 'deactivate' ? previousAlarms : alarms.list(memberId, type) };
 }
 
 async function snapshot({ state, world, header }: ServerDependencies): ReturnType<EtcdServer['snapshot']> {

@@ -125,9 +125,9 @@ function datedUnresponsive(unresponsive: Event, witnesses: readonly Event[]): Ev
  * Moves an exit to the time of its first witness. Returns an empty list if a restarted history-0 reports an
  * exit that is already known.
  */
-function datedExit(exit: Event, before: readonly Event[], witnesses: readonly Event[]): Event[] {
+function datedExit(exit: Event, earlierEvents: readonly Event[], witnesses: readonly Event[]): Event[] {
   if (exit.inferred !== true) {
-    const previous = before.findLast((event) => !is(event, 'component.exited'));
+    const previous = earlierEvents.findLast((event) => !is(event, 'component.exited'));
     // In a graceful stop, peers disconnect before the exit, so their reports do not show the exit time.
     const isGraceful = previous?.kind === 'component.stopping';
     const range = { fromMs: Math.max(exit.timeMs - timingErrorMs, previous?.timeMs ?? 0), toMs: exit.timeMs };
@@ -136,7 +136,7 @@ function datedExit(exit: Event, before: readonly Event[], witnesses: readonly Ev
     );
     return [withExactTime(exit, (firstWitness ?? exit).timeMs)];
   }
-  const last = before.findLast((event) => isExit(event) || is(event, 'component.started'));
+  const last = earlierEvents.findLast((event) => isExit(event) || is(event, 'component.started'));
   if (last !== undefined) {
     const isWithinRange = last.timeMs > exit.earliestMs;
     if (is(last, 'component.ended', isWithinRange ? 'component.started' : 'component.exited')) return [];

@@ -35,12 +35,12 @@ export function withShorterCrashLoops(evidence: Evidence, context: Context): Evi
   const trial = analyze({ ...reduced, omissions: planned }).incidents;
   if (trial.length !== tracked.length) return unchanged;
   const omissions: Omission[] = [];
-  for (const [index, before] of tracked.entries()) {
+  for (const [index, originalIncident] of tracked.entries()) {
     const after = trial[index];
-    if (after === undefined || statusOf(after) !== statusOf(before)) return unchanged;
+    if (after === undefined || statusOf(after) !== statusOf(originalIncident)) return unchanged;
     const { omission } = after.assessment.graph;
-    const removed = before.incident.stepCount - after.incident.stepCount;
-    const hidesImpact = `${before.incident.effect?.impact}` !== `${after.incident.effect?.impact}`;
+    const removed = originalIncident.incident.stepCount - after.incident.stepCount;
+    const hidesImpact = `${originalIncident.incident.effect?.impact}` !== `${after.incident.effect?.impact}`;
     if (omission !== undefined) {
       omissions.push({
         ...omission,

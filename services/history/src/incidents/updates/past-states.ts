@@ -77,10 +77,10 @@ export function withPastStates(past: PastStates, measured: Measurements): Measur
       (states) => {
         const matches = ({ target, port = states.port }: TargetStates) =>
           target === states.target && port === states.port;
-        const before = earlier.find(matches);
-        return before === undefined
+        const pastMatch = earlier.find(matches);
+        return pastMatch === undefined
           ? states
-          : continued({ ...states, spans: before.spans }, current.find(matches));
+          : continued({ ...states, spans: pastMatch.spans }, current.find(matches));
       },
     );
   };

@@ -96,8 +96,8 @@ function writeEach<T>(
   write: (writer: ProtobufWriter, value: T) => void,
 ): void {
   for (const value of values.toReversed()) {
-    const before = writer.size;
+    const sizeBefore = writer.size;
     write(writer, value);
-    writer.prefix(field, writer.size - before);
+    writer.prefix(field, writer.size - sizeBefore);
   }
 }

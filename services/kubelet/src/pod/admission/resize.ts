@@ -255,8 +255,8 @@ export function actuatedFromStatus(pod: Pod, container: Container): Resources {
 export function resizeStep(container: Container, actuated: Resources): 'none' | 'update' | 'restart' {
   const changed = ['cpu', 'memory'].filter((name) =>
     (['limits', 'requests'] as const).some((kind) => {
-      const [now, before] = [container.resources?.[kind]?.[name], actuated[kind]?.[name]];
-      return quantityValue(now) !== quantityValue(before);
+      const [now, actuatedAmount] = [container.resources?.[kind]?.[name], actuated[kind]?.[name]];
+      return quantityValue(now) !== quantityValue(actuatedAmount);
     }),
   );
   if (changed.length === 0) return 'none';

@@ -282,12 +282,12 @@ function isInitialized(container: Container, view: ContainerView | undefined): b
 
 function containerStatus(container: Container, view: ContainerView | undefined, waitingReason: string) {
   const run = view?.runs[0];
-  const before = view?.runs[1];
+  const previousRun = view?.runs[1];
   const waitingState =
     view?.waiting ??
     (run === undefined || run.state === 'CONTAINER_CREATED' ? { reason: waitingReason } : undefined);
   const running = run?.state === 'CONTAINER_RUNNING' && view?.waiting === undefined;
-  const last = waitingState !== undefined && run?.state === 'CONTAINER_EXITED' ? run : before;
+  const last = waitingState !== undefined && run?.state === 'CONTAINER_EXITED' ? run : previousRun;
   const hasSucceeded = run?.state === 'CONTAINER_EXITED' && run.exitCode === 0;
   return {
     name: container.name,

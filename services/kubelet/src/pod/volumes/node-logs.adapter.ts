@@ -84,10 +84,10 @@ export class NodeLogs {
     if (pods.some(collectsLogs))
       for (const [path, file] of await logFiles(sandboxes, containers))
         desiredLinks.set(`${this.#root}/${path}`, file);
-    const before = this.#linked;
+    const previousLinks = this.#linked;
     for (const [path, file] of desiredLinks)
-      if (before?.get(path) !== file && !(await replaceLink(file, path))) desiredLinks.delete(path);
-    if (before === undefined || [...before.keys()].some((path) => !desiredLinks.has(path)))
+      if (previousLinks?.get(path) !== file && !(await replaceLink(file, path))) desiredLinks.delete(path);
+    if (previousLinks === undefined || [...previousLinks.keys()].some((path) => !desiredLinks.has(path)))
       for (const name of podLogFolders) await removeStaleLinks(`${this.#root}/${name}`, desiredLinks);
     this.#linked = desiredLinks;
   }

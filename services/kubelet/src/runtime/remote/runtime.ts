@@ -203,8 +203,8 @@ export class RemoteRuntime implements ContainerRuntime {
     { id, metadata, state, createdAt, annotations }: Sandbox,
   ): Promise<CachedPod> {
     const isReady = state === 'SANDBOX_READY';
-    const before = this.#pods.get(uid);
-    if (before?.remoteId === id) return { ...before, isReady };
+    const cachedPod = this.#pods.get(uid);
+    if (cachedPod?.remoteId === id) return { ...cachedPod, isReady };
     const config: PodSandboxConfig = JSON.parse(fromPairs(annotations)[configAnnotation] ?? '{}');
     const { status, info } = await this.#call(calls.podSandboxStatus, { podSandboxId: id, verbose: true });
     const ip = status?.network?.ip ?? '';

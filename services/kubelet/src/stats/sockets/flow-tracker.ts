@@ -46,11 +46,11 @@ export class FlowTracker {
     this.#byCookie = new Map();
     for (const socket of tcp) {
       if (!isExternalConnection(socket, serverPorts)) continue;
-      const before = earlier.get(socket.cookie);
+      const previousConnection = earlier.get(socket.cookie);
       // A connection keeps its direction when its listener closes.
-      const direction = before?.flow.direction ?? (serverPorts.has(socket.local.port) ? 'in' : 'out');
-      const periodMs = isLate && before === undefined ? 0 : sampleTime.periodMs;
-      const flow = flowOf(socket, { direction, before, periodMs, timeMs: sampleTime.timeMs });
+      const direction = previousConnection?.flow.direction ?? (serverPorts.has(socket.local.port) ? 'in' : 'out');
+      const periodMs = isLate && previousConnection === undefined ? 0 : sampleTime.periodMs;
+      const flow = flowOf(socket, { direction, previousConnection, periodMs, timeMs: sampleTime.timeMs });
       const key = `${direction} ${flow.peerAddress} ${flow.port}`;
       this.#byCookie.set(socket.cookie, { socket, flow });
       byPeer.set(key, mergeFlows(flow, byPeer.get(key)));
@@ -89,16 +89,16 @@ function flowOf(
   socket: KernelSocket,
   {
     direction,
-    before,
+    previousConnection,
     timeMs,
     periodMs,
-  }: SampleTime & Pick<SocketFlow, 'direction'> & { before: TrackedConnection | undefined },
+  }: SampleTime & Pick<SocketFlow, 'direction'> & { previousConnection: TrackedConnection | undefined },
 ): SocketFlow {
-  const baseline = periodMs === 0 ? socket : before?.socket;
+  const baseline = periodMs === 0 ? socket : previousConnection?.socket;
   // On an outgoing connection, the kernel counts the SYN as one acknowledged byte.
   const synBytes = direction === 'out' ? 1 : 0;
   const receivedBytes = socket.receivedBytes - (baseline?.receivedBytes ?? 0);
-  const stalled = isStalled(socket, before?.socket);
+  const stalled = isStalled(socket, previousConnection?.socket);
   // The connection may have been idle before the stall, so its last acknowledgement is only a lower bound.
   const stalledForMs =
     socket.state === 'connecting' ? stallMsMin : Math.min(socket.sinceAckMs, periodMs + stallMsMin);
@@ -108,7 +108,7 @@ function flowOf(
     port: (direction === 'in' ? socket.local : socket.remote).port,
     connections: 1,
     stalled: Number(stalled),
-    stalledSinceMs: stalled ? (before?.flow.stalledSinceMs ?? timeMs - stalledForMs) : undefined,
+    stalledSinceMs: stalled ? (previousConnection?.flow.stalledSinceMs ?? timeMs - stalledForMs) : undefined,
     sentBytes: Math.max(0, socket.ackedBytes - Math.max(synBytes, baseline?.ackedBytes ?? 0)),
     receivedBytes,
     lastReceivedMs: receivedBytes > 0 ? timeMs - socket.sinceDataMs : undefined,
@@ -116,13 +116,13 @@ function flowOf(
   };
 }
 
-function isStalled({ state, retries, sinceAckMs }: KernelSocket, before: KernelSocket | undefined): boolean {
+function isStalled({ state, retries, sinceAckMs }: KernelSocket, previousSocket: KernelSocket | undefined): boolean {
   // The first SYN is repeated after a second.
   if (state === 'connecting') return retries > 0;
   if (retries === 0 || sinceAckMs < stallMsMin) return false;
   // One outstanding retry may just be a probe in flight, so require a second retry or a second reading.
   return (
-    retries > 1 || (before !== undefined && before.retries > 0 && sinceAckMs > before.sinceAckMs + stallMsMin)
+    retries > 1 || (previousSocket !== undefined && previousSocket.retries > 0 && sinceAckMs > previousSocket.sinceAckMs + stallMsMin)
   );
 }
 

@@ -123,9 +123,9 @@ export class Machine {
       }
       case 'increment': {
         const target = this.#reference(expression.target);
-        const before = toNumber(target.get());
-        target.set(before + expression.step);
-        return expression.isPrefix ? before + expression.step : before;
+        const oldValue = toNumber(target.get());
+        target.set(oldValue + expression.step);
+        return expression.isPrefix ? oldValue + expression.step : oldValue;
       }
       case 'call':
         return this.#call(expression);

@@ -48,12 +48,12 @@ function startOf({ changes }: PodRecord, name: string, timeMs: number): number {
 export function exitingContainer(row: Row, workload: WorkloadRecord): Finding[] {
   return podsOf(row, workload).flatMap((pod): Finding[] => {
     if (probeKillOf(row, workload, pod) !== undefined) return [];
-    const before = stateAt(pod.changes, row.startMs)?.containers ?? [];
+    const initialContainers = stateAt(pod.changes, row.startMs)?.containers ?? [];
     const exits = pod.changes
       .filter(({ timeMs, isTerminating }) => timeMs > row.startMs && !isTerminating)
       .flatMap(({ timeMs, containers }) =>
         containers.flatMap(({ name, restarts, lastExit }) => {
-          const count = restarts - (before.find((item) => item.name === name)?.restarts ?? 0);
+          const count = restarts - (initialContainers.find((item) => item.name === name)?.restarts ?? 0);
           return count > 0 && lastExit ? { timeMs, name, count, ...lastExit } : [];
         }),
       )
@@ -107,12 +107,12 @@ function probeKillOf(row: Row, { spec }: WorkloadRecord, pod: PodRecord): ProbeK
   if (event !== undefined && named !== undefined) return { pod, container: named, event };
   if (row.result.faults.some((fault) => isHit(fault, pod))) return undefined;
   for (const container of spec.containers.filter(({ livenessProbe: probe }) => probe && !probe.tcpSocket)) {
-    const before = stateAt(pod.changes, row.startMs)?.containers.find(({ name }) => name === container.name);
+    const initialStatus = stateAt(pod.changes, row.startMs)?.containers.find(({ name }) => name === container.name);
     const restart = pod.changes.find(({ containers }) =>
       containers.some(
         ({ name, restarts, lastExit }) =>
           name === container.name &&
-          restarts > (before?.restarts ?? 0) &&
+          restarts > (initialStatus?.restarts ?? 0) &&
           lastExit?.reason !== 'OOMKilled' &&
           signalCodes.includes(lastExit?.code ?? 1),
       ),

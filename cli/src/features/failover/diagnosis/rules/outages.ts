@@ -79,8 +79,8 @@ export function unreadyBystanders(row: Row, workload: WorkloadRecord): Finding[]
         JSON.stringify(stateAt(changes, fault.fromMs)?.containers);
     if (!bystanders.every(isRunning) || failures.some((event) => event?.message.includes('refused')))
       return [];
-    const before = { fromMs: Math.max(fault.fromMs, fromMs - 3_000), toMs: fromMs - marginMs };
-    if ((successRate(row, before) ?? 0) < 0.95) return [];
+    const periodBefore = { fromMs: Math.max(fault.fromMs, fromMs - 3_000), toMs: fromMs - marginMs };
+    if ((successRate(row, periodBefore) ?? 0) < 0.95) return [];
     const isRejected = failures.every((event) => event?.message.includes('statuscode'));
     return [
       {

@@ -80,6 +80,6 @@ function cellClass(status: RaftMoment['status'], index: number): string {
 }
 
 function beginsTerm(status: RaftMoment['status'], index: number): boolean {
-  const [before, term] = [termAt(status, index - 1), termAt(status, index)];
-  return before !== undefined && term !== undefined && before !== term;
+  const [previousTerm, term] = [termAt(status, index - 1), termAt(status, index)];
+  return previousTerm !== undefined && term !== undefined && previousTerm !== term;
 }

@@ -236,14 +236,14 @@ function Events(props: {
   const { history, momentMs, choose } = props;
   const shown = history.events.toReversed();
   const { elections = [], error = '' } = props.earlier ?? {};
-  const before = elections.filter(({ atMs }) => atMs < (history.span()?.fromMs ?? 0));
+  const olderElections = elections.filter(({ atMs }) => atMs < (history.span()?.fromMs ?? 0));
   return (
     <section class="card raft-events" aria-label="What happened">
       <div class="card-head">
         <h2>Elections and outages</h2>
       </div>
       {error === '' ? null : <p class="card-body muted">Earlier elections could not be loaded: {error}</p>}
-      {shown.length + before.length === 0 ? (
+      {shown.length + olderElections.length === 0 ? (
         <p class="card-body muted">No election has been recorded. Killing the leader starts one.</p>
       ) : (
         <ul>
@@ -261,7 +261,7 @@ function Events(props: {
               </button>
             </li>
           ))}
-          {before.map(({ atMs, member, term, incident }) => (
+          {olderElections.map(({ atMs, member, term, incident }) => (
             <li key={`${incident} ${term}`}>
               <a href={link('/incidents', String(incident))}>
                 <span class="number muted">{clockText(atMs)}</span>

@@ -108,16 +108,16 @@ function reportMoves(moves: readonly PodMove[]): void {
 }
 
 function useReadinessReports(nodes: readonly NodeCard[]): void {
-  const before = useRef(new Map<string, boolean>());
+  const previousReadiness = useRef(new Map<string, boolean>());
   useEffect(() => {
     updateActivity((seen) => {
       for (const { name, ready } of nodes) {
         // Report only known nodes whose readiness has changed.
-        if (before.current.get(name) !== !ready) continue;
+        if (previousReadiness.current.get(name) !== !ready) continue;
         const [text, tone] = ready ? (['is Ready', 'good'] as const) : (['is NotReady', 'bad'] as const);
         seen.add({ atMs: clusterNowMs(), name, text, tone });
       }
     });
-    before.current = new Map(nodes.map(({ name, ready }) => [name, ready]));
+    previousReadiness.current = new Map(nodes.map(({ name, ready }) => [name, ready]));
   }, [nodes]);
 }

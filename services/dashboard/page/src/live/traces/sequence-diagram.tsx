@@ -104,8 +104,8 @@ function DurationLabel({ span, room }: { readonly span: SpanRecord; readonly roo
 function rowsOf(arrows: readonly SequenceArrow[]): Row[] {
   let y = 0;
   return arrows.map((arrow, index) => {
-    const before = arrows[index - 1]?.span.startMs ?? arrow.span.startMs;
-    y += rowHeight + (arrow.span.startMs - before > pauseMs ? pauseHeight : 0);
+    const previousStartMs = arrows[index - 1]?.span.startMs ?? arrow.span.startMs;
+    y += rowHeight + (arrow.span.startMs - previousStartMs > pauseMs ? pauseHeight : 0);
     return { ...arrow, y };
   });
 }

@@ -65,11 +65,11 @@ export class LogReader {
   }
 
   async readOlder(): Promise<void> {
-    const before = this.log?.before;
+    const before = this.log?.olderCursor;
     if (before === undefined) return;
     const response = await this.#queryLogs({ before, limit: pageLines });
     // Discard the page if new lines evicted the oldest rows during the request, because it would no longer be
     // adjacent to them.
-    if (this.log?.before === before) this.log.addOlder(response);
+    if (this.log?.olderCursor === before) this.log.addOlder(response);
   }
 }

@@ -40,7 +40,7 @@ export class LogRows {
    * The cursor for requesting older lines. Undefined if there are no older lines or the row limit has been
    * reached.
    */
-  get before(): string | undefined {
+  get olderCursor(): string | undefined {
     return this.#hasDropped || this.#rows.length >= this.#max ? undefined : this.#older;
   }
 

@@ -67,17 +67,17 @@ function edits(a: readonly string[], b: readonly string[]): DiffLine['kind'][] {
   if (a.length === 0 || b.length === 0) return replaceAll();
   const max = Math.min(a.length + b.length, editsMax);
   const rounds: Reach[] = [];
-  let before: Reach = { d: 1, along: Int32Array.from([-1, -1, 0]) };
+  let previousFrontier: Reach = { d: 1, along: Int32Array.from([-1, -1, 0]) };
   for (let d = 0; d <= max; d += 1) {
     const along = new Int32Array(2 * d + 1).fill(-1);
-    rounds.push(before);
+    rounds.push(previousFrontier);
     for (let k = -d; k <= d; k += 2) {
-      let x = isDown(before, k, d) ? reachOn(before, k + 1) : reachOn(before, k - 1) + 1;
+      let x = isDown(previousFrontier, k, d) ? reachOn(previousFrontier, k + 1) : reachOn(previousFrontier, k - 1) + 1;
       while (x < a.length && x - k < b.length && a[x] === b[x - k]) x += 1;
       along[k + d] = x;
       if (x >= a.length && x - k >= b.length) return backtrack(rounds, a.length, b.length);
     }
-    before = { d, along };
+    previousFrontier = { d, along };
   }
   return replaceAll();
 }
@@ -86,8 +86,8 @@ function edits(a: readonly string[], b: readonly string[]): DiffLine['kind'][] {
  * Whether the path goes down (a line was added), which is the case if that leads further or on the lowest
  * diagonal. Otherwise it goes right (a line was removed).
  */
-function isDown(before: Reach, k: number, d: number): boolean {
-  return k === -d || (k !== d && reachOn(before, k - 1) < reachOn(before, k + 1));
+function isDown(previousFrontier: Reach, k: number, d: number): boolean {
+  return k === -d || (k !== d && reachOn(previousFrontier, k - 1) < reachOn(previousFrontier, k + 1));
 }
 
 /** `rounds[d]` is the state at the beginning of round d. */
@@ -95,11 +95,11 @@ function backtrack(rounds: readonly Reach[], aLength: number, bLength: number): 
   const kinds: DiffLine['kind'][] = [];
   let x = aLength;
   let y = bLength;
-  for (const [d, before] of [...rounds.entries()].reverse()) {
+  for (const [d, previousFrontier] of [...rounds.entries()].reverse()) {
     if (d === 0) break;
-    const down = isDown(before, x - y, d);
+    const down = isDown(previousFrontier, x - y, d);
     const diagonal = x - y + (down ? 1 : -1);
-    const startX = reachOn(before, diagonal);
+    const startX = reachOn(previousFrontier, diagonal);
     for (const edgeX = down ? startX : startX + 1; x > edgeX; x -= 1) kinds.push('same');
     kinds.push(down ? 'added' : 'removed');
     x = startX;

@@ -113,7 +113,7 @@ function LastLines({ path, container }: { readonly path: string; readonly contai
       } catch (error) {
         if (unmounted.signal.aborted) return;
         if (!(error instanceof ApiError) && !(error instanceof TypeError)) throw error;
-        setLog((before) => ({ ...before, problem: `The log could not be loaded: ${error.message}` }));
+        setLog((previousLog) => ({ ...previousLog, problem: `The log could not be loaded: ${error.message}` }));
       }
     };
     const stop = poll(refresh, logPollMs);

@@ -319,8 +319,8 @@ async function writeLimitsV1(directory: string, limits: LinuxContainerResources)
   // write the limit with swap first.
   const memory = `${directory}/memory.limit_in_bytes`;
   const files = [memory, `${directory}/memory.memsw.limit_in_bytes`];
-  const before = (await exists(memory)) ? Number(await readFile(memory, 'utf8')) : 0;
-  if (memoryBytes === 0 || memoryBytes > before) files.reverse();
+  const currentLimit = (await exists(memory)) ? Number(await readFile(memory, 'utf8')) : 0;
+  if (memoryBytes === 0 || memoryBytes > currentLimit) files.reverse();
   for (const file of files) await writeIfExists(file, memoryBytes === 0 ? -1 : memoryBytes);
   await writeIfExists(`${directory}/cpu.shares`, limits.cpuShares);
   await writeIfExists(`${directory}/cpu.cfs_period_us`, cpuPeriod);

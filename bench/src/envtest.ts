@@ -66,14 +66,14 @@ export async function benchEnvtest({ root, rounds, json, assets }: EnvtestOption
 }
 
 async function measure(folder: string, env: object): Promise<Round> {
-  const { startEtcd, startApiserver, call, stop } = await createEnvironment(folder);
+  const { startEtcd, startApiserver, callApi, stop } = await createEnvironment(folder);
   try {
     const startedMs = performance.now();
     const etcd = await startEtcd();
     const apiserver = await startApiserver([], env);
     await until(
       'the namespace exists',
-      async () => (await call('GET /api/v1/namespaces/default')).code === 200,
+      async () => (await callApi('GET /api/v1/namespaces/default')).code === 200,
     );
     const readyMs = performance.now() - startedMs;
     const residentKiB = (pid: number | undefined) =>

@@ -141,7 +141,7 @@ export async function createEnvironment(assets: string) {
       return program;
     },
     /** Sends a request such as `GET /version` as the administrator, or with the token. */
-    call: (line: string, body?: object, token?: string): Promise<ApiResult> => {
+    callApi: (line: string, body?: object, token?: string): Promise<ApiResult> => {
       const [method, path] = line.split(' ');
       const headers = {
         'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json',

@@ -30,30 +30,30 @@ const ownerReferences = [{ apiVersion: 'v1', kind: 'Secret', name: 'gone', uid: 
 
 // ENVTEST_PROGRAMS may name a folder with the upstream binaries, which pass this test too.
 t.test('the etcd and kube-apiserver replacements behave as envtest expects', async (t) => {
-  const { call, directory, startEtcd, startApiserver, stop } = await createEnvironment(
+  const { callApi, directory, startEtcd, startApiserver, stop } = await createEnvironment(
     process.env.ENVTEST_PROGRAMS ?? assets,
   );
   t.teardown(stop);
-  const json = async (line: string, body?: object) => JSON.parse((await call(line, body)).text);
+  const json = async (line: string, body?: object) => JSON.parse((await callApi(line, body)).text);
   await startEtcd();
   const firstApiserver = await startApiserver();
-  await until('the namespace exists', async () => (await call(`GET ${core}`)).code === 200);
+  await until('the namespace exists', async () => (await callApi(`GET ${core}`)).code === 200);
   for (const path of [
     '/api/v1/serviceaccounts',
     '/apis/storage.k8s.io/v1/storageclasses',
     '/apis/node.k8s.io/v1/runtimeclasses',
   ])
     t.strictSame((await json(`GET ${path}`)).items, [], path);
-  t.notMatch((await call('GET /apis/rbac.authorization.k8s.io/v1/clusterroles')).text, '"name":"kubelab:');
+  t.notMatch((await callApi('GET /apis/rbac.authorization.k8s.io/v1/clusterroles')).text, '"name":"kubelab:');
   const created = await json(`POST ${core}/pods`, makePod('first', true));
   t.match(created.spec.tolerations, [{ tolerationSeconds: 300 }, { tolerationSeconds: 300 }]);
   t.equal(created.spec.serviceAccountName, undefined);
   const node = await json('POST /api/v1/nodes', named('bare'));
   t.has(node.status, { nodeInfo: { bootID: '' }, daemonEndpoints: { kubeletEndpoint: { Port: 0 } } });
-  await call(`POST ${core}/serviceaccounts`, named('operator'));
+  await callApi(`POST ${core}/serviceaccounts`, named('operator'));
   const { token } = (await json(`POST ${core}/serviceaccounts/operator/token`, { spec: {} })).status;
-  t.match(await call(`GET ${core}/pods`, undefined, token), { code: 403, text: 'default:operator' });
-  t.equal((await call(`GET ${core}/pods`, undefined, 'wrong')).code, 401);
+  t.match(await callApi(`GET ${core}/pods`, undefined, token), { code: 403, text: 'default:operator' });
+  t.equal((await callApi(`GET ${core}/pods`, undefined, 'wrong')).code, 401);
   const kubectl = spawnSync(
     join(assets, 'kubectl'),
     [`--kubeconfig=${directory}/kubeconfig`, 'get', 'pods'],
@@ -61,11 +61,11 @@ t.test('the etcd and kube-apiserver replacements behave as envtest expects', asy
   );
   t.match(kubectl.stdout, /first +0\/1 +Pending/, 'the built-in kubectl reads the kubeconfig');
   const apiGroup = 'rbac.authorization.k8s.io';
-  await call(`POST ${rbac}/roles`, {
+  await callApi(`POST ${rbac}/roles`, {
     ...named('writer'),
     rules: [{ apiGroups: [''], resources: ['configmaps'], verbs: ['create', 'patch'] }],
   });
-  await call(`POST ${rbac}/rolebindings`, {
+  await callApi(`POST ${rbac}/rolebindings`, {
     ...named('writer'),
     roleRef: { apiGroup, kind: 'Role', name: 'writer' },
     subjects: [{ apiGroup, kind: 'User', name: 'ada' }],
@@ -92,11 +92,11 @@ t.test('the etcd and kube-apiserver replacements behave as envtest expects', asy
     `--token-auth-file=${directory}/tokens.csv`,
   ]);
   t.strictSame(await json(`GET ${core}/pods/first`), created, 'objects survive a restart');
-  t.equal((await call('GET /api', undefined, token)).code, 200, 'tokens survive a restart');
+  t.equal((await callApi('GET /api', undefined, token)).code, 200, 'tokens survive a restart');
   const second = await json(`POST ${core}/pods`, makePod('second'));
   t.ok(Number(second.metadata.resourceVersion) > Number(created.metadata.resourceVersion));
   t.match(second.spec.tolerations, [{ tolerationSeconds: 300 }, { tolerationSeconds: 7 }]);
-  t.match(await call(`POST ${core}/pods`, makePod('third', true)), {
+  t.match(await callApi(`POST ${core}/pods`, makePod('third', true)), {
     code: 422,
     text: 'spec.containers[0].securityContext.privileged: Forbidden: disallowed by cluster policy',
   });
@@ -105,19 +105,19 @@ t.test('the etcd and kube-apiserver replacements behave as envtest expects', asy
     spec: { type: 'NodePort', ports: [{ port: 80 }] },
   });
   t.match(service.spec, { clusterIP: /^10\.0\.0\./, ports: [{ nodePort: 20_000 }] });
-  t.equal((await call(`POST ${core}/configmaps`, named('owned', { ownerReferences }), 'secret')).code, 201);
-  t.match(await call(`PATCH ${core}/configmaps/owned`, named('owned', { ownerReferences: null }), 'secret'), {
+  t.equal((await callApi(`POST ${core}/configmaps`, named('owned', { ownerReferences }), 'secret')).code, 201);
+  t.match(await callApi(`PATCH ${core}/configmaps/owned`, named('owned', { ownerReferences: null }), 'secret'), {
     code: 403,
     text: "cannot set an ownerRef on a resource you can't delete",
   });
   const blocking = named('blocking', {
     ownerReferences: [{ ...ownerReferences[0], blockOwnerDeletion: true }],
   });
-  t.match(await call(`POST ${core}/configmaps`, blocking, 'secret'), {
+  t.match(await callApi(`POST ${core}/configmaps`, blocking, 'secret'), {
     code: 403,
     text: "cannot set blockOwnerDeletion if an ownerReference refers to a resource you can't set finalizers on",
   });
-  t.equal((await call(`POST ${core}/configmaps`, blocking)).code, 201);
+  t.equal((await callApi(`POST ${core}/configmaps`, blocking)).code, 201);
   const audited = () => readFileSync(join(directory, 'audit.log'), 'utf8').split('\n').slice(0, -1);
   await until('both stages of three requests are audited', async () => audited().length === 6);
   t.strictSame(
@@ -129,18 +129,18 @@ t.test('the etcd and kube-apiserver replacements behave as envtest expects', asy
 });
 
 t.test('environment variables add controllers and nodes', async (t) => {
-  const { call, directory, startEtcd, startApiserver, stop } = await createEnvironment(assets);
+  const { callApi, directory, startEtcd, startApiserver, stop } = await createEnvironment(assets);
   t.teardown(stop);
   const untilGone = (path: string) =>
-    until(`${path} is gone`, async () => (await call(`GET ${path}`)).code === 404);
+    until(`${path} is gone`, async () => (await callApi(`GET ${path}`)).code === 404);
   await startEtcd();
   const firstApiserver = await startApiserver(['--feature-gates=Foo=true', '--authorization-mode=AlwaysAllow'], {
     KUBELAB_ENVTEST_CONTROLLERS: 'garbage-collector,namespace',
   });
-  t.equal((await call(`POST ${core}/configmaps`, named('orphan', { ownerReferences }), '')).code, 201);
+  t.equal((await callApi(`POST ${core}/configmaps`, named('orphan', { ownerReferences }), '')).code, 201);
   await untilGone(`${core}/configmaps/orphan`);
-  await call('POST /api/v1/namespaces', named('shop'));
-  t.equal((await call('DELETE /api/v1/namespaces/shop')).code, 200);
+  await callApi('POST /api/v1/namespaces', named('shop'));
+  t.equal((await callApi('DELETE /api/v1/namespaces/shop')).code, 200);
   await untilGone('/api/v1/namespaces/shop');
   await t.rejects(startApiserver(), /serves one apiserver at a time/);
   await firstApiserver.stop();
@@ -153,10 +153,10 @@ t.test('environment variables add controllers and nodes', async (t) => {
 
   await t.rejects(startApiserver(['--authorization-mode=Webhook']), /exited with 2: .* not 'Webhook'/);
   await startApiserver(['--kubernetes-version=1.37'], { KUBELAB_ENVTEST_NODES: '1' });
-  t.match((await call('GET /api/v1/nodes')).text, 'v1.37.0+kubelab');
-  await call(`POST ${core}/pods`, makePod('web'));
+  t.match((await callApi('GET /api/v1/nodes')).text, 'v1.37.0+kubelab');
+  await callApi(`POST ${core}/pods`, makePod('web'));
   await until('the pod runs', async () =>
-    (await call(`GET ${core}/pods/web`)).text.includes('"phase":"Running"'),
+    (await callApi(`GET ${core}/pods/web`)).text.includes('"phase":"Running"'),
   );
 });
 

@@ -66,13 +66,13 @@ export class Lab {
     this.#customResources.set(resource.plural, resource);
   }
 
-  request(method: string, path: string, call?: CallOptions): Promise<unknown> {
-    return this.connection.must(method, path, call);
+  request(method: string, path: string, callOptions?: CallOptions): Promise<unknown> {
+    return this.connection.must(method, path, callOptions);
   }
 
   /** Like `request`, but returns the HTTP result instead of throwing for an error status. */
-  call(method: string, path: string, call?: CallOptions): Promise<HttpResult> {
-    return this.connection.call(method, path, call);
+  call(method: string, path: string, callOptions?: CallOptions): Promise<HttpResult> {
+    return this.connection.call(method, path, callOptions);
   }
 
   path(plural: string, name?: string, { namespace = this.id, sub }: RequestTarget = {}): string {
@@ -140,8 +140,8 @@ export class Lab {
     body: unknown,
     { type = 'merge', ...target }: RequestTarget & { readonly type?: keyof typeof patchTypes } = {},
   ): Promise<ApiObject> {
-    const call = { body, type: patchTypes[type], query: target.query };
-    return asApiObject(await this.request('PATCH', this.path(plural, name, target), call));
+    const callOptions = { body, type: patchTypes[type], query: target.query };
+    return asApiObject(await this.request('PATCH', this.path(plural, name, target), callOptions));
   }
 
   async remove(

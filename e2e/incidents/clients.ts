@@ -23,13 +23,13 @@ export function startClients(cluster: ComposeCluster): Client[] {
     const url = `${server}/api/v1/namespaces/default/configmaps/${name}?fieldManager=client`;
     const headers = { 'content-type': 'application/apply-patch+yaml' };
     const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { time: `${Date.now()}` } };
-    const call = https.request(url, {
+    const request = https.request(url, {
       agent,
       method: 'PATCH',
       headers,
       signal: AbortSignal.timeout(timeoutMs),
     });
-    return responseTo(call.end(JSON.stringify(body)), url);
+    return responseTo(request.end(JSON.stringify(body)), url);
   };
   const read = (agent: http.Agent) => {
     const url = `http://127.0.0.1:${cluster.port(30_080)}/`;

@@ -120,8 +120,8 @@ export class Connection {
   }
 
   /** Resolves with the response, even for an error status. */
-  async call(method: string, path: string, call: CallOptions = {}): Promise<HttpResult> {
-    const response = await this.#send(method, path, call, this.#agent);
+  async call(method: string, path: string, callOptions: CallOptions = {}): Promise<HttpResult> {
+    const response = await this.#send(method, path, callOptions, this.#agent);
     const chunks: Buffer[] = [];
     for await (const chunk of response) chunks.push(chunk);
     const text = Buffer.concat(chunks).toString();
@@ -141,10 +141,10 @@ export class Connection {
   async must(
     method: string,
     path: string,
-    call?: CallOptions,
+    callOptions?: CallOptions,
     tolerated: readonly number[] = [],
   ): Promise<unknown> {
-    const response = await this.call(method, path, call);
+    const response = await this.call(method, path, callOptions);
     if (response.code >= 200 && response.code < 300) return response.body;
     if (tolerated.includes(response.code)) return undefined;
     throw new Refusal(`${method} ${path}`, response);
@@ -156,16 +156,16 @@ export class Connection {
     return response.setTimeout(0);
   }
 
-  #send(method: string, path: string, call: CallOptions, agent: Agent): Promise<IncomingMessage> {
-    const url = this.url(path, call.query);
+  #send(method: string, path: string, callOptions: CallOptions, agent: Agent): Promise<IncomingMessage> {
+    const url = this.url(path, callOptions.query);
     const body =
-      typeof call.body === 'string' || call.body === undefined ? call.body : JSON.stringify(call.body);
+      typeof callOptions.body === 'string' || callOptions.body === undefined ? callOptions.body : JSON.stringify(callOptions.body);
     const headers = {
       ...this.headers,
       ...(body === undefined
         ? {}
-        : { 'Content-Type': call.type ?? 'application/json', 'Content-Length': Buffer.byteLength(body) }),
-      ...call.headers,
+        : { 'Content-Type': callOptions.type ?? 'application/json', 'Content-Length': Buffer.byteLength(body) }),
+      ...callOptions.headers,
     };
     const secure = url.protocol === 'https:';
     return new Promise((done, failed) => {

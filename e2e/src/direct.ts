@@ -34,6 +34,6 @@ export function sendRequest(
 ): Promise<HttpResponse> {
   const { json, ...rest } = options;
   const headers = { 'content-type': 'application/json' };
-  const call = request(url, { ca, cert, key, agent: false, timeout: 5_000, headers, ...rest });
-  return responseTo(call.end(json === undefined ? undefined : JSON.stringify(json)), url);
+  const clientRequest = request(url, { ca, cert, key, agent: false, timeout: 5_000, headers, ...rest });
+  return responseTo(clientRequest.end(json === undefined ? undefined : JSON.stringify(json)), url);
 }

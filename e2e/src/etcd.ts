@@ -29,8 +29,8 @@ const longTimeout = '30s';
 export function createEtcdctl(variables: Readonly<Record<string, string>>): Etcdctl {
   const timeouts = { ETCDCTL_COMMAND_TIMEOUT: longTimeout, ETCDCTL_DIAL_TIMEOUT: longTimeout };
   const environment = { ETCDCTL_API: '3', ...timeouts, ...variables };
-  const call = (...args: readonly string[]) => mustRun('etcdctl', args, { env: environment });
-  return Object.assign(call, {
+  const runEtcdctl = (...args: readonly string[]) => mustRun('etcdctl', args, { env: environment });
+  return Object.assign(runEtcdctl, {
     environment,
     result: (...args: readonly string[]) => run('etcdctl', args, { env: environment }),
     withInput: (input: string, ...args: readonly string[]) =>

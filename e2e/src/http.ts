@@ -18,9 +18,9 @@ export function curl(url: string, timeoutMs = 2_000): Promise<HttpResponse> {
 }
 
 /** Reads the whole response. `source` names the server in the timeout error. */
-export function responseTo(call: ClientRequest, source: string): Promise<HttpResponse> {
+export function responseTo(clientRequest: ClientRequest, source: string): Promise<HttpResponse> {
   return new Promise((done, failed) => {
-    call.on('response', (response) => {
+    clientRequest.on('response', (response) => {
       const chunks: Buffer[] = [];
       response.on('data', (chunk: Buffer) => chunks.push(chunk));
       response.on('end', () =>
@@ -28,8 +28,8 @@ export function responseTo(call: ClientRequest, source: string): Promise<HttpRes
       );
       response.on('error', failed);
     });
-    call.on('timeout', () => call.destroy(new Error(`no answer from ${source}`)));
-    call.on('error', failed);
+    clientRequest.on('timeout', () => clientRequest.destroy(new Error(`no answer from ${source}`)));
+    clientRequest.on('error', failed);
   });
 }
 

@@ -123,13 +123,13 @@ export function createKubectl(
 ): Kubectl {
   const withCache = (args: readonly string[]) => ['--cache-dir', options.cacheDirectory, ...args];
   const env = { KUBECONFIG: options.kubeconfig };
-  const call = (...args: readonly string[]) => mustRun(path, withCache(args), { env });
-  return Object.assign(call, {
+  const runKubectl = (...args: readonly string[]) => mustRun(path, withCache(args), { env });
+  return Object.assign(runKubectl, {
     path,
     result: (args: readonly string[], input?: string) =>
       run(path, withCache(args), input === undefined ? { env } : { env, input }),
     applyText: (input: string) => mustRun(path, withCache(['apply', '-f', '-']), { env, input }),
-    json: async (...args: readonly string[]) => kubeJson(JSON.parse(await call(...args, '-o', 'json'))),
+    json: async (...args: readonly string[]) => kubeJson(JSON.parse(await runKubectl(...args, '-o', 'json'))),
     background: (...args: readonly string[]) => runInBackground(path, withCache(args), { env }),
   });
 }

@@ -1,7 +1,7 @@
 // Records a release for the compatibility tests. See e2e/fixtures/compatibility/README.md.
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { calls } from './compatibility/calls.js';
+import { compatibilityCalls } from './compatibility/calls.js';
 import { declaredFacts } from './compatibility/declared.js';
 import { type Facts, fixtures } from './compatibility/facts.js';
 import { withSession } from './compatibility/session.js';
@@ -29,7 +29,7 @@ const earlierPath = join(folder, 'observed.json');
 const earlier: Facts = existsSync(earlierPath) ? JSON.parse(readFileSync(earlierPath, 'utf8')) : {};
 const observed: Facts = {};
 await withSession(checkout, async ({ observe }) => {
-  for (const call of calls) {
+  for (const call of compatibilityCalls) {
     const facts = await observe(call);
     // Facts that differ from an earlier recording of the same release depend on timing, so they are dropped.
     const isStable = (fact: string) => facts.includes(fact) && (earlier[call.line]?.includes(fact) ?? true);

@@ -54,7 +54,7 @@ async function runClient(url: string, agent: Agent, pauseMs: number): Promise<vo
 
 function sendRequest(url: string, agent: Agent): Promise<void> {
   return new Promise((done, failed) => {
-    const call = request(url, { agent, timeout: responseTimeoutMs }, (response) => {
+    const httpRequest = request(url, { agent, timeout: responseTimeoutMs }, (response) => {
       const chunks: Buffer[] = [];
       response.on('data', (chunk: Buffer) => chunks.push(chunk)).on('error', failed);
       response.on('end', () => {
@@ -62,14 +62,14 @@ function sendRequest(url: string, agent: Agent): Promise<void> {
         else failed(new Error(`answered ${response.statusCode}: ${Buffer.concat(chunks)}`));
       });
     });
-    call.on('timeout', () => call.destroy(new Error(`no answer within ${responseTimeoutMs} ms`)));
-    call.on('error', (error: NodeJS.ErrnoException) => {
+    httpRequest.on('timeout', () => httpRequest.destroy(new Error(`no answer within ${responseTimeoutMs} ms`)));
+    httpRequest.on('error', (error: NodeJS.ErrnoException) => {
       // A server may close a keep-alive connection just as the next request is sent. Clients then retry
       // (RFC 9112, 9.3.1), as browsers and Go do.
-      const isStale = call.reusedSocket && error.code === 'ECONNRESET';
+      const isStale = httpRequest.reusedSocket && error.code === 'ECONNRESET';
       if (isStale) sendRequest(url, agent).then(done, failed);
       else failed(error);
     });
-    call.end();
+    httpRequest.end();
   });
 }

@@ -7,7 +7,7 @@ import type { IncidentSummary } from '@kubelab/history/incidents';
 import t, { type Test } from 'tap';
 import { isBrief } from '../src/brief.js';
 import { root, type TestCluster } from '../src/cluster.js';
-import { calls } from '../src/compatibility/calls.js';
+import { compatibilityCalls } from '../src/compatibility/calls.js';
 import { lostFacts, recordedFacts } from '../src/compatibility/facts.js';
 import { withSession } from '../src/compatibility/session.js';
 import { until } from '../src/run.js';
@@ -15,7 +15,7 @@ import { until } from '../src/run.js';
 await withSession(root, async ({ cluster, observe }) => {
   await t.test('released exit codes, routes, JSON fields and values are unchanged', async (t) => {
     const recorded = recordedFacts('observed.json');
-    for (const call of calls.filter(({ isSlow }) => !(isSlow && isBrief))) {
+    for (const call of compatibilityCalls.filter(({ isSlow }) => !(isSlow && isBrief))) {
       const expected = recorded[call.line];
       t.strictSame(lostFacts(expected, await observe(call, expected)), [], call.line);
     }

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import { root } from '../src/cluster.js';
-import { calls } from '../src/compatibility/calls.js';
+import { compatibilityCalls } from '../src/compatibility/calls.js';
 import { declaredFacts } from '../src/compatibility/declared.js';
 import { fixtures, jsonFacts, lostFacts, recordedFacts, releaseFolders } from '../src/compatibility/facts.js';
 import { run } from '../src/run.js';
@@ -49,7 +49,7 @@ t.test('compatibility.long.test.ts still makes every recorded call', async (t) =
   t.strictSame(
     lostFacts(
       Object.keys(recordedFacts('observed.json')),
-      calls.map(({ line }) => line),
+      compatibilityCalls.map(({ line }) => line),
     ),
     [],
   );

@@ -1,5 +1,5 @@
 import { type LabSummary, splitComment } from '@kubelab/chaos';
-import { call, pass, runUntilSettled, shell, startRun, until } from '@kubelab/tab/testing';
+import { callComponent, pass, runUntilSettled, shell, startRun, until } from '@kubelab/tab/testing';
 import { dialWire, noBytes } from '@kubelab/wire';
 import t from 'tap';
 import { mustRunLine, type RunLine } from '../src/course.js';
@@ -12,7 +12,7 @@ import { expectDocumentedResult, expectNoTemporaryGrant, prompt, stepThroughLab 
 const run = await startRun();
 const runCommand: RunLine = (line) => shell(run, line);
 const mustSucceed = (line: string) => mustRunLine(runCommand, line);
-const { labs } = await call<{ labs: LabSummary[] }>(run, 'chaos-0', 'lab.list');
+const { labs } = await callComponent<{ labs: LabSummary[] }>(run, 'chaos-0', 'lab.list');
 const options = { timeout: 300_000 };
 const isEndless = (line: string) => / (-w|--follow|logs -f)\b/.test(line);
 

@@ -2,7 +2,7 @@
 // the same state in Chromium and Firefox.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { call, linkOf, pass, shell, startRun } from '@kubelab/tab/testing';
+import { callComponent, linkOf, pass, shell, startRun } from '@kubelab/tab/testing';
 import type { Page } from 'playwright-core';
 import t from 'tap';
 import { launchChromium } from '../src/browser.js';
@@ -44,7 +44,7 @@ async function recordRunInNodeJs(): Promise<string> {
     const { code, output } = await shell(run, line);
     if (code !== 0) throw new Error(`${line}: ${output}`);
   }
-  await call(run, 'chaos-0', 'verdict.start');
+  await callComponent(run, 'chaos-0', 'verdict.start');
   const [heartbeat] = (await run.step('all')).pending;
   await run.apply({ type: 'drop', message: heartbeat?.id ?? 0 });
   await pass(run, 2_000);

@@ -21,7 +21,7 @@ interface ApiResult {
   readonly body: unknown;
 }
 
-function call(
+function callApi(
   cluster: Cluster,
   method: string,
   path: string,
@@ -91,16 +91,16 @@ t.test('a cluster runs controllers, and stop() removes everything that it create
   t.equal(object.clusters[0]?.server, cluster.url);
   t.match(yaml, `server: ${cluster.url}`);
   t.equal(
-    (await call(cluster, 'POST', '/apis/apps/v1/namespaces/default/deployments', deployment)).code,
+    (await callApi(cluster, 'POST', '/apis/apps/v1/namespaces/default/deployments', deployment)).code,
     201,
   );
   await eventually('two pods', async () =>
-    items((await call(cluster, 'GET', podsPath)).body).length === 2 ? true : undefined,
+    items((await callApi(cluster, 'GET', podsPath)).body).length === 2 ? true : undefined,
   );
   // stop() must close this watch. The watch's body is several JSON objects, so a cleanly closed response
   // fails in JSON.parse with a SyntaxError.
-  const watch = call(cluster, 'GET', `${podsPath}?watch=true`).catch((error: unknown) => error);
-  t.equal((await call(cluster, 'GET', '/api/v1/namespaces/default/serviceaccounts/default')).code, 200);
+  const watch = callApi(cluster, 'GET', `${podsPath}?watch=true`).catch((error: unknown) => error);
+  t.equal((await callApi(cluster, 'GET', '/api/v1/namespaces/default/serviceaccounts/default')).code, 200);
   await cluster.stop();
   await cluster.stop();
   t.type(await watch, SyntaxError, 'the response is complete');
@@ -109,7 +109,7 @@ t.test('a cluster runs controllers, and stop() removes everything that it create
     openHandles().join() === handlesBefore.join() ? true : undefined,
   ).catch(() => {});
   t.strictSame(openHandles(), handlesBefore, 'no handle is left');
-  await t.rejects(call(cluster, 'GET', '/version'), 'nobody listens');
+  await t.rejects(callApi(cluster, 'GET', '/version'), 'nobody listens');
 });
 
 t.test('a stopped cluster frees its memory, although its Cluster object is still referenced', async (t) => {
@@ -128,7 +128,7 @@ t.test('a stopped cluster frees its memory, although its Cluster object is still
   for (let index = 0; index < 12; index += 1) {
     const metadata = { name: `large-${index}` };
     const data = { text: `${index}`.repeat(500_000).slice(0, 900_000) };
-    const { code } = await call(cluster, 'POST', '/api/v1/namespaces/default/configmaps', { metadata, data });
+    const { code } = await callApi(cluster, 'POST', '/api/v1/namespaces/default/configmaps', { metadata, data });
     t.equal(code, 201);
   }
   const running = (await usedBytes()) - baselineBytes;
@@ -145,12 +145,12 @@ t.test('many embedded clusters are independent', async (t) => {
   t.teardown(() => Promise.all(clusters.map((cluster) => cluster.stop())));
   t.equal(new Set(clusters.map(({ url }) => url)).size, 4);
   for (const [index, cluster] of clusters.entries()) {
-    const created = await call(cluster, 'POST', '/api/v1/namespaces', { metadata: { name: `of-${index}` } });
+    const created = await callApi(cluster, 'POST', '/api/v1/namespaces', { metadata: { name: `of-${index}` } });
     t.equal(created.code, 201);
   }
   for (const cluster of clusters)
     t.equal(
-      items((await call(cluster, 'GET', '/api/v1/namespaces')).body).length,
+      items((await callApi(cluster, 'GET', '/api/v1/namespaces')).body).length,
       5,
       'the four default namespaces and the one created above',
     );
@@ -158,7 +158,7 @@ t.test('many embedded clusters are independent', async (t) => {
   if (firstCluster === undefined || second === undefined) throw new Error('not started');
   const otherKubeconfig: Kubeconfig = second.kubeconfig;
   t.equal(
-    (await call(firstCluster, 'GET', '/api/v1/namespaces', undefined, otherKubeconfig)).code,
+    (await callApi(firstCluster, 'GET', '/api/v1/namespaces', undefined, otherKubeconfig)).code,
     401,
     "another cluster's certificate",
   );
@@ -168,17 +168,17 @@ t.test('a user from kubeconfigFor() has only the permissions that RBAC grants', 
   const cluster = await startCluster({ controllers: false, scheduler: false });
   t.teardown(() => cluster.stop());
   const jane = await cluster.kubeconfigFor({ user: 'jane: x', groups: ['devs'] });
-  t.equal((await call(cluster, 'GET', podsPath, undefined, jane)).code, 403);
+  t.equal((await callApi(cluster, 'GET', podsPath, undefined, jane)).code, 403);
   const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'view' };
   const subjects = [{ kind: 'Group', name: 'devs', apiGroup: 'rbac.authorization.k8s.io' }];
   const rbac = '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings';
-  await call(cluster, 'POST', rbac, { metadata: { name: 'devs' }, roleRef, subjects });
+  await callApi(cluster, 'POST', rbac, { metadata: { name: 'devs' }, roleRef, subjects });
   await eventually('jane may read', async () =>
-    (await call(cluster, 'GET', podsPath, undefined, jane)).code === 200 ? true : undefined,
+    (await callApi(cluster, 'GET', podsPath, undefined, jane)).code === 200 ? true : undefined,
   );
-  t.equal((await call(cluster, 'DELETE', `${podsPath}/x`, undefined, jane)).code, 403);
+  t.equal((await callApi(cluster, 'DELETE', `${podsPath}/x`, undefined, jane)).code, 403);
   const self = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
-  t.match((await call(cluster, 'POST', self, {}, jane)).body, {
+  t.match((await callApi(cluster, 'POST', self, {}, jane)).body, {
     status: { userInfo: { username: 'jane: x' } },
   });
   await t.rejects(cluster.kubeconfigFor({ user: '' }), ClusterOptionError);
@@ -188,8 +188,8 @@ t.test('a user from kubeconfigFor() has only the permissions that RBAC grants', 
 t.test('without the Deployment controller, a Deployment gets no ReplicaSet', async (t) => {
   const cluster = await startCluster({ controllers: ['replicaset'], scheduler: false });
   t.teardown(() => cluster.stop());
-  await call(cluster, 'POST', '/apis/apps/v1/namespaces/default/deployments', deployment);
-  t.strictSame(items((await call(cluster, 'GET', '/apis/apps/v1/replicasets')).body), []);
+  await callApi(cluster, 'POST', '/apis/apps/v1/namespaces/default/deployments', deployment);
+  t.strictSame(items((await callApi(cluster, 'GET', '/apis/apps/v1/replicasets')).body), []);
 });
 
 t.test('a node runs pods; stop() kills their processes', async (t) => {
@@ -197,10 +197,10 @@ t.test('a node runs pods; stop() kills their processes', async (t) => {
   const cluster = await startCluster({ nodes: 1, name: 'noded' });
   t.teardown(() => cluster.stop());
   const folder = join(cluster.kubeconfig.path, '..');
-  const created = await call(cluster, 'POST', podsPath, { ...template, metadata: { name: 'p' } });
+  const created = await callApi(cluster, 'POST', podsPath, { ...template, metadata: { name: 'p' } });
   t.equal(created.code, 201, JSON.stringify(created.body));
   await eventually('running', async () => {
-    const { body } = await call(cluster, 'GET', `${podsPath}/p`);
+    const { body } = await callApi(cluster, 'GET', `${podsPath}/p`);
     return JSON.stringify(body).includes('"phase":"Running"') ? true : undefined;
   });
   const files = readdirSync(folder, { recursive: true }).map(String);

@@ -55,9 +55,9 @@ t.test('a supervisor process that never responds is not reported as absent', asy
 
 t.test('a control request is delivered exactly once, even if the handshake takes 9 s', async (t) => {
   const simulation = createSimulation({ seed: 1 });
-  let calls = 0;
+  let callCount = 0;
   const control = async () => {
-    calls += 1;
+    callCount += 1;
     return { head: { names: ['dns-0'], states: ['running'] }, payload: noBytes };
   };
   const services = [{ unary: { 'supervisor.control': control } }];
@@ -67,5 +67,5 @@ t.test('a control request is delivered exactly once, even if the handshake takes
   const result = client.control({ name: 'dns-0', action: 'kill', wholeNode: false }).catch(String);
   await simulation.run({ untilMs: 60_000 });
   t.strictSame(await result, [{ name: 'dns-0', before: 'running' }]);
-  t.equal(calls, 1);
+  t.equal(callCount, 1);
 });

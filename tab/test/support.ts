@@ -66,7 +66,7 @@ export async function perform(run: Run, input: Input): Promise<string[]> {
   return texts;
 }
 
-export async function call<T>(run: Run, component: string, method: string, head: object = {}): Promise<T> {
+export async function callComponent<T>(run: Run, component: string, method: string, head: object = {}): Promise<T> {
   return JSON.parse((await perform(run, { type: 'call', component, method, head })).join('')).answer;
 }
 

@@ -146,9 +146,9 @@ t.test('traces are named after their requests, and can be searched', async (t) =
     'kubectl create deployment web --image=nginx; kubectl --as jane delete pod user; k run bad --image=nope; sleep 3',
   );
   const { wire, tls, components } = run.cluster.user;
-  const calls = createComponentClients(wire, tls, components);
+  const clients = createComponentClients(wire, tls, components);
   const searchTraces = async (head: object) => {
-    const pending = calls.client('history-0')?.request('history.traces', { head, payload: noBytes });
+    const pending = clients.client('history-0')?.request('history.traces', { head, payload: noBytes });
     const { traces }: TraceList = JSON.parse(
       new TextDecoder().decode(pending && (await runUntilSettled(run, pending)).payload),
     );

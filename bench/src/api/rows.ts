@@ -75,7 +75,7 @@ function summarizeLatencies(latencies: readonly number[], elapsedMs: number, not
 export async function load(
   clients: number,
   limit: { readonly seconds?: number; readonly count?: number },
-  call: (n: number, latencies: number[]) => Promise<unknown>,
+  sendRequest: (n: number, latencies: number[]) => Promise<unknown>,
 ): Promise<ApiMeasurement> {
   const latencies: number[] = [];
   const startedMs = performance.now();
@@ -85,7 +85,7 @@ export async function load(
     while (performance.now() < endMs && next < (limit.count ?? Number.POSITIVE_INFINITY)) {
       const callIndex = next;
       next += 1;
-      await call(callIndex, latencies);
+      await sendRequest(callIndex, latencies);
     }
   };
   await Promise.all(Array.from({ length: clients }, client));

@@ -39,7 +39,7 @@ export class Api {
     return new Promise((resolve, reject) => {
       const headers = { 'content-type': 'application/json' };
       const options = { method, agent: this.#agent, headers, timeout: responseTimeoutMs };
-      const call = requestSecure(`${this.#access.url}${path}`, options, (response) => {
+      const request = requestSecure(`${this.#access.url}${path}`, options, (response) => {
         const chunks: Buffer[] = [];
         response.on('data', (chunk: Buffer) => chunks.push(chunk));
         response.on('error', reject);
@@ -50,9 +50,9 @@ export class Api {
           else reject(new Error(`${method} ${path} answered ${code}: ${text.slice(0, 300)}`));
         });
       });
-      call.on('timeout', () => call.destroy(new Error(`${method} ${path} got no answer`)));
-      call.on('error', reject);
-      call.end(body === undefined ? undefined : JSON.stringify(body));
+      request.on('timeout', () => request.destroy(new Error(`${method} ${path} got no answer`)));
+      request.on('error', reject);
+      request.end(body === undefined ? undefined : JSON.stringify(body));
     });
   }
 
@@ -65,14 +65,14 @@ export class Api {
 export function visit(url: string): Promise<void> {
   return new Promise((resolve, reject) => {
     const options = { agent: new Agent({ keepAlive: false }), timeout: responseTimeoutMs };
-    const call = requestPlain(url, options, (response) => {
+    const request = requestPlain(url, options, (response) => {
       response.on('error', reject).resume();
       response.on('end', () =>
         response.statusCode === 200 ? resolve() : reject(new Error(`${url} answered ${response.statusCode}`)),
       );
     });
-    call.on('timeout', () => call.destroy(new Error(`${url} did not answer`)));
-    call.on('error', reject);
-    call.end();
+    request.on('timeout', () => request.destroy(new Error(`${url} did not answer`)));
+    request.on('error', reject);
+    request.end();
   });
 }

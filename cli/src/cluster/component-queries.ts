@@ -72,8 +72,8 @@ export class ComponentQueries {
   }
 
   async #isDown(name: string): Promise<boolean> {
-    const result = await queryComponent(this.#context.world, this.target(this.supervisor), (client, call) =>
-      client.request(supervisorMethods.isDown, { head: { name }, payload: noBytes }, call),
+    const result = await queryComponent(this.#context.world, this.target(this.supervisor), (client, callOptions) =>
+      client.request(supervisorMethods.isDown, { head: { name }, payload: noBytes }, callOptions),
     );
     return 'value' in result && result.value.head === true;
   }

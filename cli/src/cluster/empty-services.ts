@@ -8,9 +8,9 @@ const linesMax = 10;
 export async function servicesWithoutEndpoints(
   client: Client,
   services: readonly Service[],
-  call?: CallContext,
+  callContext?: CallContext,
 ): Promise<string[]> {
-  const { items } = await client.for<EndpointSlice>(endpointSliceKind).list({}, call);
+  const { items } = await client.for<EndpointSlice>(endpointSliceKind).list({}, callContext);
   return services
     .filter(({ spec }) => spec?.type !== 'ExternalName' && Object.keys(spec?.selector ?? {}).length > 0)
     .map(keyOf)

@@ -2,7 +2,7 @@
 
 import type { JsonSelection } from './facts.js';
 
-export interface Call extends JsonSelection {
+export interface CompatibilityCall extends JsonSelection {
   /** Arguments of `kubelab`, where DATA is the data directory; a file in DATA; or a dashboard route. */
   readonly line: string;
   /** The JSON that is posted to a route. */
@@ -44,7 +44,7 @@ const componentsWithMetrics = [
 ];
 
 /** The calls run in this order against one cluster. Their input files are in e2e/fixtures/compatibility. */
-export const calls: readonly Call[] = [
+export const compatibilityCalls: readonly CompatibilityCall[] = [
   { line: 'no-such-command' },
   { line: 'status --no-such-flag' },
   {

@@ -9,7 +9,7 @@ import { WebSocket } from 'ws';
 import { type TestCluster, testCluster } from '../cluster.js';
 import { run, sleep } from '../run.js';
 import { untilSubnetIsFree } from '../turns.js';
-import type { Call } from './calls.js';
+import type { CompatibilityCall } from './calls.js';
 import { fixtures, jsonFacts, lostFacts } from './facts.js';
 
 const port = 28_343;
@@ -25,7 +25,7 @@ interface Output {
 export interface Session {
   readonly cluster: TestCluster;
   /** Makes a call. A read is repeated for a limited time until it has the `expected` facts. */
-  observe(call: Call, expected?: readonly string[]): Promise<string[]>;
+  observe(call: CompatibilityCall, expected?: readonly string[]): Promise<string[]>;
 }
 
 /** Runs `work` with a small cluster that is started from the build in `checkout`. */
@@ -37,7 +37,7 @@ export async function withSession<T>(checkout: string, work: (session: Session) 
     const flags = `--detach --port ${port} --runtime process --dns-upstream none --until-exit-of ${process.pid}`;
     await cluster.kubelab('up', ...flags.split(' '), '--config', join(fixtures, 'cluster.yaml'));
     const request = await signIn(cluster);
-    const command = async ({ line }: Call) => {
+    const command = async ({ line }: CompatibilityCall) => {
       const args = line.split(' ').map((word) => word.replace('DATA', cluster.dataDirectory));
       const program = [join(checkout, 'dist/kubelab.mjs'), '--data', cluster.dataDirectory];
       const { code, stdout } = await run(process.execPath, [...program, ...args], {
@@ -48,7 +48,7 @@ export async function withSession<T>(checkout: string, work: (session: Session) 
       });
       return { outcome: `exit code ${code}`, text: stdout, isJson: line.endsWith('-o json') };
     };
-    const perform = async (call: Call): Promise<Output> => {
+    const perform = async (call: CompatibilityCall): Promise<Output> => {
       if (call.line.startsWith('/')) return request(call);
       if (!call.line.startsWith('DATA/')) return command(call);
       const text = await readFile(call.line.replace('DATA', cluster.dataDirectory), 'utf8');
@@ -82,7 +82,7 @@ async function signIn(cluster: TestCluster) {
   const login = await fetch(link, { redirect: 'manual' });
   const cookie = login.headers.get('set-cookie')?.split(';')[0];
   if (cookie === undefined) throw new Error(`/login responded with ${login.status} and no cookie`);
-  return async (call: Call): Promise<Output> => {
+  return async (call: CompatibilityCall): Promise<Output> => {
     const { line, body } = call;
     if (call.isWebSocket)
       return readFrames(
@@ -99,7 +99,7 @@ async function signIn(cluster: TestCluster) {
 }
 
 /** Sends the call's body, and reads frames until they match `until`. */
-async function readFrames(socket: WebSocket, { body, until = /./ }: Call): Promise<Output> {
+async function readFrames(socket: WebSocket, { body, until = /./ }: CompatibilityCall): Promise<Output> {
   const signal = AbortSignal.timeout(settleMs);
   const frames = on(socket, 'message', { signal });
   let text = '';

@@ -95,8 +95,8 @@ function evaluateCommand(
       (value, next) => (isTrue(value) === (head === 'and') ? next() : value),
       head === 'and',
     );
-  const call = typeof head === 'string' ? functions.get(head) : undefined;
-  if (call !== undefined) return call(...args.map((argument) => argument()));
+  const templateFunction = typeof head === 'string' ? functions.get(head) : undefined;
+  if (templateFunction !== undefined) return templateFunction(...args.map((argument) => argument()));
   const value = typeof head === 'string' ? wordValue(head, scope) : evaluatePipeline(head, scope);
   if (args.length > 0) throw badTemplate('only functions take arguments; for a key such as a-b, use index');
   return fields.reduce((parent, name) => {

@@ -49,11 +49,11 @@ class Election {
     elector.start();
     await this.pass(100);
     // The HTTP methods of the elector's requests so far. "cached" is a GET with resourceVersion=0.
-    const calls = () =>
+    const requestMethods = () =>
       transport.requests
         .map(({ method, query }) => (query?.resourceVersion === '0' ? 'cached' : method))
         .join(' ');
-    return { elector, steps, calls, requests: transport.requests };
+    return { elector, steps, requestMethods, requests: transport.requests };
   }
 
   store(lease: Lease): void {
@@ -83,7 +83,7 @@ t.test('the holder renews without reading, and a standby reads from the cache', 
   const initialSpec = election.lease?.spec;
   await election.pass(17_000);
   t.strictSame(
-    [a.calls(), b.calls(), observations],
+    [a.requestMethods(), b.requestMethods(), observations],
     ['GET POST PUT PUT PUT', 'GET cached cached cached cached', 9],
   );
   t.strictSame([election.terms, a.elector.isLeader, b.elector.isLeader], [['+a 0'], true, false]);
@@ -162,7 +162,7 @@ t.test('a crashed holder is replaced immediately, a paused one when its Lease ex
 
 t.test('a holder restores a deleted Lease, keeps an edited one, and yields to another holder', async (t) => {
   const election = new Election();
-  const { calls, steps } = await election.join('a');
+  const { requestMethods, steps } = await election.join('a');
   const edit = (holderIdentity: string) =>
     election.lease && election.store({ ...election.lease, spec: { holderIdentity } });
   election.lease = undefined;
@@ -171,7 +171,7 @@ t.test('a holder restores a deleted Lease, keeps an edited one, and yields to an
     edit(holder);
   }
   await election.pass(5_000);
-  t.equal(calls(), 'GET POST PUT GET POST PUT GET PUT PUT GET');
+  t.equal(requestMethods(), 'GET POST PUT GET POST PUT GET PUT PUT GET');
   t.match(steps, [{ text: /another instance holds/, wait: undefined }]);
   await election.pass(16_000);
   t.strictSame(election.terms, ['+a 0', '-a 15', '+a 30'], 'a Lease without a duration lasts 15 s');
@@ -194,9 +194,9 @@ t.test('with isUrgent, the holder takes a short Lease, and is replaced within fo
 t.test('in a new cluster, the first attempts to get the Lease use short retry delays', async (t) => {
   const election = new Election();
   election.cutOff.add('a');
-  const { calls } = await election.join('a');
+  const { requestMethods } = await election.join('a');
   await election.pass(300);
-  t.equal(calls(), 'GET GET GET GET', 'at 0, 50, 150 and 300 ms');
+  t.equal(requestMethods(), 'GET GET GET GET', 'at 0, 50, 150 and 300 ms');
 });
 
 t.test("a standby without a process watch waits until a crashed holder's Lease expires", async (t) => {

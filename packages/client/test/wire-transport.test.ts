@@ -54,10 +54,10 @@ t.test('reads are retried, and writes only if they were certainly not executed',
     ['GET', 'resourceExhausted', { retryable: true }, 'second'],
     ['POST', 'resourceExhausted', { mayHaveExecuted: true }, '429 true'],
   ] as const) {
-    let calls = 0;
+    let callCount = 0;
     const { transport, finish } = await connected(() => {
-      calls += 1;
-      if (calls === 1) throw new WireError(code, 'failed', options);
+      callCount += 1;
+      if (callCount === 1) throw new WireError(code, 'failed', options);
       return message('second');
     });
     const outcome = transport.request({ ...get, method }).then(
@@ -70,13 +70,13 @@ t.test('reads are retried, and writes only if they were certainly not executed',
 });
 
 t.test('retries are 100 ms apart, and end before the deadline', async (t) => {
-  let calls = 0;
+  let callCount = 0;
   const { transport, finish } = await connected(() => {
-    calls += 1;
+    callCount += 1;
     throw new WireError('unavailable', 'starting', { retryable: true });
   });
   const error = await finish(transport.request({ deadlineMs: 390, ...get })).catch((error) => error);
-  t.strictSame([calls, error.code, mayHaveHappened(error)], [4, 503, false]);
+  t.strictSame([callCount, error.code, mayHaveHappened(error)], [4, 503, false]);
 });
 
 t.test('an unanswered request times out at its deadline', async (t) => {

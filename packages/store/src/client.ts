@@ -95,14 +95,14 @@ class StoreClient implements Store {
   async range(request: RangeRequest, options?: StoreCallOptions): Promise<RangeResponse> {
     const message = { head: null, payload: encodeRange(request) };
     return decodeRangeResponse(
-      (await this.#call('store.range', message, resolveCallOptions(options, { write: false }))).payload,
+      (await this.#callWithRetries('store.range', message, resolveCallOptions(options, { write: false }))).payload,
     );
   }
 
   async txn(request: TxnRequest, options?: StoreCallOptions): Promise<TxnResponse> {
     const message = { head: null, payload: encodeTxn(request) };
     return decodeTxnResponse(
-      (await this.#call('store.txn', message, resolveCallOptions(options, { write: true }))).payload,
+      (await this.#callWithRetries('store.txn', message, resolveCallOptions(options, { write: true }))).payload,
     );
   }
 
@@ -135,7 +135,7 @@ class StoreClient implements Store {
     options?: StoreCallOptions & { readonly physical?: boolean },
   ): Promise<void> {
     const head = { revision, physical: options?.physical === true };
-    await this.#call(
+    await this.#callWithRetries(
       'store.compact',
       { head, payload: noBytes },
       resolveCallOptions(options, { write: true }),
@@ -176,12 +176,12 @@ class StoreClient implements Store {
     write: boolean,
     options: StoreCallOptions | undefined,
   ): Promise<Uint8Array> {
-    return (await this.#call(method, { head: null, payload }, resolveCallOptions(options, { write })))
+    return (await this.#callWithRetries(method, { head: null, payload }, resolveCallOptions(options, { write })))
       .payload;
   }
 
   async status(options?: StoreCallOptions): Promise<StatusResponse> {
-    const { head } = await this.#call(
+    const { head } = await this.#callWithRetries(
       'store.status',
       { head: {}, payload: noBytes },
       resolveCallOptions(options, { write: false }),
@@ -200,7 +200,7 @@ class StoreClient implements Store {
    * Tries members until the deadline: the leader if it is known, otherwise the member that this client uses
    * by default. A write that may have been executed is not retried.
    */
-  async #call(method: string, message: Message, options: ResolvedCallOptions): Promise<Message> {
+  async #callWithRetries(method: string, message: Message, options: ResolvedCallOptions): Promise<Message> {
     const { clock, timers, random } = this.#context.world;
     const untilMs = clock.monotonicMs() + options.deadlineMs;
     const gone = () => options.signal?.aborted === true;

@@ -29,7 +29,7 @@ export interface Description<Kind extends string = string> {
    * The kinds whose wire port this component calls. The component waits for those kinds at startup, and
    * faults can be injected into its links to them.
    */
-  readonly calls: readonly string[];
+  readonly calledKinds: readonly string[];
   /** Other kinds that the component waits for at startup. */
   readonly waitsFor?: readonly string[];
   readonly identity: Identity;
@@ -267,7 +267,7 @@ export interface ProcessSettings {
   /**
    * The component connects to servers outside of the cluster, so it needs the public certificate authorities.
    */
-  readonly callsOutside?: true;
+  readonly needsPublicCas?: true;
 }
 
 export interface Container {

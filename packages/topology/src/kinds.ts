@@ -46,8 +46,8 @@ export function descriptionOf(kind: string): Description<ComponentKind> {
 }
 
 /** Returns the other kinds that a component needs before it can be ready. */
-export function dependenciesOf({ kind, calls, waitsFor = [] }: Description): string[] {
-  return [...calls, ...waitsFor].filter((other) => other !== kind);
+export function dependenciesOf({ kind, calledKinds, waitsFor = [] }: Description): string[] {
+  return [...calledKinds, ...waitsFor].filter((other) => other !== kind);
 }
 
 /** Returns the kinds that depend on the given kind. */

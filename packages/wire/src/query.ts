@@ -52,10 +52,10 @@ export interface PartialResult<T> {
   readonly missing: readonly MissingComponent[];
 }
 
-/** Sends requests with the options in `call`, which cancel them when the query gives up. */
+/** Sends requests with the options in `callOptions`, which cancel them when the query gives up. */
 export type QueryWork<T> = (
   client: WireClient,
-  call: { readonly signal: AbortSignal; readonly deadlineMs: number },
+  callOptions: { readonly signal: AbortSignal; readonly deadlineMs: number },
 ) => Promise<T>;
 
 /** The hard limit for a query's requests, regardless of load. */

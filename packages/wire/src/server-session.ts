@@ -30,7 +30,7 @@ export interface Methods {
  * The context of a running request or stream. Its AbortController is created only
  * when a handler uses the signal.
  */
-class Call implements RequestContext {
+class ServerCall implements RequestContext {
   readonly method: string;
   readonly peer: RequestContext['peer'];
   readonly from: string;
@@ -75,10 +75,10 @@ export class ServerSession {
   readonly #methods: Methods;
   readonly #session: Session;
   readonly #onClosed: () => void;
-  readonly #requests = new Map<number, Call>();
+  readonly #requests = new Map<number, ServerCall>();
   readonly #streams = new Map<
     number,
-    { readonly end: StreamEnd; readonly call: Call; readonly label: FrameLabel }
+    { readonly end: StreamEnd; readonly call: ServerCall; readonly label: FrameLabel }
   >();
   #draining = false;
 
@@ -152,7 +152,7 @@ export class ServerSession {
   #onRequest(frame: Frame & { type: 'request' }): void {
     const { id, method, message, trace } = frame;
     if (this.#requests.has(id)) throw new ProtocolError(`request ${id} is running already`);
-    const call = new Call(this.#session, frame, this.#context.world.clock.monotonicMs());
+    const call = new ServerCall(this.#session, frame, this.#context.world.clock.monotonicMs());
     const entry = this.#methods.unary.get(method);
     try {
       if (entry === undefined) throw unknownMethod(method);
@@ -175,7 +175,7 @@ export class ServerSession {
   async #serve(
     handler: UnaryHandler,
     { id, message }: Frame & { type: 'request' },
-    call: Call,
+    call: ServerCall,
     label: FrameLabel,
   ): Promise<void> {
     try {
@@ -204,7 +204,7 @@ export class ServerSession {
   #onStreamOpen(frame: Frame & { type: 'streamOpen' }): void {
     const { id, method, message, trace } = frame;
     if (this.#streams.has(id)) throw new ProtocolError(`stream ${id} is open already`);
-    const call = new Call(this.#session, frame, this.#context.world.clock.monotonicMs());
+    const call = new ServerCall(this.#session, frame, this.#context.world.clock.monotonicMs());
     const entry = this.#methods.stream.get(method);
     try {
       if (entry === undefined) throw unknownMethod(method);
@@ -233,7 +233,7 @@ export class ServerSession {
     void this.#serveStream(entry.handler, end, message, call);
   }
 
-  async #serveStream(handler: StreamHandler, end: StreamEnd, message: Message, call: Call): Promise<void> {
+  async #serveStream(handler: StreamHandler, end: StreamEnd, message: Message, call: ServerCall): Promise<void> {
     try {
       await handler(end, message, call);
       end.end();
@@ -287,7 +287,7 @@ export class ServerSession {
   }
 
   /** Converts an error for the caller. Unexpected errors are logged here and sent as `internal`. */
-  #wireError(failure: unknown, call: Call): WireError {
+  #wireError(failure: unknown, call: ServerCall): WireError {
     if (failure instanceof WireError) return failure;
     this.#context.telemetry.log.error(
       { method: call.method, from: call.from, trace: call.trace, error: failure },
@@ -299,7 +299,7 @@ export class ServerSession {
 
   #expireDeadlines(nowMs: number): number {
     let nextMs = Number.POSITIVE_INFINITY;
-    const isLate = ({ deadlineAtMs }: Call): boolean => {
+    const isLate = ({ deadlineAtMs }: ServerCall): boolean => {
       if (deadlineAtMs > nowMs) nextMs = Math.min(nextMs, deadlineAtMs);
       return deadlineAtMs <= nowMs;
     };

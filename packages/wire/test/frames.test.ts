@@ -139,29 +139,29 @@ async function expectProtocolError(t: Test, ...frames: readonly Frame[]): Promis
 }
 
 const hello: Frame = { type: 'hello', version: protocolVersion, name: 'b' };
-const call = { id: 1, message: { head: null, payload: noBytes }, deadlineMs: 1_000, trace: undefined };
+const callFields = { id: 1, message: { head: null, payload: noBytes }, deadlineMs: 1_000, trace: undefined };
 
 t.test('a peer that violates the protocol is disconnected', async (t) => {
-  await expectProtocolError(t, { type: 'request', method: 'hang', ...call });
+  await expectProtocolError(t, { type: 'request', method: 'hang', ...callFields });
   await expectProtocolError(t, { type: 'hello', version: 99, name: 'b' });
   await expectProtocolError(t, hello, hello);
   await expectProtocolError(
     t,
     hello,
-    { type: 'request', method: 'hang', ...call },
-    { type: 'request', method: 'hang', ...call },
+    { type: 'request', method: 'hang', ...callFields },
+    { type: 'request', method: 'hang', ...callFields },
   );
   await expectProtocolError(
     t,
     hello,
-    { type: 'streamOpen', method: 'flow', ...call },
+    { type: 'streamOpen', method: 'flow', ...callFields },
     { type: 'window', id: 1, bytes: 1 },
   );
   await expectProtocolError(
     t,
     hello,
-    { type: 'streamOpen', method: 'flow', ...call },
+    { type: 'streamOpen', method: 'flow', ...callFields },
     { type: 'window', id: 1, bytes: -5 },
   );
-  await expectProtocolError(t, hello, { type: 'response', id: 1, message: call.message });
+  await expectProtocolError(t, hello, { type: 'response', id: 1, message: callFields.message });
 });

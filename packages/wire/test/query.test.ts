@@ -3,7 +3,7 @@ import { noBytes, type QueryWork, queryComponent, queryComponents, withQueryTime
 import { Hosts } from './two-hosts.js';
 
 const empty = { head: {}, payload: noBytes };
-const read: QueryWork<unknown> = async (client, call) => (await client.request('read', empty, call)).head;
+const read: QueryWork<unknown> = async (client, callOptions) => (await client.request('read', empty, callOptions)).head;
 
 /**
  * Simulates a caller on a machine with two CPUs, whose /proc files report `runnable` other runnable

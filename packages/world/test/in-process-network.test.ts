@@ -58,8 +58,8 @@ async function connectPair(more: Partial<ListenOptions> = {}) {
   return { network, listener, client, heard: listenTo(client), server };
 }
 
-const errorCodeOf = async (call: Promise<unknown>) =>
-  call.then(
+const errorCodeOf = async (attempt: Promise<unknown>) =>
+  attempt.then(
     () => 'none',
     (error: unknown) => (error instanceof NetworkError ? error.code : String(error)),
   );

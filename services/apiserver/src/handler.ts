@@ -171,7 +171,7 @@ async function route(
     subresource,
     form,
   };
-  if (subresource !== '') return subresourceCall(dependencies, request, info.verb);
+  if (subresource !== '') return routeSubresource(dependencies, request, info.verb);
   if (reviewKinds.includes(kind)) return review(dependencies, request);
   const { storage } = dependencies.apiObjects;
   switch (info.verb) {
@@ -221,7 +221,7 @@ function checkTarget(kind: KindInfo, { verb, name, namespace }: RequestInfo & { 
   if (hasWrongTarget || lacksNamespace || !kind.verbs.includes(verb)) throw methodNotAllowed();
 }
 
-async function subresourceCall(
+async function routeSubresource(
   dependencies: HandlerDependencies,
   request: ObjectCall,
   verb: string,

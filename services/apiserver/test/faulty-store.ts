@@ -57,12 +57,12 @@ export class FaultyStore implements Store {
   }
 
   range(request: RangeRequest, options?: StoreCallOptions) {
-    return this.#call(() => this.#store.range(request, options));
+    return this.#callIfAvailable(() => this.#store.range(request, options));
   }
 
   async txn(request: TxnRequest, options?: StoreCallOptions) {
     await this.beforeTxn(request);
-    const response = await this.#call(() => this.#store.txn(request, options));
+    const response = await this.#callIfAvailable(() => this.#store.txn(request, options));
     await this.afterTxn(request);
     return response;
   }
@@ -79,31 +79,31 @@ export class FaultyStore implements Store {
   }
 
   compact(revision: number, options?: StoreCallOptions & { readonly physical?: boolean }) {
-    return this.#call(() => this.#store.compact(revision, options));
+    return this.#callIfAvailable(() => this.#store.compact(revision, options));
   }
 
   leaseGrant(request: LeaseGrantRequest, options?: StoreCallOptions) {
-    return this.#call(() => this.#store.leaseGrant(request, options));
+    return this.#callIfAvailable(() => this.#store.leaseGrant(request, options));
   }
 
   leaseRevoke(id: LeaseId, options?: StoreCallOptions) {
-    return this.#call(() => this.#store.leaseRevoke(id, options));
+    return this.#callIfAvailable(() => this.#store.leaseRevoke(id, options));
   }
 
   leaseKeepAlive(id: LeaseId, options?: StoreCallOptions) {
-    return this.#call(() => this.#store.leaseKeepAlive(id, options));
+    return this.#callIfAvailable(() => this.#store.leaseKeepAlive(id, options));
   }
 
   leaseTimeToLive(id: LeaseId, options?: StoreCallOptions & { readonly keys?: boolean }) {
-    return this.#call(() => this.#store.leaseTimeToLive(id, options));
+    return this.#callIfAvailable(() => this.#store.leaseTimeToLive(id, options));
   }
 
   leaseLeases(options?: StoreCallOptions) {
-    return this.#call(() => this.#store.leaseLeases(options));
+    return this.#callIfAvailable(() => this.#store.leaseLeases(options));
   }
 
   status(options?: StoreCallOptions) {
-    return this.#call(() => this.#store.status(options));
+    return this.#callIfAvailable(() => this.#store.status(options));
   }
 
   async close(): Promise<void> {
@@ -113,9 +113,9 @@ export class FaultyStore implements Store {
     await this.#onClosed();
   }
 
-  async #call<T>(call: () => Promise<T>): Promise<T> {
+  async #callIfAvailable<T>(operation: () => Promise<T>): Promise<T> {
     if (this.away) throw storeError('noLeader');
-    return call();
+    return operation();
   }
 }
 

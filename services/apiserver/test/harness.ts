@@ -149,7 +149,7 @@ export async function startServer(
       });
       return path;
     },
-    call: async (method, path, options = {}) => call(world, apiserver, method, path, options),
+    call: async (method, path, options = {}) => callApiserver(world, apiserver, method, path, options),
     stop: async () => {
       await apiserver.stop();
       rmSync(directory, { recursive: true, force: true });
@@ -157,7 +157,7 @@ export async function startServer(
   };
 }
 
-async function call(
+async function callApiserver(
   world: World,
   apiserver: RunningApiserver,
   method: Method,

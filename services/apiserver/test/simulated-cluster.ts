@@ -134,9 +134,9 @@ export class SimulatedCluster {
    * first virtual seconds also wait in real time. Otherwise a request could reach its time limit on a busy
    * machine.
    */
-  async act<T>(call: () => Promise<T>): Promise<T> {
+  async act<T>(operation: () => Promise<T>): Promise<T> {
     let settled = false;
-    const promise = call();
+    const promise = operation();
     const markSettled = () => {
       settled = true;
     };

@@ -65,13 +65,13 @@ export async function syncTrafficFaults(
 ): Promise<void> {
   const carrier = carriers.find(({ component }) => component === kindOf(name));
   if (carrier === undefined) throw new Error(`${name} does not support traffic faults`);
-  const call = async (method: string, head: object, withinMs?: number): Promise<readonly FaultActivity[]> => {
+  const requestActivities = async (method: string, head: object, withinMs?: number): Promise<readonly FaultActivity[]> => {
     const response = await calls.call(name, method, head, withinMs);
     if (isRecord(response) && Array.isArray(response.faults)) return response.faults;
     throw new WireError('internal', `the response to ${method} has no list of faults`);
   };
-  await report(await call(carrier.methods.list, {}));
-  await report(await call(carrier.methods.set, { faults: faults() }, setDeadlineMs));
+  await report(await requestActivities(carrier.methods.list, {}));
+  await report(await requestActivities(carrier.methods.set, { faults: faults() }, setDeadlineMs));
 }
 
 /**

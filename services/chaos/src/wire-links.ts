@@ -7,11 +7,11 @@ import { instanceNamed } from '@kubelab/topology';
  */
 export function areLinked(from: string, to: string): boolean {
   if (from === to || isObserver(from) || isObserver(to)) return false;
-  return calls(from, to) || calls(to, from);
+  return isClientOf(from, to) || isClientOf(to, from);
 }
 
-function calls(client: string, server: string): boolean {
-  return instanceNamed(client)?.description.calls.includes(kindOf(server) ?? '') === true;
+function isClientOf(client: string, server: string): boolean {
+  return instanceNamed(client)?.description.calledKinds.includes(kindOf(server) ?? '') === true;
 }
 
 /** Explains why a link fault cannot be set between two components, and suggests an alternative. */

@@ -34,13 +34,13 @@ interface Discovery {
 const isAggregated = (apiService: APIService | undefined) => apiService?.spec?.service !== undefined;
 
 /** Runs discovery against the aggregated APIs (APIServices that are backed by a Service). */
-export async function discoverAggregated(context: ControllerContext, call: CallContext): Promise<Discovery> {
+export async function discoverAggregated(context: ControllerContext, callContext: CallContext): Promise<Discovery> {
   const apiServices = context.informer<APIService>(apiServiceKind).list().filter(isAggregated);
   apiServices.sort((a, b) => (a.spec?.versionPriority ?? 0) - (b.spec?.versionPriority ?? 0));
   const byResource = new Map<string, KindInfo>();
   const failed: string[] = [];
   for (const apiService of apiServices) {
-    const kinds = await readKinds(context, apiService, call);
+    const kinds = await readKinds(context, apiService, callContext);
     if (kinds === undefined) failed.push(`${apiService.spec?.group}/${apiService.spec?.version}`);
     for (const kind of kinds ?? []) byResource.set(qualifiedResource(kind), kind);
   }
@@ -51,12 +51,12 @@ export async function discoverAggregated(context: ControllerContext, call: CallC
 async function readKinds(
   { client }: ControllerContext,
   { spec, status }: APIService,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<KindInfo[] | undefined> {
   if (!isTrue(status?.conditions, 'Available')) return undefined;
   const { group = '', version = '' } = spec ?? {};
   try {
-    return parseResourceList(await client.read(`/apis/${group}/${version}`, {}, call), { group, version });
+    return parseResourceList(await client.read(`/apis/${group}/${version}`, {}, callContext), { group, version });
   } catch (error) {
     if (error instanceof ApiError) return undefined;
     throw error;
@@ -112,8 +112,8 @@ class AggregatedKinds {
       deleted: (apiService) => isAggregated(apiService) && queue.add('all'),
     });
     context.stopping.addEventListener('abort', () => queue.stop(), { once: true });
-    const refresh = async (_key: string, call: CallContext) => {
-      const { kinds } = await discoverAggregated(context, call);
+    const refresh = async (_key: string, callContext: CallContext) => {
+      const { kinds } = await discoverAggregated(context, callContext);
       if (!context.stopping.aborted) this.#replace(kinds);
       return apiServices.list().some(isAggregated) ? { requeueAfterMs: rediscoverMs } : undefined;
     };

@@ -163,8 +163,8 @@ t.test('a creation without a response counts as expected, because the object may
 t.test('only the first 16 pod creations of a burst carry the trace context', async (t) => {
   const trace = `00-${'1'.repeat(32)}-${'2'.repeat(16)}-01`;
   const traced: number[] = [];
-  const create = async (index: number, call: CallContext) => {
-    if (call.trace === trace) traced.push(index);
+  const create = async (index: number, callContext: CallContext) => {
+    if (callContext.trace === trace) traced.push(index);
     return undefined;
   };
   t.equal(await slowStart([...Array(500).keys()], { trace }, create, t.fail), undefined);

@@ -133,7 +133,7 @@ export function createComponentClients(
       queryComponents(
         context.world,
         targetNames.flatMap((name) => peers.get(name) ?? []),
-        async (client, call) => (await client.request(method, { head, payload: noBytes }, call)).head,
+        async (client, callOptions) => (await client.request(method, { head, payload: noBytes }, callOptions)).head,
         { timeoutMs },
       ),
     read: async (name, method, head) => {
@@ -172,7 +172,7 @@ async function readFrom(
   const result = await queryComponent(
     world,
     target,
-    (client, call) => client.request(method, { head, payload: noBytes }, call),
+    (client, callOptions) => client.request(method, { head, payload: noBytes }, callOptions),
     { connectedTimeoutMs: unaryDeadlineMs },
   );
   if ('value' in result) return result.value;

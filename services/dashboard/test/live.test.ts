@@ -35,8 +35,8 @@ t.test('an apiserver that is unresponsive for a while is reported once; a short 
   const serving = serveWire(served, { address, tls, services: [debug] });
   const context = contextOn(simulation, 'dashboard-0');
   const unresponsive: string[] = [];
-  const calls = createComponentClients(context, tls, { 'apiserver-0': address });
-  const live = createLiveData(context, calls, (name) => unresponsive.push(name));
+  const clients = createComponentClients(context, tls, { 'apiserver-0': address });
+  const live = createLiveData(context, clients, (name) => unresponsive.push(name));
   const pausedFor = async (ms: number, state: string) => {
     simulation.pause('apiserver-0');
     await simulation.run({ untilMs: simulation.nowMs + ms });
@@ -89,9 +89,9 @@ t.test('a process exit is reported immediately, with the exit time, and clears t
 t.test('a browser that joins late or misses a frame still decodes later traffic frames', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const context = contextOn(simulation, 'dashboard-0');
-  const calls = createComponentClients(context, tls, {});
-  const feed = new MessageFeed(context, calls);
-  const viewers = new Viewers(context, calls, feed, () => []);
+  const clients = createComponentClients(context, tls, {});
+  const feed = new MessageFeed(context, clients);
+  const viewers = new Viewers(context, clients, feed, () => []);
   const join = () => {
     const page = { flows: [] as Flow[], takes: true };
     const reader = new FlowReader();

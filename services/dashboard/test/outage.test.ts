@@ -119,13 +119,13 @@ t.test(
       void serveWire(context, { address: { host: name, port: 1 }, tls, services: [debug] });
     }
     const context = contextOf('dashboard-0');
-    const calls = createComponentClients(
+    const clients = createComponentClients(
       context,
       tls,
       Object.fromEntries(names.map((host) => [host, { host, port: 1 }])),
     );
     const avoided: string[] = [];
-    const live = createLiveData(context, calls, (name) => avoided.push(name));
+    const live = createLiveData(context, clients, (name) => avoided.push(name));
     const run = (ms: number) => simulation.run({ untilMs: simulation.nowMs + ms });
     await run(3_000);
     const frames: ApiHealth[] = [];
@@ -148,7 +148,7 @@ t.test(
       live.states().map(({ state }) => state),
       ['down', 'silent', 'down', 'silent'],
     );
-    const refused = t.rejects(calls.queryHistory('incidents', {}, tls.identity), /not responding/);
+    const refused = t.rejects(clients.queryHistory('incidents', {}, tls.identity), /not responding/);
     await run(1_000);
     await refused;
     live.stop();

@@ -39,13 +39,13 @@ async function startViewers(t: Test, statusOf: (name: string, nowMs: number) => 
     return serveWire(context, { address: { host: name, port: 1 }, tls, services });
   });
   const context = contextOn('dashboard-0');
-  const calls = createComponentClients(
+  const clients = createComponentClients(
     context,
     tls,
     Object.fromEntries(memberNames.map((host) => [host, { host, port: 1 }])),
   );
-  const live = createLiveData(context, calls, () => undefined);
-  const viewers = new Viewers(context, calls, new MessageFeed(context, calls), () => live.states());
+  const live = createLiveData(context, clients, () => undefined);
+  const viewers = new Viewers(context, clients, new MessageFeed(context, clients), () => live.states());
   await simulation.run({ untilMs: 5_000 });
   await Promise.all(serving);
   t.teardown(() => {

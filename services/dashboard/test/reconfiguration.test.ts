@@ -30,8 +30,8 @@ t.test('status polling tracks added and removed components; a new component show
     Object.fromEntries(names.map((host) => [host, { host, port: 1 }]));
   const components = new Changing(listOf('node-1'));
   const context = contextOf('dashboard-0');
-  const calls = createComponentClients(context, tls, components);
-  const polls = pollStatus(context, calls, { changed: () => {}, silent: () => {} });
+  const clients = createComponentClients(context, tls, components);
+  const polls = pollStatus(context, clients, { changed: () => {}, silent: () => {} });
   const statesAfter = async (seconds: number) => {
     await simulation.run({ untilMs: simulation.nowMs + seconds * 1_000 });
     return polls.states().map(({ name, state }) => `${name} ${state}`);
@@ -42,7 +42,7 @@ t.test('status polling tracks added and removed components; a new component show
   start('node-2');
   components.set(listOf('node-2', 'node-3'));
   t.strictSame(await statesAfter(50), ['node-2 running', 'node-3 down']);
-  await t.rejects(calls.queryHistory('status', {}, tls.identity), /no history-0; 'kubelab add history'/);
+  await t.rejects(clients.queryHistory('status', {}, tls.identity), /no history-0; 'kubelab add history'/);
 });
 
 function member(name: string, role: string, voters: readonly string[]): RaftMemberStatus {

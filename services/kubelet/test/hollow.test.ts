@@ -428,7 +428,7 @@ t.test('a bounded transport limits concurrent calls, in order, also after failur
     },
     2,
   );
-  const calls = ['a', 'b', 'c', 'd'].map((path) =>
+  const responses = ['a', 'b', 'c', 'd'].map((path) =>
     transport.request({ method: 'GET', path }).catch(() => 'failed'),
   );
   const nextTick = () => new Promise((resolve) => setImmediate(resolve));
@@ -443,7 +443,7 @@ t.test('a bounded transport limits concurrent calls, in order, also after failur
     resolvers[index]?.();
     await nextTick();
   }
-  t.equal(await calls[0], 'failed');
-  await Promise.all(calls);
+  t.equal(await responses[0], 'failed');
+  await Promise.all(responses);
   t.strictSame(started, ['a', 'b', 'c', 'd']);
 });

@@ -72,7 +72,7 @@ class Caller {
   }
 }
 
-function call(kubelet: TestKubelet, method: string, head: object) {
+function openStream(kubelet: TestKubelet, method: string, head: object) {
   const caller = new Caller();
   const handler = streamingHandlers({ world, runtime: kubelet.runtime })[method];
   if (handler === undefined) throw new Error(method);
@@ -114,7 +114,7 @@ t.test('exec runs in the container, with its environment', async (t) => {
   const volumeMounts = [{ name: 'data', mountPath: '/data' }];
   const kubelet = await startWithPod(t, 'box', 'sleep 60', more, { env, volumeMounts, workingDir: '/data' });
 
-  const failing = call(
+  const failing = openStream(
     kubelet,
     'kubelet.exec',
     execRequest('box', ['sh', '-c', 'echo $COLOUR $POD_IP; echo bad >&2; exit 7']),
@@ -128,13 +128,13 @@ t.test('exec runs in the container, with its environment', async (t) => {
     details: { causes: [{ reason: 'ExitCode', message: '7' }] },
   });
 
-  const cat = call(kubelet, 'kubelet.exec', execRequest('box', ['tee', '/data/file'], { stdin: true }));
+  const cat = openStream(kubelet, 'kubelet.exec', execRequest('box', ['tee', '/data/file'], { stdin: true }));
   cat.caller.sendText(channels.stdin, 'one ');
   cat.caller.sendText(channels.stdin, 'two', true);
   await cat.served;
   t.equal(cat.caller.receivedText(channels.stdout), 'one two');
   t.match(cat.caller.receivedText(channels.error), /Success/);
-  const listing = call(kubelet, 'kubelet.exec', execRequest('box', ['sh', '-c', 'cat file && ls -A']));
+  const listing = openStream(kubelet, 'kubelet.exec', execRequest('box', ['sh', '-c', 'cat file && ls -A']));
   await listing.served;
   t.equal(
     listing.caller.receivedText(channels.stdout),
@@ -142,10 +142,10 @@ t.test('exec runs in the container, with its environment', async (t) => {
     'the same mount, the same working directory',
   );
 
-  const absent = call(kubelet, 'kubelet.exec', execRequest('box', ['nothing-of-this-name']));
+  const absent = openStream(kubelet, 'kubelet.exec', execRequest('box', ['nothing-of-this-name']));
   await absent.served;
   t.match(absent.caller.receivedText(channels.error), /executable file not found in \$PATH/);
-  const unknownContainer = call(kubelet, 'kubelet.exec', {
+  const unknownContainer = openStream(kubelet, 'kubelet.exec', {
     ...execRequest('box', ['true']),
     container: 'other',
   });
@@ -154,7 +154,7 @@ t.test('exec runs in the container, with its environment', async (t) => {
 
 t.test('exec with a TTY echoes input, applies resizes and sets TERM', async (t) => {
   const kubelet = await startWithPod(t, 'tty', 'sleep 60');
-  const { caller, served } = call(
+  const { caller, served } = openStream(
     kubelet,
     'kubelet.exec',
     execRequest('tty', ['sh', '-c', 'read line; stty size; echo $TERM'], {
@@ -181,7 +181,7 @@ t.test('exec commands are stopped when their container stops or their client dis
     return reference;
   };
   const command = ['sh', '-c', 'echo $$; exec sleep 60'];
-  const disconnected = call(kubelet, 'kubelet.exec', execRequest('ends', command));
+  const disconnected = openStream(kubelet, 'kubelet.exec', execRequest('ends', command));
   const disconnectedProcess = await pidOf(disconnected.caller);
   disconnected.caller.go();
   await disconnected.served;
@@ -192,7 +192,7 @@ t.test('exec commands are stopped when their container stops or their client dis
     'the command exits when its client disconnects',
   );
 
-  const connected = call(kubelet, 'kubelet.exec', execRequest('ends', command));
+  const connected = openStream(kubelet, 'kubelet.exec', execRequest('ends', command));
   const pid = await pidOf(connected.caller);
   const [container] = await kubelet.runtime.ListContainers();
   await kubelet.runtime.StopContainer(container?.id ?? '', 0);
@@ -207,7 +207,7 @@ t.test('a restarted kubelet kills the exec commands of the previous process', as
   const firstKubelet = await startKubelet(directory, api);
   api.putPod(shellPod('again', 'sleep 60'));
   await eventually('it runs', () => api.pod('again')?.status?.phase === 'Running');
-  const { caller } = call(
+  const { caller } = openStream(
     firstKubelet,
     'kubelet.exec',
     execRequest('again', ['sh', '-c', 'echo $$; exec sleep 60']),
@@ -227,7 +227,7 @@ t.test('a restarted kubelet kills the exec commands of the previous process', as
 
 t.test('a command returns although a background process keeps its output open', async (t) => {
   const kubelet = await startWithPod(t, 'left', 'sleep 60');
-  const { caller, served } = call(
+  const { caller, served } = openStream(
     kubelet,
     'kubelet.exec',
     execRequest('left', ['sh', '-c', 'sleep 50 & echo done']),
@@ -249,7 +249,7 @@ t.test('attach streams only new output, and forwards input', async (t) => {
   const options = { uid: 'uid-ask', container: 'main', stdin: true, stdout: true, stderr: true };
   const [container] = await kubelet.runtime.ListContainers();
   while ((await logTail(world, container?.logPath ?? '', 1)) === '') await world.timers.sleep(20);
-  const { caller, served } = call(kubelet, 'kubelet.attach', options);
+  const { caller, served } = openStream(kubelet, 'kubelet.attach', options);
   caller.sendText(channels.stdin, 'hello\n');
   await eventually('it answers', () => caller.receivedText(channels.stdout).includes('got hello'));
   caller.sendText(channels.stdin, '', true);
@@ -272,10 +272,10 @@ t.test('attach to a container with a terminal uses the terminal', async (t) => {
     { stdin: true, tty: true },
   );
   const options = { uid: 'uid-term', container: 'main', stdin: true, stdout: true, tty: true };
-  const firstAttach = call(kubelet, 'kubelet.attach', options);
+  const firstAttach = openStream(kubelet, 'kubelet.attach', options);
   firstAttach.caller.go();
   await firstAttach.served;
-  const { caller, served } = call(kubelet, 'kubelet.attach', options);
+  const { caller, served } = openStream(kubelet, 'kubelet.attach', options);
   caller.sendText(channels.resize, '{"Width":101,"Height":41}');
   caller.sendText(channels.stdin, 'x\n');
   await eventually('the terminal is resized', () => caller.receivedText(channels.stdout).includes('41 101'));
@@ -311,13 +311,13 @@ t.test('a forwarded port is a connection to the pod', async (t) => {
   t.teardown(() => server.close());
   const bound = server.address();
   const port = typeof bound === 'object' ? bound?.port : undefined;
-  const { caller, served } = call(kubelet, 'kubelet.portForward', { uid: 'uid-web', port });
+  const { caller, served } = openStream(kubelet, 'kubelet.portForward', { uid: 'uid-web', port });
   caller.sendText(0, 'hello');
   await eventually('it answers', () => caller.receivedText(undefined).includes('hello'));
   caller.end();
   await served;
   t.equal(caller.receivedText(undefined), 'you said hello; bye', 'the response arrives after a half-close');
-  const refused = call(kubelet, 'kubelet.portForward', { uid: 'uid-web', port: 1 });
+  const refused = openStream(kubelet, 'kubelet.portForward', { uid: 'uid-web', port: 1 });
   await t.rejects(refused.served, { code: 'failedPrecondition', message: /connection refused/ });
 });
 

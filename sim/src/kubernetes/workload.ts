@@ -162,11 +162,11 @@ export class SimulatedUser {
   /**
    * Retries after API errors for up to `retryTimeoutMs`. Returns undefined for NotFound and AlreadyExists.
    */
-  async #retry<T>(call: () => Promise<T>): Promise<T | undefined> {
+  async #retry<T>(sendRequest: () => Promise<T>): Promise<T | undefined> {
     const untilMs = this.#world.clock.monotonicMs() + retryTimeoutMs;
     for (;;) {
       try {
-        return await call();
+        return await sendRequest();
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
         // The object already exists, or is already gone.

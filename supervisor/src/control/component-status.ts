@@ -18,7 +18,7 @@ export async function componentStatus(
   const result = await queryComponent(
     world,
     { name: spec.name, client },
-    (_, call) => client.request('debug.status', { head: {}, payload: noBytes }, call),
+    (_, callOptions) => client.request('debug.status', { head: {}, payload: noBytes }, callOptions),
     options,
   );
   if ('value' in result) return statusFrom(spec, result.value.head);

@@ -36,7 +36,7 @@ export function environmentOf(
 ): Readonly<Record<string, string>> {
   const env: Record<string, string> = { ...allocatorSettings, ...allocatorOverrides(kind), ...baseEnv };
   const exportsSpans = baseEnv.OTEL_EXPORTER_OTLP_ENDPOINT || baseEnv.OTEL_EXPORTER_OTLP_TRACES_ENDPOINT;
-  if (exportsSpans || descriptionOf(kind).process?.callsOutside) return env;
+  if (exportsSpans || descriptionOf(kind).process?.needsPublicCas) return env;
   const { SSL_CERT_FILE: _, ...others } = env;
   return others;
 }

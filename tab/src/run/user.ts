@@ -26,7 +26,7 @@ export class User {
   readonly #context: ShellContext;
   readonly #shell: Shell;
   readonly #report: (event: ShellEvent) => void;
-  readonly #calls: ComponentClients;
+  readonly #clients: ComponentClients;
   readonly #cancels = new Map<number, () => void>();
   readonly #edits = new Map<number, (text: string | undefined) => void>();
   readonly #keyboards = new Map<number, Tty>();
@@ -36,7 +36,7 @@ export class User {
     this.#context = context;
     this.#shell = shell;
     this.#report = report;
-    this.#calls = createComponentClients(context.wire, context.tls, wireAddressesOf([chaosHost]));
+    this.#clients = createComponentClients(context.wire, context.tls, wireAddressesOf([chaosHost]));
   }
 
   async perform(
@@ -63,7 +63,7 @@ export class User {
         return replyToWrite(reply, this.#context.api, input);
       case 'call':
         return replyJson(reply, async () => ({
-          answer: await this.#calls.call(input.component, input.method, input.head),
+          answer: await this.#clients.call(input.component, input.method, input.head),
         }));
       case 'stream':
         return this.#openStream(id, input, reader);
@@ -132,7 +132,7 @@ export class User {
 
   #openStream(id: number, { component, method, head }: OpenStream, reader: Replier | undefined): void {
     const stream: Stream = { about: { component, method, head }, replies: [], reader };
-    const socket = relay(this.#calls, component, method);
+    const socket = relay(this.#clients, component, method);
     this.#streams.set(id, stream);
     this.#cancels.set(id, () => socket.closed());
     const send = (text: string) => {

@@ -48,10 +48,10 @@ export async function serveRequest(
     return;
   }
   const body: unknown = JSON.parse(request.body ?? '{}');
-  const call = path === `${dashboardPrefix}call` ? parseCall(body) : undefined;
-  if (call === undefined || readsOnly(call.method))
+  const rpcCall = path === `${dashboardPrefix}call` ? parseCall(body) : undefined;
+  if (rpcCall === undefined || readsOnly(rpcCall.method))
     return replyJson(reply, () => viewer.answer(path.slice(dashboardPrefix.length), body));
-  await player.inTurn(() => run.apply({ type: 'call', ...call, head: propertiesOf(call.head) }, reply));
+  await player.inTurn(() => run.apply({ type: 'call', ...rpcCall, head: propertiesOf(rpcCall.head) }, reply));
 }
 
 export async function serveSocket(playing: ActiveRun, url: string, exchange: Exchange): Promise<void> {

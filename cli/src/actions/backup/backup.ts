@@ -41,16 +41,16 @@ export async function backup(
       // Reads the cluster again, because the previous lock holder may have changed the topology.
       const knownCluster = await requireCluster(world, dataDirectory);
       await requireRunning(world, knownCluster);
-      const calls = new ComponentCaller(host.wireContext('kubelab'), knownCluster);
+      const caller = new ComponentCaller(host.wireContext('kubelab'), knownCluster);
       const isComplete = await interruptible((interrupted) => {
         // On Ctrl-C or loss of the lock, closes the connections. The pending call then fails, and the
         // unfinished file is removed.
-        for (const signal of [interrupted, lost]) signal?.addEventListener('abort', () => void calls.close());
-        return save({ host, knownCluster, calls }, { path, file }, options).catch((error: unknown) => {
+        for (const signal of [interrupted, lost]) signal?.addEventListener('abort', () => void caller.close());
+        return save({ host, knownCluster, caller }, { path, file }, options).catch((error: unknown) => {
           lost?.throwIfAborted();
           throw interrupted.aborted ? new UsageError(`interrupted; ${file} was not written`, 130) : error;
         });
-      }).finally(() => calls.close());
+      }).finally(() => caller.close());
       if (!isComplete)
         throw new UsageError(
           `${file} is incomplete: the data named in the warnings is missing, but the rest can be restored. If files changed during the backup, stop their pods and back up again`,
@@ -65,7 +65,7 @@ async function save(
   { path, file }: { readonly path: string; readonly file: string },
   options: BackupOptions,
 ): Promise<boolean> {
-  const { host, knownCluster, calls } = source;
+  const { host, knownCluster, caller } = source;
   const { world, terminal } = host;
   const { member, revision, ...snapshot } = await openSnapshot(source, options.member);
   const all = await listVolumes(source, { member, revision });
@@ -74,7 +74,7 @@ async function save(
     nodes: namesIn(knownCluster.cluster, 'kubelet'),
     respondingNodes: volumesToSave.length === 0 ? [] : await respondingNodes(source),
     isFolderShared: knownCluster.cluster.containers !== true,
-    read: (node, head) => calls.download(node, volumeMethods.read, head),
+    read: (node, head) => caller.download(node, volumeMethods.read, head),
     present: () => listVolumes(source, { member: options.member, revision: 0 }),
   });
   const created = new Date(world.clock.nowMs()).toISOString();

@@ -41,7 +41,7 @@ interface BackupInfo {
 export class RunningClusterDriver implements RestoreDriver {
   readonly #host: CommandHost;
   readonly #knownCluster: KnownCluster;
-  readonly #calls: ComponentCaller;
+  readonly #caller: ComponentCaller;
   readonly #supervisor: SupervisorClient;
   readonly #id: string;
   readonly #backup: BackupInfo;
@@ -55,7 +55,7 @@ export class RunningClusterDriver implements RestoreDriver {
     const context = host.wireContext('kubelab');
     this.#host = host;
     this.#knownCluster = knownCluster;
-    this.#calls = new ComponentCaller(context, knownCluster);
+    this.#caller = new ComponentCaller(context, knownCluster);
     this.#supervisor = connectSupervisor(context, knownCluster.cluster, knownCluster.tls);
     this.#id = host.world.random.id();
     this.#backup = backup;
@@ -91,24 +91,24 @@ export class RunningClusterDriver implements RestoreDriver {
 
   member(name: string): RestorableMember {
     if (!this.#hasContainers) return localMember(this.#host, this.#knownCluster.cluster, name);
-    const calls = this.#calls;
+    const caller = this.#caller;
     return {
-      stage: async (id, snapshot) => void (await calls.upload(name, backupMethods.stage, { id }, snapshot)),
-      unstage: (id) => calls.request(name, backupMethods.unstage, { id }),
-      fence: (id) => calls.request(name, backupMethods.fence, { id }),
-      install: (id, store) => calls.request(name, backupMethods.install, { id, ...store }),
+      stage: async (id, snapshot) => void (await caller.upload(name, backupMethods.stage, { id }, snapshot)),
+      unstage: (id) => caller.request(name, backupMethods.unstage, { id }),
+      fence: (id) => caller.request(name, backupMethods.fence, { id }),
+      install: (id, store) => caller.request(name, backupMethods.install, { id, ...store }),
     };
   }
 
   volumes(requestedNode: string | undefined): ReturnType<RestoreDriver['volumes']> {
-    const calls = this.#calls;
+    const caller = this.#caller;
     const node = requestedNode ?? this.#nodes[0] ?? '';
     return {
       stage: async (volume, entries) =>
-        Number(propertiesOf(await calls.upload(node, volumeMethods.stage, { volume }, entries)).notOwned),
-      unstage: (volume) => calls.request(node, volumeMethods.unstage, { volume }),
-      install: (volume) => calls.request(node, volumeMethods.install, { volume }),
-      provide: (volume) => calls.request(node, volumeMethods.provide, { volume }),
+        Number(propertiesOf(await caller.upload(node, volumeMethods.stage, { volume }, entries)).notOwned),
+      unstage: (volume) => caller.request(node, volumeMethods.unstage, { volume }),
+      install: (volume) => caller.request(node, volumeMethods.install, { volume }),
+      provide: (volume) => caller.request(node, volumeMethods.provide, { volume }),
     };
   }
 
@@ -160,7 +160,7 @@ export class RunningClusterDriver implements RestoreDriver {
         async ({ ready }) => ready === true && (await this.#revisionOf(name)) >= revision,
       ),
     );
-    const isReady = async (name: string) => (await this.#calls.query(name, 'debug.ready')) === true;
+    const isReady = async (name: string) => (await this.#caller.query(name, 'debug.ready')) === true;
     await runAllToCompletion(this.#awaited, async (name) => {
       if (!(await this.#pollUntil(readyMs, () => isReady(name))))
         this.#host.terminal.progress(`warning: ${name} is not ready yet; see 'kubelab status'`);
@@ -168,7 +168,7 @@ export class RunningClusterDriver implements RestoreDriver {
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.#calls.close(), this.#supervisor.close()]);
+    await Promise.all([this.#caller.close(), this.#supervisor.close()]);
   }
 
   /**
@@ -178,7 +178,7 @@ export class RunningClusterDriver implements RestoreDriver {
   async #admit(names: readonly string[]): Promise<void> {
     if (!this.#hasContainers) return;
     await this.#control('admit', names, { text: `admits ${names.join(', ')} for a restore` });
-    const responds = async (name: string) => (await this.#calls.query(name, 'debug.ready')) !== undefined;
+    const responds = async (name: string) => (await this.#caller.query(name, 'debug.ready')) !== undefined;
     // A timeout is ignored here: prepare() checks the member's status next, and reports what to do.
     await runAllToCompletion(names, (name) => this.#pollUntil(admitMs, () => responds(name)));
   }
@@ -198,7 +198,7 @@ export class RunningClusterDriver implements RestoreDriver {
         return true;
       }),
     );
-    await this.#calls.request('supervisor', restoreVersionMethod, { version: versionText(version) });
+    await this.#caller.request('supervisor', restoreVersionMethod, { version: versionText(version) });
     await recordVersionOnHost(this.#host.world, cluster, version);
     await runAllToCompletion(apiservers, (name) =>
       this.#untilStatus(name, `start as 1.${minor}`, ({ startTime }) => startTime !== startTimes.get(name)),
@@ -224,7 +224,7 @@ export class RunningClusterDriver implements RestoreDriver {
     more: { readonly text: string; readonly wholeNode?: boolean; readonly settles?: boolean },
   ): Promise<void> {
     if (names.length > 0)
-      await this.#calls.request('supervisor', restoreMethod, { id: this.#id, action, names, ...more });
+      await this.#caller.request('supervisor', restoreMethod, { id: this.#id, action, names, ...more });
   }
 
   async #statusOf(names: readonly string[]): Promise<ComponentStatus[]> {
@@ -232,7 +232,7 @@ export class RunningClusterDriver implements RestoreDriver {
   }
 
   async #revisionOf(name: string): Promise<number> {
-    return Number(valueAt(await this.#calls.query(name, 'store.status', 1_000), 'header', 'revision') ?? 0);
+    return Number(valueAt(await this.#caller.query(name, 'store.status', 1_000), 'header', 'revision') ?? 0);
   }
 
   /** Waits until a component responds, and its status matches. */
@@ -246,7 +246,7 @@ export class RunningClusterDriver implements RestoreDriver {
     }) => boolean | Promise<boolean>,
   ): Promise<void> {
     const condition = async () => {
-      const status = await this.#calls.query(name, 'debug.status');
+      const status = await this.#caller.query(name, 'debug.status');
       return status !== undefined && matches(propertiesOf(status));
     };
     if (!(await this.#pollUntil(waitMs, condition)))

@@ -19,7 +19,7 @@ const volumesPerPage = 500;
 export interface BackupSource {
   readonly host: CommandHost;
   readonly knownCluster: KnownCluster;
-  readonly calls: ComponentCaller;
+  readonly caller: ComponentCaller;
 }
 
 /** Returns the path of the file that the user has named. */
@@ -40,7 +40,7 @@ export async function openSnapshot(source: BackupSource, requestedMember: string
     const statuses = await Promise.all(
       members.map(async (name) => ({
         name,
-        role: propertiesOf(await source.calls.query(name, 'store.status', 1_500)).role,
+        role: propertiesOf(await source.caller.query(name, 'store.status', 1_500)).role,
       })),
     );
     const member = requestedMember ?? statuses.find(({ role }) => role === 'leader')?.name;
@@ -48,7 +48,7 @@ export async function openSnapshot(source: BackupSource, requestedMember: string
       throw noQuorumError(statuses.find(({ role }) => role !== undefined)?.name);
     try {
       if (member !== undefined)
-        return await downloadSnapshot(source.calls, member, requestedMember !== undefined);
+        return await downloadSnapshot(source.caller, member, requestedMember !== undefined);
     } catch (error) {
       // Retries, because the member may just have lost its leadership.
       if (isLast || !(error instanceof CallFailed)) throw error;
@@ -65,8 +65,8 @@ function noQuorumError(survivor: string | undefined): UsageError {
   );
 }
 
-async function downloadSnapshot(calls: ComponentCaller, member: string, serializable: boolean) {
-  const messages = calls.download(member, backupMethods.snapshot, { serializable });
+async function downloadSnapshot(caller: ComponentCaller, member: string, serializable: boolean) {
+  const messages = caller.download(member, backupMethods.snapshot, { serializable });
   const head = propertiesOf((await messages.next()).value?.head);
   const [revision, bytes] = [Number(head.revision), Number(head.bytes)];
   async function* chunks() {
@@ -113,8 +113,8 @@ export async function listVolumes(
   }
 }
 
-export async function respondingNodes({ knownCluster, calls }: BackupSource): Promise<string[]> {
+export async function respondingNodes({ knownCluster, caller }: BackupSource): Promise<string[]> {
   const nodes = namesIn(knownCluster.cluster, 'kubelet');
-  const responses = await Promise.all(nodes.map((node) => calls.query(node, 'debug.ready')));
+  const responses = await Promise.all(nodes.map((node) => caller.query(node, 'debug.ready')));
   return nodes.filter((_, index) => responses[index] !== undefined);
 }

@@ -155,12 +155,12 @@ export async function withApi<T>(
 function observeObjects(host: CommandHost, cluster: ClusterOptions): Promise<Facts['objects']> {
   // Reads from the apiserver's watch cache, which works without an etcd quorum.
   const cached = { resourceVersion: '0' };
-  const call = { deadlineMs: responseTimeoutMs };
+  const callOptions = { deadlineMs: responseTimeoutMs };
   return withApi(host, cluster, async (client) => {
     try {
-      const deployments = await client.for(deploymentKind).list({ ...cached, namespace: 'default' }, call);
-      const pods = await client.for<Pod>(podKind).list({ ...cached, namespace: 'default' }, call);
-      const nodes = await client.for(nodeKind).list(cached, call);
+      const deployments = await client.for(deploymentKind).list({ ...cached, namespace: 'default' }, callOptions);
+      const pods = await client.for<Pod>(podKind).list({ ...cached, namespace: 'default' }, callOptions);
+      const nodes = await client.for(nodeKind).list(cached, callOptions);
       const hasBoundPod = pods.items.some(({ spec }) => spec?.nodeName);
       return { hasDeployment: deployments.items.length > 0, hasNode: nodes.items.length > 0, hasBoundPod };
     } catch (error) {

@@ -60,7 +60,7 @@ async function requireSupervisor(host: CommandHost, knownCluster: KnownCluster):
   const result = await withQueries(host.wireContext('kubelab'), knownCluster, (queries) =>
     queries.one(
       queries.supervisor,
-      (client, call) => client.request(supervisorMethods.isDown, message, call),
+      (client, callOptions) => client.request(supervisorMethods.isDown, message, callOptions),
       { timeoutMs: supervisorTimeoutMs },
     ),
   );

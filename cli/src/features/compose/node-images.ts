@@ -47,14 +47,14 @@ export async function withNodeImages<T>(
 }
 
 function remoteImageManager(client: WireClient): ImageManager {
-  const call = async <Result>(method: string, head: object) =>
+  const callKubelet = async <Result>(method: string, head: object) =>
     (await client.request(method, { head, payload: noBytes }, { deadlineMs: operationTimeoutMs }))
       .head as Result;
   return {
-    list: (): Promise<ImageListing> => call('images.list', {}),
+    list: (): Promise<ImageListing> => callKubelet('images.list', {}),
     pull: async (name, credentials, options) =>
-      (await call<{ names: [string] }>('images.pull', { name, credentials, ...options })).names[0],
-    remove: async (names) => (await call<{ names: string[] }>('images.remove', { names })).names,
+      (await callKubelet<{ names: [string] }>('images.pull', { name, credentials, ...options })).names[0],
+    remove: async (names) => (await callKubelet<{ names: string[] }>('images.remove', { names })).names,
     load: async (file, name) => {
       const head = { path: file.path, isFolder: file.isFolder, name };
       const stream = client.openStream(

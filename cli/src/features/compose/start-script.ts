@@ -13,7 +13,7 @@ export function containerStart(): string {
     if (flags.length > 0) commands.push(`set -- ${flags.join(' ')} "$@"`);
     // --use-openssl-ca saves the 25 ms of loading Node.js' bundled CA certificates, which only components
     // that call external servers need.
-    if (!descriptionOf(kind).process?.callsOutside)
+    if (!descriptionOf(kind).process?.needsPublicCas)
       commands.push(
         '[ -n "$OTEL_EXPORTER_OTLP_ENDPOINT$OTEL_EXPORTER_OTLP_TRACES_ENDPOINT" ] || set -- --use-openssl-ca "$@"',
       );

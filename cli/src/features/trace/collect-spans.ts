@@ -43,10 +43,10 @@ export async function collectTraces(
   const { values, missing } = await withQueries(host.wireContext('kubelab-trace'), knownCluster, (queries) =>
     queries.all(
       specs,
-      (client, call) =>
+      (client, callOptions) =>
         Promise.all(
           traceIds.map((traceId) =>
-            client.request('debug.spans', { head: { traceId }, payload: noBytes }, call),
+            client.request('debug.spans', { head: { traceId }, payload: noBytes }, callOptions),
           ),
         ),
       timeouts,

@@ -28,9 +28,9 @@ export async function pastMessages(
   { from, to, kind }: TraceFilter,
 ): Promise<PastMessages> {
   const head = { from: from ?? null, to: to ?? null, kind: kind ?? null };
-  const readStored: QueryWork<StoredMessages> = async (client, call) =>
+  const readStored: QueryWork<StoredMessages> = async (client, callOptions) =>
     JSON.parse(
-      decoder.decode((await client.request('history.messages', { head, payload: noBytes }, call)).payload),
+      decoder.decode((await client.request('history.messages', { head, payload: noBytes }, callOptions)).payload),
     );
   const [history, { values, missing }] = await Promise.all([
     queries.all(
@@ -46,11 +46,11 @@ export async function pastMessages(
 
 function readLog(kind: string | undefined): QueryWork<MessageLog> {
   const head = { follow: false, asLog: true, kind: kind ?? null };
-  return async (client, call) => {
+  return async (client, callOptions) => {
     // Components of kubelab 0.14 ignore `asLog`, and send batches of records in `message.head` instead of one
     // log in the payload.
     const batches: MessageRecord[][] = [];
-    for await (const message of client.openStream('debug.messages', { head, payload: noBytes }, call)) {
+    for await (const message of client.openStream('debug.messages', { head, payload: noBytes }, callOptions)) {
       if (message.payload.length > 0) return JSON.parse(decoder.decode(message.payload));
       batches.push(parseMessageRecords(message.head));
     }

@@ -70,8 +70,8 @@ async function request(
   method: string,
 ): Promise<Message | undefined> {
   const specs = components(knownCluster.cluster).filter((spec) => spec.kind === kind);
-  const { values, missing } = await queries.all(specs, (client, call) =>
-    client.request(method, noArguments, call),
+  const { values, missing } = await queries.all(specs, (client, callOptions) =>
+    client.request(method, noArguments, callOptions),
   );
   if (missing.length > 0) throw new WireError('unavailable', describeMissing(missing).join('; '));
   return values[0]?.value;

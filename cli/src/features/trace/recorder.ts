@@ -214,8 +214,8 @@ export class Recorder {
 
   async #raftStatuses(): Promise<RaftMemberStatus[]> {
     const members = this.#targets().filter(({ kind }) => kind === 'etcd-raft');
-    const { values } = await queryComponents(this.#options.host.world, members, (client, call) =>
-      client.request('debug.raft', { head: {}, payload: noBytes }, call),
+    const { values } = await queryComponents(this.#options.host.world, members, (client, callOptions) =>
+      client.request('debug.raft', { head: {}, payload: noBytes }, callOptions),
     );
     return values.map(({ value }) => value.head).filter(isMember);
   }

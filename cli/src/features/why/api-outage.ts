@@ -109,8 +109,8 @@ async function readCaches(
 /** Lists the Leases of kube-system, and returns the latest renewal time, or 0. */
 function lastRenewal(query: Readonly<Record<string, string>>): QueryWork<number> {
   const head = { method: 'GET', path: objectPath(leaseKind, 'kube-system'), query, headers: {} };
-  return async (client, call) => {
-    const response = await client.request('api.request', { head, payload: noBytes }, call);
+  return async (client, callOptions) => {
+    const response = await client.request('api.request', { head, payload: noBytes }, callOptions);
     const text = new TextDecoder().decode(response.payload);
     const code = Number(propertiesOf(response.head).code);
     if (code !== 200) throw new WireError('unavailable', toApiError({ code, headers: {} }, text).message);
@@ -119,8 +119,8 @@ function lastRenewal(query: Readonly<Record<string, string>>): QueryWork<number>
   };
 }
 
-const raftRole: QueryWork<unknown> = async (client, call) =>
-  propertiesOf((await client.request('debug.status', { head: {}, payload: noBytes }, call)).head).role;
+const raftRole: QueryWork<unknown> = async (client, callOptions) =>
+  propertiesOf((await client.request('debug.status', { head: {}, payload: noBytes }, callOptions)).head).role;
 
 /**
  * Returns undefined unless the members show that etcd cannot serve reads. A member that is merely slow to

@@ -125,8 +125,8 @@ async function querySchedulers<T>(
     );
   const request =
     (allowsStandby: boolean): QueryWork<T> =>
-    async (client, call) =>
-      (await client.request(method, { head: { ...head, allowsStandby }, payload: noBytes }, call)).head as T;
+    async (client, callOptions) =>
+      (await client.request(method, { head: { ...head, allowsStandby }, payload: noBytes }, callOptions)).head as T;
   const results = schedulers.map((spec) => queries.one(spec, request(false)));
   const active = await firstValue(results);
   if (active !== undefined) return [active.value];

@@ -176,8 +176,8 @@ async function activeFaults(
 ): Promise<FaultRecord[]> {
   const spec = components(cluster).find(({ kind }) => kind === 'chaos');
   if (spec === undefined) return [];
-  const result = await queries.one(spec, (client, call) =>
-    client.request(chaosMethods.list, { head: {}, payload: noBytes }, call),
+  const result = await queries.one(spec, (client, callOptions) =>
+    client.request(chaosMethods.list, { head: {}, payload: noBytes }, callOptions),
   );
   if ('value' in result)
     return (result.value.head as { faults: FaultRecord[] }).faults.filter(({ state }) => state === 'active');

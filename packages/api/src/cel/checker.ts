@@ -111,7 +111,7 @@ class Checker {
       case 'select':
         return this.#select(expr);
       case 'call':
-        return this.#call(expr);
+        return this.#checkCall(expr);
       case 'list':
         return listOf(this.#commonType(expr.items, ({ value }) => value, this.#mixed.has(expr)));
       case 'map': {
@@ -184,7 +184,7 @@ class Checker {
     }
   }
 
-  #call(expr: Expr & { readonly node: 'call' }): Type {
+  #checkCall(expr: Expr & { readonly node: 'call' }): Type {
     const { at, name, args, target } = expr;
     const { functions } = this.#declarations;
     if (name === '_?._') {

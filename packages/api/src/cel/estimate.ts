@@ -98,7 +98,7 @@ class Estimator {
         };
       }
       case 'call':
-        return this.#call(expr);
+        return this.#estimateCall(expr);
       case 'list': {
         const items = expr.items.map(({ value }) => this.of(value));
         return {
@@ -139,7 +139,7 @@ class Estimator {
     return { cost: accessCost, source: isVariable ? this.#checked.typeOf(expr) : this.#self };
   }
 
-  #call(expr: Call): Estimate {
+  #estimateCall(expr: Call): Estimate {
     const { name, target, args } = expr;
     const overloads = this.#checked.overloadsOf(expr);
     const isMember = overloads[0]?.isMember === true && target !== undefined;

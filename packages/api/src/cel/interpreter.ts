@@ -84,7 +84,7 @@ class Planner {
       case 'select':
         return this.#select(expr);
       case 'call':
-        return this.#call(expr);
+        return this.#planCall(expr);
       case 'list':
         return this.#list(expr);
       case 'map':
@@ -141,7 +141,7 @@ class Planner {
     };
   }
 
-  #call(expr: Call): Step {
+  #planCall(expr: Call): Step {
     const { name, args, target } = expr;
     const item = name === '_+_' ? this.#appended(args) : undefined;
     const steps = item === undefined ? args.map((arg) => this.step(arg)) : [];

@@ -94,7 +94,7 @@ class Parser {
     this.#expect(':');
     const whenFalse = this.#expr();
     this.#depth -= 1;
-    return call(question.at, '_?_:_', condition, whenTrue, whenFalse);
+    return callNode(question.at, '_?_:_', condition, whenTrue, whenFalse);
   }
 
   /** Long chains become balanced trees, so that they are no deeper than necessary. */
@@ -109,7 +109,7 @@ class Parser {
       const middle = Math.floor((from + to + 1) / 2);
       const first = terms[from];
       if (from === to && first !== undefined) return first;
-      return call(positions[middle - 1] ?? 0, name, balanced(from, middle - 1), balanced(middle, to));
+      return callNode(positions[middle - 1] ?? 0, name, balanced(from, middle - 1), balanced(middle, to));
     };
     return balanced(0, terms.length - 1);
   }
@@ -118,7 +118,7 @@ class Parser {
     let left = this.#sum();
     while (this.#token.type === 'symbol' && relations.has(this.#token.text)) {
       const { text, at } = this.#take();
-      left = call(at, text === 'in' ? '@in' : `_${text}_`, left, this.#sum());
+      left = callNode(at, text === 'in' ? '@in' : `_${text}_`, left, this.#sum());
     }
     return left;
   }
@@ -131,7 +131,7 @@ class Parser {
     let left = operand();
     while (this.#token.type === 'symbol' && symbols.includes(this.#token.text)) {
       const { text, at } = this.#take();
-      left = call(at, `_${text}_`, left, operand());
+      left = callNode(at, `_${text}_`, left, operand());
     }
     return left;
   }
@@ -150,7 +150,7 @@ class Parser {
     while (this.#accept(firstToken.text) !== undefined) count += 1;
     const operand = this.#is('!') || this.#is('-') ? this.#unary() : this.#member(this.#primary());
     if (count % 2 === 0) return operand;
-    return call(firstToken.at, firstToken.text === '!' ? '!_' : '-_', operand);
+    return callNode(firstToken.at, firstToken.text === '!' ? '!_' : '-_', operand);
   }
 
   #member(start: Expr): Expr {
@@ -167,12 +167,12 @@ class Parser {
           );
         if (isOptional) {
           const name: Expr = { node: 'const', at: field.at, value: field.text };
-          expr = call(at, '_?._', expr, name);
-        } else if (this.#is('(') && field.type === 'ident') expr = this.#call(field.text, expr);
+          expr = callNode(at, '_?._', expr, name);
+        } else if (this.#is('(') && field.type === 'ident') expr = this.#parseCall(field.text, expr);
         else expr = { node: 'select', at, operand: expr, field: field.text, isTest: false };
       } else if (this.#accept('[') !== undefined) {
         const name = this.#accept('?') === undefined ? '_[_]' : '_[?_]';
-        expr = call(at, name, expr, this.#expr());
+        expr = callNode(at, name, expr, this.#expr());
         this.#expect(']');
       } else if (this.#is('{') && qualifiedName(expr) !== undefined)
         expr = this.#struct(qualifiedName(expr) ?? '');
@@ -180,7 +180,7 @@ class Parser {
     }
   }
 
-  #call(name: string, target: Expr | undefined): Expr {
+  #parseCall(name: string, target: Expr | undefined): Expr {
     const { at } = this.#expect('(');
     const args: Expr[] = [];
     while (!this.#is(')')) {
@@ -201,7 +201,7 @@ class Parser {
     if (type === 'ident' || (type === 'symbol' && text === '.')) {
       const name = type === 'ident' ? text : `.${this.#ident()}`;
       if (reserved.has(name.replace('.', ''))) throw new SyntaxProblem(at, `reserved identifier: ${name}`);
-      return this.#is('(') ? this.#call(name, undefined) : { node: 'ident', at, name };
+      return this.#is('(') ? this.#parseCall(name, undefined) : { node: 'ident', at, name };
     }
     if (type === 'symbol' && text === '(') {
       const inner = this.#expr();
@@ -264,7 +264,7 @@ function isNumber(value: unknown): value is bigint | number {
   return typeof value === 'bigint' || typeof value === 'number';
 }
 
-export function call(at: number, name: string, ...args: Expr[]): Expr {
+export function callNode(at: number, name: string, ...args: Expr[]): Expr {
   return { node: 'call', at, name, target: undefined, args };
 }
 

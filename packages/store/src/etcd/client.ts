@@ -112,8 +112,8 @@ class EtcdStore implements Store {
         const endpoint = this.#endpoints.current();
         this.#watches.set(watch, endpoint);
         const version = async () => {
-          const call = { deadlineMs: firstAttemptTimeoutMs, requireLeader: false };
-          return (await endpoint.channel.unary(maintenanceMethods.status, {}, call)).version;
+          const callOptions = { deadlineMs: firstAttemptTimeoutMs, requireLeader: false };
+          return (await endpoint.channel.unary(maintenanceMethods.status, {}, callOptions)).version;
         };
         const progress = new ProgressCheck({ version, range: (keys) => this.range(keys) }, request);
         return { stream: await endpoint.channel.stream(watchMethod), progress };
@@ -149,8 +149,8 @@ class EtcdStore implements Store {
    * harm, so it is retried like a read.
    */
   leaseKeepAlive(id: LeaseId, options?: StoreCallOptions): Promise<LeaseKeepAliveResponse> {
-    return this.#withRetries({ ...options, write: false }, async (channel, call) => {
-      const options = { method: leaseKeepAliveMethod, request: { id }, call, matches: () => true };
+    return this.#withRetries({ ...options, write: false }, async (channel, callOptions) => {
+      const options = { method: leaseKeepAliveMethod, request: { id }, callOptions, matches: () => true };
       const response = await firstResponse(this.#world, channel, options);
       return { ...response, header: headerOf(response) };
     });
@@ -171,8 +171,8 @@ class EtcdStore implements Store {
   }
 
   status(options?: StoreCallOptions): Promise<StatusResponse> {
-    return this.#withRetries({ ...options, write: false, requireLeader: false }, (channel, call) =>
-      fetchMemberStatus(this.#world, channel, call),
+    return this.#withRetries({ ...options, write: false, requireLeader: false }, (channel, callOptions) =>
+      fetchMemberStatus(this.#world, channel, callOptions),
     );
   }
 
@@ -187,7 +187,7 @@ class EtcdStore implements Store {
     request: RequestInput,
     options: RetryOptions,
   ): Promise<Response> {
-    return this.#withRetries(options, (channel, call) => channel.unary(method, request, call));
+    return this.#withRetries(options, (channel, callOptions) => channel.unary(method, request, callOptions));
   }
 
   /**
@@ -196,7 +196,7 @@ class EtcdStore implements Store {
    */
   async #withRetries<T>(
     options: RetryOptions,
-    attempt: (channel: GrpcChannel, call: CallOptions) => Promise<T>,
+    attempt: (channel: GrpcChannel, callOptions: CallOptions) => Promise<T>,
   ): Promise<T> {
     const { timers, clock, random } = this.#world;
     const { write, signal, requireLeader = true } = options;

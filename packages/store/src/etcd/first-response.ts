@@ -13,23 +13,23 @@ export async function firstResponse<Request, RequestInput, Response, ResponseInp
   options: {
     readonly method: Method<Request, RequestInput, Response, ResponseInput>;
     readonly request: RequestInput;
-    readonly call: CallOptions;
+    readonly callOptions: CallOptions;
     readonly matches: (response: Response) => boolean;
   },
 ): Promise<Response> {
-  const { method, request, call, matches } = options;
+  const { method, request, callOptions, matches } = options;
   const stream = await channel.stream(method);
   const cancel = () => stream.cancel();
-  const deadlineTimer = timers.setTimeout(cancel, call.deadlineMs);
-  call.signal?.addEventListener('abort', cancel, { once: true });
-  if (call.signal?.aborted === true) cancel();
+  const deadlineTimer = timers.setTimeout(cancel, callOptions.deadlineMs);
+  callOptions.signal?.addEventListener('abort', cancel, { once: true });
+  if (callOptions.signal?.aborted === true) cancel();
   try {
     stream.send(request);
     for await (const response of stream.responses) if (matches(response)) return response;
     throw storeError('unavailable', { detail: `${method.path} ended without an answer` });
   } finally {
     deadlineTimer.cancel();
-    call.signal?.removeEventListener('abort', cancel);
+    callOptions.signal?.removeEventListener('abort', cancel);
     cancel();
   }
 }

@@ -17,12 +17,12 @@ const anyKey = new Uint8Array(1);
 export async function fetchMemberStatus(
   world: TimerWorld,
   channel: GrpcChannel,
-  call: CallOptions,
+  callOptions: CallOptions,
 ): Promise<StatusResponse> {
   const [response, list, compactRevision] = await Promise.all([
-    channel.unary(maintenanceMethods.status, {}, call),
-    channel.unary(clusterMethods.memberList, {}, call),
-    fetchCompactRevision(world, channel, call),
+    channel.unary(maintenanceMethods.status, {}, callOptions),
+    channel.unary(clusterMethods.memberList, {}, callOptions),
+    fetchCompactRevision(world, channel, callOptions),
   ]);
   const { dbSize: dbBytes, dbSizeInUse: dbBytesInUse, ...status } = response;
   const header = headerOf(response);
@@ -46,11 +46,11 @@ export async function fetchMemberStatus(
 async function fetchCompactRevision(
   world: TimerWorld,
   channel: GrpcChannel,
-  call: CallOptions,
+  callOptions: CallOptions,
 ): Promise<number> {
   const readAtRevisionOne = { key: anyKey, revision: 1, serializable: true, countOnly: true };
   try {
-    await channel.unary(kvMethods.range, readAtRevisionOne, call);
+    await channel.unary(kvMethods.range, readAtRevisionOne, callOptions);
     return 0;
   } catch (error) {
     if (!(error instanceof GrpcError)) throw error;
@@ -61,7 +61,7 @@ async function fetchCompactRevision(
   const reply = await firstResponse(world, channel, {
     method: watchMethod,
     request: { create: { key: anyKey, startRevision: 1 } },
-    call,
+    callOptions,
     matches: (response) => response.compactRevision > 0,
   });
   return reply.compactRevision;

@@ -31,7 +31,7 @@ export const apiserver = describe({
   about: 'Serves the Kubernetes API: validates each request, and reads and writes objects in etcd.',
   main: 'services/apiserver/dist/src/main.js',
   count: (topology) => topology.apiservers,
-  calls: ['etcd-raft'],
+  calledKinds: ['etcd-raft'],
   identity: {
     groups: [groups.apiservers],
     servesApi: true,
@@ -74,7 +74,7 @@ export const apiserver = describe({
     // arena.
     allocator: { MALLOC_ARENA_MAX: '8' },
     // The apiserver calls webhooks.
-    callsOutside: true,
+    needsPublicCas: true,
   },
   container: { address: 30 },
   page: { zone: 'api', task: 'serves the API', colour: 'cyan' },

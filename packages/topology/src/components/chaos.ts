@@ -11,7 +11,7 @@ export const chaos = describe({
   main: 'services/chaos/dist/src/main.js',
   count: () => 1,
   observer: true,
-  calls: ['apiserver'],
+  calledKinds: ['apiserver'],
   identity: { user: (name) => `kubelab:${name}`, groups: [groups.operators] },
   ports: { wire: { offset: 54, container: 6500, variable: 'KUBELAB_CHAOS_PORT' } },
   flags: (site) => ({

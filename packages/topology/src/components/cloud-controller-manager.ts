@@ -12,7 +12,7 @@ export const cloudControllerManager = describe({
   // In containers an instance shares a node's machine, so Ingresses need a standby in case that node fails.
   count: (topology) => (topology.containers === true && topology.nodes > 1 ? 2 : 1),
   elected: true,
-  calls: ['apiserver'],
+  calledKinds: ['apiserver'],
   identity: { user: () => 'system:cloud-controller-manager' },
   ports: { wire: { offset: 73, container: 10_258 } },
   flags: (site) => {

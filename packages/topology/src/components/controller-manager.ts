@@ -11,7 +11,7 @@ export const controllerManager = describe({
   main: 'services/controller-manager/dist/src/main.js',
   count: (topology) => topology.electedInstances,
   elected: true,
-  calls: ['apiserver'],
+  calledKinds: ['apiserver'],
   identity: { user: () => 'system:kube-controller-manager', sharedKeys: ['sa.key', 'ca.key'] },
   ports: { wire: { offset: 31, container: 6500 } },
   flags: (site) => ({

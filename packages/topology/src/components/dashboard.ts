@@ -11,7 +11,7 @@ export const dashboard = describe({
   main: 'services/dashboard/dist/src/main.js',
   count: () => 1,
   observer: true,
-  calls: [],
+  calledKinds: [],
   waitsFor: ['apiserver'],
   identity: { groups: [groups.operators], servesUsers: true },
   ports: {

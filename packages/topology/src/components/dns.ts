@@ -9,7 +9,7 @@ export const dns = describe({
   about: 'Resolves DNS queries from pods, such as the name of a Service.',
   main: 'services/dns/dist/src/main.js',
   count: (topology) => topology.dnsServers ?? 0,
-  calls: ['apiserver'],
+  calledKinds: ['apiserver'],
   identity: { user: () => 'kubelab:dns' },
   ports: { wire: { offset: 71, container: 6500 } },
   flags: (site) => ({

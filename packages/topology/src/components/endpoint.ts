@@ -9,7 +9,7 @@ export const endpoint = describe({
   about: 'The API address for kubectl: forwards each connection to a healthy apiserver.',
   main: 'services/kube-proxy/dist/src/endpoint-main.js',
   count: (topology) => topology.machines ?? 1,
-  calls: [],
+  calledKinds: [],
   waitsFor: ['apiserver'],
   identity: {},
   ports: {

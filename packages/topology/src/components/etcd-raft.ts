@@ -10,7 +10,7 @@ export const etcdRaft = describe({
   about: 'An etcd member: stores all objects, and replicates each write to the other members with Raft.',
   main: 'services/etcd-raft/dist/src/main.js',
   count: (topology) => topology.etcdMembers,
-  calls: ['etcd-raft'],
+  calledKinds: ['etcd-raft'],
   identity: { groups: [groups.etcdMembers] },
   ports: {
     wire: { offset: 21, container: 2380 },

@@ -11,7 +11,7 @@ export const history = describe({
   main: 'services/history/dist/src/main.js',
   count: (topology) => (topology.withoutHistory === true ? 0 : 1),
   observer: true,
-  calls: [],
+  calledKinds: [],
   identity: { user: () => 'kubelab:history', groups: [groups.operators] },
   ports: { wire: { offset: 59, container: 6500 } },
   flags: ({ others, peers, settings, dataDirectory, topology }) => {
@@ -26,7 +26,7 @@ export const history = describe({
       compose: topology.containers === true && topology.machines === undefined ? true : undefined,
     };
   },
-  process: { semiSpaceMiB: 2, callsOutside: true },
+  process: { semiSpaceMiB: 2, needsPublicCas: true },
   container: {
     address: 65,
     firstMachine: 2,

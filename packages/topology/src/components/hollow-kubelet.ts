@@ -10,7 +10,7 @@ export const hollowKubelet = describe({
   about: 'Simulates many nodes, whose pods become ready without running anything.',
   main: 'services/kubelet/dist/src/hollow-main.js',
   count: (topology) => topology.hollowKubelets ?? 0,
-  calls: ['apiserver'],
+  calledKinds: ['apiserver'],
   identity: { user: (name) => `kubelab:${name}`, groups: [groups.hollowNodes] },
   ports: { wire: { offset: 53, container: 6500 } },
   flags: (site) => ({

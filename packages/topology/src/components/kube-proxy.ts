@@ -10,7 +10,7 @@ export const kubeProxy = describe({
   main: 'services/kube-proxy/dist/src/main.js',
   count: (topology) => topology.nodes,
   perNode: true,
-  calls: ['apiserver'],
+  calledKinds: ['apiserver'],
   identity: { user: () => 'system:kube-proxy' },
   ports: { wire: { offset: 101, step: 2, container: 10_256 } },
   flags: ({ index, network, settings, peers }) => ({

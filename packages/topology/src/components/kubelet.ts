@@ -26,7 +26,7 @@ export const kubelet = describe({
   count: (topology) => topology.nodes,
   perNode: true,
   instancePrefix: 'node',
-  calls: ['apiserver'],
+  calledKinds: ['apiserver'],
   identity: { user: (name) => `system:node:${name}`, groups: [groups.nodes] },
   ports: { wire: { offset: 100, step: 2, container: 10_250 } },
   flags: ({ topology, name, index, own, network, settings, dataDirectory, peers }) => ({
@@ -64,7 +64,7 @@ export const kubelet = describe({
   // The resource usage of pods, as each kubelet measures it.
   metrics: { 'kubelet-resource': '/metrics/resource', 'kubelet-cadvisor': '/metrics/cadvisor' },
   // The kubelet calls image registries.
-  process: { semiSpaceMiB: 2, callsOutside: true },
+  process: { semiSpaceMiB: 2, needsPublicCas: true },
   container: {
     address: 'machine',
     keepsData: true,

@@ -13,7 +13,7 @@ export const loadBalancer = describe({
   main: 'services/kube-proxy/dist/src/load-balancer-main.js',
   count: (topology) => (topology.nodePorts === undefined ? 0 : 1),
   // Nodes are not listed: the load balancer checks their health, but must start without waiting for them.
-  calls: ['apiserver'],
+  calledKinds: ['apiserver'],
   identity: { user: () => 'kubelab:load-balancer' },
   ports: { wire: { offset: 58, container: 6500 } },
   flags: ({ topology, peers, published }) => ({

@@ -11,7 +11,7 @@ export const scheduler = describe({
   main: 'services/scheduler/dist/src/main.js',
   count: (topology) => topology.electedInstances,
   elected: true,
-  calls: ['apiserver'],
+  calledKinds: ['apiserver'],
   identity: { user: () => 'system:kube-scheduler' },
   ports: { wire: { offset: 41, container: 6500 } },
   flags: (site) => ({

@@ -96,7 +96,7 @@ const listEntry = message({ volume: inner(1, () => volume), status: inner(2, () 
 const confirmed = message({ volumeCapabilities: many(2, () => volumeCapability) });
 const optionalBool = message({ value: bool(1) });
 
-const call = <Request, Response>(method: string, request: Request, response: Response) => ({
+const defineMethod = <Request, Response>(method: string, request: Request, response: Response) => ({
   path: `/csi.v1.${method}`,
   request,
   response,
@@ -104,19 +104,19 @@ const call = <Request, Response>(method: string, request: Request, response: Res
 
 /** The Identity service, which a driver serves on each of its sockets. */
 export const identityCalls = {
-  getPluginInfo: call('Identity/GetPluginInfo', empty, message({ name: text(1), vendorVersion: text(2) })),
-  getPluginCapabilities: call(
+  getPluginInfo: defineMethod('Identity/GetPluginInfo', empty, message({ name: text(1), vendorVersion: text(2) })),
+  getPluginCapabilities: defineMethod(
     'Identity/GetPluginCapabilities',
     empty,
     message({ capabilities: many(1, () => pluginCapability) }),
   ),
-  probe: call('Identity/Probe', empty, message({ ready: inner(1, () => optionalBool) })),
+  probe: defineMethod('Identity/Probe', empty, message({ ready: inner(1, () => optionalBool) })),
 };
 
 export const controllerCalls = {
   ...identityCalls,
-  controllerGetCapabilities: call('Controller/ControllerGetCapabilities', empty, capabilities),
-  createVolume: call(
+  controllerGetCapabilities: defineMethod('Controller/ControllerGetCapabilities', empty, capabilities),
+  createVolume: defineMethod(
     'Controller/CreateVolume',
     message({
       name: text(1),
@@ -128,28 +128,28 @@ export const controllerCalls = {
     }),
     message({ volume: inner(1, () => volume) }),
   ),
-  deleteVolume: call('Controller/DeleteVolume', message({ volumeId: text(1) }), empty),
-  controllerPublishVolume: call(
+  deleteVolume: defineMethod('Controller/DeleteVolume', message({ volumeId: text(1) }), empty),
+  controllerPublishVolume: defineMethod(
     'Controller/ControllerPublishVolume',
     message({ volumeId: text(1), nodeId: text(2), volumeCapability: inner(3, () => volumeCapability) }),
     message({ publishContext: textMap(1) }),
   ),
-  controllerUnpublishVolume: call(
+  controllerUnpublishVolume: defineMethod(
     'Controller/ControllerUnpublishVolume',
     message({ volumeId: text(1), nodeId: text(2) }),
     empty,
   ),
-  validateVolumeCapabilities: call(
+  validateVolumeCapabilities: defineMethod(
     'Controller/ValidateVolumeCapabilities',
     message({ volumeId: text(1), volumeCapabilities: many(3, () => volumeCapability) }),
     message({ confirmed: inner(1, () => confirmed), message: text(2) }),
   ),
-  listVolumes: call(
+  listVolumes: defineMethod(
     'Controller/ListVolumes',
     message({ maxEntries: int(1), startingToken: text(2) }),
     message({ entries: many(1, () => listEntry), nextToken: text(2) }),
   ),
-  controllerExpandVolume: call(
+  controllerExpandVolume: defineMethod(
     'Controller/ControllerExpandVolume',
     message({ volumeId: text(1), capacityRange: inner(2, () => capacityRange) }),
     message({ capacityBytes: int(1), nodeExpansionRequired: bool(2) }),
@@ -176,13 +176,13 @@ export const registrationCalls = {
 export const nodeCalls = {
   ...identityCalls,
   ...registrationCalls,
-  nodeGetCapabilities: call('Node/NodeGetCapabilities', empty, capabilities),
-  nodeGetInfo: call(
+  nodeGetCapabilities: defineMethod('Node/NodeGetCapabilities', empty, capabilities),
+  nodeGetInfo: defineMethod(
     'Node/NodeGetInfo',
     empty,
     message({ nodeId: text(1), maxVolumesPerNode: int(2), accessibleTopology: inner(3, () => topology) }),
   ),
-  nodeStageVolume: call(
+  nodeStageVolume: defineMethod(
     'Node/NodeStageVolume',
     message({
       volumeId: text(1),
@@ -194,12 +194,12 @@ export const nodeCalls = {
     }),
     empty,
   ),
-  nodeUnstageVolume: call(
+  nodeUnstageVolume: defineMethod(
     'Node/NodeUnstageVolume',
     message({ volumeId: text(1), stagingTargetPath: text(2) }),
     empty,
   ),
-  nodePublishVolume: call(
+  nodePublishVolume: defineMethod(
     'Node/NodePublishVolume',
     message({
       volumeId: text(1),
@@ -213,12 +213,12 @@ export const nodeCalls = {
     }),
     empty,
   ),
-  nodeUnpublishVolume: call(
+  nodeUnpublishVolume: defineMethod(
     'Node/NodeUnpublishVolume',
     message({ volumeId: text(1), targetPath: text(2) }),
     empty,
   ),
-  nodeExpandVolume: call(
+  nodeExpandVolume: defineMethod(
     'Node/NodeExpandVolume',
     message({
       volumeId: text(1),

@@ -40,7 +40,7 @@ export class GrpcChannel {
   #send(path: string, request: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       const fail = (code: number, message: string) => reject(new GrpcError(code, message));
-      const call = this.#open(fail).request({
+      const stream = this.#open(fail).request({
         ':method': 'POST',
         ':path': path,
         'content-type': 'application/grpc',
@@ -53,28 +53,28 @@ export class GrpcChannel {
       const collectHeaders = (headers: Readonly<Record<string, unknown>>) => {
         status = { ...status, ...headers };
       };
-      call.setTimeout(Math.min(timeoutMs, timerMsMax), () => {
+      stream.setTimeout(Math.min(timeoutMs, timerMsMax), () => {
         fail(grpcCode.deadlineExceeded, `no answer within ${timeoutMs / 1000} s`);
-        call.close();
+        stream.close();
       });
-      call.on('error', (error) => fail(grpcCode.unavailable, error.message));
-      call.on('response', collectHeaders);
-      call.on('trailers', collectHeaders);
-      call.on('data', (part: Buffer) => {
+      stream.on('error', (error) => fail(grpcCode.unavailable, error.message));
+      stream.on('response', collectHeaders);
+      stream.on('trailers', collectHeaders);
+      stream.on('data', (part: Buffer) => {
         size += part.length;
         if (size <= this.#responseBytesMax) parts.push(part);
         else {
           fail(grpcCode.unavailable, `the answer has more than ${this.#responseBytesMax} bytes`);
-          call.close();
+          stream.close();
         }
       });
-      call.on('end', () => {
+      stream.on('end', () => {
         const code = Number(status['grpc-status'] ?? grpcCode.unavailable);
         if (code !== grpcCode.ok)
           return fail(code, decodeMessage(String(status['grpc-message'] ?? `gRPC status ${code}`)));
         resolve(Buffer.concat(parts).subarray(headBytes));
       });
-      call.end(frameMessage(request));
+      stream.end(frameMessage(request));
     });
   }
 

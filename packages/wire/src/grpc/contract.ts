@@ -53,20 +53,20 @@ export interface Call<RequestIn, Response> {
 
 type Codec = Pick<MessageType<unknown>, 'decode' | 'encode'>;
 /** A service definition: the path and the codecs of each method, by name. */
-export type Calls = Readonly<
+export type ServiceDefinition = Readonly<
   Record<string, { readonly path: string; readonly request: Codec; readonly response: Codec }>
 >;
 type Sent<C extends Codec> = Parameters<C['encode']>[0];
 type Received<C extends Codec> = ReturnType<C['decode']>;
 
 /** The typed client for a service definition. Each method rejects with GrpcError. */
-export type GrpcClient<C extends Calls> = {
+export type GrpcClient<C extends ServiceDefinition> = {
   readonly [Name in keyof C]: (request: Sent<C[Name]['request']>) => Promise<Received<C[Name]['response']>>;
 };
 
 type MaybePromise<T> = T | Promise<T>;
 /** An absent method is answered with `unimplemented`, and an error other than GrpcError with `unknown`. */
-export type GrpcHandlers<C extends Calls> = {
+export type GrpcHandlers<C extends ServiceDefinition> = {
   readonly [Name in keyof C]?: (
     request: Received<C[Name]['request']>,
   ) => MaybePromise<Sent<C[Name]['response']>>;

@@ -30,9 +30,9 @@ const codes: Readonly<Record<string, DiskErrorCode>> = {
 };
 
 /** Runs a file-system call and turns its error into a DiskError that names the path. */
-async function withDiskErrors<T>(path: string, call: () => Promise<T>): Promise<T> {
+async function withDiskErrors<T>(path: string, operation: () => Promise<T>): Promise<T> {
   try {
-    return await call();
+    return await operation();
   } catch (error) {
     if (error instanceof DiskError) throw error;
     const message = messageOf(error);

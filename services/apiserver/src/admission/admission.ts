@@ -80,7 +80,7 @@ export class Admission {
   async #run(
     method: Method,
     attributes: ReviewedAttributes,
-    call: (plugin: AdmissionPlugin) => AdmitResult | undefined | Promise<AdmitResult>,
+    callPlugin: (plugin: AdmissionPlugin) => AdmitResult | undefined | Promise<AdmitResult>,
   ): Promise<boolean> {
     const { clock } = this.#observer;
     const phase = this.#phases[method](attributes);
@@ -99,7 +99,7 @@ export class Admission {
         continue;
       }
       try {
-        const result = call(step.plugin);
+        const result = callPlugin(step.plugin);
         // Await only real promises. Most plugins return immediately, and each await costs time.
         if ((result instanceof Promise ? await result : result) === 'again') again = true;
       } catch (error) {

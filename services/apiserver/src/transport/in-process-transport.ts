@@ -15,7 +15,7 @@ const streamedBytesMax = 8 * 2 ** 20;
 
 /** Calls the handler directly, for tests and for code in the apiserver's process. */
 export function createInProcessTransport(world: World, handler: ApiHandler, user: UserInfo): ApiTransport {
-  const call = (request: ApiRequest, signal: AbortSignal): ApiCall => ({
+  const toApiCall = (request: ApiRequest, signal: AbortSignal): ApiCall => ({
     method: request.method,
     path: request.path,
     query: Object.fromEntries(
@@ -32,13 +32,13 @@ export function createInProcessTransport(world: World, handler: ApiHandler, user
   });
   return {
     request: async (request) => {
-      const { code, headers, body, finite } = await handler(call(request, abortable(request.signal).signal));
+      const { code, headers, body, finite } = await handler(toApiCall(request, abortable(request.signal).signal));
       if (body instanceof Uint8Array) return { code, headers, body } satisfies ApiResponse;
       return { code, headers, body: await gather(body, finite === true ? undefined : streamedBytesMax) };
     },
     stream: async (request) => {
       const control = abortable(request.signal);
-      const { code, headers, body } = await handler(call(request, control.signal));
+      const { code, headers, body } = await handler(toApiCall(request, control.signal));
       const chunks =
         body instanceof Uint8Array
           ? async function* () {

@@ -146,7 +146,7 @@ function post(
   timeoutMs: number,
 ): Promise<WebhookReply> {
   return new Promise((resolve, reject) => {
-    const call = request({
+    const httpRequest = request({
       method: 'POST',
       // Collapse repeated slashes as Kubernetes does: Go's servers would answer them with a redirect.
       path: `${pathname.replace(/\/+/g, '/')}${search}`,
@@ -156,17 +156,17 @@ function post(
     const fail = (error: Error) => {
       clearTimeout(timer);
       reject(error);
-      call.destroy();
+      httpRequest.destroy();
     };
     const timer = setTimeout(
       () => fail(new Error('context deadline exceeded')),
       Math.max(0, Math.ceil(timeoutMs)),
     );
-    call.on('error', (error) => {
+    httpRequest.on('error', (error) => {
       const text = networkErrorText(error);
-      fail(call.reusedSocket ? new StaleConnectionError(text) : new Error(text));
+      fail(httpRequest.reusedSocket ? new StaleConnectionError(text) : new Error(text));
     });
-    call.on('response', (response) => {
+    httpRequest.on('response', (response) => {
       const pieces: Buffer[] = [];
       let length = 0;
       response.on('data', (piece: Buffer) => {
@@ -186,6 +186,6 @@ function post(
         });
       });
     });
-    call.end(body);
+    httpRequest.end(body);
   });
 }

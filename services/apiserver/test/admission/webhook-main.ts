@@ -23,13 +23,13 @@ function review(path: string, request: { uid: string; object?: { metadata?: { la
   return { uid, allowed: !refused, status: { code: 418, message: 'it asked for it' } };
 }
 
-const server = createServer({ key: readFileSync(key), cert: readFileSync(cert) }, (call, response) => {
+const server = createServer({ key: readFileSync(key), cert: readFileSync(cert) }, (httpRequest, response) => {
   const pieces: Buffer[] = [];
-  call.on('data', (piece: Buffer) => pieces.push(piece));
-  call.on('end', () => {
+  httpRequest.on('data', (piece: Buffer) => pieces.push(piece));
+  httpRequest.on('end', () => {
     const { apiVersion, kind, request } = JSON.parse(Buffer.concat(pieces).toString());
     response.writeHead(200, { 'content-type': 'application/json' });
-    response.end(JSON.stringify({ apiVersion, kind, response: review(call.url ?? '', request) }));
+    response.end(JSON.stringify({ apiVersion, kind, response: review(httpRequest.url ?? '', request) }));
   });
 });
 server.listen(0, '127.0.0.1', () => {

@@ -12,14 +12,14 @@ export const validating = `${configurations}/validatingwebhookconfigurations`;
 export const mutating = `${configurations}/mutatingwebhookconfigurations`;
 export const maps = '/api/v1/namespaces/default/configmaps';
 
-interface Call {
+interface RecordedCall {
   readonly target: WebhookTarget;
   readonly request: Record<string, unknown>;
 }
 type Reply = { allowed: boolean } & Record<string, unknown>;
 
 export class FakeWebhooks {
-  readonly calls: Call[] = [];
+  readonly calls: RecordedCall[] = [];
   /** Responses by the path of the webhook's URL. */
   readonly answers = new Map<string, (request: Record<string, unknown>) => Reply | Error | string>();
 

@@ -20,7 +20,7 @@ export function sendRequest(
   const { token, method = 'GET', body, headers = {} } = options;
   const { port } = server.apiserver.secureAddress;
   return new Promise((resolve, reject) => {
-    const call = request(
+    const httpRequest = request(
       {
         host: '127.0.0.1',
         port,
@@ -45,8 +45,8 @@ export function sendRequest(
         });
       },
     );
-    call.on('error', reject);
-    call.end(body === undefined ? undefined : JSON.stringify(body));
+    httpRequest.on('error', reject);
+    httpRequest.end(body === undefined ? undefined : JSON.stringify(body));
   });
 }
 

@@ -9,12 +9,12 @@ const scope = { namespace: 'shop', name: '' };
 const labelled = (selector: string) => ({ query: { labelSelector: [selector] } });
 
 t.test('watches share a cached filter only if their kind, scope and selectors are equal', async (t) => {
-  const call = labelled('metadata.name=web');
-  const firstFilter = watchSelection(podKind, scope, call);
-  t.equal(watchSelection(podKind, scope, { query: { watch: ['1'], ...call.query } }), firstFilter);
-  t.not(watchSelection(configMapKind, scope, call), firstFilter);
-  t.not(watchSelection(podKind, { ...scope, namespace: 'other' }, call), firstFilter);
-  t.not(watchSelection(podKind, { ...scope, name: 'web' }, call), firstFilter);
+  const watchRequest = labelled('metadata.name=web');
+  const firstFilter = watchSelection(podKind, scope, watchRequest);
+  t.equal(watchSelection(podKind, scope, { query: { watch: ['1'], ...watchRequest.query } }), firstFilter);
+  t.not(watchSelection(configMapKind, scope, watchRequest), firstFilter);
+  t.not(watchSelection(podKind, { ...scope, namespace: 'other' }, watchRequest), firstFilter);
+  t.not(watchSelection(podKind, { ...scope, name: 'web' }, watchRequest), firstFilter);
   t.not(watchSelection(podKind, scope, { query: { fieldSelector: ['metadata.name=web'] } }), firstFilter);
 });
 

@@ -41,8 +41,8 @@ t.test("the cached value of a failed write is not used for another writer's even
 });
 
 t.test('namespace and name are selected by the key, without decoding the object', async (t) => {
-  const call = { query: {} } as Parameters<typeof selection>[3];
-  const { selects } = selection(configMapKind, 'a', 'b', call);
+  const request = { query: {} } as Parameters<typeof selection>[3];
+  const { selects } = selection(configMapKind, 'a', 'b', request);
   const selected = ['a/b', 'a/ab', 'a/ba', 'ab/b', 'b/b'].filter((path) => {
     const kv = { ...event(''), key: Buffer.from(`/registry/core/configmaps/${path}`) };
     return selects(new StoredObject(configMapKind, kv, Buffer.from('no JSON')));

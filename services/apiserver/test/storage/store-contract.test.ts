@@ -126,9 +126,9 @@ class RequestGenerator {
  * Formats a response or error as text, without the IDs of cluster and member, the Raft
  * term, and the error's message.
  */
-async function outcome(call: Promise<unknown>): Promise<string> {
+async function outcome(operation: Promise<unknown>): Promise<string> {
   try {
-    return canonicalJson(await call);
+    return canonicalJson(await operation);
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
     return `refused: ${error.code}`;
@@ -184,8 +184,8 @@ t.test('the solo store gives the same responses as etcd', async (t) => {
     const initialRevision = (await memory.status()).header.revision;
     const prefix = `/${seed}/`;
     const generator = new RequestGenerator(createSimulation({ seed }).random, prefix);
-    const runOnBoth = (call: (store: Store) => Promise<unknown>) =>
-      Promise.all([outcome(call(memory)), outcome(call(real))]);
+    const runOnBoth = (operation: (store: Store) => Promise<unknown>) =>
+      Promise.all([outcome(operation(memory)), outcome(operation(real))]);
     for (let step = 0; step < stepsPerSeed; step += 1) {
       generator.revision = (await memory.status()).header.revision;
       const request = generator.yes(4) ? generator.rangeRequest() : generator.txn();

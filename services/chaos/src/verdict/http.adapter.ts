@@ -10,7 +10,7 @@ export function httpFailure(
 ): Promise<string | undefined> {
   const where = `http://${target.host}:${target.port}${target.path}`;
   return new Promise((resolve) => {
-    const call = request({ ...target, agent: false, timeout: timeoutMs }, (response) => {
+    const httpRequest = request({ ...target, agent: false, timeout: timeoutMs }, (response) => {
       response.resume();
       response.on('end', () =>
         resolve(response.statusCode === 200 ? undefined : `${where} returned ${response.statusCode}`),
@@ -18,10 +18,10 @@ export function httpFailure(
       response.on('error', (error) => resolve(`${where}: ${error.message}`));
     });
     // `timeout` only detects an idle socket. This timer also limits a response that arrives slowly.
-    const timer = setTimeout(() => call.destroy(new Error(`no response within ${timeoutMs} ms`)), timeoutMs);
-    call.on('timeout', () => call.destroy(new Error(`no response within ${timeoutMs} ms`)));
-    call.on('error', (error) => resolve(`${where}: ${error.message}`));
-    call.on('close', () => clearTimeout(timer));
-    call.end();
+    const timer = setTimeout(() => httpRequest.destroy(new Error(`no response within ${timeoutMs} ms`)), timeoutMs);
+    httpRequest.on('timeout', () => httpRequest.destroy(new Error(`no response within ${timeoutMs} ms`)));
+    httpRequest.on('error', (error) => resolve(`${where}: ${error.message}`));
+    httpRequest.on('close', () => clearTimeout(timer));
+    httpRequest.end();
   });
 }

@@ -63,8 +63,8 @@ export function ingressController(options: IngressOptions): CloudController {
       reconcileSoon();
       const reconciler = new IngressReconciler(context, options, reconcileSoon);
       context.stopping.addEventListener('abort', () => reconciler.stop(), { once: true });
-      return async (_key, call) => {
-        await reconciler.reconcile(call);
+      return async (_key, callContext) => {
+        await reconciler.reconcile(callContext);
         return undefined;
       };
     },
@@ -87,31 +87,31 @@ class IngressReconciler {
     this.#options = options;
   }
 
-  async reconcile(call: CallContext): Promise<void> {
+  async reconcile(callContext: CallContext): Promise<void> {
     const { client } = this.#context;
-    await this.#ensureClass(call);
+    await this.#ensureClass(callContext);
     const all = this.#context.informer<Ingress>(ingressKind).list();
     const served = all.filter((ingress) => this.#isManaged(ingress));
     const service = this.#context.informer<Service>(serviceKind).get(ingressServiceKey);
     const address = service?.status?.loadBalancer?.ingress?.[0]?.ip;
     if (served.length === 0) {
       this.stop();
-      if (service !== undefined) await withdrawServer(client, call);
+      if (service !== undefined) await withdrawServer(client, callContext);
     } else {
       this.#front ??= await this.#start();
       if (this.#front === undefined) return;
       this.#front.front.serve(served);
-      this.#reportSecrets(this.#front.front, served, call);
-      await publishServer(client, service, this.#front.address, call);
-      if (service !== undefined) await this.#ensureNodePorts(service, call);
+      this.#reportSecrets(this.#front.front, served, callContext);
+      await publishServer(client, service, this.#front.address, callContext);
+      if (service !== undefined) await this.#ensureNodePorts(service, callContext);
     }
     for (const ingress of all) {
       const published = ingress.status?.loadBalancer?.ingress ?? [];
       // An Ingress that changed to another class must not keep this address.
       const isStale =
         address !== undefined && published.length > 0 && published.every(({ ip }) => ip === address);
-      if (served.includes(ingress)) await this.#publishAddress(ingress, address, call);
-      else if (isStale) await this.#publishAddress(ingress, undefined, call);
+      if (served.includes(ingress)) await this.#publishAddress(ingress, address, callContext);
+      else if (isStale) await this.#publishAddress(ingress, undefined, callContext);
     }
   }
 
@@ -141,15 +141,15 @@ class IngressReconciler {
   }
 
   /** Ingresses work without their NodePorts, so a port that is taken is only reported. */
-  async #ensureNodePorts(service: Service, call: CallContext): Promise<void> {
+  async #ensureNodePorts(service: Service, callContext: CallContext): Promise<void> {
     const { client, events } = this.#context;
     const { nodePorts } = this.#options;
     if (nodePorts === undefined) return;
-    const refusal = await ensureNodePorts(client, service, nodePorts, call);
+    const refusal = await ensureNodePorts(client, service, nodePorts, callContext);
     if (refusal === undefined) return;
     const need = `Ingresses need the NodePorts ${nodePorts.http} and ${nodePorts.https}`;
     const message = `${need}. Give other ones to the Service that has them. ${refusal}`;
-    events.record(service, { type: 'Warning', reason: 'NodePortTaken', message, trace: call.trace });
+    events.record(service, { type: 'Warning', reason: 'NodePortTaken', message, trace: callContext.trace });
   }
 
   /** Returns undefined if the controllers were stopped meanwhile. */
@@ -168,14 +168,14 @@ class IngressReconciler {
     return { front, address };
   }
 
-  async #publishAddress(ingress: Ingress, address: string | undefined, call: CallContext): Promise<void> {
+  async #publishAddress(ingress: Ingress, address: string | undefined, callContext: CallContext): Promise<void> {
     const desiredAddresses = address === undefined ? [] : [{ ip: address }];
     if (deepEqual(ingress.status?.loadBalancer?.ingress ?? [], desiredAddresses)) return;
     const { namespace, name, resourceVersion } = ingress.metadata;
     const patch = { metadata: { resourceVersion }, status: { loadBalancer: { ingress: desiredAddresses } } };
     const target = { namespace, name, subresource: 'status' };
-    await this.#context.client.for<Ingress>(ingressKind).patch(target, 'merge', patch, call);
-    if (address !== undefined) await this.#reportPorts(ingress, call);
+    await this.#context.client.for<Ingress>(ingressKind).patch(target, 'merge', patch, callContext);
+    if (address !== undefined) await this.#reportPorts(ingress, callContext);
   }
 
   async #reportPorts(ingress: Ingress, { trace }: CallContext): Promise<void> {
@@ -199,7 +199,7 @@ class IngressReconciler {
    * Creates the class `kubelab` when this controller starts. The class is the default unless another class
    * is: with two default classes, the API refuses Ingresses without a class.
    */
-  async #ensureClass(call: CallContext): Promise<void> {
+  async #ensureClass(callContext: CallContext): Promise<void> {
     const classes = this.#context.informer<IngressClass>(ingressClassKind).list();
     const client = this.#context.client.for<IngressClass>(ingressClassKind);
     const isDefault = ({ metadata }: IngressClass) => metadata.annotations?.[defaultAnnotation] === 'true';
@@ -207,7 +207,7 @@ class IngressReconciler {
     const hasOther = classes.some((ingressClass) => ingressClass !== builtInClass && isDefault(ingressClass));
     if (builtInClass !== undefined && hasOther && isDefault(builtInClass)) {
       const patch = { metadata: { annotations: { [defaultAnnotation]: 'false' } } };
-      await client.patch({ name: className }, 'merge', patch, call);
+      await client.patch({ name: className }, 'merge', patch, callContext);
     }
     if (builtInClass === undefined && !this.#hasClass)
       await client.create(
@@ -217,7 +217,7 @@ class IngressReconciler {
           metadata: { name: className, annotations: { [defaultAnnotation]: String(!hasOther) } },
           spec: { controller: ingressControllerName },
         },
-        call,
+        callContext,
       );
     this.#hasClass = true;
   }

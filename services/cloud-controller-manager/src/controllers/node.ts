@@ -29,9 +29,9 @@ export const nodeController: CloudController = {
       for (const { metadata } of nodes.list()) queue.add(metadata.name);
     });
     context.stopping.addEventListener('abort', () => stopFollowing?.(), { once: true });
-    return async (name, call) => {
+    return async (name, callContext) => {
       const node = nodes.get(name);
-      if (node !== undefined && instances !== undefined) await reconcile(context, instances, node, call);
+      if (node !== undefined && instances !== undefined) await reconcile(context, instances, node, callContext);
       return undefined;
     };
   },
@@ -41,14 +41,14 @@ async function reconcile(
   context: CloudContext,
   instances: Instances,
   node: Node,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const { name, uid } = node.metadata;
   const client = context.client.for<Node>(nodeKind);
   if (!isReady(node) && !(await instances.exists(node))) {
     const message = `Deleting node ${name} because it does not exist in the cloud provider`;
-    context.events.record(node, { type: 'Normal', reason: 'DeletingNode', message, trace: call.trace });
-    await client.delete({ name }, { preconditions: { uid } }, call);
+    context.events.record(node, { type: 'Normal', reason: 'DeletingNode', message, trace: callContext.trace });
+    await client.delete({ name }, { preconditions: { uid } }, callContext);
     return;
   }
   if (!isUninitialized(node) && providerIdOf(node) !== '') return;
@@ -57,9 +57,9 @@ async function reconcile(
   const { addresses } = metadata;
   const current =
     isUninitialized(node) && addresses !== undefined
-      ? await client.patch({ name, subresource: 'status' }, 'merge', { status: { addresses } }, call)
+      ? await client.patch({ name, subresource: 'status' }, 'merge', { status: { addresses } }, callContext)
       : node;
-  await client.patch({ name }, 'merge', patchFor(current, metadata), call);
+  await client.patch({ name }, 'merge', patchFor(current, metadata), callContext);
 }
 
 function patchFor(node: Node, metadata: InstanceMetadata): object {

@@ -58,11 +58,11 @@ export const serviceController: CloudController = {
       },
       deleted: enqueueAll,
     });
-    return async (key, call) => {
+    return async (key, callContext) => {
       const service = services.get(key);
       if (service === undefined || balancers === undefined) return undefined;
       const isEdited = edited.delete(key);
-      const reconciler = new LoadBalancerReconciler(context, balancers, service, call);
+      const reconciler = new LoadBalancerReconciler(context, balancers, service, callContext);
       const problem = await reconciler.reconcile(usableNodes(), isEdited);
       if (problem === undefined) {
         failures.delete(key);
@@ -80,13 +80,13 @@ class LoadBalancerReconciler {
   readonly #context: CloudContext;
   readonly #balancers: LoadBalancers;
   readonly #service: Service;
-  readonly #call: CallContext;
+  readonly #callContext: CallContext;
 
-  constructor(context: CloudContext, balancers: LoadBalancers, service: Service, call: CallContext) {
+  constructor(context: CloudContext, balancers: LoadBalancers, service: Service, callContext: CallContext) {
     this.#context = context;
     this.#balancers = balancers;
     this.#service = service;
-    this.#call = call;
+    this.#callContext = callContext;
   }
 
   /** Returns the cloud provider's error if the reconciliation must be retried. */
@@ -148,11 +148,11 @@ class LoadBalancerReconciler {
     const { namespace, name, resourceVersion } = this.#service.metadata;
     const target = { namespace, name, subresource: 'status' };
     const patch = { metadata: { resourceVersion, finalizers }, ...(status === undefined ? {} : { status }) };
-    return this.#context.client.for<Service>(serviceKind).patch(target, 'merge', patch, this.#call);
+    return this.#context.client.for<Service>(serviceKind).patch(target, 'merge', patch, this.#callContext);
   }
 
   #recordEvent(type: 'Normal' | 'Warning', reason: string, message: string): void {
-    this.#context.events.record(this.#service, { type, reason, message, trace: this.#call.trace });
+    this.#context.events.record(this.#service, { type, reason, message, trace: this.#callContext.trace });
   }
 }
 

@@ -40,8 +40,8 @@ export function volumeController(disks: Disks): CloudController {
         .informer<PersistentVolume>(volumeKind)
         .handle({ changed: ({ spec }) => loadIfNeeded(spec?.csi?.driver) });
       queue.add(storageClassKey);
-      return async (key, call) => {
-        if (key === storageClassKey) return ensureStorageClass(context, disks, call);
+      return async (key, callContext) => {
+        if (key === storageClassKey) return ensureStorageClass(context, disks, callContext);
         loaded ??= import('../volumes/start.js')
           .then(({ startVolumeControllers }) => startVolumeControllers(context, disks, queue))
           .catch((error: unknown) => {
@@ -49,7 +49,7 @@ export function volumeController(disks: Disks): CloudController {
             throw error;
           });
         const reconcile = await loaded;
-        return key === loadKey ? undefined : reconcile(key, call);
+        return key === loadKey ? undefined : reconcile(key, callContext);
       };
     },
   };
@@ -59,11 +59,11 @@ export function volumeController(disks: Disks): CloudController {
 async function ensureStorageClass(
   { client }: CloudContext,
   { driver, storageClassName }: Disks,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<undefined> {
   const create = async <T extends KubeObject>(kind: KindInfo, object: T) => {
     try {
-      await client.for<T>(kind).create(object, call);
+      await client.for<T>(kind).create(object, callContext);
     } catch (error) {
       if (!(error instanceof ApiError) || error.reason !== 'AlreadyExists') throw error;
     }

@@ -46,20 +46,20 @@ export async function publishServer(
   client: Client,
   existingService: Service | undefined,
   server: ServerAddress,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
-  if (existingService === undefined) await client.for<Service>(serviceKind).create(service(), call);
+  if (existingService === undefined) await client.for<Service>(serviceKind).create(service(), callContext);
   const slices = client.for<EndpointSlice>(endpointSliceKind);
   const desiredSlice = slice(server);
   try {
-    const existingSlice = await slices.get(namespace, name, call);
+    const existingSlice = await slices.get(namespace, name, callContext);
     const { ports: existingPorts, endpoints } = existingSlice;
     if (deepEqual({ ports: existingPorts, endpoints }, { ports: desiredSlice.ports, endpoints: desiredSlice.endpoints }))
       return;
-    await slices.patch({ namespace, name }, 'merge', desiredSlice, call);
+    await slices.patch({ namespace, name }, 'merge', desiredSlice, callContext);
   } catch (error) {
     if (!isNotFound(error)) throw error;
-    await slices.create(desiredSlice, call);
+    await slices.create(desiredSlice, callContext);
   }
 }
 
@@ -76,7 +76,7 @@ export async function ensureNodePorts(
   client: Client,
   { metadata: { resourceVersion }, spec }: Service,
   nodePorts: IngressNodePorts,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<string | undefined> {
   const desiredPorts = (spec?.ports ?? []).map((port) =>
     port.name === 'http' || port.name === 'https' ? { ...port, nodePort: nodePorts[port.name] } : port,
@@ -84,7 +84,7 @@ export async function ensureNodePorts(
   if (deepEqual(desiredPorts, spec?.ports)) return undefined;
   try {
     const patch = { metadata: { resourceVersion }, spec: { ports: desiredPorts } };
-    await client.for<Service>(serviceKind).patch({ namespace, name }, 'merge', patch, call);
+    await client.for<Service>(serviceKind).patch({ namespace, name }, 'merge', patch, callContext);
     return undefined;
   } catch (error) {
     if (error instanceof ApiError && error.reason === 'Invalid') return error.message;
@@ -93,10 +93,10 @@ export async function ensureNodePorts(
 }
 
 /** Deletes the Service and its endpoint. */
-export async function withdrawServer(client: Client, call: CallContext): Promise<void> {
+export async function withdrawServer(client: Client, callContext: CallContext): Promise<void> {
   for (const kind of [serviceKind, endpointSliceKind])
     try {
-      await client.for(kind).delete({ namespace, name }, {}, call);
+      await client.for(kind).delete({ namespace, name }, {}, callContext);
     } catch (error) {
       if (!isNotFound(error)) throw error;
     }

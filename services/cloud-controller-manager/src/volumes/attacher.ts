@@ -25,11 +25,11 @@ const finalizerOf = (driver: string) => `external-attacher/${driver.replaceAll(/
 export async function reconcileAttachment(
   context: VolumeContext,
   attachment: VolumeAttachment,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<ReconcileResult | undefined> {
   const isDeleted = attachment.metadata.deletionTimestamp !== undefined;
   try {
-    await (isDeleted ? detach : attach)(context, attachment, call);
+    await (isDeleted ? detach : attach)(context, attachment, callContext);
     return isDeleted ? undefined : recheck;
   } catch (error) {
     const message = failureMessageOf(error);
@@ -37,7 +37,7 @@ export async function reconcileAttachment(
     const status = { attached: isDeleted && attachment.status?.attached === true };
     const time = timestamp(context.world.clock.nowMs());
     if (attachment.status?.[field]?.message !== message)
-      await writeStatus(context, attachment, { ...status, [field]: { message, time } }, call);
+      await writeStatus(context, attachment, { ...status, [field]: { message, time } }, callContext);
     return retry;
   }
 }
@@ -45,7 +45,7 @@ export async function reconcileAttachment(
 async function attach(
   context: VolumeContext,
   attachment: VolumeAttachment,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const { metadata, spec, status } = attachment;
   const { persistentVolumeName = '' } = spec.source;
@@ -62,24 +62,24 @@ async function attach(
     };
     await context.client
       .for(volumeAttachmentKind)
-      .patch(metadata, 'merge', { metadata: metadataPatch }, call);
+      .patch(metadata, 'merge', { metadata: metadataPatch }, callContext);
   }
   const request = { volumeId, nodeId: spec.nodeName, volumeCapability: capabilityOf(volume) };
   try {
     await context.csi.controllerPublishVolume(request);
   } catch (error) {
     if (!(error instanceof GrpcError) || error.code !== grpcCode.failedPrecondition) throw error;
-    await detachFromStaleNodes(context, volumeId, call);
+    await detachFromStaleNodes(context, volumeId, callContext);
     await context.csi.controllerPublishVolume(request);
   }
   if (status?.attached !== true)
-    await writeStatus(context, attachment, { attached: true, attachError: null }, call);
+    await writeStatus(context, attachment, { attached: true, attachError: null }, callContext);
 }
 
 async function detach(
   context: VolumeContext,
   attachment: VolumeAttachment,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const { metadata, spec } = attachment;
   const finalizer = finalizerOf(context.driver);
@@ -87,7 +87,7 @@ async function detach(
   const volumeId = metadata.annotations?.[diskAnnotation];
   await context.csi.controllerUnpublishVolume({ volumeId, nodeId: spec.nodeName });
   const patch = { metadata: finalizerPatch(attachment, finalizer, false) };
-  await context.client.for(volumeAttachmentKind).patch(metadata, 'merge', patch, call);
+  await context.client.for(volumeAttachmentKind).patch(metadata, 'merge', patch, callContext);
 }
 
 /**
@@ -97,14 +97,14 @@ async function detach(
 export async function detachFromStaleNodes(
   context: VolumeContext,
   volumeId: string,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const { entries } = await context.csi.listVolumes({});
   const nodes = entries.find(({ volume }) => volume?.volumeId === volumeId)?.status?.publishedNodeIds ?? [];
   for (const nodeId of nodes) {
     const name = attachmentName({ driver: context.driver, volumeHandle: volumeId }, nodeId);
     try {
-      await context.client.for(volumeAttachmentKind).get(undefined, name, call);
+      await context.client.for(volumeAttachmentKind).get(undefined, name, callContext);
     } catch (error) {
       if (!isNotFound(error)) throw error;
       await context.csi.controllerUnpublishVolume({ volumeId, nodeId });
@@ -116,8 +116,8 @@ async function writeStatus(
   { client }: VolumeContext,
   { metadata: { name, uid } }: VolumeAttachment,
   status: object,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const target = { name, subresource: 'status' };
-  await client.for(volumeAttachmentKind).patch(target, 'merge', { metadata: { uid }, status }, call);
+  await client.for(volumeAttachmentKind).patch(target, 'merge', { metadata: { uid }, status }, callContext);
 }

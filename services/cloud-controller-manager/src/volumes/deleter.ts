@@ -12,7 +12,7 @@ export const deletionFinalizer = 'external-provisioner.volume.kubernetes.io/fina
 export async function reclaim(
   context: VolumeContext,
   volume: PersistentVolume,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<ReconcileResult | undefined> {
   const { metadata, spec, status } = volume;
   if (spec?.csi === undefined || metadata.annotations?.[provisionedByAnnotation] !== context.driver)
@@ -25,7 +25,7 @@ export async function reclaim(
       { name },
       'merge',
       { metadata: finalizerPatch(volume, deletionFinalizer, shouldBePresent) },
-      call,
+      callContext,
     );
   };
   const isDeleted = deletionTimestamp !== undefined;
@@ -41,14 +41,14 @@ export async function reclaim(
   if (attachments.some((attachment) => attachment.spec.source.persistentVolumeName === name))
     return undefined;
   try {
-    await detachFromStaleNodes(context, spec.csi.volumeHandle, call);
+    await detachFromStaleNodes(context, spec.csi.volumeHandle, callContext);
     await context.csi.deleteVolume({ volumeId: spec.csi.volumeHandle });
   } catch (error) {
-    recorderFor(context, volume, call)('Warning', 'VolumeFailedDelete', failureMessageOf(error));
+    recorderFor(context, volume, callContext)('Warning', 'VolumeFailedDelete', failureMessageOf(error));
     return retry;
   }
   // The watch reports the deletion as a change, and the next reconcile removes the finalizer.
   if (isDeleted) await setFinalizer(false);
-  else await client.delete({ name }, { preconditions: { uid } }, call);
+  else await client.delete({ name }, { preconditions: { uid } }, callContext);
   return undefined;
 }

@@ -18,7 +18,7 @@ import { claimKind, provisionerOf, storageClassKind, volumeKind } from './kinds.
 export async function provision(
   context: VolumeContext,
   claim: PersistentVolumeClaim,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<ReconcileResult | undefined> {
   const { metadata, spec = {} } = claim;
   const name = `pvc-${metadata.uid}`;
@@ -28,7 +28,7 @@ export async function provision(
     metadata.annotations?.['volume.beta.kubernetes.io/storage-class'] ?? spec.storageClassName;
   const storageClass = context.informer<StorageClass>(storageClassKind).get(className ?? '');
   if (storageClass === undefined) return retry;
-  const record = recorderFor(context, claim, call);
+  const record = recorderFor(context, claim, callContext);
   record('Normal', 'Provisioning', `External provisioner is provisioning volume for claim "${keyOf(claim)}"`);
   let volumeHandle: string;
   try {
@@ -57,7 +57,7 @@ export async function provision(
       csi: { driver: context.driver, volumeHandle },
     },
   };
-  await context.client.for<PersistentVolume>(volumeKind).create(volume, call);
+  await context.client.for<PersistentVolume>(volumeKind).create(volume, callContext);
   record('Normal', 'ProvisioningSucceeded', `Successfully provisioned volume ${name}`);
   return undefined;
 }

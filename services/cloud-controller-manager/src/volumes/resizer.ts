@@ -15,13 +15,13 @@ import { claimKind, volumeKind } from './kinds.js';
 export async function resize(
   context: VolumeContext,
   { claim, volume }: { readonly claim: PersistentVolumeClaim; readonly volume: PersistentVolume },
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<ReconcileResult | undefined> {
   const { client, csi } = context;
   const requestedSize = claim.spec?.resources?.requests?.storage ?? '0';
   const isBound = claim.status?.phase === 'Bound' && volume.spec?.claimRef?.uid === claim.metadata.uid;
   if (!isBound || compareQuantities(requestedSize, claim.status?.capacity?.storage ?? requestedSize) <= 0) return undefined;
-  const record = recorderFor(context, claim, call);
+  const record = recorderFor(context, claim, callContext);
   const { name } = volume.metadata;
   const currentSize = volume.spec?.capacity?.storage ?? '0';
   const capacity = { storage: compareQuantities(requestedSize, currentSize) > 0 ? requestedSize : currentSize };
@@ -34,10 +34,10 @@ export async function resize(
     record('Warning', 'VolumeResizeFailed', message);
     return retry;
   }
-  await client.for(volumeKind).patch({ name }, 'merge', { spec: { capacity } }, call);
+  await client.for(volumeKind).patch({ name }, 'merge', { spec: { capacity } }, callContext);
   const target = { ...claim.metadata, subresource: 'status' };
   const patch = { metadata: { uid: claim.metadata.uid }, status: { capacity } };
-  await client.for(claimKind).patch(target, 'merge', patch, call);
+  await client.for(claimKind).patch(target, 'merge', patch, callContext);
   record('Normal', 'VolumeResizeSuccessful', 'Resize volume succeeded');
   return undefined;
 }

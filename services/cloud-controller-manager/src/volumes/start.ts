@@ -57,19 +57,19 @@ export async function startVolumeControllers(
   attachments.handle({
     deleted: ({ spec }, trace) => queue.add(`volume ${spec.source.persistentVolumeName}`, trace),
   });
-  return async (key, call) => {
+  return async (key, callContext) => {
     const [kind, name = ''] = key.split(' ');
     if (kind === 'attachment') {
       const attachment = attachments.get(name);
-      return attachment && reconcileAttachment(context, attachment, call);
+      return attachment && reconcileAttachment(context, attachment, callContext);
     }
     if (kind === 'volume') {
       const volume = volumes.get(name);
-      return volume && reclaim(context, volume, call);
+      return volume && reclaim(context, volume, callContext);
     }
     const claim = claims.get(name);
     if (claim === undefined || claim.metadata.deletionTimestamp !== undefined) return undefined;
     const volume = volumeOf(claim);
-    return volume === undefined ? provision(context, claim, call) : resize(context, { claim, volume }, call);
+    return volume === undefined ? provision(context, claim, callContext) : resize(context, { claim, volume }, callContext);
   };
 }

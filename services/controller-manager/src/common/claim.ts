@@ -25,7 +25,7 @@ export interface OwnershipClaim<T extends KubeObject> {
 export async function claimObjects<T extends KubeObject>(
   context: ControllerContext,
   claim: OwnershipClaim<T>,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<T[]> {
   const { owner, selector, candidates, isMember } = claim;
   const isOwnerDeleted = owner.metadata.deletionTimestamp !== undefined;
@@ -38,13 +38,13 @@ export async function claimObjects<T extends KubeObject>(
     const selected = matchesSelector(selector, metadata.labels) && isMember?.(object) !== false;
     if (controller !== undefined) {
       if (selected) owned.push(object);
-      else if (!isOwnerDeleted) await release(context, claim, object, call);
+      else if (!isOwnerDeleted) await release(context, claim, object, callContext);
       continue;
     }
     if (isOwnerDeleted || !selected || metadata.deletionTimestamp !== undefined) continue;
-    mayAdopt ??= ownerStillExists(context, claim, call);
+    mayAdopt ??= ownerStillExists(context, claim, callContext);
     if (!(await mayAdopt)) continue;
-    const adopted = await adopt(context, claim, object, call);
+    const adopted = await adopt(context, claim, object, callContext);
     if (adopted !== undefined) owned.push(adopted);
   }
   return owned;
@@ -53,11 +53,11 @@ export async function claimObjects<T extends KubeObject>(
 async function ownerStillExists<T extends KubeObject>(
   context: ControllerContext,
   { owner, ownerKind }: OwnershipClaim<T>,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<boolean> {
   const { namespace, name, uid } = owner.metadata;
   try {
-    const live = await context.client.for(ownerKind).get(namespace, name, call);
+    const live = await context.client.for(ownerKind).get(namespace, name, callContext);
     return live.metadata.uid === uid && live.metadata.deletionTimestamp === undefined;
   } catch (error) {
     if (isNotFound(error)) return false;
@@ -69,21 +69,21 @@ async function adopt<T extends KubeObject>(
   context: ControllerContext,
   { kind, owner, ownerKind, finalizer }: OwnershipClaim<T>,
   { metadata }: T,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<T | undefined> {
   const { namespace, name, uid, resourceVersion } = metadata;
   const ownerReferences = [...(metadata.ownerReferences ?? []), controllerReference(ownerKind, owner)];
   const finalizers =
     finalizer === undefined ? undefined : [...new Set([finalizer, ...(metadata.finalizers ?? [])])];
   const patch = { metadata: { uid, resourceVersion, ownerReferences, finalizers } };
-  return ignoringNotFound(context.client.for<T>(kind).patch({ namespace, name }, 'merge', patch, call));
+  return ignoringNotFound(context.client.for<T>(kind).patch({ namespace, name }, 'merge', patch, callContext));
 }
 
 async function release<T extends KubeObject>(
   context: ControllerContext,
   { kind, owner, finalizer }: OwnershipClaim<T>,
   { metadata }: T,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const { namespace, name, uid, resourceVersion } = metadata;
   const ownerReferences = (metadata.ownerReferences ?? []).filter(
@@ -91,13 +91,13 @@ async function release<T extends KubeObject>(
   );
   const finalizers = metadata.finalizers?.filter((entry) => entry !== finalizer);
   const patch = { metadata: { uid, resourceVersion, ownerReferences, finalizers } };
-  await ignoringNotFound(context.client.for<T>(kind).patch({ namespace, name }, 'merge', patch, call));
+  await ignoringNotFound(context.client.for<T>(kind).patch({ namespace, name }, 'merge', patch, callContext));
 }
 
 /** Returns undefined if the object no longer exists, in which case nothing is left to do. */
-export async function ignoringNotFound<T>(call: Promise<T>): Promise<T | undefined> {
+export async function ignoringNotFound<T>(request: Promise<T>): Promise<T | undefined> {
   try {
-    return await call;
+    return await request;
   } catch (error) {
     if (isNotFound(error)) return undefined;
     throw error;

@@ -8,15 +8,15 @@ export async function disrupt(
   { client, world }: ControllerContext,
   pod: Pod,
   why: { readonly reason: string; readonly message: string },
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<boolean> {
   const { namespace, name, uid, generation = 0 } = pod.metadata;
   const podClient = client.for<Pod>(podKind);
   const condition = { type: 'DisruptionTarget', status: 'True', observedGeneration: generation, ...why };
   const status = conditionPatch(pod.status?.conditions, condition, world.clock.nowMs());
   const target = { namespace, name, subresource: 'status' };
-  if (!(await ignoringNotFound(podClient.patch(target, 'strategic', { metadata: { uid }, status }, call))))
+  if (!(await ignoringNotFound(podClient.patch(target, 'strategic', { metadata: { uid }, status }, callContext))))
     return false;
-  await ignoringNotFound(podClient.delete({ namespace, name }, { preconditions: { uid } }, call));
+  await ignoringNotFound(podClient.delete({ namespace, name }, { preconditions: { uid } }, callContext));
   return true;
 }

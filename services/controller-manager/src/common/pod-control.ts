@@ -54,12 +54,12 @@ export async function createPod(
   context: ControllerContext,
   owner: KubeObject,
   pod: Pod,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<ApiError | undefined> {
-  const { trace } = call;
+  const { trace } = callContext;
   try {
     const timeMs = context.tracer?.nowMs();
-    const created = await context.client.for<Pod>(podKind).create(pod, call);
+    const created = await context.client.for<Pod>(podKind).create(pod, callContext);
     lostPodsOf(context).created(owner, created, { timeMs, trace });
     const message = `Created pod: ${created.metadata.name}`;
     context.events.record(owner, { type: 'Normal', reason: 'SuccessfulCreate', message, trace });
@@ -84,13 +84,13 @@ async function deletePod(
   context: ControllerContext,
   owner: KubeObject,
   pod: Pod,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<ApiError | undefined> {
   const { namespace, name, uid } = pod.metadata;
-  const { trace } = call;
+  const { trace } = callContext;
   lostPodsOf(context).unwanted(pod);
   try {
-    await context.client.for<Pod>(podKind).delete({ namespace, name }, { preconditions: { uid } }, call);
+    await context.client.for<Pod>(podKind).delete({ namespace, name }, { preconditions: { uid } }, callContext);
     const message = `Deleted pod: ${name}`;
     context.events.record(owner, { type: 'Normal', reason: 'SuccessfulDelete', message, trace });
     return undefined;
@@ -108,12 +108,12 @@ export async function deletePods(
   context: ControllerContext,
   owner: KubeObject,
   pods: readonly Pod[],
-  call: CallContext,
+  callContext: CallContext,
   onNotDeleted: (uid: string) => void,
 ): Promise<ApiError | undefined> {
   const failures = await Promise.all(
     pods.map(async (pod) => {
-      const failure = await deletePod(context, owner, pod, call);
+      const failure = await deletePod(context, owner, pod, callContext);
       if (failure !== undefined) onNotDeleted(pod.metadata.uid ?? '');
       return failure;
     }),
@@ -128,18 +128,18 @@ export async function deletePods(
  */
 export async function slowStart<T>(
   items: readonly T[],
-  call: CallContext,
-  create: (item: T, call: CallContext) => Promise<ApiError | undefined>,
+  callContext: CallContext,
+  create: (item: T, callContext: CallContext) => Promise<ApiError | undefined>,
   onNotCreated: () => void,
 ): Promise<ApiError | undefined> {
-  const { trace: _, ...untraced } = call;
+  const { trace: _, ...untraced } = callContext;
   const count = items.length;
   for (let done = 0, batch = 1; done < count; ) {
     const size = Math.min(batch, count - done);
-    const calls = items
+    const creations = items
       .slice(done, done + size)
-      .map((item, index) => create(item, done + index < tracedMax ? call : untraced));
-    const failures = (await Promise.all(calls)).filter((failure) => failure !== undefined);
+      .map((item, index) => create(item, done + index < tracedMax ? callContext : untraced));
+    const failures = (await Promise.all(creations)).filter((failure) => failure !== undefined);
     const [firstFailure] = failures;
     done += size;
     batch = Math.min(2 * batch, inFlightMax);

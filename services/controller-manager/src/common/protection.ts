@@ -10,7 +10,7 @@ interface Protection<T> {
    * Called for objects that are being deleted. The controller must enqueue the object again whenever the
    * result may have changed.
    */
-  isInUse(object: T, call: CallContext): boolean | Promise<boolean>;
+  isInUse(object: T, callContext: CallContext): boolean | Promise<boolean>;
 }
 
 /**
@@ -28,10 +28,10 @@ export function protect<T extends KubeObject>(
   const needsWork = (object: T) =>
     isDeleted(object) === (object.metadata.finalizers ?? []).includes(finalizer);
   objects.handle({ changed: (object, _old, trace) => needsWork(object) && queue.add(keyOf(object), trace) });
-  return async (key, call) => {
+  return async (key, callContext) => {
     const object = objects.get(key);
     if (object === undefined || !needsWork(object)) return undefined;
-    if (isDeleted(object) && (await isInUse(object, call))) return undefined;
+    if (isDeleted(object) && (await isInUse(object, callContext))) return undefined;
     const { resourceVersion, finalizers: currentFinalizers = [] } = object.metadata;
     const finalizers = isDeleted(object)
       ? currentFinalizers.filter((entry) => entry !== finalizer)
@@ -39,7 +39,7 @@ export function protect<T extends KubeObject>(
     await ignoringNotFound(
       context.client
         .for(kind)
-        .patch(object.metadata, 'merge', { metadata: { resourceVersion, finalizers } }, call),
+        .patch(object.metadata, 'merge', { metadata: { resourceVersion, finalizers } }, callContext),
     );
     return undefined;
   };

@@ -47,7 +47,7 @@ export async function ownedRevisions(
   context: ControllerContext,
   owner: RevisionOwner,
   ownerKind: KindInfo,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<ControllerRevision[]> {
   const all = context.informer<ControllerRevision>(controllerRevisionKind);
   const claim = {
@@ -57,7 +57,7 @@ export async function ownedRevisions(
     kind: controllerRevisionKind,
     candidates: all.inNamespace(owner.metadata.namespace),
   };
-  const owned = await claimObjects<ControllerRevision>(context, claim, call);
+  const owned = await claimObjects<ControllerRevision>(context, claim, callContext);
   return owned.sort((a, b) => a.revision - b.revision || (a.metadata.name < b.metadata.name ? -1 : 1));
 }
 
@@ -78,9 +78,9 @@ export async function syncRevisions(
   context: ControllerContext,
   owner: RevisionOwner,
   ownerKind: KindInfo,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<Revisions> {
-  const existingRevisions = await ownedRevisions(context, owner, ownerKind, call);
+  const existingRevisions = await ownedRevisions(context, owner, ownerKind, callContext);
   const client = context.client.for<ControllerRevision>(controllerRevisionKind);
   const data = dataOf(owner);
   const highest = existingRevisions.at(-1)?.revision ?? 0;
@@ -88,7 +88,7 @@ export async function syncRevisions(
   const equal = existingRevisions.filter((revision) => isSameTemplate(templateOf(revision), owner.spec?.template)).at(-1);
   if (equal !== undefined) {
     if (equal.revision === highest) return { all: existingRevisions, update: equal, collisionCount };
-    const update = await client.update({ ...equal, revision: highest + 1 }, call);
+    const update = await client.update({ ...equal, revision: highest + 1 }, callContext);
     const rest = existingRevisions.filter((revision) => revision.metadata.uid !== update.metadata.uid);
     return { all: [...rest, update], update, collisionCount };
   }
@@ -96,7 +96,7 @@ export async function syncRevisions(
     const created = await createRevision(
       context,
       { owner, ownerKind, data, collisionCount, revision: highest + 1 },
-      call,
+      callContext,
     );
     if (created !== undefined) return { all: [...existingRevisions, created], update: created, collisionCount };
     collisionCount += 1;
@@ -113,7 +113,7 @@ async function createRevision(
     readonly collisionCount: number;
     readonly revision: number;
   },
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<ControllerRevision | undefined> {
   const { owner, ownerKind, data, collisionCount, revision } = revisionSpec;
   const { namespace } = owner.metadata;
@@ -135,10 +135,10 @@ async function createRevision(
     revision,
   };
   try {
-    return await client.create(object, call);
+    return await client.create(object, callContext);
   } catch (error) {
     if (!(error instanceof ApiError) || error.reason !== 'AlreadyExists') throw error;
-    const taken = await client.get(namespace, name, call);
+    const taken = await client.get(namespace, name, callContext);
     return isSameTemplate(templateOf(taken), owner.spec?.template) ? taken : undefined;
   }
 }
@@ -151,12 +151,12 @@ export async function truncateHistory(
   context: ControllerContext,
   owner: RevisionOwner,
   { unused, counted }: { readonly unused: readonly ControllerRevision[]; readonly counted: number },
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const excess = unused.slice(0, Math.max(0, counted - (owner.spec?.revisionHistoryLimit ?? 10)));
   for (const { metadata } of excess) {
     const { namespace, name, uid } = metadata;
     const client = context.client.for(controllerRevisionKind);
-    await ignoringNotFound(client.delete({ namespace, name }, { preconditions: { uid } }, call));
+    await ignoringNotFound(client.delete({ namespace, name }, { preconditions: { uid } }, callContext));
   }
 }

@@ -57,12 +57,12 @@ export const garbageCollector: Controller = {
         graph.forget(kind);
       },
     });
-    return async (uid, call) => {
+    return async (uid, callContext) => {
       const node = graph.node(uid);
       if (node === undefined) return undefined;
       if (isBeingDeleted(node.object))
-        await processFinalizers(context, queue, node, graph.dependents(uid), call);
-      else await collect(context, graph, node, call);
+        await processFinalizers(context, queue, node, graph.dependents(uid), callContext);
+      else await collect(context, graph, node, callContext);
       return undefined;
     };
   },
@@ -163,17 +163,17 @@ async function processFinalizers(
   queue: WorkQueue,
   { kind, object }: GraphNode,
   dependents: readonly GraphNode[],
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const uid = object.metadata.uid ?? '';
   if (finalizersOf(object).includes(orphan)) {
-    for (const dependent of dependents) await dropOwners(context, dependent, [uid], call);
-    await removeFinalizer(context, { kind, object }, orphan, call);
+    for (const dependent of dependents) await dropOwners(context, dependent, [uid], callContext);
+    await removeFinalizer(context, { kind, object }, orphan, callContext);
   } else if (finalizersOf(object).includes(foreground)) {
     const blocks = (dependent: GraphNode) =>
       ownersOf(dependent.object).some((owner) => owner.uid === uid && owner.blockOwnerDeletion === true);
     const blocking = dependents.filter(blocks);
-    if (blocking.length === 0) await removeFinalizer(context, { kind, object }, foreground, call);
+    if (blocking.length === 0) await removeFinalizer(context, { kind, object }, foreground, callContext);
     // Queue the dependents instead of deleting them here: one that has another owner must stay.
     else
       for (const dependent of blocking)
@@ -189,16 +189,16 @@ async function collect(
   context: ControllerContext,
   graph: Graph,
   node: GraphNode,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const owners = ownersOf(node.object);
   const states = new Map<string, OwnerState>();
-  for (const owner of owners) states.set(owner.uid, await ownerStateOf(context, graph, node, owner, call));
+  for (const owner of owners) states.set(owner.uid, await ownerStateOf(context, graph, node, owner, callContext));
   const has = (state: OwnerState) => [...states.values()].includes(state);
   if (owners.length === 0 || has('unknown')) return;
   if (has('solid')) {
     const staleOwnerUids = [...states].flatMap(([uid, state]) => (state === 'solid' ? [] : [uid]));
-    if (staleOwnerUids.length > 0) await dropOwners(context, node, staleOwnerUids, call);
+    if (staleOwnerUids.length > 0) await dropOwners(context, node, staleOwnerUids, callContext);
     return;
   }
   const dependents = graph.dependents(node.object.metadata.uid ?? '');
@@ -208,8 +208,8 @@ async function collect(
   // triggers another reconciliation.
   if (isChain && blocks && dependents.some(({ object }) => waitsForDependents(object))) {
     const nonBlocking = owners.map((owner) => ({ ...owner, blockOwnerDeletion: false }));
-    await patchOwners(context, node, nonBlocking, call);
-  } else await remove(context, node, isChain ? 'Foreground' : propagationPolicyOf(node.object), call);
+    await patchOwners(context, node, nonBlocking, callContext);
+  } else await remove(context, node, isChain ? 'Foreground' : propagationPolicyOf(node.object), callContext);
 }
 
 /** Derives the deletion propagation policy from the finalizers that the object already has. */
@@ -223,7 +223,7 @@ async function ownerStateOf(
   graph: Graph,
   { kind, object }: GraphNode,
   owner: OwnerReference,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<OwnerState> {
   const ownerNode = graph.node(owner.uid);
   const ownerKind = ownerNode?.kind.kind === owner.kind ? ownerNode.kind : kindOf(context, owner);
@@ -249,7 +249,7 @@ async function ownerStateOf(
   const found =
     ownerNode?.kind === ownerKind && ownerNode.object.metadata.name === owner.name
       ? ownerNode.object
-      : await ignoringNotFound(context.client.for(ownerKind).get(target, owner.name, call));
+      : await ignoringNotFound(context.client.for(ownerKind).get(target, owner.name, callContext));
   if (found === undefined || found.metadata.uid !== owner.uid) return 'absent';
   return waitsForDependents(found) ? 'waiting' : 'solid';
 }
@@ -267,42 +267,42 @@ async function remove(
   context: ControllerContext,
   { kind, object }: GraphNode,
   propagationPolicy: string,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const { namespace, name, uid, resourceVersion } = object.metadata;
   const options = { propagationPolicy, preconditions: { uid, resourceVersion } };
-  await ignoringNotFound(context.client.for(kind).delete({ namespace, name }, options, call));
+  await ignoringNotFound(context.client.for(kind).delete({ namespace, name }, options, callContext));
 }
 
 function dropOwners(
   context: ControllerContext,
   node: GraphNode,
   uids: readonly string[],
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const rest = ownersOf(node.object).filter((owner) => !uids.includes(owner.uid));
-  return patchOwners(context, node, rest, call);
+  return patchOwners(context, node, rest, callContext);
 }
 
 async function patchOwners(
   context: ControllerContext,
   { kind, object }: GraphNode,
   ownerReferences: readonly OwnerReference[],
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const { namespace, name, uid, resourceVersion } = object.metadata;
   const patch = { metadata: { uid, resourceVersion, ownerReferences } };
-  await ignoringNotFound(context.client.for(kind).patch({ namespace, name }, 'merge', patch, call));
+  await ignoringNotFound(context.client.for(kind).patch({ namespace, name }, 'merge', patch, callContext));
 }
 
 async function removeFinalizer(
   context: ControllerContext,
   { kind, object }: GraphNode,
   finalizer: string,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const { namespace, name, uid, resourceVersion } = object.metadata;
   const finalizers = finalizersOf(object).filter((entry) => entry !== finalizer);
   const patch = { metadata: { uid, resourceVersion, finalizers } };
-  await ignoringNotFound(context.client.for(kind).patch({ namespace, name }, 'merge', patch, call));
+  await ignoringNotFound(context.client.for(kind).patch({ namespace, name }, 'merge', patch, callContext));
 }

@@ -79,11 +79,11 @@ export const resourceQuotaController: Controller = {
           queue.add(keyOf(quota), trace);
       },
     });
-    return async (key, call) => {
+    return async (key, callContext) => {
       const quota = quotas.get(key);
       if (quota === undefined) return undefined;
       for (const kind of countedKinds(quota)) watchUsage(kind);
-      return recount(context, quota, countedKinds, call);
+      return recount(context, quota, countedKinds, callContext);
     };
   },
 };
@@ -120,11 +120,11 @@ async function recount(
   context: ControllerContext,
   { metadata: { namespace = '', name } }: ResourceQuota,
   countedKinds: (quota: ResourceQuota) => readonly KindInfo[],
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<{ requeueAfterMs: number } | undefined> {
   const client = context.client.for<ResourceQuota>(knownKind('', 'v1', 'ResourceQuota'));
   try {
-    const quota = await client.get(namespace, name, call);
+    const quota = await client.get(namespace, name, callContext);
     const hard = quota.spec?.hard ?? {};
     const counted = countedKinds(quota);
     // Only resources of a served kind are counted from 0. Other resources keep the usage in the status, if
@@ -136,14 +136,14 @@ async function recount(
     };
     const nowMs = context.world.clock.nowMs();
     for (const kind of counted) {
-      const { items } = await context.client.for(kind).list({ namespace }, call);
+      const { items } = await context.client.for(kind).list({ namespace }, callContext);
       for (const item of items)
         if (matchesQuotaScopes(quota, kind, item))
           used = addResources(used, limitedTo(quotaUsage(kind, item, nowMs), hard));
     }
     const status = { hard: { ...hard }, used: { ...used } };
     if (!deepEqual({ hard: {}, used: {}, ...quota.status }, status))
-      await client.updateStatus({ ...quota, status }, call);
+      await client.updateStatus({ ...quota, status }, callContext);
   } catch (error) {
     if (isNotFound(error)) return undefined;
     // An object was admitted in the meantime, so count again.

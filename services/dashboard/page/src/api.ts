@@ -251,7 +251,7 @@ function exitOf(text: string): { message: string; code: number | null } {
  * Calls an RPC method of a component, with `head` as the parameters: call('scheduler-0', 'debug.decisions', {
  * pod: 'default/web' }). Throws ApiError.
  */
-export async function call<T>(component: string, method: string, head: object = {}): Promise<T> {
+export async function callComponent<T>(component: string, method: string, head: object = {}): Promise<T> {
   const { answer } = await json<{ answer: T }>('/dashboard/call', {
     method: 'POST',
     body: { component, method, head },

@@ -121,9 +121,9 @@ async function queryStore<T>(
 }
 
 /** Returns undefined if the store is down or has compacted the revision. */
-async function unlessUnavailable<T>(call: Promise<T>): Promise<T | undefined> {
+async function unlessUnavailable<T>(storeCall: Promise<T>): Promise<T | undefined> {
   try {
-    return await call;
+    return await storeCall;
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
     if (error.code === 'futureRevision') throw new WireError('invalidArgument', error.message);

@@ -34,13 +34,13 @@ export interface LiveData {
 /** `leave` is called with a component that should get no more API requests. */
 export function createLiveData(
   context: WireContext,
-  calls: ComponentClients,
+  clients: ComponentClients,
   leave: (name: string) => void,
 ): LiveData {
-  const feed = new MessageFeed(context, calls);
-  const viewers = new Viewers(context, calls, feed, () => polls.states());
+  const feed = new MessageFeed(context, clients);
+  const viewers = new Viewers(context, clients, feed, () => polls.states());
   const api: ApiMonitor = new ApiMonitor(context.world, () => polls.states());
-  const polls = pollStatus(context, calls, {
+  const polls = pollStatus(context, clients, {
     changed: () => viewers.statesChanged(),
     responded: (state, previousState) => {
       api.responded(state);
@@ -56,7 +56,7 @@ export function createLiveData(
     used: () => polls.used(),
     join: () => viewers.join(),
     joinApiHealth: () => api.join(),
-    relay: (component, method, visitor) => relay(calls, component, method, visitor),
+    relay: (component, method, visitor) => relay(clients, component, method, visitor),
     openMessage: (messageRef) => feed.open(messageRef),
     stop: () => {
       polls.stop();

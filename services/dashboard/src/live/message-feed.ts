@@ -24,16 +24,16 @@ export class MessageFeed {
   readonly archive = new MessageArchive(messagesPerList);
   readonly connections: ConnectionFeed;
   readonly #context: WireContext;
-  readonly #calls: ComponentClients;
+  readonly #clients: ComponentClients;
   readonly #since = new Map<string, number>();
   readonly #streams = new Set<AbortController>();
   #running: AbortController | undefined;
   #wantsContents = false;
   #listener: (record: ListedMessage) => void = () => {};
 
-  constructor(context: WireContext, calls: ComponentClients) {
+  constructor(context: WireContext, clients: ComponentClients) {
     this.#context = context;
-    this.#calls = calls;
+    this.#clients = clients;
     this.connections = new ConnectionFeed(context.world.clock);
   }
 
@@ -42,8 +42,8 @@ export class MessageFeed {
     this.#listener = listener;
     this.#running = new AbortController();
     const { signal } = this.#running;
-    for (const name of this.#calls.names) void this.#follow(name, signal);
-    const stopFollowing = this.#calls.onConnection((name, change) => {
+    for (const name of this.#clients.names) void this.#follow(name, signal);
+    const stopFollowing = this.#clients.onConnection((name, change) => {
       if (change === 'added') void this.#follow(name, signal);
     });
     signal.addEventListener('abort', stopFollowing, { once: true });
@@ -84,10 +84,10 @@ export class MessageFeed {
 
   async #follow(name: string, signal: AbortSignal): Promise<void> {
     const { timers } = this.#context.world;
-    const client = this.#calls.client(name);
+    const client = this.#clients.client(name);
     if (client === undefined) return;
-    while (!signal.aborted && this.#calls.client(name) === client) {
-      const contents = this.#wantsContents && { contentsOf: this.#calls.names };
+    while (!signal.aborted && this.#clients.client(name) === client) {
+      const contents = this.#wantsContents && { contentsOf: this.#clients.names };
       const request = { head: { ...contents, since: this.#since.get(name) ?? 0 }, payload: noBytes };
       const controller = new AbortController();
       this.#streams.add(controller);
@@ -111,7 +111,7 @@ export class MessageFeed {
       if (!isMessage(record)) continue;
       this.#since.set(name, Math.max(this.#since.get(name) ?? 0, record.timeMs));
       const isCounted =
-        record.direction === 'send' ? record.from === name : !this.#calls.names.includes(record.from);
+        record.direction === 'send' ? record.from === name : !this.#clients.names.includes(record.from);
       if (!isCounted || record.kind.startsWith('debug.')) continue;
       for (const message of this.connections.add(record)) {
         const listed = this.archive.add(message);

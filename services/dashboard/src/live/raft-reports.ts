@@ -24,7 +24,7 @@ interface RaftReport {
 /** Requests the status of all etcd members, and reports the responses of a round as one point in time. */
 export class RaftReports {
   readonly #world: World;
-  readonly #calls: ComponentClients;
+  readonly #clients: ComponentClients;
   readonly #report: (report: RaftReport) => void;
   readonly #latest = new Map<string, Status>();
   readonly #sent = new Map<string, string>();
@@ -32,9 +32,9 @@ export class RaftReports {
   readonly #pending = new Set<string>();
   #skippedRounds = 0;
 
-  constructor(world: World, calls: ComponentClients, report: (report: RaftReport) => void) {
+  constructor(world: World, clients: ComponentClients, report: (report: RaftReport) => void) {
     this.#world = world;
-    this.#calls = calls;
+    this.#clients = clients;
     this.#report = report;
   }
 
@@ -53,7 +53,7 @@ export class RaftReports {
     // before the new leader is.
     const disconnected = configured
       .map(({ name }) => name)
-      .filter((name) => !respondingNames.includes(name) || this.#calls.client(name)?.connected === false);
+      .filter((name) => !respondingNames.includes(name) || this.#clients.client(name)?.connected === false);
     for (const name of this.#latest.keys())
       if (disconnected.includes(name) || !respondingNames.includes(name)) this.#latest.delete(name);
     await this.#query(this.#outdatedLeaders());
@@ -96,9 +96,9 @@ export class RaftReports {
   }
 
   async #queryMember(name: string): Promise<void> {
-    if (this.#pending.has(name) || this.#calls.client(name)?.connected !== true) return;
+    if (this.#pending.has(name) || this.#clients.client(name)?.connected !== true) return;
     this.#pending.add(name);
-    const { values } = await this.#calls.query([name], 'debug.raft', {});
+    const { values } = await this.#clients.query([name], 'debug.raft', {});
     this.#pending.delete(name);
     for (const { value } of values) if (isRecord(value)) this.#latest.set(name, value);
   }

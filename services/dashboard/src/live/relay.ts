@@ -10,7 +10,7 @@ import type { SocketHandler } from './socket.adapter.js';
  * message } }.
  */
 export function relay(
-  calls: Pick<ComponentClients, 'openStream'>,
+  clients: Pick<ComponentClients, 'openStream'>,
   component: string,
   method: string,
   visitor?: Identity,
@@ -25,7 +25,7 @@ export function relay(
   };
   const follow = async (head: unknown) => {
     try {
-      for await (const message of calls.openStream(component, method, head, controller.signal))
+      for await (const message of clients.openStream(component, method, head, controller.signal))
         sendOrClose({ head: message.head });
       sendOrClose({ end: true });
     } catch (error) {

@@ -62,7 +62,7 @@ export interface StatusListener {
 
 export function pollStatus(
   context: WireContext,
-  calls: ComponentClients,
+  clients: ComponentClients,
   listener: StatusListener,
 ): StatusPolls {
   const { timers, clock } = context.world;
@@ -82,13 +82,13 @@ export function pollStatus(
   };
   const poll = async (name: string) => {
     const requestedAtMs = clock.nowMs();
-    const client = calls.client(name);
+    const client = clients.client(name);
     pending.add(name);
-    const { values, missing } = await calls.query([name], 'debug.status', {}, timeoutMs);
+    const { values, missing } = await clients.query([name], 'debug.status', {}, timeoutMs);
     pending.delete(name);
     const head = values[0]?.value;
     // The component was removed meanwhile.
-    if (calls.client(name) !== client) return;
+    if (clients.client(name) !== client) return;
     if (isRecord(head)) {
       missedPolls.delete(name);
       respondedAtMs.set(name, clock.nowMs());
@@ -107,7 +107,7 @@ export function pollStatus(
     if (isDown || polls > 1) set(stateWithoutResponse(stateOf(name), isDown ? 'down' : 'silent', lastMs));
     if (polls === unresponsiveAfterPolls) listener.silent(name);
   };
-  const stopListening = calls.onConnection((name, change) => {
+  const stopListening = clients.onConnection((name, change) => {
     if (change === 'added' || change === 'removed') {
       for (const map of [states, missedPolls, respondedAtMs, addedAtMs]) map.delete(name);
       if (change === 'added') addedAtMs.set(name, clock.nowMs());
@@ -122,7 +122,7 @@ export function pollStatus(
   const pollAll = () => {
     isIdle = clock.monotonicMs() - usedAtMs > idleAfterMs;
     next = timers.setTimeout(pollAll, isIdle ? idlePollMs : pollMs);
-    return Promise.all(calls.names.filter((name) => !pending.has(name)).map(poll));
+    return Promise.all(clients.names.filter((name) => !pending.has(name)).map(poll));
   };
   void pollAll();
   const used = async () => {
@@ -134,11 +134,11 @@ export function pollStatus(
   return {
     states: () => {
       void used();
-      return calls.names.map(stateOf);
+      return clients.names.map(stateOf);
     },
     fresh: async () => {
       await used();
-      return calls.names.map(stateOf);
+      return clients.names.map(stateOf);
     },
     used: () => void used(),
     stop: () => {

@@ -24,16 +24,16 @@ export interface TraceResponse {
  * component instead.
  */
 export async function collectTrace(
-  calls: ComponentClients,
+  clients: ComponentClients,
   traceId: string,
   visitor: Identity,
 ): Promise<TraceResponse> {
   if (!/^[0-9a-f]{32}$/.test(traceId))
     throw new WireError('invalidArgument', 'a trace id has 32 hexadecimal digits');
-  const recorded = await recordedSpans(calls, traceId, visitor);
+  const recorded = await recordedSpans(clients, traceId, visitor);
   if (recorded !== undefined && recorded.spans.length > 0)
     return { ...recorded, ...joinTrace(recorded.spans), silent: [] };
-  const { values, missing } = await calls.query(calls.names, 'debug.spans', { traceId });
+  const { values, missing } = await clients.query(clients.names, 'debug.spans', { traceId });
   const silent = missing.map(({ name }) => name);
   const componentSpans = values.flatMap(({ value }) => (Array.isArray(value) ? value.filter(isSpan) : []));
   const byId = new Map(componentSpans.map((span) => [span.spanId, span]));
@@ -42,12 +42,12 @@ export async function collectTrace(
 }
 
 async function recordedSpans(
-  calls: ComponentClients,
+  clients: ComponentClients,
   traceId: string,
   visitor: Identity,
 ): Promise<SpanList | undefined> {
   try {
-    return (await calls.queryHistory('spans', { traceIds: [traceId] }, visitor)) as SpanList;
+    return (await clients.queryHistory('spans', { traceIds: [traceId] }, visitor)) as SpanList;
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     return undefined;

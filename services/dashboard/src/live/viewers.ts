@@ -50,12 +50,12 @@ export class Viewers {
 
   constructor(
     context: WireContext,
-    calls: ComponentClients,
+    clients: ComponentClients,
     feed: MessageFeed,
     states: () => readonly ComponentState[],
   ) {
     this.#context = context;
-    this.#raft = new RaftReports(context.world, calls, (raft) => this.#broadcast({ raft }));
+    this.#raft = new RaftReports(context.world, clients, (raft) => this.#broadcast({ raft }));
     this.#feed = feed;
     this.#states = states;
   }

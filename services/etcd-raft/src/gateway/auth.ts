@@ -1,12 +1,12 @@
 import { StoreError } from '@kubelab/store';
 import { etcdServices } from '@kubelab/store/etcd';
 import type { EtcdServer } from '../etcd-server.js';
-import { type Call, unary } from './calls.js';
+import { type GrpcHandler, unary } from './calls.js';
 
 const { authMethods: methods } = etcdServices;
 
 /** The handlers of etcd's gRPC Auth service, which manages users, roles and tokens. */
-export function authCalls({ auth }: EtcdServer): readonly Call[] {
+export function authHandlers({ auth }: EtcdServer): readonly GrpcHandler[] {
   return [
     unary(methods.enable, async (_request, caller) => ({ header: await auth.enable(caller) })),
     unary(methods.disable, async (_request, caller) => ({ header: await auth.disable(caller) })),
@@ -33,11 +33,11 @@ export function authCalls({ auth }: EtcdServer): readonly Call[] {
     unary(methods.userRevokeRole, async ({ user, role }, caller) => ({
       header: await auth.userRevokeRole(user, role, caller),
     })),
-    ...roleCalls(auth),
+    ...roleHandlers(auth),
   ];
 }
 
-function roleCalls(auth: EtcdServer['auth']): readonly Call[] {
+function roleHandlers(auth: EtcdServer['auth']): readonly GrpcHandler[] {
   return [
     unary(methods.roleAdd, async ({ name }, caller) => ({ header: await auth.roleAdd(name, caller) })),
     unary(methods.roleGet, ({ name }, caller) => auth.roleGet(name, caller)),

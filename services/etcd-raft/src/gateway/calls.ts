@@ -5,15 +5,15 @@ import type { Caller } from '../etcd-server.js';
  * The handler of a gRPC method, which maps request bytes to response bytes. Handlers do no network I/O, so
  * they can be tested without a server.
  */
-export type Call = UnaryCall | StreamCall;
+export type GrpcHandler = UnaryGrpcHandler | StreamGrpcHandler;
 
-export interface UnaryCall {
+export interface UnaryGrpcHandler {
   readonly type: 'unary';
   readonly path: string;
   answer(request: Uint8Array, caller: Caller): Promise<Buffer>;
 }
 
-export interface StreamCall {
+export interface StreamGrpcHandler {
   readonly type: 'stream';
   readonly path: string;
   /**
@@ -39,7 +39,7 @@ export interface Output {
 export function unary<Request, RequestInput, Response, ResponseInput>(
   method: Method<Request, RequestInput, Response, ResponseInput>,
   handle: (request: Request, caller: Caller) => Promise<ResponseInput>,
-): UnaryCall {
+): UnaryGrpcHandler {
   return {
     type: 'unary',
     path: method.path,
@@ -65,7 +65,7 @@ export function stream<Request, RequestInput, Response, ResponseInput>(
     output: MessageOutput<ResponseInput>,
     caller: Caller,
   ) => Promise<void>,
-): StreamCall {
+): StreamGrpcHandler {
   return {
     type: 'stream',
     path: method.path,
@@ -92,7 +92,7 @@ async function* decoded<T>(input: AsyncIterable<Uint8Array>, decode: (bytes: Uin
 export function serverStream<Request, RequestInput, Response, ResponseInput>(
   method: Method<Request, RequestInput, Response, ResponseInput>,
   serve: (request: Request, output: MessageOutput<ResponseInput>, caller: Caller) => Promise<void>,
-): StreamCall {
+): StreamGrpcHandler {
   return stream(method, async (input, output, caller) => {
     const firstRequest = await input[Symbol.asyncIterator]().next();
     if (firstRequest.done !== true) await serve(firstRequest.value, output, caller);

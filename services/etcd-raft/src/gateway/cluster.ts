@@ -1,11 +1,11 @@
 import { etcdServices } from '@kubelab/store/etcd';
 import type { EtcdServer } from '../etcd-server.js';
-import { type Call, unary } from './calls.js';
+import { type GrpcHandler, unary } from './calls.js';
 
 const { clusterMethods: methods } = etcdServices;
 
 /** The handlers of etcd's gRPC Cluster service, which lists and changes the members. */
-export function clusterCalls(server: EtcdServer): readonly Call[] {
+export function clusterHandlers(server: EtcdServer): readonly GrpcHandler[] {
   return [
     unary(methods.memberList, (request, caller) => server.memberList(request, caller)),
     unary(methods.memberAdd, (request, caller) => server.memberAdd(request, caller)),

@@ -10,7 +10,7 @@ import {
 } from '@kubelab/store';
 import { etcdServices } from '@kubelab/store/etcd';
 import type { Caller, EtcdServer, ServerWatch } from '../etcd-server.js';
-import { type Call, serverStream, unary } from './calls.js';
+import { type GrpcHandler, serverStream, unary } from './calls.js';
 import { runOperation } from './kv.js';
 
 /**
@@ -39,7 +39,7 @@ interface AcquireRequest {
   readonly value: Uint8Array;
 }
 
-export function lockCalls(server: EtcdServer): readonly Call[] {
+export function lockHandlers(server: EtcdServer): readonly GrpcHandler[] {
   return [
     unary(lockMethods.lock, async ({ name, lease }, caller) => {
       const { key, header } = await acquire(server, { name, lease, value: noBytes }, caller);
@@ -52,7 +52,7 @@ export function lockCalls(server: EtcdServer): readonly Call[] {
   ];
 }
 
-export function electionCalls(server: EtcdServer): readonly Call[] {
+export function electionHandlers(server: EtcdServer): readonly GrpcHandler[] {
   return [
     unary(electionMethods.campaign, async (request, caller) => {
       const { key, revision, lease, header } = await acquire(server, request, caller);

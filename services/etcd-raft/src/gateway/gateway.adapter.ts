@@ -14,8 +14,8 @@ import type { Address, Identity, TlsMaterial, World } from '@kubelab/world';
 import type { Caller, EtcdServer, KnownLeader } from '../etcd-server.js';
 import { refuseAccess } from '../server/wire/access.js';
 import { callerOf } from './caller.js';
-import type { Output, StreamCall, UnaryCall } from './calls.js';
-import { gatewayCalls } from './index.js';
+import type { Output, StreamGrpcHandler, UnaryGrpcHandler } from './calls.js';
+import { gatewayHandlers } from './index.js';
 
 /** Additional size allowed for a message beyond the largest request, as in etcd. */
 const overheadBytes = 512 * 1024;
@@ -50,9 +50,9 @@ export function createGrpcServer(server: EtcdServer, options: GatewayOptions): G
     'grpc.max_send_message_length': -1,
   });
   const context: Context = { ...options, leader: server.leader, closing: new AbortController() };
-  for (const call of gatewayCalls(server))
-    if (call.type === 'unary') registerUnary(grpc, call, context);
-    else registerStream(grpc, call, context);
+  for (const handler of gatewayHandlers(server))
+    if (handler.type === 'unary') registerUnary(grpc, handler, context);
+    else registerStream(grpc, handler, context);
   const injector = grpc.createConnectionInjector(credentialsOf(tls));
   let closed: Promise<void> | undefined;
   return {
@@ -88,32 +88,32 @@ type AnyCall = ServerUnaryCall<Buffer, Buffer> | ServerDuplexStream<Buffer, Buff
 
 const asBuffer = (message: Buffer): Buffer => message;
 
-function registerUnary(grpc: Server, call: UnaryCall, context: Context): void {
+function registerUnary(grpc: Server, handler: UnaryGrpcHandler, context: Context): void {
   const handle = (incoming: ServerUnaryCall<Buffer, Buffer>, reply: sendUnaryData<Buffer>) => {
-    const { caller, over } = beginCall(call.path, incoming, context);
-    recordMessage(call.path, incoming.request.byteLength, caller, context);
+    const { caller, over } = beginCall(handler.path, incoming, context);
+    recordMessage(handler.path, incoming.request.byteLength, caller, context);
     const rejection =
-      accessError(caller, call.path, context) ??
+      accessError(caller, handler.path, context) ??
       (requiresLeader(incoming) && !context.leader.isKnown ? storeError('noLeader') : undefined);
-    (rejection === undefined ? call.answer(incoming.request, caller) : Promise.reject(rejection))
+    (rejection === undefined ? handler.answer(incoming.request, caller) : Promise.reject(rejection))
       .then(
         (response) => reply(null, response),
-        (error: unknown) => reply(statusOf(call.path, error, caller, context)),
+        (error: unknown) => reply(statusOf(handler.path, error, caller, context)),
       )
       .finally(over);
   };
-  grpc.register(call.path, handle, asBuffer, asBuffer, 'unary');
+  grpc.register(handler.path, handle, asBuffer, asBuffer, 'unary');
 }
 
 /**
  * Registers a streaming method as bidirectional. That covers server-streaming methods too, which on the wire
  * equal a bidirectional stream whose client closes its side after one message.
  */
-function registerStream(grpc: Server, call: StreamCall, context: Context): void {
+function registerStream(grpc: Server, handler: StreamGrpcHandler, context: Context): void {
   const handle = (incoming: ServerDuplexStream<Buffer, Buffer>) => {
-    const { caller, over, end } = beginCall(call.path, incoming, context);
-    recordMessage(call.path, 0, caller, context);
-    const rejection = accessError(caller, call.path, context);
+    const { caller, over, end } = beginCall(handler.path, incoming, context);
+    recordMessage(handler.path, 0, caller, context);
+    const rejection = accessError(caller, handler.path, context);
     if (rejection !== undefined) {
       over();
       incoming.emit('error', toGrpcStatus(rejection));
@@ -131,13 +131,13 @@ function registerStream(grpc: Server, call: StreamCall, context: Context): void 
     // By default the call would be destroyed when its input has been read, and
     // its status would never be sent.
     const input = incoming.iterator({ destroyOnReturn: false });
-    call
+    handler
       .serve({ [Symbol.asyncIterator]: () => input }, output, caller)
       .then(
         () => incoming.end(),
         (error: unknown) => {
           // If the client has disconnected, reading fails too, and nobody can receive a status.
-          if (!caller.signal.aborted) incoming.emit('error', statusOf(call.path, error, caller, context));
+          if (!caller.signal.aborted) incoming.emit('error', statusOf(handler.path, error, caller, context));
         },
       )
       .finally(() => {
@@ -145,7 +145,7 @@ function registerStream(grpc: Server, call: StreamCall, context: Context): void 
         over();
       });
   };
-  grpc.register(call.path, handle, asBuffer, asBuffer, 'bidi');
+  grpc.register(handler.path, handle, asBuffer, asBuffer, 'bidi');
 }
 
 /**

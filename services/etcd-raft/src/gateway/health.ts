@@ -1,12 +1,12 @@
 import { etcdServices } from '@kubelab/store/etcd';
 import type { EtcdServer } from '../etcd-server.js';
-import { type Call, unary } from './calls.js';
+import { type GrpcHandler, unary } from './calls.js';
 
 /**
  * Serves grpc.health.v1: the status is SERVING while the member knows a leader. The method Watch is not
  * served; the protocol makes it optional.
  */
-export function healthCalls(server: EtcdServer): readonly Call[] {
+export function healthHandlers(server: EtcdServer): readonly GrpcHandler[] {
   return [
     unary(etcdServices.healthMethods.check, async (_request, caller) => {
       const { leader } = await server.status(caller);

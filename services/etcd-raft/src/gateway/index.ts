@@ -1,25 +1,25 @@
 import type { EtcdServer } from '../etcd-server.js';
-import { authCalls } from './auth.js';
-import type { Call } from './calls.js';
-import { clusterCalls } from './cluster.js';
-import { electionCalls, lockCalls } from './concurrency.js';
-import { healthCalls } from './health.js';
-import { kvCalls } from './kv.js';
-import { leaseCalls } from './lease.js';
-import { maintenanceCalls } from './maintenance.js';
-import { watchCalls } from './watch.js';
+import { authHandlers } from './auth.js';
+import type { GrpcHandler } from './calls.js';
+import { clusterHandlers } from './cluster.js';
+import { electionHandlers, lockHandlers } from './concurrency.js';
+import { healthHandlers } from './health.js';
+import { kvHandlers } from './kv.js';
+import { leaseHandlers } from './lease.js';
+import { maintenanceHandlers } from './maintenance.js';
+import { watchHandlers } from './watch.js';
 
 /** All gRPC methods of etcd v3 that a member serves. */
-export function gatewayCalls(server: EtcdServer): readonly Call[] {
+export function gatewayHandlers(server: EtcdServer): readonly GrpcHandler[] {
   return [
-    ...kvCalls(server),
-    ...watchCalls(server),
-    ...leaseCalls(server),
-    ...clusterCalls(server),
-    ...maintenanceCalls(server),
-    ...authCalls(server),
-    ...lockCalls(server),
-    ...electionCalls(server),
-    ...healthCalls(server),
+    ...kvHandlers(server),
+    ...watchHandlers(server),
+    ...leaseHandlers(server),
+    ...clusterHandlers(server),
+    ...maintenanceHandlers(server),
+    ...authHandlers(server),
+    ...lockHandlers(server),
+    ...electionHandlers(server),
+    ...healthHandlers(server),
   ];
 }

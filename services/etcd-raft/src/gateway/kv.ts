@@ -1,12 +1,12 @@
 import { encodeTxn, type Operation, type OperationResponse, type ResponseHeader } from '@kubelab/store';
 import { checkRange, etcdServices, fromTxnResponse, toDeleteRange, toPut, toTxn } from '@kubelab/store/etcd';
 import type { Caller, EtcdServer } from '../etcd-server.js';
-import { type Call, unary } from './calls.js';
+import { type GrpcHandler, unary } from './calls.js';
 
 const { kvMethods: methods } = etcdServices;
 
 /** The handlers of etcd's gRPC KV service. */
-export function kvCalls(server: EtcdServer): readonly Call[] {
+export function kvHandlers(server: EtcdServer): readonly GrpcHandler[] {
   return [
     unary(methods.range, (request, caller) => server.range(checkRange(request), caller)),
     unary(methods.put, async (request, caller) => {

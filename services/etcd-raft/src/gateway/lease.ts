@@ -1,11 +1,11 @@
 import { etcdServices } from '@kubelab/store/etcd';
 import type { EtcdServer } from '../etcd-server.js';
-import { type Call, stream, unary } from './calls.js';
+import { type GrpcHandler, stream, unary } from './calls.js';
 
 const { leaseMethods: methods, leaseKeepAliveMethod } = etcdServices;
 
 /** The handlers of etcd's gRPC Lease service. */
-export function leaseCalls(server: EtcdServer): readonly Call[] {
+export function leaseHandlers(server: EtcdServer): readonly GrpcHandler[] {
   return [
     unary(methods.grant, (request, caller) => server.leaseGrant(request, caller)),
     unary(methods.revoke, async ({ id }, caller) => ({ header: await server.leaseRevoke(id, caller) })),

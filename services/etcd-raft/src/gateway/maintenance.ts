@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
 import { etcdServices } from '@kubelab/store/etcd';
 import type { EtcdServer } from '../etcd-server.js';
-import { type Call, type MessageOutput, serverStream, unary } from './calls.js';
+import { type GrpcHandler, type MessageOutput, serverStream, unary } from './calls.js';
 
 const { maintenanceMethods: methods, snapshotMethod } = etcdServices;
 
 /** The handlers of etcd's gRPC Maintenance service. */
-export function maintenanceCalls(server: EtcdServer): readonly Call[] {
+export function maintenanceHandlers(server: EtcdServer): readonly GrpcHandler[] {
   return [
     unary(methods.alarm, (request, caller) => server.alarm(request, caller)),
     unary(methods.status, async (_request, caller) => {

@@ -9,7 +9,7 @@ import {
 } from '@kubelab/store/etcd';
 import { aborted } from '@kubelab/world';
 import type { Caller, EtcdServer, ServerWatch } from '../etcd-server.js';
-import { type Call, type MessageOutput, stream } from './calls.js';
+import { type GrpcHandler, type MessageOutput, stream } from './calls.js';
 
 type WatchRequest = Message<typeof etcdMessages.watchRequest>;
 type CreateRequest = NonNullable<WatchRequest['create']>;
@@ -22,7 +22,7 @@ const noWatchId = -1;
 const watchesMax = 10_000;
 
 /** The handler of etcd's gRPC Watch service, which multiplexes many watches on one stream. */
-export function watchCalls(server: EtcdServer): readonly Call[] {
+export function watchHandlers(server: EtcdServer): readonly GrpcHandler[] {
   return [
     stream(etcdServices.watchMethod, async (input, output, caller) => {
       const session = new WatchSession(server, output, caller);

@@ -6,7 +6,7 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, serveWire } from '@kubelab/wire';
 import { createInProcessNetwork, createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { gatewayCalls } from '../../src/gateway/index.js';
+import { gatewayHandlers } from '../../src/gateway/index.js';
 import { openSoloServer } from '../../src/server/solo.js';
 import { refuseAccess } from '../../src/server/wire/access.js';
 import { storeService } from '../../src/server/wire/store-service.js';
@@ -123,7 +123,7 @@ t.test('a node may call only the health check, and the dashboard only read metho
   const dashboard = { commonName: 'dashboard-0', organizations: ['kubelab:operators'] };
   const wire = storeService({ server, leaderElsewhere: () => undefined });
   const wireMethods = [...Object.keys(wire.unary ?? {}), ...Object.keys(wire.stream ?? {})];
-  const methods = [...gatewayCalls(server).map(({ path }) => path), ...wireMethods];
+  const methods = [...gatewayHandlers(server).map(({ path }) => path), ...wireMethods];
   for (const method of wireMethods)
     t.throws(() => wire.authorize?.(node, method), { code: 'permissionDenied' });
   t.strictSame(

@@ -110,7 +110,7 @@ t.test('with --remote-restore a lost member stays reachable, but only for admini
     ]);
     const world = cluster.simulation.world('cli');
     const context = { world, telemetry: silentTelemetry(world, 'cli', 'cli'), links: createLinks() };
-    const call = (group: string, host: string, method: string, id = 'x') => {
+    const callAs = (group: string, host: string, method: string, id = 'x') => {
       const client = dialWire(context, {
         addresses: [{ host, port: 2380 }],
         tls: tlsOf('ada', group),
@@ -120,12 +120,12 @@ t.test('with --remote-restore a lost member stays reachable, but only for admini
         .request(method, { head: { id, members, revision: 9 }, payload: noBytes })
         .finally(() => client.close());
     };
-    await t.rejects(call('kubelab:operators', 'a', backupMethods.fence), { code: 'permissionDenied' });
-    await t.rejects(call('system:masters', 'a', backupMethods.unstage, '../wal'), {
+    await t.rejects(callAs('kubelab:operators', 'a', backupMethods.fence), { code: 'permissionDenied' });
+    await t.rejects(callAs('system:masters', 'a', backupMethods.unstage, '../wal'), {
       code: 'invalidArgument',
     });
-    await t.resolves(call('system:masters', 'a', backupMethods.fence));
-    await t.rejects(call('system:masters', 'b', backupMethods.install), /still uses its data/);
+    await t.resolves(callAs('system:masters', 'a', backupMethods.fence));
+    await t.rejects(callAs('system:masters', 'b', backupMethods.install), /still uses its data/);
     await cluster.until(() => cluster.leaderName() !== undefined);
     const client = cluster.client('apiserver');
     t.equal((await client.range({ key: bytes('kept') })).count, 1, 'the other members keep serving');

@@ -20,9 +20,9 @@ function openStore(t: Test): Store {
   return store;
 }
 
-async function errorCodeOf(call: Promise<unknown>): Promise<string> {
+async function errorCodeOf(request: Promise<unknown>): Promise<string> {
   try {
-    await call;
+    await request;
     return 'none';
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;

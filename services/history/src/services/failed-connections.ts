@@ -60,8 +60,8 @@ export class FailedConnections {
     if (!proxy.client.connected) return false;
     const since = Math.max(this.#readToMs.get(proxy) ?? 0, nowMs - dependencyAgeMaxMs);
     const request = { head: { follow: false, since }, payload: noBytes };
-    const result = await queryComponent(this.#context.world, proxy, async (client, call) => {
-      for await (const { head } of client.openStream('debug.messages', request, call)) {
+    const result = await queryComponent(this.#context.world, proxy, async (client, callOptions) => {
+      for await (const { head } of client.openStream('debug.messages', request, callOptions)) {
         for (const { hop, timeMs } of head as MessageRecord[]) {
           this.#readToMs.set(proxy, Math.min(timeMs, nowMs));
           if (!hop) continue;

@@ -15,7 +15,7 @@ export function noticeController(published: PublishedPorts): ControllerOf<Contro
     start: ({ client, events, informer }, queue) => {
       const services = informer<Service>(serviceKind);
       services.handle({ changed: (service, _old, trace) => queue.add(keyOf(service), trace) });
-      return async (key, call) => {
+      return async (key, callOptions) => {
         const service = services.get(key);
         if (service === undefined) return undefined;
         const { namespace, name, resourceVersion, annotations } = service.metadata;
@@ -24,9 +24,9 @@ export function noticeController(published: PublishedPorts): ControllerOf<Contro
         // Patch the status subresource, so that this component needs no permission to change a spec.
         const target = { namespace, name, subresource: 'status' };
         const metadata = { resourceVersion, annotations: { [publishedAnnotation]: annotation ?? null } };
-        await client.for<Service>(serviceKind).patch(target, 'merge', { metadata }, call);
+        await client.for<Service>(serviceKind).patch(target, 'merge', { metadata }, callOptions);
         for (const message of warnings)
-          events.record(service, { type: 'Warning', reason: 'PortNotPublished', message, trace: call.trace });
+          events.record(service, { type: 'Warning', reason: 'PortNotPublished', message, trace: callOptions.trace });
         return undefined;
       };
     },

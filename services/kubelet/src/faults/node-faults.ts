@@ -5,7 +5,7 @@ import { createSerialQueue } from '@kubelab/world/helpers';
 import { type ProbeClient, socketProbes } from '../probes/client.js';
 import { type ContainerRuntime, type PodSandbox, RuntimeError } from '../runtime/cri.js';
 import { writeRecord } from '../runtime/process/files.js';
-import { withCalls } from '../runtime/with-calls.js';
+import { withOverrides } from '../runtime/with-calls.js';
 import { type Cut, type CutNode, probeAddress } from './cut-table.js';
 import { runSilenceScript, startResets } from './dead-node.js';
 import { type FaultFile, faultFileOf, readFaultFile } from './fault-file.js';
@@ -45,7 +45,7 @@ export class NodeFaults implements FaultableNode {
     this.#options = options;
     this.freezer = new Freezer(world, dataDirectory);
     this.#cuts = new PacketCuts(world, dataDirectory, options);
-    this.runtime = withCalls(runtime, {
+    this.runtime = withOverrides(runtime, {
       ExecSync: async (id, ...rest) => runtime.ExecSync(this.#requireNotFrozen(id), ...rest),
       Exec: async (id, ...rest) => runtime.Exec(this.#requireNotFrozen(id), ...rest),
     });

@@ -1,16 +1,16 @@
 import type { ApiTransport } from '@kubelab/client';
 
 /**
- * Limits a transport to `callsMax` concurrent requests. Further requests wait in a FIFO queue, whose length
+ * Limits a transport to `requestsMax` concurrent requests. Further requests wait in a FIFO queue, whose length
  * the callers must bound. Streams do not count. The apiserver rejects requests beyond its concurrency limit,
  * so without this bound, the pod updates of many hollow nodes could crowd out their lease renewals.
  */
-export function boundedTransport(transport: ApiTransport, callsMax: number): ApiTransport {
+export function boundedTransport(transport: ApiTransport, requestsMax: number): ApiTransport {
   const waiting: (() => void)[] = [];
   let running = 0;
   return {
     request: async (request) => {
-      if (running >= callsMax) await new Promise<void>((resolve) => waiting.push(resolve));
+      if (running >= requestsMax) await new Promise<void>((resolve) => waiting.push(resolve));
       else running += 1;
       try {
         return await transport.request(request);

@@ -11,7 +11,7 @@ const renewMs = 10_000;
 const statusMs = 300_000;
 const retryMs = 1_000;
 /** The maximum number of concurrent API calls across all nodes. Further calls are queued. */
-const callsMax = 32;
+const concurrentCallsMax = 32;
 export const hollowNodesMax = 10_000;
 
 export interface HollowNodeSpec {
@@ -62,7 +62,7 @@ export class HollowNodes {
   readonly #nodeNames: ReadonlySet<string>;
   readonly #deletedNodes = new Set<string>();
   readonly #waiting: (() => Promise<void>)[] = [];
-  #calls = 0;
+  #activeCalls = 0;
   #stopped = false;
   #registered = 0;
 
@@ -116,14 +116,14 @@ export class HollowNodes {
 
   #enqueue(run: () => Promise<void>): void {
     if (this.#stopped) return;
-    if (this.#calls >= callsMax) {
+    if (this.#activeCalls >= concurrentCallsMax) {
       // At most three calls wait per node: its lease, its status, and a reaction to a change.
       this.#waiting.push(run);
       return;
     }
-    this.#calls += 1;
+    this.#activeCalls += 1;
     void run().finally(() => {
-      this.#calls -= 1;
+      this.#activeCalls -= 1;
       const next = this.#waiting.shift();
       if (next !== undefined) this.#enqueue(next);
     });

@@ -25,7 +25,7 @@ import { requireApiserver } from './only-apiservers.js';
  * Limit of concurrent writes for pods; writes of leases do not count. An apiserver accepts 200 concurrent
  * writes from all clients together.
  */
-const podCallsMax = 48;
+const podRequestsMax = 48;
 
 export interface HollowKubeletConfig extends ComponentConfig {
   readonly apiservers: MayChange<readonly Address[]>;
@@ -63,7 +63,7 @@ export async function startHollowKubelet(
   const shared = { world, log, client, wheel, nodes };
   const backoff = new Backoff(config.containerRestartBackoffMs);
   const { startDelayMs, capacity, tainted } = config;
-  const podsClient = new Client(boundedTransport(transport, podCallsMax));
+  const podsClient = new Client(boundedTransport(transport, podRequestsMax));
   const pods = new HollowPods({
     ...shared,
     client: podsClient,

@@ -85,8 +85,8 @@ export class Heartbeat {
   async shutDown(): Promise<void> {
     this.#shuttingDown = true;
     try {
-      const call = { deadlineMs: shutdownDeadlineMs };
-      await this.#reportStatus(await this.#register(call), call);
+      const callContext = { deadlineMs: shutdownDeadlineMs };
+      await this.#reportStatus(await this.#register(callContext), callContext);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       this.#options.log.warn({ error: error.message }, 'the shutdown of the node could not be reported');
@@ -129,12 +129,12 @@ export class Heartbeat {
     }
   }
 
-  async #register(call?: CallContext): Promise<Node> {
+  async #register(callContext?: CallContext): Promise<Node> {
     const { client, nodeName, podCidrs, machine, traits } = this.#options;
     const taints = traits?.taints.length ? { taints: [...traits.taints] } : {};
     const nodes = client.for<Node>(nodeKind);
     try {
-      return await nodes.get(undefined, nodeName, call);
+      return await nodes.get(undefined, nodeName, callContext);
     } catch (error) {
       if (!isNotFound(error)) throw error;
     }
@@ -150,7 +150,7 @@ export class Heartbeat {
     });
   }
 
-  async #reportStatus(node: Node, call?: CallContext): Promise<void> {
+  async #reportStatus(node: Node, callContext?: CallContext): Promise<void> {
     const { world, client, nodeName, nodeIp, nodeIpv6, kubeletPort, machine, capacity } = this.#options;
     const now = timestamp(world.clock.nowMs());
     const { dataDirectory, thresholds, runtimeInfo } = this.#options;
@@ -197,6 +197,6 @@ export class Heartbeat {
     // Replace the whole list. A merge is keyed by type, and a node can have two addresses of type InternalIP.
     const addresses = [...status.addresses, { $patch: 'replace' }];
     const patch = { status: { ...status, addresses } };
-    await client.for<Node>(nodeKind).patch(target, 'strategic', patch, call);
+    await client.for<Node>(nodeKind).patch(target, 'strategic', patch, callContext);
   }
 }

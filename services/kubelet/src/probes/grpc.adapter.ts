@@ -7,7 +7,7 @@ const responseBytesMax = 4_096;
  * Added to the gRPC deadline, so that the probe's timeout fires first. Unlike the deadline, that timeout does
  * not count time during which the kubelet was paused.
  */
-const callExtraMs = 3_600_000;
+const deadlineMarginMs = 3_600_000;
 
 const check = {
   path: '/grpc.health.v1.Health/Check',
@@ -40,7 +40,7 @@ export function grpcProbe(
     const cancel = probeTimeout(timeoutMs, () =>
       done(false, `timeout: failed to connect service "${host}:${port}" within ${timeoutMs / 1000}s`),
     );
-    channel.call(check, { service }, timeoutMs + callExtraMs).then(
+    channel.call(check, { service }, timeoutMs + deadlineMarginMs).then(
       ({ status }) =>
         status === 'SERVING' ? done(true, '') : done(false, `service unhealthy (responded with "${status}")`),
       (error: Error) => done(false, `error: ${reasonOf(error)}`),

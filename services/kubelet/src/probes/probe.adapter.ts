@@ -119,11 +119,11 @@ function getOnce(
       });
     };
     const requestOptions = { ...options, headers, agent: false } as const;
-    const call =
+    const request =
       url.protocol === 'https:'
         ? requestSecure(url, { ...requestOptions, rejectUnauthorized: false }, onResponse)
         : requestPlain(url, requestOptions, onResponse);
-    call.on('error', reject).end();
+    request.on('error', reject).end();
   });
 }
 

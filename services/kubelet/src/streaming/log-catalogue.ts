@@ -6,7 +6,7 @@ import type { Logger } from '@kubelab/telemetry';
 import { DiskError, type World } from '@kubelab/world';
 import { type ContainerRuntime, type ContainerStatus, RuntimeError } from '../runtime/cri.js';
 import { readRecord, writeRecord } from '../runtime/process/files.js';
-import { withCalls } from '../runtime/with-calls.js';
+import { withOverrides } from '../runtime/with-calls.js';
 import { describePod } from './log-origin.js';
 import { type ContainerLog, originPath, RemovedLogs } from './removed-logs.js';
 
@@ -50,7 +50,7 @@ export class LogCatalogue {
       await this.#removed.load();
       for (const removed of this.#removed.list()) this.#notify(removed);
     });
-    this.runtime = withCalls(runtime, {
+    this.runtime = withOverrides(runtime, {
       ListContainers: async (podSandboxId) => {
         const runs = await runtime.ListContainers(podSandboxId);
         this.#observe(runs);

@@ -1,10 +1,10 @@
 import { exchangeOf, serveGrpc } from '@kubelab/wire/grpc';
-import { calls } from '../../src/runtime/remote/messages.js';
+import { criMethods } from '../../src/runtime/remote/messages.js';
 
-type Calls = typeof calls;
-type RequestOf<Name extends keyof Calls> = ReturnType<Calls[Name]['request']['decode']>;
-type ResponseOf<Name extends keyof Calls> = Parameters<Calls[Name]['response']['encode']>[0];
-type Handlers = { readonly [Name in keyof Calls]?: (request: RequestOf<Name>) => ResponseOf<Name> };
+type CriCalls = typeof criMethods;
+type RequestOf<Name extends keyof CriCalls> = ReturnType<CriCalls[Name]['request']['decode']>;
+type ResponseOf<Name extends keyof CriCalls> = Parameters<CriCalls[Name]['response']['encode']>[0];
+type Handlers = { readonly [Name in keyof CriCalls]?: (request: RequestOf<Name>) => ResponseOf<Name> };
 
 /**
  * Starts a fake CRI server on a Unix socket. The server reports one sandbox after RunPodSandbox, and no
@@ -24,7 +24,7 @@ export async function serveCri(socket: string, handlers: Handlers): Promise<() =
     createContainer: () => ({ containerId: 'c' }),
     ...handlers,
   };
-  const emptyHandlers = Object.fromEntries(Object.keys(calls).map((name) => [name, () => ({})]));
-  const server = await serveGrpc(socket, exchangeOf(calls, { ...emptyHandlers, ...mergedHandlers }));
+  const emptyHandlers = Object.fromEntries(Object.keys(criMethods).map((name) => [name, () => ({})]));
+  const server = await serveGrpc(socket, exchangeOf(criMethods, { ...emptyHandlers, ...mergedHandlers }));
   return () => void server.close();
 }

@@ -43,7 +43,7 @@ import {
 const iterationMinMs = 50;
 const brokenPipeCode = 141;
 /** Limits the recursion of functions, `eval` and `source`. */
-const callsMax = 64;
+const callDepthMax = 64;
 /** The number of temporary files for `<(...)`. They are reused round-robin. */
 const outputFilesMax = 8;
 /** The commands whose failure `set -e` acts on. A compound command fails only through one of these. */
@@ -96,8 +96,8 @@ export class Interpreter implements RunningShell {
   }
 
   async #call(task: Task, body: Command): Promise<number> {
-    if (this.#callDepth >= callsMax)
-      throw new ProgramError(`calls may be nested at most ${callsMax} deep`, 2);
+    if (this.#callDepth >= callDepthMax)
+      throw new ProgramError(`calls may be nested at most ${callDepthMax} deep`, 2);
     await sleep(task, 1);
     this.#callDepth += 1;
     return this.#run(task, body).finally(() => {

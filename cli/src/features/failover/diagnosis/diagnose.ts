@@ -99,7 +99,7 @@ function mergeRepeated(findings: readonly Finding[]): Finding[] {
  * conflicting observed causes are both downgraded to likely.
  */
 function weigh(row: Row, findings: readonly Finding[]): Finding[] {
-  const calls = ({ workload: caller }: Finding, { workload: callee }: Finding): boolean =>
+  const dependsOn = ({ workload: caller }: Finding, { workload: callee }: Finding): boolean =>
     row.workloads.some(
       (item) => item === caller && dependenciesOf(row, item).some((other) => other === callee),
     );
@@ -110,8 +110,8 @@ function weigh(row: Row, findings: readonly Finding[]): Finding[] {
         ? certainty === 'likely' || other.workload !== workload
         : certainty === 'likely' &&
           other.id === finding.id &&
-          calls(finding, other) &&
-          !calls(other, finding),
+          dependsOn(finding, other) &&
+          !dependsOn(other, finding),
     );
     const shared = new Set(competing.flatMap((other) => other.explains ?? []));
     // A finding stays unchanged unless competing findings explain more than 80% of its errors.

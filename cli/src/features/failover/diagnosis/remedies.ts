@@ -62,10 +62,10 @@ export function knownRequest(
   const { container, port } = serverOf(row, workload);
   const { readinessProbe, livenessProbe, startupProbe } = container;
   const probes = [livenessProbe?.httpGet, startupProbe?.httpGet].filter((request) => !request?.httpHeaders);
-  const calls = servicesOf(row, workload).flatMap(({ httpPath: path }) =>
+  const callerRequests = servicesOf(row, workload).flatMap(({ httpPath: path }) =>
     path && port ? { path, port } : [],
   );
-  const httpGet = (prefers === 'probe' ? [...probes, ...calls] : calls).find(
+  const httpGet = (prefers === 'probe' ? [...probes, ...callerRequests] : callerRequests).find(
     (request) =>
       request &&
       (request.path !== readinessProbe?.httpGet?.path || request.port !== readinessProbe?.httpGet?.port),

@@ -114,11 +114,11 @@ async function readServices(
   pods: readonly RecordedPod[],
   namespace: string,
 ): Promise<ServiceRecord[]> {
-  const calls = (await evidence.dependencies(namespace)).map(({ clientPod, server }) => [clientPod, server]);
+  const callerServerPairs = (await evidence.dependencies(namespace)).map(({ clientPod, server }) => [clientPod, server]);
   for (const { pod, sockets } of pods) {
     const named = (await servicesNamedBy(evidence, pod)).map(keyOf);
     const servers = new Set([...named, ...sockets.flatMap(({ connected }) => connected)]);
-    calls.push(...[...servers].map((server) => [keyOf(pod), server]));
+    callerServerPairs.push(...[...servers].map((server) => [keyOf(pod), server]));
   }
   const settings = JSON.stringify([
     pods.map(({ pod }) => pod.spec?.containers),
@@ -143,7 +143,7 @@ async function readServices(
         (metadata.name === entry
           ? httpPathOf('[^/:]+', JSON.stringify(test.client?.template.spec?.containers[0]?.args ?? ''))
           : undefined),
-      callers: [...new Set(calls.flatMap(([caller = '', server]) => (server === key ? caller : [])))],
+      callers: [...new Set(callerServerPairs.flatMap(([caller = '', server]) => (server === key ? caller : [])))],
     };
   });
 }

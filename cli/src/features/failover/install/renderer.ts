@@ -21,8 +21,8 @@ export function createRenderer(host: CommandHost, versionFlag?: string): Rendere
       once('-', async () => parseUserFile('standard input', await host.readStdin(), parseObjects)),
     kustomization: (path) => once(path, () => renderKustomization(host, path)),
     chart: (chart) => {
-      const call = helmCall(chart, versionFlag ?? chart.kubernetesVersion ?? `1.${oldestVersion.minor}`);
-      return once(JSON.stringify(call), () => renderWith(host, call, chart.path, 'cannot render the chart'));
+      const toolCall = helmCall(chart, versionFlag ?? chart.kubernetesVersion ?? `1.${oldestVersion.minor}`);
+      return once(JSON.stringify(toolCall), () => renderWith(host, toolCall, chart.path, 'cannot render the chart'));
     },
   };
 }
@@ -54,12 +54,12 @@ async function renderKustomization(host: CommandHost, path: string): Promise<Kub
 
 async function renderWith(
   host: CommandHost,
-  call: ToolCall,
+  toolCall: ToolCall,
   file: string,
   problem: string,
 ): Promise<KubeObject[]> {
   try {
-    return parseUserFile(`the rendered ${file}`, await runTool(host, call), parseObjects);
+    return parseUserFile(`the rendered ${file}`, await runTool(host, toolCall), parseObjects);
   } catch (error) {
     throw error instanceof ToolError ? new UserFileError({ file }, `${problem}; ${error.message}`) : error;
   }

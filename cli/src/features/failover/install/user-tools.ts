@@ -49,45 +49,45 @@ export function usesWrapper({ env }: CommandHost): boolean {
 }
 
 /** Yields the standard output. Throws ToolError. Only one call may run at a time. */
-export function streamTool(host: CommandHost, call: ToolCall): AsyncGenerator<Uint8Array> {
+export function streamTool(host: CommandHost, toolCall: ToolCall): AsyncGenerator<Uint8Array> {
   const folder = host.env.KUBELAB_TOOLS;
-  return folder === undefined ? runDirectly(host, call) : runInWrapper(host, folder, call);
+  return folder === undefined ? runDirectly(host, toolCall) : runInWrapper(host, folder, toolCall);
 }
 
-export async function runTool(host: CommandHost, call: ToolCall): Promise<Uint8Array> {
+export async function runTool(host: CommandHost, toolCall: ToolCall): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
   let bytes = 0;
-  for await (const chunk of streamTool(host, call)) {
+  for await (const chunk of streamTool(host, toolCall)) {
     bytes += chunk.length;
-    if (bytes > userFileBytesMax) throw new ToolError(call, null, 'its output is too large');
+    if (bytes > userFileBytesMax) throw new ToolError(toolCall, null, 'its output is too large');
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);
 }
 
-async function* runDirectly(host: CommandHost, call: ToolCall): AsyncGenerator<Uint8Array> {
-  const [program = '', ...args] = toolCommands[call.tool]
+async function* runDirectly(host: CommandHost, toolCall: ToolCall): AsyncGenerator<Uint8Array> {
+  const [program = '', ...args] = toolCommands[toolCall.tool]
     .split(' ')
-    .map((word) => word.replace(/\$(\d)/, (_, number) => call.parameters[number - 1] ?? ''));
+    .map((word) => word.replace(/\$(\d)/, (_, number) => toolCall.parameters[number - 1] ?? ''));
   const command = await findOnPath(host, program);
-  if (command === undefined) throw new ToolError(call, notInstalledCode, '');
-  call.signal?.throwIfAborted();
+  if (command === undefined) throw new ToolError(toolCall, notInstalledCode, '');
+  toolCall.signal?.throwIfAborted();
   const env = Object.fromEntries(Object.entries(host.env).map(([name, value = '']) => [name, value]));
   const workingDirectory = host.resolvePath('.');
   const child = await host.world.processes.interactive({ command, args, env, workingDirectory });
   const kill = (): void => child.kill('SIGKILL');
   const timer = host.world.timers.setTimeout(kill, toolMsMax);
-  call.signal?.addEventListener('abort', kill);
+  toolCall.signal?.addEventListener('abort', kill);
   child.endInput();
   const stderr = tailOf(child.stderr);
   try {
     yield* child.stdout;
     const { exitCode } = await child.exited;
-    call.signal?.throwIfAborted();
-    if (exitCode !== 0) throw new ToolError(call, exitCode, await stderr);
+    toolCall.signal?.throwIfAborted();
+    if (exitCode !== 0) throw new ToolError(toolCall, exitCode, await stderr);
   } finally {
     timer.cancel();
-    call.signal?.removeEventListener('abort', kill);
+    toolCall.signal?.removeEventListener('abort', kill);
     child.release();
     await stderr;
   }
@@ -99,21 +99,21 @@ async function tailOf(stream: AsyncIterable<Uint8Array>): Promise<string> {
   return text;
 }
 
-async function* runInWrapper(host: CommandHost, folder: string, call: ToolCall): AsyncGenerator<Uint8Array> {
+async function* runInWrapper(host: CommandHost, folder: string, toolCall: ToolCall): AsyncGenerator<Uint8Array> {
   const { disk, timers } = host.world;
   const write = (name: string, text: string): Promise<void> =>
     disk.writeFileAtomic(join(folder, name), text, { mode: 0o644 });
   await disk.remove(join(folder, 'code'));
-  for (const [index, text] of call.parameters.entries()) await write(String(index + 1), text);
-  await write('request', call.tool);
+  for (const [index, text] of toolCall.parameters.entries()) await write(String(index + 1), text);
+  await write('request', toolCall.tool);
   for (let waitedMs = 0; !(await disk.exists(join(folder, 'code'))); waitedMs += pollMs) {
-    if (waitedMs >= toolMsMax) throw new ToolError(call, null, 'it timed out');
-    await timers.sleep(pollMs, call.signal);
+    if (waitedMs >= toolMsMax) throw new ToolError(toolCall, null, 'it timed out');
+    await timers.sleep(pollMs, toolCall.signal);
   }
   const code = Number(await readUserFile(disk, join(folder, 'code')));
   if (code !== 0) {
     const stderr = await disk.readFile(join(folder, 'stderr'), userFileBytesMax);
-    throw new ToolError(call, code, Buffer.from(stderr).toString());
+    throw new ToolError(toolCall, code, Buffer.from(stderr).toString());
   }
   yield* (await openImageFile(join(folder, 'stdout'))).read('');
 }

@@ -128,7 +128,7 @@ class Webhooks {
     const { scope } = attributes;
     if (scope.dryRun && hook.sideEffects !== 'None' && hook.sideEffects !== 'NoneOnDryRun')
       throw statusErrors.badRequest(`admission webhook "${hook.name}" does not support dry run`);
-    const response = await this.#timed(attributes, hook, this.#call(attributes, hook, as));
+    const response = await this.#timed(attributes, hook, this.#sendReview(attributes, hook, as));
     if (response === undefined) {
       const type = this.#kind === mutatingWebhookKind ? 'mutation' : 'validating';
       scope.annotate?.(`failed-open.${type}.${auditKey}`, hook.name);
@@ -144,14 +144,14 @@ class Webhooks {
   async #timed(
     { operation }: ReviewedAttributes,
     { name }: Webhook,
-    call: Promise<ReviewResponse | undefined>,
+    pendingResponse: Promise<ReviewResponse | undefined>,
   ): Promise<ReviewResponse | undefined> {
     const { clock, webhook } = this.#observer;
     const type = this.#kind === mutatingWebhookKind ? 'admit' : 'validating';
     const startedMs = clock.monotonicMs();
     let rejected = 'true';
     try {
-      const response = await call;
+      const response = await pendingResponse;
       rejected = String(response?.allowed === false);
       return response;
     } finally {
@@ -159,7 +159,7 @@ class Webhooks {
     }
   }
 
-  async #call(
+  async #sendReview(
     attributes: ReviewedAttributes,
     hook: Webhook,
     as: KindInfo,

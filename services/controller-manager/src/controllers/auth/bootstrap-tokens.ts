@@ -23,7 +23,7 @@ export const tokenCleaner: Controller = {
   start: (context, queue) => {
     const secrets = context.informer<Secret>(secretKind);
     secrets.handle({ changed: (secret) => isToken(secret) && queue.add(keyOf(secret)) });
-    return async (key, call) => {
+    return async (key, callContext) => {
       const secret = secrets.get(key);
       const expires = fieldOf(secret, 'expiration');
       if (secret === undefined || secret.type !== tokenType || expires === '') return undefined;
@@ -36,7 +36,7 @@ export const tokenCleaner: Controller = {
       try {
         await context.client
           .for<Secret>(secretKind)
-          .delete({ namespace, name }, { preconditions: { uid } }, call);
+          .delete({ namespace, name }, { preconditions: { uid } }, callContext);
       } catch (error) {
         if (!isNotFound(error)) throw error;
       }
@@ -58,7 +58,7 @@ export const bootstrapSigner: Controller = {
     const tokenChanged = (secret: Secret) => isToken(secret) && queue.add(clusterInfoKey);
     secrets.handle({ changed: tokenChanged, deleted: tokenChanged });
     maps.handle({ changed: (map) => keyOf(map) === clusterInfoKey && queue.add(clusterInfoKey) });
-    return async (key, call) => {
+    return async (key, callContext) => {
       const map = maps.get(key);
       const kubeconfig = map?.data?.kubeconfig;
       if (map === undefined || kubeconfig === undefined) return undefined;
@@ -74,7 +74,7 @@ export const bootstrapSigner: Controller = {
           ]),
       ]);
       if (deepEqual(data, map.data)) return undefined;
-      await context.client.for<ConfigMap>(configMapKind).update({ ...map, data }, call);
+      await context.client.for<ConfigMap>(configMapKind).update({ ...map, data }, callContext);
       return undefined;
     };
   },

@@ -94,7 +94,7 @@ export const certificateApprover: Controller = {
     requests.handle({
       changed: (request, _old, trace) => !isDecided(request) && queue.add(keyOf(request), trace),
     });
-    return async (key, call) => {
+    return async (key, callContext) => {
       const request = requests.get(key);
       if (
         request?.spec === undefined ||
@@ -111,14 +111,14 @@ export const certificateApprover: Controller = {
       const isSelf = request.spec.username === requested.commonName;
       const kinds = [...(isSelf ? ['selfnodeclient'] : []), 'nodeclient'];
       for (const subresource of kinds) {
-        if (!(await mayRequest(context, request, subresource, call))) continue;
+        if (!(await mayRequest(context, request, subresource, callContext))) continue;
         const what = subresource === 'selfnodeclient' ? 'self kubelet client' : 'kubelet client';
         const message = `Auto approving ${what} certificate after SubjectAccessReview.`;
         const condition = { type: 'Approved', status: 'True', reason: 'AutoApproved', message };
         const conditions = withCondition(request.status?.conditions, condition, context.world.clock.nowMs());
         const body = { ...request, status: { ...request.status, conditions } };
         await ignoringNotFound(
-          context.client.for<Csr>(certificateRequestKind).put({ name: key }, 'approval', body, call),
+          context.client.for<Csr>(certificateRequestKind).put({ name: key }, 'approval', body, callContext),
         );
         return undefined;
       }
@@ -137,7 +137,7 @@ async function mayRequest(
   context: ControllerContext,
   { spec }: Csr,
   subresource: string,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<boolean> {
   if (reviewKind === undefined) throw new Error('the table of kinds has no SubjectAccessReview');
   const resourceAttributes = {
@@ -159,7 +159,7 @@ async function mayRequest(
       resourceAttributes,
     },
   };
-  const response = await context.client.for<KubeObject>(reviewKind).create(review, call);
+  const response = await context.client.for<KubeObject>(reviewKind).create(review, callContext);
   return isObject(response.status) && response.status.allowed === true;
 }
 
@@ -178,7 +178,7 @@ export const certificateSigner: Controller = {
     requests.handle({
       changed: (request, _old, trace) => needsSigning(request) && queue.add(keyOf(request), trace),
     });
-    return async (key, call) => {
+    return async (key, callContext) => {
       const request = requests.get(key);
       const { signer } = context.options;
       if (request?.spec === undefined || signer === undefined || !needsSigning(request)) return undefined;
@@ -195,7 +195,7 @@ export const certificateSigner: Controller = {
         const condition = { type: 'Failed', status: 'True', reason: 'SignerValidationFailure', message: why };
         const conditions = withCondition(request.status?.conditions, condition, nowMs);
         await ignoringNotFound(
-          client.updateStatus({ ...request, status: { ...request.status, conditions } }, call),
+          client.updateStatus({ ...request, status: { ...request.status, conditions } }, callContext),
         );
         return undefined;
       }
@@ -205,7 +205,7 @@ export const certificateSigner: Controller = {
       const pem = await signRequest(signer, pemOf(request), options);
       const certificate = Buffer.from(pem).toString('base64');
       await ignoringNotFound(
-        client.updateStatus({ ...request, status: { ...request.status, certificate } }, call),
+        client.updateStatus({ ...request, status: { ...request.status, certificate } }, callContext),
       );
       return undefined;
     };
@@ -239,13 +239,13 @@ function cleanerOf<T extends KubeObject>(
     start: (context, queue) => {
       const requests = context.informer<T>(kind);
       requests.handle({ changed: (request) => queue.add(keyOf(request)) });
-      return async (key, call) => {
+      return async (key, callContext) => {
         const request = requests.get(key);
         if (request === undefined) return undefined;
         const leftMs = endMsOf(request) - context.world.clock.nowMs();
         if (leftMs > 0) return { requeueAfterMs: leftMs };
         const preconditions = { uid: request.metadata.uid };
-        await ignoringNotFound(context.client.for(kind).delete(request.metadata, { preconditions }, call));
+        await ignoringNotFound(context.client.for(kind).delete(request.metadata, { preconditions }, callContext));
         return undefined;
       };
     },

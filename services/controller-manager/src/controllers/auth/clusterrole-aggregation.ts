@@ -18,7 +18,7 @@ export const clusterRoleAggregationController: Controller = {
       for (const role of roles.list()) if (role.aggregationRule !== undefined) queue.add(role.metadata.name);
     };
     roles.handle({ changed: enqueueAggregated, deleted: enqueueAggregated });
-    return async (name, call) => {
+    return async (name, callContext) => {
       const role = roles.get(name);
       const rules = role === undefined ? undefined : aggregatedRules(role, roles.list());
       if (role === undefined || rules === undefined || deepEqual(role.rules ?? [], rules)) return undefined;
@@ -31,7 +31,7 @@ export const clusterRoleAggregationController: Controller = {
       // list.
       const omitsRules = rules.length === 0 && managedFields.some(({ manager }) => manager === fieldManager);
       const applied = { apiVersion, kind, metadata: { name, uid }, ...(omitsRules ? {} : { rules }) };
-      const options = { fieldManager, force: true, ...call };
+      const options = { fieldManager, force: true, ...callContext };
       await ignoringNotFound(context.client.for(clusterRoleKind).patch({ name }, 'apply', applied, options));
       return undefined;
     };

@@ -37,26 +37,26 @@ export const serviceAccountTokenController: Controller = {
           if (secret.metadata.annotations?.[nameAnnotation] === metadata.name) queue.add(keyOf(secret));
     };
     accounts.handle({ changed: enqueueSecretsOf, deleted: enqueueSecretsOf });
-    return async (key, call) => {
+    return async (key, callContext) => {
       const secret = secrets.get(key);
-      if (secret === undefined) await removeFromAccounts(context, key, call);
-      else if (secret.type === tokenType) await reconcile(context, secret, call);
+      if (secret === undefined) await removeFromAccounts(context, key, callContext);
+      else if (secret.type === tokenType) await reconcile(context, secret, callContext);
       return undefined;
     };
   },
 };
 
 /** Removes a deleted token from the `secrets` of accounts. */
-async function removeFromAccounts(context: ControllerContext, key: string, call: CallContext): Promise<void> {
+async function removeFromAccounts(context: ControllerContext, key: string, callContext: CallContext): Promise<void> {
   const { namespace, name } = splitKey(key);
   for (const account of context.informer<ServiceAccount>(serviceAccountKind).inNamespace(namespace)) {
     const secrets = account.secrets?.filter((listed) => listed.name !== name);
     if (secrets?.length !== account.secrets?.length)
-      await context.client.for(serviceAccountKind).update({ ...account, secrets }, call);
+      await context.client.for(serviceAccountKind).update({ ...account, secrets }, callContext);
   }
 }
 
-async function reconcile(context: ControllerContext, secret: Secret, call: CallContext): Promise<void> {
+async function reconcile(context: ControllerContext, secret: Secret, callContext: CallContext): Promise<void> {
   const { metadata } = secret;
   const name = metadata.annotations?.[nameAnnotation] ?? '';
   const annotatedUid = metadata.annotations?.[uidAnnotation] ?? '';
@@ -69,12 +69,12 @@ async function reconcile(context: ControllerContext, secret: Secret, call: CallC
       await client.delete(
         { namespace: metadata.namespace, name: metadata.name },
         { preconditions: { uid } },
-        call,
+        callContext,
       );
       return;
     }
     const next = withTokenData(context, secret, account);
-    if (next !== undefined) await client.update(next, call);
+    if (next !== undefined) await client.update(next, callContext);
   } catch (error) {
     const isRace = error instanceof ApiError && error.reason === 'Conflict';
     // Another client changed the Secret, which triggers another reconciliation.

@@ -22,15 +22,15 @@ export const trustBundlePublisher: Controller = {
       bundles.handle({ changed: enqueue, deleted: enqueue });
       queue.add(signerName);
     }
-    return async (_key, call) => {
+    return async (_key, callContext) => {
       const hash = createHash('sha256').update(spec.trustBundle).digest('hex').slice(0, 24);
       const name = `${signerName.replace('/', ':')}:${hash}`;
       const existingBundle = bundles.get(name);
       const head = { apiVersion: 'certificates.k8s.io/v1', kind: trustBundleKind.kind, metadata: { name } };
-      if (existingBundle === undefined) await client.create({ ...head, spec }, call);
-      else if (existingBundle.spec.trustBundle !== spec.trustBundle) await client.update({ ...existingBundle, spec }, call);
+      if (existingBundle === undefined) await client.create({ ...head, spec }, callContext);
+      else if (existingBundle.spec.trustBundle !== spec.trustBundle) await client.update({ ...existingBundle, spec }, callContext);
       for (const { metadata } of bundles.list().filter(hasOurSigner))
-        if (metadata.name !== name) await ignoringNotFound(client.delete(metadata, {}, call));
+        if (metadata.name !== name) await ignoringNotFound(client.delete(metadata, {}, callContext));
       return undefined;
     };
   },

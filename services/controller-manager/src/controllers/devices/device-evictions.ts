@@ -36,7 +36,7 @@ const disruptionReason = {
  */
 export async function evictFromDevices(
   context: ControllerContext,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<{ requeueAfterMs: number } | undefined> {
   const { world, events } = context;
   const rules = servesKind(world, taintRuleKind)
@@ -57,14 +57,14 @@ export async function evictFromDevices(
   for (const [pod, atMs] of dueMs) {
     const leftMs = atMs - world.clock.nowMs();
     if (leftMs > 0) requeueAfterMs = Math.min(requeueAfterMs, leftMs);
-    else if (await disrupt(context, pod, disruptionReason, call))
+    else if (await disrupt(context, pod, disruptionReason, callContext))
       events.record(pod, {
         type: 'Normal',
         reason: 'DeviceTaintManagerEviction',
         message: 'Marking for deletion',
       });
   }
-  for (const rule of rules) await reportProgress(context, rule, uses, call);
+  for (const rule of rules) await reportProgress(context, rule, uses, callContext);
   return requeueAfterMs === never ? undefined : { requeueAfterMs };
 }
 
@@ -107,7 +107,7 @@ async function reportProgress(
   { client, world }: ControllerContext,
   rule: DeviceTaintRule,
   uses: readonly DeviceUse[],
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const taint = { ...rule.spec.taint, effect: 'NoExecute' };
   const affected = uses.filter(
@@ -126,5 +126,5 @@ async function reportProgress(
   };
   const status = { conditions: withCondition(rule.status?.conditions, condition, world.clock.nowMs()) };
   if (!sameStatus(taintRuleKind, status, rule.status))
-    await ignoringNotFound(client.for(taintRuleKind).updateStatus({ ...rule, status }, call));
+    await ignoringNotFound(client.for(taintRuleKind).updateStatus({ ...rule, status }, callContext));
 }

@@ -17,6 +17,6 @@ export const deviceTaintController: Controller = {
       if (servesKind(context.world, kind))
         context.informer(kind).handle({ changed: enqueue, deleted: enqueue });
     context.informer<Pod>(podKind).handle({ changed: ({ spec }) => spec?.resourceClaims && enqueue() });
-    return (_key, call) => evictFromDevices(context, call);
+    return (_key, callContext) => evictFromDevices(context, callContext);
   },
 };

@@ -28,7 +28,7 @@ export function claimKeysOf(pod: Pod): string[] {
  * Creates a pod's missing ResourceClaims from their templates. For a pod that bypassed the scheduler, it also
  * reserves the allocated claims.
  */
-export async function provideClaims(context: ControllerContext, pod: Pod, call: CallContext): Promise<void> {
+export async function provideClaims(context: ControllerContext, pod: Pod, callContext: CallContext): Promise<void> {
   const claims = context.informer<ResourceClaim>(resourceClaimKind);
   const missing = (pod.spec?.resourceClaims ?? []).filter((entry) => {
     const source = resourceClaimSource(pod, entry);
@@ -38,12 +38,12 @@ export async function provideClaims(context: ControllerContext, pod: Pod, call: 
     const claim = claims.get(`${pod.metadata.namespace}/${source.resourceClaimName}`);
     return claim === undefined || !isOwnedBy(claim, pod);
   });
-  if (missing.length > 0) return createClaims(context, pod, missing, call);
+  if (missing.length > 0) return createClaims(context, pod, missing, callContext);
   if (!pod.spec?.nodeName) return;
   for (const key of claimKeysOf(pod)) {
     const claim = claims.get(key);
     if (claim?.status?.allocation !== undefined && !isReservedFor(claim, pod))
-      await context.client.for(resourceClaimKind).updateStatus(withReservation(claim, pod), call);
+      await context.client.for(resourceClaimKind).updateStatus(withReservation(claim, pod), callContext);
   }
 }
 
@@ -51,31 +51,31 @@ async function createClaims(
   context: ControllerContext,
   pod: Pod,
   entries: readonly PodResourceClaim[],
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const { namespace, name, uid } = pod.metadata;
   // Bypass the cache: an earlier attempt may have created claims that neither the informer nor the pod's
   // status has yet.
-  const { items } = await context.client.for(resourceClaimKind).list({ namespace }, call);
+  const { items } = await context.client.for(resourceClaimKind).list({ namespace }, callContext);
   const ownedClaims = items.filter((claim) => isOwnedBy(claim, pod));
   const statuses = new Map(pod.status?.resourceClaimStatuses?.map((claimStatus) => [claimStatus.name, claimStatus]));
   for (const entry of entries) {
     const claim =
       ownedClaims.find(({ metadata }) => metadata.annotations?.[entryAnnotation] === entry.name) ??
-      (await createClaim(context, pod, entry, call));
+      (await createClaim(context, pod, entry, callContext));
     if (claim === undefined) return;
     statuses.set(entry.name, { name: entry.name, resourceClaimName: claim.metadata.name });
   }
   const status = { resourceClaimStatuses: [...statuses.values()] };
   const applied = { apiVersion: 'v1', kind: 'Pod', metadata: { namespace, name, uid }, status };
-  const options = { fieldManager: 'ResourceClaimController', force: true, ...call };
+  const options = { fieldManager: 'ResourceClaimController', force: true, ...callContext };
   await context.client
     .for(podKind)
     .patch({ namespace, name, subresource: 'status' }, 'apply', applied, options);
 }
 
 /** Returns undefined if the template does not exist. */
-async function createClaim(context: ControllerContext, pod: Pod, entry: PodResourceClaim, call: CallContext) {
+async function createClaim(context: ControllerContext, pod: Pod, entry: PodResourceClaim, callContext: CallContext) {
   const warn = (problem: string) => {
     const message = `PodResourceClaim ${entry.name}: ${problem}`;
     context.events.record(pod, { type: 'Warning', reason: 'FailedResourceClaimCreation', message });
@@ -101,7 +101,7 @@ async function createClaim(context: ControllerContext, pod: Pod, entry: PodResou
   };
   const claim = { apiVersion: 'resource.k8s.io/v1', kind: 'ResourceClaim', metadata, spec: template.spec };
   try {
-    return await context.client.for(resourceClaimKind).create(claim, call);
+    return await context.client.for(resourceClaimKind).create(claim, callContext);
   } catch (error) {
     if (error instanceof ApiError) warn(`create ResourceClaim : ${error.message}`);
     throw error;

@@ -45,13 +45,13 @@ export const resourceClaimController: Controller = {
     context
       .informer(claimTemplateKind)
       .handle({ changed: ({ metadata }) => addPods(pods.inNamespace(metadata.namespace)) });
-    return async (key, call) => {
+    return async (key, callContext) => {
       const [kind, name = ''] = key.split(' ');
       const pod = kind === 'pod' ? pods.get(name) : undefined;
       if (pod !== undefined && pod.metadata.deletionTimestamp === undefined && !isDone(pod))
-        await provideClaims(context, pod, call);
+        await provideClaims(context, pod, callContext);
       const claim = kind === 'claim' ? claims.get(name) : undefined;
-      if (claim !== undefined) await ignoringNotFound(release(context, claim, call));
+      if (claim !== undefined) await ignoringNotFound(release(context, claim, callContext));
       return undefined;
     };
   },
@@ -61,13 +61,13 @@ export const resourceClaimController: Controller = {
  * Removes the reservations of pods that are done. When no reservation remains, the claim's devices are
  * deallocated.
  */
-async function release(context: ControllerContext, claim: ResourceClaim, call: CallContext): Promise<void> {
+async function release(context: ControllerContext, claim: ResourceClaim, callContext: CallContext): Promise<void> {
   const client = context.client.for<ResourceClaim>(resourceClaimKind);
   const { namespace, uid, finalizers = [], deletionTimestamp } = claim.metadata;
   const currentConsumers = claim.status?.reservedFor ?? [];
   const reservedFor: ResourceClaimConsumerReference[] = [];
   for (const consumer of currentConsumers)
-    if (await stillNeeds(context, namespace, consumer, call)) reservedFor.push(consumer);
+    if (await stillNeeds(context, namespace, consumer, callContext)) reservedFor.push(consumer);
   const hasShrunk = reservedFor.length < currentConsumers.length;
   const isUnused = reservedFor.length === 0;
   if (
@@ -75,23 +75,23 @@ async function release(context: ControllerContext, claim: ResourceClaim, call: C
     finalizers.includes(allocatedClaimFinalizer) &&
     (hasShrunk || deletionTimestamp !== undefined)
   ) {
-    const freed = await client.updateStatus({ ...claim, status: {} }, call);
+    const freed = await client.updateStatus({ ...claim, status: {} }, callContext);
     const others = finalizers.filter((entry) => entry !== allocatedClaimFinalizer);
-    await client.update({ ...freed, metadata: { ...freed.metadata, finalizers: others } }, call);
+    await client.update({ ...freed, metadata: { ...freed.metadata, finalizers: others } }, callContext);
   } else if (hasShrunk)
-    await client.updateStatus({ ...claim, status: { ...claim.status, reservedFor } }, call);
+    await client.updateStatus({ ...claim, status: { ...claim.status, reservedFor } }, callContext);
   // Delete the claim of a finished pod now. The garbage collector would wait until the pod is deleted.
   const owner = controllerOf(claim);
   const pod = context.informer<Pod>(podKind).get(`${namespace}/${owner?.name}`);
   if (isUnused && pod !== undefined && pod.metadata.uid === owner?.uid && isDone(pod))
-    await client.delete(claim.metadata, { preconditions: { uid } }, call);
+    await client.delete(claim.metadata, { preconditions: { uid } }, callContext);
 }
 
 async function stillNeeds(
   context: ControllerContext,
   namespace: string | undefined,
   { apiGroup = '', resource, name, uid }: ResourceClaimConsumerReference,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<boolean> {
   if (apiGroup !== '' || resource !== 'pods') return true;
   const cachedPod = context.informer<Pod>(podKind).get(`${namespace}/${name}`);
@@ -99,6 +99,6 @@ async function stillNeeds(
   const pod =
     cachedPod?.metadata.uid === uid
       ? cachedPod
-      : await ignoringNotFound(context.client.for<Pod>(podKind).get(namespace, name, call));
+      : await ignoringNotFound(context.client.for<Pod>(podKind).get(namespace, name, callContext));
   return pod?.metadata.uid === uid && !isDone(pod);
 }

@@ -46,7 +46,7 @@ export const cronJobController: Controller = {
       changed: (job, _old, trace) => enqueueOwner(job, trace),
       deleted: enqueueOwner,
     });
-    return (key, call) => reconcile(context, queue, key, call);
+    return (key, callContext) => reconcile(context, queue, key, callContext);
   },
 };
 
@@ -54,13 +54,13 @@ async function reconcile(
   context: ControllerContext,
   queue: WorkQueue,
   key: string,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<undefined> {
   const cronJob = context.informer<CronJob>(cronJobKind).get(key);
   if (cronJob?.spec === undefined) return undefined;
   const { deletionTimestamp } = cronJob.metadata;
-  const jobs = await jobsOf(context, cronJob, call);
-  const removed = await cleanUp(context, cronJob, jobs, call);
+  const jobs = await jobsOf(context, cronJob, callContext);
+  const removed = await cleanUp(context, cronJob, jobs, callContext);
   const { status, ended, unexpected } = computeStatus(cronJob, jobs, removed);
   for (const { metadata } of unexpected) {
     const message = `Saw a job that the controller did not create or forgot: ${metadata.name}`;
@@ -68,10 +68,10 @@ async function reconcile(
   }
   const schedule = deletionTimestamp === undefined ? scheduleOf(context, cronJob) : undefined;
   const started =
-    schedule === undefined ? undefined : await runDue(context, { cronJob, jobs, status, schedule }, call);
+    schedule === undefined ? undefined : await runDue(context, { cronJob, jobs, status, schedule }, callContext);
   const next = started ?? status;
   if (!deepEqual(next, cronJob.status ?? {})) {
-    await context.client.for<CronJob>(cronJobKind).updateStatus({ ...cronJob, status: next }, call);
+    await context.client.for<CronJob>(cronJobKind).updateStatus({ ...cronJob, status: next }, callContext);
     // Record Events only after the status was written, so that a retry after a conflict does not repeat them.
     for (const [reason, message] of ended) recordEvent(context, cronJob, 'Normal', reason, message);
   }
@@ -85,7 +85,7 @@ async function reconcile(
  * Returns the CronJob's jobs. If the cache disagrees with `status.active`, the Job is read from the
  * apiserver.
  */
-async function jobsOf(context: ControllerContext, cronJob: CronJob, call: CallContext): Promise<Job[]> {
+async function jobsOf(context: ControllerContext, cronJob: CronJob, callContext: CallContext): Promise<Job[]> {
   const { namespace } = cronJob.metadata;
   const unconfirmed = new Set(cronJob.status?.active?.map(({ name = '' }) => name));
   const jobs: Job[] = [];
@@ -96,7 +96,7 @@ async function jobsOf(context: ControllerContext, cronJob: CronJob, call: CallCo
   }
   unconfirmed.delete('');
   for (const name of unconfirmed) {
-    const job = await ignoringNotFound(context.client.for<Job>(jobKind).get(namespace, name, call));
+    const job = await ignoringNotFound(context.client.for<Job>(jobKind).get(namespace, name, callContext));
     if (job !== undefined && isOwnedBy(job, cronJob)) jobs.push(job);
   }
   return jobs;
@@ -255,7 +255,7 @@ function findLatestRun(schedule: Schedule, fromMs: number, nowMs: number): numbe
 async function runDue(
   context: ControllerContext,
   input: ScheduleInput,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<CronJobStatus | undefined> {
   const { cronJob, jobs, status, schedule } = input;
   const { suspend, startingDeadlineSeconds, concurrencyPolicy } = cronJob.spec ?? {};
@@ -294,9 +294,9 @@ async function runDue(
     return undefined;
   }
   if (concurrencyPolicy === 'Replace') {
-    for (const job of running) await removeJob(context, cronJob, job, call);
+    for (const job of running) await removeJob(context, cronJob, job, callContext);
   }
-  const created = await createRun(context, cronJob, atMs, call);
+  const created = await createRun(context, cronJob, atMs, callContext);
   if (created === undefined) return undefined;
   const retained = concurrencyPolicy === 'Replace' ? [] : (status.active ?? []);
   return { ...withLastScheduleTime(input, atMs), active: [...retained, referenceTo(created)] };
@@ -315,7 +315,7 @@ async function createRun(
   context: ControllerContext,
   cronJob: CronJob,
   atMs: number,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<Job | undefined> {
   const { namespace } = cronJob.metadata;
   const { jobTemplate, timeZone } = cronJob.spec ?? {};
@@ -337,13 +337,13 @@ async function createRun(
   };
   const client = context.client.for<Job>(jobKind);
   try {
-    const created = await client.create(job, call);
+    const created = await client.create(job, callContext);
     recordEvent(context, cronJob, 'Normal', 'SuccessfulCreate', `Created job ${name}`);
     return created;
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     if (error.reason === 'AlreadyExists') {
-      const taken = await client.get(namespace, name, call);
+      const taken = await client.get(namespace, name, callContext);
       return isOwnedBy(taken, cronJob) ? taken : undefined;
     }
     recordEvent(context, cronJob, 'Warning', 'FailedCreate', `Error creating job: ${error.message}`);
@@ -368,12 +368,12 @@ async function removeJob(
   context: ControllerContext,
   cronJob: CronJob,
   job: Job,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const { namespace, name, uid } = job.metadata;
   try {
     const options = { propagationPolicy: 'Background', preconditions: { uid } };
-    await context.client.for<Job>(jobKind).delete({ namespace, name }, options, call);
+    await context.client.for<Job>(jobKind).delete({ namespace, name }, options, callContext);
   } catch (error) {
     if (isNotFound(error)) return;
     const why = messageOf(error);
@@ -388,7 +388,7 @@ async function cleanUp(
   context: ControllerContext,
   cronJob: CronJob,
   jobs: readonly Job[],
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<Job[]> {
   const { successfulJobsHistoryLimit = 3, failedJobsHistoryLimit = 1 } = cronJob.spec ?? {};
   const startMs = ({ status }: Job) => Date.parse(status?.startTime ?? '9999');
@@ -403,6 +403,6 @@ async function cleanUp(
     ...excess('Complete', successfulJobsHistoryLimit),
     ...excess('Failed', failedJobsHistoryLimit),
   ];
-  for (const job of removed) await removeJob(context, cronJob, job, call);
+  for (const job of removed) await removeJob(context, cronJob, job, callContext);
   return removed;
 }

@@ -115,18 +115,18 @@ function countIndexes(
 export async function releasePods(
   context: ControllerContext,
   pods: readonly Pod[],
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   for (let offset = 0; offset < pods.length; offset += concurrentPatchesMax)
-    await Promise.all(pods.slice(offset, offset + concurrentPatchesMax).map((pod) => releasePod(context, pod, call)));
+    await Promise.all(pods.slice(offset, offset + concurrentPatchesMax).map((pod) => releasePod(context, pod, callContext)));
 }
 
-async function releasePod(context: ControllerContext, pod: Pod, call: CallContext): Promise<void> {
+async function releasePod(context: ControllerContext, pod: Pod, callContext: CallContext): Promise<void> {
   const { namespace, name, resourceVersion } = pod.metadata;
   // An orphan that a job has adopted meanwhile must keep the finalizer.
   const unchanged = controllerOf(pod) === undefined ? { resourceVersion } : {};
   const patch = { metadata: { ...unchanged, '$deleteFromPrimitiveList/finalizers': [trackingFinalizer] } };
   await ignoringNotFound(
-    context.client.for<Pod>(podKind).patch({ namespace, name }, 'strategic', patch, call),
+    context.client.for<Pod>(podKind).patch({ namespace, name }, 'strategic', patch, callContext),
   );
 }

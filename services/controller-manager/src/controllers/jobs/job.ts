@@ -53,7 +53,7 @@ export const jobController: Controller = {
   start: (context, queue) => {
     const manager = new JobManager(context, queue);
     manager.watch();
-    return (key, call) => manager.reconcile(key, call);
+    return (key, callContext) => manager.reconcile(key, callContext);
   },
 };
 
@@ -122,7 +122,7 @@ class JobManager {
     );
   }
 
-  async reconcile(key: string, call: CallContext): Promise<undefined> {
+  async reconcile(key: string, callContext: CallContext): Promise<undefined> {
     const context = this.#context;
     const { namespace, name } = splitKey(key);
     const candidates = this.#pods.inNamespace(namespace);
@@ -130,7 +130,7 @@ class JobManager {
       await releasePods(
         context,
         candidates.filter((pod) => this.#isAbandoned(pod)),
-        call,
+        callContext,
       );
     const job = this.#jobs.get(key);
     if (job === undefined || !isManagedHere(job) || this.#outdated.has(job)) return undefined;
@@ -138,22 +138,22 @@ class JobManager {
       await releasePods(
         context,
         candidates.filter((pod) => isTracked(pod) && isOwnedBy(pod, job)),
-        call,
+        callContext,
       );
       return undefined;
     }
     const waitMs = this.#expectations.waitMs(key, context.world.clock.monotonicMs());
     if (waitMs > 0) this.#queue.addAfter(key, waitMs);
     const claim = { owner: job, ownerKind: jobKind, selector: job.spec?.selector, kind: podKind, candidates };
-    const pods = await claimObjects(context, { finalizer: trackingFinalizer, ...claim }, call);
+    const pods = await claimObjects(context, { finalizer: trackingFinalizer, ...claim }, callContext);
     const terminating = pods.filter((pod) => isTerminating(pod) && !isFinished(pod));
     const nowMs = context.world.clock.nowMs();
     const snapshot = { job, pods, active: pods.filter(isActive), terminating, settled: waitMs === 0, nowMs };
     const counted = countPods(job, pods);
     const verdict = outcomeOf(job, pods, counted, nowMs);
     const failure = await (verdict === undefined
-      ? this.#run(snapshot, counted, call)
-      : this.#finish(snapshot, verdict, call));
+      ? this.#run(snapshot, counted, callContext)
+      : this.#finish(snapshot, verdict, callContext));
     if (failure !== undefined) throw failure;
     return undefined;
   }
@@ -162,7 +162,7 @@ class JobManager {
   async #run(
     snapshot: JobSnapshot,
     counted: PodAccounting,
-    call: CallContext,
+    callContext: CallContext,
   ): Promise<ApiError | undefined> {
     const { job, active, terminating, settled, nowMs } = snapshot;
     const key = keyOf(job);
@@ -173,8 +173,8 @@ class JobManager {
     const plan = mayChange ? planPods(job, snapshot, counted, { nowMs, backoffEndMs: backoff.endMs }) : {};
     const removed = new Set(plan.remove);
     // Remove the finalizer first, so that pods deleted by a suspension or scale-down do not count as failed.
-    await releasePods(this.#context, [...removed].filter(isTracked), call);
-    const { created, failure } = await this.#applyPlan(job, plan, call);
+    await releasePods(this.#context, [...removed].filter(isTracked), callContext);
+    const { created, failure } = await this.#applyPlan(job, plan, callContext);
     const staying = active.filter((pod) => !removed.has(pod));
     // While earlier changes are not confirmed, keep the old counts. Otherwise they would go back and forth.
     const counts = settled
@@ -188,8 +188,8 @@ class JobManager {
     // A suspended job counts as not started, so that its template may be changed (KEP-5440).
     if (job.spec?.suspend && hasFeature(this.#context.world, 'MutableSchedulingDirectivesForSuspendedJobs'))
       delete status.startTime;
-    await this.#writeStatus(job, status, call);
-    await releasePods(this.#context, counted.release, call);
+    await this.#writeStatus(job, status, callContext);
+    await releasePods(this.#context, counted.release, callContext);
     for (const delayMs of [plan.againInMs, deadlineInMs(job, status, nowMs)])
       if (delayMs !== undefined) this.#queue.addAfter(key, delayMs);
     return failure;
@@ -202,7 +202,7 @@ class JobManager {
   async #finish(
     snapshot: JobSnapshot,
     verdict: JobOutcome,
-    call: CallContext,
+    callContext: CallContext,
   ): Promise<ApiError | undefined> {
     const { job, pods, active, settled, nowMs } = snapshot;
     const { status, release } = countPods(job, pods, verdict.type);
@@ -211,19 +211,19 @@ class JobManager {
     await this.#writeStatus(
       job,
       withOutcome({ ...status, active: 0, ready: 0, terminating }, verdict, isFinal, nowMs),
-      call,
+      callContext,
     );
     const step = failureStep(job, pods, verdict);
     if (step !== undefined) this.#context.tracer?.step(step);
-    const { failure } = await this.#applyPlan(job, settled ? { remove: active } : {}, call);
-    await releasePods(this.#context, release, call);
+    const { failure } = await this.#applyPlan(job, settled ? { remove: active } : {}, callContext);
+    await releasePods(this.#context, release, callContext);
     return failure;
   }
 
   async #applyPlan(
     job: Job,
     { create = [], remove = [] }: PodPlan,
-    call: CallContext,
+    callContext: CallContext,
   ): Promise<{ created: number; failure?: ApiError | undefined }> {
     const context = this.#context;
     const key = keyOf(job);
@@ -235,12 +235,12 @@ class JobManager {
       .filter((pod) => !isTerminating(pod));
     const uids = toDelete.map(({ metadata }) => metadata.uid ?? '');
     this.#expectations.expect(key, created, uids, context.world.clock.monotonicMs());
-    const notDeleted = await deletePods(context, job, toDelete, call, (uid) =>
+    const notDeleted = await deletePods(context, job, toDelete, callContext, (uid) =>
       this.#expectations.deleted(key, uid),
     );
     const notCreated = await slowStart(
       create,
-      call,
+      callContext,
       (pod, podCall) => createPod(context, job, pod, podCall),
       () => {
         created -= 1;
@@ -254,15 +254,15 @@ class JobManager {
    * Records Events only after the conditions were written, so that a retry after a
    * conflict does not repeat them.
    */
-  async #writeStatus(job: Job, status: JobStatus, call: CallContext): Promise<void> {
+  async #writeStatus(job: Job, status: JobStatus, callContext: CallContext): Promise<void> {
     if (sameStatus(jobKind, status, job.status)) return;
-    const { metadata } = await this.#context.client.for<Job>(jobKind).updateStatus({ ...job, status }, call);
+    const { metadata } = await this.#context.client.for<Job>(jobKind).updateStatus({ ...job, status }, callContext);
     if (metadata.resourceVersion !== job.metadata.resourceVersion) this.#outdated.add(job);
     const oldConditions = job.status?.conditions;
     for (const condition of status.conditions ?? []) {
       const event = eventOf(condition);
       const isNew = oldConditions?.find(({ type }) => type === condition.type)?.status !== condition.status;
-      if (event !== undefined && isNew) this.#context.events.record(job, { ...event, trace: call.trace });
+      if (event !== undefined && isNew) this.#context.events.record(job, { ...event, trace: callContext.trace });
     }
   }
 }

@@ -29,7 +29,7 @@ export const ttlAfterFinishedController: Controller = {
         expiresAtMs(job) !== undefined &&
         queue.add(keyOf(job)),
     });
-    return async (key, call) => {
+    return async (key, callContext) => {
       const job = jobs.get(key);
       const atMs = expiresAtMs(job);
       if (job === undefined || atMs === undefined || job.metadata.deletionTimestamp !== undefined)
@@ -38,13 +38,13 @@ export const ttlAfterFinishedController: Controller = {
       if (leftMs > 0) return { requeueAfterMs: leftMs };
       const { namespace, name, uid } = job.metadata;
       // Read the current object, because the watch may be behind and the user may have extended the TTL.
-      const live = await ignoringNotFound(context.client.for<Job>(jobKind).get(namespace, name, call));
+      const live = await ignoringNotFound(context.client.for<Job>(jobKind).get(namespace, name, callContext));
       const liveAtMs = expiresAtMs(live);
       if (live?.metadata.uid !== uid || liveAtMs === undefined) return undefined;
       if (liveAtMs > context.world.clock.nowMs())
         return { requeueAfterMs: liveAtMs - context.world.clock.nowMs() };
       const options = { propagationPolicy: 'Foreground', preconditions: { uid } };
-      await ignoringNotFound(context.client.for<Job>(jobKind).delete({ namespace, name }, options, call));
+      await ignoringNotFound(context.client.for<Job>(jobKind).delete({ namespace, name }, options, callContext));
       return undefined;
     };
   },

@@ -36,14 +36,14 @@ const running: Stage = { type: 'Running', message: 'The migration is running' };
 export async function migrate(
   context: ControllerContext,
   migration: StorageVersionMigration,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<{ requeueAfterMs: number } | undefined> {
   const { client, world } = context;
   const name = qualifiedResource({ group: '', resource: '', ...migration.spec?.resource });
   const definition = await ignoringNotFound(
-    client.for<CustomResourceDefinition>(crdKind).get(undefined, name, call),
+    client.for<CustomResourceDefinition>(crdKind).get(undefined, name, callContext),
   );
-  const others = [...kindsOf(world), ...viewKinds, ...(await discoverAggregated(context, call)).kinds];
+  const others = [...kindsOf(world), ...viewKinds, ...(await discoverAggregated(context, callContext)).kinds];
   const kind = definition
     ? customKind(definition)
     : others.find((other) => qualifiedResource(other) === name);
@@ -54,22 +54,22 @@ export async function migrate(
       context,
       migration,
       { type: 'Failed', message: 'resource does not exist in discovery' },
-      call,
+      callContext,
     );
     return undefined;
   }
-  const { items, resourceVersion } = await client.for(kind).list({}, call);
+  const { items, resourceVersion } = await client.for(kind).list({}, callContext);
   const started = await updateMigrationStatus(
     context,
     { ...migration, status: { resourceVersion, ...migration.status } },
     running,
-    call,
+    callContext,
   );
-  if (definition) await updateCrdStatus(context, definition, running, call);
-  const outcome = await rewrite(context, kind, items, call);
+  if (definition) await updateCrdStatus(context, definition, running, callContext);
+  const outcome = await rewrite(context, kind, items, callContext);
   // Update the CRD first, so that a client which waits for the migration may remove old versions.
-  if (definition) await updateCrdStatus(context, definition, outcome, call);
-  await updateMigrationStatus(context, started, outcome, call);
+  if (definition) await updateCrdStatus(context, definition, outcome, callContext);
+  await updateMigrationStatus(context, started, outcome, callContext);
   return undefined;
 }
 
@@ -77,12 +77,12 @@ async function rewrite(
   { client, stopping }: ControllerContext,
   kind: KindInfo,
   objects: readonly KubeObject[],
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<Stage> {
   for (const object of objects) {
     const patch = { metadata: { resourceVersion: object.metadata.resourceVersion } };
     try {
-      await client.for(kind).patch(object.metadata, 'merge', patch, { ...call, signal: stopping });
+      await client.for(kind).patch(object.metadata, 'merge', patch, { ...callContext, signal: stopping });
     } catch (error) {
       // Another client has written or deleted the object since the list, which migrates it too.
       if (isConflict(error) || isNotFound(error)) continue;
@@ -97,7 +97,7 @@ function updateMigrationStatus(
   { client, world }: ControllerContext,
   migration: StorageVersionMigration,
   { type, message }: Stage,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<StorageVersionMigration> {
   const nowMs = world.clock.nowMs();
   const reason = type === 'Running' ? 'MigrationRunning' : `StorageVersionMigration${type}`;
@@ -106,7 +106,7 @@ function updateMigrationStatus(
   if (type !== 'Running' && isTrue(conditions, 'Running'))
     conditions = withCondition(conditions, { ...reached, type: 'Running', status: 'False' }, nowMs);
   const status = { ...migration.status, conditions };
-  return client.for<StorageVersionMigration>(migrationKind).updateStatus({ ...migration, status }, call);
+  return client.for<StorageVersionMigration>(migrationKind).updateStatus({ ...migration, status }, callContext);
 }
 
 /**
@@ -116,10 +116,10 @@ async function updateCrdStatus(
   { client, world }: ControllerContext,
   { metadata: atStart }: CustomResourceDefinition,
   { type, message }: Stage,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const definitions = client.for<CustomResourceDefinition>(crdKind);
-  const definition = await definitions.get(undefined, atStart.name, call);
+  const definition = await definitions.get(undefined, atStart.name, callContext);
   const { uid, generation } = definition.metadata;
   const isSame = uid === atStart.uid && generation === atStart.generation;
   const condition = {
@@ -135,5 +135,5 @@ async function updateCrdStatus(
     status.storedVersions = definition.spec?.versions
       .filter(({ storage }) => storage)
       .map(({ name }) => name);
-  await definitions.updateStatus({ ...definition, status }, call);
+  await definitions.updateStatus({ ...definition, status }, callContext);
 }

@@ -17,10 +17,10 @@ export const storageVersionMigrator: Controller = {
     migrations.handle({
       changed: ({ metadata }, old, trace) => old === undefined && queue.add(metadata.name, trace),
     });
-    return async (name, call) => {
+    return async (name, callContext) => {
       const migration = migrations.get(name);
       const isOver = ['Succeeded', 'Failed'].some((type) => isTrue(migration?.status?.conditions, type));
-      return migration === undefined || isOver ? undefined : migrate(context, migration, call);
+      return migration === undefined || isOver ? undefined : migrate(context, migration, callContext);
     };
   },
 };

@@ -47,7 +47,7 @@ export const serviceAccountController: Controller = {
       deleted: (account) =>
         account.metadata.name === 'default' && queue.add(account.metadata.namespace ?? ''),
     });
-    return async (namespace, call) => {
+    return async (namespace, callContext) => {
       if (
         accounts.get(`${namespace}/default`) !== undefined ||
         context.informer<Namespace>(namespaceKind).get(namespace) === undefined
@@ -59,7 +59,7 @@ export const serviceAccountController: Controller = {
         metadata: { name: 'default', namespace },
       };
       return ignoreExpectedErrors(
-        context.client.for<ServiceAccount>(serviceAccountKind).create(account, call),
+        context.client.for<ServiceAccount>(serviceAccountKind).create(account, callContext),
       );
     };
   },
@@ -75,7 +75,7 @@ export const rootCaPublisher: Controller = {
     const enqueueIfRootCa = (map: ConfigMap) =>
       map.metadata.name === rootCaName && queue.add(map.metadata.namespace ?? '');
     maps.handle({ changed: enqueueIfRootCa, deleted: enqueueIfRootCa });
-    return async (namespace, call) => {
+    return async (namespace, callContext) => {
       if (context.informer<Namespace>(namespaceKind).get(namespace) === undefined) return undefined;
       const data = { 'ca.crt': context.options.caPem };
       const existingConfigMap = maps.get(`${namespace}/${rootCaName}`);
@@ -84,10 +84,10 @@ export const rootCaPublisher: Controller = {
       const metadata = { ...existingConfigMap?.metadata, name: rootCaName, namespace, annotations };
       if (existingConfigMap === undefined)
         return ignoreExpectedErrors(
-          client.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data }, call),
+          client.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data }, callContext),
         );
       if (!deepEqual(existingConfigMap.data, data) || !existingConfigMap.metadata.annotations?.[descriptionAnnotation])
-        await client.update({ ...existingConfigMap, metadata, data }, call);
+        await client.update({ ...existingConfigMap, metadata, data }, callContext);
       return undefined;
     };
   },

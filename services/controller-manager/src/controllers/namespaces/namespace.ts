@@ -48,27 +48,27 @@ export const namespaceController: Controller = {
         else queue.addAfter(namespace.metadata.name, delayMs, trace);
       },
     });
-    return (name, call) => reconcile(context, name, call);
+    return (name, callContext) => reconcile(context, name, callContext);
   },
 };
 
 async function reconcile(
   context: ControllerContext,
   name: string,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<{ requeueAfterMs: number } | undefined> {
   const namespace = context.informer<Namespace>(namespaceKind).get(name);
   if (namespace?.metadata.deletionTimestamp === undefined) return undefined;
   if (!namespace.spec?.finalizers?.length) return undefined;
-  const aggregated = await discoverAggregated(context, call);
+  const aggregated = await discoverAggregated(context, callContext);
   const others = [...kindsOf(context.world), ...customKinds(context), ...aggregated.kinds].filter(
     (kind) => kind.namespaced && kind !== podKind && kind.verbs.includes('delete'),
   );
   const left: NamespaceContent = { kinds: new Map(), finalizers: new Map(), failures: [] };
   // A create that was admitted before the deletion may arrive late, so repeat until a pass finds nothing to
   // delete.
-  let deleted = await deleteContent(context, name, others, left, call);
-  while (deleted > 0 && isEmpty(left)) deleted = await deleteContent(context, name, others, left, call);
+  let deleted = await deleteContent(context, name, others, left, callContext);
+  while (deleted > 0 && isEmpty(left)) deleted = await deleteContent(context, name, others, left, callContext);
   const waitedMs = context.world.clock.nowMs() - Date.parse(namespace.metadata.deletionTimestamp);
   // The keys are `RESOURCE.GROUP`, and the group of pods is empty.
   const reported = left.kinds.has('pods.')
@@ -78,7 +78,7 @@ async function reconcile(
     context,
     namespace,
     { ...reported, undiscovered: aggregated.failed },
-    call,
+    callContext,
   );
   const [failure] = left.failures;
   if (failure !== undefined) throw failure;
@@ -89,7 +89,7 @@ async function reconcile(
   }
   const finalizers = (namespace.spec?.finalizers ?? []).filter((entry) => entry !== finalizer);
   const body = { ...current, spec: { ...namespace.spec, finalizers } };
-  await ignoringNotFound(context.client.for<Namespace>(namespaceKind).put({ name }, 'finalize', body, call));
+  await ignoringNotFound(context.client.for<Namespace>(namespaceKind).put({ name }, 'finalize', body, callContext));
   return undefined;
 }
 
@@ -117,12 +117,12 @@ async function deleteContent(
   namespace: string,
   others: readonly KindInfo[],
   left: NamespaceContent,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<number> {
   // Delete pods first, so that policies and quotas stay in force while they run (KEP-5080).
-  let deleted = await deleteKind(context, namespace, podKind, left, call);
+  let deleted = await deleteKind(context, namespace, podKind, left, callContext);
   if (left.kinds.size > 0) return deleted;
-  for (const kind of others) deleted += await deleteKind(context, namespace, kind, left, call);
+  for (const kind of others) deleted += await deleteKind(context, namespace, kind, left, callContext);
   return deleted;
 }
 
@@ -132,19 +132,19 @@ async function deleteKind(
   namespace: string,
   kind: KindInfo,
   left: NamespaceContent,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<number> {
   const client = context.client.for(kind);
   const count = (counts: Map<string, number>, key: string) => counts.set(key, (counts.get(key) ?? 0) + 1);
   try {
     if (!kind.verbs.includes('list')) {
-      await deleteAll(client, namespace, [], call);
+      await deleteAll(client, namespace, [], callContext);
       return 0;
     }
-    const { items } = await client.list({ namespace }, call);
+    const { items } = await client.list({ namespace }, callContext);
     const live = items.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
-    if (live.length > 0) await deleteAll(client, namespace, live, call);
-    const remaining = live.length === 0 ? items : (await client.list({ namespace }, call)).items;
+    if (live.length > 0) await deleteAll(client, namespace, live, callContext);
+    const remaining = live.length === 0 ? items : (await client.list({ namespace }, callContext)).items;
     for (const { metadata } of remaining) {
       count(left.kinds, `${kind.resource}.${kind.group}`);
       for (const held of metadata.finalizers ?? []) count(left.finalizers, held);
@@ -152,7 +152,7 @@ async function deleteKind(
     return live.length;
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    if (!isNotFound(error) || !(await isRemoved(context, kind, call))) left.failures.push(error);
+    if (!isNotFound(error) || !(await isRemoved(context, kind, callContext))) left.failures.push(error);
     return 0;
   }
 }
@@ -165,11 +165,11 @@ async function deleteAll(
   client: KindClient<KubeObject>,
   namespace: string,
   objects: readonly KubeObject[],
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
-  if (client.kind.verbs.includes('deletecollection')) return client.deleteCollection(namespace, call);
+  if (client.kind.verbs.includes('deletecollection')) return client.deleteCollection(namespace, callContext);
   for (const { metadata } of objects)
-    await ignoringNotFound(client.delete(metadata, { propagationPolicy: 'Background' }, call));
+    await ignoringNotFound(client.delete(metadata, { propagationPolicy: 'Background' }, callContext));
 }
 
 /**
@@ -179,9 +179,9 @@ async function deleteAll(
 async function isRemoved(
   { client }: ControllerContext,
   { resource, group }: KindInfo,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<boolean> {
-  const definition = client.for(crdKind).get(undefined, `${resource}.${group}`, call);
+  const definition = client.for(crdKind).get(undefined, `${resource}.${group}`, callContext);
   return (await ignoringNotFound(definition)) === undefined;
 }
 
@@ -190,13 +190,13 @@ async function writeConditions(
   context: ControllerContext,
   namespace: Namespace,
   content: NamespaceContent,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<Namespace> {
   const currentConditions = namespace.status?.conditions;
   const conditions = namespaceConditions(currentConditions, content, context.world.clock.nowMs());
   if (deepEqual(conditions, currentConditions)) return namespace;
   const next = { ...namespace, status: { ...namespace.status, conditions } };
   return (
-    (await ignoringNotFound(context.client.for<Namespace>(namespaceKind).updateStatus(next, call))) ?? next
+    (await ignoringNotFound(context.client.for<Namespace>(namespaceKind).updateStatus(next, callContext))) ?? next
   );
 }

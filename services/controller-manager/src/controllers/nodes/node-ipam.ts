@@ -70,7 +70,7 @@ export const nodeIpamController: Controller = {
         retryAll();
       },
     });
-    return async (name, call) => {
+    return async (name, callContext) => {
       const node = nodes.get(name);
       const range = maps.get(configKey)?.data?.podRange;
       if (node === undefined || range === undefined || !lacksCidr(node)) return undefined;
@@ -83,7 +83,7 @@ export const nodeIpamController: Controller = {
       chosen.set(name, podCIDR);
       last = podCIDR;
       const patch = { spec: { podCIDR, podCIDRs: [podCIDR] } };
-      await ignoringNotFound(context.client.for<Node>(nodeKind).patch({ name }, 'merge', patch, call));
+      await ignoringNotFound(context.client.for<Node>(nodeKind).patch({ name }, 'merge', patch, callContext));
       return undefined;
     };
   },

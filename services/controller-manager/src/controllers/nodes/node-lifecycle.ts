@@ -66,7 +66,7 @@ export const nodeLifecycleController: Controller = {
         if (lease.metadata.namespace === 'kube-node-lease') heartbeats.noteHeartbeat(lease.metadata.name);
       },
     });
-    return async (name, call) => {
+    return async (name, callContext) => {
       const node = context.informer<Node>(nodeKind).get(name);
       if (node === undefined) {
         heartbeats.forget(name);
@@ -77,8 +77,8 @@ export const nodeLifecycleController: Controller = {
       const updated =
         loss === undefined || statusOf(node, 'Ready') === 'Unknown'
           ? node
-          : await markUnknown({ ...context, steps }, node, byNode.get(name), steps.lost(name, loss, call));
-      await syncNode({ ...context, steps }, updated, rates, steps.callFor(name, call));
+          : await markUnknown({ ...context, steps }, node, byNode.get(name), steps.lost(name, loss, callContext));
+      await syncNode({ ...context, steps }, updated, rates, steps.withLossTrace(name, callContext));
       return { requeueAfterMs: checkEveryMs };
     };
   },
@@ -107,7 +107,7 @@ async function markUnknown(
   context: NodeContext,
   node: Node,
   pods: readonly Pod[],
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<Node> {
   const now = timestamp(context.world.clock.nowMs());
   const currentConditions = node.status?.conditions ?? [];
@@ -133,12 +133,12 @@ async function markUnknown(
   ];
   if (statusOf(node, 'Ready') === 'True')
     recordNodeEvent(context, node, 'NodeNotReady', 'status is now: NodeNotReady');
-  await markPodsNotReady(context, pods, call);
+  await markPodsNotReady(context, pods, callContext);
   const timeMs = context.steps.nowMs();
   const updated = await context.client
     .for<Node>(nodeKind)
-    .updateStatus({ ...node, status: { ...node.status, conditions } }, call);
-  context.steps.notReady(node.metadata.name, timeMs, call);
+    .updateStatus({ ...node, status: { ...node.status, conditions } }, callContext);
+  context.steps.notReady(node.metadata.name, timeMs, callContext);
   return updated;
 }
 
@@ -146,7 +146,7 @@ async function markUnknown(
 async function markPodsNotReady(
   context: NodeContext,
   pods: readonly Pod[],
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const lastTransitionTime = timestamp(context.world.clock.nowMs());
   for (const pod of pods) {
@@ -155,11 +155,11 @@ async function markPodsNotReady(
     const patch = { status: { conditions: [{ type: 'Ready', status: 'False', lastTransitionTime }] } };
     const target = { namespace: pod.metadata.namespace, name: pod.metadata.name, subresource: 'status' };
     const message = 'Node is not ready';
-    context.events.record(pod, { type: 'Warning', reason: 'NodeNotReady', message, trace: call.trace });
+    context.events.record(pod, { type: 'Warning', reason: 'NodeNotReady', message, trace: callContext.trace });
     try {
       const timeMs = context.steps.nowMs();
-      await context.client.for<Pod>(podKind).patch(target, 'strategic', patch, call);
-      context.steps.podNotReady(pod, timeMs, call);
+      await context.client.for<Pod>(podKind).patch(target, 'strategic', patch, callContext);
+      context.steps.podNotReady(pod, timeMs, callContext);
     } catch (error) {
       if (!isNotFound(error)) throw error;
     }
@@ -183,7 +183,7 @@ async function syncNode(
   context: NodeContext,
   node: Node,
   rates: EvictionRates,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const oldTaints = node.spec?.taints ?? [];
   const isNotReady = (statusOf(node, 'Ready') ?? 'True') !== 'True';
@@ -198,9 +198,9 @@ async function syncNode(
   const { name, resourceVersion } = node.metadata;
   const patch = { metadata: { resourceVersion, labels: Object.fromEntries(labels) }, spec: { taints } };
   const timeMs = context.steps.nowMs();
-  await context.client.for<Node>(nodeKind).patch({ name }, 'merge', patch, call);
+  await context.client.for<Node>(nodeKind).patch({ name }, 'merge', patch, callContext);
   const evicts = (taint: Taint) => taint.key === unreachable && taint.effect === 'NoExecute';
   if (taints.some(evicts) && !oldTaints.some(evicts))
-    context.steps.tainted(name, context.informer<Pod>(podKind).list(), timeMs, call);
+    context.steps.tainted(name, context.informer<Pod>(podKind).list(), timeMs, callContext);
   if (!isNotReady && oldTaints.some(({ key }) => key === unreachable)) context.steps.ready(name, timeMs);
 }

@@ -41,9 +41,9 @@ export class NodeSteps {
    * Records that a node is declared lost, and returns the traced context for the API writes that follow.
    * Repeated calls continue the same trace.
    */
-  lost(node: string, reason: 'ended' | 'silent', call: CallContext): CallContext {
+  lost(node: string, reason: 'ended' | 'silent', callContext: CallContext): CallContext {
     const tracer = this.#tracer;
-    if (tracer === undefined || this.#losses.has(node)) return this.callFor(node, call);
+    if (tracer === undefined || this.#losses.has(node)) return this.withLossTrace(node, callContext);
     const [subject, trace, hasExited] = [`node/${node}` as const, tracer.sampledRoot(), reason === 'ended'];
     const span = tracer.adopt('node lost', 'internal', trace, undefined);
     span?.set('k8s.object', node);
@@ -60,12 +60,12 @@ export class NodeSteps {
       wait: this.#describeWait(reason),
       trace,
     });
-    return { ...call, trace };
+    return { ...callContext, trace };
   }
 
   /** Continues the trace of the node's loss, if it is lost. */
-  callFor(node: string, call: CallContext): CallContext {
-    return { ...call, trace: this.#losses.get(node)?.trace ?? call.trace };
+  withLossTrace(node: string, callContext: CallContext): CallContext {
+    return { ...callContext, trace: this.#losses.get(node)?.trace ?? callContext.trace };
   }
 
   podNotReady(pod: Pod, timeMs: number | undefined, { trace }: CallContext): void {

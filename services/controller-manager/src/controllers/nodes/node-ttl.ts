@@ -23,12 +23,12 @@ export const nodeTtlController: Controller = {
   start: (context, queue) => {
     const nodes = context.informer<Node>(nodeKind);
     nodes.handle({ changed: (node, _old, trace) => newTtlOf(node) && queue.add(node.metadata.name, trace) });
-    return async (name, call) => {
+    return async (name, callContext) => {
       const node = nodes.get(name);
       const seconds = node && newTtlOf(node);
       if (seconds === undefined) return undefined;
       const patch = { metadata: { annotations: { [ttlAnnotation]: seconds } } };
-      await ignoringNotFound(context.client.for(nodeKind).patch({ name }, 'merge', patch, call));
+      await ignoringNotFound(context.client.for(nodeKind).patch({ name }, 'merge', patch, callContext));
       return undefined;
     };
 

@@ -46,15 +46,15 @@ export const podGarbageCollector: Controller = {
       },
     });
     queue.add(sweepKey);
-    return async (key, call) => {
+    return async (key, callContext) => {
       if (key === sweepKey) {
-        for (const pod of byNode.get('').filter(isStranded)) await failAndDelete(context, pod, false, call);
-        return sweepTerminated(context, call);
+        for (const pod of byNode.get('').filter(isStranded)) await failAndDelete(context, pod, false, callContext);
+        return sweepTerminated(context, callContext);
       }
       const pod = pods.get(key);
       const isOrphan = pod !== undefined && (pod.spec?.nodeName ?? '') !== '' && nodeOf(pod) === undefined;
       if (pod !== undefined && (isOrphan || isAbandoned(pod)))
-        await failAndDelete(context, pod, isOrphan, call);
+        await failAndDelete(context, pod, isOrphan, callContext);
       return undefined;
     };
   },
@@ -78,7 +78,7 @@ async function failAndDelete(
   context: ControllerContext,
   { metadata: { namespace, name, uid, generation: observedGeneration = 0 }, status }: Pod,
   isOrphan: boolean,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const client = context.client.for<Pod>(podKind);
   if (status?.phase !== 'Succeeded' && status?.phase !== 'Failed') {
@@ -96,8 +96,8 @@ async function failAndDelete(
       status: { phase: 'Failed', observedGeneration, ...(isOrphan ? conditions : {}) },
     };
     const target = { namespace, name, subresource: 'status' };
-    if ((await ignoringNotFound(client.patch(target, 'strategic', patch, call))) === undefined) return;
+    if ((await ignoringNotFound(client.patch(target, 'strategic', patch, callContext))) === undefined) return;
   }
   const options = { gracePeriodSeconds: 0, preconditions: { uid } };
-  await ignoringNotFound(client.delete({ namespace, name }, options, call));
+  await ignoringNotFound(client.delete({ namespace, name }, options, callContext));
 }

@@ -77,7 +77,7 @@ export const taintEvictionController: Controller = {
       },
       deleted: cancel,
     });
-    return async (key, call) => {
+    return async (key, callContext) => {
       const pod = pods.get(key);
       const taints = noExecute(nodes.get(pod?.spec?.nodeName ?? ''));
       if (pod === undefined || pod.metadata.deletionTimestamp !== undefined) return undefined;
@@ -93,10 +93,10 @@ export const taintEvictionController: Controller = {
       else if (atMs > nowMs) {
         planned.add(key);
         // The eviction continues the trace of the taint.
-        queue.addAfter(key, atMs - nowMs, call.trace);
+        queue.addAfter(key, atMs - nowMs, callContext.trace);
       } else {
         planned.delete(key);
-        await evict(context, pod, taints, call);
+        await evict(context, pod, taints, callContext);
       }
       return undefined;
     };
@@ -126,13 +126,13 @@ async function evict(
   context: ControllerContext,
   pod: Pod,
   taints: readonly Taint[],
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const timeMs = context.tracer?.nowMs();
-  recordEvent(context, pod, 'Marking for deletion', call.trace);
+  recordEvent(context, pod, 'Marking for deletion', callContext.trace);
   const why = { reason: 'DeletionByTaintManager', message: 'Taint manager: deleting due to NoExecute taint' };
-  if (!(await disrupt(context, pod, why, call))) return;
-  context.tracer?.step({ ...evictionStep(pod, taints), timeMs, trace: call.trace });
+  if (!(await disrupt(context, pod, why, callContext))) return;
+  context.tracer?.step({ ...evictionStep(pod, taints), timeMs, trace: callContext.trace });
 }
 
 /** A suffix for the eviction's entry in the incident timeline, by the kind of the pod's controller. */

@@ -28,7 +28,7 @@ export function surplusPods(pods: readonly Pod[], retained: number): Pod[] {
  */
 export async function sweepTerminated(
   context: ControllerContext,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<{ requeueAfterMs: number }> {
   const retained = context.options.terminatedPodsMax ?? terminatedPodsMaxDefault;
   const surplus = surplusPods(context.informer<Pod>(podKind).list(), retained);
@@ -37,7 +37,7 @@ export async function sweepTerminated(
     for (let pod = surplus.shift(); pod !== undefined; pod = surplus.shift()) {
       const { namespace, name, uid } = pod.metadata;
       await ignoringNotFound(
-        client.delete({ namespace, name }, { gracePeriodSeconds: 0, preconditions: { uid } }, call),
+        client.delete({ namespace, name }, { gracePeriodSeconds: 0, preconditions: { uid } }, callContext),
       );
     }
   };

@@ -31,7 +31,7 @@ const groups = { custom: 'custom.metrics.k8s.io', external: 'external.metrics.k8
 /** The client and the namespace of the autoscaler. */
 export interface MetricsReader {
   readonly context: ControllerContext;
-  readonly call: CallContext;
+  readonly callContext: CallContext;
   readonly namespace: string;
 }
 
@@ -71,14 +71,14 @@ export function failurePrefix({ resource, containerResource, object, external }:
 }
 
 async function byResource(
-  { context, namespace, call }: MetricsReader,
+  { context, namespace, callContext }: MetricsReader,
   input: Omit<ScalingInput, 'usage'>,
   resource: string,
 ): Promise<Proposal | string> {
   const errorPrefix = `unable to get metrics for resource ${resource}`;
   try {
     const usage = readPodMetrics(
-      await context.client.podMetrics(namespace, input.podSelector, call),
+      await context.client.podMetrics(namespace, input.podSelector, callContext),
       resource,
     );
     return usage.size === 0
@@ -204,14 +204,14 @@ const selectorOf = ({ selector }: MetricIdentifier): string =>
 
 /** Reads the values of a metric in the preferred version of the API. Throws ApiError if there are none. */
 async function readMetric(
-  { context, call }: MetricsReader,
+  { context, callContext }: MetricsReader,
   api: keyof typeof groups,
   path: string,
   query: Readonly<Record<string, string>>,
 ): Promise<MetricValue[]> {
   const errorPrefix = `unable to fetch metrics from ${api} metrics API: `;
   const group = groups[api];
-  const version = await preferredVersion(context, group, call);
+  const version = await preferredVersion(context, group, callContext);
   const absent = {
     custom: `no custom metrics API (${group}) registered`,
     external: `the server could not find the requested resource (get ${path.split('/').at(-1)}.${group})`,
@@ -219,7 +219,7 @@ async function readMetric(
   if (version === undefined) throw notFound(errorPrefix + absent[api]);
   const given = Object.fromEntries(Object.entries(query).filter(([, value]) => value !== ''));
   const list = await context.client
-    .read(`/apis/${group}/${version}/${path}`, given, call)
+    .read(`/apis/${group}/${version}/${path}`, given, callContext)
     .catch((error: unknown) => {
       throw error instanceof ApiError ? notFound(`${errorPrefix}${error.message}`) : error;
     });
@@ -234,10 +234,10 @@ async function readMetric(
 async function preferredVersion(
   { client }: ControllerContext,
   group: string,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<string | undefined> {
   try {
-    const apiGroup = await client.read(`/apis/${group}`, {}, call);
+    const apiGroup = await client.read(`/apis/${group}`, {}, callContext);
     const preferred = isObject(apiGroup) ? apiGroup.preferredVersion : undefined;
     return isObject(preferred) ? String(preferred.version) : undefined;
   } catch (error) {

@@ -56,12 +56,12 @@ export const autoscalerController: Controller = {
         selectors.delete(keyOf(autoscaler));
       },
     });
-    return async (key, call) => {
+    return async (key, callContext) => {
       const autoscaler = context.informer<Autoscaler>(autoscalerKind).get(key);
       if (autoscaler?.spec === undefined) return undefined;
       const history = histories.get(key) ?? newHistory();
       histories.set(key, history);
-      await new Reconciliation(context, autoscaler, history, call).run(autoscaler.spec, selectors);
+      await new Reconciliation(context, autoscaler, history, callContext).run(autoscaler.spec, selectors);
       return { requeueAfterMs: syncEveryMs };
     };
   },
@@ -72,16 +72,16 @@ class Reconciliation {
   readonly #context: ControllerContext;
   #autoscaler: Autoscaler;
   readonly #history: History;
-  readonly #call: CallContext;
+  readonly #callContext: CallContext;
   readonly #nowMs: number;
   readonly #observed: { readonly observedGeneration?: number };
   readonly #status: HorizontalPodAutoscalerStatus;
 
-  constructor(context: ControllerContext, autoscaler: Autoscaler, history: History, call: CallContext) {
+  constructor(context: ControllerContext, autoscaler: Autoscaler, history: History, callContext: CallContext) {
     this.#context = context;
     this.#autoscaler = autoscaler;
     this.#history = history;
-    this.#call = call;
+    this.#callContext = callContext;
     this.#nowMs = context.world.clock.nowMs();
     const { generation } = autoscaler.metadata;
     this.#observed =
@@ -113,14 +113,14 @@ class Reconciliation {
     if (sameStatus(autoscalerKind, this.#status, this.#autoscaler.status)) return;
     this.#autoscaler = await this.#context.client
       .for<Autoscaler>(autoscalerKind)
-      .updateStatus({ ...this.#autoscaler, status: this.#status }, this.#call);
+      .updateStatus({ ...this.#autoscaler, status: this.#status }, this.#callContext);
   }
 
   async #readTarget({ scaleTargetRef }: Spec): Promise<ScaleTarget | undefined> {
     const { namespace } = this.#autoscaler.metadata;
     const task = "to get the target's current scale";
     try {
-      const target = await getScale(this.#context, { namespace, ...scaleTargetRef }, this.#call);
+      const target = await getScale(this.#context, { namespace, ...scaleTargetRef }, this.#callContext);
       this.#setCondition('AbleToScale', 'True', 'SucceededGetScale', `the HPA controller was able ${task}`);
       return target;
     } catch (error) {
@@ -228,7 +228,7 @@ class Reconciliation {
   ): Promise<Proposal | string> {
     const reader = {
       context: this.#context,
-      call: this.#call,
+      callContext: this.#callContext,
       namespace: this.#autoscaler.metadata.namespace ?? '',
     };
     const input = {
@@ -277,7 +277,7 @@ class Reconciliation {
         await this.#context.client.writeScale(
           target.kind,
           { ...target.scale, spec: { replicas } },
-          this.#call,
+          this.#callContext,
         );
       } catch (error) {
         if (!(error instanceof ApiError) || isConflict(error)) throw error;
@@ -325,7 +325,7 @@ class Reconciliation {
   }
 
   #recordEvent(type: 'Normal' | 'Warning', reason: string, message: string): void {
-    this.#context.events.record(this.#autoscaler, { type, reason, message, trace: this.#call.trace });
+    this.#context.events.record(this.#autoscaler, { type, reason, message, trace: this.#callContext.trace });
   }
 }
 

@@ -54,10 +54,10 @@ export const disruptionController: Controller = {
       },
       deleted: enqueueBudgets,
     });
-    return (key, call) =>
+    return (key, callContext) =>
       key.startsWith(podPrefix)
-        ? resetStaleDisruption(context, key.slice(podPrefix.length), call)
-        : reconcile(context, queue, key, call);
+        ? resetStaleDisruption(context, key.slice(podPrefix.length), callContext)
+        : reconcile(context, queue, key, callContext);
   },
 };
 
@@ -71,7 +71,7 @@ async function reconcile(
   context: ControllerContext,
   queue: WorkQueue,
   key: string,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<undefined> {
   const budget = context.informer<Budget>(disruptionBudgetKind).get(key);
   if (budget?.spec === undefined) return undefined;
@@ -80,7 +80,7 @@ async function reconcile(
     .inNamespace(budget.metadata.namespace)
     .filter((pod) => selects(budget, pod));
   const nowMs = context.world.clock.nowMs();
-  const expected = await computeExpectedCounts(context, budget, pods, call);
+  const expected = await computeExpectedCounts(context, budget, pods, callContext);
   const disrupted = stillDisrupted(budget, pods, nowMs);
   const status =
     typeof expected === 'string'
@@ -93,9 +93,9 @@ async function reconcile(
     const message = `Pod was expected by PDB ${key} to be deleted but it wasn't`;
     context.events.record(pod, { type: 'Warning', reason: 'NotDeleted', message });
   }
-  recordProblems(context, budget, { pods, expected }, call.trace);
+  recordProblems(context, budget, { pods, expected }, callContext.trace);
   if (!sameStatus(disruptionBudgetKind, status, budget.status))
-    await context.client.for<Budget>(disruptionBudgetKind).updateStatus({ ...budget, status }, call);
+    await context.client.for<Budget>(disruptionBudgetKind).updateStatus({ ...budget, status }, callContext);
   for (const grantedAt of Object.values(disrupted)) queue.addAfter(key, Date.parse(grantedAt) + deletionTimeoutMs - nowMs);
   return undefined;
 }
@@ -155,13 +155,13 @@ async function computeExpectedCounts(
   context: ControllerContext,
   budget: Budget,
   pods: readonly Pod[],
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<Expected | string> {
   const { maxUnavailable, minAvailable } = budget.spec ?? {};
   if (maxUnavailable === undefined && minAvailable === undefined)
     return { expectedPods: 0, desiredHealthy: 0 };
   if (countsPods(budget)) return { expectedPods: pods.length, desiredHealthy: Number(minAvailable) };
-  const expected = await scaleOfOwners(context, pods, call);
+  const expected = await scaleOfOwners(context, pods, callContext);
   if (typeof expected === 'string') return expected;
   if (maxUnavailable !== undefined) {
     const most = resolvePercent(maxUnavailable, expected, Math.ceil);
@@ -177,7 +177,7 @@ async function computeExpectedCounts(
 async function scaleOfOwners(
   context: ControllerContext,
   pods: readonly Pod[],
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<number | string> {
   const counts = new Map<string, number>();
   for (const pod of pods) {
@@ -193,7 +193,7 @@ async function scaleOfOwners(
     // Use the Deployment instead of its ReplicaSet, because a Deployment has several ReplicaSets during a
     // rollout.
     const top = setOwner?.kind === 'Deployment' ? setOwner : owner;
-    const ownerScale = await ignoringNotFound(getScale(context, { namespace, ...top }, call));
+    const ownerScale = await ignoringNotFound(getScale(context, { namespace, ...top }, callContext));
     if (ownerScale?.scale.metadata.uid !== top.uid) return `found no controllers for pod "${pod.metadata.name}"`;
     // Marks the direct owner as visited. Only the top-level owner contributes its scale.
     counts.set(owner.uid, 0);

@@ -36,12 +36,12 @@ export const resourceOf = ({ resource, group }: KindInfo): string =>
 export async function getScale(
   context: ControllerContext,
   target: Reference & { readonly name: string; readonly namespace: string | undefined },
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<ScaleTarget> {
   const kind = kindOfReference(context, target);
   if (kind === undefined)
     throw apiError('NotFound', `no matches for kind "${target.kind}" in group "${groupOf(target)}"`);
-  const scale = await context.client.readScale(kind, target.namespace, target.name, call);
+  const scale = await context.client.readScale(kind, target.namespace, target.name, callContext);
   return { kind, scale, replicas: scale.spec?.replicas ?? 0, selector: selectorOf(scale) };
 }
 

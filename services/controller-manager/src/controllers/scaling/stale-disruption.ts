@@ -25,7 +25,7 @@ export function staleAtMs(pod: Pod): number | undefined {
 export async function resetStaleDisruption(
   context: ControllerContext,
   key: string,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<ReconcileResult | undefined> {
   const pod = context.informer<Pod>(podKind).get(key);
   const atMs = pod && staleAtMs(pod);
@@ -43,6 +43,6 @@ export async function resetStaleDisruption(
   );
   await context.client
     .for<Pod>(podKind)
-    .updateStatus({ ...pod, status: { ...pod.status, conditions } }, call);
+    .updateStatus({ ...pod, status: { ...pod.status, conditions } }, callContext);
   return undefined;
 }

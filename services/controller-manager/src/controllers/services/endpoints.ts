@@ -195,7 +195,7 @@ export const endpointsController: Controller = {
     });
     const times = new TriggerTimes();
     services.handle({ deleted: (service) => times.forget(keyOf(service)) });
-    return (key, call) => reconcileEndpoints(context, times, key, call);
+    return (key, callContext) => reconcileEndpoints(context, times, key, callContext);
   },
 };
 
@@ -203,7 +203,7 @@ async function reconcileEndpoints(
   context: ControllerContext,
   times: TriggerTimes,
   key: string,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<undefined> {
   const service = context.informer<Service>(serviceKind).get(key);
   const existingEndpoints = context.informer<Endpoints>(endpointsKind).get(key);
@@ -211,7 +211,7 @@ async function reconcileEndpoints(
   if (service === undefined) {
     if (existingEndpoints !== undefined)
       await ignoringNotFound(
-        client.delete(splitKey(key), { preconditions: { uid: existingEndpoints.metadata.uid } }, call),
+        client.delete(splitKey(key), { preconditions: { uid: existingEndpoints.metadata.uid } }, callContext),
       );
     return undefined;
   }
@@ -239,7 +239,7 @@ async function reconcileEndpoints(
   const metadata = { ...existingEndpoints?.metadata, namespace, name, labels, annotations };
   const desiredEndpoints: Endpoints = { apiVersion: 'v1', kind: 'Endpoints', metadata, subsets };
   try {
-    await (existingEndpoints === undefined ? client.create(desiredEndpoints, call) : client.update(desiredEndpoints, call));
+    await (existingEndpoints === undefined ? client.create(desiredEndpoints, callContext) : client.update(desiredEndpoints, callContext));
   } catch (error) {
     const [reason, action] = existingEndpoints
       ? ['FailedToUpdateEndpoint', 'update endpoint']

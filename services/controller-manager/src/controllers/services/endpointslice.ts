@@ -52,12 +52,12 @@ export const endpointSliceController: Controller = {
         reports.forget(service);
       },
     });
-    return async (key, call) => {
-      if (writer.isBehind(key, call)) return undefined;
+    return async (key, callContext) => {
+      if (writer.isBehind(key, callContext)) return undefined;
       const service = services.get(key);
       if (service === undefined) {
         const owned = writer.slicesOf(key).filter(({ metadata }) => metadata.ownerReferences !== undefined);
-        await writer.remove(key, owned, call);
+        await writer.remove(key, owned, callContext);
         return undefined;
       }
       if (!followsPods(service)) return undefined;
@@ -71,7 +71,7 @@ export const endpointSliceController: Controller = {
       try {
         await writer.write(
           { owner: service, groups, labels, triggerTime: times.next(service, selected) },
-          call,
+          callContext,
         );
       } catch (error) {
         const [slice] = writer.slicesOf(key);

@@ -30,17 +30,17 @@ export const endpointSliceMirroringController: Controller = {
     services.handle({ changed: add, deleted: add });
     endpoints.handle({ changed: add, deleted: add });
     const writer = new SliceWriter(context, queue, { manager, endpointsMax, ownerKind: endpointsKind });
-    return async (key, call) => {
-      if (writer.isBehind(key, call)) return undefined;
+    return async (key, callContext) => {
+      if (writer.isBehind(key, callContext)) return undefined;
       const owner = endpoints.get(key);
       if (owner === undefined || !isMirrored(owner, services.get(key))) {
-        await writer.remove(key, writer.slicesOf(key), call);
+        await writer.remove(key, writer.slicesOf(key), callContext);
         return undefined;
       }
       const annotations = { ...owner.metadata.annotations, [appliedAnnotation]: undefined };
       await writer.write(
         { owner, groups: groupsOf(owner), labels: owner.metadata.labels ?? {}, annotations },
-        call,
+        callContext,
       );
       return undefined;
     };

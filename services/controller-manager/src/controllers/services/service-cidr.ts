@@ -35,9 +35,9 @@ export const serviceCidrController: Controller = {
     };
     ranges.handle({ changed: addAll });
     context.informer(addressKind).handle({ deleted: addAll });
-    const isInUse = async (range: ServiceCIDR, call: CallContext) => {
+    const isInUse = async (range: ServiceCIDR, callContext: CallContext) => {
       if (isNeeded(context, range)) {
-        await report(context, range, terminating, call);
+        await report(context, range, terminating, callContext);
         return true;
       }
       const leftMs =
@@ -46,10 +46,10 @@ export const serviceCidrController: Controller = {
       return leftMs > 0;
     };
     const reconcileFinalizer = protect(context, queue, { kind, finalizer, isInUse });
-    return async (name, call) => {
-      await reconcileFinalizer(name, call);
+    return async (name, callContext) => {
+      await reconcileFinalizer(name, callContext);
       const range = ranges.get(name);
-      if (range !== undefined && isLive(range)) await report(context, range, ready, call);
+      if (range !== undefined && isLive(range)) await report(context, range, ready, callContext);
       return undefined;
     };
   },
@@ -78,7 +78,7 @@ async function report(
   { client, world }: ControllerContext,
   range: ServiceCIDR,
   state: typeof ready,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const currentCondition = range.status?.conditions?.find(({ type }) => type === 'Ready');
   if (currentCondition?.status === state.status && currentCondition.message === state.message) return;
@@ -90,6 +90,6 @@ async function report(
     metadata: { name },
     status: { conditions },
   };
-  const options = { fieldManager: 'service-cidr-controller', force: true, ...call };
+  const options = { fieldManager: 'service-cidr-controller', force: true, ...callContext };
   await ignoringNotFound(client.for(kind).patch({ name, subresource: 'status' }, 'apply', applied, options));
 }

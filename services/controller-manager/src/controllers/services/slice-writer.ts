@@ -102,7 +102,7 @@ export class SliceWriter {
     return true;
   }
 
-  async write({ owner, groups, triggerTime, ...marks }: DesiredSlices, call: CallContext): Promise<void> {
+  async write({ owner, groups, triggerTime, ...marks }: DesiredSlices, callContext: CallContext): Promise<void> {
     const { manager, ownerKind, endpointsMax } = this.#options;
     const { namespace = '', name, deletionTimestamp } = owner.metadata;
     const key = keyOf(owner);
@@ -142,7 +142,7 @@ export class SliceWriter {
         key,
         slice,
         { apiVersion: 'discovery.k8s.io/v1', kind: 'EndpointSlice', metadata, ...content },
-        call,
+        callContext,
       );
     };
     for (const group of deletionTimestamp === undefined ? create : []) await save(undefined, group);
@@ -150,24 +150,24 @@ export class SliceWriter {
     // Delete the slices that this owner does not own, unless the owner is terminating: an orphaning deletion
     // removes the owner reference from slices that must remain.
     const foreign = deletionTimestamp === undefined ? existing.filter((slice) => !owned.includes(slice)) : [];
-    await this.remove(key, [...remove, ...foreign], call);
+    await this.remove(key, [...remove, ...foreign], callContext);
   }
 
-  async remove(key: string, slices: readonly EndpointSlice[], call: CallContext): Promise<void> {
+  async remove(key: string, slices: readonly EndpointSlice[], callContext: CallContext): Promise<void> {
     const client = this.#context.client.for(endpointSliceKind);
     for (const { metadata, endpoints } of slices) {
-      const record = prepareSteps(this.#context, key, call, metadata);
+      const record = prepareSteps(this.#context, key, callContext, metadata);
       // The preconditions protect a slice that was orphaned after the informer saw it.
       const { uid, resourceVersion } = metadata;
-      await ignoringNotFound(client.delete(metadata, { preconditions: { uid, resourceVersion } }, call));
+      await ignoringNotFound(client.delete(metadata, { preconditions: { uid, resourceVersion } }, callContext));
       record(endpoints ?? [], []);
     }
   }
 
-  async #save(key: string, old: EndpointSlice | undefined, slice: EndpointSlice, call: CallContext) {
+  async #save(key: string, old: EndpointSlice | undefined, slice: EndpointSlice, callContext: CallContext) {
     const client = this.#context.client.for<EndpointSlice>(endpointSliceKind);
-    const record = prepareSteps(this.#context, key, call, slice.metadata);
-    const { metadata } = await (old === undefined ? client.create(slice, call) : client.update(slice, call));
+    const record = prepareSteps(this.#context, key, callContext, slice.metadata);
+    const { metadata } = await (old === undefined ? client.create(slice, callContext) : client.update(slice, callContext));
     const untilMs = this.#context.world.clock.monotonicMs() + watchTimeoutMs;
     this.#written.set(key, { version: Number(metadata.resourceVersion), untilMs });
     record(old?.endpoints ?? [], slice.endpoints ?? []);

@@ -51,7 +51,7 @@ export const attachDetachController: Controller = {
   start: (context, queue) => {
     const controller = new AttachDetach(context);
     controller.watch(queue);
-    return (node, call) => controller.reconcile(node, call);
+    return (node, callContext) => controller.reconcile(node, callContext);
   },
 };
 
@@ -126,7 +126,7 @@ class AttachDetach {
     });
   }
 
-  async reconcile(nodeName: string, call: CallContext): Promise<ReconcileResult | undefined> {
+  async reconcile(nodeName: string, callContext: CallContext): Promise<ReconcileResult | undefined> {
     const { client, world } = this.#context;
     const nowMs = world.clock.monotonicMs();
     const desiredVolumes = this.#desiredVolumes(nodeName);
@@ -144,19 +144,19 @@ class AttachDetach {
     const node =
       unwanted.length === 0
         ? this.#context.informer<Node>(nodeKind).get(nodeName)
-        : await ignoringNotFound(client.for<Node>(nodeKind).get(undefined, nodeName, call));
+        : await ignoringNotFound(client.for<Node>(nodeKind).get(undefined, nodeName, callContext));
     const toDetach = live.filter(({ metadata: { name } }) => {
       const sinceMs = unwantedSinceMs.get(name);
       return sinceMs !== undefined && mayDetach(name, node, nowMs - sinceMs);
     });
     const attached = live.filter((item) => item.status?.attached === true && !toDetach.includes(item));
-    if (node !== undefined) await this.#reportAttached(node, attached, desiredVolumes, call);
+    if (node !== undefined) await this.#reportAttached(node, attached, desiredVolumes, callContext);
     for (const { metadata } of toDetach) {
       const options = { preconditions: { uid: metadata.uid } };
-      await ignoringNotFound(client.for(volumeAttachmentKind).delete(metadata, options, call));
+      await ignoringNotFound(client.for(volumeAttachmentKind).delete(metadata, options, callContext));
     }
     const waitsMs = [...unwantedSinceMs.values()].map((sinceMs) => sinceMs + unmountWaitMs - nowMs);
-    if (usesControllerAttach(node)) waitsMs.push(...(await this.#attachAll(nodeName, desiredVolumes, state, call)));
+    if (usesControllerAttach(node)) waitsMs.push(...(await this.#attachAll(nodeName, desiredVolumes, state, callContext)));
     const requeueAfterMs = Math.min(...waitsMs.filter((ms) => ms > 0));
     return Number.isFinite(requeueAfterMs) ? { requeueAfterMs } : undefined;
   }
@@ -192,7 +192,7 @@ class AttachDetach {
     node: Node,
     attached: readonly VolumeAttachment[],
     desiredVolumes: ReadonlyMap<string, DesiredVolume>,
-    call: CallContext,
+    callContext: CallContext,
   ): Promise<void> {
     const { client, events } = this.#context;
     const { name, resourceVersion } = node.metadata;
@@ -211,11 +211,11 @@ class AttachDetach {
       metadata: { resourceVersion },
       status: { volumesAttached: next.length > 0 ? next : null },
     };
-    await client.for<Node>(nodeKind).patch({ name, subresource: 'status' }, 'merge', patch, call);
+    await client.for<Node>(nodeKind).patch({ name, subresource: 'status' }, 'merge', patch, callContext);
     for (const { volume, pods } of added) {
       const message = `AttachVolume.Attach succeeded for volume "${volume.metadata.name}" `;
       for (const pod of pods)
-        events.record(pod, { type: 'Normal', reason: 'SuccessfulAttachVolume', message, trace: call.trace });
+        events.record(pod, { type: 'Normal', reason: 'SuccessfulAttachVolume', message, trace: callContext.trace });
     }
   }
 
@@ -226,14 +226,14 @@ class AttachDetach {
     nodeName: string,
     desiredVolumes: ReadonlyMap<string, DesiredVolume>,
     { warnings }: NodeState,
-    call: CallContext,
+    callContext: CallContext,
   ): Promise<number[]> {
     const { events, world } = this.#context;
     const outdated = new Set(warnings);
     const warn = (pod: Pod, message: string) => {
       const key = `${pod.metadata.uid} ${message}`;
       if (!warnings.has(key))
-        events.record(pod, { type: 'Warning', reason: 'FailedAttachVolume', message, trace: call.trace });
+        events.record(pod, { type: 'Warning', reason: 'FailedAttachVolume', message, trace: callContext.trace });
       warnings.add(key);
       outdated.delete(key);
     };
@@ -241,7 +241,7 @@ class AttachDetach {
     for (const [name, { volume, driver, pods }] of desiredVolumes) {
       const attachment = this.#context.informer<VolumeAttachment>(volumeAttachmentKind).get(name);
       if (attachment === undefined) {
-        const holders = await this.#attach({ name, nodeName, driver }, volume, call);
+        const holders = await this.#attach({ name, nodeName, driver }, volume, callContext);
         const users = this.#usersOf(volume).filter(
           (user) => needsVolumes(user) && holders.includes(user.spec?.nodeName ?? ''),
         );
@@ -268,7 +268,7 @@ class AttachDetach {
   async #attach(
     { name, nodeName, driver }: { readonly name: string; readonly nodeName: string; readonly driver: string },
     volume: PersistentVolume,
-    call: CallContext,
+    callContext: CallContext,
   ): Promise<string[]> {
     const client = this.#context.client.for<VolumeAttachment>(volumeAttachmentKind);
     const persistentVolumeName = volume.metadata.name;
@@ -281,13 +281,13 @@ class AttachDetach {
       const cachedNodes = holdersIn(this.#attachmentsByVolume.get(persistentVolumeName));
       // If the informer has no attachment to another node, ask the apiserver: an attachment may just have
       // been created.
-      const holders = cachedNodes.length > 0 ? cachedNodes : holdersIn((await client.list({}, call)).items);
+      const holders = cachedNodes.length > 0 ? cachedNodes : holdersIn((await client.list({}, callContext)).items);
       if (holders.length > 0) return holders;
     }
     const spec = { attacher: driver, nodeName, source: { persistentVolumeName } };
     await client.create(
       { apiVersion: 'storage.k8s.io/v1', kind: 'VolumeAttachment', metadata: { name }, spec },
-      call,
+      callContext,
     );
     return [];
   }

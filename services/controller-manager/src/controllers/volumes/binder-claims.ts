@@ -32,8 +32,8 @@ const legacyProvisionerAnnotation = 'volume.beta.kubernetes.io/storage-provision
 type Claim = PersistentVolumeClaim;
 
 /** Binds a PVC to a volume, or checks its existing binding. */
-export function reconcileClaim(context: ControllerContext, claim: Claim, call: CallContext): Promise<void> {
-  const binder = new ClaimBinder(context, claim, call);
+export function reconcileClaim(context: ControllerContext, claim: Claim, callContext: CallContext): Promise<void> {
+  const binder = new ClaimBinder(context, claim, callContext);
   if (claim.metadata.annotations?.[bindCompleted] !== undefined) return binder.checkBinding();
   return claim.spec?.volumeName ? binder.bindNamedVolume() : binder.bindAnyVolume();
 }
@@ -47,14 +47,14 @@ function annotated<T extends KubeObject>(object: T, added: Readonly<Record<strin
 
 class ClaimBinder {
   readonly #context: ControllerContext;
-  readonly #call: CallContext;
+  readonly #callContext: CallContext;
   /** The latest version of the claim, including this reconciliation's own writes. */
   #claim: Claim;
 
-  constructor(context: ControllerContext, claim: Claim, call: CallContext) {
+  constructor(context: ControllerContext, claim: Claim, callContext: CallContext) {
     this.#context = context;
     this.#claim = claim;
-    this.#call = call;
+    this.#callContext = callContext;
   }
 
   async bindAnyVolume(): Promise<void> {
@@ -122,7 +122,7 @@ class ClaimBinder {
    * can be completed later, because the PV's claimRef reserves it for this PVC.
    */
   async #bind(chosen: PersistentVolume): Promise<void> {
-    const volume = await setPhase(this.#context, await this.#reserve(chosen), { phase: 'Bound' }, this.#call);
+    const volume = await setPhase(this.#context, await this.#reserve(chosen), { phase: 'Bound' }, this.#callContext);
     const { metadata, spec } = this.#claim;
     if (metadata.annotations?.[bindCompleted] === undefined) {
       const claim = spec?.volumeName ? this.#claim : annotated(this.#claim, { [boundByController]: 'yes' });
@@ -155,7 +155,7 @@ class ClaimBinder {
     const marked = volume.spec?.claimRef ? volume : annotated(volume, { [boundByController]: 'yes' });
     return this.#context.client
       .for<PersistentVolume>(persistentVolumeKind)
-      .update({ ...marked, spec: { ...volume.spec, claimRef } }, this.#call);
+      .update({ ...marked, spec: { ...volume.spec, claimRef } }, this.#callContext);
   }
 
   async #provision(storageClass: StorageClass): Promise<void> {
@@ -176,7 +176,7 @@ class ClaimBinder {
         this.#claim,
         storageClass,
         annotations[selectedNodeAnnotation],
-        this.#call,
+        this.#callContext,
       );
     const message =
       `Waiting for a volume to be created either by the external provisioner '${provisioner}' or manually ` +
@@ -224,14 +224,14 @@ class ClaimBinder {
   }
 
   async #update(claim: Claim): Promise<void> {
-    this.#claim = await this.#context.client.for<Claim>(persistentVolumeClaimKind).update(claim, this.#call);
+    this.#claim = await this.#context.client.for<Claim>(persistentVolumeClaimKind).update(claim, this.#callContext);
   }
 
   async #setStatus(status: NonNullable<Claim['status']>): Promise<void> {
     if (deepEqual(status, this.#claim.status)) return;
     await this.#context.client
       .for<Claim>(persistentVolumeClaimKind)
-      .updateStatus({ ...this.#claim, status }, this.#call);
+      .updateStatus({ ...this.#claim, status }, this.#callContext);
   }
 
   #inform(reason: string, message: string): void {

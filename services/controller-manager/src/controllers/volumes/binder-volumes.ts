@@ -19,22 +19,22 @@ export const boundByController = 'pv.kubernetes.io/bound-by-controller';
 export async function reconcileVolume(
   context: ControllerContext,
   volume: PersistentVolume,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   if (!volume.spec?.claimRef?.uid) {
-    await setPhase(context, volume, { phase: 'Available' }, call);
+    await setPhase(context, volume, { phase: 'Available' }, callContext);
     return;
   }
-  const claim = await claimOf(context, volume, call);
-  if (claim === undefined) return reclaim(context, volume, call);
+  const claim = await claimOf(context, volume, callContext);
+  if (claim === undefined) return reclaim(context, volume, callContext);
   if (!claim.spec?.volumeName) warnOfOtherMode(context, volume, claim);
   // Nothing to do here: any incomplete binding is finished when the PVC is reconciled.
   if (!claim.spec?.volumeName || claim.spec.volumeName === volume.metadata.name) return;
   // The PVC was bound to another PV in the meantime.
   const isProvisioned = volume.metadata.annotations?.[provisionedByAnnotation] !== undefined;
   if (isProvisioned && volume.spec.persistentVolumeReclaimPolicy === 'Delete')
-    return reclaim(context, volume, call);
-  await context.client.for<PersistentVolume>(persistentVolumeKind).update(unbound(volume), call);
+    return reclaim(context, volume, callContext);
+  await context.client.for<PersistentVolume>(persistentVolumeKind).update(unbound(volume), callContext);
 }
 
 function warnOfOtherMode(
@@ -58,22 +58,22 @@ export async function setPhase(
   { client }: ControllerContext,
   volume: PersistentVolume,
   desiredStatus: { readonly phase: 'Available' | 'Bound' | 'Released' | 'Failed'; readonly message?: string },
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<PersistentVolume> {
   const { phase, message, ...retained } = volume.status ?? {};
   if (phase === desiredStatus.phase) return volume;
   return client
     .for<PersistentVolume>(persistentVolumeKind)
-    .updateStatus({ ...volume, status: { ...retained, ...desiredStatus } }, call);
+    .updateStatus({ ...volume, status: { ...retained, ...desiredStatus } }, callContext);
 }
 
-async function claimOf(context: ControllerContext, volume: PersistentVolume, call: CallContext) {
+async function claimOf(context: ControllerContext, volume: PersistentVolume, callContext: CallContext) {
   const { namespace, name = '', uid } = volume.spec?.claimRef ?? {};
   const cachedClaim = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind).get(claimKeyOf(volume));
   if (cachedClaim?.metadata.uid === uid) return cachedClaim;
   // Ask the apiserver before the volume is reclaimed, because the watch may be behind.
   const live = await ignoringNotFound(
-    context.client.for<PersistentVolumeClaim>(persistentVolumeClaimKind).get(namespace, name, call),
+    context.client.for<PersistentVolumeClaim>(persistentVolumeClaimKind).get(namespace, name, callContext),
   );
   return live?.metadata.uid === uid ? live : undefined;
 }
@@ -92,11 +92,11 @@ function unbound(volume: PersistentVolume): PersistentVolume {
   };
 }
 
-async function reclaim(context: ControllerContext, seen: PersistentVolume, call: CallContext): Promise<void> {
+async function reclaim(context: ControllerContext, seen: PersistentVolume, callContext: CallContext): Promise<void> {
   const volume =
-    seen.status?.phase === 'Failed' ? seen : await setPhase(context, seen, { phase: 'Released' }, call);
+    seen.status?.phase === 'Failed' ? seen : await setPhase(context, seen, { phase: 'Released' }, callContext);
   const fail = async (reason: string, message: string) => {
-    const failed = await setPhase(context, volume, { phase: 'Failed', message }, call);
+    const failed = await setPhase(context, volume, { phase: 'Failed', message }, callContext);
     if (failed !== volume) context.events.record(failed, { type: 'Warning', reason, message });
   };
   const { persistentVolumeReclaimPolicy: policy, hostPath, nfs } = volume.spec ?? {};
@@ -108,6 +108,6 @@ async function reclaim(context: ControllerContext, seen: PersistentVolume, call:
   if (obstacle !== undefined) return fail('VolumeFailedDelete', obstacle);
   const { name, uid } = volume.metadata;
   await ignoringNotFound(
-    context.client.for(persistentVolumeKind).delete({ name }, { preconditions: { uid } }, call),
+    context.client.for(persistentVolumeKind).delete({ name }, { preconditions: { uid } }, callContext),
   );
 }

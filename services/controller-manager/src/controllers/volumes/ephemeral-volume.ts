@@ -24,10 +24,10 @@ export const ephemeralVolumeController: Controller = {
         for (const pod of byClaim.get(keyOf(claim))) queue.add(keyOf(pod));
       },
     });
-    return async (key, call) => {
+    return async (key, callContext) => {
       const pod = pods.get(key);
       if (pod === undefined || pod.metadata.deletionTimestamp !== undefined) return undefined;
-      for (const volume of volumesOf(pod)) await ensureClaim(context, pod, volume, call);
+      for (const volume of volumesOf(pod)) await ensureClaim(context, pod, volume, callContext);
       return undefined;
     };
   },
@@ -37,11 +37,11 @@ async function ensureClaim(
   context: ControllerContext,
   pod: Pod,
   volume: Volume,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const warn = (problem: string) => {
     const message = `ephemeral volume ${volume.name}: ${problem}`;
-    context.events.record(pod, { type: 'Warning', reason: 'FailedBinding', message, trace: call.trace });
+    context.events.record(pod, { type: 'Warning', reason: 'FailedBinding', message, trace: callContext.trace });
   };
   const existingClaim = context.informer(persistentVolumeClaimKind).get(claimKeyOf(pod, volume));
   if (existingClaim !== undefined) {
@@ -60,7 +60,7 @@ async function ensureClaim(
     spec: template?.spec ?? {},
   };
   try {
-    await context.client.for(persistentVolumeClaimKind).create(claim, call);
+    await context.client.for(persistentVolumeClaimKind).create(claim, callContext);
   } catch (error) {
     if (error instanceof ApiError && error.reason !== 'AlreadyExists')
       warn(`create PVC ${name}: ${error.message}`);

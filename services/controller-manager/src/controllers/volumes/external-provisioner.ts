@@ -35,10 +35,10 @@ export const externalLocalProvisioner: Controller = {
     context.informer<StorageClass>(storageClassKind);
     // Registers the informer from which the provisioner later reads Nodes.
     context.informer<Node>(nodeKind);
-    return async (key, call) => {
+    return async (key, callContext) => {
       const [kind, name = ''] = key.split(' ');
-      if (kind === 'volume') await deleteIfReleased(context, name, call);
-      else if (await provisionIfRequested(context, name, call)) queue.addAfter(key, retryMs);
+      if (kind === 'volume') await deleteIfReleased(context, name, callContext);
+      else if (await provisionIfRequested(context, name, callContext)) queue.addAfter(key, retryMs);
       return undefined;
     };
   },
@@ -48,7 +48,7 @@ export const externalLocalProvisioner: Controller = {
 async function provisionIfRequested(
   context: ControllerContext,
   key: string,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<boolean> {
   const claim = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind).get(key);
   if (claim === undefined || claim.spec?.volumeName) return false;
@@ -59,11 +59,11 @@ async function provisionIfRequested(
   if (storageClass === undefined) return true;
   const selected = annotations[selectedNodeAnnotation];
   if (selected !== undefined || storageClass.volumeBindingMode !== 'WaitForFirstConsumer')
-    await provision(context, claim, storageClass, selected, call);
+    await provision(context, claim, storageClass, selected, callContext);
   return true;
 }
 
-async function deleteIfReleased(context: ControllerContext, name: string, call: CallContext): Promise<void> {
+async function deleteIfReleased(context: ControllerContext, name: string, callContext: CallContext): Promise<void> {
   const volume = context.informer<PersistentVolume>(persistentVolumeKind).get(name);
   if (volume?.status?.phase !== 'Released' || !isLocallyProvisioned(volume)) return;
   const { uid, deletionTimestamp } = volume.metadata;
@@ -71,7 +71,7 @@ async function deleteIfReleased(context: ControllerContext, name: string, call: 
   const failure = await removeData(context, volume);
   if (failure === undefined)
     await ignoringNotFound(
-      context.client.for(persistentVolumeKind).delete({ name }, { preconditions: { uid } }, call),
+      context.client.for(persistentVolumeKind).delete({ name }, { preconditions: { uid } }, callContext),
     );
   else context.events.record(volume, { type: 'Warning', reason: 'VolumeFailedDelete', message: failure });
 }

@@ -39,11 +39,11 @@ export const claimProtection: Controller = {
     return protect<PersistentVolumeClaim>(context, queue, {
       kind: persistentVolumeClaimKind,
       finalizer: 'kubernetes.io/pvc-protection',
-      isInUse: async (claim, call) => {
+      isInUse: async (claim, callContext) => {
         // Ask the apiserver, because a pod may just have been bound.
         const { items } = await context.client
           .for<Pod>(podKind)
-          .list({ namespace: claim.metadata.namespace }, call);
+          .list({ namespace: claim.metadata.namespace }, callContext);
         return items.some((pod) => usesClaim(pod, claim));
       },
     });

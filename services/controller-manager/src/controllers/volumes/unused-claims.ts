@@ -43,7 +43,7 @@ export const unusedClaimController: Controller = {
       deleted: revisit,
     });
     claims.handle({ changed: (claim) => queue.add(keyOf(claim)) });
-    return async (key, call) => {
+    return async (key, callContext) => {
       const claim = claims.get(key);
       if (claim === undefined || claim.metadata.deletionTimestamp !== undefined) return undefined;
       const desiredCondition = users.get(key).every(isFinished) ? unused : used;
@@ -54,7 +54,7 @@ export const unusedClaimController: Controller = {
         conditions: withCondition(conditions, desiredCondition, context.world.clock.nowMs()),
       };
       await ignoringNotFound(
-        context.client.for(persistentVolumeClaimKind).updateStatus({ ...claim, status }, call),
+        context.client.for(persistentVolumeClaimKind).updateStatus({ ...claim, status }, callContext),
       );
       return undefined;
     };

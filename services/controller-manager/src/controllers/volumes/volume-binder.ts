@@ -64,13 +64,13 @@ export const volumeBinderController: Controller = {
     // Registers the informers from which the binder later reads Nodes and pods.
     context.informer(nodeKind);
     context.informer(podKind);
-    return async (key, call) => {
+    return async (key, callContext) => {
       const [kind, name = ''] = key.split(' ');
       const volume = kind === 'volume' ? volumes.get(name) : undefined;
-      if (volume !== undefined) await reconcileVolume(context, volume, call);
+      if (volume !== undefined) await reconcileVolume(context, volume, callContext);
       const claim = kind === 'claim' ? claims.get(name) : undefined;
       if (claim === undefined) return undefined;
-      await reconcileClaim(context, claim, call);
+      await reconcileClaim(context, claim, callContext);
       return claim.status?.phase === 'Bound' ? undefined : { requeueAfterMs: resyncMs };
     };
   },

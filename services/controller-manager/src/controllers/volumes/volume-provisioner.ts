@@ -55,10 +55,10 @@ export async function provision(
   claim: PersistentVolumeClaim,
   storageClass: StorageClass,
   selected: string | undefined,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const recordEvent = (type: 'Normal' | 'Warning', reason: string, message: string) =>
-    context.events.record(claim, { type, reason, message, trace: call.trace });
+    context.events.record(claim, { type, reason, message, trace: callContext.trace });
   const node = nodeFor(context, selected);
   const title = `volume with StorageClass ${JSON.stringify(storageClass.metadata.name)}`;
   const refusal = unsupportedReason(claim);
@@ -96,7 +96,7 @@ export async function provision(
     },
   };
   try {
-    await context.client.for<PersistentVolume>(persistentVolumeKind).create(volume, call);
+    await context.client.for<PersistentVolume>(persistentVolumeKind).create(volume, callContext);
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     if (error.reason === 'AlreadyExists') return;

@@ -58,7 +58,7 @@ export const daemonSetController: Controller = {
     followPods(context, owners, queue, expectations);
     followOwned(context, owners, controllerRevisionKind, queue);
     const controller = new DaemonManager(context, queue, expectations);
-    return (key, call) => controller.reconcile(key, call);
+    return (key, callContext) => controller.reconcile(key, callContext);
   },
 };
 
@@ -80,7 +80,7 @@ class DaemonManager {
     this.#expectations = expectations;
   }
 
-  async reconcile(key: string, call: CallContext): Promise<undefined> {
+  async reconcile(key: string, callContext: CallContext): Promise<undefined> {
     const context = this.#context;
     const set = context.informer<DaemonSet>(daemonSetKind).get(key);
     if (set?.spec === undefined) {
@@ -100,14 +100,14 @@ class DaemonManager {
         kind: podKind,
         candidates: context.informer<Pod>(podKind).inNamespace(set.metadata.namespace),
       },
-      call,
+      callContext,
     );
-    const { all, update, collisionCount } = await syncRevisions(context, set, daemonSetKind, call);
+    const { all, update, collisionCount } = await syncRevisions(context, set, daemonSetKind, callContext);
     const template = templatePod(set, hashOf(update));
     const nodes = context.informer<Node>(nodeKind).list();
     const nowMs = context.world.clock.nowMs();
     const daemons = daemonSetState(set, template, { nodes, pods }, nowMs);
-    const failure = settled ? await this.#manage(key, daemons, template, call) : undefined;
+    const failure = settled ? await this.#manage(key, daemons, template, callContext) : undefined;
     const status = {
       ...set.status,
       ...countDaemons(daemons),
@@ -115,10 +115,10 @@ class DaemonManager {
       ...(collisionCount === 0 ? {} : { collisionCount }),
     };
     if (!sameStatus(daemonSetKind, status, set.status))
-      await context.client.for<DaemonSet>(daemonSetKind).updateStatus({ ...set, status }, call);
+      await context.client.for<DaemonSet>(daemonSetKind).updateStatus({ ...set, status }, callContext);
     const live = new Set(pods.map((pod) => pod.metadata.labels?.[revisionHashLabel]));
     const unused = all.filter((revision) => revision !== update && !live.has(hashOf(revision)));
-    await truncateHistory(context, set, { unused, counted: all.length - 1 }, call);
+    await truncateHistory(context, set, { unused, counted: all.length - 1 }, callContext);
     const minReady = set.spec.minReadySeconds ?? 0;
     const availableInMs = pods.flatMap((pod) => availability(pod, minReady, nowMs).inMs ?? []);
     if (availableInMs.length > 0) this.#queue.addAfter(key, Math.min(...availableInMs) + 50);
@@ -126,13 +126,13 @@ class DaemonManager {
     return undefined;
   }
 
-  #plan(key: string, daemons: DaemonSetState, call: CallContext): DaemonPlan {
+  #plan(key: string, daemons: DaemonSetState, callContext: CallContext): DaemonPlan {
     const { create, remove, ended } = planDaemons(daemons);
     const due = ended.filter(
       (pod) => pod.status?.phase !== 'Failed' || !this.#isBackingOff(key, daemons.set, pod),
     );
     for (const pod of due)
-      this.#context.events.record(daemons.set, { trace: call.trace, ...finishedEvent(pod) });
+      this.#context.events.record(daemons.set, { trace: callContext.trace, ...finishedEvent(pod) });
     if (create.length + remove.length + due.length === 0) return planDaemonUpdate(daemons);
     return { create, remove: [...remove, ...due] };
   }
@@ -141,11 +141,11 @@ class DaemonManager {
     key: string,
     daemons: DaemonSetState,
     template: Pod,
-    call: CallContext,
+    callContext: CallContext,
   ): Promise<Error | undefined> {
     const context = this.#context;
     const { set } = daemons;
-    const plan = this.#plan(key, daemons, call);
+    const plan = this.#plan(key, daemons, callContext);
     const toDelete = plan.remove.slice(0, burstMax);
     const create = plan.create.slice(0, burstMax);
     if (toDelete.length + create.length === 0) return undefined;
@@ -153,11 +153,11 @@ class DaemonManager {
     this.#expectations.expect(key, create.length, uids, context.world.clock.monotonicMs());
     const failure = await slowStart(
       create,
-      call,
+      callContext,
       (node, podCall) => createPod(context, set, pinToNode(template, node), podCall),
       () => this.#expectations.created(key),
     );
-    const notDeleted = await deletePods(context, set, toDelete, call, (uid) =>
+    const notDeleted = await deletePods(context, set, toDelete, callContext, (uid) =>
       this.#expectations.deleted(key, uid),
     );
     return failure ?? notDeleted;

@@ -24,7 +24,7 @@ export async function createSet(
   context: ControllerContext,
   deployment: Deployment,
   old: readonly ReplicaSet[],
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<ReplicaSet> {
   const set = newSet(deployment, old);
   const { namespace, name } = set.metadata;
@@ -32,27 +32,27 @@ export async function createSet(
   const client = context.client.for<ReplicaSet>(replicaSetKind);
   const deployments = context.client.for<Deployment>(deploymentKind);
   try {
-    const created = await client.create(set, call);
-    if (replicas > 0) recordScaling(context, deployment, { name, oldReplicas: 0, replicas }, call);
+    const created = await client.create(set, callContext);
+    if (replicas > 0) recordScaling(context, deployment, { name, oldReplicas: 0, replicas }, callContext);
     return created;
   } catch (error) {
     if (!(error instanceof ApiError) || isNamespaceTerminating(error)) throw error;
     if (error.reason === 'AlreadyExists') {
-      const taken = await client.get(namespace, name, call);
+      const taken = await client.get(namespace, name, callContext);
       // Either the watch has not reported this set yet, or the name is taken and needs another hash.
       if (isOwnedBy(taken, deployment) && currentSetOf(deployment, [taken]) === taken) return taken;
       const status = { ...deployment.status, collisionCount: (deployment.status?.collisionCount ?? 0) + 1 };
-      await deployments.updateStatus({ ...deployment, status }, call);
+      await deployments.updateStatus({ ...deployment, status }, callContext);
     } else {
       const reason = 'ReplicaSetCreateError';
       const message = `Failed to create new replica set "${name}": ${error.message}`;
-      context.events.record(deployment, { type: 'Warning', reason, message, trace: call.trace });
+      context.events.record(deployment, { type: 'Warning', reason, message, trace: callContext.trace });
       const failed = withProgress(
         deployment,
         { status: 'False', reason, message },
         context.world.clock.nowMs(),
       );
-      await deployments.updateStatus(failed, call);
+      await deployments.updateStatus(failed, callContext);
     }
     throw error;
   }
@@ -63,7 +63,7 @@ export async function syncCurrentSet(
   context: ControllerContext,
   deployment: Deployment,
   { current, old }: { readonly current: ReplicaSet; readonly old: readonly ReplicaSet[] },
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<ReplicaSet> {
   const annotations = missingAnnotations(deployment, current, old);
   const minReadySeconds = deployment.spec?.minReadySeconds ?? 0;
@@ -73,7 +73,7 @@ export async function syncCurrentSet(
   const patch = { metadata: { resourceVersion, annotations }, spec: { minReadySeconds } };
   return await context.client
     .for<ReplicaSet>(replicaSetKind)
-    .patch({ namespace, name }, 'merge', patch, call);
+    .patch({ namespace, name }, 'merge', patch, callContext);
 }
 
 /**
@@ -85,7 +85,7 @@ export async function scale(
   context: ControllerContext,
   deployment: Deployment,
   { set, replicas }: ScaleStep,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const oldReplicas = set.spec?.replicas ?? 0;
   const annotations = sizeAnnotations(deployment);
@@ -103,7 +103,7 @@ export async function scale(
     }),
   ];
   try {
-    await context.client.for<ReplicaSet>(replicaSetKind).patch({ namespace, name }, 'json', patch, call);
+    await context.client.for<ReplicaSet>(replicaSetKind).patch({ namespace, name }, 'json', patch, callContext);
   } catch (error) {
     // Report a failed `test` of the patch as a conflict. Such an error differs from a validation error by
     // having no `details.causes`.
@@ -111,7 +111,7 @@ export async function scale(
       throw statusErrors.modified(replicaSetKind, name);
     throw error;
   }
-  if (oldReplicas !== replicas) recordScaling(context, deployment, { name, oldReplicas, replicas }, call);
+  if (oldReplicas !== replicas) recordScaling(context, deployment, { name, oldReplicas, replicas }, callContext);
 }
 
 function recordScaling(
@@ -129,7 +129,7 @@ export async function cleanUp(
   context: ControllerContext,
   deployment: Deployment,
   old: readonly ReplicaSet[],
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const limit = deployment.spec?.revisionHistoryLimit ?? 10;
   const remaining = old.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
@@ -141,6 +141,6 @@ export async function cleanUp(
   for (const { metadata } of excess) {
     const target = { namespace: metadata.namespace, name: metadata.name };
     const options = { preconditions: { uid: metadata.uid } };
-    await ignoringNotFound(context.client.for(replicaSetKind).delete(target, options, call));
+    await ignoringNotFound(context.client.for(replicaSetKind).delete(target, options, callContext));
   }
 }

@@ -51,7 +51,7 @@ export const deploymentController: Controller = {
         if (deployments.get(key)?.spec?.strategy?.type === 'Recreate') queue.add(key, trace);
       },
     });
-    return (key, call) => reconcile(context, key, call);
+    return (key, callContext) => reconcile(context, key, callContext);
   },
 };
 
@@ -59,23 +59,23 @@ export const deploymentController: Controller = {
 async function reconcile(
   context: ControllerContext,
   key: string,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<ReconcileResult | undefined> {
   const stored = context.informer<Deployment>(deploymentKind).get(key);
   if (stored?.spec === undefined) return undefined;
-  const sets = await claimSets(context, stored, call);
+  const sets = await claimSets(context, stored, callContext);
   const nowMs = context.world.clock.nowMs();
   const deployment = withPauseAndStart(stored, sets.current, nowMs);
   const mayRoll =
-    stored.metadata.deletionTimestamp === undefined && (await syncReplicas(context, deployment, sets, call));
+    stored.metadata.deletionTimestamp === undefined && (await syncReplicas(context, deployment, sets, callContext));
   const rollback = mayRoll ? planRollback(stored, sets) : undefined;
   if (rollback !== undefined) {
-    await context.client.for<Deployment>(deploymentKind).update(rollback.next, call);
+    await context.client.for<Deployment>(deploymentKind).update(rollback.next, callContext);
     context.events.record(stored, rollback.event);
     return undefined;
   }
   const next = mayRoll
-    ? await advanceRollout(context, deployment, sets, call)
+    ? await advanceRollout(context, deployment, sets, callContext)
     : {
         ...deployment,
         metadata: revisedMetadata(deployment, sets.current),
@@ -84,7 +84,7 @@ async function reconcile(
   // The revision is written with the status, because changing the annotation through the status subresource
   // does not increase the generation.
   if (next.metadata !== stored.metadata || !sameStatus(deploymentKind, next.status, stored.status))
-    await context.client.for<Deployment>(deploymentKind).updateStatus(next, call);
+    await context.client.for<Deployment>(deploymentKind).updateStatus(next, callContext);
   const leftMs = mayRoll ? deadlineInMs(next, nowMs) : undefined;
   return leftMs === undefined ? undefined : { requeueAfterMs: Math.max(0, leftMs) + 1_000 };
 }
@@ -92,7 +92,7 @@ async function reconcile(
 async function claimSets(
   context: ControllerContext,
   deployment: Deployment,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<Sets> {
   const claim = {
     owner: deployment,
@@ -101,10 +101,10 @@ async function claimSets(
     kind: replicaSetKind,
     candidates: context.informer<ReplicaSet>(replicaSetKind).inNamespace(deployment.metadata.namespace),
   };
-  const sets = await claimObjects(context, claim, call);
+  const sets = await claimObjects(context, claim, callContext);
   const current = currentSetOf(deployment, sets);
   const old = sets.filter((set) => set !== current);
-  return { old, current: current && (await syncCurrentSet(context, deployment, { current, old }, call)) };
+  return { old, current: current && (await syncCurrentSet(context, deployment, { current, old }, callContext)) };
 }
 
 /**
@@ -115,13 +115,13 @@ async function syncReplicas(
   context: ControllerContext,
   deployment: Deployment,
   { current, old }: Sets,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<boolean> {
   const all = current === undefined ? old : [...old, current];
   const paused = deployment.spec?.paused === true;
   const steps = paused || isScaling(deployment, all) ? scaleProportionally(deployment, all, current) : [];
-  for (const step of steps) await scale(context, deployment, step, call);
-  if (paused) await cleanUp(context, deployment, old, call);
+  for (const step of steps) await scale(context, deployment, step, callContext);
+  if (paused) await cleanUp(context, deployment, old, callContext);
   return !paused && steps.length === 0;
 }
 
@@ -130,7 +130,7 @@ async function advanceRollout(
   context: ControllerContext,
   before: Deployment,
   sets: Sets,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<Deployment> {
   const { old } = sets;
   let { current } = sets;
@@ -138,14 +138,14 @@ async function advanceRollout(
   const nowMs = context.world.clock.nowMs();
   const isDraining = deployment.spec?.strategy?.type === 'Recreate' && mayHavePods(context, deployment, old);
   if (current === undefined && !isDraining) {
-    current = await createSet(context, deployment, old, call);
+    current = await createSet(context, deployment, old, callContext);
     const message = `Created new replica set "${current.metadata.name}"`;
     deployment = withProgress(deployment, { status: 'True', reason: 'NewReplicaSetCreated', message }, nowMs);
   }
   for (const step of planRollout(deployment, current, old, isDraining))
-    await scale(context, deployment, step, call);
+    await scale(context, deployment, step, callContext);
   // Delete old sets only after the rollout, because an undo may need the previous set.
-  if (isComplete(deployment, deployment.status)) await cleanUp(context, deployment, old, call);
+  if (isComplete(deployment, deployment.status)) await cleanUp(context, deployment, old, callContext);
   const status = rolloutStatus(deployment, { current, old }, nowMs);
   return { ...deployment, metadata: revisedMetadata(deployment, current), status };
 }

@@ -60,7 +60,7 @@ export function replicasController<T extends Replicated>(replicated: ReplicaKind
     start: (context, queue) => {
       const manager = new ReplicaManager(context, queue, replicated);
       manager.watch();
-      return (key, call) => manager.reconcile(key, call);
+      return (key, callContext) => manager.reconcile(key, callContext);
     },
   };
 }
@@ -87,7 +87,7 @@ class ReplicaManager<T extends Replicated> {
     followPods(this.#context, this.#replicated, queue, expectations);
   }
 
-  async reconcile(key: string, call: CallContext): Promise<undefined> {
+  async reconcile(key: string, callContext: CallContext): Promise<undefined> {
     const { world } = this.#context;
     const { kind, selectorOf } = this.#replicated;
     const set = this.#context.informer<T>(kind).get(key);
@@ -109,15 +109,15 @@ class ReplicaManager<T extends Replicated> {
         kind: podKind,
         candidates: this.#context.informer<Pod>(podKind).inNamespace(set.metadata.namespace).filter(isActive),
       },
-      call,
+      callContext,
     );
     const adjusts = settled && set.metadata.deletionTimestamp === undefined;
-    const failure = adjusts ? await this.#manageReplicas(key, set, active, call) : undefined;
+    const failure = adjusts ? await this.#manageReplicas(key, set, active, callContext) : undefined;
     const minReadySeconds = set.spec.minReadySeconds ?? 0;
     const nowMs = world.clock.nowMs();
     const states = active.map((pod) => availability(pod, minReadySeconds, nowMs));
     const available = states.filter((state) => state.available).length;
-    await this.#writeStatus(set, { active, available, failure, adjusts }, call);
+    await this.#writeStatus(set, { active, available, failure, adjusts }, callContext);
     const availableInMs = states.flatMap((state) => state.inMs ?? []);
     if (availableInMs.length > 0) this.#queue.addAfter(key, Math.min(...availableInMs) + 50);
     if (failure !== undefined) throw failure;
@@ -129,7 +129,7 @@ class ReplicaManager<T extends Replicated> {
     key: string,
     set: T,
     active: readonly Pod[],
-    call: CallContext,
+    callContext: CallContext,
   ): Promise<ApiError | undefined> {
     const context = this.#context;
     const expectations = this.#expectations;
@@ -142,7 +142,7 @@ class ReplicaManager<T extends Replicated> {
       expectations.expect(key, count, [], nowMs);
       const pods = Array.from({ length: count }, () => podFromTemplate(set, kind, set.spec?.template));
       const create = (pod: Pod, podCall: CallContext) => createPod(context, set, pod, podCall);
-      return slowStart(pods, call, create, () => expectations.created(key));
+      return slowStart(pods, callContext, create, () => expectations.created(key));
     }
     const toDelete = deletionOrder(active, deletionCosts(this.#related(set))).slice(
       0,
@@ -150,7 +150,7 @@ class ReplicaManager<T extends Replicated> {
     );
     const uids = toDelete.map((pod) => pod.metadata.uid ?? '');
     expectations.expect(key, 0, uids, nowMs);
-    return await deletePods(context, set, toDelete, call, (uid) => expectations.deleted(key, uid));
+    return await deletePods(context, set, toDelete, callContext, (uid) => expectations.deleted(key, uid));
   }
 
   /**
@@ -173,7 +173,7 @@ class ReplicaManager<T extends Replicated> {
   async #writeStatus(
     set: T,
     seen: { active: readonly Pod[]; available: number; failure: ApiError | undefined; adjusts: boolean },
-    call: CallContext,
+    callContext: CallContext,
   ): Promise<void> {
     const { active, available, failure, adjusts } = seen;
     const labels = Object.entries(set.spec?.template?.metadata?.labels ?? {});
@@ -189,7 +189,7 @@ class ReplicaManager<T extends Replicated> {
       ...(conditions.length === 0 ? {} : { conditions }),
     };
     if (sameStatus(this.#replicated.kind, status, set.status)) return;
-    await this.#context.client.for<T>(this.#replicated.kind).updateStatus({ ...set, status }, call);
+    await this.#context.client.for<T>(this.#replicated.kind).updateStatus({ ...set, status }, callContext);
   }
 
   #terminating({ metadata: { namespace, uid } }: T): Pick<ReplicaSetStatus, 'terminatingReplicas'> {

@@ -48,7 +48,7 @@ export async function ensureClaims(
   context: ControllerContext,
   set: StatefulSet,
   ordinal: number,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const { namespace } = set.metadata;
   const podName = `${set.metadata.name}-${ordinal}`;
@@ -73,7 +73,7 @@ export async function ensureClaims(
         ...(owners.length === 0 ? {} : { ownerReferences: owners }),
       },
     };
-    await createClaim(context, set, claim, podName, call);
+    await createClaim(context, set, claim, podName, callContext);
   }
 }
 
@@ -82,12 +82,12 @@ async function createClaim(
   set: StatefulSet,
   claim: PersistentVolumeClaim,
   podName: string,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
-  const { trace } = call;
+  const { trace } = callContext;
   const inSet = `Pod ${podName} in StatefulSet ${set.metadata.name}`;
   try {
-    await context.client.for<PersistentVolumeClaim>(persistentVolumeClaimKind).create(claim, call);
+    await context.client.for<PersistentVolumeClaim>(persistentVolumeClaimKind).create(claim, callContext);
   } catch (error) {
     // AlreadyExists needs no Event: the watch is behind, and the next reconciliation finds the claim.
     if (!(error instanceof ApiError) || error.reason === 'AlreadyExists') throw error;
@@ -119,7 +119,7 @@ export async function syncClaimOwners(
   set: StatefulSet,
   { pod, ordinal }: { readonly pod: Pod; readonly ordinal: number },
   condemned: boolean,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<boolean> {
   const { namespace, uid: setUid } = set.metadata;
   let isChanged = false;
@@ -138,7 +138,7 @@ export async function syncClaimOwners(
     const { name, uid, resourceVersion } = claim.metadata;
     const patch = { metadata: { uid, resourceVersion, ownerReferences: [...others, ...desiredOwners] } };
     const client = context.client.for<PersistentVolumeClaim>(persistentVolumeClaimKind);
-    await ignoringNotFound(client.patch({ namespace, name }, 'merge', patch, call));
+    await ignoringNotFound(client.patch({ namespace, name }, 'merge', patch, callContext));
     isChanged = true;
   }
   return isChanged;

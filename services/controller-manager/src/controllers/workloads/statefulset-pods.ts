@@ -83,13 +83,13 @@ export function createStatefulPod(
   context: ControllerContext,
   set: StatefulSet,
   { pod, ordinal }: FilledSlot,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
-  return withEvent(context, { set, pod, verb: 'Create' }, call, async () => {
-    await ensureClaims(context, set, ordinal, call);
+  return withEvent(context, { set, pod, verb: 'Create' }, callContext, async () => {
+    await ensureClaims(context, set, ordinal, callContext);
     const timeMs = context.tracer?.nowMs();
-    const created = await context.client.for<Pod>(podKind).create(pod, call);
-    lostPodsOf(context).created(set, created, { timeMs, trace: call.trace });
+    const created = await context.client.for<Pod>(podKind).create(pod, callContext);
+    lostPodsOf(context).created(set, created, { timeMs, trace: callContext.trace });
   });
 }
 
@@ -98,15 +98,15 @@ export async function repairStatefulPod(
   context: ControllerContext,
   set: StatefulSet,
   slot: FilledSlot,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const { pod, ordinal } = slot;
   const { namespace, name, uid, labels } = pod.metadata;
-  const hasNewOwners = await syncClaimOwners(context, set, slot, false, call);
+  const hasNewOwners = await syncClaimOwners(context, set, slot, false, callContext);
   if (!hasNewOwners && labels?.[podNameLabel] === name) return;
   const patch = { metadata: { uid, labels: { [podNameLabel]: name, [podIndexLabel]: String(ordinal) } } };
-  await withEvent(context, { set, pod, verb: 'Update' }, call, () =>
-    context.client.for(podKind).patch({ namespace, name }, 'merge', patch, call),
+  await withEvent(context, { set, pod, verb: 'Update' }, callContext, () =>
+    context.client.for(podKind).patch({ namespace, name }, 'merge', patch, callContext),
   );
 }
 
@@ -114,10 +114,10 @@ export function deleteStatefulPod(
   context: ControllerContext,
   set: StatefulSet,
   pod: Pod,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const { namespace, name, uid } = pod.metadata;
-  return withEvent(context, { set, pod, verb: 'Delete' }, call, () =>
-    context.client.for(podKind).delete({ namespace, name }, { preconditions: { uid } }, call),
+  return withEvent(context, { set, pod, verb: 'Delete' }, callContext, () =>
+    context.client.for(podKind).delete({ namespace, name }, { preconditions: { uid } }, callContext),
   );
 }

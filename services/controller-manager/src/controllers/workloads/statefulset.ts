@@ -56,7 +56,7 @@ export const statefulSetController: Controller = {
       queue,
       expectations,
     );
-    return (key, call) => reconcile({ context, queue, expectations }, key, call);
+    return (key, callContext) => reconcile({ context, queue, expectations }, key, callContext);
   },
 };
 
@@ -69,7 +69,7 @@ interface Dependencies {
 async function reconcile(
   dependencies: Dependencies,
   key: string,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<ReconcileResult | undefined> {
   const { context, queue, expectations } = dependencies;
   const set = context.informer<StatefulSet>(statefulSetKind).get(key);
@@ -89,33 +89,33 @@ async function reconcile(
       candidates: context.informer<Pod>(podKind).inNamespace(set.metadata.namespace),
       isMember: (pod) => ordinalOf(set, pod.metadata.name) !== undefined,
     },
-    call,
+    callContext,
   );
   if (set.metadata.deletionTimestamp !== undefined) {
-    await writeStatus(context, set, pods, set.status ?? {}, call);
+    await writeStatus(context, set, pods, set.status ?? {}, callContext);
     return undefined;
   }
-  const { all, update, collisionCount } = await syncRevisions(context, set, statefulSetKind, call);
+  const { all, update, collisionCount } = await syncRevisions(context, set, statefulSetKind, callContext);
   const current = all.find(({ metadata }) => metadata.name === set.status?.currentRevision) ?? update;
   const revisionNames = { currentRevision: current.metadata.name, updateRevision: update.metadata.name };
   const layout = layOut(set, pods);
   const nowMs = context.world.clock.nowMs();
   let failure: unknown;
   try {
-    await repair(context, set, layout, nowMs, call);
+    await repair(context, set, layout, nowMs, callContext);
     const steps = planStatefulSet(set, layout, { update: revisionNames.updateRevision }, nowMs);
-    await applySteps(dependencies, { key, set, pods, current, update }, steps, call);
+    await applySteps(dependencies, { key, set, pods, current, update }, steps, callContext);
   } catch (error) {
     expectations.forget(key);
     failure = error;
   }
-  await writeStatus(context, set, pods, { collisionCount, ...revisionNames }, call);
+  await writeStatus(context, set, pods, { collisionCount, ...revisionNames }, callContext);
   const live = new Set([
     ...Object.values(revisionNames),
     ...pods.map((pod) => pod.metadata.labels?.[revisionHashLabel]),
   ]);
   const unused = all.filter(({ metadata }) => !live.has(metadata.name));
-  await truncateHistory(context, set, { unused, counted: unused.length }, call);
+  await truncateHistory(context, set, { unused, counted: unused.length }, callContext);
   const minReady = set.spec.minReadySeconds ?? 0;
   const availableInMs = pods.flatMap((pod) => availability(pod, minReady, nowMs).inMs ?? []);
   if (availableInMs.length > 0) queue.addAfter(key, Math.min(...availableInMs) + 50);
@@ -129,15 +129,15 @@ async function repair(
   set: StatefulSet,
   layout: Layout,
   nowMs: number,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   for (const { ordinal, pod } of layout.slots) {
     // Recreate the missing PVCs of a Pending pod, which could otherwise never be scheduled.
-    if (pod?.status?.phase === 'Pending') await ensureClaims(context, set, ordinal, call);
+    if (pod?.status?.phase === 'Pending') await ensureClaims(context, set, ordinal, callContext);
     if (set.spec?.podManagementPolicy !== 'Parallel' && !isAvailable(set, pod, nowMs)) return;
-    if (pod !== undefined) await repairStatefulPod(context, set, { pod, ordinal }, call);
+    if (pod !== undefined) await repairStatefulPod(context, set, { pod, ordinal }, callContext);
   }
-  for (const slot of layout.condemned) await syncClaimOwners(context, set, slot, true, call);
+  for (const slot of layout.condemned) await syncClaimOwners(context, set, slot, true, callContext);
 }
 
 async function applySteps(
@@ -150,7 +150,7 @@ async function applySteps(
     readonly update: ControllerRevision;
   },
   planned: readonly Step[],
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const { key, set, pods, current, update } = state;
   const informer = context.informer<Pod>(podKind);
@@ -167,14 +167,14 @@ async function applySteps(
   const currentReplicas = countOfRevision(pods, current.metadata.name);
   for (const step of steps) {
     if (step.do === 'delete') {
-      await deleteStatefulPod(context, set, step.pod, call);
+      await deleteStatefulPod(context, set, step.pod, callContext);
       continue;
     }
     const { ordinal } = step;
     const revision = needsCurrentRevision(set, ordinal, currentReplicas) ? current : update;
     const template = templateOf(revision) ?? set.spec?.template;
     const pod = podOfOrdinal(set, ordinal, { name: revision.metadata.name, template });
-    await createStatefulPod(context, set, { pod, ordinal }, call);
+    await createStatefulPod(context, set, { pod, ordinal }, callContext);
   }
 }
 
@@ -188,7 +188,7 @@ async function writeStatus(
   set: StatefulSet,
   pods: readonly Pod[],
   revisions: Pick<StatefulSetStatus, 'currentRevision' | 'updateRevision' | 'collisionCount'>,
-  call: CallContext,
+  callContext: CallContext,
 ): Promise<void> {
   const { currentRevision = '', updateRevision = '', collisionCount = 0 } = revisions;
   const { replicas = 1, minReadySeconds = 0, updateStrategy } = set.spec ?? {};
@@ -212,5 +212,5 @@ async function writeStatus(
     collisionCount,
   };
   if (sameStatus(statefulSetKind, status, set.status)) return;
-  await context.client.for<StatefulSet>(statefulSetKind).updateStatus({ ...set, status }, call);
+  await context.client.for<StatefulSet>(statefulSetKind).updateStatus({ ...set, status }, callContext);
 }

@@ -9,7 +9,7 @@ import {
   startExercise,
 } from '@kubelab/chaos';
 import { signal } from '@preact/signals';
-import { call, follow, request } from '../api.js';
+import { callComponent, follow, request } from '../api.js';
 import { onRewind, tab } from '../tab/tab.js';
 import { markCompleted } from './progress.js';
 
@@ -59,7 +59,7 @@ export function whyUnavailable({ runsInTab, needsCommandLine }: ExerciseSummary)
 }
 
 const caller: ExerciseCaller = {
-  call: (method, head) => call(engine, method, head),
+  call: (method, head) => callComponent(engine, method, head),
   stream: latestMessages,
   patch: ({ path, ...options }) => request(path, { method: 'PATCH', ...options }),
   onStep: (step, steps) => {
@@ -69,9 +69,9 @@ const caller: ExerciseCaller = {
 
 const actions = {
   start: { text: 'Breaking the cluster', run: (name: string) => startExercise(caller, { name }) },
-  check: { text: checking, run: () => call(engine, exerciseMethods.check) },
-  hint: { text: 'Fetching a hint', run: () => call(engine, exerciseMethods.hint) },
-  solve: { text: 'Fetching the solution', run: () => call(engine, exerciseMethods.solve) },
+  check: { text: checking, run: () => callComponent(engine, exerciseMethods.check) },
+  hint: { text: 'Fetching a hint', run: () => callComponent(engine, exerciseMethods.hint) },
+  solve: { text: 'Fetching the solution', run: () => callComponent(engine, exerciseMethods.solve) },
   // This stream sends no messages, so next() resolves when the stream closes.
   end: { text: 'Cleaning up', run: () => latestMessages(exerciseMethods.end, {}).next() },
 };

@@ -1,6 +1,6 @@
 import { type Grantor, grantTemporarily, type LabSummary, type ScenarioEvent } from '@kubelab/chaos';
 import { computed, signal } from '@preact/signals';
-import { call, follow, request } from '../api.js';
+import { callComponent, follow, request } from '../api.js';
 import { onRewind, tab } from '../tab/tab.js';
 import { storedList } from '../ui/stored.js';
 import { announcedLab } from './lab-notice.js';
@@ -33,7 +33,7 @@ let endStream = () => {};
 
 /** The API calls that `grantTemporarily` uses to grant the permissions that a lab requests. */
 const grantor: Grantor = {
-  call: (method, head) => call('chaos-0', method, head),
+  call: (method, head) => callComponent('chaos-0', method, head),
   patch: ({ path, ...options }) => request(path, { method: 'PATCH', ...options }),
 };
 
@@ -99,7 +99,7 @@ export async function proceed(expected: string): Promise<void> {
   labPage.value += 1;
   resumedPage = 0;
   try {
-    await call('chaos-0', 'scenario.proceed');
+    await callComponent('chaos-0', 'scenario.proceed');
   } catch (error) {
     abandon(error);
   }
@@ -110,7 +110,7 @@ export async function proceed(expected: string): Promise<void> {
  * events.
  */
 export async function rejoinLab(name: string, options: { readonly stepwise: boolean }): Promise<void> {
-  const { labs } = await call<{ labs: LabSummary[] }>('chaos-0', 'lab.list');
+  const { labs } = await callComponent<{ labs: LabSummary[] }>('chaos-0', 'lab.list');
   const lab = labs.find((candidate) => candidate.name === name);
   if (lab === undefined) return;
   const page = Number(storedPage.value[0]);

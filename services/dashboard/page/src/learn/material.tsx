@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { ApiError, call } from '../api.js';
+import { ApiError, callComponent } from '../api.js';
 import { Notice } from '../ui/notice.js';
 
 const retryMs = 2_000;
@@ -21,7 +21,7 @@ export function MaterialLoader<Result>(props: {
     const load = async () => {
       if (isUnmounted) return;
       try {
-        setResponse(await call<Result>('chaos-0', props.method, props.head));
+        setResponse(await callComponent<Result>('chaos-0', props.method, props.head));
       } catch (error) {
         setProblem(requestErrorMessage(error));
         setTimeout(load, retryMs);

@@ -32,7 +32,7 @@ const rank: Readonly<Record<Placed['zone'], number>> = { store: 0, api: 1, side:
 export function plannedLinks(names: readonly string[]): Set<string> {
   const keys = new Set<string>();
   for (const name of [clientName, ...names]) {
-    const calls = instanceNamed(name)?.description.calls ?? [];
+    const calls = instanceNamed(name)?.description.calledKinds ?? [];
     // A component that declares no calls still uses the API, so it gets links to the apiservers.
     const kinds = calls.length > 0 ? calls : ['apiserver', ...(name === clientName ? ['endpoint'] : [])];
     for (const other of names)

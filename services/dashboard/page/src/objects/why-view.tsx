@@ -1,7 +1,7 @@
 import './objects.css';
 import { messageOf, propertiesOf } from '@kubelab/world/helpers';
 import { useEffect, useState } from 'preact/hooks';
-import { ApiError, call, list } from '../api.js';
+import { ApiError, callComponent, list } from '../api.js';
 import { components } from '../live/live.js';
 import { clockText } from '../model/format.js';
 import { queryHistory } from '../past.js';
@@ -173,7 +173,7 @@ async function callLeader(schedulers: readonly string[], method: string, head: o
   let last = new Error("this cluster has no scheduler; 'kubelab add scheduler' adds one");
   for (const name of schedulers) {
     try {
-      return await call<object>(name, method, head);
+      return await callComponent<object>(name, method, head);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       if (error.code === 400 || error.code === 403) throw error;

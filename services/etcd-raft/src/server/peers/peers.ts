@@ -142,19 +142,19 @@ export class PeerLinks {
     return this.#peers.get(id)?.name;
   }
 
-  calls(to: MemberId, deadlineMs: number): PeerCalls {
-    const call = (name: string, message: Message) => this.#call(to, name, message, deadlineMs);
+  clientFor(to: MemberId, deadlineMs: number): PeerCalls {
+    const callPeer = (name: string, message: Message) => this.#call(to, name, message, deadlineMs);
     const leaseIdMessage = (id: LeaseId) => ({
       head: null,
       payload: new ByteWriter(10).bigUint(id).finish(),
     });
     return {
-      enqueue: async (entry) => readApplied(await call(method.enqueue, { head: null, payload: entry })),
-      leaseKeepAlive: async (id) => readLeaseTime(await call(method.leaseKeepAlive, leaseIdMessage(id))),
-      leaseTimeToLive: async (id) => readLeaseTime(await call(method.leaseTimeToLive, leaseIdMessage(id))),
+      enqueue: async (entry) => readApplied(await callPeer(method.enqueue, { head: null, payload: entry })),
+      leaseKeepAlive: async (id) => readLeaseTime(await callPeer(method.leaseKeepAlive, leaseIdMessage(id))),
+      leaseTimeToLive: async (id) => readLeaseTime(await callPeer(method.leaseTimeToLive, leaseIdMessage(id))),
       changeMembership: async (changes, context) => {
         const head = changes.map(({ type, id }) => ({ type, id }));
-        return readApplied(await call(method.changeMembership, { head, payload: context }));
+        return readApplied(await callPeer(method.changeMembership, { head, payload: context }));
       },
     };
   }

@@ -8,7 +8,7 @@ import { originOf, readBarrier, type ServerDependencies, submitCommand, throwIf 
 const learnersMax = 1;
 const nonceLength = 21;
 
-type ClusterCalls = Pick<
+type ClusterApi = Pick<
   EtcdServer,
   'memberList' | 'memberAdd' | 'memberRemove' | 'memberUpdate' | 'memberPromote'
 >;
@@ -17,7 +17,7 @@ type ClusterCalls = Pick<
  * Implements etcd's Cluster API, which lists and changes members. Rejects invalid changes and changes that
  * could lose the quorum (etcd: strict reconfig check).
  */
-export function createClusterServer(dependencies: ServerDependencies): ClusterCalls {
+export function createClusterServer(dependencies: ServerDependencies): ClusterApi {
   const { members } = dependencies.state;
   const authorize = async (caller: Caller) => {
     await readBarrier(dependencies);

@@ -34,7 +34,7 @@ export interface ForwarderOptions {
 export class Forwarder {
   readonly #options: ForwarderOptions;
   /** Requests to this member as the leader: they go to `node` and `leases`. */
-  readonly #localCalls: PeerCalls;
+  readonly #localHandlers: PeerCalls;
   #applyWaiters: { readonly index: number; readonly resolve: () => void }[] = [];
   /** The leader, if it is another member. */
   #remoteLeader: MemberId | undefined;
@@ -44,7 +44,7 @@ export class Forwarder {
   constructor(options: ForwarderOptions) {
     const { node, state, leases } = options;
     this.#options = options;
-    this.#localCalls = {
+    this.#localHandlers = {
       enqueue: async (entry) => appliedOf(await this.#withTimeout(node.enqueue(entry))),
       changeMembership: async (changes, context) =>
         appliedOf(await this.#withTimeout(node.changeMembership(changes, context))),
@@ -68,11 +68,11 @@ export class Forwarder {
       }
     };
     return {
-      enqueue: (entry) => withStoreErrors(() => this.#localCalls.enqueue(entry)),
+      enqueue: (entry) => withStoreErrors(() => this.#localHandlers.enqueue(entry)),
       changeMembership: (changes, context) =>
-        withStoreErrors(() => this.#localCalls.changeMembership(changes, context)),
-      leaseKeepAlive: (id) => withStoreErrors(() => this.#localCalls.leaseKeepAlive(id)),
-      leaseTimeToLive: (id) => withStoreErrors(() => this.#localCalls.leaseTimeToLive(id)),
+        withStoreErrors(() => this.#localHandlers.changeMembership(changes, context)),
+      leaseKeepAlive: (id) => withStoreErrors(() => this.#localHandlers.leaseKeepAlive(id)),
+      leaseTimeToLive: (id) => withStoreErrors(() => this.#localHandlers.leaseTimeToLive(id)),
     };
   }
 
@@ -162,7 +162,7 @@ export class Forwarder {
   /** Returns the error if a retry is allowed. */
   async #runHere<T>(run: (leader: PeerCalls) => Promise<T>): Promise<{ readonly result: T } | StoreError> {
     try {
-      return { result: await run(this.#localCalls) };
+      return { result: await run(this.#localHandlers) };
     } catch (error) {
       if (isMisdirected(error)) return unavailable(error);
       throw storeErrorOf(error);
@@ -175,7 +175,7 @@ export class Forwarder {
     run: (leader: PeerCalls) => Promise<T>,
   ): Promise<{ readonly result: T } | StoreError> {
     try {
-      return { result: await run(this.#options.links.calls(leader, this.#options.requestTimeoutMs)) };
+      return { result: await run(this.#options.links.clientFor(leader, this.#options.requestTimeoutMs)) };
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
       if (error.code === 'noLeader' || (error.code === 'unavailable' && error.retryable)) return error;

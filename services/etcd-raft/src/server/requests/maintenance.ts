@@ -23,7 +23,7 @@ export const quotaBytesDefault = 2 * 1024 ** 3;
 /** The bytes that a put counts against the quota in addition to the request's size, as in etcd. */
 const putOverheadBytes = 256;
 
-type MaintenanceCalls = Pick<
+type MaintenanceApi = Pick<
   EtcdServer,
   'status' | 'alarm' | 'defragment' | 'hash' | 'hashKv' | 'snapshot' | 'moveLeader'
 >;
@@ -32,7 +32,7 @@ type MaintenanceCalls = Pick<
  * Implements etcd's Maintenance API: status, alarms, defragmentation, hashes, snapshots and leadership
  * transfer.
  */
-export function createMaintenance(dependencies: ServerDependencies): MaintenanceCalls {
+export function createMaintenance(dependencies: ServerDependencies): MaintenanceApi {
   const { state, node } = dependencies;
   const { store } = state;
   const authorize = (caller: Caller) => throwIf(state.auth.checkAdmin(originOf(dependencies, caller)));

@@ -1,5 +1,5 @@
 import { type GrpcChannel, GrpcError, grpcCode } from '@kubelab/wire/grpc';
-import { calls, fromPairs } from './messages.js';
+import { criMethods, fromPairs } from './messages.js';
 
 /** The parent for the systemd cgroup driver. systemd creates the slice on first use. */
 const systemdParent = '/kubelab.slice';
@@ -14,13 +14,13 @@ const cgroupfsParent = '/k8s.io';
  */
 export async function cgroupParentOf(channel: GrpcChannel, timeoutMs: number): Promise<string> {
   try {
-    const { linux } = await channel.call(calls.runtimeConfig, {}, timeoutMs);
+    const { linux } = await channel.call(criMethods.runtimeConfig, {}, timeoutMs);
     return linux?.cgroupDriver === 'SYSTEMD' ? systemdParent : cgroupfsParent;
   } catch (error) {
     if (!(error instanceof GrpcError && error.code === grpcCode.unimplemented)) throw error;
   }
   // containerd 1 does not implement RuntimeConfig, so read the configuration from its verbose status.
-  const { info } = await channel.call(calls.status, { verbose: true }, timeoutMs);
+  const { info } = await channel.call(criMethods.status, { verbose: true }, timeoutMs);
   return usesSystemd(fromPairs(info).config) ? systemdParent : cgroupfsParent;
 }
 

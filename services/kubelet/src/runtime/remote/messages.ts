@@ -242,7 +242,7 @@ const sandboxId = message({ podSandboxId: text(1) });
 const containerId = message({ containerId: text(1) });
 const labelFilter = (id: number) => message({ labelSelector: pairs(id) });
 
-const call = <Request, RequestIn, Response, ResponseIn>(
+const defineMethod = <Request, RequestIn, Response, ResponseIn>(
   service: 'RuntimeService' | 'ImageService',
   name: string,
   request: MessageOf<Request, RequestIn>,
@@ -251,14 +251,14 @@ const call = <Request, RequestIn, Response, ResponseIn>(
 type MessageOf<Out, In> = { decode(bytes: Uint8Array): Out; encode(value: In): Buffer };
 
 /** The calls of the interface that the kubelet needs. */
-export const calls = {
-  version: call(
+export const criMethods = {
+  version: defineMethod(
     'RuntimeService',
     'Version',
     message({ version: text(1) }),
     message({ runtimeName: text(2), runtimeVersion: text(3) }),
   ),
-  status: call(
+  status: defineMethod(
     'RuntimeService',
     'Status',
     message({ verbose: bool(1) }),
@@ -269,33 +269,33 @@ export const calls = {
       features: inner(4, () => runtimeFeatures),
     }),
   ),
-  runtimeConfig: call(
+  runtimeConfig: defineMethod(
     'RuntimeService',
     'RuntimeConfig',
     empty,
     message({ linux: inner(1, () => message({ cgroupDriver: choice(1, ['SYSTEMD', 'CGROUPFS']) })) }),
   ),
-  runPodSandbox: call(
+  runPodSandbox: defineMethod(
     'RuntimeService',
     'RunPodSandbox',
     message({ config: inner(1, () => sandboxConfig), runtimeHandler: text(2) }),
     sandboxId,
   ),
-  stopPodSandbox: call('RuntimeService', 'StopPodSandbox', sandboxId, empty),
-  removePodSandbox: call('RuntimeService', 'RemovePodSandbox', sandboxId, empty),
-  podSandboxStatus: call(
+  stopPodSandbox: defineMethod('RuntimeService', 'StopPodSandbox', sandboxId, empty),
+  removePodSandbox: defineMethod('RuntimeService', 'RemovePodSandbox', sandboxId, empty),
+  podSandboxStatus: defineMethod(
     'RuntimeService',
     'PodSandboxStatus',
     message({ podSandboxId: text(1), verbose: bool(2) }),
     message({ status: inner(1, () => sandboxStatus), info: pairs(2) }),
   ),
-  listPodSandbox: call(
+  listPodSandbox: defineMethod(
     'RuntimeService',
     'ListPodSandbox',
     message({ filter: inner(1, () => labelFilter(3)) }),
     message({ items: many(1, () => sandbox) }),
   ),
-  createContainer: call(
+  createContainer: defineMethod(
     'RuntimeService',
     'CreateContainer',
     message({
@@ -305,40 +305,40 @@ export const calls = {
     }),
     containerId,
   ),
-  startContainer: call('RuntimeService', 'StartContainer', containerId, empty),
-  stopContainer: call(
+  startContainer: defineMethod('RuntimeService', 'StartContainer', containerId, empty),
+  stopContainer: defineMethod(
     'RuntimeService',
     'StopContainer',
     message({ containerId: text(1), timeout: int(2) }),
     empty,
   ),
-  removeContainer: call('RuntimeService', 'RemoveContainer', containerId, empty),
-  listContainers: call(
+  removeContainer: defineMethod('RuntimeService', 'RemoveContainer', containerId, empty),
+  listContainers: defineMethod(
     'RuntimeService',
     'ListContainers',
     message({ filter: inner(1, () => labelFilter(4)) }),
     message({ containers: many(1, () => container) }),
   ),
-  containerStatus: call(
+  containerStatus: defineMethod(
     'RuntimeService',
     'ContainerStatus',
     containerId,
     message({ status: inner(1, () => containerStatus) }),
   ),
-  updateContainerResources: call(
+  updateContainerResources: defineMethod(
     'RuntimeService',
     'UpdateContainerResources',
     message({ containerId: text(1), linux: inner(2, () => resources) }),
     empty,
   ),
-  reopenContainerLog: call('RuntimeService', 'ReopenContainerLog', containerId, empty),
-  execSync: call(
+  reopenContainerLog: defineMethod('RuntimeService', 'ReopenContainerLog', containerId, empty),
+  execSync: defineMethod(
     'RuntimeService',
     'ExecSync',
     message({ containerId: text(1), cmd: manyTexts(2), timeout: int(3) }),
     message({ stdout: bytes(1), stderr: bytes(2), exitCode: int(3) }),
   ),
-  exec: call(
+  exec: defineMethod(
     'RuntimeService',
     'Exec',
     message({
@@ -351,39 +351,39 @@ export const calls = {
     }),
     message({ url: text(1) }),
   ),
-  attach: call(
+  attach: defineMethod(
     'RuntimeService',
     'Attach',
     message({ containerId: text(1), stdin: bool(2), tty: bool(3), stdout: bool(4), stderr: bool(5) }),
     message({ url: text(1) }),
   ),
-  portForward: call(
+  portForward: defineMethod(
     'RuntimeService',
     'PortForward',
     message({ podSandboxId: text(1), port: manyInts(2) }),
     message({ url: text(1) }),
   ),
-  listContainerStats: call(
+  listContainerStats: defineMethod(
     'RuntimeService',
     'ListContainerStats',
     message({ filter: inner(1, () => labelFilter(3)) }),
     message({ stats: many(1, () => containerStats) }),
   ),
-  listPodSandboxStats: call(
+  listPodSandboxStats: defineMethod(
     'RuntimeService',
     'ListPodSandboxStats',
     message({ filter: inner(1, () => labelFilter(2)) }),
     message({ stats: many(1, () => sandboxStats) }),
   ),
-  imageStatus: call(
+  imageStatus: defineMethod(
     'ImageService',
     'ImageStatus',
     message({ image: inner(1, () => imageSpec) }),
     message({ image: inner(1, () => image) }),
   ),
-  listImages: call('ImageService', 'ListImages', message({}), message({ images: many(1, () => image) })),
-  removeImage: call('ImageService', 'RemoveImage', message({ image: inner(1, () => imageSpec) }), empty),
-  pullImage: call(
+  listImages: defineMethod('ImageService', 'ListImages', message({}), message({ images: many(1, () => image) })),
+  removeImage: defineMethod('ImageService', 'RemoveImage', message({ image: inner(1, () => imageSpec) }), empty),
+  pullImage: defineMethod(
     'ImageService',
     'PullImage',
     message({ image: inner(1, () => imageSpec), auth: inner(2, () => authConfig) }),

@@ -36,7 +36,7 @@ import { imageUserOf } from './image-user.js';
 import { createLog, logLink, rotateLog } from './logs.js';
 import {
   type Container,
-  calls,
+  criMethods,
   fromPairs,
   type RemoteStatus,
   type RuntimeHandler,
@@ -102,7 +102,7 @@ export class RemoteRuntime implements ContainerRuntime {
 
   /** Returns the runtime's name and version, for example `containerd://1.6.20`. Rejects with RuntimeError. */
   async version(): Promise<string> {
-    const { runtimeName, runtimeVersion } = await this.#call(calls.version, { version: '0.1.0' });
+    const { runtimeName, runtimeVersion } = await this.#call(criMethods.version, { version: '0.1.0' });
     return `${runtimeName}://${runtimeVersion}`;
   }
 
@@ -114,7 +114,7 @@ export class RemoteRuntime implements ContainerRuntime {
     readonly problem: string | undefined;
     readonly handlers: readonly RuntimeHandler[];
   }> {
-    const { status, runtimeHandlers } = await this.#call(calls.status, {});
+    const { status, runtimeHandlers } = await this.#call(criMethods.status, {});
     this.#cgroupParent = await cgroupParentOf(this.#channel, callTimeoutMs).catch(rethrowAsRuntimeError);
     const missing = (status?.conditions ?? []).filter(
       ({ type, status }) => !status && requiredConditions.has(type),
@@ -135,7 +135,7 @@ export class RemoteRuntime implements ContainerRuntime {
     await world.disk.makeDirectory(`${directory}/containers`);
     // The previous sandbox has stopped, for example in a reboot. Its containers are kept, because restart
     // counts continue from them.
-    if (cachedPod !== undefined) await this.#call(calls.stopPodSandbox, { podSandboxId: cachedPod.remoteId });
+    if (cachedPod !== undefined) await this.#call(criMethods.stopPodSandbox, { podSandboxId: cachedPod.remoteId });
     const placement = {
       node: dataDirectory,
       logDirectory: directory,
@@ -145,7 +145,7 @@ export class RemoteRuntime implements ContainerRuntime {
       config: toSandboxConfig(config, { cgroupParent: this.#cgroupParent, ...placement }),
       runtimeHandler: config.runtimeHandler ?? '',
     };
-    await this.#call(calls.runPodSandbox, request, sandboxTimeoutMs);
+    await this.#call(criMethods.runPodSandbox, request, sandboxTimeoutMs);
     await this.ListPodSandbox();
     const created = this.#pods.get(config.uid);
     if (created === undefined)
@@ -161,25 +161,25 @@ export class RemoteRuntime implements ContainerRuntime {
    */
   async #removeStaleSandboxes(uid: string): Promise<void> {
     const filter = { labelSelector: toPairs({ [labels.uid]: uid }) };
-    for (const { id, state } of (await this.#call(calls.listPodSandbox, { filter })).items)
+    for (const { id, state } of (await this.#call(criMethods.listPodSandbox, { filter })).items)
       if (state !== 'SANDBOX_READY')
-        await this.#call(calls.removePodSandbox, { podSandboxId: id }, sandboxTimeoutMs);
+        await this.#call(criMethods.removePodSandbox, { podSandboxId: id }, sandboxTimeoutMs);
     await this.#options.world.disk.remove(`${this.#options.dataDirectory}/pods/${uid}/containers`);
   }
 
   async StopPodSandbox(podSandboxId: string): Promise<void> {
     const cachedPod = this.#pods.get(podSandboxId);
     if (cachedPod?.isReady !== true) return;
-    await this.#call(calls.stopPodSandbox, { podSandboxId: cachedPod.remoteId }, sandboxTimeoutMs);
+    await this.#call(criMethods.stopPodSandbox, { podSandboxId: cachedPod.remoteId }, sandboxTimeoutMs);
     this.#pods.set(podSandboxId, { ...cachedPod, isReady: false });
   }
 
   async RemovePodSandbox(podSandboxId: string): Promise<void> {
     const { disk } = this.#options.world;
     const filter = { labelSelector: toPairs({ [labels.uid]: podSandboxId }) };
-    for (const { id } of (await this.#call(calls.listPodSandbox, { filter })).items) {
-      await this.#call(calls.stopPodSandbox, { podSandboxId: id }, sandboxTimeoutMs);
-      await this.#call(calls.removePodSandbox, { podSandboxId: id }, sandboxTimeoutMs);
+    for (const { id } of (await this.#call(criMethods.listPodSandbox, { filter })).items) {
+      await this.#call(criMethods.stopPodSandbox, { podSandboxId: id }, sandboxTimeoutMs);
+      await this.#call(criMethods.removePodSandbox, { podSandboxId: id }, sandboxTimeoutMs);
     }
     await removeWithMounts(this.#options.world, this.#subPaths(podSandboxId));
     await disk.remove(`${this.#options.dataDirectory}/pods/${podSandboxId}`);
@@ -187,7 +187,7 @@ export class RemoteRuntime implements ContainerRuntime {
   }
 
   async ListPodSandbox(): Promise<PodSandbox[]> {
-    const { items } = await this.#call(calls.listPodSandbox, { filter: this.#nodeFilter() });
+    const { items } = await this.#call(criMethods.listPodSandbox, { filter: this.#nodeFilter() });
     const latest = new Map<string, Sandbox>();
     for (const sandbox of items) {
       const { uid = '', attempt = 0 } = sandbox.metadata ?? {};
@@ -206,7 +206,7 @@ export class RemoteRuntime implements ContainerRuntime {
     const cachedPod = this.#pods.get(uid);
     if (cachedPod?.remoteId === id) return { ...cachedPod, isReady };
     const config: PodSandboxConfig = JSON.parse(fromPairs(annotations)[configAnnotation] ?? '{}');
-    const { status, info } = await this.#call(calls.podSandboxStatus, { podSandboxId: id, verbose: true });
+    const { status, info } = await this.#call(criMethods.podSandboxStatus, { podSandboxId: id, verbose: true });
     const ip = status?.network?.ip ?? '';
     const sandbox = {
       ...config,
@@ -222,11 +222,11 @@ export class RemoteRuntime implements ContainerRuntime {
   async CreateContainer(podSandboxId: string, config: ContainerConfig): Promise<string> {
     const { world, dataDirectory: node } = this.#options;
     const { sandbox, remoteId } = this.#requirePod(podSandboxId);
-    const status = () => this.#call(calls.status, {});
+    const status = () => this.#call(criMethods.status, {});
     const refused = await refusalOf(sandbox, config, status, () => this.version());
     if (refused !== undefined) throw new RuntimeError(refused, createErrorOptions);
     const image = async (name: string) =>
-      (await this.#call(calls.imageStatus, { image: { image: name } })).image;
+      (await this.#call(criMethods.imageStatus, { image: { image: name } })).image;
     const imageUser = await imageUserOf(config, () => image(config.image));
     const { pidTarget } = config.linux?.securityContext ?? {};
     const targetId = pidTarget === undefined ? undefined : this.#remoteId(pidTarget);
@@ -236,7 +236,7 @@ export class RemoteRuntime implements ContainerRuntime {
     const mounts = await containerMounts(world, sandbox, config, this.#subPaths(id), image);
     const logPath = `containers/${config.name}_${config.attempt}/${logLink}`;
     const placement = { node, logDirectory: sandbox.directory, attempt: sandbox.attempt ?? 0 };
-    const { containerId } = await this.#call(calls.createContainer, {
+    const { containerId } = await this.#call(criMethods.createContainer, {
       podSandboxId: remoteId,
       config: toContainerConfig(sandbox, config, { node, logPath, mounts, imageUser, targetId }),
       sandboxConfig: toSandboxConfig(sandbox, { cgroupParent: this.#cgroupParent, ...placement }),
@@ -248,21 +248,21 @@ export class RemoteRuntime implements ContainerRuntime {
   }
 
   async StartContainer(containerId: string): Promise<void> {
-    await this.#call(calls.startContainer, { containerId: this.#remoteId(containerId) });
+    await this.#call(criMethods.startContainer, { containerId: this.#remoteId(containerId) });
   }
 
   async StopContainer(containerId: string, timeoutMs: number): Promise<void> {
     const id = this.#containers.get(containerId)?.remoteId;
     if (id === undefined) return;
     const timeout = Math.ceil(timeoutMs / 1000);
-    await this.#call(calls.stopContainer, { containerId: id, timeout }, timeoutMs + callTimeoutMs);
+    await this.#call(criMethods.stopContainer, { containerId: id, timeout }, timeoutMs + callTimeoutMs);
   }
 
   async RemoveContainer(containerId: string): Promise<void> {
     const id = this.#containers.get(containerId)?.remoteId;
     if (id !== undefined) {
       await this.StopContainer(containerId, 0);
-      await this.#call(calls.removeContainer, { containerId: id });
+      await this.#call(criMethods.removeContainer, { containerId: id });
     }
     const { world } = this.#options;
     await removeWithMounts(world, this.#subPaths(containerId));
@@ -275,11 +275,11 @@ export class RemoteRuntime implements ContainerRuntime {
 
   async UpdateContainerResources(containerId: string, resources: LinuxContainerResources): Promise<void> {
     const linux = toResources(resources);
-    await this.#call(calls.updateContainerResources, { containerId: this.#remoteId(containerId), linux });
+    await this.#call(criMethods.updateContainerResources, { containerId: this.#remoteId(containerId), linux });
   }
 
   async ListContainers(podSandboxId?: string): Promise<ContainerStatus[]> {
-    const { containers } = await this.#call(calls.listContainers, { filter: this.#nodeFilter(podSandboxId) });
+    const { containers } = await this.#call(criMethods.listContainers, { filter: this.#nodeFilter(podSandboxId) });
     if (podSandboxId === undefined) this.#forgetUnlisted(containers);
     const listed = containers.map((container) => [idOf(container), container] as const);
     for (const [id, container] of listed)
@@ -310,7 +310,7 @@ export class RemoteRuntime implements ContainerRuntime {
     const cachedStatus = this.#statuses.get(id);
     if (cachedStatus?.state === state) return cachedStatus;
     try {
-      const { status } = await this.#call(calls.containerStatus, { containerId: id });
+      const { status } = await this.#call(criMethods.containerStatus, { containerId: id });
       if (status !== undefined) this.#statuses.set(id, status);
       return status;
     } catch (error) {
@@ -325,13 +325,13 @@ export class RemoteRuntime implements ContainerRuntime {
   }
 
   async ListContainerStats(request: StatsRequest = {}): Promise<ContainerStats[]> {
-    const { stats } = await this.#call(calls.listContainerStats, { filter: this.#nodeFilter() });
+    const { stats } = await this.#call(criMethods.listContainerStats, { filter: this.#nodeFilter() });
     return toStats(stats, this.#containers).filter(({ id }) => isRequested(request, id));
   }
 
   async ListPodSandboxStats(): Promise<PodSandboxStats[]> {
     const list = async (uid?: string) =>
-      (await this.#call(calls.listPodSandboxStats, { filter: this.#nodeFilter(uid) })).stats;
+      (await this.#call(criMethods.listPodSandboxStats, { filter: this.#nodeFilter(uid) })).stats;
     return toSandboxStats(await listPodStats(list, [...this.#pods.keys()]), this.#pods);
   }
 
@@ -352,7 +352,7 @@ export class RemoteRuntime implements ContainerRuntime {
     };
     try {
       const { stdout, stderr, exitCode } = await this.#call(
-        calls.execSync,
+        criMethods.execSync,
         request,
         timeoutMs + callTimeoutMs,
       );
@@ -370,7 +370,7 @@ export class RemoteRuntime implements ContainerRuntime {
     { tty }: { readonly tty: boolean },
   ): Promise<CommandStreams> {
     const streamOptions = { stdin: true, stdout: true, stderr: !tty, tty };
-    const { url } = await this.#call(calls.exec, {
+    const { url } = await this.#call(criMethods.exec, {
       containerId: this.#remoteId(containerId),
       cmd: command,
       ...streamOptions,
@@ -382,23 +382,23 @@ export class RemoteRuntime implements ContainerRuntime {
     const inputs = this.#containers.get(containerId)?.inputs ?? '';
     const tty = inputs.includes('tty');
     const streamOptions = { stdin: inputs.includes('stdin'), stdout: true, stderr: !tty, tty };
-    const { url } = await this.#call(calls.attach, { containerId: this.#remoteId(containerId), ...streamOptions });
+    const { url } = await this.#call(criMethods.attach, { containerId: this.#remoteId(containerId), ...streamOptions });
     return openCommand(url, streamOptions);
   }
 
   async PortForward(podSandboxId: string, port: number): Promise<TcpStreams> {
     const { remoteId } = this.#requirePod(podSandboxId);
-    const { url } = await this.#call(calls.portForward, { podSandboxId: remoteId, port: [port] });
+    const { url } = await this.#call(criMethods.portForward, { podSandboxId: remoteId, port: [port] });
     return openPort(url, port);
   }
 
   async ImageStatus(name: string): Promise<Image | undefined> {
-    const { image } = await this.#call(calls.imageStatus, { image: { image: name } });
+    const { image } = await this.#call(criMethods.imageStatus, { image: { image: name } });
     return image === undefined ? undefined : { entrypoint: [], env: {}, workingDir: '' };
   }
 
   async PullImage(name: string, auth?: AuthConfig): Promise<Image> {
-    await this.#call(calls.pullImage, { image: { image: name }, auth }, pullTimeoutMs);
+    await this.#call(criMethods.pullImage, { image: { image: name }, auth }, pullTimeoutMs);
     return { entrypoint: [], env: {}, workingDir: '' };
   }
 
@@ -408,15 +408,15 @@ export class RemoteRuntime implements ContainerRuntime {
    */
   async CollectImages(isDiskFull: () => Promise<boolean>): Promise<void> {
     const [{ images }, { containers }] = await Promise.all([
-      this.#call(calls.listImages, {}),
-      this.#call(calls.listContainers, {}),
+      this.#call(criMethods.listImages, {}),
+      this.#call(criMethods.listContainers, {}),
     ]);
     const used = new Set(containers.flatMap(({ image, imageRef }) => [imageRef, image?.image ?? '']));
     const nowMs = this.#options.world.clock.monotonicMs();
     const errors: unknown[] = [];
     for (const { id } of this.#unusedImages.select(images, used, nowMs)) {
       if (!(await isDiskFull())) break;
-      await this.#call(calls.removeImage, { image: { image: id } }).catch((error) => errors.push(error));
+      await this.#call(criMethods.removeImage, { image: { image: id } }).catch((error) => errors.push(error));
     }
     if (errors.length > 0) throw errors[0];
   }
@@ -426,7 +426,7 @@ export class RemoteRuntime implements ContainerRuntime {
     for (const [id, { remoteId: containerId }] of this.#containers) {
       if (this.#statuses.get(containerId)?.state !== 'CONTAINER_RUNNING') continue;
       if (await rotateLog(this.#options.world, this.#directory(id)))
-        await this.#call(calls.reopenContainerLog, { containerId });
+        await this.#call(criMethods.reopenContainerLog, { containerId });
     }
   }
 

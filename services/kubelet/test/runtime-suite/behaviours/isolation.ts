@@ -13,15 +13,15 @@ const serverScript = (response: string, listenArgs = '') =>
 
 function httpGet(host: string, port = 8080): Promise<string> {
   return new Promise((resolve, reject) => {
-    const call = get({ host, port, agent: false, timeout: 5_000 }, (response) => {
+    const request = get({ host, port, agent: false, timeout: 5_000 }, (response) => {
       let text = '';
       response.on('data', (chunk) => {
         text += String(chunk);
       });
       response.on('end', () => resolve(text));
     });
-    call.on('timeout', () => call.destroy(new Error(`no answer from ${host}:${port}`)));
-    call.on('error', reject);
+    request.on('timeout', () => request.destroy(new Error(`no answer from ${host}:${port}`)));
+    request.on('error', reject);
   });
 }
 

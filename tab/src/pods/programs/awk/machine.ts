@@ -128,7 +128,7 @@ export class Machine {
         return expression.isPrefix ? oldValue + expression.step : oldValue;
       }
       case 'call':
-        return this.#call(expression);
+        return this.#evaluateCall(expression);
     }
   }
 
@@ -140,7 +140,7 @@ export class Machine {
     return Number(compileRegex(this.#regexText(right)).test(text) === (operator === '~'));
   }
 
-  #call({ name, args }: ExpressionOf<'call'>): Value {
+  #evaluateCall({ name, args }: ExpressionOf<'call'>): Value {
     const [first = wholeRecord, second = wholeRecord, third] = args;
     if (name === 'split') return this.#split(this.#evaluateText(first), second, third);
     if (name === 'sub' || name === 'gsub') {

@@ -163,7 +163,7 @@ export class ExpressionParser {
       return { kind: 'regex', text };
     }
     const word = source.peek(/\w+/y) ?? '';
-    if (isFunctionName(word)) return this.#call(word);
+    if (isFunctionName(word)) return this.#parseCall(word);
     const name = source.readName();
     if (source.sees(/\(/y)) throw new UnsupportedError(`the function ${name}`);
     if (!source.has(/\[/y)) return { kind: 'variable', name };
@@ -174,7 +174,7 @@ export class ExpressionParser {
     return { kind: 'field', index: this.#source.has(/(?=\+\+|--)/y) ? this.#update() : this.#primary() };
   }
 
-  #call(name: FunctionName): Expression {
+  #parseCall(name: FunctionName): Expression {
     const source = this.#source;
     source.position += name.length;
     const args = source.has(/\( *\)/y) || !source.has(/\(/y) ? [] : this.enclosed(/\)/y);

@@ -17,14 +17,14 @@ t.test(
   'add-on objects have the add-on label, exact image tags, and the ConfigMap keys that they mount',
   async (t) => {
     for (const name of addonNames) {
-      const all = await objects(name);
-      t.ok(all.every((object) => belongsTo(name, object)));
-      for (const { spec } of all.filter(isWorkload)) {
+      const addonObjects = await objects(name);
+      t.ok(addonObjects.every((object) => belongsTo(name, object)));
+      for (const { spec } of addonObjects.filter(isWorkload)) {
         const { containers = [], volumes = [] } = spec?.template.spec ?? {};
         t.equal(spec?.template.metadata?.labels?.['kubelab.dev/addon'], name);
         for (const { image } of containers) t.match(image, /:v?\d+\.\d+\.\d+$/);
         for (const { name, items = [] } of volumes.flatMap(({ configMap }) => configMap ?? [])) {
-          const configMap = all.find(({ kind, metadata }) => kind === 'ConfigMap' && metadata.name === name);
+          const configMap = addonObjects.find(({ kind, metadata }) => kind === 'ConfigMap' && metadata.name === name);
           t.match(configMap, { data: Object.fromEntries(items.map(({ key }) => [key, String])) });
         }
       }

@@ -154,10 +154,10 @@ t.test('a volume in any state is saved or named', async (t) => {
     await buffer(saver.entries([...remaining, ...deletedDuringBackup]));
     t.strictSame([...saver.saved], withData);
     t.strictSame(
-      saver.gaps.all().map((gap) => /(\w+):/.exec(gap)?.[1]),
+      saver.gaps.toArray().map((gap) => /(\w+):/.exec(gap)?.[1]),
       ['Bound', 'foreign', 'joined', 'disk', 'deleted'],
     );
-    t.match(saver.notes.all(), [/unused: it has no directory/, /spare: its data is outside/]);
+    t.match(saver.notes.toArray(), [/unused: it has no directory/, /spare: its data is outside/]);
   }
 });
 

@@ -81,11 +81,11 @@ t.test('the help fits on one screen, starts with the main uses, and points to th
   t.match(stdout, "'kubelab help --all'");
   t.equal(run('help').stdout, stdout);
 
-  const all = run('help', '--all');
-  t.equal(all.status, 0);
+  const fullHelp = run('help', '--all');
+  t.equal(fullHelp.status, 0);
   for (const name of [...(stdout.match(/(?<=^ {2})[a-z]+/gm) ?? []), 'shake', 'renew', 'clusters'])
-    t.match(all.stdout, `\n  ${name} `);
-  t.notMatch(all.stdout, 'set-up-containers');
+    t.match(fullHelp.stdout, `\n  ${name} `);
+  t.notMatch(fullHelp.stdout, 'set-up-containers');
   t.match(run('image', '--help').stdout, 'Commands:\n  load ', 'subcommands have a plain list');
   t.match(run('help', 'chaos', 'inject').stdout, /^Usage: kubelab chaos inject .*\nExamples:/s);
 });

@@ -124,8 +124,8 @@ t.teardown(async () => {
 async function control(action: ControlAction, name: string, wholeNode = false): Promise<string[]> {
   // Resets the backoff, which would otherwise slow down each restart.
   for (const managed of docker.values()) managed.exitsInARow = 0;
-  const all = await client.control({ action, name, wholeNode });
-  return all.map((target) => `${target.name} ${target.before}`);
+  const affectedComponents = await client.control({ action, name, wholeNode });
+  return affectedComponents.map((target) => `${target.name} ${target.before}`);
 }
 
 async function statusOf(name: string): Promise<ComponentStatus | undefined> {
@@ -218,9 +218,9 @@ t.test('a container paused or stopped by Docker is reported with the command to 
 });
 
 t.test('a disconnected machine gets the advice to recreate all containers in its network', async (t) => {
-  const all = ['etcd-raft-0', 'node-1', 'kube-proxy-1', 'node-2'];
-  t.match(dockerAdvice('node-1', 'gone', all), /--force-recreate machine-1 node-1 kube-proxy-1'$/);
-  t.match(dockerAdvice('etcd-raft-0', 'gone', all), /--force-recreate etcd-raft-0'$/);
+  const serviceNames = ['etcd-raft-0', 'node-1', 'kube-proxy-1', 'node-2'];
+  t.match(dockerAdvice('node-1', 'gone', serviceNames), /--force-recreate machine-1 node-1 kube-proxy-1'$/);
+  t.match(dockerAdvice('etcd-raft-0', 'gone', serviceNames), /--force-recreate etcd-raft-0'$/);
 });
 
 t.test('the supervisor records its stop, and commands then say how to start it', async (t) => {

@@ -76,11 +76,11 @@ function setUpCommand(texts: readonly (string | Partial<LogLine>)[]) {
       query.owner === undefined &&
       fields.every((name) => query[name] === undefined || query[name] === line[name]) &&
       line.text.includes(query.grep ?? '');
-    const all = stored.filter(matches);
+    const matchingLines = stored.filter(matches);
     const limit = Math.min(query.limit ?? 3, 3);
-    const from = Number(query.after ?? Math.max(0, Number(query.before ?? all.length) - limit));
-    const lines = all.slice(from, Math.min(from + limit, Number(query.before ?? all.length)));
-    const position = String(query.after === undefined ? all.length : from + lines.length);
+    const from = Number(query.after ?? Math.max(0, Number(query.before ?? matchingLines.length) - limit));
+    const lines = matchingLines.slice(from, Math.min(from + limit, Number(query.before ?? matchingLines.length)));
+    const position = String(query.after === undefined ? matchingLines.length : from + lines.length);
     return { lines, position, gaps: history.gaps, older: from > 0 ? String(from) : undefined };
   };
   const printed: string[] = [];

@@ -106,10 +106,10 @@ function replay(...args: readonly string[]) {
 
 t.test('`trace replay` prints the recorded messages, notes and role changes', async (t) => {
   const path = await write('replayed.ndjson.gz');
-  const all = replay(path, '--speed', 'max');
-  t.equal(all.status, 0, all.stderr);
+  const fullReplay = replay(path, '--speed', 'max');
+  t.equal(fullReplay.status, 0, fullReplay.stderr);
   t.strictSame(
-    all.stdout.split('\n').map((line) => line.replaceAll(/ +/g, ' ')),
+    fullReplay.stdout.split('\n').map((line) => line.replaceAll(/ +/g, ' ')),
     [
       '12:00:00.000 -- etcd-raft-1 is follower in term 3',
       '12:00:00.010 etcd-raft-0 > etcd-raft-1 AppendEntries term 3 60 B',

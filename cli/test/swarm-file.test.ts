@@ -30,8 +30,8 @@ const stack: Stack = parse(stackYaml, { merge: true });
 
 t.test('each component runs in one container of the stack', async (t) => {
   const placed = containers.flatMap(({ components }) => components.map(({ name }) => name));
-  const all = instancesOf(swarmTopology).map(({ name }) => name);
-  t.strictSame(placed.toSorted(), all.toSorted());
+  const allNames = instancesOf(swarmTopology).map(({ name }) => name);
+  t.strictSame(placed.toSorted(), allNames.toSorted());
 });
 
 t.test('if any one machine fails, each kind of component still runs, except for observers', async (t) => {

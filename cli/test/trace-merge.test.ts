@@ -37,19 +37,19 @@ t.test('a chain of messages is shown once and in order, whichever component has 
     fc.constantFrom('none', ...componentNames),
     fc.boolean(),
     (chain, dead, isStored) => {
-      const all: [string, MessageRecord][] = [];
+      const reportedRecords: [string, MessageRecord][] = [];
       let [senderIndex, timeMs] = [0, 1];
       for (const [key, { hop, delayMs }] of chain.entries()) {
         const [from, to] = [`a-${senderIndex}`, `a-${(senderIndex + hop) % 3}`];
-        all.push([from, record('send', key, timeMs, from, to)]);
+        reportedRecords.push([from, record('send', key, timeMs, from, to)]);
         // If the dead component's records are lost, only timestamps can order the messages to and from it, so
         // advance the time.
         timeMs += to === dead && !isStored ? 1 : delayMs;
-        all.push([to, record('receive', key, timeMs, from, to)]);
+        reportedRecords.push([to, record('receive', key, timeMs, from, to)]);
         senderIndex = (senderIndex + hop) % 3;
       }
       const recordsOf = (name: string) =>
-        all.filter(([reporter]) => reporter === name).map(([, message]) => message);
+        reportedRecords.filter(([reporter]) => reporter === name).map(([, message]) => message);
       const logs = new Map(
         componentNames
           .filter((name) => name !== dead)

@@ -81,7 +81,7 @@ t.test('the span tree starts at the request, shows Raft details once, and labels
   const raft = (id: number, cause: number, instance: string, role: string) =>
     span([id, cause], [instance, 'raft append+fsync'], [12, 18], { 'raft.role': role });
   const conflict = 'Operation cannot be fulfilled on pods "web": the object has been modified; please';
-  const all = [
+  const allSpans = [
     ...spans.map((original) => ({
       ...original,
       ...(original.parentSpanId === '' ? { parentSpanId: 'f'.repeat(16) } : {}),
@@ -95,7 +95,7 @@ t.test('the span tree starts at the request, shows Raft details once, and labels
     ...original,
     kind: original.name === 'PATCH pods' ? ('server' as const) : original.kind,
   }));
-  t.strictSame(treeLines(terminal, { spans: all, silent: ['node-3'] }, false), [
+  t.strictSame(treeLines(terminal, { spans: allSpans, silent: ['node-3'] }, false), [
     '     0.0 +    20.0 ms  apiserver-0  PATCH pods',
     '    10.0 +    10.0 ms  apiserver-0  └ store txn (etcd-raft-0 is the leader, fsync on 2 members) default/web',
     '    20.0 +     1.0 ms  apiserver-0    └ watch pods default/web',

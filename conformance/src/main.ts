@@ -135,8 +135,8 @@ async function runOnTemporaryClusters(): Promise<Result> {
   const rest = chosen.filter((behaviour) => findOutcome(containerOutcomes, behaviour) === undefined);
   const cluster = await startCluster({ nodes: 2, kubernetesVersion: versionText(newestVersion) });
   const { version, outcomes } = await check(cluster.kubeconfig.path, rest).finally(() => cluster.stop());
-  const all = [...containerOutcomes, ...outcomes];
-  return { version, outcomes: chosen.flatMap((behaviour) => findOutcome(all, behaviour) ?? []) };
+  const allOutcomes = [...containerOutcomes, ...outcomes];
+  return { version, outcomes: chosen.flatMap((behaviour) => findOutcome(allOutcomes, behaviour) ?? []) };
 }
 
 /** Returns no outcomes if this machine cannot run containers. */

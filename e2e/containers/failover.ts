@@ -37,8 +37,8 @@ const reportedOutageTest: ClusterTest = {
     const successesBefore = servedAtMs.length;
     const isServed = async () => servedAtMs.length > successesBefore + 20;
     const findIncident = async () => {
-      const all: IncidentSummary[] = JSON.parse(await cluster.kubelab('incidents', '-o', 'json'));
-      return all.findLast(
+      const incidents: IncidentSummary[] = JSON.parse(await cluster.kubelab('incidents', '-o', 'json'));
+      return incidents.findLast(
         ({ subjects, lastMs }) => lastMs > sinceMs && subjects.includes(`component/${leader}`),
       );
     };

@@ -97,8 +97,8 @@ async function untilServed(clients: readonly Client[]): Promise<void> {
 }
 
 async function incidentsSince(sinceMs: number): Promise<Incident[]> {
-  const all: IncidentSummary[] = JSON.parse(await cluster.kubelab('incidents', '-o', 'json'));
-  const recent = all.filter(({ lastMs }) => lastMs >= sinceMs);
+  const allIncidents: IncidentSummary[] = JSON.parse(await cluster.kubelab('incidents', '-o', 'json'));
+  const recent = allIncidents.filter(({ lastMs }) => lastMs >= sinceMs);
   return Promise.all(
     recent.map(async ({ id }) => JSON.parse(await cluster.kubelab('incidents', `${id}`, '-o', 'json'))),
   );

@@ -41,8 +41,8 @@ export const mainChainOf = ({ steps }: Incident): string[] =>
  * these.
  */
 export async function incidentsOf({ kubelab }: Cluster): Promise<IncidentSummary[]> {
-  const all: IncidentSummary[] = JSON.parse(await kubelab('incidents', '-o', 'json'));
-  return all.filter(
+  const incidents: IncidentSummary[] = JSON.parse(await kubelab('incidents', '-o', 'json'));
+  return incidents.filter(
     ({ title }) =>
       !/stopped responding|not heard from|majority of members|short of CPU|CPU limit|completes no writes/.test(
         title,

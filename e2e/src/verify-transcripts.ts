@@ -23,9 +23,9 @@ export async function verifyTranscripts(options: {
   readonly kubectls: 'newest' | 'older';
 }): Promise<void> {
   const { transcripts, kubectls } = options;
-  const all = findKubectls().filter((path) => kubectlMinor(path) <= newestMinor);
-  const older = all.slice(0, -1).filter((_, index) => index % 2 === 0 || process.env.KUBELAB_KUBECTLS === 'all');
-  const chosen = kubectls === 'newest' ? all.slice(-1) : older;
+  const supportedKubectls = findKubectls().filter((path) => kubectlMinor(path) <= newestMinor);
+  const older = supportedKubectls.slice(0, -1).filter((_, index) => index % 2 === 0 || process.env.KUBELAB_KUBECTLS === 'all');
+  const chosen = kubectls === 'newest' ? supportedKubectls.slice(-1) : older;
   const requirement = kubectls === 'newest' ? `kubectl 1.${newestMinor} or older` : 'two versions of kubectl';
   skipFileIf(missingKubectl());
   skipFileIf(chosen.length === 0 ? `needs ${requirement} on PATH or in KUBECTL_DIRS` : undefined);

@@ -446,8 +446,8 @@ t.test('the skip link gets focus first, and every control has an accessible name
     await page.locator('h1').waitFor();
     const nameless = await page
       .locator('button, a, input, select')
-      .evaluateAll((all) =>
-        all
+      .evaluateAll((controls) =>
+        controls
           .filter(
             (control) =>
               (control.textContent ?? '').trim() === '' &&

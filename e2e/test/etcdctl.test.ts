@@ -237,11 +237,11 @@ t.test('a member is added as a learner, started, promoted and removed', async (t
   const id = /Member\s+([0-9a-f]+) added/.exec(added)?.[1] ?? '';
   t.match(added, /ETCD_INITIAL_CLUSTER_STATE="existing"/);
   // Use the value that etcdctl printed, but with addresses in the form of kubelab's flag.
-  const [, all = ''] = /ETCD_INITIAL_CLUSTER="(.*)"/.exec(added) ?? [];
+  const [, initialMembers = ''] = /ETCD_INITIAL_CLUSTER="(.*)"/.exec(added) ?? [];
   const learner = await startMember({
     name,
     ports,
-    initialCluster: all.replaceAll('https://', ''),
+    initialCluster: initialMembers.replaceAll('https://', ''),
     dataDirectory: join(cluster.dataDirectory, name),
     pki: pkiFiles(join(cluster.dataDirectory, 'pki')),
     flags: ['--initial-cluster-state', 'existing'],

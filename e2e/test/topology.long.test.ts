@@ -24,8 +24,8 @@ t.test('the topology and the navigation fit on a projector and on a phone, with 
   const overflowingElements = (selector: string) =>
     page
       .locator(selector)
-      .evaluateAll((all) =>
-        all
+      .evaluateAll((elements) =>
+        elements
           .filter(
             (part) => part.scrollWidth > part.clientWidth + 1 || part.scrollHeight > part.clientHeight + 1,
           )

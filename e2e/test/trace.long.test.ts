@@ -92,9 +92,9 @@ function checkConnected(t: Test, spans: readonly SpanRecord[]): void {
     from = stepIndex + 1;
   }
   const components = new Set(spans.map(({ component }) => component));
-  const all = ['apiserver', 'controller-manager', 'etcd-raft', 'kube-proxy', 'kubelet', 'scheduler'];
+  const expectedComponents = ['apiserver', 'controller-manager', 'etcd-raft', 'kube-proxy', 'kubelet', 'scheduler'];
   t.strictSame(
-    all.filter((name) => !components.has(name)),
+    expectedComponents.filter((name) => !components.has(name)),
     [],
     'every kind of component has a span',
   );

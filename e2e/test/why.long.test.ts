@@ -35,8 +35,8 @@ async function untilWhy(question: string, expected: RegExp): Promise<number> {
 
 async function untilIncident(subject: string, state: IncidentSummary['state']): Promise<string> {
   const find = async () => {
-    const all: IncidentSummary[] = JSON.parse(await cluster.kubelab('incidents', '-o', 'json'));
-    const latestIncident = all.findLast((incident) => incident.subjects.includes(subject) && incident.state === state);
+    const incidents: IncidentSummary[] = JSON.parse(await cluster.kubelab('incidents', '-o', 'json'));
+    const latestIncident = incidents.findLast((incident) => incident.subjects.includes(subject) && incident.state === state);
     if (latestIncident === undefined) throw new Error(await cluster.kubelab('incidents'));
     return latestIncident;
   };

@@ -53,7 +53,7 @@ export class Arguments {
   }
 
   add(name: string, value: string): void {
-    this.#values.set(name, [...this.all(name), value]);
+    this.#values.set(name, [...this.allValues(name), value]);
   }
 
   #check(name: string, placeholder: string): void {
@@ -64,17 +64,17 @@ export class Arguments {
 
   /** The values of a flag that can be repeated, and takes lists with commas. */
   list(name: string): string[] {
-    return this.all(name).flatMap((list) => (list === '' ? [] : list.split(',')));
+    return this.allValues(name).flatMap((list) => (list === '' ? [] : list.split(',')));
   }
 
   /** The values of a flag that can be repeated. */
-  all(name: string): string[] {
+  allValues(name: string): string[] {
     return this.#values.get(name) ?? [];
   }
 
   /** Returns the last value of a string flag. As in kubectl, an empty value counts as unset. */
   text(name: string): string | undefined {
-    return this.all(name).at(-1) || undefined;
+    return this.allValues(name).at(-1) || undefined;
   }
 
   required(name: string): string {
@@ -85,20 +85,20 @@ export class Arguments {
 
   /** Returns the value of a boolean flag. */
   has(name: string, fallback = false): boolean {
-    const value = this.all(name).at(-1) ?? String(fallback);
+    const value = this.allValues(name).at(-1) ?? String(fallback);
     if (!/^(t|true|1|f|false|0)$/i.test(value)) throw this.#invalid(name, 'true or false');
     return /^[t1]/i.test(value);
   }
 
   integer(name: string): number | undefined {
-    const value = this.all(name).at(-1);
+    const value = this.allValues(name).at(-1);
     if (value !== undefined && !/^[-+]?\d+$/.test(value)) throw this.#invalid(name, 'a whole number');
     return value === undefined ? undefined : Number(value);
   }
 
   /** Parses a duration as Go does: `90s`, `1m30s`, `0`. */
   durationMs(name: string): number | undefined {
-    const value = this.all(name).at(-1);
+    const value = this.allValues(name).at(-1);
     if (value === undefined) return undefined;
     const ms = durationMs(value);
     if (ms === undefined) throw this.#invalid(name, 'a duration such as 30s');

@@ -27,7 +27,7 @@ export async function changeContainers(
   { words, change, action, outcome }: ContainerChange,
 ): Promise<void> {
   refuseAllWithSelector(session);
-  const parts = (session.args.all('containers').at(-1) ?? '*').split('*');
+  const parts = (session.args.allValues('containers').at(-1) ?? '*').split('*');
   const pattern = new RegExp(`^${parts.map((part) => part.replace(/\W/g, '\\$&')).join('.*')}$`);
   const chosen = await readSelectedObjects(session, { words });
   if (session.errors.length > 0) return;

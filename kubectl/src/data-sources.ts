@@ -13,7 +13,7 @@ export async function readDataFromFlags(session: Session, kind: 'ConfigMap' | 'S
   const { args, context } = session;
   const sources = {
     files: args.list('from-file'),
-    literals: args.all('from-literal'),
+    literals: args.allValues('from-literal'),
     envFiles: args.list('from-env-file'),
   };
   if (sources.envFiles.length > 0 && sources.files.length + sources.literals.length > 0)

@@ -32,10 +32,10 @@ export function typeName({ kind, group }: Pick<KindInfo, 'kind' | 'group'>): str
 export function createTableFormatter(args: Arguments): (titles: string[], rows: string[][]) => string[] {
   let widest: string[] = [];
   return (titles, rows) => {
-    const all = widest.length > 0 || args.has('no-headers') ? rows : [titles, ...rows];
+    const outputRows = widest.length > 0 || args.has('no-headers') ? rows : [titles, ...rows];
     // kubectl's columns have room for at least three characters.
-    for (const row of all) widest = row.map((cell, index) => cell.padEnd(widest[index]?.length ?? 3));
-    return columns([widest, ...all]).slice(1);
+    for (const row of outputRows) widest = row.map((cell, index) => cell.padEnd(widest[index]?.length ?? 3));
+    return columns([widest, ...outputRows]).slice(1);
   };
 }
 

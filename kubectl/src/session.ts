@@ -94,7 +94,7 @@ export class Session {
       throw new KubectlError(`invalid namespace "${this.namespace}": [may not be '${this.namespace}']`);
     this.dryRun =
       args
-        .all('dry-run')
+        .allValues('dry-run')
         .at(-1)
         ?.replace(/^true$/, 'client')
         .replace(/^false$/, 'none') ?? (verb.isDryRun ? 'server' : 'none');

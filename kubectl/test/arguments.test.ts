@@ -23,7 +23,7 @@ t.test("kubectl's spellings of arguments are accepted", async (t) => {
   }
   const args = parse('-it - --wait=false --env A=1 --env=B=2 --timeout 1m30s -- sh -c --wait');
   t.strictSame([args.has('stdin'), args.has('tty'), args.has('wait')], [true, true, false]);
-  t.strictSame(args.all('env'), ['A=1', 'B=2']);
+  t.strictSame(args.allValues('env'), ['A=1', 'B=2']);
   t.equal(args.durationMs('timeout'), 90_000);
   t.strictSame([args.words, args.command], [['-'], ['sh', '-c', '--wait']]);
 });

@@ -92,13 +92,13 @@ async function bundle() {
 
 /** @type {() => { tests: string[], notes: string[] }} */
 function selectByWords() {
-  const all = testsOf(graph);
+  const allTests = testsOf(graph);
   const matchesLongFlag = (/** @type {string} */ test) => isLong(test) === values.long;
   const isLeftOut = (/** @type {string} */ test) => process.env.KUBELAB_BRIEF === '1' && isRedundant(test);
   if (words.length === 0)
-    return { tests: all.filter((test) => matchesLongFlag(test) && !isLeftOut(test)), notes: [] };
+    return { tests: allTests.filter((test) => matchesLongFlag(test) && !isLeftOut(test)), notes: [] };
   const selected = words.flatMap((word) => {
-    const matching = all.filter((test) => test.includes(word) || compiledOf(test).includes(word));
+    const matching = allTests.filter((test) => test.includes(word) || compiledOf(test).includes(word));
     const runnableTests = word.includes('.long') ? matching : matching.filter(matchesLongFlag);
     if (runnableTests.length > 0) return runnableTests;
     const advice = matching.length === 0 ? '' : `; some do ${values.long ? 'without' : 'with'} --long`;

@@ -63,9 +63,9 @@ function compare(
     elections.map(Math.round),
     'each election is reported once, with the correct time',
   );
-  const early = incidents.flatMap(({ steps: all }) =>
-    all.filter(({ number, timeMs, causes }) =>
-      causes.some(({ step }) => step >= number || (all[step - 1]?.timeMs ?? 0) > timeMs),
+  const early = incidents.flatMap(({ steps: allSteps }) =>
+    allSteps.filter(({ number, timeMs, causes }) =>
+      causes.some(({ step }) => step >= number || (allSteps[step - 1]?.timeMs ?? 0) > timeMs),
     ),
   );
   t.strictSame(early, [], 'no step before its cause');

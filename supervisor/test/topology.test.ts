@@ -4,8 +4,8 @@ import { defaultPort, nodesMax, portSpan } from '../src/cluster/cluster-options.
 import { components } from '../src/cluster/topology.js';
 
 t.test('all ports derive from the endpoint port, are distinct and lie within portSpan', async (t) => {
-  const all = components({ port: 7000, nodes: nodesMax, hollowNodes: 1, dataDirectory: '/data' });
-  const numbers = [...all.flatMap((spec) => spec.ports), ports(7000).supervisor.port];
+  const specs = components({ port: 7000, nodes: nodesMax, hollowNodes: 1, dataDirectory: '/data' });
+  const numbers = [...specs.flatMap((spec) => spec.ports), ports(7000).supervisor.port];
   t.equal(new Set(numbers).size, numbers.length);
   t.equal(Math.min(...numbers), 7000);
   t.ok(Math.max(...numbers) <= 7000 + portSpan);
@@ -43,17 +43,17 @@ t.test('pods with their own namespaces have addresses outside of the loopback ne
 
 t.test('components that need the network of the machine get the egress socket', async (t) => {
   const cluster = { port: defaultPort, nodes: 1, hollowNodes: 0, dataDirectory: '/data' };
-  const all = components({ ...cluster, runtime: 'namespace', egressSocket: '/data/egress' });
+  const specs = components({ ...cluster, runtime: 'namespace', egressSocket: '/data/egress' });
   t.strictSame(
-    all.filter(({ args }) => args.includes('--egress-socket')).map(({ name }) => name),
+    specs.filter(({ args }) => args.includes('--egress-socket')).map(({ name }) => name),
     ['cloud-controller-manager-0', 'node-1', 'dns-0', 'dns-1'],
   );
 });
 
 t.test('with both IP families, nodes and Services have ranges of each', async (t) => {
   const cluster = { port: defaultPort, nodes: 2, hollowNodes: 0, dataDirectory: '/data' };
-  const all = components({ ...cluster, runtime: 'namespace', ipFamilies: 'ipv4,ipv6' });
-  const argsOf = (componentName: string) => all.find(({ name }) => name === componentName)?.args.join(' ') ?? '';
+  const specs = components({ ...cluster, runtime: 'namespace', ipFamilies: 'ipv4,ipv6' });
+  const argsOf = (componentName: string) => specs.find(({ name }) => name === componentName)?.args.join(' ') ?? '';
   t.match(argsOf('apiserver-0'), '--service-cluster-ip-range 10.96.0.0/16,fd6b:7562:6500:96::/112 ');
   t.match(argsOf('node-2'), '--node-ip 10.64.2.1,fd6b:7562:6500:2::1 ');
   t.match(argsOf('node-2'), '--pod-cidr 10.64.2.0/24,fd6b:7562:6500:2::/64 ');

@@ -13,10 +13,10 @@ const cases = Object.entries(outageCases).filter(
 );
 
 async function incidentsIn(namespace: string) {
-  const all: { id: number; title: string; state: string }[] = JSON.parse(
+  const incidents: { id: number; title: string; state: string }[] = JSON.parse(
     await sh('kubelab incidents -o json'),
   );
-  return all.filter(({ title }) => title.includes(` ${namespace}/`));
+  return incidents.filter(({ title }) => title.includes(` ${namespace}/`));
 }
 
 async function reportsIn(namespace: string): Promise<string> {

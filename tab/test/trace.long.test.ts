@@ -52,11 +52,11 @@ t.test('a traced binding request shows its purpose, body, response and pod chang
 });
 
 t.test('a write is decoded in API, etcd, Raft and watch messages', async (t) => {
-  const all = parseMessages(
+  const messages = parseMessages(
     await traced('--bodies --all -o json', () => sh('kubectl scale deploy/web --replicas=2')),
   );
   const findScaleMessage = (kind: string) =>
-    all.find((message) => message.kind === kind && JSON.stringify(message).includes('"replicas":2'));
+    messages.find((message) => message.kind === kind && JSON.stringify(message).includes('"replicas":2'));
   const writes = [{ object: 'Deployment default/web', changes: ['spec.replicas 1 -> 2'] }];
   for (const kind of ['PATCH', 'store.txn', 'store.watch', 'watch deployments MODIFIED'])
     t.has(findScaleMessage(kind), { writes }, kind);
@@ -69,7 +69,7 @@ t.test('a write is decoded in API, etcd, Raft and watch messages', async (t) => 
     answer: { kind: 'AppendEntriesReply', body: { ok: true } },
   });
   t.strictSame(
-    all.filter(({ answerTo }) => answerTo !== undefined),
+    messages.filter(({ answerTo }) => answerTo !== undefined),
     [],
     'responses are printed with their requests',
   );

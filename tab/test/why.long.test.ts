@@ -16,8 +16,8 @@ async function mustSucceed(line: string, namespace?: string): Promise<string> {
 }
 
 async function incidentsIn(namespace: string): Promise<IncidentSummary[]> {
-  const all: IncidentSummary[] = JSON.parse(await mustSucceed('kubelab incidents -o json'));
-  return all.filter(({ subjects }) => subjects.some((subject) => subject.includes(`/${namespace}/`)));
+  const incidents: IncidentSummary[] = JSON.parse(await mustSucceed('kubelab incidents -o json'));
+  return incidents.filter(({ subjects }) => subjects.some((subject) => subject.includes(`/${namespace}/`)));
 }
 
 async function reportsIn(namespace: string): Promise<string> {

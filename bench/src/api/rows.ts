@@ -181,16 +181,16 @@ export const apiRows: readonly ApiRow[] = [
   {
     name: 'list 10,000 pods in pages of 500, 1 client',
     measure: async (cluster) => {
-      const all: number[] = [];
+      const latencies: number[] = [];
       const startedMs = performance.now();
       for (let token = ''; ; ) {
         const path = `${podsPath}?limit=500${token === '' ? '' : `&continue=${token}`}`;
-        const { body } = await timed(cluster.call('GET', path), all);
+        const { body } = await timed(cluster.call('GET', path), latencies);
         const next = /"continue":"([^"]+)"/.exec(body.subarray(0, 1_000).toString())?.[1];
         if (next === undefined) break;
         token = next;
       }
-      return summarizeLatencies(all, performance.now() - startedMs, 'a page each');
+      return summarizeLatencies(latencies, performance.now() - startedMs, 'a page each');
     },
   },
   {

@@ -47,17 +47,17 @@ export interface EngineSeconds {
 
 /** CPU seconds that these containers have used so far, and those of the Docker engine that runs them. */
 export function engineSeconds(containerIds: readonly string[]): EngineSeconds {
-  const all = processes();
+  const processesByPid = processes();
   const shims = new Set<number>();
   let engine = 0;
-  for (const { pid, command, cpuSeconds } of all.values()) {
+  for (const { pid, command, cpuSeconds } of processesByPid.values()) {
     const isShim = command.includes('containerd-shim') && containerIds.some((id) => command.includes(id));
     if (isShim) shims.add(pid);
     if (isShim || /^\S*(dockerd|containerd|docker-proxy)( |$)/.test(command)) engine += cpuSeconds;
   }
   const isBelowShim = (entry: ProcessEntry | undefined): boolean =>
-    entry !== undefined && (shims.has(entry.parent) || isBelowShim(all.get(entry.parent)));
-  const containers = [...all.values()]
+    entry !== undefined && (shims.has(entry.parent) || isBelowShim(processesByPid.get(entry.parent)));
+  const containers = [...processesByPid.values()]
     .filter((entry) => !shims.has(entry.pid) && isBelowShim(entry))
     .reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0);
   return { containers, engine };

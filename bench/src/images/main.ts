@@ -40,8 +40,8 @@ export async function benchImages(options: Options): Promise<void> {
   const filters = options.only?.split(',') ?? [];
   const validFilters: readonly string[] = [...parts, ...sources];
   if (!filters.every((word) => validFilters.includes(word))) throw new Error(`--only takes ${validFilters.join(', ')}`);
-  const chosen = <T extends string>(all: readonly T[], defaults = all): readonly T[] =>
-    all.some((word) => filters.includes(word)) ? all.filter((word) => filters.includes(word)) : defaults;
+  const chosen = <T extends string>(choices: readonly T[], defaults = choices): readonly T[] =>
+    choices.some((word) => filters.includes(word)) ? choices.filter((word) => filters.includes(word)) : defaults;
   const rows = await withBenchImage({ ...options, sources: chosen(sources) }, async (image) => {
     try {
       const candidates: Candidate[] = [];

@@ -63,14 +63,14 @@ function retainedBytes(): number {
 async function measureSideBySide() {
   const bytesBefore = retainedBytes();
   const startedMs = performance.now();
-  const all = await Promise.all(Array.from({ length: concurrentClusters }, () => timeToFirstResponse()));
+  const startedClusters = await Promise.all(Array.from({ length: concurrentClusters }, () => timeToFirstResponse()));
   const sideBySideMs = performance.now() - startedMs;
   const memoryBytes = (retainedBytes() - bytesBefore) / concurrentClusters;
   const cpu = process.cpuUsage();
   await new Promise((resolve) => setTimeout(resolve, idleMs));
   const { user, system } = process.cpuUsage(cpu);
   const idleCpuPercent = (user + system) / 1_000 / idleMs / concurrentClusters;
-  await Promise.all(all.map(({ cluster }) => cluster.stop()));
+  await Promise.all(startedClusters.map(({ cluster }) => cluster.stop()));
   return { sideBySideMs, memoryBytes, idleCpuPercent: idleCpuPercent * 100 };
 }
 

@@ -149,9 +149,9 @@ function report(
       ' | ',
       ...cpu.map((percent) => `${percent.toFixed(1)} %`.padStart(7)),
     ].join(' ');
-  const sum = (all: readonly (ProcessMetrics | undefined)[]): ProcessMetrics => {
+  const sum = (processes: readonly (ProcessMetrics | undefined)[]): ProcessMetrics => {
     const totalOf = (key: keyof ProcessMetrics) =>
-      all.reduce((total, measured) => total + (measured?.[key] ?? 0), 0);
+      processes.reduce((total, measured) => total + (measured?.[key] ?? 0), 0);
     const cpuSeconds = totalOf('cpuSeconds');
     return {
       residentBytes: totalOf('residentBytes'),

@@ -97,8 +97,8 @@ async function nodeProcesses({ cluster, containerdFolder }: StartedNode) {
   const kubelets = (await cluster.processes.components()).flatMap(({ kind, pid }) =>
     kind === 'kubelet' ? [pid] : [],
   );
-  const all = processes();
-  const entries = [...all.values()];
+  const processesByPid = processes();
+  const entries = [...processesByPid.values()];
   // A shim daemonizes, so only its command line shows which runtime it belongs to.
   const containerdProcesses = entries.filter(
     ({ command }) => containerdFolder !== undefined && command.includes(containerdFolder),
@@ -109,7 +109,7 @@ async function nodeProcesses({ cluster, containerdFolder }: StartedNode) {
   ]);
   const roots = new Set([...daemons, ...containerdProcesses.map(({ pid }) => pid)]);
   const belongsToNode = (pid: number): boolean =>
-    roots.has(pid) || (pid > 1 && belongsToNode(all.get(pid)?.parent ?? 0));
+    roots.has(pid) || (pid > 1 && belongsToNode(processesByPid.get(pid)?.parent ?? 0));
   return {
     daemons: entries.filter(({ pid }) => daemons.has(pid)),
     started: entries.filter(({ pid }) => belongsToNode(pid) && !daemons.has(pid)),

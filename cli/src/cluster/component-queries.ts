@@ -48,7 +48,7 @@ export class ComponentQueries {
     });
   }
 
-  all<T>(
+  queryAll<T>(
     components: readonly Component[],
     work: QueryWork<T>,
     options?: QueryOptions,

@@ -43,11 +43,11 @@ export class Mirror {
     if (!this.#needsDiscovery) return;
     this.#needsDiscovery = false;
     // events.k8s.io shows the same Events as the core group.
-    const all = (await this.#api.discover()).filter(
+    const resources = (await this.#api.discover()).filter(
       (kind) => kind.canWatch && kind.group !== 'events.k8s.io',
     );
     // Starts the watches one by one: on a busy machine, a hundred handshakes at once would time out.
-    for (const resource of all) await this.#start(resource);
+    for (const resource of resources) await this.#start(resource);
   }
 
   async #start(resource: ServedResource): Promise<void> {

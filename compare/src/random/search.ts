@@ -37,13 +37,13 @@ interface Sequence {
 }
 
 function workloadSequence(pick: RandomChoice): Sequence {
-  const all = randomOperations(pick, sequenceLength);
+  const operations = randomOperations(pick, sequenceLength);
   return {
-    stepTexts: all.map(({ text }) => text),
+    stepTexts: operations.map(({ text }) => text),
     scenario: (name, retained) =>
       scenarioOf(
         name,
-        all.filter((_, index) => retained.includes(index)),
+        operations.filter((_, index) => retained.includes(index)),
       ),
   };
 }

@@ -23,7 +23,7 @@ import { scheduling } from './scheduling.js';
 import { storageObjects } from './storage-objects.js';
 import { volumes } from './storage-volumes.js';
 
-const all: readonly Behaviour[] = [
+const unsortedChecks: readonly Behaviour[] = [
   ...collections,
   ...discovery,
   ...aggregation,
@@ -55,6 +55,6 @@ const all: readonly Behaviour[] = [
 ];
 
 /** All conformance checks, sorted by area, in the same order as in docs/design/conformance.md. */
-export const behaviours: readonly Behaviour[] = [...new Set(all.map(({ area }) => area))]
+export const behaviours: readonly Behaviour[] = [...new Set(unsortedChecks.map(({ area }) => area))]
   .sort()
-  .flatMap((area) => all.filter((behaviour) => behaviour.area === area));
+  .flatMap((area) => unsortedChecks.filter((behaviour) => behaviour.area === area));

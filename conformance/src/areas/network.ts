@@ -100,10 +100,10 @@ const endpoints: readonly Behaviour[] = [
     const slicePorts = slices.flatMap((slice) => (slice.ports as { port: number }[]).map(({ port }) => port));
     const sorted = (list: readonly unknown[] = []) => [...new Set(list.map(String))].sort();
     expect(sorted(addresses), sorted(subset?.addresses.map(({ ip }) => ip)), 'addresses');
-    const all = (subsets as { ports: { port: number }[] }[]).flatMap((subset) =>
+    const endpointPorts = (subsets as { ports: { port: number }[] }[]).flatMap((subset) =>
       subset.ports.map(({ port }) => port),
     );
-    expect(sorted(slicePorts), sorted(all), 'ports');
+    expect(sorted(slicePorts), sorted(endpointPorts), 'ports');
   }),
   check('the API server has a Service', async (lab) => {
     const apiService = await lab.read('services', 'kubernetes', { namespace: 'default' });

@@ -17,9 +17,9 @@ function shell(script: string, more: object = {}): object {
 /** Runs `env` in a container, and checks that its output has these lines. */
 async function expectEnv(lab: Lab, container: object, lines: readonly (string | RegExp)[]): Promise<void> {
   const text = await output(lab, ['env'], { container });
-  const all = text.split('\n');
+  const actualLines = text.split('\n');
   for (const line of lines)
-    if (!all.some((actual) => (typeof line === 'string' ? actual === line : line.test(actual))))
+    if (!actualLines.some((actual) => (typeof line === 'string' ? actual === line : line.test(actual))))
       throw new Error(`the environment has no ${line}`);
 }
 

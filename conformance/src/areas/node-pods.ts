@@ -158,8 +158,8 @@ async function createTaintedNode(lab: Lab, tolerationSecondsByPod: Readonly<Reco
 async function setTaint(lab: Lab, isOn: boolean): Promise<void> {
   const labTaint = { key: 'lab', value: 'yes', effect: 'NoExecute' };
   await lab.replace('nodes', lab.id, (node) => {
-    const all = (fieldAt(node, 'spec.taints') ?? []) as { key: string }[];
-    const others = all.filter(({ key }) => key !== 'lab');
+    const allTaints = (fieldAt(node, 'spec.taints') ?? []) as { key: string }[];
+    const others = allTaints.filter(({ key }) => key !== 'lab');
     return { ...node, spec: { ...propertiesOf(node.spec), taints: isOn ? [...others, labTaint] : others } };
   });
 }

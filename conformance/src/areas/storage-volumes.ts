@@ -122,7 +122,7 @@ const perKind: readonly Behaviour[] = volumeTypes.flatMap(({ title, plural, volu
       });
       expect(text, '1000\nred');
     });
-  const all = [
+  const commonChecks = [
     check(`${title} has a file for each key`, async (lab) => {
       await create(lab);
       expect(await runWithVolume(lab, volume('settings'), ['cat', '/lab/color', '/lab/size']), 'redbig');
@@ -173,9 +173,9 @@ const perKind: readonly Behaviour[] = volumeTypes.flatMap(({ title, plural, volu
       slowCheck,
     ),
   ];
-  if (plural === 'secrets') return all;
+  if (plural === 'secrets') return commonChecks;
   return [
-    ...all,
+    ...commonChecks,
     area(
       `${title} follows changes`,
       async (lab) => {

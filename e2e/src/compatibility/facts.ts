@@ -30,13 +30,13 @@ export function releaseFolders(): string[] {
 
 /** Returns the facts of all recorded releases. */
 export function recordedFacts(file: 'declared.json' | 'observed.json'): Facts {
-  const all: Facts = {};
+  const mergedFacts: Facts = {};
   for (const folder of releaseFolders()) {
     const release: Facts = JSON.parse(readFileSync(join(folder, file), 'utf8'));
     for (const [subject, facts] of Object.entries(release))
-      all[subject] = [...(all[subject] ?? []), ...facts];
+      mergedFacts[subject] = [...(mergedFacts[subject] ?? []), ...facts];
   }
-  return all;
+  return mergedFacts;
 }
 
 export function lostFacts(recorded: readonly string[] = [], current: readonly string[] = []): string[] {

@@ -219,7 +219,7 @@ export function flagCases(): Case[] {
     const flags = [...verb.flags, ...commonFlags]
       .filter((flag) => !sharedFlags.test(flag))
       .map((flag) => flagVariants(title, flag));
-    const paired = flags.map((all) => all.filter((flag, index) => index === 0 || flag.startsWith('--dry-run')));
+    const paired = flags.map((variants) => variants.filter((flag, index) => index === 0 || flag.startsWith('--dry-run')));
     const pairs = paired.flatMap((firstVariants, index) =>
       firstVariants.flatMap((first) =>
         paired

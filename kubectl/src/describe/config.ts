@@ -60,10 +60,10 @@ export async function describeServiceAccount(
   { metadata, imagePullSecrets = [], secrets = [] }: ServiceAccount,
   session: Session,
 ): Promise<Lines> {
-  const all = await listRelated<Secret>(session, secretKind, { namespace: metadata.namespace });
+  const namespaceSecrets = await listRelated<Secret>(session, secretKind, { namespace: metadata.namespace });
   const secretText = ({ name = '' }) =>
-    all.some((secret) => secret.metadata.name === name) ? name : `${name} (not found)`;
-  const tokens = all.filter(
+    namespaceSecrets.some((secret) => secret.metadata.name === name) ? name : `${name} (not found)`;
+  const tokens = namespaceSecrets.filter(
     (secret) =>
       secret.type === tokenType &&
       secret.metadata.annotations?.['kubernetes.io/service-account.name'] === metadata.name,

@@ -72,7 +72,7 @@ export async function describeService(
 }
 
 function endpointsText(slices: readonly EndpointSlice[], portName: string): string {
-  const all = slices.flatMap(({ ports, endpoints, addressType }) => {
+  const readyAddresses = slices.flatMap(({ ports, endpoints, addressType }) => {
     const port = ports?.find(({ name = '' }) => name === portName)?.port;
     const ready = (endpoints ?? []).filter(
       ({ conditions }) => port !== undefined && conditions?.ready !== false,
@@ -81,8 +81,8 @@ function endpointsText(slices: readonly EndpointSlice[], portName: string): stri
       addressType === 'IPv6' ? `[${host}]:${port}` : `${host}:${port}`,
     );
   });
-  const more = all.length > endpointsShown ? ` + ${all.length - endpointsShown} more...` : '';
-  return all.slice(0, endpointsShown).join(',') + more;
+  const more = readyAddresses.length > endpointsShown ? ` + ${readyAddresses.length - endpointsShown} more...` : '';
+  return readyAddresses.slice(0, endpointsShown).join(',') + more;
 }
 
 interface PolicyRule {

@@ -40,8 +40,8 @@ async function listOwned<T extends KubeObject>(
   kind: KindInfo,
   { namespace, uid }: ObjectMeta,
 ): Promise<T[]> {
-  const all = await listRelated<T>(session, kind, { namespace });
-  return all.filter(({ metadata }) => metadata.ownerReferences?.some((owner) => owner.uid === uid));
+  const objects = await listRelated<T>(session, kind, { namespace });
+  return objects.filter(({ metadata }) => metadata.ownerReferences?.some((owner) => owner.uid === uid));
 }
 
 function conditionLines(

@@ -25,7 +25,7 @@ export const apiResources: Verb = {
     const key = ({ group, kind, resource }: KindInfo) =>
       ({ name: resource, kind })[order ?? ''] ?? `${group} ${resource}`;
     const kinds = preferredVersions(await servedKinds(session))
-      .filter(({ group }) => group === (args.all('api-group').at(-1) ?? group))
+      .filter(({ group }) => group === (args.allValues('api-group').at(-1) ?? group))
       .filter(
         ({ namespaced }) => args.text('namespaced') === undefined || namespaced === args.has('namespaced'),
       )

@@ -78,7 +78,7 @@ export const createRoles: readonly Verb[] = [
 async function rulesOf(session: Session) {
   const { args } = session;
   const values = (flag: string) => {
-    if (args.all(flag).length === 0) throw new KubectlError(`at least one ${flag} must be specified`);
+    if (args.allValues(flag).length === 0) throw new KubectlError(`at least one ${flag} must be specified`);
     return args.list(flag).includes('*') ? ['*'] : [...new Set(args.list(flag))];
   };
   const verbs = values('verb');
@@ -102,7 +102,7 @@ async function rulesOf(session: Session) {
       byGroup.set(group, [...(byGroup.get(group) ?? []), [resource, ...subresource].join('/')]);
   }
   const resourceNames =
-    args.all('resource-name').length === 0 ? undefined : [...new Set(args.all('resource-name'))];
+    args.allValues('resource-name').length === 0 ? undefined : [...new Set(args.allValues('resource-name'))];
   return [...byGroup.keys()].sort().map((group) => ({
     apiGroups: [group],
     resources: [...new Set(byGroup.get(group))],
@@ -112,13 +112,13 @@ async function rulesOf(session: Session) {
 }
 
 function subjectsOf(args: Arguments) {
-  const accounts = args.all('serviceaccount').map((text) => {
+  const accounts = args.allValues('serviceaccount').map((text) => {
     const [namespace, name, ...more] = text.split(':');
     if (!namespace || !name || more.length > 0)
       throw new KubectlError('serviceaccount must be <namespace>:<name>');
     return { kind: 'ServiceAccount', namespace, name };
   });
-  const named = (kind: string) => args.all(kind.toLowerCase()).map((name) => ({ apiGroup, kind, name }));
+  const named = (kind: string) => args.allValues(kind.toLowerCase()).map((name) => ({ apiGroup, kind, name }));
   const subjects = [...named('User'), ...named('Group'), ...accounts];
   return subjects.length > 0 ? subjects : undefined;
 }

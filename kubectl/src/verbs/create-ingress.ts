@@ -17,7 +17,7 @@ export const createIngress: Verb = {
   async run(session) {
     const { args } = session;
     const name = session.newName();
-    const rules = args.all('rule').map(parseRule);
+    const rules = args.allValues('rule').map(parseRule);
     const fallback = args.text('default-backend');
     if (rules.length === 0 && fallback === undefined)
       throw new KubectlError(
@@ -44,7 +44,7 @@ export const createIngress: Verb = {
       rules: undefinedIfEmpty(byHost),
       tls: undefinedIfEmpty(tls),
     };
-    const pairs = args.all('annotation').map((pair) => splitKeyValue(pair, 'annotation'));
+    const pairs = args.allValues('annotation').map((pair) => splitKeyValue(pair, 'annotation'));
     const metadata = pairs.length === 0 ? { name } : { name, annotations: Object.fromEntries(pairs) };
     await session
       .create(knownKind('networking.k8s.io', 'v1', 'Ingress'), {

@@ -11,7 +11,7 @@ export const createToken: Verb = {
     const { args, namespace } = session;
     requireName(session.newName());
     const spec = {
-      audiences: args.all('audience'),
+      audiences: args.allValues('audience'),
       expirationSeconds: (args.durationMs('duration') ?? 0) / 1000 || undefined,
     };
     const { status } = await session

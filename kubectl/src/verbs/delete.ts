@@ -32,7 +32,7 @@ export const remove: Verb = {
   ],
   async run(session) {
     const { args } = session;
-    const cascade = args.all('cascade').at(-1) ?? 'background';
+    const cascade = args.allValues('cascade').at(-1) ?? 'background';
     const propagationPolicy = getField(policies, cascade);
     if (propagationPolicy === undefined)
       throw new KubectlError(

@@ -37,6 +37,6 @@ async function prefixedObjects(
   const [, prefix] = session.args.words;
   if (target === undefined || more !== undefined || prefix === undefined) return [];
   if ((await readTarget(session, target).catch(ignoreNotFound)) !== undefined) return [];
-  const all = await readObjects(session, [{ ...target, name: undefined }]);
-  return all.filter(({ object }) => object.metadata.name.startsWith(prefix));
+  const allOfKind = await readObjects(session, [{ ...target, name: undefined }]);
+  return allOfKind.filter(({ object }) => object.metadata.name.startsWith(prefix));
 }

@@ -20,8 +20,8 @@ export const events: Verb = {
     const options = { namespace, fieldSelector: await subjectSelector(session) };
     const table = createTableFormatter(args);
     const shown = (row: string[]) => row.slice(namespace === undefined ? 0 : 1);
-    const print = (all: readonly Event[]) => {
-      const rows = all
+    const print = (batch: readonly Event[]) => {
+      const rows = batch
         .filter(({ type = '' }) => types.length === 0 || types.includes(type.toLowerCase()))
         .map((event) => cellsOf(event, context.clock.nowMs()));
       const titles = ['NAMESPACE', 'LAST SEEN', 'TYPE', 'REASON', 'OBJECT', 'MESSAGE'];

@@ -43,7 +43,7 @@ export const expose: Verb = {
         const spec = {
           type: args.text('type'),
           clusterIP: args.text('cluster-ip'),
-          externalIPs: args.text('external-ip') && args.all('external-ip').slice(-1),
+          externalIPs: args.text('external-ip') && args.allValues('external-ip').slice(-1),
           sessionAffinity: args.text('session-affinity'),
           selector,
           ports: portsOf(session, source),

@@ -106,8 +106,8 @@ function podFromFlags(session: Session) {
     throw new KubectlError(`Invalid image name "${args.text('image')}": invalid reference format`);
   const [name = '', ...words] = [...args.words, ...args.command];
   const port = args.integer('port');
-  const env = args.all('env').map((pair) => splitKeyValue(pair, 'env'));
-  const annotations = args.all('annotations').map((pair) => splitKeyValue(pair, 'annotation'));
+  const env = args.allValues('env').map((pair) => splitKeyValue(pair, 'env'));
+  const annotations = args.allValues('annotations').map((pair) => splitKeyValue(pair, 'annotation'));
   const container = {
     name,
     image: args.required('image'),

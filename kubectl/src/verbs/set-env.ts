@@ -24,7 +24,7 @@ export const setEnv: Verb = {
     const [words, given] = splitObjectsAndChanges(args.words, 'environment');
     if (args.has('list') && args.text('output'))
       throw new KubectlError('--list and --output may not be specified together');
-    const changes = [...args.all('env'), ...given];
+    const changes = [...args.allValues('env'), ...given];
     const isRemoval = (change: string) => /^[^=]+-$/.test(change);
     const values = changes
       .filter((change) => !isRemoval(change))
@@ -41,10 +41,10 @@ export const setEnv: Verb = {
     }));
     const updatedEnv = (old: readonly EnvVar[] = []) => {
       // If a name has several values, the first is used.
-      const all = [...old, ...prefixed].map(
+      const mergedVariables = [...old, ...prefixed].map(
         (variable) => prefixed.find(({ name }) => name === variable.name) ?? variable,
       );
-      return [...new Set(all)].filter(({ name }) => !changes.includes(`${name}-`));
+      return [...new Set(mergedVariables)].filter(({ name }) => !changes.includes(`${name}-`));
     };
     const change = (containers: Container[], { object: { kind, metadata } }: ObjectWithKind) => {
       if (containers.length === 0)

@@ -297,18 +297,18 @@ function defaultVolume(item: Volume): void {
  */
 export function qosClass(spec: PodSpec): string {
   const { containers = [], initContainers = [] } = spec;
-  const all = (spec.resources !== undefined ? [spec] : [...containers, ...initContainers]).map(
+  const requirements = (spec.resources !== undefined ? [spec] : [...containers, ...initContainers]).map(
     (item) => item.resources ?? {},
   );
   const nonZeroResources = (list: Record<string, string> | undefined) =>
     ['cpu', 'memory'].filter((name) => (list?.[name] ?? '0') !== '0');
   if (
-    all.every(
+    requirements.every(
       ({ limits, requests }) => nonZeroResources(limits).length + nonZeroResources(requests).length === 0,
     )
   )
     return 'BestEffort';
-  const guaranteed = all.every(({ limits, requests }) =>
+  const guaranteed = requirements.every(({ limits, requests }) =>
     ['cpu', 'memory'].every(
       (name) => (limits?.[name] ?? '0') !== '0' && (requests?.[name] ?? limits?.[name]) === limits?.[name],
     ),

@@ -165,7 +165,7 @@ function stopForUpgrade({ log }: Telemetry, current: KubernetesVersion, desiredV
 /** Selects the arguments of the flags in `selectedSpecs`, and checks that all flags are known. */
 function selectArgs(
   args: readonly string[],
-  all: Readonly<Record<string, FlagSpec>>,
+  allSpecs: Readonly<Record<string, FlagSpec>>,
   selectedSpecs: Readonly<Record<string, FlagSpec>>,
 ): string[] {
   const selected: string[] = [];
@@ -173,7 +173,7 @@ function selectArgs(
     const argument = args[index] ?? '';
     const [flag = '', inline] = argument.split(/=(.*)/s, 2);
     const name = flag.replace(/^--/, '');
-    const spec = all[name];
+    const spec = allSpecs[name];
     if (!flag.startsWith('--') || spec === undefined) throw new FlagError(`unknown argument '${argument}'`);
     const takesNext = inline === undefined && spec.kind !== 'boolean';
     const parts = takesNext ? [argument, args[index + 1] ?? ''] : [argument];

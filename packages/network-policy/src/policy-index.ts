@@ -58,9 +58,9 @@ export class PolicyIndex {
   readonly pods: readonly Pod[];
 
   constructor({ policies, pods, namespaces, slices = [] }: PolicyInputs) {
-    const all = policies.map(compilePolicy);
-    this.isolatesEgress = all.some(({ rules }) => rules.egress !== undefined);
-    for (const compiled of all) {
+    const compiledPolicies = policies.map(compilePolicy);
+    this.isolatesEgress = compiledPolicies.some(({ rules }) => rules.egress !== undefined);
+    for (const compiled of compiledPolicies) {
       const others = this.#policies.get(compiled.namespace);
       if (others === undefined) this.#policies.set(compiled.namespace, [compiled]);
       else others.push(compiled);
@@ -104,8 +104,8 @@ export class PolicyIndex {
     const cached = this.#selecting[direction].get(pod);
     if (cached !== undefined) return cached;
     const { namespace, labels } = this.factsOf(pod);
-    const selectingPolicies = (this.#policies.get(namespace) ?? []).flatMap(({ key, selects, rules: all }) => {
-      const rules = all[direction];
+    const selectingPolicies = (this.#policies.get(namespace) ?? []).flatMap(({ key, selects, rules: rulesByDirection }) => {
+      const rules = rulesByDirection[direction];
       return rules !== undefined && matchesAll(selects, labels) ? [{ key, rules }] : [];
     });
     this.#selecting[direction].set(pod, selectingPolicies);

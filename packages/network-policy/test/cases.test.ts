@@ -272,11 +272,11 @@ t.test('pods with hostNetwork count as their node', async (t) => {
     spec: { hostNetwork: true, containers: [] },
     status: { podIP: '192.0.2.2', hostIP: '192.0.2.2' },
   };
-  const all = { pods: [...pods, host], namespaces };
+  const objects = { pods: [...pods, host], namespaces };
   const fromB = policy({ ...everything, ingress: [{ from: [{ podSelector: selectPod('b') }] }] });
-  t.equal(query([fromB], 'x/host -> x/a:80', all).allowed, false, 'selectors ignore the hostNetwork pod');
-  t.equal(query([fromB], 'x/host -> x/b:80', all).allowed, true, 'x/host is on the node of x/b');
-  t.strictSame(query([denyIngress], 'y/a -> x/host:80', all).ingress, { allowed: true, reason: 'notPod' });
+  t.equal(query([fromB], 'x/host -> x/a:80', objects).allowed, false, 'selectors ignore the hostNetwork pod');
+  t.equal(query([fromB], 'x/host -> x/b:80', objects).allowed, true, 'x/host is on the node of x/b');
+  t.strictSame(query([denyIngress], 'y/a -> x/host:80', objects).ingress, { allowed: true, reason: 'notPod' });
 });
 
 t.test('the verdict names the policy and the rule', async (t) => {

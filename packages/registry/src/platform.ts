@@ -42,12 +42,12 @@ export function requirePlatform(index: ImageIndex, architecture: string): Descri
   const matchingManifest = choosePlatform(manifests, architecture);
   if (matchingManifest !== undefined) return matchingManifest;
   // Skips build attestations, whose platform is unknown/unknown.
-  const all = manifests.flatMap(({ platform }) => {
+  const availablePlatforms = manifests.flatMap(({ platform }) => {
     const { os = 'unknown' } = platform ?? {};
     return os === 'unknown' ? [] : [`${os}/${platformName(platform ?? {})}`];
   });
   throw new RegistryError(
     'notFound',
-    `no match for platform in manifest: not found; the image is for ${all.join(', ') || 'no platform'}, this machine is linux/${architecture}`,
+    `no match for platform in manifest: not found; the image is for ${availablePlatforms.join(', ') || 'no platform'}, this machine is linux/${architecture}`,
   );
 }

@@ -114,11 +114,11 @@ async function take(responses: AsyncIterator<WatchResponse>, count: number): Pro
 }
 
 const broken = new GrpcError({ code: grpcCodes.unavailable, details: 'the member died' });
-const all = { key: bytes('/'), rangeEnd: prefixEnd(bytes('/')), startRevision: 5 };
+const watchAllKeys = { key: bytes('/'), rangeEnd: prefixEnd(bytes('/')), startRevision: 5 };
 
 t.test('if a stream breaks between the fragments of a revision, each event is delivered once', async (t) => {
   const fragmentedEvents = ['a', 'b', 'c', 'd'].map((key) => put(`/${key}`, 6));
-  const { responses, sent, watch } = scriptedWatch({ ...all, fragment: true }, [
+  const { responses, sent, watch } = scriptedWatch({ ...watchAllKeys, fragment: true }, [
     {
       answers: [
         reply(9, { created: true }),
@@ -159,7 +159,7 @@ t.test('if a stream breaks between the fragments of a revision, each event is de
 });
 
 t.test('an early progress request is sent once, after the server has created the watch', async (t) => {
-  const { responses, sent, watch } = scriptedWatch(all, [
+  const { responses, sent, watch } = scriptedWatch(watchAllKeys, [
     { answers: [reply(9, { created: true }), reply(9, { watchId: -1 })] },
   ]);
   watch.requestProgress();
@@ -206,7 +206,7 @@ t.test('a progress notification from an old etcd is ignored if it overtakes even
   ]);
   const progressReply = (revision: number) => reply(revision, { watchId: -1 });
   const { responses, watch } = scriptedWatch(
-    all,
+    watchAllKeys,
     [
       {
         answers: [
@@ -243,7 +243,7 @@ t.test('a progress notification from an old etcd is ignored if it overtakes even
 t.test('a watch ends if the progress of an old server can no longer be checked', async (t) => {
   const compacted = { version: '3.5.7', range: () => Promise.reject(storeError('compacted')) };
   const { responses } = scriptedWatch(
-    all,
+    watchAllKeys,
     [{ answers: [reply(8, { created: true }), reply(8, { watchId: -1 })] }],
     compacted,
   );
@@ -262,14 +262,14 @@ t.test('compaction and denied permission end a watch, but a lost leader does not
     { answers: [reply(9, { created: true }), reply(9, { canceled: true, ...fields })] },
     { answers: [reply(9, { created: true }), reply(9, { events: [put('/a', 9)] })] },
   ];
-  const compacted = scriptedWatch(all, canceled({ compactRevision: 7 })).responses;
+  const compacted = scriptedWatch(watchAllKeys, canceled({ compactRevision: 7 })).responses;
   await t.rejects(compacted.next(), { code: 'compacted', compactRevision: 7 });
   const denied = scriptedWatch(
-    all,
+    watchAllKeys,
     canceled({ cancelReason: 'rpc error: etcdserver: permission denied' }),
   ).responses;
   await t.rejects(denied.next(), { code: 'permissionDenied' });
-  const other = scriptedWatch(all, canceled({ cancelReason: 'etcdserver: no leader' }));
+  const other = scriptedWatch(watchAllKeys, canceled({ cancelReason: 'etcdserver: no leader' }));
   t.strictSame(await take(other.responses, 1), ['9: put /a@9']);
   other.watch.close();
 });

@@ -117,14 +117,14 @@ export class Histogram implements Metric {
   }
 
   distribution(): Distribution {
-    const all = { bounds: this.#buckets, counts: this.#buckets.map(() => 0), sum: 0, count: 0 };
+    const total = { bounds: this.#buckets, counts: this.#buckets.map(() => 0), sum: 0, count: 0 };
     for (const { counts, sum, count } of this.#series.all().values()) {
-      all.sum += sum;
-      all.count += count;
+      total.sum += sum;
+      total.count += count;
       for (let bucketIndex = 0; bucketIndex < counts.length; bucketIndex += 1)
-        all.counts[bucketIndex] = (all.counts[bucketIndex] ?? 0) + (counts[bucketIndex] ?? 0);
+        total.counts[bucketIndex] = (total.counts[bucketIndex] ?? 0) + (counts[bucketIndex] ?? 0);
     }
-    return all;
+    return total;
   }
 
   text(): string {
@@ -146,7 +146,7 @@ export class Histogram implements Metric {
 
 /** All metrics of a component, in the order of their creation. */
 export class Metrics {
-  readonly #all: Metric[] = [];
+  readonly #metrics: Metric[] = [];
   readonly #byName = new Map<string, Metric>();
   readonly #updaters: ((isScrape: boolean) => void)[] = [];
 
@@ -177,7 +177,7 @@ export class Metrics {
 
   text(): string {
     for (const update of this.#updaters) update(true);
-    return this.#all.map((metric) => metric.text()).join('');
+    return this.#metrics.map((metric) => metric.text()).join('');
   }
 
   /** Gives access to the current values without formatting them. */
@@ -196,7 +196,7 @@ export class Metrics {
   }
 
   #register<T extends Metric>(name: string, metric: T): T {
-    this.#all.push(metric);
+    this.#metrics.push(metric);
     this.#byName.set(name, metric);
     return metric;
   }

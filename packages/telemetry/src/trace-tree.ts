@@ -25,9 +25,9 @@ export function joinTrace(spans: readonly SpanRecord[]): {
     list
       .toSorted((a, b) => a.startMs - b.startMs || a.endMs - b.endMs)
       .map((span) => ({ span, children: nodes(children.get(span.spanId) ?? []) }));
-  const all = [...byId.values()];
+  const uniqueSpans = [...byId.values()];
   return {
-    roots: nodes(all.filter((span) => span.parentSpanId === '')),
-    orphans: nodes(all.filter((span) => span.parentSpanId !== '' && !byId.has(span.parentSpanId))),
+    roots: nodes(uniqueSpans.filter((span) => span.parentSpanId === '')),
+    orphans: nodes(uniqueSpans.filter((span) => span.parentSpanId !== '' && !byId.has(span.parentSpanId))),
   };
 }

@@ -113,8 +113,8 @@ class RingTracer implements Tracer {
   }
 
   spans(traceId?: string): SpanRecord[] {
-    const all = this.#spans.all(traceId);
-    return traceId === undefined ? all : all.filter((span) => span.traceId === traceId);
+    const storedSpans = this.#spans.all(traceId);
+    return traceId === undefined ? storedSpans : storedSpans.filter((span) => span.traceId === traceId);
   }
 
   pack(packRecords: PackRecords): void {

@@ -58,9 +58,9 @@ t.test('without a watcher, connections above the rate limit are counted but not 
   t.equal(burst(0).length, 20);
   t.equal(burst(1_000).length, 21, 'under load, only one more connection is recorded per second');
   telemetry.messages.watchers.add({});
-  const all = burst(2_000);
-  t.equal(new Set(all.map((hop) => hop?.id)).size, 521);
-  t.equal(all[20]?.skipped, 480);
+  const recordedHops = burst(2_000);
+  t.equal(new Set(recordedHops.map((hop) => hop?.id)).size, 521);
+  t.equal(recordedHops[20]?.skipped, 480);
   telemetry.messages.watchers.clear();
   burst(3_000);
   for (const outcome of ['refused', 'denied'] as const) {

@@ -36,8 +36,8 @@ t.test('the last flag of a trace context says whether it is sampled', async (t) 
 
 t.test('new traces are sampled by ratio, based on their ids', async (t) => {
   const sampledFraction = (ratio: number) => {
-    const all = Array.from({ length: 2_000 }, () => rootTraceparent(world.random, ratio));
-    return all.filter(isSampled).length / all.length;
+    const traceparents = Array.from({ length: 2_000 }, () => rootTraceparent(world.random, ratio));
+    return traceparents.filter(isSampled).length / traceparents.length;
   };
   t.equal(sampledFraction(0), 0);
   t.equal(sampledFraction(1), 1);

@@ -89,7 +89,7 @@ export function programOf(kind: string): string {
 
 function siteOf(layout: ClusterLayout, instance: Instance): Site {
   const { topology, network, settings } = layout;
-  const all = instancesOf(topology);
+  const instances = instancesOf(topology);
   const peer = (other: Instance, port: string): Peer => ({
     name: other.name,
     kind: other.description.kind,
@@ -111,10 +111,10 @@ function siteOf(layout: ClusterLayout, instance: Instance): Site {
     advertised: (port) => layout.advertised(instance, port),
     published: (port) => layout.published?.(port) ?? `127.0.0.1:${port}`,
     peers: (kind, port = 'wire') =>
-      all
+      instances
         .filter((other) => other.description.kind === kind && isActivePeer(other))
         .map((other) => peer(other, port)),
-    others: () => all.filter(({ name }) => name !== instance.name).map((other) => peer(other, 'wire')),
+    others: () => instances.filter(({ name }) => name !== instance.name).map((other) => peer(other, 'wire')),
     keyFile: (name) => `${layout.pki}/${name}`,
   };
 }

@@ -32,15 +32,15 @@ export function numbersOf(topology: Topology, description: Description): readonl
  * are adjacent.
  */
 export function instancesOf(topology: Topology): Instance[] {
-  const all = descriptions.flatMap((description) =>
+  const instances = descriptions.flatMap((description) =>
     numbersOf(topology, description).map((index) => ({
       name: nameOf(description, index),
       index,
       description,
     })),
   );
-  const ofNodes = all.filter(({ description }) => description.perNode).sort((a, b) => a.index - b.index);
-  return all.map((instance) => (instance.description.perNode ? (ofNodes.shift() ?? instance) : instance));
+  const ofNodes = instances.filter(({ description }) => description.perNode).sort((a, b) => a.index - b.index);
+  return instances.map((instance) => (instance.description.perNode ? (ofNodes.shift() ?? instance) : instance));
 }
 
 /** Returns the instance with this name, or undefined if no cluster has a component with such a name. */

@@ -22,7 +22,7 @@ const largest: Topology = {
   nodePorts: { first: 30_080, last: 30_099 },
 };
 const instances = instancesOf(largest);
-const duplicates = (all: readonly unknown[]) => all.filter((item, position) => all.indexOf(item) !== position);
+const duplicates = (items: readonly unknown[]) => items.filter((item, position) => items.indexOf(item) !== position);
 
 t.test('no two ports on 127.0.0.1 have the same number', async (t) => {
   const supervisor = 52;

@@ -87,13 +87,13 @@ export class PerEntry<V, T extends EntryResource> {
       this.#cache.delete(name);
       made.end();
     }
-    const all = Object.entries(entries).map(([name, value]) => {
+    const updatedEntries = Object.entries(entries).map(([name, value]) => {
       const cached = this.#cache.get(name) ?? {
         text: JSON.stringify(value),
         made: this.#create(name, value),
       };
       return [name, cached] as const;
     });
-    this.#cache = new Map(all);
+    this.#cache = new Map(updatedEntries);
   }
 }

@@ -10,9 +10,9 @@ export function createLinks(): Links {
   const faultsTo = (to: string) => (faults.size === 0 ? undefined : (faults.get(to) ?? faults.get(wildcard)));
   return {
     set: (to, fault) => {
-      const all = isList(fault) ? fault : [fault];
-      if (all.length === 0) faults.delete(to);
-      else faults.set(to, all);
+      const linkFaults = isList(fault) ? fault : [fault];
+      if (linkFaults.length === 0) faults.delete(to);
+      else faults.set(to, linkFaults);
     },
     clear: (to) => {
       if (to === undefined) faults.clear();
@@ -21,8 +21,8 @@ export function createLinks(): Links {
     list: () => Object.fromEntries(faults),
     isFaulty: (to) => faultsTo(to) !== undefined,
     fault: (to, kind) => {
-      const all = faultsTo(to);
-      return all === undefined ? undefined : combineFaults(all, kind);
+      const linkFaults = faultsTo(to);
+      return linkFaults === undefined ? undefined : combineFaults(linkFaults, kind);
     },
   };
 }
@@ -41,8 +41,8 @@ function matchesKind(kind: string, words: string): boolean {
  * link: delays are added, probabilities are combined, and the smallest bandwidth counts. `kinds` is
  * kept if only some kinds are affected.
  */
-function combineFaults(all: readonly LinkFault[], kind: string): LinkFault | undefined {
-  const matching = all.filter(
+function combineFaults(linkFaults: readonly LinkFault[], kind: string): LinkFault | undefined {
+  const matching = linkFaults.filter(
     ({ kinds }) => kinds === undefined || kinds.some((kindPrefix) => matchesKind(kind, kindPrefix)),
   );
   const [firstFault, ...rest] = matching;

@@ -90,10 +90,10 @@ export async function queryComponents<T>(
   work: QueryWork<T>,
   options: QueryOptions = {},
 ): Promise<PartialResult<T>> {
-  const all = await Promise.all(targets.map((target) => queryComponent(world, target, work, options)));
+  const results = await Promise.all(targets.map((target) => queryComponent(world, target, work, options)));
   return {
-    values: all.filter((result) => 'value' in result),
-    missing: all.filter((result) => 'reason' in result),
+    values: results.filter((result) => 'value' in result),
+    missing: results.filter((result) => 'reason' in result),
   };
 }
 

@@ -21,7 +21,7 @@ t.test('clients that start at different times align their pings, and never ping 
   });
   await simulation.run({ untilMs: simulation.nowMs + 20_000 });
   const moments = pings.map((times) => new Set(times.map((ms) => ms % 250)));
-  t.strictSame(new Set(moments.flatMap((all) => [...all])).size, 1, 'all pings fall on the same 250 ms grid');
+  t.strictSame(new Set(moments.flatMap((offsets) => [...offsets])).size, 1, 'all pings fall on the same 250 ms grid');
   for (const times of pings) {
     const gaps = times.slice(1).map((ms, at) => ms - (times[at] ?? 0));
     t.ok(

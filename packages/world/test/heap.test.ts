@@ -21,10 +21,10 @@ function setUp(): Heap<Item> {
 t.test("pop() returns the smallest item, and the heap reports each item's current position", async () => {
   const steps = fc.array(fc.tuple(fc.constantFrom('push', 'pop', 'remove'), fc.nat(20)));
   fc.assert(
-    fc.property(steps, (all) => {
+    fc.property(steps, (operations) => {
       const heap = setUp();
       let expected: Item[] = [];
-      for (const [step, value] of all) {
+      for (const [step, value] of operations) {
         const chosen = expected[value % Math.max(1, expected.length)];
         if (step === 'push') {
           const item = { value, position: -1 };

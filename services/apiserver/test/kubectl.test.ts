@@ -137,9 +137,9 @@ const shortScriptPattern =
   /^(create -n NS deployment|create namespace|create serviceaccount|apply -n NS -f|get -n NS deploy,svc|auth can-i create)/;
 
 t.test('stock kubectl', async (t) => {
-  const all = findKubectls();
+  const installedKubectls = findKubectls();
   // Normally only the first kubectl runs. e2e/test/kubectl covers the newest, and the long tests cover all.
-  const kubectls = process.env.KUBELAB_TEST_STORE === 'etcd' ? all : all.slice(0, 1);
+  const kubectls = process.env.KUBELAB_TEST_STORE === 'etcd' ? installedKubectls : installedKubectls.slice(0, 1);
   if (kubectls.length === 0)
     return void t.pass(t.name, {
       skip: 'needs kubectl 1.27 or newer (https://kubernetes.io/docs/tasks/tools/)',

@@ -101,7 +101,7 @@ export class ChaosEngine {
   }
 
   list(): FaultRecord[] {
-    return this.#store.all.map(({ record }) => record);
+    return this.#store.allEntries.map(({ record }) => record);
   }
 
   find(id: string): FaultRecord | undefined {

@@ -42,17 +42,17 @@ export class FaultStore {
   }
 
   /** Oldest first. */
-  get all(): FaultEntry[] {
+  get allEntries(): FaultEntry[] {
     return [...this.#entries.values()];
   }
 
   get active(): FaultEntry[] {
-    return this.all.filter(isActive);
+    return this.allEntries.filter(isActive);
   }
 
   /** The active faults, and the faults that are still being healed. */
   get unfinished(): FaultEntry[] {
-    return this.all.filter(isUnfinished);
+    return this.allEntries.filter(isUnfinished);
   }
 
   /** Whether the last write has failed, so that the file may differ from this state. */
@@ -78,7 +78,7 @@ export class FaultStore {
           'resourceExhausted',
           `${activeMax} faults are active, which is the limit; heal some first`,
         );
-      const finished = this.all.filter((entry) => !isUnfinished(entry));
+      const finished = this.allEntries.filter((entry) => !isUnfinished(entry));
       for (const old of finished.slice(0, -finishedMax)) this.#entries.delete(old.record.id);
       const entry: FaultEntry = { record: { id: `f${this.#nextId}`, ...record }, ending: false, ...rest };
       await this.#write([entry]);
@@ -104,7 +104,7 @@ export class FaultStore {
   async #write(added: readonly FaultEntry[]): Promise<void> {
     const owned = Object.fromEntries(this.owned);
     try {
-      await this.#file.write({ next: this.#nextId + added.length, entries: [...this.all, ...added], owned });
+      await this.#file.write({ next: this.#nextId + added.length, entries: [...this.allEntries, ...added], owned });
       this.#needsSave = false;
     } catch (error) {
       if (!this.#needsSave) this.#log.error({ error }, 'the faults could not be saved; retrying');

@@ -58,8 +58,8 @@ async function startEngine(world: World, config: ChaosConfig): Promise<RunningCo
   const { telemetry, links, tls, name, dataDirectory } = config;
   const { log } = telemetry;
   const context = { world, telemetry, links };
-  const all = derived(config.components, (others) => ({ ...others, [name]: ownAddress(config.listen) }));
-  const calls = new ComponentCalls(context, tls, all);
+  const allComponents = derived(config.components, (others) => ({ ...others, [name]: ownAddress(config.listen) }));
+  const calls = new ComponentCalls(context, tls, allComponents);
   const processes =
     config.supervisor === undefined
       ? selfControl(context, tls, calls)

@@ -54,22 +54,22 @@ export const samples: readonly Sample[] = [
 ];
 
 export function expectedFacts(faults: ReadonlyMap<string, Sample>): Facts {
-  const all: Record<string, number> = {};
+  const allFacts: Record<string, number> = {};
   for (const [id, { facts }] of faults) {
     for (const [pattern, value] of Object.entries(facts)) {
       const key = pattern.replace('ID', id);
-      all[key] = /delays|skew/.test(key) ? (all[key] ?? 0) + value : Math.max(all[key] ?? 0, value);
+      allFacts[key] = /delays|skew/.test(key) ? (allFacts[key] ?? 0) + value : Math.max(allFacts[key] ?? 0, value);
     }
   }
-  return observable(all);
+  return observable(allFacts);
 }
 
 export function observedFacts({ states, podStates, expired, components }: SimulatedCluster): Facts {
   const levels = { running: 0, asleep: paused, frozen: paused, down, killed: down, unknown: down };
-  const all: Record<string, number> = {};
+  const allFacts: Record<string, number> = {};
   for (const name of componentNames) {
     const note = (key: string, value: number | boolean = 0): void => {
-      all[`${name} ${key}`] = Number(value);
+      allFacts[`${name} ${key}`] = Number(value);
     };
     const { faults, links, hits } = components.get(name) ?? {};
     note('process', levels[states.get(name) ?? 'unknown']);
@@ -90,7 +90,7 @@ export function observedFacts({ states, podStates, expired, components }: Simula
       note(`msPerByte ${to}`, rate && 1_000 / rate);
     }
   }
-  return observable(all);
+  return observable(allFacts);
 }
 
 /** Whether a component is stopped, paused or has an expired certificate. */

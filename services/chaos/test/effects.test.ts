@@ -82,8 +82,8 @@ t.test(
 );
 
 t.test('a link fault with * affects all linked components except those that heal faults', async (t) => {
-  const all = linksOf({ kind: 'link', from: 'apiserver-0', to: '*', blocked: true });
-  t.strictSame(all.map((link) => link.split('>')[1]).sort(), [
+  const apiserverLinks = linksOf({ kind: 'link', from: 'apiserver-0', to: '*', blocked: true });
+  t.strictSame(apiserverLinks.map((link) => link.split('>')[1]).sort(), [
     'dns-0',
     'dns-1',
     'etcd-raft-0',

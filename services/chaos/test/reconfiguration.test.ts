@@ -65,7 +65,7 @@ t.test('a fault ends when its target is removed, and does not affect a replaceme
   await cluster.stop();
 });
 
-function startMember(simulation: Simulation, name: string, all: readonly string[], joins: boolean) {
+function startMember(simulation: Simulation, name: string, memberNames: readonly string[], joins: boolean) {
   const world = simulation.world(name);
   const telemetry = silentTelemetry(world, 'etcd-raft', name);
   const links = createLinks();
@@ -79,7 +79,7 @@ function startMember(simulation: Simulation, name: string, all: readonly string[
     tls: tlsOf(name, 'kubelab:etcd-members'),
     listen: { host: name, port: 2_380 },
     dataDirectory: `/data/${simulation.nowMs}`,
-    initialCluster: addressesOf(all),
+    initialCluster: addressesOf(memberNames),
     initialClusterState: joins ? 'existing' : 'new',
   });
 }

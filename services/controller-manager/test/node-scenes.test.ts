@@ -79,7 +79,7 @@ t.test('at most one node is tainted NoExecute per ten seconds, and none if no no
 t.test('in a mostly unhealthy zone, evictions slow down, or stop if the zone is small', async (t) => {
   // The rate is reduced if at least three nodes and 55 % of a zone are unhealthy, but not if all are. A zone
   // of up to 50 nodes is small.
-  for (const [unhealthy, all, rate] of [
+  for (const [unhealthy, nodeCount, rate] of [
     [2, 3, 0.1],
     [3, 4, 0],
     [10, 20, 0.1],
@@ -88,12 +88,12 @@ t.test('in a mostly unhealthy zone, evictions slow down, or stop if the zone is 
     [40, 51, 0.01],
     [4, 4, 0.1],
   ] as const) {
-    const nodes = Array.from({ length: all }, (_, index) => node('n', index < unhealthy ? 'False' : 'True'));
+    const nodes = Array.from({ length: nodeCount }, (_, index) => node('n', index < unhealthy ? 'False' : 'True'));
     const elsewhere = {
       ...node('e'),
       ...head('Node', 'e', { labels: { 'topology.kubernetes.io/zone': 'e' } }),
     };
-    t.equal(evictionsPerSecond('/', [elsewhere, ...nodes]), rate, `${unhealthy} of ${all}`);
+    t.equal(evictionsPerSecond('/', [elsewhere, ...nodes]), rate, `${unhealthy} of ${nodeCount}`);
   }
 });
 

@@ -122,8 +122,8 @@ t.test(
       metadata: { name: 'team' },
     });
     const accounts = async () => {
-      const all = await cluster.list<ServiceAccount>(serviceAccountKind);
-      return all.filter(({ metadata }) => metadata.namespace === 'team').map(({ metadata }) => metadata);
+      const allAccounts = await cluster.list<ServiceAccount>(serviceAccountKind);
+      return allAccounts.filter(({ metadata }) => metadata.namespace === 'team').map(({ metadata }) => metadata);
     };
     await cluster.until('made', async () => (await accounts()).length === 1, 10_000);
     const [originalAccount] = await accounts();

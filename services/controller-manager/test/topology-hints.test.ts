@@ -40,8 +40,8 @@ const endpoints = (...zones: readonly string[]): Endpoint[] =>
     ...(zone === '' ? {} : { zone }),
   }));
 /** `a>b` is an endpoint in zone a with a hint for zone b; `a>` has no hint. */
-const zoneHints = (all: readonly Endpoint[]) =>
-  all.map(({ zone = '', hints }) => `${zone}>${(hints?.forZones ?? []).map(({ name }) => name).join()}`);
+const zoneHints = (allEndpoints: readonly Endpoint[]) =>
+  allEndpoints.map(({ zone = '', hints }) => `${zone}>${(hints?.forZones ?? []).map(({ name }) => name).join()}`);
 
 t.test('mode Auto: zones get endpoints in proportion to their CPUs, local endpoints first', async (t) => {
   const two = [node('x', 'a', '4'), node('y', 'b', '4')];
@@ -72,8 +72,8 @@ t.test('mode Auto: zones get endpoints in proportion to their CPUs, local endpoi
       ['a>a', 'b>b'],
     ],
   ];
-  for (const [title, nodes, all, expectedHints] of cases)
-    t.strictSame(zoneHints(withHints(auto, all, nodes).endpoints), expectedHints, title);
+  for (const [title, nodes, allEndpoints, expectedHints] of cases)
+    t.strictSame(zoneHints(withHints(auto, allEndpoints, nodes).endpoints), expectedHints, title);
 });
 
 t.test('trafficDistribution prefers ready endpoints in the same zone, or on the same node', async (t) => {
@@ -85,9 +85,9 @@ t.test('trafficDistribution prefers ready endpoints in the same zone, or on the 
   });
   const [ready, other] = endpoints('a', 'b');
   const unready: Endpoint = { ...endpoints('a')[0], addresses: ['10.0.0.9'], conditions: { ready: false } };
-  const all = [ready, other, unready].flatMap((endpoint) => endpoint ?? []);
-  t.strictSame(zoneHints(withHints(service('PreferClose'), all, []).endpoints), ['a>a', 'b>b', 'a>']);
-  t.strictSame(withHints(service('PreferSameNode'), all, []).endpoints[1]?.hints, {
+  const allEndpoints = [ready, other, unready].flatMap((endpoint) => endpoint ?? []);
+  t.strictSame(zoneHints(withHints(service('PreferClose'), allEndpoints, []).endpoints), ['a>a', 'b>b', 'a>']);
+  t.strictSame(withHints(service('PreferSameNode'), allEndpoints, []).endpoints[1]?.hints, {
     forNodes: [{ name: 'node-b' }],
     forZones: [{ name: 'b' }],
   });

@@ -100,14 +100,14 @@ export function createComponentClients(
     const client: WireClient = dialWire(context, { addresses: [address], tls, to: name, ...hooks });
     return { name, client, end: () => void client.close() };
   });
-  let all = peers.values();
-  let names = all.map(({ name }) => name);
+  let currentPeers = peers.values();
+  let names = currentPeers.map(({ name }) => name);
   const stopFollowing = onChange(components, () => {
-    const previousPeers = all;
-    all = peers.values();
-    names = all.map(({ name }) => name);
-    for (const peer of previousPeers) if (!all.includes(peer)) report(peer.name, 'removed');
-    for (const peer of all) if (!previousPeers.includes(peer)) report(peer.name, 'added');
+    const previousPeers = currentPeers;
+    currentPeers = peers.values();
+    names = currentPeers.map(({ name }) => name);
+    for (const peer of previousPeers) if (!currentPeers.includes(peer)) report(peer.name, 'removed');
+    for (const peer of currentPeers) if (!previousPeers.includes(peer)) report(peer.name, 'added');
   });
   const requireClient = (name: string): WireClient => {
     const client = peers.get(name)?.client;
@@ -154,7 +154,7 @@ export function createComponentClients(
     close: async () => {
       stopFollowing();
       peers.stop();
-      await Promise.all(all.map(({ client }) => client.close()));
+      await Promise.all(currentPeers.map(({ client }) => client.close()));
     },
   };
 }

@@ -212,14 +212,14 @@ const owned = (kind: string, name: string, ...owners: string[]): Owned => ({
 
 t.test('an owner tree runs from the root owner to all dependents, and stops at cycles', async (t) => {
   const set = owned('ReplicaSet', 'set', 'deployment');
-  const all = [
+  const allObjects = [
     owned('Deployment', 'deployment'),
     set,
     owned('ReplicaSet', 'older', 'deployment'),
     owned('Pod', 'b', 'set'),
     owned('Pod', 'a', 'set'),
   ];
-  const [tree, ...others] = ownerTrees(all, set);
+  const [tree, ...others] = ownerTrees(allObjects, set);
   t.strictSame(others, []);
   t.equal(tree?.object.name, 'deployment');
   t.strictSame(
@@ -245,16 +245,16 @@ const textsOf = (log: LogLines) => log.lines().map(({ text }) => text);
 t.test('a followed log continues where its stream ended, without missing or repeated lines', async (t) => {
   const wide = 'x'.repeat(10_000);
   const written = ['09:01 one', '09:02 two', '09:02 two', '09:02 three', `09:03 ${wide}`, '09:04 four', ''];
-  const all = written.join('\n');
+  const fullText = written.join('\n');
   const whole = new LogLines(100, true);
-  whole.push(all);
+  whole.push(fullText);
   t.match(textsOf(whole), ['09:01 one', '09:02 two', '09:02 two', '09:02 three', /x$/, /x$/, '09:04 four']);
   const wrong: number[] = [];
   // Break the stream at every offset, but take large steps through the long line.
-  for (let broken = 0; broken <= all.length; broken += broken > 50 && broken < 10_000 ? 997 : 1) {
+  for (let broken = 0; broken <= fullText.length; broken += broken > 50 && broken < 10_000 ? 997 : 1) {
     const log = new LogLines(100, true);
     log.begin();
-    log.push(all.slice(0, broken));
+    log.push(fullText.slice(0, broken));
     const { sinceTime: since = '' } = log.nextQuery;
     log.begin();
     log.push(written.filter((line) => line === '' || line >= since).join('\n'));

@@ -8,7 +8,7 @@ import t from 'tap';
 import type { ApiHealth } from '../page/src/model/api-health.js';
 import { ActivityLog } from '../page/src/model/happenings.js';
 import { impactSummary } from '../page/src/model/impact-summary.js';
-import { allMembers, quorumAt, quorumText } from '../page/src/model/quorum.js';
+import { addUnreportedMembers, quorumAt, quorumText } from '../page/src/model/quorum.js';
 import { RaftHistory } from '../page/src/model/raft-history.js';
 import { RequestSlots } from '../page/src/objects/model/request-slots.js';
 import { canPause, jobWorkload, progressOf } from '../page/src/objects/model/workloads.js';
@@ -46,7 +46,7 @@ t.test('a member that was down before the dashboard opened is shown and counted'
   history.add(0, 'b', undefined);
   t.strictSame(history.roles('b', 10), [{ fromMs: 0, toMs: 10, role: 'gone', term: 0 }]);
   t.strictSame(
-    allMembers(history.membersAt(0), []).map(({ name }) => name),
+    addUnreportedMembers(history.membersAt(0), []).map(({ name }) => name),
     voters,
   );
   t.equal(quorumText(quorumAt(history, 0, states)), 'quorum lost: 1 of 3 voters responding, 2 needed');

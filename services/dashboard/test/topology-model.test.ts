@@ -50,10 +50,10 @@ t.test("component cards do not overlap and fit within the frame's width", async 
   for (const names of clusters)
     for (const frame of Object.values(frames)) {
       const { layout, scale } = fitted(names, frame);
-      const all = [...layout.places.values()];
+      const cards = [...layout.places.values()];
       t.strictSame([...layout.places.keys()].sort(), ['client', ...names].sort());
-      const clashing = all.filter((a) => all.some((b) => a !== b && overlap(a, b)));
-      const outside = [...all, ...layout.machines].filter(
+      const clashing = cards.filter((a) => cards.some((b) => a !== b && overlap(a, b)));
+      const outside = [...cards, ...layout.machines].filter(
         ({ x, y, width, height }) => x < 0 || (x + width) * scale > frame.width || y + height > layout.height,
       );
       t.strictSame([...clashing, ...outside], []);

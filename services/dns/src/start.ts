@@ -57,9 +57,9 @@ export async function startDns(world: World, config: DnsConfig): Promise<Running
     services: new Informer<Service>(client, serviceKind, { world, log }),
     slices: new Informer<EndpointSlice>(client, endpointSliceKind, { world, log }),
   };
-  const all = Object.values(informers);
+  const allInformers = Object.values(informers);
   const objects = informedObjects(informers);
-  const isSynced = () => all.every((informer) => informer.synced);
+  const isSynced = () => allInformers.every((informer) => informer.synced);
   const responder = new Responder({
     ttlSeconds: timingsOf(world).dnsTtlSeconds,
     name,
@@ -94,9 +94,9 @@ export async function startDns(world: World, config: DnsConfig): Promise<Running
     watch,
     address: { host, port: listener.address.port },
   });
-  for (const informer of all) informer.start();
+  for (const informer of allInformers) informer.start();
   let stopped = false;
-  void Promise.all(all.map((informer) => informer.whenSynced())).then(() => {
+  void Promise.all(allInformers.map((informer) => informer.whenSynced())).then(() => {
     if (!stopped) publisher.start();
   });
   return {
@@ -108,7 +108,7 @@ export async function startDns(world: World, config: DnsConfig): Promise<Running
       if (stopped) return;
       stopped = true;
       await publisher.stop();
-      for (const informer of all) informer.stop();
+      for (const informer of allInformers) informer.stop();
       await listener.close();
       await server.close();
       await transport.close();

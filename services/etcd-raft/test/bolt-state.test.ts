@@ -37,9 +37,9 @@ const put = (key: string, value: string, lease = 0n): Operation => ({
 });
 
 async function concatChunks(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
-  const all: Uint8Array[] = [];
-  for await (const chunk of chunks) all.push(Buffer.from(chunk));
-  return Buffer.concat(all);
+  const copies: Uint8Array[] = [];
+  for await (const chunk of chunks) copies.push(Buffer.from(chunk));
+  return Buffer.concat(copies);
 }
 
 function appendHash(database: Buffer): Buffer {

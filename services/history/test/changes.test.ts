@@ -232,8 +232,8 @@ scenario(
     t.equal(traces.length, 1);
     t.has(traces[0], { traceId, spans: 2, components: ['apiserver-1', 'apiserver-0'] });
     t.equal((await queryHistory<SpanList>('spans', { traceIds: [traceId] })).spans.length, 2);
-    const all = await queryHistory<TraceList>('traces', { routine: true });
-    t.ok(all.traces.length > 1 && !all.hasOlder, 'only the latest routine traces are left');
+    const listWithRoutine = await queryHistory<TraceList>('traces', { routine: true });
+    t.ok(listWithRoutine.traces.length > 1 && !listWithRoutine.hasOlder, 'only the latest routine traces are left');
     await t.rejects(queryHistory('traces', {}, tlsOf('ada')), { code: 'permissionDenied' });
     await t.rejects(queryHistory('spans', { traceIds: [traceId] }, tlsOf('ada')), {
       code: 'permissionDenied',

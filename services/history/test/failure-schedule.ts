@@ -120,12 +120,12 @@ export function recordedSchedule(evidence: Evidence): Schedule {
   return { starts: [], arrivals, surroundings: clusterEvidenceFrom(evidence) };
 }
 
-function clusterEvidenceFrom(all: Omit<Evidence, 'records' | 'nowMs'>): Schedule['surroundings'] {
+function clusterEvidenceFrom(fullEvidence: Omit<Evidence, 'records' | 'nowMs'>): Schedule['surroundings'] {
   return ({ sinceMs, untilMs }) => {
     const period = { fromMs: sinceMs, toMs: untilMs };
     const samplesIn = (samples: readonly ConnectionCount[] = []) =>
       samples.filter(({ toMs }) => covers(period, toMs));
-    const services = all.services.map(({ service, endpoints, backends = [], connections, observations }) => ({
+    const services = fullEvidence.services.map(({ service, endpoints, backends = [], connections, observations }) => ({
       service,
       endpoints: pointsIn(endpoints, period),
       backends: pointsIn(backends, period),
@@ -133,9 +133,9 @@ function clusterEvidenceFrom(all: Omit<Evidence, 'records' | 'nowMs'>): Schedule
       observations: samplesIn(observations),
     }));
     return {
-      ...all,
+      ...fullEvidence,
       services: services.filter(({ endpoints }) => endpoints.length > 0),
-      apiConnections: samplesIn(all.apiConnections),
+      apiConnections: samplesIn(fullEvidence.apiConnections),
     };
   };
 }

@@ -316,18 +316,18 @@ t.test('a topology change affects no earlier incident', async (t) => {
   const firstIncident = (records: StepRecord[], present: string[]) =>
     reports(records, [], { components: present })[0];
   const more = ['etcd-raft-3', 'etcd-raft-4', 'apiserver-2', 'scheduler-2'];
-  const all = [...components, ...more];
+  const allComponents = [...components, ...more];
   const each = (seconds: number, kind: StepKind) => more.map((name) => step(seconds, name, kind));
   const growth = [...each(100, 'component.added'), ...each(102, 'component.ready')];
   const small = firstIncident(failure(0), components);
   t.match(small?.effect, { failure: /lost its quorum/, noticed: /stalled for 10\.0 s/ });
-  t.strictSame(firstIncident([...failure(0), ...growth], all), small);
+  t.strictSame(firstIncident([...failure(0), ...growth], allComponents), small);
   t.strictSame(
-    firstIncident([...failure(0), ...each(5, 'component.added')], all),
+    firstIncident([...failure(0), ...each(5, 'component.added')], allComponents),
     small,
     'added components do not count until they are ready',
   );
-  const large = firstIncident(failure(120), all);
+  const large = firstIncident(failure(120), allComponents);
   t.notMatch(large?.effect?.failure, /quorum/);
   t.strictSame(firstIncident([...growth, ...failure(120), ...each(180, 'component.removed')], components), large);
 });

@@ -44,7 +44,7 @@ export class ClientNames {
   #nextSearchMs = 0;
   #searches = 0;
   #isStopped = false;
-  #allPods: { readonly pods: Informer<Pod>; readonly podAt: ClientNamesOptions['ownPodAt'] } | undefined;
+  #podWatch: { readonly pods: Informer<Pod>; readonly podAt: ClientNamesOptions['ownPodAt'] } | undefined;
   #idleTimer: Timer | undefined;
 
   constructor(options: ClientNamesOptions) {
@@ -81,7 +81,7 @@ export class ClientNames {
     if (clientPod !== undefined || start.protocol === 'UDP') return { clientPod };
     return world.timers
       .sleep(lookupRetryMs)
-      .then(() => ({ clientPod: ownPodAt(address) ?? this.#allPods?.podAt(address) }));
+      .then(() => ({ clientPod: ownPodAt(address) ?? this.#podWatch?.podAt(address) }));
   }
 
   stop(): void {
@@ -91,8 +91,8 @@ export class ClientNames {
 
   #stopPodWatch(): void {
     this.#idleTimer?.cancel();
-    this.#allPods?.pods.stop();
-    this.#allPods = undefined;
+    this.#podWatch?.pods.stop();
+    this.#podWatch = undefined;
   }
 
   async #processAddress(ends: {
@@ -112,14 +112,14 @@ export class ClientNames {
   #otherPodAt(address: string): string | undefined {
     const { world, followPods } = this.#options;
     if (followPods === undefined || this.#isStopped) return undefined;
-    if (this.#allPods === undefined) {
+    if (this.#podWatch === undefined) {
       const pods = followPods();
-      this.#allPods = { pods, podAt: indexByAddress(pods) };
+      this.#podWatch = { pods, podAt: indexByAddress(pods) };
       pods.start();
     }
     this.#idleTimer?.cancel();
     this.#idleTimer = world.timers.setTimeout(() => this.#stopPodWatch(), followMs);
-    return this.#allPods.podAt(address);
+    return this.#podWatch.podAt(address);
   }
 }
 

@@ -59,7 +59,7 @@ t.test('a connection through the load balancer and kube-proxy has one trace with
   ];
   const balancer = new TcpProxy({
     ...balancerDependencies,
-    health: { whenKnown: (then) => then(), usable: (all) => ({ ...all, preferred: { backends: [node] } }) },
+    health: { whenKnown: (then) => then(), usable: (spec) => ({ ...spec, preferred: { backends: [node] } }) },
   });
   let isPermitted = true;
   const proxy = new TcpProxy({ ...proxyDependencies, permits: () => isPermitted });

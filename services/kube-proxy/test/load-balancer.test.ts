@@ -53,9 +53,9 @@ function listenerOf(spec: Service['spec'], slice: EndpointSlice): DesiredListene
 const joinNames = (backends: readonly Backend[] = []) => backends.map(({ name }) => name).join(' ');
 
 t.test('a published NodePort forwards to the nodes that serve it, preferring nodes with pods', async (t) => {
-  const all = listenerOf({}, podsOn(1, 1, 3));
-  t.equal(joinNames(all?.backends), 'node-1 node-2 node-3');
-  t.equal(joinNames(all?.preferred?.backends), 'node-1 node-1 node-3');
+  const clusterPolicyListener = listenerOf({}, podsOn(1, 1, 3));
+  t.equal(joinNames(clusterPolicyListener?.backends), 'node-1 node-2 node-3');
+  t.equal(joinNames(clusterPolicyListener?.preferred?.backends), 'node-1 node-1 node-3');
   t.equal(joinNames(listenerOf({ externalTrafficPolicy: 'Local' }, podsOn(2))?.backends), 'node-2');
   t.strictSame(listenerOf({}, podsOn())?.backends, [], 'no backends without pods');
   t.equal(listenerOf({ ports: [{ port: 80, nodePort: 30_100 }] }, podsOn(1)), undefined);

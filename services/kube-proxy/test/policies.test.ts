@@ -100,7 +100,7 @@ t.test('a node with both IP families serves NodePorts at addresses of both', asy
 t.test('externalTrafficPolicy Local: external clients use only the endpoints on this node', async (t) => {
   const balancer = service(local, [{ ip: '10.97.0.1' }]);
   const inside = { insideSources: [cidr('10.244.1.0/24')] };
-  const all = ['10.96.0.9:80 1.1 1.2', '0.0.0.0:30080 1.1 1.2', '10.97.0.1:80 1.1 1.2'];
+  const allRoutes = ['10.96.0.9:80 1.1 1.2', '0.0.0.0:30080 1.1 1.2', '10.97.0.1:80 1.1 1.2'];
   t.strictSame(routesOf([balancer], onBothNodes, inside), [
     '10.96.0.9:80 1.1 1.2',
     '0.0.0.0:30080 1.1',
@@ -108,17 +108,17 @@ t.test('externalTrafficPolicy Local: external clients use only the endpoints on 
   ]);
   t.strictSame(
     routesOf([balancer], onBothNodes, { ...inside, client: '10.244.1.7' }),
-    all,
+    allRoutes,
     'local pods use all endpoints',
   );
   t.strictSame(
     routesOf([balancer], onBothNodes, { ...inside, client: '127.0.0.1' }),
-    all,
+    allRoutes,
     'processes on the node use all endpoints',
   );
   t.strictSame(
     routesOf([balancer], onBothNodes, { ...inside, client: '10.97.0.1' })[2],
-    all[2],
+    allRoutes[2],
     'a client with the load balancer IP as its source uses all endpoints',
   );
   const shared = { ownHosts: ['127.32.0.1'], nodePortHosts: ['127.32.0.1', '127.0.0.1'] };

@@ -45,7 +45,7 @@ t.test('thresholds are parsed, and invalid ones refused', async (t) => {
 });
 
 t.test('pods above their request are evicted first, by priority and then by excess usage', async (t) => {
-  const all = [
+  const candidates = [
     candidate('within', 500, { request: '1Gi' }),
     candidate('little-above', 20, { request: '10Mi' }),
     candidate('far-above', 200, { request: '10Mi' }),
@@ -54,7 +54,7 @@ t.test('pods above their request are evicted first, by priority and then by exce
     candidate('static', 900, { isStatic: true }),
   ];
   t.strictSame(
-    rankForMemory(all).map(({ pod }) => pod.metadata.name),
+    rankForMemory(candidates).map(({ pod }) => pod.metadata.name),
     ['far-above', 'little-above', 'important', 'within'],
   );
 });

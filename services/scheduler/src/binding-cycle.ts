@@ -46,8 +46,8 @@ export async function awaitPermits(waits: readonly PermitWait[], sleep: Sleep): 
     () => unschedulable('Permit', `timed out waiting for permit after ${timeoutMs} ms`),
     () => undefined,
   );
-  const decided = Promise.all(waits.map(({ wait }) => wait)).then((all) =>
-    all.find((refusal) => refusal !== undefined),
+  const decided = Promise.all(waits.map(({ wait }) => wait)).then((statuses) =>
+    statuses.find((refusal) => refusal !== undefined),
   );
   const status = await Promise.race([decided, timeout]);
   stopTimer.abort();

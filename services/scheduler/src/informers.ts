@@ -94,7 +94,7 @@ export class Informers implements Listers {
     this.resourceClaims = informerFor<ResourceClaim>(resourceClaimKind);
   }
 
-  get #all() {
+  get #enabledInformers() {
     return [
       this.nodes,
       this.namespaces,
@@ -119,18 +119,18 @@ export class Informers implements Listers {
   }
 
   get synced(): boolean {
-    return this.#all.every(({ synced }) => synced);
+    return this.#enabledInformers.every(({ synced }) => synced);
   }
 
   async whenSynced(): Promise<void> {
-    await Promise.all(this.#all.map((informer) => informer.whenSynced()));
+    await Promise.all(this.#enabledInformers.map((informer) => informer.whenSynced()));
   }
 
   start(): void {
-    for (const informer of this.#all) informer.start();
+    for (const informer of this.#enabledInformers) informer.start();
   }
 
   stop(): void {
-    for (const informer of this.#all) informer.stop();
+    for (const informer of this.#enabledInformers) informer.stop();
   }
 }

@@ -37,8 +37,8 @@ const boundPod = (
   counter += 1;
   return makePod(`x${counter}`, { on, labels, ...more });
 };
-const skewMessage = (count: number, all = 3) =>
-  `0/${all} nodes are available: ${count} node(s) didn't match pod topology spread constraints.`;
+const skewMessage = (count: number, nodeCount = 3) =>
+  `0/${nodeCount} nodes are available: ${count} node(s) didn't match pod topology spread constraints.`;
 const inZoneA = {
   affinity: {
     nodeAffinity: {

@@ -112,12 +112,12 @@ function checkJobs(history: History): string[] {
 }
 
 function checkPods(history: History, machines: ReadonlyMap<string, Machine>): string[] {
-  const all = history.list<Pod>('Pod');
-  const unready = all.filter((pod) => isActive(pod) && !isReady(pod));
+  const allPods = history.list<Pod>('Pod');
+  const unready = allPods.filter((pod) => isActive(pod) && !isReady(pod));
   const running = [...machines].flatMap(([name, machine]) =>
     machine.running().map(({ uid }) => `${uid} on ${name}`),
   );
-  const expectedContainers = all
+  const expectedContainers = allPods
     .filter((pod) => !isTerminal(pod))
     .map(({ metadata, spec }) => `${metadata.uid} on ${spec?.nodeName}`);
   const differ = [...running].sort().join() !== [...expectedContainers].sort().join();
@@ -164,7 +164,7 @@ function checkServices(history: History): string[] {
 /** Each PVC of a pod must have a volume, and each volume a PVC. */
 function checkVolumes(history: History): string[] {
   const claims = history.list<PersistentVolumeClaim>('PersistentVolumeClaim');
-  const all = history.list<PersistentVolume>('PersistentVolume');
+  const allVolumes = history.list<PersistentVolume>('PersistentVolume');
   const used = history
     .list<Pod>('Pod')
     .flatMap(({ spec }) =>
@@ -172,13 +172,13 @@ function checkVolumes(history: History): string[] {
     );
   const isBound = ({ metadata, spec, status }: PersistentVolumeClaim) =>
     status?.phase === 'Bound' &&
-    all.some(
+    allVolumes.some(
       (volume) => volume.metadata.name === spec?.volumeName && volume.spec?.claimRef?.uid === metadata.uid,
     );
   const unbound = used.filter(
     (name) => !claims.some((claim) => claim.metadata.name === name && isBound(claim)),
   );
-  const orphans = all.filter(
+  const orphans = allVolumes.filter(
     ({ spec }) => !claims.some(({ metadata }) => metadata.uid === spec?.claimRef?.uid),
   );
   return [
@@ -231,9 +231,9 @@ function checkNamespaces(history: History): string[] {
 
 /** Every owner must exist, and no object may still be terminating. */
 function checkGarbageCollection(history: History): string[] {
-  const all = history.all();
-  const uids = new Set(all.map(({ metadata }) => metadata.uid));
-  return all.flatMap((object) => {
+  const allObjects = history.all();
+  const uids = new Set(allObjects.map(({ metadata }) => metadata.uid));
+  return allObjects.flatMap((object) => {
     const { metadata, kind } = object;
     if (isEvent(object)) return [];
     const missingOwners = (metadata.ownerReferences ?? []).filter(({ uid }) => !uids.has(uid));

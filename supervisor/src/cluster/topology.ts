@@ -85,8 +85,8 @@ export function reachableAddress(options: ClusterOptions, instance: Instance, po
  * has no API endpoint yet.
  */
 export function kubectlAddress(options: ClusterOptions): Address {
-  const all = instancesOf(topologyOf(options));
-  const firstOfKind = (kind: ComponentKind) => all.find(({ description }) => description.kind === kind);
+  const instances = instancesOf(topologyOf(options));
+  const firstOfKind = (kind: ComponentKind) => instances.find(({ description }) => description.kind === kind);
   const [endpoint, apiserver] = [firstOfKind('endpoint'), firstOfKind('apiserver')];
   if (endpoint !== undefined) return reachableAddress(options, endpoint, 'api');
   return apiserver === undefined ? local(options.port) : reachableAddress(options, apiserver, 'secure');

@@ -41,14 +41,14 @@ export interface SwarmContainer {
  * does not depend on other kinds, because a volume cannot follow its container to another machine.
  */
 export function swarmContainers(topology: Topology): SwarmContainer[] {
-  const all = instancesOf(topology);
-  const instancesOn = (node: number | undefined) => all.filter((instance) => machineOf(instance) === node);
+  const instances = instancesOf(topology);
+  const instancesOn = (node: number | undefined) => instances.filter((instance) => machineOf(instance) === node);
   const standalone = instancesOn(undefined).map((instance): SwarmContainer => {
     const { firstMachine = 1 } = instance.description.container;
     const machine = ((firstMachine - 1 + instance.index) % machines) + 1;
     return { name: instance.name, machine, components: [instance] };
   });
-  const nodes = all
+  const nodes = instances
     .filter(({ description }) => description.kind === 'kubelet')
     .map((kubelet): SwarmContainer => {
       const others = instancesOn(kubelet.index).filter((instance) => instance !== kubelet);

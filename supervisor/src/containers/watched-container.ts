@@ -25,7 +25,7 @@ export class WatchedContainer {
   readonly client: WireClient;
   readonly #context: WireContext;
   readonly #tls: TlsMaterial;
-  readonly #allNames: () => readonly string[];
+  readonly #getComponentNames: () => readonly string[];
   #restarts = 0;
   #startTime: string | undefined;
   #lostAtMs = Number.NEGATIVE_INFINITY;
@@ -40,7 +40,7 @@ export class WatchedContainer {
     this.spec = spec;
     this.#context = context;
     this.#tls = tls;
-    this.#allNames = getComponentNames;
+    this.#getComponentNames = getComponentNames;
     this.client = dialWire(context, {
       addresses: [spec.listen],
       tls,
@@ -124,7 +124,7 @@ export class WatchedContainer {
 
   #unresponsiveStatus(cause: UnresponsiveCause | undefined): ComponentStatus {
     if (cause === undefined) return this.#placeholderStatus('starting');
-    const needsDocker = dockerAdvice(this.spec.name, cause, this.#allNames());
+    const needsDocker = dockerAdvice(this.spec.name, cause, this.#getComponentNames());
     if (cause === 'refusesTls' || cause === 'unknown')
       return { ...this.#placeholderStatus('unresponsive'), needsDocker };
     if (cause === 'frozen') return { ...this.#placeholderStatus('paused'), needsDocker };
@@ -152,32 +152,32 @@ function unresponsiveCauseOf(failure: NetworkErrorCode | undefined): Unresponsiv
 export class WatchedContainers {
   readonly #context: WireContext;
   readonly #tls: TlsMaterial;
-  #all: readonly WatchedContainer[] = [];
+  #containers: readonly WatchedContainer[] = [];
 
   constructor(context: WireContext, tls: TlsMaterial, specs: readonly ComponentSpec[]) {
     this.#context = context;
     this.#tls = tls;
-    this.#all = specs.map((spec) => this.#watch(spec));
+    this.#containers = specs.map((spec) => this.#watch(spec));
   }
 
   get all(): readonly WatchedContainer[] {
-    return this.#all;
+    return this.#containers;
   }
 
   named(name: string): WatchedContainer | undefined {
-    return this.#all.find(({ spec }) => spec.name === name);
+    return this.#containers.find(({ spec }) => spec.name === name);
   }
 
   /** Watches exactly these components from now on. */
   async follow(specs: readonly ComponentSpec[]): Promise<void> {
-    const previousContainers = this.#all;
-    this.#all = specs.map((spec) => this.named(spec.name) ?? this.#watch(spec));
+    const previousContainers = this.#containers;
+    this.#containers = specs.map((spec) => this.named(spec.name) ?? this.#watch(spec));
     await Promise.all(
-      previousContainers.filter((container) => !this.#all.includes(container)).map(({ client }) => client.close()),
+      previousContainers.filter((container) => !this.#containers.includes(container)).map(({ client }) => client.close()),
     );
   }
 
   #watch(spec: ComponentSpec): WatchedContainer {
-    return new WatchedContainer(this.#context, this.#tls, spec, () => this.#all.map(({ spec }) => spec.name));
+    return new WatchedContainer(this.#context, this.#tls, spec, () => this.#containers.map(({ spec }) => spec.name));
   }
 }

@@ -29,12 +29,12 @@ export const stopWithDockerAdvice =
 export const wipeWithDockerAdvice =
   "this cluster runs in Docker: 'docker compose down --volumes' deletes its containers and its state";
 
-/** Returns the problem and its remedy. `all` has the names of the cluster's components. */
-export function dockerAdvice(name: string, silence: UnresponsiveCause, all: readonly string[]): string {
+/** Returns the problem and its remedy. `componentNames` has the names of the cluster's components. */
+export function dockerAdvice(name: string, silence: UnresponsiveCause, componentNames: readonly string[]): string {
   switch (silence) {
     case 'gone':
     case 'ended':
-      return downAdvice([{ name, silence }], all);
+      return downAdvice([{ name, silence }], componentNames);
     case 'frozen':
       return `the container ${name} is not responding: if it is paused, run 'docker compose unpause ${name}'. If it is hung, run 'docker compose restart ${name}'`;
     case 'refusesTls':
@@ -59,15 +59,15 @@ interface DownComponent {
 export function mergeDockerAdvice<Component extends Pick<ComponentStatus, 'name' | 'needsDocker'>>(
   components: readonly Component[],
 ): Component[] {
-  const all = components.map(({ name }) => name);
+  const componentNames = components.map(({ name }) => name);
   const down = components.flatMap(({ name, needsDocker }) =>
     (['gone', 'ended'] as const)
-      .filter((cause) => needsDocker === dockerAdvice(name, cause, all))
+      .filter((cause) => needsDocker === dockerAdvice(name, cause, componentNames))
       .map((silence) => ({ name, silence })),
   );
   return components.map((component) =>
     down.some(({ name }) => name === component.name)
-      ? { ...component, needsDocker: downAdvice(down, all) }
+      ? { ...component, needsDocker: downAdvice(down, componentNames) }
       : component,
   );
 }
@@ -76,17 +76,17 @@ export function mergeDockerAdvice<Component extends Pick<ComponentStatus, 'name'
  * From the network, stopped, removed and disconnected containers look the same. Recreating repairs all of
  * them, but discards their Docker logs, so `start` comes first if it can work.
  */
-function downAdvice(down: readonly DownComponent[], all: readonly string[]): string {
+function downAdvice(down: readonly DownComponent[], componentNames: readonly string[]): string {
   const containers = unique(
     down.map(({ name, silence }) => (silence === 'gone' ? (machineNameOf(name) ?? name) : name)),
   );
   const isOne = containers.length === 1;
   const problem = `the ${isOne ? 'container' : 'containers'} ${containers.join(', ')} ${isOne ? 'is' : 'are'} not running`;
-  const recreate = recreateCommand(containers, all);
+  const recreate = recreateCommand(containers, componentNames);
   // Docker binds a container to the ID of the machine whose network it shares. After that machine is
   // recreated, none of its components can start.
-  const emptyMachines = unique(all.flatMap((name) => machineNameOf(name) ?? [])).filter((machine) =>
-    componentsOn(machine, all).every((name) => containers.includes(name)),
+  const emptyMachines = unique(componentNames.flatMap((name) => machineNameOf(name) ?? [])).filter((machine) =>
+    componentsOn(machine, componentNames).every((name) => containers.includes(name)),
   );
   if (emptyMachines.length > 0)
     return `${problem}. If ${emptyMachines.join(' or ')} was recreated, its components must be recreated too. Run '${recreate}'`;
@@ -97,21 +97,21 @@ function downAdvice(down: readonly DownComponent[], all: readonly string[]): str
 }
 
 /** Returns the advice for a container that was reconnected to the network without its fixed IP address. */
-export function movedAdvice(name: string, all: readonly string[]): string {
+export function movedAdvice(name: string, componentNames: readonly string[]): string {
   const container = machineNameOf(name) ?? name;
-  return `the container ${container} has an unexpected IP address: '${recreateCommand([container], all)}' restores its address`;
+  return `the container ${container} has an unexpected IP address: '${recreateCommand([container], componentNames)}' restores its address`;
 }
 
-function recreateCommand(containers: readonly string[], all: readonly string[]): string {
+function recreateCommand(containers: readonly string[], componentNames: readonly string[]): string {
   // Containers that share a network stay attached to the old container's network namespace.
-  const services = containers.flatMap((container) => [container, ...componentsOn(container, all)]);
+  const services = containers.flatMap((container) => [container, ...componentsOn(container, componentNames)]);
   return `docker compose up -d --no-deps --force-recreate ${unique(services).join(' ')}`;
 }
 
 const unique = (names: readonly string[]): string[] => [...new Set(names)];
 
-const componentsOn = (machine: string, all: readonly string[]): string[] =>
-  all.filter((name) => machineNameOf(name) === machine);
+const componentsOn = (machine: string, componentNames: readonly string[]): string[] =>
+  componentNames.filter((name) => machineNameOf(name) === machine);
 
 function machineNameOf(name: string): string | undefined {
   const instance = instanceNamed(name);

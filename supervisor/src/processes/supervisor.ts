@@ -127,11 +127,11 @@ export async function startSupervisor(options: SupervisorOptions): Promise<Super
  * Stops the clients of the API, then the apiservers, then etcd. Otherwise leaders would wait for a stopped
  * apiserver to release their leases.
  */
-async function stopInOrder({ timers }: World, all: readonly ManagedProcess[]): Promise<void> {
+async function stopInOrder({ timers }: World, processes: readonly ManagedProcess[]): Promise<void> {
   const stageOf = ({ spec }: ManagedProcess) => stopStageOf(spec.kind);
   const stops: Promise<void>[] = [];
-  for (let stage = 0; stage <= Math.max(...all.map(stageOf)); stage += 1) {
-    const stopping = all
+  for (let stage = 0; stage <= Math.max(...processes.map(stageOf)); stage += 1) {
+    const stopping = processes
       .filter((component) => stageOf(component) === stage)
       .map((component) => component.stop(stopGraceMs));
     stops.push(...stopping);
@@ -212,10 +212,10 @@ async function restartWithNewCertificate(
 }
 
 async function clusterStatus(processes: Processes, prober: Prober): Promise<ClusterStatus> {
-  const all = await Promise.all(processes.all.map((managed) => prober.componentStatus(managed)));
+  const statuses = await Promise.all(processes.all.map((managed) => prober.componentStatus(managed)));
   return {
-    ready: all.every((component) => component.ready),
+    ready: statuses.every((component) => component.ready),
     api: apiUrl(processes.cluster),
-    components: all,
+    components: statuses,
   };
 }

@@ -57,11 +57,11 @@ export function connectMembers(
   };
   let leader: (typeof links)[number] | undefined;
   const pollMembers = async () => {
-    const all = await Promise.all(links.map(statusOf));
-    leader = all
+    const statuses = await Promise.all(links.map(statusOf));
+    leader = statuses
       .filter(({ leadsInTerm }) => leadsInTerm > 0)
       .sort((a, b) => b.leadsInTerm - a.leadsInTerm)[0]?.link;
-    return all;
+    return statuses;
   };
   const callLeader = async (method: string, head: object) => {
     if (leader === undefined) await pollMembers();
@@ -70,11 +70,11 @@ export function connectMembers(
   };
   return {
     list: async () => {
-      const all = await pollMembers();
+      const statuses = await pollMembers();
       const head = await callLeader('store.memberList', {});
       const members: Member[] = isRecord(head) && Array.isArray(head.members) ? head.members : [];
       return members.map(({ id, isLearner, peerUrls }) => {
-        const memberStatus = all.find(({ link }) => peerUrls.includes(urlOf(link)));
+        const memberStatus = statuses.find(({ link }) => peerUrls.includes(urlOf(link)));
         const name = memberStatus?.link.name ?? peerUrls.join(',');
         const isLeader = memberStatus !== undefined && memberStatus.link === leader;
         return { id, name, isLearner, isLeader, isHealthy: memberStatus?.isHealthy === true };

@@ -142,7 +142,7 @@ async function evict(client: Client, pod: Pod): Promise<string | undefined> {
 /** The node's processes have exited, so its remaining pods are deleted without a grace period. */
 export function deleteNode(dependencies: StepDependencies): Step {
   const { name } = dependencies;
-  const deleteAll = async (client: Client) => {
+  const deleteNodeAndPods = async (client: Client) => {
     await client.for(nodeKind).delete({ name }).catch(ignoreNotFound);
     for (const { metadata } of await podsOn(client, name)) {
       const options = { gracePeriodSeconds: 0, preconditions: { uid: metadata.uid } };
@@ -150,7 +150,7 @@ export function deleteNode(dependencies: StepDependencies): Step {
     }
     return undefined;
   };
-  return { text: `delete the Node ${name}`, run: () => withApi(dependencies, deleteAll) };
+  return { text: `delete the Node ${name}`, run: () => withApi(dependencies, deleteNodeAndPods) };
 }
 
 /**

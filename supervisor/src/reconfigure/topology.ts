@@ -48,8 +48,8 @@ export function withSettings<T extends TopologyOptions>(
   name: string,
   overrides: InstanceSettings,
 ): T {
-  const all = Object.entries({ ...cluster.own, [name]: overrides });
-  return { ...cluster, own: recordIfAny(all.filter(([, settings]) => Object.keys(settings).length > 0)) };
+  const settingsEntries = Object.entries({ ...cluster.own, [name]: overrides });
+  return { ...cluster, own: recordIfAny(settingsEntries.filter(([, settings]) => Object.keys(settings).length > 0)) };
 }
 
 export function withPhase<T extends TopologyOptions>(
@@ -126,10 +126,10 @@ export function beginChange(cluster: ClusterOptions, change: Change): StartedCha
 }
 
 function kindOf(cluster: TopologyOptions, name: string): ComponentKind {
-  const all = instancesOf(topologyOf(cluster));
-  const namedInstance = all.find((instance) => instance.name === name);
+  const instances = instancesOf(topologyOf(cluster));
+  const namedInstance = instances.find((instance) => instance.name === name);
   if (namedInstance !== undefined) return namedInstance.description.kind;
-  const names = all
+  const names = instances
     .filter(({ description }) => findScalableKind(description.kind))
     .map((other) => other.name);
   throw new UsageError(`unknown component '${name}'; these can be removed: ${names.join(', ')}`);

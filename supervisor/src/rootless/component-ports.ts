@@ -9,8 +9,8 @@ import type { PublishedAddress } from './contract.js';
  */
 export function componentAddresses(cluster: ClusterOptions): PublishedAddress[] {
   const supervisor = ports(cluster.port).supervisor.port;
-  const all = [...components(cluster).flatMap((spec) => spec.ports), supervisor];
-  return all.map((port) => ({ host: '127.0.0.1', port, protocol: 'TCP', service: '' }));
+  const allPorts = [...components(cluster).flatMap((spec) => spec.ports), supervisor];
+  return allPorts.map((port) => ({ host: '127.0.0.1', port, protocol: 'TCP', service: '' }));
 }
 
 /**

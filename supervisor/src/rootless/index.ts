@@ -4,7 +4,7 @@ export { spawnInNamespaces } from './enter.adapter.js';
 export { availableIds, currentUser } from './ids.adapter.js';
 export { startInside } from './outside.js';
 export { publishedAddresses } from './published-services.js';
-export { removeImageFiles, removeWithAllOwners } from './remove.js';
+export { removeImageFiles, removeContainerFiles } from './remove.js';
 export { systemdScopeFor } from './scope.adapter.js';
 export { lastLine, startInNamespaces } from './start-in-namespaces.js';
 export { startOutboundNetwork } from './way-out.adapter.js';

@@ -6,7 +6,7 @@ import { removeInside } from './enter.adapter.js';
 
 const removeTimeoutMs = 600_000;
 
-/** Like `removeWithAllOwners`, for large folders. `rm` needs an eighth of the CPU time of Node.js. */
+/** Like `removeContainerFiles`, for large folders. `rm` needs an eighth of the CPU time of Node.js. */
 export async function removeImageFiles(
   host: SupervisorHost,
   directory: string,
@@ -22,7 +22,7 @@ export async function removeImageFiles(
     outputBytesMax: 1024,
   });
   // Deletes the files that `rm` could not delete, or throws.
-  await removeWithAllOwners(host, directory, placement);
+  await removeContainerFiles(host, directory, placement);
 }
 
 /**
@@ -30,7 +30,7 @@ export async function removeImageFiles(
  * UIDs, whose files can only be deleted from inside that namespace. `placement` is undefined if it is not
  * known.
  */
-export async function removeWithAllOwners(
+export async function removeContainerFiles(
   { world, uid }: SupervisorHost,
   directory: string,
   placement: Placement | undefined,

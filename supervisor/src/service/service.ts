@@ -107,15 +107,15 @@ async function affectedInstances(
   // Query the components only if the name is a role, such as `leader`, because an unresponsive component
   // makes the query slow.
   const isRole = roleOf(name) !== undefined;
-  const all = isRole
+  const components = isRole
     ? (await cluster.status()).components
     : cluster.specs.map((spec) => ({ ...spec, role: '' }));
-  const targets = resolveTargets(name, all);
+  const targets = resolveTargets(name, components);
   if (targets.length === 0 && isRole)
     throw new WireError('unavailable', `there is no ${name} right now; try again`, { retryable: true });
   if (targets.length === 0) {
     const validNames = [
-      ...all.map((spec) => spec.name),
+      ...components.map((spec) => spec.name),
       'leader',
       ...electedKinds.map((kind) => `active ${kind}`),
     ];

@@ -60,8 +60,8 @@ export function componentsOf(mirror: StoreMirror, pods: SimulatedPods, site: Sit
     names.map((name) => ({ name, kind, start }));
   const definePair = (kind: ComponentKind, start: ComponentDefinition['start']) =>
     define(kind, [`${kind}-0`, `${kind}-1`], start);
-  const namesExcept = (self: string) => all.map(({ name }) => name).filter((name) => name !== self);
-  const all: ComponentDefinition[] = [
+  const namesExcept = (self: string) => definitions.map(({ name }) => name).filter((name) => name !== self);
+  const definitions: ComponentDefinition[] = [
     ...define('etcd-raft', members, (world, config) => startMember(world, config, mirror)),
     ...definePair('apiserver', (world, config) =>
       startSimulatedApiserver(world, config, {
@@ -111,7 +111,7 @@ export function componentsOf(mirror: StoreMirror, pods: SimulatedPods, site: Sit
       }),
     ),
   ];
-  return all;
+  return definitions;
 }
 
 function startMember(world: World, config: ComponentConfig, mirror: StoreMirror): Promise<RunningComponent> {

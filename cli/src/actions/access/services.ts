@@ -26,17 +26,17 @@ export async function services(
   options: ServicesOptions,
 ): Promise<number> {
   const { name, namespace, allNamespaces } = options;
-  const all = await readObjects(host, dataDirectory);
+  const clusterObjects = await readObjects(host, dataDirectory);
   const isRequested = ({ metadata }: KubeObject) =>
     (allNamespaces || metadata.namespace === namespace) && (name === undefined || metadata.name === name);
   const requested = {
-    services: all.services.filter(isRequested),
-    ingresses: all.ingresses.filter(isRequested),
+    services: clusterObjects.services.filter(isRequested),
+    ingresses: clusterObjects.ingresses.filter(isRequested),
   };
-  const ingressService = all.services.find((service) => keyOf(service) === ingressServiceKey);
-  const urls = serviceUrls({ ...requested, ingressService, inContainers: all.inContainers });
+  const ingressService = clusterObjects.services.find((service) => keyOf(service) === ingressServiceKey);
+  const urls = serviceUrls({ ...requested, ingressService, inContainers: clusterObjects.inContainers });
   const scopeText = allNamespaces ? 'any namespace' : `the namespace ${namespace}`;
-  const empty = requested.services.map(keyOf).filter((service) => all.empty.includes(service));
+  const empty = requested.services.map(keyOf).filter((service) => clusterObjects.empty.includes(service));
   const warnings = emptyServiceLines(empty).map((line) => adaptQuotedCommands(host, dataDirectory, line));
   if (name !== undefined && urls.length === 0) {
     for (const line of warnings) host.terminal.progress(line);

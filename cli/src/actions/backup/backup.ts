@@ -68,8 +68,8 @@ async function save(
   const { host, knownCluster, caller } = source;
   const { world, terminal } = host;
   const { member, revision, ...snapshot } = await openSnapshot(source, options.member);
-  const all = await listVolumes(source, { member, revision });
-  const volumesToSave = options.volumes ? all : [];
+  const allVolumes = await listVolumes(source, { member, revision });
+  const volumesToSave = options.volumes ? allVolumes : [];
   const saver = new VolumeSaver({
     nodes: namesIn(knownCluster.cluster, 'kubelet'),
     respondingNodes: volumesToSave.length === 0 ? [] : await respondingNodes(source),
@@ -80,18 +80,18 @@ async function save(
   const created = new Date(world.clock.nowMs()).toISOString();
   const manifest = { version: host.version, created, withVolumes: options.volumes };
   // Gaps are messages about volume data that could not be saved.
-  const gaps = () => saver.gaps.all();
+  const gaps = () => saver.gaps.toArray();
   const bytes = await writeAtomically(
     path,
     writeArchive({ manifest, snapshot, volumes: saver.entries(volumesToSave), gaps }),
   );
-  for (const note of saver.notes.all()) terminal.progress(`note: ${note}`);
+  for (const note of saver.notes.toArray()) terminal.progress(`note: ${note}`);
   for (const gap of gaps()) terminal.progress(`warning: ${gap}`);
   const data = options.volumes ? ` and ${counted(saver.saved.size, 'volume')}` : '';
   terminal.print(`saved revision ${revision}${data} in ${file} (${(bytes / 2 ** 20).toFixed(1)} MiB)`);
-  if (!options.volumes && all.length > 0)
+  if (!options.volumes && allVolumes.length > 0)
     terminal.progress(
-      `the data of ${counted(all.length, 'volume')} is not included; add --volumes to include it`,
+      `the data of ${counted(allVolumes.length, 'volume')} is not included; add --volumes to include it`,
     );
   return gaps().length === 0;
 }

@@ -62,13 +62,13 @@ export async function promote(host: CommandHost, directory: string, name: string
   if (!facts.isLearner) throw new UsageError(`${name} is already a voting member`);
   if (facts.pid === undefined)
     throw new UsageError(`${name} is not running, so it cannot catch up: '${startCommand(name)}'`);
-  const all = await changeMembers(host, cluster, async (members) => {
+  const allMembers = await changeMembers(host, cluster, async (members) => {
     for (const listedMember of await members.list())
       if (listedMember.name === name && listedMember.isLearner) await members.promote(listedMember.id);
     return members.list();
   });
   await changeCluster(host, directory, (latest) => withPhase(latest, name, undefined));
-  const voters = all.filter(({ isLearner }) => !isLearner).length;
+  const voters = allMembers.filter(({ isLearner }) => !isLearner).length;
   host.terminal.print(
     `${name} is a voting member. A write now needs ${Math.floor(voters / 2) + 1} of ${voters} members.`,
   );

@@ -153,15 +153,15 @@ export function createSlowStartReporter(): (status: ClusterStatus, overload?: st
 }
 
 /** Names the components that are not ready, and the logs to read. */
-function waitingLines({ components: all }: ClusterStatus): string[] {
-  const waiting = all.filter(({ ready }) => !ready);
+function waitingLines({ components: allComponents }: ClusterStatus): string[] {
+  const waiting = allComponents.filter(({ ready }) => !ready);
   // Components are listed in dependency order, so the first one that is stuck is the likely cause.
   const cause = waiting.find(({ state }) => state !== 'starting') ?? waiting[0];
   if (cause === undefined) return [];
   const pendingNames = waiting.map(({ name, state }) => `${name} (${state})`).join(', ');
   return [
     `kubelab has made no progress for ${reportIntervalMs / 1_000} s; still waiting for: ${pendingNames}`,
-    ...remediesOf(all),
+    ...remediesOf(allComponents),
     `Check the logs first: docker compose logs ${cause.name}`,
   ];
 }

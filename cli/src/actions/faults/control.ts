@@ -68,15 +68,15 @@ export async function control(
           )
         : undefined;
     const subject = request.wholeNode ? `${request.name}, its kube-proxy and its pods` : request.name;
-    const all = await withWaitNotice(
+    const affectedComponents = await withWaitNotice(
       host,
       `the supervisor to ${request.action} ${subject}`,
       names.length === 1
         ? client.control(report?.request ?? request)
         : controlEach(host, client, request, names),
     );
-    const unchanged = all.filter(({ before: previousState }) => isNoOp(request, previousState));
-    const changed = all.filter((target) => !unchanged.includes(target)).map(({ name }) => name);
+    const unchanged = affectedComponents.filter(({ before: previousState }) => isNoOp(request, previousState));
+    const changed = affectedComponents.filter((target) => !unchanged.includes(target)).map(({ name }) => name);
     if (changed.length > 0) host.terminal.print(`${changed.join(' and ')} ${pastTense[request.action]}`);
     for (const target of unchanged)
       host.terminal.print(adaptQuotedCommands(host, dataDirectory, noOpMessage(request.action, target)));
@@ -160,9 +160,9 @@ async function prepareKillReport(
   request: ControlRequest,
 ): Promise<{ readonly request: ControlRequest; readonly lines: () => Promise<string[]> } | undefined> {
   if (request.wholeNode) return undefined;
-  const all = await componentsOnceElected(host, client, request.name);
-  const [name, ...more] = resolveTargets(request.name, all);
-  const victim = more.length === 0 ? all.find((target) => target.name === name) : undefined;
+  const components = await componentsOnceElected(host, client, request.name);
+  const [name, ...more] = resolveTargets(request.name, components);
+  const victim = more.length === 0 ? components.find((target) => target.name === name) : undefined;
   if (victim === undefined || victim.pid === null) return undefined;
   // The leader may change in the meantime, so the request names the instance.
   const lines = await prepareReport(host, dataDirectory, { known: knownCluster, supervisor: client }, victim);

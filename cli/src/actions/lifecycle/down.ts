@@ -8,7 +8,7 @@ import {
 } from '@kubelab/supervisor/cluster';
 import { stopWithDockerAdvice, wipeWithDockerAdvice } from '@kubelab/supervisor/control';
 import { releaseRanges } from '@kubelab/supervisor/processes';
-import { removeImageFiles, removeStaleCgroup, removeWithAllOwners } from '@kubelab/supervisor/rootless';
+import { removeImageFiles, removeStaleCgroup, removeContainerFiles } from '@kubelab/supervisor/rootless';
 import { UsageError } from '@kubelab/terminal';
 import { lockCluster } from '../../cluster/cluster-lock.js';
 import { withCommandLock } from '../../cluster/command-lock.js';
@@ -103,7 +103,7 @@ async function stopCluster(
     if (!options.wipe) return;
     await removeImageFiles(host, imageStorePath(dataDirectory), placement);
     for (const path of composeRuns ? await pathsWithoutCompose(host, dataDirectory) : [dataDirectory])
-      await removeWithAllOwners(host, path, placement);
+      await removeContainerFiles(host, path, placement);
     terminal.print(`removed ${dataDirectory}${composeRuns ? ', except for the Docker Compose files' : ''}`);
   } finally {
     await lock.release();

@@ -23,10 +23,10 @@ const isBroken = ({ ready, restarts }: ComponentStatus) => !ready && restarts >=
  * Returns whether `kubelab up` may succeed although this component is not ready. The user needs a running
  * cluster to remove a failing custom component, or to replace an etcd member whose disk is damaged.
  */
-function isOptional(component: ComponentStatus, all: readonly ComponentStatus[]): boolean {
+function isOptional(component: ComponentStatus, components: readonly ComponentStatus[]): boolean {
   if (component.change !== undefined || component.program !== undefined) return true;
   if (component.kind !== 'etcd-raft') return false;
-  const members = all.filter(({ kind }) => kind === 'etcd-raft');
+  const members = components.filter(({ kind }) => kind === 'etcd-raft');
   return members.filter(isBroken).length < members.length / 2;
 }
 
@@ -52,10 +52,10 @@ async function followStart(
   let lastReadyAtMs = Number.POSITIVE_INFINITY;
   for (;;) {
     const status = await progress(ready);
-    const all = status?.components ?? [];
+    const components = status?.components ?? [];
     const previousReadyCount = ready;
-    ready = all.filter((component) => component.ready).length;
-    for (const component of all.filter(({ name, ready }) => ready && !shown.has(name))) {
+    ready = components.filter((component) => component.ready).length;
+    for (const component of components.filter(({ name, ready }) => ready && !shown.has(name))) {
       shown.add(component.name);
       deadline.renew();
       lastReadyAtMs = elapsed();
@@ -64,8 +64,8 @@ async function followStart(
       terminal.progress(`${seconds} s  ${styled(terminal, 'green', 'ready')}  ${component.name}${role}`);
     }
     if (status?.ready === true) return;
-    const missing = all.filter((component) => !isDone(component));
-    const needed = missing.filter((component) => !isOptional(component, all));
+    const missing = components.filter((component) => !isDone(component));
+    const needed = missing.filter((component) => !isOptional(component, components));
     const broken = needed.find(isBroken);
     if (broken !== undefined) throw new UsageError(`${broken.name} cannot start: ${lastErrorOf(broken)}`);
     if (needed.length > 0 || missing.length === 0) lastBlockedAtMs = elapsed();

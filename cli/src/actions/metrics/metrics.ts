@@ -9,15 +9,15 @@ import type { CommandHost } from '../../host/command-host.js';
 /** Prints a component's metrics in the Prometheus text format. */
 export async function metrics(host: CommandHost, dataDirectory: string, name: string): Promise<void> {
   const { cluster, tls } = await clusterOf(host, dataDirectory);
-  const all = components(cluster);
-  const spec = all.find((component) => component.name === name);
+  const allComponents = components(cluster);
+  const spec = allComponents.find((component) => component.name === name);
   if (spec === undefined)
     throw new UsageError(
-      `unknown component '${name}'; choose from: ${all.map((component) => component.name).join(', ')}`,
+      `unknown component '${name}'; choose from: ${allComponents.map((component) => component.name).join(', ')}`,
     );
   const context = host.wireContext('kubelab');
   if (spec.kind === 'apiserver' || spec.kind === 'kubelet') {
-    const addresses = all.filter(({ kind }) => kind === 'apiserver').map(({ listen }) => listen);
+    const addresses = allComponents.filter(({ kind }) => kind === 'apiserver').map(({ listen }) => listen);
     const listenAddresses = spec.kind === 'apiserver' ? [spec.listen] : addresses;
     const transport = connectApiserver(context, { addresses: listenAddresses, tls });
     const path = spec.kind === 'apiserver' ? '/metrics' : `/api/v1/nodes/${name}/proxy/metrics`;

@@ -35,10 +35,10 @@ function excerptOf(output: readonly string[]): string[] {
   const lines = output
     .filter((line) => !stackLine.test(line))
     .map((line) => [...line.replace(leadingTime, '').replaceAll('\t', ' ')])
-    .map((all) =>
-      all.length > outputCharactersMax
-        ? all.toSpliced(outputCharactersMax / 2, all.length - outputCharactersMax, ' ... ')
-        : all,
+    .map((characters) =>
+      characters.length > outputCharactersMax
+        ? characters.toSpliced(outputCharactersMax / 2, characters.length - outputCharactersMax, ' ... ')
+        : characters,
     )
     .map((characters) => characters.join(''));
   return lines.filter((line, index) => !lines.includes(line, index + 1)).slice(-outputLinesMax);

@@ -153,8 +153,8 @@ async function searchOptionsOf(
     );
   const path = host.resolvePath(file);
   const { scenario } = await readScenarioFile(host.world.disk, path, { customKinds: true });
-  const all = stagesOf(path, scenario.steps);
-  const stages = flags.steps === undefined ? all : selectStages(all, flags.steps);
+  const allStages = stagesOf(path, scenario.steps);
+  const stages = flags.steps === undefined ? allStages : selectStages(allStages, flags.steps);
   // Called only for validation: throws if --plan refers to a step that is not selected.
   selectStages(stages, flags.plan?.flatMap(stepsOfPlan) ?? []);
   return {

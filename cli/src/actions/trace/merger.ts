@@ -100,18 +100,18 @@ export class TraceMerger {
     return !this.#filter.follow && this.#filter.limit !== undefined;
   }
 
-  flush(all: boolean): void {
-    const nowMs = all ? Number.POSITIVE_INFINITY : this.#host.world.clock.monotonicMs();
+  flush(flushesAll: boolean): void {
+    const nowMs = flushesAll ? Number.POSITIVE_INFINITY : this.#host.world.clock.monotonicMs();
     for (const record of this.#connections.take(nowMs))
       if (connectionMatches(record, this.#filter)) this.#pending.push(record);
     if (this.#wantsLatest) {
-      if (!all) return;
+      if (!flushesAll) return;
       this.#pending = sortByTime(this.#pending.filter((record) => this.#isVisible(record))).slice(
         -(this.#filter.limit ?? 0),
       );
       if (this.#pending.length === this.#filter.limit) this.shownSinceMs = this.#pending[0]?.timeMs ?? 0;
     }
-    const settled = all
+    const settled = flushesAll
       ? Number.POSITIVE_INFINITY
       : this.#host.world.clock.nowMs() - (this.#filter.bodies ? responseWaitMs : settleMs);
     const ready = sortByTime(this.#pending.filter((record) => record.timeMs <= settled));

@@ -80,15 +80,15 @@ export async function traceApply(
   return notReady.length === 0 ? 0 : 1;
 }
 
-function printTrace(host: CommandHost, collected: CollectedSpans, { output, all }: TraceApplyOptions): void {
+function printTrace(host: CommandHost, collected: CollectedSpans, { output, all: showsAllSpans }: TraceApplyOptions): void {
   if (output === 'json' && collected.silent.length > 0)
     host.terminal.progress(`the trace may be incomplete: no response from ${collected.silent.join(', ')}`);
   if (output === 'json') host.terminal.print(JSON.stringify(collected.spans, null, 2));
-  else for (const line of formatTrace(host.terminal, collected, all)) host.terminal.print(line);
+  else for (const line of formatTrace(host.terminal, collected, showsAllSpans)) host.terminal.print(line);
 }
 
 /** Formats the causal path from the apply to its final effect, then the tree of spans. */
-function formatTrace(terminal: Terminal, collected: CollectedSpans, all: boolean): string[] {
+function formatTrace(terminal: Terminal, collected: CollectedSpans, showsAllSpans: boolean): string[] {
   const { spans } = collected;
   const effect = lastEffect(spans);
   const what = effect?.name === 'first proxied byte' ? 'the first byte' : 'the last write';
@@ -96,5 +96,5 @@ function formatTrace(terminal: Terminal, collected: CollectedSpans, all: boolean
     effect === undefined
       ? []
       : causalPathLines(terminal, `From the apply to ${what}`, causalPathTo(spans, effect));
-  return [...pathLines, ...(pathLines.length === 0 ? [] : ['']), ...treeLines(terminal, collected, all)];
+  return [...pathLines, ...(pathLines.length === 0 ? [] : ['']), ...treeLines(terminal, collected, showsAllSpans)];
 }

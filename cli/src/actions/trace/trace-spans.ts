@@ -43,10 +43,10 @@ class TraceCondenser {
  * Formats a trace's spans as a tree for `kubelab trace`, with each span's start, duration, component and
  * name.
  */
-export function treeLines(terminal: Terminal, { spans, silent }: CollectedSpans, all: boolean): string[] {
+export function treeLines(terminal: Terminal, { spans, silent }: CollectedSpans, showsAll: boolean): string[] {
   const joined = joinTrace(spans);
   const short = new TraceCondenser();
-  const shown = (nodes: readonly TraceNode[]) => (all ? nodes : short.shorten(nodes));
+  const shown = (nodes: readonly TraceNode[]) => (showsAll ? nodes : short.shorten(nodes));
   const roots = shown(joined.roots);
   // A user's request has a parent span in the client, which does not report its spans.
   // Such requests are therefore shown as roots instead of orphans.
@@ -55,7 +55,7 @@ export function treeLines(terminal: Terminal, { spans, silent }: CollectedSpans,
   const width = Math.max(8, ...spans.map(({ instance }) => instance.length));
   const lines: string[] = [];
   const visit = (node: TraceNode, lead: string, branch: string, childIndent: string) => {
-    lines.push(spanLine(terminal, node.span, { startMs, width, lead: `${lead}${branch}`, all }));
+    lines.push(spanLine(terminal, node.span, { startMs, width, lead: `${lead}${branch}`, showsAll }));
     node.children.forEach((child, index) => {
       const last = index === node.children.length - 1;
       visit(child, `${lead}${childIndent}`, last ? '└ ' : '├ ', last ? '  ' : '│ ');
@@ -68,7 +68,7 @@ export function treeLines(terminal: Terminal, { spans, silent }: CollectedSpans,
   const instances = new Set(spans.map(({ instance }) => instance));
   const tookMs = Math.max(...spans.map((span) => span.endMs)) - startMs;
   const printed = lines.slice(0, linesMax);
-  const allHint = all ? '' : ' (--all prints every span)';
+  const allHint = showsAll ? '' : ' (--all prints every span)';
   if (lines.length > linesMax) printed.push(`... ${lines.length - linesMax} more; use -o json for all`);
   printed.push(
     '',
@@ -93,17 +93,17 @@ function spanLine(
     startMs,
     width,
     lead,
-    all,
-  }: { readonly startMs: number; readonly width: number; readonly lead: string; readonly all: boolean },
+    showsAll,
+  }: { readonly startMs: number; readonly width: number; readonly lead: string; readonly showsAll: boolean },
 ): string {
   const offsetText = `${(span.startMs - startMs).toFixed(1)}`.padStart(8);
   const took = `${(span.endMs - span.startMs).toFixed(1)}`.padStart(8);
-  const subject = all ? fullSubject(span) : spanSubject(span);
+  const subject = showsAll ? fullSubject(span) : spanSubject(span);
   const links =
     span.links.length === 0
       ? ''
       : ` (and ${span.links.length} more ${span.links.length === 1 ? 'cause' : 'causes'})`;
-  const error = errorText(terminal, span.error, all);
+  const error = errorText(terminal, span.error, showsAll);
   const times = styled(terminal, 'dim', `${offsetText} +${took} ms`);
   const name = styled(terminal, 'bold', span.name);
   return `${times}  ${componentName(terminal, span.instance, width)}  ${lead}${name} ${styled(terminal, 'dim', subject)}${links}${error}`.trimEnd();
@@ -112,9 +112,9 @@ function spanLine(
 /** Matches a resourceVersion conflict, which is harmless: the writer reads the object again and retries. */
 const conflict = /^Operation cannot be fulfilled on .* the object has been modified/;
 
-function errorText(terminal: Terminal, error: string, all: boolean): string {
+function errorText(terminal: Terminal, error: string, showsAll: boolean): string {
   if (error === '') return '';
-  const isConflict = !all && conflict.test(error);
+  const isConflict = !showsAll && conflict.test(error);
   return ` ${isConflict ? styled(terminal, 'yellow', 'conflict: retried') : styled(terminal, 'red', error)}`;
 }
 

@@ -80,8 +80,8 @@ function urlsOfIngress(
 /** Returns each HOST:PORT of this machine that leads to a port. */
 function addressesOf(service: Service, port: ServicePort, inContainers: boolean): string[] {
   if (inContainers) return [publishedAddress(service, port) ?? []].flat();
-  const all = publishedAddresses({ ...service, spec: { ...service.spec, ports: [port] } });
-  return all.map(({ host, port: number }) => `${host}:${number}`);
+  const addresses = publishedAddresses({ ...service, spec: { ...service.spec, ports: [port] } });
+  return addresses.map(({ host, port: number }) => `${host}:${number}`);
 }
 
 /** Well-known servers that do not speak HTTP, with their ports. */

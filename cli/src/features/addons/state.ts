@@ -48,9 +48,9 @@ function whyNotReady(workload: Workload, pods: readonly Pod[]): string[] {
   const title = titleOf(workload);
   if ((status?.observedGeneration ?? 0) < (metadata.generation ?? 1))
     return [`${title} is waiting for the controller-manager`];
-  const { desired, updated, old, ready: allReady } = rolloutProgress(workload);
+  const { desired, updated, old, ready: totalReady } = rolloutProgress(workload);
   // During a rollout, the ready count can include pods of the old revision, so those are subtracted.
-  const ready = Math.max(0, allReady - old);
+  const ready = Math.max(0, totalReady - old);
   if (desired > 0 && updated >= desired && ready >= desired) return [];
   const problems = pods
     .filter((pod) => pod.metadata.labels?.app === spec?.selector.matchLabels?.app)

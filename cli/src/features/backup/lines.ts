@@ -14,7 +14,7 @@ export class BoundedLines {
     else this.#omittedCount += 1;
   }
 
-  all(): string[] {
+  toArray(): string[] {
     return [...this.#lines, ...(this.#omittedCount > 0 ? [`and ${this.#omittedCount} more`] : [])];
   }
 }

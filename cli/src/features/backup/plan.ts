@@ -56,9 +56,9 @@ export function planRestore(
   const target = targetOf(cluster, caPem);
   const notes = adaptToTarget(keys, target).map((difference) => `this cluster has ${difference}`);
   notes.push(...versionNotes(minors));
-  const all = listStoredObjects<PersistentVolume>(keys, 'core/persistentvolumes/');
+  const allVolumes = listStoredObjects<PersistentVolume>(keys, 'core/persistentvolumes/');
   // Deduplicates by path, because two PersistentVolumes may refer to the same disk.
-  const byPath = new Map(all.map((volume) => [archivePathOf(volume) ?? '', volume]));
+  const byPath = new Map(allVolumes.map((volume) => [archivePathOf(volume) ?? '', volume]));
   const volumes = [...byPath].flatMap(([path, volume]) => {
     const entries = withVolumes ? archive.volumes.get(path) : undefined;
     const node = nodeOf(volume);
@@ -68,9 +68,9 @@ export function planRestore(
     throw new UsageError('this cluster has no node to hold the volume data; add one, or use --no-volumes');
   if (volumes.length > 0)
     notes.push(`all pods are restarted, and the data of ${counted(volumes.length, 'volume')} is replaced`);
-  if (all.length > volumes.length)
+  if (allVolumes.length > volumes.length)
     notes.push(
-      `the data of ${counted(all.length - volumes.length, 'volume')} is not restored; existing data is left unchanged, and other volumes are empty`,
+      `the data of ${counted(allVolumes.length - volumes.length, 'volume')} is not restored; existing data is left unchanged, and other volumes are empty`,
     );
   if (withVolumes) notes.push(...archive.gaps.map((gap) => `the backup is incomplete: ${gap}`));
   const otherDisks = [...byPath.keys()].filter(

@@ -35,7 +35,7 @@ export function targetOf(cluster: ClusterOptions, caPem: string): RestoreTarget 
 
 /** Returns the peer address of each member of the restored etcd cluster, by name. */
 export function storeMembers(cluster: ClusterOptions): Record<string, Address> {
-  const all =
+  const instances =
     cluster.containers === true
       ? instancesOf(topologyOf(cluster)).map((instance) => ({
           name: instance.name,
@@ -43,7 +43,7 @@ export function storeMembers(cluster: ClusterOptions): Record<string, Address> {
           listen: containerAddress(instance, 'wire'),
         }))
       : components(cluster);
-  const staying = all.filter(
+  const staying = instances.filter(
     ({ name, kind }) => kind === 'etcd-raft' && cluster.own?.[name]?.phase !== 'leaving',
   );
   return Object.fromEntries(staying.map(({ name, listen }) => [name, listen]));

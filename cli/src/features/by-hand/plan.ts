@@ -44,10 +44,10 @@ export const isAdded = (cluster: ClusterOptions, name: string): boolean =>
 
 /** Throws UsageError if a by-hand cluster cannot have a component of that name. */
 export function requireInstance(cluster: ClusterOptions, name: string): Instance {
-  const all = possibleInstances(cluster);
-  const match = all.find((instance) => instance.name === name);
+  const instances = possibleInstances(cluster);
+  const match = instances.find((instance) => instance.name === name);
   if (match !== undefined) return match;
-  const validNames = all.map((instance) => instance.name).join(', ');
+  const validNames = instances.map((instance) => instance.name).join(', ');
   throw new UsageError(`unknown component '${name}'; choose from: ${validNames}`, 2);
 }
 

@@ -78,9 +78,9 @@ export function dependencyProblem(
   kinds: readonly string[],
 ): string | undefined {
   for (const kind of kinds) {
-    const all = facts.components.filter((component) => component.kind === kind);
-    const [firstInstance] = all;
-    if (firstInstance !== undefined && !all.some(isRunning))
+    const instances = facts.components.filter((component) => component.kind === kind);
+    const [firstInstance] = instances;
+    if (firstInstance !== undefined && !instances.some(isRunning))
       return `${dependent} needs ${kind === 'etcd-raft' ? 'etcd' : `an ${kind}`}, which is not running: '${restartCommand(firstInstance)}'`;
   }
   return kinds.length === 0 ? undefined : quorumProblem(facts);

@@ -86,7 +86,7 @@ export function reportOf(parts: {
       txn: recorder.txns.length,
       leases: recorder.leases.length,
       watches: recorder.watches.length,
-      watchEvents: recorder.watches.reduce((all, watch) => all + watch.events.length, 0),
+      watchEvents: recorder.watches.reduce((total, watch) => total + watch.events.length, 0),
       reads: recorder.reads.length,
       configurations,
     },

@@ -42,8 +42,8 @@ export interface CheckRequest {
 }
 
 export async function requireReady(supervisor: SupervisorClient): Promise<void> {
-  const { components: all } = await supervisor.status();
-  const down = all
+  const { components: allComponents } = await supervisor.status();
+  const down = allComponents
     .filter((component) => component.kind === 'etcd-raft' && !component.ready)
     .map((component) => component.name);
   if (down.length > 0)

@@ -37,18 +37,18 @@ export async function clusterStatus(host: CommandHost, knownCluster: KnownCluste
     const reported = await client.status();
     if (cluster.containers !== true) return await withHostPids(reported);
     const addresses = new Map(components(cluster).map(({ name, listen }) => [name, addressText(listen)]));
-    const all = reported.components.map((component) => ({
+    const statuses = reported.components.map((component) => ({
       ...component,
       address: addresses.get(component.name) ?? component.address,
     }));
-    return { ...reported, api: apiUrl(cluster), components: all };
+    return { ...reported, api: apiUrl(cluster), components: statuses };
   } catch (error) {
     if (!(error instanceof NoSupervisor) || cluster.containers !== true) throw error;
-    const all = await queryContainersDirectly(host, knownCluster);
-    const mayRun = all.some(({ pid, state, mayBeBusy }) => pid !== null || state === 'paused' || mayBeBusy);
+    const statuses = await queryContainersDirectly(host, knownCluster);
+    const mayRun = statuses.some(({ pid, state, mayBeBusy }) => pid !== null || state === 'paused' || mayBeBusy);
     if (!mayRun) throw new UsageError(containersAreDown);
     host.terminal.progress(`warning: ${supervisorIsDown}`);
-    return { ready: all.every(({ ready }) => ready), api: apiUrl(cluster), components: all };
+    return { ready: statuses.every(({ ready }) => ready), api: apiUrl(cluster), components: statuses };
   } finally {
     await client.close();
   }

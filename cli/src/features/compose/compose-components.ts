@@ -43,10 +43,10 @@ const settings = {
  */
 export function componentServices(topology: Topology): ComposeService[] {
   const layout = composeDeployment(topology, settings);
-  const all = instancesOf(topology);
-  const instancesOn = (node: number | undefined) => all.filter((instance) => machineOf(instance) === node);
+  const instances = instancesOf(topology);
+  const instancesOn = (node: number | undefined) => instances.filter((instance) => machineOf(instance) === node);
   const serviceOf = (instance: Instance) => componentService(layout, instance);
-  const nodes = [...new Set(all.flatMap((instance) => machineOf(instance) ?? []))].sort((a, b) => a - b);
+  const nodes = [...new Set(instances.flatMap((instance) => machineOf(instance) ?? []))].sort((a, b) => a - b);
   return [
     ...instancesOn(undefined).map(serviceOf),
     ...nodes.flatMap((node) => [

@@ -39,8 +39,8 @@ export async function dockerRemedies(
   isChosen: (component: ComponentStatus) => boolean,
 ): Promise<string[]> {
   try {
-    const { components: all } = await clusterStatus(host, knownCluster);
-    return [...new Set(all.filter(isChosen).flatMap(({ needsDocker }) => needsDocker ?? []))];
+    const { components: statuses } = await clusterStatus(host, knownCluster);
+    return [...new Set(statuses.filter(isChosen).flatMap(({ needsDocker }) => needsDocker ?? []))];
   } catch (error) {
     if (error instanceof UsageError) return [error.message];
     throw error;

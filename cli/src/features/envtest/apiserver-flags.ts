@@ -137,12 +137,12 @@ async function readTokens(world: World, flags: Flags, warn: Warn): Promise<Token
     issuer: '',
     audiences: [],
   });
-  const [issuer = defaults.issuer, ...otherIssuers] = flags.all('service-account-issuer');
+  const [issuer = defaults.issuer, ...otherIssuers] = flags.getAll('service-account-issuer');
   if (otherIssuers.length > 0) warn('only the first --service-account-issuer has an effect in kubelab');
   const audiences = flags.list('api-audiences');
   const signingKey = await readPem(world, flags.required('service-account-signing-key-file'), 'private key');
   const publicKeys = await Promise.all(
-    flags.all('service-account-key-file').map((path) => readPem(world, path, 'key')),
+    flags.getAll('service-account-key-file').map((path) => readPem(world, path, 'key')),
   );
   return {
     keys: serviceAccountKeys(signingKey, publicKeys.join('\n')),

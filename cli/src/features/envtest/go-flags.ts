@@ -28,13 +28,13 @@ export class GoFlags<Name extends string> {
   }
 
   /** The values of a repeated flag, without empty ones. */
-  all(name: Name): string[] {
+  getAll(name: Name): string[] {
     return (this.#values.get(name) ?? []).filter((value) => value !== '');
   }
 
   /** The values of a repeated flag, each split at its commas. */
   list(name: Name): string[] {
-    return this.all(name).flatMap((value) => value.split(','));
+    return this.getAll(name).flatMap((value) => value.split(','));
   }
 
   /** Returns the flag's value. If the flag is repeated, the last value wins. */

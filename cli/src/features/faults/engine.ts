@@ -66,8 +66,8 @@ async function tlsOfKubeconfig(host: CommandHost, file: string): Promise<TlsMate
   const path = host.resolvePath(file);
   const config = parseUserFile(path, await readUserBytes(host.world.disk, path), parseFirstDocument);
   const firstEntry = (list: string, part: string): Readonly<Record<string, unknown>> => {
-    const all: unknown = isRecord(config) ? config[list] : undefined;
-    const [entry]: unknown[] = Array.isArray(all) ? all : [];
+    const entries: unknown = isRecord(config) ? config[list] : undefined;
+    const [entry]: unknown[] = Array.isArray(entries) ? entries : [];
     const value = isRecord(entry) ? entry[part] : undefined;
     return isRecord(value) ? value : {};
   };

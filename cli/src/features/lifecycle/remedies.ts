@@ -10,7 +10,7 @@ export function remediesOf(components: readonly ComponentStatus[]): string[] {
   return [...new Set(lines)];
 }
 
-function remedyOf(component: ComponentStatus, all: readonly ComponentStatus[]): string | undefined {
+function remedyOf(component: ComponentStatus, components: readonly ComponentStatus[]): string | undefined {
   const { name, kind, state, role, lastError, certificateExpired, needsDocker, change } = component;
   if (needsDocker !== undefined) return needsDocker;
   if (change !== undefined) {
@@ -21,7 +21,7 @@ function remedyOf(component: ComponentStatus, all: readonly ComponentStatus[]): 
   if (typeof certificateExpired === 'string')
     return `the certificate of ${name} expired at ${certificateExpired}, so connections to it fail; run 'kubelab renew ${name}'`;
   if (kind !== 'etcd-raft') return undefined;
-  if (hasLostData(component)) return dataLossRemedy(name, all);
+  if (hasLostData(component)) return dataLossRemedy(name, components);
   if (role === fencedRole)
     return "a restore has not finished. If it was interrupted, repeat 'kubelab restore FILE'";
   // When components run as host processes, an etcd member with unusable data exits, and its error message
@@ -39,8 +39,8 @@ function hasLostData({ role, waitsToJoin, change }: ComponentStatus): boolean {
  * Advises replacing the member if etcd can still reach the quorum that a membership change needs, and
  * otherwise restoring a backup.
  */
-function dataLossRemedy(name: string, all: readonly ComponentStatus[]): string {
-  const voters = all.filter(({ kind, role }) => kind === 'etcd-raft' && role !== 'learner');
+function dataLossRemedy(name: string, components: readonly ComponentStatus[]): string {
+  const voters = components.filter(({ kind, role }) => kind === 'etcd-raft' && role !== 'learner');
   const lost = voters.filter(hasLostData).map((member) => member.name);
   const isQuorum = (count: number): boolean => count > voters.length / 2;
   if (!isQuorum(voters.length - lost.length))

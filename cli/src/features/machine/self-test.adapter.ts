@@ -6,7 +6,7 @@ import {
   lastLine,
   podsCgroupRoot,
   removeStaleCgroup,
-  removeWithAllOwners,
+  removeContainerFiles,
   startInNamespaces,
 } from '@kubelab/supervisor/rootless';
 import { UsageError } from '@kubelab/terminal';
@@ -53,7 +53,7 @@ export async function selfTest(
   const lock = await disk.lock(folder, { holder: 'a test of containers', waitMs: lockWaitMs });
   return uninterrupted(async () => {
     // Removes the leftovers of an earlier self-test that was killed.
-    await removeWithAllOwners(host, scratch, attempt.placement);
+    await removeContainerFiles(host, scratch, attempt.placement);
     await disk.makeDirectory(scratch);
     try {
       return await spawnSelfTest(host, scratch, attempt, extras);
@@ -61,7 +61,7 @@ export async function selfTest(
       if (!(error instanceof UsageError)) throw error;
       return { failure: error.message };
     } finally {
-      await removeWithAllOwners(host, scratch, attempt.placement);
+      await removeContainerFiles(host, scratch, attempt.placement);
     }
   }).finally(() => lock.release());
 }

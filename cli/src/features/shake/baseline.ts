@@ -41,15 +41,15 @@ export class Baseline {
    */
   differences(entries: readonly Entry[], step: number, plan: Plan): Difference[] {
     const actual = this.#checkpoint(entries, step);
-    const all = compare(this.checkpoints(step), actual);
+    const allDifferences = compare(this.checkpoints(step), actual);
     // An operator with stale data may recreate an old object, provided that it deletes the object again.
     if (plan.kind === 'stale')
-      return all.filter(
+      return allDifferences.filter(
         (difference) =>
           !isRolloutHistory(difference) &&
           (!isCount(difference) || this.state(plan.step)?.counts(difference.object).existence !== 0),
       );
-    if (plan.kind !== 'miss' || plan.until === plan.step || step < plan.until) return all;
+    if (plan.kind !== 'miss' || plan.until === plan.step || step < plan.until) return allDifferences;
     // The operator's watch missed an intermediate state, so the operator may rightly have skipped the work
     // for that state. Therefore only the end state is compared.
     const withoutPreviousStage = ({ now }: Checkpoint) => ({ now, before: now });

@@ -8,11 +8,11 @@ import { planText } from './plan-text.js';
  * fault-free runs. The result interleaves fault kinds and steps.
  */
 export function derivePlans(baseline: Baseline): Plan[] {
-  const all = baseline.runs.flatMap(({ entries }) =>
+  const candidatePlans = baseline.runs.flatMap(({ entries }) =>
     baseline.stages.flatMap(({ step }) => plansOfStage(baseline, entries, step)),
   );
   const occurrenceOf = (plan: Plan) => ('trigger' in plan ? plan.trigger.occurrence : 1);
-  const plans = [...new Map(all.map((plan) => [planText(plan), plan])).values()].sort(
+  const plans = [...new Map(candidatePlans.map((plan) => [planText(plan), plan])).values()].sort(
     (a, b) => occurrenceOf(a) - occurrenceOf(b),
   );
   return interleave(

@@ -36,10 +36,10 @@ const isAdmission = ({ kind }: KubeObject) => /^(Mutating|Validating)WebhookConf
 
 /** Returns the webhooks of an object that name a Service, and have no certificate in their `caBundle`. */
 function operatorWebhooks(object: KubeObject): object[] {
-  const all: unknown[] = isCrd(object)
+  const webhooks: unknown[] = isCrd(object)
     ? [fieldAt(object, 'spec', 'conversion', 'webhook')]
     : [isAdmission(object) ? fieldAt(object, 'webhooks') : []].flat();
-  return all.filter(isObject).filter(({ clientConfig }) => {
+  return webhooks.filter(isObject).filter(({ clientConfig }) => {
     const bundle = Buffer.from(String(fieldAt(clientConfig, 'caBundle') ?? ''), 'base64');
     return isObject(fieldAt(clientConfig, 'service')) && !bundle.includes('CERTIFICATE');
   });

@@ -41,7 +41,7 @@ export async function collectTraces(
 ): Promise<CollectedSpans> {
   const specs = traceIds.length === 0 ? [] : components(knownCluster.cluster).filter(isQueried);
   const { values, missing } = await withQueries(host.wireContext('kubelab-trace'), knownCluster, (queries) =>
-    queries.all(
+    queries.queryAll(
       specs,
       (client, callOptions) =>
         Promise.all(

@@ -10,12 +10,12 @@ export function mergeLogs(
 ): MessageRecord[] {
   const isInLog = (name: string, { timeMs }: MessageRecord) =>
     timeMs >= (logs.get(name)?.sinceMs ?? Number.POSITIVE_INFINITY);
-  const all = [
+  const allRecords = [
     ...stored.filter((record) => !isInLog(reporterOf(record), record)),
     ...[...logs.values()].flatMap(({ records }) => records),
   ];
   const inFlight = new MessageCounts();
-  return inCausalOrder(all).filter((record) => {
+  return inCausalOrder(allRecords).filter((record) => {
     if (isInLog(record.from, record)) return record.direction === 'send';
     if (record.direction === 'receive') return !inFlight.remove(record);
     inFlight.add(record);

@@ -55,8 +55,8 @@ function kindOf(name: string): string {
   return name.replace(/-\d+$/, '');
 }
 
-function shortList(all: readonly string[]): string {
-  const unique = [...new Set(all)];
+function shortList(items: readonly string[]): string {
+  const unique = [...new Set(items)];
   const omitted = unique.length - shownMax;
   return `${unique.slice(0, shownMax).join(', ')}${omitted > 0 ? ` and ${omitted} more` : ''}`;
 }

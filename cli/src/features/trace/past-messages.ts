@@ -33,11 +33,11 @@ export async function pastMessages(
       decoder.decode((await client.request('history.messages', { head, payload: noBytes }, callOptions)).payload),
     );
   const [history, { values, missing }] = await Promise.all([
-    queries.all(
+    queries.queryAll(
       specs.filter((spec) => spec.kind === 'history'),
       readStored,
     ),
-    queries.all(specs, readLog(kind)),
+    queries.queryAll(specs, readLog(kind)),
   ]);
   const logs = new Map(values.map(({ name, value }) => [name, value]));
   const stored = history.values[0]?.value;

@@ -70,7 +70,7 @@ async function request(
   method: string,
 ): Promise<Message | undefined> {
   const specs = components(knownCluster.cluster).filter((spec) => spec.kind === kind);
-  const { values, missing } = await queries.all(specs, (client, callOptions) =>
+  const { values, missing } = await queries.queryAll(specs, (client, callOptions) =>
     client.request(method, noArguments, callOptions),
   );
   if (missing.length > 0) throw new WireError('unavailable', describeMissing(missing).join('; '));

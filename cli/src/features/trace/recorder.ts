@@ -86,19 +86,19 @@ export class Recorder {
     const { specs, clients, startedAtMs, host, stop } = this.#options;
     const { timers } = host.world;
     const feed = { sinceMs: startedAtMs, signal: stop.signal };
-    const all = specs.flatMap(({ name }) => {
+    const componentClients = specs.flatMap(({ name }) => {
       const client = clients.get(name);
       return client === undefined ? [] : [client];
     });
     return [
-      ...all.map((client) =>
+      ...componentClients.map((client) =>
         readFeed(timers, client, {
           ...feed,
           method: 'debug.messages',
           take: (head) => this.#addMessages(head),
         }),
       ),
-      ...all.map((client) =>
+      ...componentClients.map((client) =>
         readFeed(timers, client, {
           ...feed,
           method: 'debug.spans.follow',
@@ -113,9 +113,9 @@ export class Recorder {
   }
 
   /** Writes the entries that have waited long enough, or all entries on the final flush. */
-  flush(all: boolean): void {
+  flush(isFinal: boolean): void {
     const { host, startedAtMs, writer, stop } = this.#options;
-    const settled = all ? Number.POSITIVE_INFINITY : host.world.clock.nowMs() - startedAtMs - settleMs;
+    const settled = isFinal ? Number.POSITIVE_INFINITY : host.world.clock.nowMs() - startedAtMs - settleMs;
     const ready = this.#pending.filter(({ t }) => t <= settled).sort((a, b) => a.t - b.t);
     this.#pending = this.#pending.filter(({ t }) => t > settled);
     for (const entry of ready) {
@@ -151,18 +151,18 @@ export class Recorder {
    * cluster, otherwise from its receiver.
    */
   #addMessages(head: unknown): number {
-    const all = parseMessageRecords(head);
-    for (const message of all) {
+    const messages = parseMessageRecords(head);
+    for (const message of messages) {
       if (message.direction === 'send' || !this.#componentNames.has(message.from))
         this.add({ t: this.#offsetOf(message.timeMs), message });
     }
-    return Math.max(0, ...all.map(({ timeMs }) => timeMs));
+    return Math.max(0, ...messages.map(({ timeMs }) => timeMs));
   }
 
   #addSpans(head: unknown): number {
-    const all = Array.isArray(head) ? head.filter(isSpan) : [];
-    for (const span of all) this.add({ t: this.#offsetOf(span.endMs), span });
-    return Math.max(0, ...all.map(({ endMs }) => endMs));
+    const spans = Array.isArray(head) ? head.filter(isSpan) : [];
+    for (const span of spans) this.add({ t: this.#offsetOf(span.endMs), span });
+    return Math.max(0, ...spans.map(({ endMs }) => endMs));
   }
 
   /** Adds the current state of a fault. chaos-0 sends it again after each change. */

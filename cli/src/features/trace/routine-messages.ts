@@ -72,16 +72,16 @@ function isObservation({ from, to, kind }: MessageRecord): boolean {
 
 /** A set of times with a resolution of `nearMs`. */
 class TimeBuckets {
-  readonly #all = new Set<number>();
+  readonly #buckets = new Set<number>();
 
   add(timeMs: number): void {
-    this.#all.add(Math.floor(timeMs / nearMs));
-    const [oldest] = this.#all;
-    if (this.#all.size > bucketsMax && oldest !== undefined) this.#all.delete(oldest);
+    this.#buckets.add(Math.floor(timeMs / nearMs));
+    const [oldest] = this.#buckets;
+    if (this.#buckets.size > bucketsMax && oldest !== undefined) this.#buckets.delete(oldest);
   }
 
   near(timeMs: number): boolean {
     const bucket = Math.floor(timeMs / nearMs);
-    return [bucket - 1, bucket, bucket + 1].some((nearby) => this.#all.has(nearby));
+    return [bucket - 1, bucket, bucket + 1].some((nearby) => this.#buckets.has(nearby));
   }
 }

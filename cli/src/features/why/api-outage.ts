@@ -43,10 +43,10 @@ export interface ApiState {
 export function firstValue<T>(
   results: readonly Promise<QueryValue<T> | MissingComponent>[],
 ): Promise<QueryValue<T> | undefined> {
-  const all = Promise.all(results).then((settled) => settled.find((result) => 'value' in result));
+  const finalValue = Promise.all(results).then((settled) => settled.find((result) => 'value' in result));
   return Promise.race([
-    all,
-    ...results.map((result) => result.then((item) => ('value' in item ? item : all))),
+    finalValue,
+    ...results.map((result) => result.then((item) => ('value' in item ? item : finalValue))),
   ]);
 }
 
@@ -67,7 +67,7 @@ export async function probeApi(
   const explain = async (): Promise<ApiState> => {
     const [caches, roles] = await Promise.all([
       readCaches(queries, apiservers),
-      queries.all(members, raftRole),
+      queries.queryAll(members, raftRole),
     ]);
     const [cache] = caches.values.toSorted((a, b) => b.value - a.value);
     const etcdIssue = etcdProblem(roles);
@@ -100,10 +100,10 @@ async function readCaches(
   apiservers: readonly ComponentSpec[],
 ): Promise<PartialResult<number>> {
   const read = lastRenewal({ resourceVersion: '0' });
-  const all = await Promise.all(
+  const results = await Promise.all(
     apiservers.map((spec) => queries.one(spec, read, { connectedTimeoutMs: queryTimeoutMs })),
   );
-  return { values: all.filter((item) => 'value' in item), missing: all.filter((item) => 'reason' in item) };
+  return { values: results.filter((item) => 'value' in item), missing: results.filter((item) => 'reason' in item) };
 }
 
 /** Lists the Leases of kube-system, and returns the latest renewal time, or 0. */

@@ -138,7 +138,7 @@ async function querySchedulers<T>(
     );
   const missing = failures.filter(({ error }) => error?.code !== 'failedPrecondition');
   const standbys = schedulers.filter((spec) => missing.every(({ name }) => name !== spec.name));
-  const standbyResults = await queries.all(standbys, request(true));
+  const standbyResults = await queries.queryAll(standbys, request(true));
   const invalid = [...missing, ...standbyResults.missing].find(
     ({ error }) => error?.code === 'invalidArgument',
   );

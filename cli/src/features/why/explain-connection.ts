@@ -73,14 +73,14 @@ export function explainConnection(
     const isMissing =
       usesDefaultTargets &&
       !objects.services.some((service) => isNamed(service, target.name, targetNamespace));
-    if (isMissing) return { all: [], problem: `there is no Service ${target.name}` };
+    if (isMissing) return { destinations: [], problem: `there is no Service ${target.name}` };
     return destinationsOf(objects, index, { target, namespace: targetNamespace });
   });
   const problems = resolvedTargets.flatMap(({ problem }) => problem ?? []);
   const unfiltered = new Set<string>();
   const isDirect = targets.some(({ kind }) => kind !== 'service');
   const results = resolvedTargets
-    .flatMap(({ all }) => all)
+    .flatMap(({ destinations }) => destinations)
     .map((destination): DestinationResult => {
       const { protocol } = destination;
       const pod = objects.pods.find(

@@ -95,9 +95,9 @@ function edgeText({ server, timeMs }: Edge, nowMs: number): string {
 }
 
 /** Returns the observed connections, latest first, and then the other Services that the settings name. */
-async function edgesOf(evidence: LiveEvidence, all: readonly Pod[]): Promise<Edge[]> {
+async function edgesOf(evidence: LiveEvidence, clientPods: readonly Pod[]): Promise<Edge[]> {
   const pods = new Map(
-    all.filter((pod) => !isFinished(pod) && !pod.metadata.deletionTimestamp).map((pod) => [keyOf(pod), pod]),
+    clientPods.filter((pod) => !isFinished(pod) && !pod.metadata.deletionTimestamp).map((pod) => [keyOf(pod), pod]),
   );
   const [firstPod] = pods.values();
   if (firstPod === undefined) return [];

@@ -52,17 +52,17 @@ function combine(objectFindings: readonly Finding[], disruptions: readonly Findi
   );
   const isCertain = ({ state, changes }: Finding) =>
     state === 'broken' && changes.some(({ isInferred }) => !isInferred);
-  const all = [
+  const mergedFindings = [
     ...independent.filter(isCertain),
     ...disruptions,
     ...independent.filter((finding) => !isCertain(finding)),
   ];
   const isBroken = ({ state }: Finding) => state === 'broken';
   // A possible disruption must not hide an observed failure.
-  if (all.some(isBroken) || !objectFindings.some(isBroken)) return all;
+  if (mergedFindings.some(isBroken) || !objectFindings.some(isBroken)) return mergedFindings;
   return objectFindings.some(({ isFault }) => isFault)
-    ? all.map((finding) => (finding.isFault ? { ...finding, state: 'broken' } : finding))
-    : [...objectFindings.filter(isBroken), ...all];
+    ? mergedFindings.map((finding) => (finding.isFault ? { ...finding, state: 'broken' } : finding))
+    : [...objectFindings.filter(isBroken), ...mergedFindings];
 }
 
 function withComponentFailure(evidence: LiveEvidence, finding: Finding): Finding {

@@ -56,11 +56,11 @@ export interface Destination {
 
 /** The destinations of a query, or the reason why there are none. */
 export interface Destinations {
-  readonly all: readonly Destination[];
+  readonly destinations: readonly Destination[];
   readonly problem: string | undefined;
 }
 
-const noDestinations = (problem: string): Destinations => ({ all: [], problem });
+const noDestinations = (problem: string): Destinations => ({ destinations: [], problem });
 
 export function podDestination(pod: Pod, { port = '', protocol }: Target): Destinations {
   const { namespace, name } = pod.metadata;
@@ -76,7 +76,7 @@ export function podDestination(pod: Pod, { port = '', protocol }: Target): Desti
   const problem =
     phase === 'Running' && address !== '' ? undefined : `the pod is not running: its phase is ${phase}`;
   const destination = { name: `${namespace}/${name}`, address, port: number, protocol, problem };
-  return { all: [destination], problem: undefined };
+  return { destinations: [destination], problem: undefined };
 }
 
 export function chosenPort(
@@ -103,10 +103,10 @@ export function serviceDestinations(
   );
   // Clients of a headless Service connect to the pods directly, on any port.
   if (spec.clusterIP === 'None' && /^\d+$/.test(port ?? '')) {
-    const all = serviceSlices
+    const destinations = serviceSlices
       .flatMap(({ endpoints }) => endpoints ?? [])
       .flatMap((endpoint) => endpointDestination(endpoint, Number(port), protocol));
-    if (all.length > 0) return { all, problem: undefined };
+    if (destinations.length > 0) return { destinations, problem: undefined };
   }
   if (ports.length === 0)
     return noDestinations(
@@ -135,7 +135,7 @@ export function serviceDestinations(
       endpointDestination(endpoint, number, chosenProtocol),
     );
   });
-  if (all.length > 0) return { all, problem: undefined };
+  if (all.length > 0) return { destinations: all, problem: undefined };
   const selector = Object.entries(spec.selector ?? {}).map(([key, value]) => `${key}=${value}`);
   return noDestinations(
     selector.length === 0
@@ -166,5 +166,5 @@ export function addressDestination(
   const { to } = index.targetAt(address, Number(port));
   const name = 'pod' in to ? `${to.pod.metadata.namespace}/${to.pod.metadata.name}` : address;
   const destination = { name, address, port: Number(port), protocol, problem: undefined };
-  return { all: [destination], problem: undefined };
+  return { destinations: [destination], problem: undefined };
 }

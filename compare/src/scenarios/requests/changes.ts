@@ -118,15 +118,15 @@ function changesAt(
     current !== undefined || (isFirstOccurrence && elsewhere.length === 0)
       ? edgeCaseValues(type, current)
       : [];
-  const all = [
+  const allChanges = [
     ...plausible.map((value): Change => ({ path, value, sort: 'plausible' })),
     ...odd.map((value): Change => ({ path, value, sort: 'odd' })),
     ...(isFirstOccurrence ? undecodableValues(type) : []).map(
       (value): Change => ({ path, value, sort: 'undecodable' }),
     ),
   ];
-  return all.filter(
+  return allChanges.filter(
     ({ value }, index) =>
-      !deepEqual(value, current) && all.findIndex((first) => deepEqual(first.value, value)) === index,
+      !deepEqual(value, current) && allChanges.findIndex((first) => deepEqual(first.value, value)) === index,
   );
 }

@@ -20,9 +20,9 @@ interface Verb {
  */
 export async function sendChanges(session: Session, samples: readonly Sample[], stride = 1): Promise<void> {
   const subjects = samples.map((sample, subjectIndex) => subjectOf(sample, session.namespace, subjectIndex));
-  const all = changesOf(subjects);
+  const changesBySubject = changesOf(subjects);
   for (const [subjectIndex, subject] of subjects.entries()) {
-    const changes = (all[subjectIndex] ?? []).filter((_, index) => index % stride === 0);
+    const changes = (changesBySubject[subjectIndex] ?? []).filter((_, index) => index % stride === 0);
     const { kind, object, sample } = subject;
     const collection = objectPath(kind, session.namespace);
     const path = objectPath(kind, session.namespace, object.metadata.name);

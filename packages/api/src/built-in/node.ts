@@ -21,8 +21,8 @@ function nodeRoles(object: Node): string {
   const roles = Object.keys(object.metadata.labels ?? {})
     .filter((label) => label.startsWith(prefix))
     .map((label) => label.slice(prefix.length));
-  const all = new Set([...roles, object.metadata.labels?.['kubernetes.io/role']].filter(Boolean));
-  return [...all].sort().join(',') || none;
+  const uniqueRoles = new Set([...roles, object.metadata.labels?.['kubernetes.io/role']].filter(Boolean));
+  return [...uniqueRoles].sort().join(',') || none;
 }
 
 function kernelVersion(object: Node): string {

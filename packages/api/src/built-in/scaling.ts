@@ -29,7 +29,7 @@ function averageSuffix(type: string, target: unknown): string {
 
 /** Formats the Targets column, for example `cpu: <unknown>/80%, memory: 12Mi/50Mi + 1 more...` */
 function autoscalerTargets({ spec, status }: HorizontalPodAutoscaler): string {
-  const all = (spec?.metrics ?? []).map((metric, index) => {
+  const targets = (spec?.metrics ?? []).map((metric, index) => {
     const field = metric.type.charAt(0).toLowerCase() + metric.type.slice(1);
     const source = propertiesOf(metric)[field];
     const metricStatus = status?.currentMetrics?.[index];
@@ -39,9 +39,9 @@ function autoscalerTargets({ spec, status }: HorizontalPodAutoscaler): string {
     const prefix = typeof name === 'string' ? `${name}: ` : '';
     return `${prefix}${formatMetricValue(current, target)}/${formatMetricValue(target, target)}${averageSuffix(metric.type, target)}`;
   });
-  if (all.length === 0) return none;
-  const shown = all.slice(0, metricsShown).join(', ');
-  return all.length > metricsShown ? `${shown} + ${all.length - metricsShown} more...` : shown;
+  if (targets.length === 0) return none;
+  const shown = targets.slice(0, metricsShown).join(', ');
+  return targets.length > metricsShown ? `${shown} + ${targets.length - metricsShown} more...` : shown;
 }
 
 const autoscalerColumns = [

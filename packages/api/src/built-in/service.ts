@@ -12,8 +12,8 @@ function externalIp({ spec, status }: Service): string {
   const ingress = (status?.loadBalancer?.ingress ?? []).map(
     (address) => address.ip ?? address.hostname ?? '',
   );
-  const all = [...new Set(ingress.sort()), ...(spec?.externalIPs ?? [])];
-  if (all.length > 0) return all.join(',');
+  const externalAddresses = [...new Set(ingress.sort()), ...(spec?.externalIPs ?? [])];
+  if (externalAddresses.length > 0) return externalAddresses.join(',');
   return spec?.type === 'LoadBalancer' ? '<pending>' : none;
 }
 
@@ -46,20 +46,20 @@ export const service: BuiltInKind = {
 };
 
 /** Lists the first three items and counts the rest: `a,b,c + 2 more...` */
-function abbreviateList(all: readonly string[]): string {
-  const shown = all.slice(0, 3).join(',');
-  return all.length > 3 ? `${shown} + ${all.length - 3} more...` : shown;
+function abbreviateList(items: readonly string[]): string {
+  const shown = items.slice(0, 3).join(',');
+  return items.length > 3 ? `${shown} + ${items.length - 3} more...` : shown;
 }
 
 function endpointsText({ subsets = [] }: Endpoints): string {
-  const all = subsets.flatMap(({ addresses = [], ports = [] }) =>
+  const endpointTexts = subsets.flatMap(({ addresses = [], ports = [] }) =>
     ports.length === 0
       ? addresses.map(({ ip }) => ip)
       : ports.flatMap(({ port }) =>
           addresses.map(({ ip }) => `${ip.includes(':') ? `[${ip}]` : ip}:${port}`),
         ),
   );
-  return subsets.length === 0 ? none : abbreviateList(all);
+  return subsets.length === 0 ? none : abbreviateList(endpointTexts);
 }
 
 export const endpoints: BuiltInKind = {

@@ -143,8 +143,8 @@ class Estimator {
     const { name, target, args } = expr;
     const overloads = this.#checked.overloadsOf(expr);
     const isMember = overloads[0]?.isMember === true && target !== undefined;
-    const all = isMember ? [target, ...args] : args;
-    const estimates = all.map((arg) => this.of(arg));
+    const argExprs = isMember ? [target, ...args] : args;
+    const estimates = argExprs.map((arg) => this.of(arg));
     const [first, second, third] = estimates;
     const total = sum(...estimates.map(({ cost }) => cost));
     if (name === 'dyn' && first !== undefined) return { ...first, cost: sum(accessCost, total) };
@@ -157,7 +157,7 @@ class Estimator {
         entries: unionEntries(second.entries, third.entries),
       };
     if (overloads.length === 0) return { cost: sum(accessCost, total) };
-    const operands = estimates.map((estimate, index) => this.#operand(all[index], estimate));
+    const operands = estimates.map((estimate, index) => this.#operand(argExprs[index], estimate));
     const overloadEstimates = overloads.map(({ cost }) => cost.estimate(operands));
     const sizes = overloadEstimates.flatMap(({ size }) => size ?? []);
     const callEstimate = {

@@ -35,11 +35,11 @@ export function declare(
 ): Overload {
   const [, target, name = '', args = '', result = 'dyn'] =
     /^(?:([^(]+)->)?([^(]+)\((.*)\): (.+)$/.exec(signature) ?? [];
-  const all = [...(target === undefined ? [] : [target]), ...splitTypes(args)].map(parseType);
+  const parameterTypes = [...(target === undefined ? [] : [target]), ...splitTypes(args)].map(parseType);
   return {
     name,
     isMember: target !== undefined,
-    args: all,
+    args: parameterTypes,
     result: parseType(result),
     cost,
     call: ([a, b, c, d]) => implementation(a as never, b as never, c as never, d as never),

@@ -307,11 +307,11 @@ function matchesOverload({ args }: Overload, values: readonly Value[], checked: 
 
 function append(list: Step, item: Step): Step {
   return (run) => {
-    const all = list(run);
+    const items = list(run);
     const value = item(run);
     run.charge(listCost + 1);
-    (all as Value[]).push(value);
-    return all;
+    (items as Value[]).push(value);
+    return items;
   };
 }
 

@@ -109,7 +109,7 @@ function splitArguments(
   };
 }
 
-const all =
+const expandAll =
   (hasTwoVariables: boolean): Expand =>
   (macro) => {
     const { make, head, body } = splitArguments(macro, hasTwoVariables);
@@ -220,8 +220,8 @@ const optionalMap =
 
 /** The macro expanders, keyed by macro name and argument count. */
 const macros: Readonly<Record<string, Expand>> = {
-  'all 2': all(false),
-  'all 3': all(true),
+  'all 2': expandAll(false),
+  'all 3': expandAll(true),
   'exists 2': exists(false),
   'exists 3': exists(true),
   'exists_one 2': existsOne(false),

@@ -98,10 +98,10 @@ function mergeField(
   const { mergeKey } = field;
   if (mergeKey !== undefined) return mergeList(field, mergeKey, list, value, order);
   assertInOrder(value, order, undefined);
-  const all = [...list, ...value];
-  const firstIndexOf = positionsIn(all, undefined);
+  const allItems = [...list, ...value];
+  const firstIndexOf = positionsIn(allItems, undefined);
   return sortMergedList(
-    all.filter((item, at) => firstIndexOf(item) === at),
+    allItems.filter((item, at) => firstIndexOf(item) === at),
     order ?? value,
     list,
     undefined,

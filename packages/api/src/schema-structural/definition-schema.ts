@@ -15,16 +15,16 @@ import { schemaValueErrors } from './value.js';
  * schema's position in the definition.
  */
 export function definitionSchemaErrors(schema: Schema, path: string, hasStatus = false): FieldError[] {
-  const all = allSchemas(schema);
+  const subschemas = allSchemas(schema);
   const errors = [
     ...(hasStatus ? statusRootErrors(schema, path) : []),
     ...(schema.nullable
       ? [fieldErrors.forbidden(`${path}.nullable`, 'nullable cannot be true at the root')]
       : []),
-    ...(all.some(hasUnsupported) ? [] : structureErrors(schema, path)),
+    ...(subschemas.some(hasUnsupported) ? [] : structureErrors(schema, path)),
     ...usageErrors(schema, { path, isRoot: true }),
   ];
-  if (errors.length > 0 || !all.some(({ $schema }) => $schema)) return errors;
+  if (errors.length > 0 || !subschemas.some(({ $schema }) => $schema)) return errors;
   return [fieldErrors.invalid(path, '', "OpenAPIV3Schema 'schema' is not supported")];
 }
 

@@ -10,11 +10,11 @@ import { matchesSelector } from '../selectors/selectors.js';
  */
 export function aggregatedRules(
   role: ClusterRole,
-  all: readonly ClusterRole[],
+  allRoles: readonly ClusterRole[],
 ): readonly PolicyRule[] | undefined {
   const selectors = role.aggregationRule?.clusterRoleSelectors;
   if (selectors === undefined) return undefined;
-  const others = all
+  const others = allRoles
     .filter(({ metadata }) => metadata.name !== role.metadata.name)
     .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
   const sources = selectors.flatMap((selector) =>

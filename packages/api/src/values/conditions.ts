@@ -37,9 +37,9 @@ export function conditionPatch<T extends ConditionLike>(
   newCondition: T,
   nowMs: number,
 ) {
-  const all = withCondition(existing, newCondition, nowMs);
+  const newConditions = withCondition(existing, newCondition, nowMs);
   return {
-    conditions: all.filter(({ type }) => type === newCondition.type),
-    '$setElementOrder/conditions': all.map(({ type }) => ({ type })),
+    conditions: newConditions.filter(({ type }) => type === newCondition.type),
+    '$setElementOrder/conditions': newConditions.map(({ type }) => ({ type })),
   };
 }

@@ -44,7 +44,7 @@ export function parseIp(text: string): IpAddress | undefined {
 }
 
 function ipv4Bits(text: string): bigint {
-  return BigInt(text.split('.').reduce((all, part) => all * 256 + Number(part), 0));
+  return BigInt(text.split('.').reduce((bits, part) => bits * 256 + Number(part), 0));
 }
 
 function ipv6Bits(text: string): bigint {
@@ -53,7 +53,7 @@ function ipv6Bits(text: string): bigint {
   if (tail.includes('.')) return ipv6Bits(`${text.slice(0, lastGroupStart)}0:0`) + ipv4Bits(tail);
   const [leadingGroups = [], last = []] = text.split('::').map((half) => (half === '' ? [] : half.split(':')));
   const zeros = Array.from({ length: 8 - leadingGroups.length - last.length }, () => '0');
-  return [...leadingGroups, ...zeros, ...last].reduce((all, group) => all * 65_536n + BigInt(`0x${group}`), 0n);
+  return [...leadingGroups, ...zeros, ...last].reduce((bits, group) => bits * 65_536n + BigInt(`0x${group}`), 0n);
 }
 
 /** Returns the canonical text of an address (RFC 5952). */

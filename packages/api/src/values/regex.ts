@@ -5,7 +5,7 @@ export interface Pattern {
   /** Whether the text contains a match. `^` and `$` restrict its position. */
   test(text: string): boolean;
   /** Returns matches from left to right, without overlaps. A negative `max` returns all of them. */
-  all(text: string, max: number): string[];
+  findAll(text: string, max: number): string[];
   /** Replaces each match. `groups[0]` is the whole match, and `index` numbers the matches from 0. */
   replace(text: string, replacement: (groups: readonly string[], index: number) => string): string;
 }
@@ -35,7 +35,7 @@ export function compilePattern(source: string, { prefersLongest = false } = {}):
   const pattern = compileRe2(source, prefersLongest ? RE2JS.LONGEST_MATCH : 0);
   const compiled: Pattern = {
     test: (text) => pattern.matcher(text).find(),
-    all: (text, max) => {
+    findAll: (text, max) => {
       const matcher = pattern.matcher(text);
       const matches: string[] = [];
       while ((max < 0 || matches.length < max) && matcher.find()) matches.push(matcher.group() ?? '');

@@ -7,10 +7,10 @@ import { findings, podWith } from '../support.js';
 const required = 'requiredDuringSchedulingIgnoredDuringExecution';
 const terms = `spec.affinity.nodeAffinity.${required}.nodeSelectorTerms`;
 const exists = (key: string) => ({ key, operator: 'Exists' });
-const nodeAffinity = (...all: object[][]) => ({
+const nodeAffinity = (...requirementsByTerm: object[][]) => ({
   affinity: {
     nodeAffinity: {
-      [required]: { nodeSelectorTerms: all.map((requirements) => ({ matchExpressions: requirements })) },
+      [required]: { nodeSelectorTerms: requirementsByTerm.map((requirements) => ({ matchExpressions: requirements })) },
     },
   },
 });

@@ -36,11 +36,11 @@ export const partition: FaultType<PartitionFault> = {
           : requireTargetOf(name, `${path}[${index}][${position}]`, ['components', 'nodes']),
       );
     });
-    const all = named.flat();
-    const duplicate = all.find((name, index) => all.indexOf(name) !== index);
+    const allTargets = named.flat();
+    const duplicate = allTargets.find((name, index) => allTargets.indexOf(name) !== index);
     if (duplicate !== undefined) throw new FaultError(path, `${duplicate} is in two groups`);
     const oneWay = fields.flag('oneWay');
-    const wholeNode = fields.flag('wholeNode') || all.some(isPlace);
+    const wholeNode = fields.flag('wholeNode') || allTargets.some(isPlace);
     return {
       kind: 'partition',
       groups: named,

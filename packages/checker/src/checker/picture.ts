@@ -137,7 +137,7 @@ function columnEdges(bars: readonly Bar[], left: number): number[] {
   const widths = Array.from({ length: count - 1 }, () => columnMin);
   for (const bar of [...bars].sort((a, b) => a.to - a.from - (b.to - b.from))) {
     const neededWidth = Math.max(bar.call.length, bar.answer.length + 3, 6) * characterWidth + 26;
-    const currentWidth = widths.slice(bar.from, bar.to).reduce((all, width) => all + width, 0);
+    const currentWidth = widths.slice(bar.from, bar.to).reduce((sum, width) => sum + width, 0);
     const columns = bar.to - bar.from;
     if (columns === 0 || currentWidth >= neededWidth) continue;
     for (let column = bar.from; column < bar.to; column += 1)

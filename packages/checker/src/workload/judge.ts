@@ -65,7 +65,7 @@ export function judge(recorder: Recorder, bounds: LeaseBounds, options: CheckOpt
   return {
     finding,
     undecided: searches.flatMap((search) => search.undecided),
-    configurations: searches.reduce((all, search) => all + search.configurations, 0),
+    configurations: searches.reduce((sum, search) => sum + search.configurations, 0),
   };
 }
 

@@ -19,7 +19,7 @@ export async function readInPages(
   if (!canPage(request)) return read(request);
   for (let attempt = 1; ; attempt += 1) {
     try {
-      return await readAll(request, read);
+      return await readAllPages(request, read);
     } catch (error) {
       const canRetry =
         error instanceof StoreError && error.code === 'compacted' && (request.revision ?? 0) === 0;
@@ -28,7 +28,7 @@ export async function readInPages(
   }
 }
 
-async function readAll(
+async function readAllPages(
   request: RangeRequest,
   read: (request: RangeRequest) => Promise<RangeResponse>,
 ): Promise<RangeResponse> {

@@ -120,8 +120,8 @@ export class ConnectionJoiner {
    */
   #takeQueries(firstHop: Hop, service: string): DnsQuery[] {
     const [namespace, label = ''] = service.split('/');
-    const all = this.#queries.get(label) ?? [];
-    const matching = all.filter(({ question: { timeMs }, source }) => {
+    const recentQueries = this.#queries.get(label) ?? [];
+    const matching = recentQueries.filter(({ question: { timeMs }, source }) => {
       const flow = this.#byUpstream.get(source);
       const precedesConnection =
         flow !== undefined && flow.startMs <= firstHop.startMs && firstHop.startMs - timeMs < queryWindowMs;
@@ -133,7 +133,7 @@ export class ConnectionJoiner {
       return [];
     this.#queries.set(
       label,
-      all.filter((entry) => !matching.includes(entry)),
+      recentQueries.filter((entry) => !matching.includes(entry)),
     );
     return matching.map(({ question }) => question).sort((a, b) => a.timeMs - b.timeMs);
   }

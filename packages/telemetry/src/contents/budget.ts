@@ -69,11 +69,11 @@ function shortened(body: unknown): unknown {
     if (typeof value === 'string' || typeof value === 'bigint') return cut(String(value));
     if (value instanceof Uint8Array) return `(${value.byteLength} bytes)`;
     if (typeof value !== 'object' || value === null) return value;
-    const all = Object.entries(value);
+    const allEntries = Object.entries(value);
     const retained: [string, unknown][] = [];
-    for (const [name, inner] of isRecord(value) ? all : all.slice(0, limits.items))
+    for (const [name, inner] of isRecord(value) ? allEntries : allEntries.slice(0, limits.items))
       if (left > 0) retained.push([cut(name), copy(inner)]);
-    if (retained.length < all.length) retained.push(['...', `(${all.length - retained.length} more)`]);
+    if (retained.length < allEntries.length) retained.push(['...', `(${allEntries.length - retained.length} more)`]);
     return isRecord(value) ? Object.fromEntries(retained) : retained.map(([, item]) => item);
   };
   return copy(body);

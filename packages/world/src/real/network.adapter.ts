@@ -36,11 +36,11 @@ export function identityOf(certificatePem: string): Identity {
 }
 
 function identityFrom(subject: NodeJS.Dict<string | string[]>): Identity {
-  const all = (name: string): string[] => {
+  const valuesOf = (name: string): string[] => {
     const value = subject[name];
     return value === undefined ? [] : Array.isArray(value) ? value : [value];
   };
-  return { commonName: all('CN')[0] ?? '', organizations: all('O') };
+  return { commonName: valuesOf('CN')[0] ?? '', organizations: valuesOf('O') };
 }
 
 interface Credentials {
@@ -106,9 +106,9 @@ function subjectOf(certificate: X509Certificate | undefined): Identity {
   if (certificate !== undefined && (subject.includes('\\') || subject.includes(' + ')))
     return identityFrom(certificate.toLegacyObject().subject);
   const lines = subject.split('\n');
-  const all = (name: string) =>
+  const valuesOf = (name: string) =>
     lines.filter((line) => line.startsWith(`${name}=`)).map((line) => line.slice(name.length + 1));
-  return { commonName: all('CN')[0] ?? '', organizations: all('O') };
+  return { commonName: valuesOf('CN')[0] ?? '', organizations: valuesOf('O') };
 }
 
 const codes: Readonly<Record<string, NetworkErrorCode>> = {

@@ -261,7 +261,7 @@ export class SimulatedDisk {
           this.#requireWritable(path);
           const written = file.dirty
             .slice(0, upTo)
-            .reduce((all, write) => overlay(all, write.position, write.data), file.synced);
+            .reduce((merged, write) => overlay(merged, write.position, write.data), file.synced);
           // truncate() may have made the file longer than its last write.
           const lengthened = file.dirty.length === upTo && written.byteLength !== content.byteLength;
           file.synced = lengthened ? content.slice() : written;

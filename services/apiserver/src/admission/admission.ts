@@ -129,14 +129,14 @@ export class Admission {
   }
 
   async #reserve(attributes: Attributes): Promise<Companions> {
-    let all = noCompanions;
+    let reservations = noCompanions;
     for (const plugin of this.#reserving) {
       if (plugin.reserve === undefined || this.#isUnconfigured(plugin.configuredBy, attributes.kind))
         continue;
       const more = await plugin.reserve(attributes);
-      if (more !== undefined) all = mergeCompanions(all, more);
+      if (more !== undefined) reservations = mergeCompanions(reservations, more);
     }
-    return all;
+    return reservations;
   }
 }
 

@@ -16,7 +16,7 @@ export function resourcesOf(
   if (!isObject(document) || document.kind !== 'APIResourceList' || !Array.isArray(document.resources))
     return undefined;
   const resourcesByName = new Map<string, DiscoveredResource>();
-  const all = document.resources.filter(isObject).filter(({ name }) => typeof name === 'string');
+  const apiResources = document.resources.filter(isObject).filter(({ name }) => typeof name === 'string');
   const responseKind = (reported: Record<string, unknown>) => ({
     group: textOf(reported.group) || group,
     version: textOf(reported.version) || version,
@@ -25,7 +25,7 @@ export function resourcesOf(
   const scope = (reported: Record<string, unknown>) =>
     reported.namespaced === true ? 'Namespaced' : 'Cluster';
   const isSubresource = ({ name }: Record<string, unknown>) => textOf(name).includes('/');
-  for (const reported of all.filter((resource) => !isSubresource(resource)))
+  for (const reported of apiResources.filter((resource) => !isSubresource(resource)))
     resourcesByName.set(textOf(reported.name), {
       resource: textOf(reported.name),
       responseKind: responseKind(reported),
@@ -35,7 +35,7 @@ export function resourcesOf(
       ...(reported.shortNames === undefined ? {} : { shortNames: reported.shortNames }),
       ...(reported.categories === undefined ? {} : { categories: reported.categories }),
     });
-  for (const reported of all.filter(isSubresource)) {
+  for (const reported of apiResources.filter(isSubresource)) {
     const [resource = '', subresource = ''] = textOf(reported.name).split('/');
     // A subresource can exist without its resource.
     const parent = resourcesByName.get(resource) ?? {

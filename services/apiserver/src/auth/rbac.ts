@@ -47,8 +47,8 @@ export class Rbac {
       return { allowed: true, reason: `RBAC: allowed by ${describe(bound)}` };
     }
     if (errors.length === 0) return { allowed: false, reason: '' };
-    const all = errors.length === 1 ? (errors[0] ?? '') : `[${errors.join(', ')}]`;
-    return { allowed: false, reason: `RBAC: ${all}` };
+    const errorText = errors.length === 1 ? (errors[0] ?? '') : `[${errors.join(', ')}]`;
+    return { allowed: false, reason: `RBAC: ${errorText}` };
   }
 
   /** Returns all rules of a user in a namespace, and an error for each bound role that does not exist. */
@@ -76,10 +76,10 @@ export class Rbac {
 
   /** Returns the rules that an aggregated role should contain, or undefined for other roles. */
   aggregated(role: ClusterRole): readonly PolicyRule[] | undefined {
-    const all = this.#storage.cache(clusterRoleKind).all();
+    const clusterRoles = this.#storage.cache(clusterRoleKind).all();
     return aggregatedRules(
       role,
-      all.map(({ object }) => object as ClusterRole),
+      clusterRoles.map(({ object }) => object as ClusterRole),
     );
   }
 
@@ -103,21 +103,21 @@ export class Rbac {
   }
 
   #clusterIndex(): Index {
-    const all = this.#storage.cache(clusterRoleBindingKind).all();
-    if (this.#cluster?.from !== all) this.#cluster = { from: all, index: indexBySubject(bindingsOf(all)) };
+    const storedBindings = this.#storage.cache(clusterRoleBindingKind).all();
+    if (this.#cluster?.from !== storedBindings) this.#cluster = { from: storedBindings, index: indexBySubject(bindingsOf(storedBindings)) };
     return this.#cluster.index;
   }
 
   #localIndex(namespace: string): Index | undefined {
-    const all = this.#storage.cache(roleBindingKind).all();
-    if (this.#local?.from !== all) {
+    const storedBindings = this.#storage.cache(roleBindingKind).all();
+    if (this.#local?.from !== storedBindings) {
       const groups = new Map<string, ClusterRoleBinding[]>();
-      for (const binding of bindingsOf(all)) {
+      for (const binding of bindingsOf(storedBindings)) {
         const bindingNamespace = binding.metadata.namespace ?? '';
         groups.set(bindingNamespace, [...(groups.get(bindingNamespace) ?? []), binding]);
       }
       const byNamespace = new Map([...groups].map(([name, bindings]) => [name, indexBySubject(bindings)]));
-      this.#local = { from: all, byNamespace };
+      this.#local = { from: storedBindings, byNamespace };
     }
     return this.#local.byNamespace.get(namespace);
   }

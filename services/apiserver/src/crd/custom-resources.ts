@@ -343,8 +343,8 @@ export class CustomResources {
   async #deleteAll(kind: KindInfo): Promise<number> {
     const { storage } = this.#apiObjects;
     const list = async () => {
-      const all = { namespace: '', after: '', revision: await storage.currentRevision(), limit: 0 };
-      return (await storage.pageAt(kind, all)).objects;
+      const pageOptions = { namespace: '', after: '', revision: await storage.currentRevision(), limit: 0 };
+      return (await storage.pageAt(kind, pageOptions)).objects;
     };
     const scope: RequestScope = { ...serverScope(this.#world), isReviewed: true };
     let failure: ApiError | undefined;

@@ -22,52 +22,52 @@ const aggregated = ['v2', 'v2beta1'] as const;
  * Serves /api, /apis, /apis/G, /api/v1 and /apis/G/V, in the aggregated form if the client requests it.
  * Returns undefined for other paths.
  */
-export function discovery(call: ApiCall, path: string, all: readonly ServedVersion[]): ApiReply | undefined {
+export function discovery(call: ApiCall, path: string, servedVersions: readonly ServedVersion[]): ApiReply | undefined {
   const parts = path.split('/').filter((part) => part !== '');
   const [root, group, version, ...rest] = parts;
   if (rest.length > 0 || (root !== 'api' && root !== 'apis')) return undefined;
-  if (group === undefined) return topLevel(call, root, all);
-  if (root === 'api') return version === undefined ? resourceList(call, all, '', group) : undefined;
-  return version === undefined ? oneGroup(call, group, all) : resourceList(call, all, group, version);
+  if (group === undefined) return topLevel(call, root, servedVersions);
+  if (root === 'api') return version === undefined ? resourceList(call, servedVersions, '', group) : undefined;
+  return version === undefined ? oneGroup(call, group, servedVersions) : resourceList(call, servedVersions, group, version);
 }
 
-function topLevel(call: ApiCall, root: 'api' | 'apis', all: readonly ServedVersion[]): ApiReply {
+function topLevel(call: ApiCall, root: 'api' | 'apis', servedVersions: readonly ServedVersion[]): ApiReply {
   const requested = preferences(call.headers.accept).map(({ values }) => values);
   const requestedVersion = aggregated.find((version) =>
     requested.some(
       ({ g, v, as }) => g === 'apidiscovery.k8s.io' && v === version && as === 'APIGroupDiscoveryList',
     ),
   );
-  if (requestedVersion !== undefined) return aggregatedList(call, root, all, requestedVersion);
+  if (requestedVersion !== undefined) return aggregatedList(call, root, servedVersions, requestedVersion);
   if (root === 'api') {
     const serverAddressByClientCIDRs = [{ clientCIDR: '0.0.0.0/0', serverAddress: call.headers.host ?? '' }];
     return reply(call, 200, { kind: 'APIVersions', versions: ['v1'], serverAddressByClientCIDRs }, jsonForm);
   }
-  const groupNames = [...new Set(all.map(({ group }) => group))].filter((group) => group !== '');
-  const groups = groupNames.map((name) => groupObject(name, all));
+  const groupNames = [...new Set(servedVersions.map(({ group }) => group))].filter((group) => group !== '');
+  const groups = groupNames.map((name) => groupObject(name, servedVersions));
   return reply(call, 200, { kind: 'APIGroupList', apiVersion: 'v1', groups }, jsonForm);
 }
 
 /** The first version is the preferred one. */
-function groupObject(group: string, all: readonly ServedVersion[]) {
-  const versions = all
+function groupObject(group: string, servedVersions: readonly ServedVersion[]) {
+  const versions = servedVersions
     .filter((served) => served.group === group)
     .map(({ version }) => ({ groupVersion: `${group}/${version}`, version }));
   return { name: group, versions, preferredVersion: versions[0] };
 }
 
-function oneGroup(call: ApiCall, group: string, all: readonly ServedVersion[]): ApiReply | undefined {
-  if (group === '' || !all.some((served) => served.group === group)) return undefined;
-  return reply(call, 200, { kind: 'APIGroup', apiVersion: 'v1', ...groupObject(group, all) }, jsonForm);
+function oneGroup(call: ApiCall, group: string, servedVersions: readonly ServedVersion[]): ApiReply | undefined {
+  if (group === '' || !servedVersions.some((served) => served.group === group)) return undefined;
+  return reply(call, 200, { kind: 'APIGroup', apiVersion: 'v1', ...groupObject(group, servedVersions) }, jsonForm);
 }
 
 function resourceList(
   call: ApiCall,
-  all: readonly ServedVersion[],
+  servedVersions: readonly ServedVersion[],
   group: string,
   version: string,
 ): ApiReply | undefined {
-  const servedVersion = all.find((served) => served.group === group && served.version === version);
+  const servedVersion = servedVersions.find((served) => served.group === group && served.version === version);
   if (servedVersion === undefined || !('kinds' in servedVersion)) return undefined;
   const groupVersion = groupVersionOf(servedVersion);
   const resources = inOrder(servedVersion.kinds).flatMap((kind) => [
@@ -129,15 +129,15 @@ function plainSubresource(kind: KindInfo, sub: SubresourceInfo) {
 function aggregatedList(
   call: ApiCall,
   root: 'api' | 'apis',
-  all: readonly ServedVersion[],
+  servedVersions: readonly ServedVersion[],
   version: (typeof aggregated)[number],
 ): ApiReply {
-  const groups = [...new Set(all.map(({ group }) => group))];
+  const groups = [...new Set(servedVersions.map(({ group }) => group))];
   const items = groups
     .filter((group) => (group === '') === (root === 'api'))
     .map((group) => ({
       metadata: group === '' ? {} : { name: group },
-      versions: all
+      versions: servedVersions
         .filter((served) => served.group === group)
         .map((served) => ({
           version: served.version,

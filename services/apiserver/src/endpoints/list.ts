@@ -163,16 +163,16 @@ async function cachedPage(
   const cache = storage.cache(kind);
   const { undecodable, revision } = cache;
   const pace = new Pace(pacingContext(storage));
-  const all: StoredObject[] = [];
+  const selectedObjects: StoredObject[] = [];
   for (const stored of cache.page(namespace, after)) {
-    if (selects(stored)) all.push(stored);
+    if (selects(stored)) selectedObjects.push(stored);
     if (pace.due) await pace.rest();
   }
-  const last = all[limit - 1];
-  if (limit === 0 || last === undefined || all.length <= limit)
-    return { objects: all, undecodable, revision };
-  const rest = { after: last.key, count: all.length - limit };
-  return { objects: all.slice(0, limit), undecodable, revision, rest };
+  const last = selectedObjects[limit - 1];
+  if (limit === 0 || last === undefined || selectedObjects.length <= limit)
+    return { objects: selectedObjects, undecodable, revision };
+  const rest = { after: last.key, count: selectedObjects.length - limit };
+  return { objects: selectedObjects.slice(0, limit), undecodable, revision, rest };
 }
 
 async function pageAtRevision(

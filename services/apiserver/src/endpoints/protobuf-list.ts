@@ -37,10 +37,10 @@ export async function protobufList(context: ListContext, page: readonly StoredOb
   return { code: 200, headers, body: new Uint8Array(Buffer.concat([head, ...items, tail])) };
 }
 
-async function* pieces({ turn }: ListContext, all: readonly Uint8Array[]): AsyncGenerator<StreamChunk> {
+async function* pieces({ turn }: ListContext, parts: readonly Uint8Array[]): AsyncGenerator<StreamChunk> {
   let waiting: Uint8Array[] = [];
   let size = 0;
-  for (const bytes of all) {
+  for (const bytes of parts) {
     waiting.push(bytes);
     size += bytes.byteLength;
     if (size < pieceBytes) continue;

@@ -14,9 +14,9 @@ export function flowSchemaStatusController(
 ): CheckOnChange {
   const { world, storage } = dependencies;
   const report = async (schema: FlowSchema, levels: ReadonlySet<string>) => {
-    const all = withDangling(schema, levels, world.clock.nowMs());
-    if (deepEqual(all, schema.status?.conditions)) return;
-    const conditions = all.filter(({ type }) => type === 'Dangling');
+    const allConditions = withDangling(schema, levels, world.clock.nowMs());
+    if (deepEqual(allConditions, schema.status?.conditions)) return;
+    const conditions = allConditions.filter(({ type }) => type === 'Dangling');
     await applyStatus(
       { world, apiObjects },
       'api-priority-and-fairness-config-consumer-v1',

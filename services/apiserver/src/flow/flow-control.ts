@@ -168,8 +168,8 @@ export class FlowControl {
 
   /** Applies the objects in the cache. Running and waiting requests keep their seats and queue positions. */
   #apply(): void {
-    const schemas = this.#all<FlowSchema>(flowSchemaKind, defaults.schemas);
-    const levels = this.#all<PriorityLevelConfiguration>(priorityLevelKind, defaults.levels);
+    const schemas = this.#cachedOrDefault<FlowSchema>(flowSchemaKind, defaults.schemas);
+    const levels = this.#cachedOrDefault<PriorityLevelConfiguration>(priorityLevelKind, defaults.levels);
     this.#limits = limitsOf(levels, seatsTotal);
     const levelNames = new Set(levels.map(({ metadata }) => metadata.name));
     for (const name of this.#levels.keys()) if (!levelNames.has(name)) this.#levels.delete(name);
@@ -199,7 +199,7 @@ export class FlowControl {
   }
 
   /** Returns the cached objects plus missing mandatory defaults, or all defaults if the cache is empty. */
-  #all<T extends KubeObject>(kind: typeof flowSchemaKind, defaultObjects: readonly T[]): readonly T[] {
+  #cachedOrDefault<T extends KubeObject>(kind: typeof flowSchemaKind, defaultObjects: readonly T[]): readonly T[] {
     const cache = this.#storage.cache(kind);
     const cachedObjects = cache.all().map(({ object }) => object as T);
     if (cachedObjects.length === 0) return defaultObjects;

@@ -69,12 +69,12 @@ async function* withChannel(channel: number, stream: ClientStream | undefined): 
 
 /** Yields the messages of all sources as they arrive. A slow reader slows down the sources. */
 function merged(sources: readonly AsyncIterable<Message>[]): AsyncIterable<Message> {
-  const all = new PassThrough({ objectMode: true, highWaterMark: 1 });
-  Promise.all(sources.map((source) => pipeline(source, all, { end: false }))).then(
-    () => all.end(),
-    (error: Error) => all.destroy(error),
+  const mergedStream = new PassThrough({ objectMode: true, highWaterMark: 1 });
+  Promise.all(sources.map((source) => pipeline(source, mergedStream, { end: false }))).then(
+    () => mergedStream.end(),
+    (error: Error) => mergedStream.destroy(error),
   );
-  return all;
+  return mergedStream;
 }
 
 async function readErrorStream(stream: ClientStream | undefined): Promise<Uint8Array> {

@@ -116,9 +116,9 @@ export class ApiObjects {
         if (taken === undefined) return asIfStored(kind, object);
         throw alreadyExistsError(kind, object, taken);
       }
-      const all = mergeCompanions(companions ?? noCompanions, reserved);
+      const allCompanions = mergeCompanions(companions ?? noCompanions, reserved);
       return writeWithSizeFallback(scope, object, (toStore) =>
-        this.storage.create(kind, toStore, { scope, companions: all }),
+        this.storage.create(kind, toStore, { scope, companions: allCompanions }),
       );
     });
   }
@@ -267,8 +267,8 @@ export class ApiObjects {
       try {
         return await this.#admission.reserved(attributes, async (reserved) => {
           if (scope.dryRun) return asIfStored(kind, next);
-          const all = mergeCompanions(companions ?? noCompanions, reserved);
-          const write: WriteOptions = { scope, companions: all };
+          const allCompanions = mergeCompanions(companions ?? noCompanions, reserved);
+          const write: WriteOptions = { scope, companions: allCompanions };
           if (canBeRemoved(next)) return this.#finishDelete(kind, old, next, write);
           return writeWithSizeFallback(scope, annotateTrace(scope, next), (toStore) =>
             this.storage.replace(kind, old, toStore, write),

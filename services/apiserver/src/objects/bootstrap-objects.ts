@@ -124,10 +124,10 @@ const user = (name: string) => ({ kind: 'User', user: { name } });
 const group = (name: string) => ({ kind: 'Group', group: { name } });
 const accounts = { kind: 'ServiceAccount', serviceAccount: { namespace: 'kube-system', name: '*' } };
 const everybody = [group('system:unauthenticated'), group('system:authenticated')];
-const all = ['*'];
+const wildcard = ['*'];
 const everything = {
-  resourceRules: [{ verbs: all, apiGroups: all, resources: all, clusterScope: true, namespaces: all }],
-  nonResourceRules: [{ verbs: all, nonResourceURLs: all }],
+  resourceRules: [{ verbs: wildcard, apiGroups: wildcard, resources: wildcard, clusterScope: true, namespaces: wildcard }],
+  nonResourceRules: [{ verbs: wildcard, nonResourceURLs: wildcard }],
 };
 const leases = {
   resourceRules: [
@@ -135,25 +135,25 @@ const leases = {
       verbs: ['get', 'create', 'update'],
       apiGroups: ['coordination.k8s.io'],
       resources: ['leases'],
-      namespaces: all,
+      namespaces: wildcard,
     },
   ],
 };
 const nodeHeartbeats = {
   resourceRules: [
     {
-      verbs: all,
+      verbs: wildcard,
       apiGroups: [''],
       resources: ['nodes', 'nodes/status'],
       clusterScope: true,
-      namespaces: all,
+      namespaces: wildcard,
     },
-    { verbs: all, apiGroups: ['coordination.k8s.io'], resources: ['leases'], namespaces: all },
+    { verbs: wildcard, apiGroups: ['coordination.k8s.io'], resources: ['leases'], namespaces: wildcard },
   ],
 };
 const endpoints = {
   resourceRules: [
-    { verbs: ['get', 'create', 'update'], apiGroups: [''], resources: ['endpoints'], namespaces: all },
+    { verbs: ['get', 'create', 'update'], apiGroups: [''], resources: ['endpoints'], namespaces: wildcard },
   ],
 };
 

@@ -109,16 +109,16 @@ async function swaggerWith(
   form: 'json' | 'protobuf',
   turn: Turn,
 ): Promise<Document> {
-  const all = await builtIn.swagger(turn);
+  const builtInSwagger = await builtIn.swagger(turn);
   // Extension servers define Kubernetes' own types too. If a name occurs twice, the built-in one wins.
-  const added = Object.entries(more.definitions).filter(([name]) => all.definitions[name] === undefined);
+  const added = Object.entries(more.definitions).filter(([name]) => builtInSwagger.definitions[name] === undefined);
   const definitions = Object.fromEntries(added);
   if (form === 'protobuf') {
     const { body } = await builtIn.v2(form, turn);
     return document(Buffer.concat([body, await encodeSwaggerPart({ paths: more.paths, definitions }, turn)]));
   }
-  const paths = { ...all.paths, ...more.paths };
-  return makeDocument({ ...all, paths, definitions: { ...all.definitions, ...definitions } });
+  const paths = { ...builtInSwagger.paths, ...more.paths };
+  return makeDocument({ ...builtInSwagger, paths, definitions: { ...builtInSwagger.definitions, ...definitions } });
 }
 
 /** Paths and definitions for kinds whose `schema` names one of the given definitions. */
@@ -146,34 +146,34 @@ function document(bytes: Uint8Array): Document {
 }
 
 async function openapiV3(cluster: Versioned, kinds: readonly KindInfo[], turn: Turn): Promise<object> {
-  const schemas = await allSchemas(cluster, 'v3', kinds, turn);
+  const schemas = await buildSchemas(cluster, 'v3', kinds, turn);
   return {
     openapi: '3.0.0',
     info: infoOf(cluster),
-    paths: await allPaths('v3', kinds, turn),
+    paths: await buildPaths('v3', kinds, turn),
     components: { schemas },
   };
 }
 
 async function swaggerOf(cluster: Versioned, kinds: readonly KindInfo[], turn: Turn): Promise<Swagger> {
-  const definitions = await allSchemas(cluster, 'v2', kinds, turn);
-  return { swagger: '2.0', info: infoOf(cluster), paths: await allPaths('v2', kinds, turn), definitions };
+  const definitions = await buildSchemas(cluster, 'v2', kinds, turn);
+  return { swagger: '2.0', info: infoOf(cluster), paths: await buildPaths('v2', kinds, turn), definitions };
 }
 
-async function allPaths(
+async function buildPaths(
   dialect: Dialect,
   kinds: readonly KindInfo[],
   turn: Turn,
 ): Promise<Record<string, object>> {
-  const all: [string, object][] = [];
+  const pathEntries: [string, object][] = [];
   for (const kind of kinds) {
-    all.push(...pathsFor(dialect, kind));
+    pathEntries.push(...pathsFor(dialect, kind));
     await turn();
   }
-  return Object.fromEntries(all);
+  return Object.fromEntries(pathEntries);
 }
 
-async function allSchemas(
+async function buildSchemas(
   cluster: Versioned,
   dialect: Dialect,
   kinds: readonly KindInfo[],

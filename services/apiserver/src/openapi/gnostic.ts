@@ -32,12 +32,12 @@ export async function encodeSwaggerPart(
     entries: readonly [string, unknown][],
     pieces: (value: unknown) => EncodedField[],
   ) => {
-    const all: EncodedField[] = [];
+    const encodedEntries: EncodedField[] = [];
     for (const [name, value] of entries) {
-      all.push(named(field, name, pieces(value)));
-      if (all.length % entriesPerTurn === 0) await turn();
+      encodedEntries.push(named(field, name, pieces(value)));
+      if (encodedEntries.length % entriesPerTurn === 0) await turn();
     }
-    return all;
+    return encodedEntries;
   };
   return Buffer.concat([
     messageField(8, await encoded(2, Object.entries(paths), pathItem)),

@@ -66,7 +66,7 @@ export function pathsFor(dialect: Dialect, kind: KindInfo): [string, object][] {
   const collection = `${base}${kind.namespaced ? '/namespaces/{namespace}' : ''}/${kind.resource}`;
   const verbs = kind.verbs.filter((verb) => operations[verb] !== undefined);
   const context = { dialect, kind, named: false, schema: kind.schema, of: gvk(kind) };
-  const all: [string, object][] = [
+  const pathEntries: [string, object][] = [
     [
       collection,
       operationsOf(
@@ -77,16 +77,16 @@ export function pathsFor(dialect: Dialect, kind: KindInfo): [string, object][] {
   ];
   const objectVerbs = verbs.filter((verb) => !collectionVerbs.includes(verb));
   if (objectVerbs.length > 0)
-    all.push([`${collection}/{name}`, operationsOf({ ...context, named: true }, objectVerbs)]);
+    pathEntries.push([`${collection}/{name}`, operationsOf({ ...context, named: true }, objectVerbs)]);
   if (kind.namespaced && verbs.includes('list'))
-    all.push([`${base}/${kind.resource}`, operationsOf({ ...context, everywhere: true }, ['list'])]);
+    pathEntries.push([`${base}/${kind.resource}`, operationsOf({ ...context, everywhere: true }, ['list'])]);
   for (const sub of kind.subresources)
     for (const { name: schema, of } of subresourceBody(kind, sub))
-      all.push([
+      pathEntries.push([
         `${collection}/{name}/${sub.name}`,
         operationsOf({ ...context, named: true, schema, of }, sub.verbs),
       ]);
-  return all;
+  return pathEntries;
 }
 
 /** The type of a subresource's body. Streams and proxies have none. */

@@ -95,7 +95,7 @@ function cellsOf(columns: readonly Column[], object: KubeObject, nowMs: number):
 }
 
 export function columnsOf(kind: KindInfo, cluster: Versioned = {}): readonly Column[] {
-  const all = columnsOfCustom(kind) ?? builtInOf(kind)?.columns ?? [nameColumn, createdColumn];
+  const allColumns = columnsOfCustom(kind) ?? builtInOf(kind)?.columns ?? [nameColumn, createdColumn];
   const isShown = ({ feature }: Column) => feature === undefined || hasFeature(cluster, feature);
-  return all.every(isShown) ? all : all.filter(isShown);
+  return allColumns.every(isShown) ? allColumns : allColumns.filter(isShown);
 }

@@ -110,10 +110,10 @@ function writeWholeList(apiVersion: string, kind: string, values: Readonly<Recor
   if (item === undefined) throw new ProtobufError(`no kind "${kind}" is registered for "${apiVersion}"`);
   const { items, metadata } = listNumbers(apiVersion);
   if (metadata > items) writeListMeta(apiVersion, values.metadata);
-  const all = Array.isArray(values.items) ? values.items : [];
-  for (let index = all.length - 1; index >= 0; index -= 1) {
+  const listItems = Array.isArray(values.items) ? values.items : [];
+  for (let index = listItems.length - 1; index >= 0; index -= 1) {
     const sizeBefore = writer.size;
-    writeMessage(compiled(item), requireObject(all[index], 'items'), 0);
+    writeMessage(compiled(item), requireObject(listItems[index], 'items'), 0);
     writer.prefix(items, writer.size - sizeBefore);
   }
   if (metadata < items) writeListMeta(apiVersion, values.metadata);

@@ -35,12 +35,12 @@ export async function convertValues(
     toConvert.map(({ object }) => object),
     targetVersion,
   );
-  const all: ConvertedValue[] = [...values];
+  const results: ConvertedValue[] = [...values];
   for (const [index, { valueIndex }] of toConvert.entries()) {
     const [value, object] = [values[valueIndex], converted[index]];
-    if (value !== undefined && object !== undefined) all[valueIndex] = { ...value, converted: object };
+    if (value !== undefined && object !== undefined) results[valueIndex] = { ...value, converted: object };
   }
-  return all;
+  return results;
 }
 
 function tryParseObject({ value }: KeyValue): KubeObject | undefined {

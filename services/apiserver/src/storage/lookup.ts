@@ -17,7 +17,7 @@ export class Lookup {
     return this.#storage.kubernetesVersion;
   }
 
-  async all<T extends KubeObject>(kind: KindInfo, namespace?: string): Promise<readonly T[]> {
+  async list<T extends KubeObject>(kind: KindInfo, namespace?: string): Promise<readonly T[]> {
     const cache = this.#storage.cache(kind);
     if (!cache.loaded) await cache.waitFor(0);
     if (cache.size === 0 || namespace === '') return [];

@@ -69,8 +69,8 @@ export class StoreFeed {
 
   /** `prefix` has the form that collectionPrefixText() returns: `/registry/apps/deployments/`. */
   listen(prefix: string, listener: FeedListener): void {
-    const all = this.#listeners.get(prefix) ?? new Set();
-    this.#listeners.set(prefix, all.add(listener));
+    const listeners = this.#listeners.get(prefix) ?? new Set();
+    this.#listeners.set(prefix, listeners.add(listener));
     if (this.#watch !== undefined) listener.begin();
   }
 

@@ -197,21 +197,21 @@ export interface EncodedReply {
 
 /** Returns the headers and the body to send. Large bodies are compressed if the client accepts that. */
 export async function encodeReply(reply: ApiReply, acceptEncoding: unknown): Promise<EncodedReply> {
-  const all: Record<string, string | string[] | number> = {};
-  for (const name in reply.headers) if (name !== 'transfer-encoding') all[name] = reply.headers[name] ?? '';
-  for (const name in reply.repeated) all[name] = [...(reply.repeated[name] ?? [])];
-  const isEncoded = all['content-encoding'] !== undefined;
+  const allHeaders: Record<string, string | string[] | number> = {};
+  for (const name in reply.headers) if (name !== 'transfer-encoding') allHeaders[name] = reply.headers[name] ?? '';
+  for (const name in reply.repeated) allHeaders[name] = [...(reply.repeated[name] ?? [])];
+  const isEncoded = allHeaders['content-encoding'] !== undefined;
   const gzips = !isEncoded && typeof acceptEncoding === 'string' && acceptEncoding.includes('gzip');
   const gzipHeaders = { 'content-encoding': 'gzip', vary: varyWithEncoding(reply.headers.vary) };
   const { body } = reply;
   if (!(body instanceof Uint8Array))
     return gzips && reply.finite === true
-      ? { headers: { ...all, ...gzipHeaders }, body: gzipped(body, gzipLevel) }
-      : { headers: all, body };
-  all['content-length'] = body.byteLength;
-  if (body.byteLength <= gzipBytesMin || !gzips) return { headers: all, body };
+      ? { headers: { ...allHeaders, ...gzipHeaders }, body: gzipped(body, gzipLevel) }
+      : { headers: allHeaders, body };
+  allHeaders['content-length'] = body.byteLength;
+  if (body.byteLength <= gzipBytesMin || !gzips) return { headers: allHeaders, body };
   const zipped = await compress(body, { level: gzipLevel });
-  return { headers: { ...all, ...gzipHeaders, 'content-length': zipped.byteLength }, body: zipped };
+  return { headers: { ...allHeaders, ...gzipHeaders, 'content-length': zipped.byteLength }, body: zipped };
 }
 
 /**

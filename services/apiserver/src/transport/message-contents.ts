@@ -73,10 +73,10 @@ export function revealResponse(path: string, { code, contentType, body, served }
 
 function differenceOf(write: AcceptedWrite): WriteDifference {
   const { namespace, name } = write.object.metadata;
-  const all = changesIn(write);
-  const changes = all.slice(0, changesMax).map((line) => line.slice(0, changeLengthMax));
-  if (all.length > changesMax) changes.push(`(${all.length - changesMax} more)`);
-  if (all.length === 0) changes.push('only times, generations, reasons or field managers changed');
+  const allChanges = changesIn(write);
+  const changes = allChanges.slice(0, changesMax).map((line) => line.slice(0, changeLengthMax));
+  if (allChanges.length > changesMax) changes.push(`(${allChanges.length - changesMax} more)`);
+  if (allChanges.length === 0) changes.push('only times, generations, reasons or field managers changed');
   return {
     revision: write.revision,
     object: `${write.kind.kind} ${namespace ? `${namespace}/` : ''}${name}`,

@@ -89,7 +89,7 @@ async function resolveService(
   if (clusterIP === 'None') throw new Error('cannot route to service with ClusterIP "None"');
   if (!ports.some((servicePort) => servicePort.port === port))
     throw new Error(`no service port ${port} found for service "${name}"`);
-  const versions = (await lookup.all(endpointSliceKind, namespace))
+  const versions = (await lookup.list(endpointSliceKind, namespace))
     .filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === name)
     .map(({ metadata }) => metadata.resourceVersion);
   return { connectTo: { host: clusterIP, port }, endpointsVersion: versions.join() };

@@ -138,10 +138,10 @@ t.test('authorization', async (t) => {
       'roles.rbac.authorization.k8s.io "more" is forbidden: user "boss" (groups=["system:authenticated"]) is attempting to grant ' +
         'RBAC permissions not currently held:\n{APIGroups:[""], Resources:["nodes"], Verbs:["get" "list"]}',
     );
-    const all = { ...roleRef, name: 'cluster-admin' };
+    const clusterAdminRef = { ...roleRef, name: 'cluster-admin' };
     const bound = await call('POST', bindings, {
       ...asBoss,
-      body: { metadata: { name: 'x' }, roleRef: all, subjects },
+      body: { metadata: { name: 'x' }, roleRef: clusterAdminRef, subjects },
     });
     t.equal(bound.code, 403);
     t.match(

@@ -24,7 +24,7 @@ type QueryBuilder = (revisions: Revisions) => Query;
 /** The names in the list, or the error's code and text. */
 type Expected = readonly string[] | readonly [number, RegExp];
 
-const all = ['c1', 'c2', 'c3'];
+const allNames = ['c1', 'c2', 'c3'];
 const match = (resourceVersionMatch: string, resourceVersion?: string): Query => ({
   resourceVersionMatch,
   ...(resourceVersion === undefined ? {} : { resourceVersion }),
@@ -36,24 +36,24 @@ const invalid = (text: string): [number, RegExp] => [
 
 /** https://kubernetes.io/docs/reference/using-api/api-concepts/#semantics-for-get-and-list */
 const lists: readonly (readonly [string, QueryBuilder, Expected])[] = [
-  ['unset', () => ({}), all],
-  ['unset, empty', () => ({ resourceVersion: '' }), all],
-  ['0', () => ({ resourceVersion: '0' }), all],
-  ['n', ({ old }) => ({ resourceVersion: old }), all],
-  ['now', ({ now }) => ({ resourceVersion: now }), all],
+  ['unset', () => ({}), allNames],
+  ['unset, empty', () => ({ resourceVersion: '' }), allNames],
+  ['0', () => ({ resourceVersion: '0' }), allNames],
+  ['n', ({ old }) => ({ resourceVersion: old }), allNames],
+  ['now', ({ now }) => ({ resourceVersion: now }), allNames],
   ['limit', () => ({ limit: '2' }), ['c1', 'c2']],
-  ['limit 0', () => ({ limit: '0' }), all],
-  ['limit below 0', () => ({ limit: '-1' }), all],
-  ['limit as large as the list', () => ({ limit: '3' }), all],
-  ['limit is ignored at resourceVersion 0', () => ({ limit: '2', resourceVersion: '0' }), all],
+  ['limit 0', () => ({ limit: '0' }), allNames],
+  ['limit below 0', () => ({ limit: '-1' }), allNames],
+  ['limit as large as the list', () => ({ limit: '3' }), allNames],
+  ['limit is ignored at resourceVersion 0', () => ({ limit: '2', resourceVersion: '0' }), allNames],
   ['limit at n lists exactly at n', ({ old }) => ({ limit: '5', resourceVersion: old }), ['c1', 'c2']],
-  ['limit, NotOlderThan', ({ old }) => ({ limit: '5', ...match('NotOlderThan', old) }), all],
+  ['limit, NotOlderThan', ({ old }) => ({ limit: '5', ...match('NotOlderThan', old) }), allNames],
   ['limit 1, NotOlderThan', ({ old }) => ({ limit: '1', ...match('NotOlderThan', old) }), ['c1']],
   ['Exact', ({ old }) => match('Exact', old), ['c1', 'c2']],
-  ['Exact now', ({ now }) => match('Exact', now), all],
+  ['Exact now', ({ now }) => match('Exact', now), allNames],
   ['Exact, limit', ({ old }) => ({ limit: '1', ...match('Exact', old) }), ['c1']],
-  ['NotOlderThan', ({ old }) => match('NotOlderThan', old), all],
-  ['NotOlderThan 0', () => match('NotOlderThan', '0'), all],
+  ['NotOlderThan', ({ old }) => match('NotOlderThan', old), allNames],
+  ['NotOlderThan 0', () => match('NotOlderThan', '0'), allNames],
   [
     'Exact 0',
     () => match('Exact', '0'),

@@ -216,8 +216,8 @@ t.test('an extension apiserver', async (t) => {
     t.ok(groups.includes('wardle.example.com'));
     t.equal((await call('GET', '/apis/wardle.example.com')).at('preferredVersion.version'), 'v1alpha1');
     t.equal((await call('GET', '/apis/wardle.example.com/v1alpha1')).at('kind'), 'APIResourceList');
-    const all = await call('GET', '/apis', { headers: { accept: aggregated } });
-    const wardleGroup = asArray(all.at('items')).find(
+    const discovery = await call('GET', '/apis', { headers: { accept: aggregated } });
+    const wardleGroup = asArray(discovery.at('items')).find(
       (group) => pick(group, 'metadata.name') === 'wardle.example.com',
     );
     t.match(pick(wardleGroup, 'versions.0'), {
@@ -250,8 +250,8 @@ t.test('an extension apiserver', async (t) => {
     await extension.close();
     await call('DELETE', '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/wardle');
     await eventually('unavailable', async () => (await availabilityOf(server)) === 'False EndpointsNotFound');
-    const all = await call('GET', '/apis', { headers: { accept: aggregated } });
-    const wardleGroup = asArray(all.at('items')).find(
+    const discovery = await call('GET', '/apis', { headers: { accept: aggregated } });
+    const wardleGroup = asArray(discovery.at('items')).find(
       (group) => pick(group, 'metadata.name') === 'wardle.example.com',
     );
     t.equal(pick(wardleGroup, 'versions.0.freshness'), 'Stale');

@@ -45,8 +45,8 @@ t.test('a CRD appears in the v2 document, as JSON and protobuf, until the CRD is
   t.equal(made.code, 201, String(made.at('message')));
   const schemaName = 'com.example.stable.v1.CronTab';
   const definitionOf = async (schemaKey: string): Promise<unknown> => {
-    const all = pick(await json(), 'definitions');
-    return propertiesOf(all)[schemaKey];
+    const allDefinitions = pick(await json(), 'definitions');
+    return propertiesOf(allDefinitions)[schemaKey];
   };
   await eventually('the definition is published', async () => (await definitionOf(schemaName)) !== undefined);
   t.match(await definitionOf(schemaName), {

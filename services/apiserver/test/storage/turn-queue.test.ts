@@ -16,8 +16,8 @@ t.test('long tasks run one step at a time, the oldest first', async (t) => {
       done.push(`${name}${piece}`);
     }
   };
-  const all = Promise.all([work('a'), work('b')]);
+  const tasksDone = Promise.all([work('a'), work('b')]);
   await simulation.run({ untilMs: 1_000 });
-  await all;
+  await tasksDone;
   t.strictSame(done, ['a1', 'b1', 'a2', 'b2', 'a3', 'b3'].sort());
 });

@@ -93,10 +93,10 @@ t.test('a long list of any format is sent in pieces of limited size', async (t) 
         yield chunk;
       }
     })();
-    const all = await gather(watched);
+    const fullBody = await gather(watched);
     t.ok(clock.turns() >= count / 10, `${accept}: ${clock.turns()} turns`);
     t.ok(clock.longestMs() <= 10, `${accept}: ${clock.longestMs()} pieces in one turn`);
     t.ok(longest <= 160 * 1024, `${accept}: ${longest} bytes at once`);
-    t.ok(all.byteLength > count * 100);
+    t.ok(fullBody.byteLength > count * 100);
   }
 });

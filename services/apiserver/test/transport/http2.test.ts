@@ -144,8 +144,8 @@ t.test('HTTP/2', async (t) => {
   t.test('authentication and impersonation', async (t) => {
     const path = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
     const review = async (session: ClientHttp2Session, headers: OutgoingHttpHeaders) => {
-      const all = { ':method': 'POST', ':path': path, 'content-type': 'application/json', ...headers };
-      return JSON.parse((await sendRequest(session, all, '{}')).bytes.toString());
+      const allHeaders = { ':method': 'POST', ':path': path, 'content-type': 'application/json', ...headers };
+      return JSON.parse((await sendRequest(session, allHeaders, '{}')).bytes.toString());
     };
     const selfReview = await review(client, {});
     t.equal(selfReview.status.userInfo.username, 'kubernetes-admin');

@@ -75,16 +75,16 @@ class Client {
 }
 
 t.test('frames are reassembled regardless of chunk boundaries', (t) => {
-  const all = concatBytes([
+  const allBytes = concatBytes([
     synStreamFrame(1, bytes('block'), true),
     dataFrames(1, new Uint8Array(70_000).fill(7)),
     pingFrame(3),
     finFrame(1),
   ]);
-  for (const size of [1, 3, 9, 4_096, all.length]) {
+  for (const size of [1, 3, 9, 4_096, allBytes.length]) {
     const reader = new FrameReader();
     const frames: Frame[] = [];
-    for (let offset = 0; offset < all.length; offset += size) frames.push(...reader.push(all.subarray(offset, offset + size)));
+    for (let offset = 0; offset < allBytes.length; offset += size) frames.push(...reader.push(allBytes.subarray(offset, offset + size)));
     t.strictSame(
       frames.map((frame) => frame.type),
       ['synStream', 'data', 'data', 'ping', 'data'],

@@ -123,11 +123,11 @@ function checkHits(
 async function checkReady({ notReady, client }: EvaluationContext): Promise<ConditionResult> {
   const down = await notReady();
   const { items } = await client.for<Node>(nodeKind).list();
-  const all = [
+  const unreadyNames = [
     ...down,
     ...items.filter((candidate) => !isNodeReady(candidate)).map(({ metadata }) => metadata.name),
   ];
-  return { holds: all.length === 0, saw: all.length === 0 ? 'all ready' : `not ready: ${all.join(', ')}` };
+  return { holds: unreadyNames.length === 0, saw: unreadyNames.length === 0 ? 'all ready' : `not ready: ${unreadyNames.join(', ')}` };
 }
 
 function checkLeader(

@@ -30,7 +30,7 @@ export class IncidentReporter {
   async passed(step: Step, startedMs: number, observation: string): Promise<void> {
     if (step.incident === undefined) return;
     const { role, text } = step.incident;
-    const openSymptom = this.#undoLog.all.find((entry) => entry.is === 'symptom');
+    const openSymptom = this.#undoLog.entries.find((entry) => entry.is === 'symptom');
     const kind = kinds[role];
     const isOutcome = role === 'symptom' || role === 'recovery';
     const subject: Subject = isOutcome

@@ -42,7 +42,7 @@ export class UndoLog {
     this.#file = file;
   }
 
-  get all(): UndoEntry[] {
+  get entries(): UndoEntry[] {
     return [...this.#entries.values()];
   }
 
@@ -71,6 +71,6 @@ export class UndoLog {
   }
 
   async #save(): Promise<void> {
-    await this.#file?.disk.writeFileAtomic(this.#file.path, encodeDocument(format, { leftovers: this.all }));
+    await this.#file?.disk.writeFileAtomic(this.#file.path, encodeDocument(format, { leftovers: this.entries }));
   }
 }

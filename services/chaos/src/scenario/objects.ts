@@ -44,7 +44,7 @@ export class ObjectWriter {
       const isRetryable = is === 'object' ? isTransient : isRetryableAfterGrant;
       const originalObject = await withRetry(world, () => readObject(client, target), isRetryable);
       if (originalObject !== undefined) {
-        const isCreatedByScenario = this.#undoLog.all.some(
+        const isCreatedByScenario = this.#undoLog.entries.some(
           (entry) => 'uid' in entry && entry.uid === originalObject.metadata.uid,
         );
         if (is === 'lentObject' && !isCreatedByScenario)
@@ -88,7 +88,7 @@ export class ObjectWriter {
     const originalObject = await withRetry(this.#dependencies.world, () =>
       readObject(this.#dependencies.client, target),
     );
-    const position = this.#undoLog.all.length;
+    const position = this.#undoLog.entries.length;
     if (originalObject !== undefined)
       await this.#undoLog.add({ is: 'patch', target, inverse: inverseOf(merge, originalObject), position });
     await patchObject(this.#dependencies, target, merge);
@@ -96,7 +96,7 @@ export class ObjectWriter {
 
   async #requestGrantFor(target: ObjectName, requestGrant: RequestGrant): Promise<void> {
     const { namespace } = target;
-    const earlier = this.#undoLog.all.flatMap((entry) =>
+    const earlier = this.#undoLog.entries.flatMap((entry) =>
       entry.is === 'lentObject' && entry.target.namespace === namespace ? [entry.target] : [],
     );
     const objects = [...earlier, target].map((granted) => ({

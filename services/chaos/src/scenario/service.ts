@@ -107,14 +107,14 @@ export class Scenarios {
     if (this.#current !== undefined)
       return `the scenario '${this.#current.title}' is running: wait for it to finish`;
     if (this.#timer === undefined) return this.#loadError;
-    const left = this.#undoLog.all.map(describeUndoEntry).join(', ');
+    const left = this.#undoLog.entries.map(describeUndoEntry).join(', ');
     return `chaos-0 is still undoing the last scenario (${left}); if this persists, see 'kubelab logs chaos-0'`;
   }
 
   #undoLater(): void {
     const { world, log, surroundings } = this.#dependencies;
     this.#timer = undefined;
-    if (this.#isStopped || this.#undoLog.all.length === 0) return;
+    if (this.#isStopped || this.#undoLog.entries.length === 0) return;
     this.#timer = world.timers.setTimeout(async () => {
       const { dependencies, close } = surroundings();
       const failures = await undo(dependencies, this.#undoLog)

@@ -41,9 +41,9 @@ export async function undo(dependencies: ScenarioDependencies, undoLog: UndoLog)
   // Among the `lentObject` entries, cluster-scoped objects come first.
   const rank = (entry: UndoEntry) =>
     order.indexOf(entry.is) - (entry.is === 'lentObject' && entry.target.namespace === undefined ? 0.5 : 0);
-  for (const entry of undoLog.all.reverse().sort((a, b) => rank(a) - rank(b))) {
+  for (const entry of undoLog.entries.reverse().sort((a, b) => rank(a) - rank(b))) {
     // Keep the grant while any `lentObject` remains, because deleting that object requires the grant.
-    if (entry.is === 'loan' && undoLog.all.some(({ is }) => is === 'lentObject')) continue;
+    if (entry.is === 'loan' && undoLog.entries.some(({ is }) => is === 'lentObject')) continue;
     try {
       await undoEntry(dependencies, entry);
     } catch (error) {

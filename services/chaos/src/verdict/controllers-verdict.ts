@@ -51,7 +51,7 @@ export interface ControllersStatus {
 export class ControllersVerdict {
   readonly #dependencies: ControllersVerdictDependencies;
   readonly #informers;
-  readonly #all: readonly Informer<KubeObject>[];
+  readonly #allInformers: readonly Informer<KubeObject>[];
   #timer: Timer | undefined;
   #isDirty = true;
   #waitingFor: readonly string[] = [];
@@ -61,14 +61,14 @@ export class ControllersVerdict {
   constructor(dependencies: ControllersVerdictDependencies) {
     this.#dependencies = dependencies;
     const { world, log, client } = dependencies;
-    const all: Informer<KubeObject>[] = [];
+    const allInformers: Informer<KubeObject>[] = [];
     const createInformer = <T extends KubeObject>(kind: KindInfo): Informer<T> => {
       const informer = new Informer<T>(client, kind, { world, log });
       const markDirty = () => {
         this.#isDirty = true;
       };
       informer.handle({ changed: markDirty, deleted: markDirty });
-      all.push(informer);
+      allInformers.push(informer);
       return informer;
     };
     this.#informers = {
@@ -82,12 +82,12 @@ export class ControllersVerdict {
       endpoints: createInformer<Endpoints>(endpointsKind),
       nodes: createInformer<Node>(nodeKind),
     };
-    this.#all = all;
+    this.#allInformers = allInformers;
     this.#sinceMs = world.clock.monotonicMs();
   }
 
   start(): void {
-    for (const informer of this.#all) informer.start();
+    for (const informer of this.#allInformers) informer.start();
     this.#timer = this.#dependencies.world.timers.setInterval(
       () => this.#checkConvergence(),
       checkIntervalMs,
@@ -96,7 +96,7 @@ export class ControllersVerdict {
 
   stop(): void {
     this.#timer?.cancel();
-    for (const informer of this.#all) informer.stop();
+    for (const informer of this.#allInformers) informer.stop();
   }
 
   status(): ControllersStatus {
@@ -155,7 +155,7 @@ export class ControllersVerdict {
   }
 
   #checkConvergence(): void {
-    if (!this.#all.every((informer) => informer.synced)) {
+    if (!this.#allInformers.every((informer) => informer.synced)) {
       this.#setWaitingFor(['the first check of the cluster']);
       return;
     }

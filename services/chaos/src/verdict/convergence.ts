@@ -111,14 +111,14 @@ function checkDaemonSet({ metadata, spec, status }: DaemonSet): string[] {
 }
 
 /** Checks that Endpoints and EndpointSlices contain exactly the ready pods of each Service. */
-function checkServices({ services: all, pods, endpointSlices, endpoints }: ClusterObjects): string[] {
+function checkServices({ services: allServices, pods, endpointSlices, endpoints }: ClusterObjects): string[] {
   const podsIn = groupBy(pods.filter(isServing), ({ metadata }) => metadata.namespace ?? '');
   const slicesOf = groupBy(
     endpointSlices,
     ({ metadata }) => `${metadata.namespace}/${metadata.labels?.[serviceLabel]}`,
   );
   const endpointsOf = groupBy(endpoints, ({ metadata }) => nameOf(metadata));
-  return all.flatMap(({ metadata, spec }) => {
+  return allServices.flatMap(({ metadata, spec }) => {
     const selector = spec?.selector;
     const hasSelector = selector !== undefined && Object.keys(selector).length > 0;
     if (!hasSelector || spec?.publishNotReadyAddresses === true || spec?.type === 'ExternalName') return [];

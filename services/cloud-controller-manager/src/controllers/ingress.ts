@@ -90,8 +90,8 @@ class IngressReconciler {
   async reconcile(callContext: CallContext): Promise<void> {
     const { client } = this.#context;
     await this.#ensureClass(callContext);
-    const all = this.#context.informer<Ingress>(ingressKind).list();
-    const served = all.filter((ingress) => this.#isManaged(ingress));
+    const ingresses = this.#context.informer<Ingress>(ingressKind).list();
+    const served = ingresses.filter((ingress) => this.#isManaged(ingress));
     const service = this.#context.informer<Service>(serviceKind).get(ingressServiceKey);
     const address = service?.status?.loadBalancer?.ingress?.[0]?.ip;
     if (served.length === 0) {
@@ -105,7 +105,7 @@ class IngressReconciler {
       await publishServer(client, service, this.#front.address, callContext);
       if (service !== undefined) await this.#ensureNodePorts(service, callContext);
     }
-    for (const ingress of all) {
+    for (const ingress of ingresses) {
       const published = ingress.status?.loadBalancer?.ingress ?? [];
       // An Ingress that changed to another class must not keep this address.
       const isStale =

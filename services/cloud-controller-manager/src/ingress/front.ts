@@ -144,15 +144,15 @@ export class IngressFront {
     if (target === undefined) return undefined;
     const key = `${target.namespace}/${target.service}`;
     const service = this.#context.informer<Service>(serviceKind).get(key);
-    const all = backendsOf(service, this.#slicesByService.get(key), target.port);
-    const permitted = all.filter((backend) => this.#policyVerdictFor(backend)?.allowed ?? true);
+    const allBackends = backendsOf(service, this.#slicesByService.get(key), target.port);
+    const permitted = allBackends.filter((backend) => this.#policyVerdictFor(backend)?.allowed ?? true);
     const backends = this.#checks?.usable(permitted) ?? permitted;
     return {
       service: key,
       ingress: target.ingress,
       rule: target.rule,
       backends,
-      forbidden: permitted.length === 0 ? all[0] : undefined,
+      forbidden: permitted.length === 0 ? allBackends[0] : undefined,
       policyFor: (backend) => verdictText(this.#policyVerdictFor(backend)),
     };
   }

@@ -49,13 +49,13 @@ export async function ownedRevisions(
   ownerKind: KindInfo,
   callContext: CallContext,
 ): Promise<ControllerRevision[]> {
-  const all = context.informer<ControllerRevision>(controllerRevisionKind);
+  const revisionInformer = context.informer<ControllerRevision>(controllerRevisionKind);
   const claim = {
     owner,
     ownerKind,
     selector: owner.spec?.selector,
     kind: controllerRevisionKind,
-    candidates: all.inNamespace(owner.metadata.namespace),
+    candidates: revisionInformer.inNamespace(owner.metadata.namespace),
   };
   const owned = await claimObjects<ControllerRevision>(context, claim, callContext);
   return owned.sort((a, b) => a.revision - b.revision || (a.metadata.name < b.metadata.name ? -1 : 1));

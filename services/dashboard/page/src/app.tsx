@@ -148,10 +148,10 @@ function Navigation() {
 function Health() {
   const summary = useComputed(() => {
     if (connection.value === 'closed') return { tone: 'bad', words: 'Connection lost' };
-    const all = components.value;
-    if (all.length === 0) return { tone: 'plain', words: 'Connecting' };
-    const unready = all.filter(({ ready }) => !ready);
-    if (unready.length === 0) return { tone: 'good', words: `${all.length} components ready` };
+    const allComponents = components.value;
+    if (allComponents.length === 0) return { tone: 'plain', words: 'Connecting' };
+    const unready = allComponents.filter(({ ready }) => !ready);
+    if (unready.length === 0) return { tone: 'good', words: `${allComponents.length} components ready` };
     const unreadyNames = unready.map(({ name }) => name);
     return {
       tone: 'bad',

@@ -247,8 +247,8 @@ class UpstreamPool {
   }
 
   #next(after: Address): Address {
-    const all = this.#apiservers;
-    return all[all.findIndex((address) => isSameAddress(address, after)) + 1] ?? all[0] ?? after;
+    const addresses = this.#apiservers;
+    return addresses[addresses.findIndex((address) => isSameAddress(address, after)) + 1] ?? addresses[0] ?? after;
   }
 
   #nextAttempt(target: Target): Target {

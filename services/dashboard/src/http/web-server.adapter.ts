@@ -138,8 +138,8 @@ function authenticate(
   const cookieName = `kubelab-${/:(\d+)$/.exec(host)?.[1] ?? (secure ? '443' : '80')}`;
   if (socket instanceof TLSSocket && socket.authorized) {
     const { subject } = socket.getPeerCertificate();
-    const all = (value: string | string[] | undefined) => (value === undefined ? [] : [value].flat());
-    const visitor = { commonName: all(subject.CN)[0] ?? '', organizations: all(subject.O) };
+    const toArray = (value: string | string[] | undefined) => (value === undefined ? [] : [value].flat());
+    const visitor = { commonName: toArray(subject.CN)[0] ?? '', organizations: toArray(subject.O) };
     return { secure, url, cookieName, certificate: true, visitor, sealed: undefined };
   }
   const sealed = bearer ?? cookie(request, cookieName);

@@ -77,10 +77,10 @@ export class RaftReports {
    * allows that state, so the leader's status was sampled before the follower's.
    */
   #outdatedLeaders(): string[] {
-    const all = [...this.#latest.values()];
+    const statuses = [...this.#latest.values()];
     const isBehind = ({ term, lastIndex }: Status) =>
-      all.some((other) => other.term === term && Number(other.commitIndex) > Number(lastIndex));
-    return all
+      statuses.some((other) => other.term === term && Number(other.commitIndex) > Number(lastIndex));
+    return statuses
       .filter((status) => status.role === 'leader' && isBehind(status))
       .map(({ name }) => String(name));
   }

@@ -67,7 +67,7 @@ export async function loadState(file: SnapshotSource, options: LoadOptions): Pro
       }),
     nowMs: options.nowMs,
   });
-  const entriesOf = (name: string) => readAll(database, name);
+  const entriesOf = (name: string) => readBucket(database, name);
   for (const [, value] of await entriesOf(bucketNames.leases)) {
     const { id, ttl, remainingTtl } = lease.decode(value);
     throwIfRefused(state.lessor.grant(id, ttl, options.nowMs()), `lease ${id.toString(16)}`);
@@ -113,7 +113,7 @@ async function checkHash(
 
 async function readVersions(database: BoltReader, bump: LoadOptions['bump']): Promise<LoadedBackend> {
   const meta = new Map(
-    (await readAll(database, bucketNames.meta)).map(([key, value]) => [key.toString(), value]),
+    (await readBucket(database, bucketNames.meta)).map(([key, value]) => [key.toString(), value]),
   );
   const compactions = [metaKeys.scheduledCompaction, metaKeys.finishedCompaction].map((key) => {
     const encodedRevision = meta.get(key);
@@ -162,11 +162,11 @@ class LoadedBackend extends MemoryBackend {
 
 type Entries = readonly (readonly [Buffer, Buffer])[];
 
-async function readAll(database: BoltReader, bucket: string): Promise<Entries> {
-  const all: (readonly [Buffer, Buffer])[] = [];
+async function readBucket(database: BoltReader, bucket: string): Promise<Entries> {
+  const bucketEntries: (readonly [Buffer, Buffer])[] = [];
   for await (const entries of database.entries(bucket))
-    for (const { key, value } of entries) all.push([key, value]);
-  return all;
+    for (const { key, value } of entries) bucketEntries.push([key, value]);
+  return bucketEntries;
 }
 
 /** Loads users and roles. Returns the users whose passwords cannot be checked here. */

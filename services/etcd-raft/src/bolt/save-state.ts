@@ -174,12 +174,12 @@ function entryPiece(entries: readonly (readonly [Uint8Array, Uint8Array])[]): En
  * same while the snapshot is written.
  */
 class VersionPiece implements EntryPiece {
-  readonly #all: readonly Version[];
+  readonly #allVersions: readonly Version[];
   readonly #view: StoreView;
   #retained: readonly Version[] | undefined;
 
   constructor(versions: readonly Version[], view: StoreView) {
-    this.#all = versions;
+    this.#allVersions = versions;
     this.#view = view;
   }
 
@@ -210,7 +210,7 @@ class VersionPiece implements EntryPiece {
   #retainedVersions(): readonly Version[] {
     const { compactRevision } = this.#view.state;
     const isCompacted = (version: Version) => version.compactedBy(compactRevision);
-    return this.#all.some(isCompacted) ? this.#all.filter((version) => !isCompacted(version)) : this.#all;
+    return this.#allVersions.some(isCompacted) ? this.#allVersions.filter((version) => !isCompacted(version)) : this.#allVersions;
   }
 
   #version(index: number): Version {

@@ -16,32 +16,32 @@ const noEnd = '\u0100';
  * thousands of changes between two lookups cost a single sort.
  */
 export class IntervalIndex<T extends Interval> {
-  readonly #all = new Set<T>();
+  readonly #intervals = new Set<T>();
   #sorted: T[] = [];
   #maxHigh: string[] = [];
   #isSorted = true;
 
   add(interval: T): void {
-    this.#all.add(interval);
+    this.#intervals.add(interval);
     this.#isSorted = false;
   }
 
   delete(interval: T): void {
-    if (this.#all.delete(interval)) this.#isSorted = false;
+    if (this.#intervals.delete(interval)) this.#isSorted = false;
   }
 
   get size(): number {
-    return this.#all.size;
+    return this.#intervals.size;
   }
 
   visit(name: KeyName, visitor: (interval: T) => void): void {
-    if (this.#all.size === 0) return;
+    if (this.#intervals.size === 0) return;
     if (!this.#isSorted) this.#sort();
     this.#visit(name, 0, this.#sorted.length, visitor);
   }
 
   #sort(): void {
-    this.#sorted = [...this.#all].sort((a, b) => (a.low < b.low ? -1 : a.low > b.low ? 1 : 0));
+    this.#sorted = [...this.#intervals].sort((a, b) => (a.low < b.low ? -1 : a.low > b.low ? 1 : 0));
     this.#maxHigh = new Array<string>(this.#sorted.length).fill('');
     this.#computeMaxHigh(0, this.#sorted.length);
     this.#isSorted = true;

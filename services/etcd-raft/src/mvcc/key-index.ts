@@ -246,9 +246,9 @@ export class KeyIndex {
   }
 }
 
-function countLive(all: readonly Versions[]): number {
+function countLive(versionsByKey: readonly Versions[]): number {
   let live = 0;
-  for (const versions of all) if (!newestOf(versions).deleted) live += 1;
+  for (const versions of versionsByKey) if (!newestOf(versions).deleted) live += 1;
   return live;
 }
 

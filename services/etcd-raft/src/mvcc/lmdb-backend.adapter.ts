@@ -123,7 +123,7 @@ export class LmdbBackend implements Backend {
   }
 
   get bytes(): number {
-    return this.#fileBytes.all + this.backlogBytes;
+    return this.#fileBytes.total + this.backlogBytes;
   }
 
   get bytesInUse(): number {
@@ -445,7 +445,7 @@ function metaRecord(key: string, value: Uint8Array): Buffer {
 }
 
 interface FileBytes {
-  readonly all: number;
+  readonly total: number;
   readonly used: number;
 }
 
@@ -461,5 +461,5 @@ function fileBytes(database: RootDatabase<Buffer, Buffer>): FileBytes {
   // The 2 stands for LMDB's two meta pages.
   const used =
     2 + readStat('treeBranchPageCount') + readStat('treeLeafPageCount') + readStat('overflowPages');
-  return { all: (readStat('lastPageNumber') + 1) * pageBytes, used: used * pageBytes };
+  return { total: (readStat('lastPageNumber') + 1) * pageBytes, used: used * pageBytes };
 }

@@ -190,15 +190,15 @@ export class Model {
 
   #range(request: RangeRequest): OperationResponse {
     const { revision = 0, limit = 0, countOnly = false, keysOnly = false } = request;
-    const all = sortedRange(revision > 0 ? this.stateAt(revision) : this.#workingState, request);
-    if (countOnly) return { type: 'range', kvs: [], more: false, count: all.length };
+    const allKvs = sortedRange(revision > 0 ? this.stateAt(revision) : this.#workingState, request);
+    if (countOnly) return { type: 'range', kvs: [], more: false, count: allKvs.length };
     const {
       minModRevision = 0,
       minCreateRevision = 0,
       maxModRevision: maxMod = 0,
       maxCreateRevision: maxCreate = 0,
     } = request;
-    const bounded = all.filter(
+    const bounded = allKvs.filter(
       (kv) =>
         kv.modRevision >= minModRevision &&
         kv.createRevision >= minCreateRevision &&
@@ -214,7 +214,7 @@ export class Model {
     }
     const kvs = limit > 0 ? bounded.slice(0, limit) : bounded;
     const shown = keysOnly ? kvs.map((kv) => ({ ...kv, value: new Uint8Array(0) })) : kvs;
-    return { type: 'range', kvs: shown, more: kvs.length < bounded.length, count: all.length };
+    return { type: 'range', kvs: shown, more: kvs.length < bounded.length, count: allKvs.length };
   }
 }
 

@@ -59,8 +59,8 @@ function assertSameHistory({ store, leases }: TestStore, model: Model): void {
   assertSame(store.compactRevision, model.compactRevision, 'compactRevision');
   const from = Math.max(1, model.compactRevision);
   for (let revision = from; revision <= model.revision; revision += 1) {
-    const all = { ...everything, revision };
-    assertSame(readRange(store, all), model.range(all), `state at ${revision}`);
+    const fullRange = { ...everything, revision };
+    assertSame(readRange(store, fullRange), model.range(fullRange), `state at ${revision}`);
   }
   const changes = store.changes(everything, { from, eventsMax: 1e6, prevKv: false });
   if (changes instanceof StoreError) throw changes;

@@ -141,22 +141,22 @@ t.test('each watch gets its events once and in order, however its reader pauses 
   const property = fc.asyncProperty(fc.array(watchStep, { minLength: 20, maxLength: 80 }), async (steps) => {
     const { store, end } = memory.open();
     const model = new Model();
-    const all: TestWatch[] = [];
+    const watches: TestWatch[] = [];
     for (const [index, action] of steps.entries()) {
       if ('store' in action) storeStep(store, model, action.store, index + 1);
       else if ('turns' in action) for (let i = 0; i < action.turns; i += 1) await nextTurn();
       else if ('watch' in action)
-        all.push(...[startWatch(store, action)].flatMap((testWatch) => testWatch ?? []));
+        watches.push(...[startWatch(store, action)].flatMap((testWatch) => testWatch ?? []));
       else {
-        const reader = all[action.reader]?.reader;
+        const reader = watches[action.reader]?.reader;
         if (action.room < 0) reader?.goOn();
         else if (reader !== undefined) reader.room = action.room;
       }
     }
     store.commit(steps.length + 1);
-    for (const { reader } of all) reader.goOn();
+    for (const { reader } of watches) reader.goOn();
     await waitUntilSynced(store);
-    for (const testWatch of all) checkWatch(testWatch, model);
+    for (const testWatch of watches) checkWatch(testWatch, model);
     await end();
   });
   await t.resolves(fc.assert(property, { numRuns: 300 }));
@@ -166,10 +166,10 @@ function checkWatch(testWatch: TestWatch, model: Model): void {
   const { reader } = testWatch;
   const expectedEvents = model.events.filter((event) => shouldReceive(testWatch, event));
   const received = reader.received.map((line) => line.replace(/ was .*/s, ''));
-  const all = expectedEvents.map(({ type, key, value, revision }) => `${type} ${key}=${value} ${revision}`);
+  const allLines = expectedEvents.map(({ type, key, value, revision }) => `${type} ${key}=${value} ${revision}`);
   // A canceled watch received everything up to some point, and a compaction removed the next event.
   const [reason] = reader.canceledWith;
-  const expected = reason === undefined ? all : all.slice(0, received.length);
+  const expected = reason === undefined ? allLines : allLines.slice(0, received.length);
   if (JSON.stringify(received) !== JSON.stringify(expected))
     throw new Error(`received ${received.join(', ')}\nwanted ${expected.join(', ')}`);
   const next = expectedEvents[received.length];
@@ -385,8 +385,8 @@ t.test('watches continue after a restored snapshot', async (t) => {
   ahead.store.commit(9);
   await store.restore(ahead.store.snapshot());
   await waitUntilSynced(store);
-  const all = [1, 2, 3, 4, 5, 6, 7, 8].map((i) => `put a=${i} ${i + 1}`);
-  t.strictSame(reader.received, all);
+  const expectedLines = [1, 2, 3, 4, 5, 6, 7, 8].map((i) => `put a=${i} ${i + 1}`);
+  t.strictSame(reader.received, expectedLines);
   for (let i = 9; i < 12; i += 1) ahead.store.txn(request(put('a', `${i}`)), undefined);
   ahead.store.compact(11);
   ahead.store.commit(12);
@@ -408,16 +408,16 @@ t.test('an interval index finds the same intervals as a full scan', async (t) =>
   });
   const property = fc.property(fc.array(fc.oneof(interval, fc.nat(20), name), { maxLength: 60 }), (steps) => {
     const index = new IntervalIndex<Interval>();
-    const all: Interval[] = [];
+    const intervals: Interval[] = [];
     for (const action of steps) {
-      if (typeof action === 'number') for (const gone of all.splice(action, 1)) index.delete(gone);
+      if (typeof action === 'number') for (const gone of intervals.splice(action, 1)) index.delete(gone);
       else if (typeof action !== 'string') {
-        all.push(action);
+        intervals.push(action);
         index.add(action);
       } else {
         const foundIntervals = new Set<Interval>();
         index.visit(action, (interval) => foundIntervals.add(interval));
-        const expectedIntervals = all.filter(({ low, high }) => low <= action && (high === undefined || action < high));
+        const expectedIntervals = intervals.filter(({ low, high }) => low <= action && (high === undefined || action < high));
         if (foundIntervals.size !== expectedIntervals.length || expectedIntervals.some((interval) => !foundIntervals.has(interval))) return false;
       }
     }

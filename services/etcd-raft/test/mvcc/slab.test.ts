@@ -14,9 +14,9 @@ t.test('values stay intact when their slab is compressed, and when they move to 
   };
   const isIntact = ({ placed: { slab, offset, bodyLength }, body }: ReturnType<typeof place>) =>
     slab !== undefined && body.equals(slab.bytes.subarray(offset, offset + bodyLength));
-  const all = Array.from({ length: 4_000 }, (_, index) => place(Buffer.alloc(1_000, `${index} `)));
+  const values = Array.from({ length: 4_000 }, (_, index) => place(Buffer.alloc(1_000, `${index} `)));
   const noise = place(randomBytes(300_000));
-  const slabs = [all[2_000], all.at(-1), noise].map((entry) => entry?.placed.slab);
+  const slabs = [values[2_000], values.at(-1), noise].map((entry) => entry?.placed.slab);
   const originalBuffers = slabs.map((slab) => slab?.bytes);
   t.notOk(arena.packNext(), 'recently used slabs are not compressed');
   while (arena.packNext());
@@ -25,12 +25,12 @@ t.test('values stay intact when their slab is compressed, and when they move to 
     [true, false, false],
     'a full slab is compressed, but not the slab being filled or a slab of random data',
   );
-  t.ok([...all, noise, place(Buffer.from('later'))].every(isIntact));
+  t.ok([...values, noise, place(Buffer.from('later'))].every(isIntact));
 
-  const retained = all.filter((_, index) => index % 10 === 0);
-  for (const { placed } of all.filter((_, index) => index % 10 !== 0))
+  const retained = values.filter((_, index) => index % 10 === 0);
+  for (const { placed } of values.filter((_, index) => index % 10 !== 0))
     if (placed.slab !== undefined) arena.free(placed.slab, placed.bodyLength);
   for (const { placed } of retained) arena.move(placed);
-  t.not(all[2_000]?.placed.slab, slabs[0]);
+  t.not(values[2_000]?.placed.slab, slabs[0]);
   t.ok(retained.every(isIntact));
 });

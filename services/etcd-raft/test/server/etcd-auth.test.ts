@@ -36,8 +36,8 @@ t.test('with authentication, users can only do what was granted, at any member',
       t.equal(await get(server, 'app/1', token), '1');
       t.equal(await refused(get(server, 'other', token)), denied);
       t.equal(await refused(server.range({ key: bytes('a'), rangeEnd: bytes('z') }, caller(token))), denied);
-      const all = { type: 'deleteRange', key: bytes('a'), rangeEnd: bytes('b') } as const;
-      t.equal(await refused(server.txn(txnOf(all), caller(token))), denied);
+      const wideDelete = { type: 'deleteRange', key: bytes('a'), rangeEnd: bytes('b') } as const;
+      t.equal(await refused(server.txn(txnOf(wideDelete), caller(token))), denied);
       const sink = { deliver: () => true, writable: async () => undefined, canceled: () => undefined };
       t.throws(() => server.watch({ key: bytes('other') }, caller(token), sink), { message: denied });
       server.watch({ key, rangeEnd }, caller(token), sink).cancel();

@@ -96,9 +96,9 @@ t.test('a write with too large a response is executed, and the error says so', a
     await group.startAll(memberNames);
     const value = 'v'.repeat(2 ** 20);
     for (let i = 0; i < 9; i += 1) await group.leader().txn(txnOf(put(`k${i}`, value)), caller());
-    const all = { type: 'deleteRange', key: bytes('k'), rangeEnd: bytes('l'), prevKv: true } as const;
+    const deleteAll = { type: 'deleteRange', key: bytes('k'), rangeEnd: bytes('l'), prevKv: true } as const;
     const expected = { code: 'answerTooLarge', mayHaveExecuted: true, retryable: false };
-    await t.rejects(group.follower().txn(txnOf(all), caller()), expected);
+    await t.rejects(group.follower().txn(txnOf(deleteAll), caller()), expected);
     t.equal(await get(group.leader(), 'k0'), undefined);
   });
 });

@@ -8,7 +8,7 @@ import { openSoloStore } from '../../src/solo.js';
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 const textOf = (value: Uint8Array) => new TextDecoder().decode(value);
-const all = { key: bytes('a'), rangeEnd: bytes('z') };
+const lettersRange = { key: bytes('a'), rangeEnd: bytes('z') };
 const put = (key: string, value = '') => ({ type: 'put', key: bytes(key), value: bytes(value) }) as const;
 const write = (store: Store, ...operations: ReturnType<typeof put>[]) =>
   store.txn({ compare: [], success: operations, failure: [] });
@@ -32,12 +32,12 @@ async function errorCodeOf(request: Promise<unknown>): Promise<string> {
 
 t.test('a new store is empty at revision 1; a resolved transaction is visible', async (t) => {
   const store = openStore(t);
-  const { header, kvs } = await store.range(all);
+  const { header, kvs } = await store.range(lettersRange);
   t.equal(header.revision, 1);
   t.strictSame(kvs, []);
   const response = await write(store, put('b', '1'), put('c', '2'));
   t.equal(response.header.revision, 2);
-  const rangeResult = await store.range(all);
+  const rangeResult = await store.range(lettersRange);
   t.strictSame(
     rangeResult.kvs.map(({ key, value, modRevision }) => [textOf(key), textOf(value), modRevision]),
     [
@@ -53,7 +53,7 @@ t.test('a new store is empty at revision 1; a resolved transaction is visible', 
 t.test('a watch delivers all events from a revision on in order, also to a slow reader', async (t) => {
   const store = openStore(t);
   await write(store, put('b', '0'));
-  const watch = store.watch({ ...all, startRevision: 2 });
+  const watch = store.watch({ ...lettersRange, startRevision: 2 });
   const big = 'x'.repeat(400 * 1024);
   for (let index = 1; index < 40; index += 1) await write(store, put('b', `${index} ${big}`));
   const seen: number[] = [];
@@ -70,7 +70,7 @@ t.test('a watch delivers all events from a revision on in order, also to a slow 
 t.test('a watch without a start revision reports the current revision, then progress', async (t) => {
   const store = openStore(t);
   await write(store, put('b'));
-  const watch = store.watch({ ...all, progressNotify: true });
+  const watch = store.watch({ ...lettersRange, progressNotify: true });
   const responses = watch[Symbol.asyncIterator]();
   t.match((await responses.next()).value, { header: { revision: 2 }, events: { length: 0 } });
   await write(store, put('zz'));
@@ -85,10 +85,10 @@ t.test('compacted revisions are refused, for reads and watches', async (t) => {
   const store = openStore(t);
   for (const value of ['1', '2', '3']) await write(store, put('b', value));
   await store.compact(3, { physical: true });
-  t.equal(await errorCodeOf(store.range({ ...all, revision: 2 })), 'compacted');
-  const watch = store.watch({ ...all, startRevision: 2 });
+  t.equal(await errorCodeOf(store.range({ ...lettersRange, revision: 2 })), 'compacted');
+  const watch = store.watch({ ...lettersRange, startRevision: 2 });
   t.equal(await errorCodeOf(watch[Symbol.asyncIterator]().next()), 'compacted');
-  t.equal((await store.range({ ...all, revision: 3 })).kvs.length, 1);
+  t.equal((await store.range({ ...lettersRange, revision: 3 })).kvs.length, 1);
 });
 
 t.test('leases are granted, renewed and revoked with their keys', async (t) => {
@@ -98,14 +98,14 @@ t.test('leases are granted, renewed and revoked with their keys', async (t) => {
   t.equal((await store.leaseKeepAlive(id)).ttl, 60);
   t.equal((await store.leaseTimeToLive(id, { keys: true })).keys.length, 1);
   await store.leaseRevoke(id);
-  t.strictSame((await store.range(all)).kvs, []);
+  t.strictSame((await store.range(lettersRange)).kvs, []);
 });
 
 t.test('two stores are independent; closing a store fails its watches and later calls', async (t) => {
   const [firstStore, second] = [openStore(t), openStore(t)];
   await write(firstStore, put('b'));
-  t.strictSame((await second.range(all)).kvs, []);
-  const next = firstStore.watch(all)[Symbol.asyncIterator]();
+  t.strictSame((await second.range(lettersRange)).kvs, []);
+  const next = firstStore.watch(lettersRange)[Symbol.asyncIterator]();
   await next.next();
   const finished = errorCodeOf(next.next());
   await firstStore.close();

@@ -132,8 +132,8 @@ t.test('adjacent permission ranges cover a request that spans both; ranges with 
   t.ok(covers(read, { key: key('m'), rangeEnd: key('q') }));
   t.notOk(covers(read, { key: key('g'), rangeEnd: key('n') }));
   t.notOk(covers(read, { key: key('m'), rangeEnd: new Uint8Array([0]) }));
-  const all = mergePermissions([{ type: 'readWrite', key: key('a'), rangeEnd: new Uint8Array([0]) }]);
-  t.ok(covers(all.write, { key: key('m'), rangeEnd: new Uint8Array([0]) }));
+  const openEndedAccess = mergePermissions([{ type: 'readWrite', key: key('a'), rangeEnd: new Uint8Array([0]) }]);
+  t.ok(covers(openEndedAccess.write, { key: key('m'), rangeEnd: new Uint8Array([0]) }));
 });
 
 t.test('a token identifies its user at any member until it expires or is revoked', async (t) => {

@@ -27,9 +27,9 @@ export async function listTraces(log: SpanLog, query: Query): Promise<TraceList>
   query.reader.requireOperator('traces');
   const limit = readLimit(query.fields, tracesMax);
   const routine = query.fields.routine === true ? await findSummaries(log.routine, query, limit) : [];
-  const all = [...routine, ...(await findSummaries(log.notable, query, limit))];
+  const allTraces = [...routine, ...(await findSummaries(log.notable, query, limit))];
   // A notable trace may have its first spans in the routine log. The summary from the notable log wins.
-  const traces = [...new Map(all.map((trace) => [trace.traceId, trace])).values()];
+  const traces = [...new Map(allTraces.map((trace) => [trace.traceId, trace])).values()];
   traces.sort((a, b) => b.startMs - a.startMs);
   return { traces: traces.slice(0, limit), hasOlder: traces.length > limit };
 }

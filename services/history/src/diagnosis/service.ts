@@ -122,10 +122,10 @@ async function relevantTraffic(
   service: Service,
   usedPort: ServicePort | undefined,
 ): Promise<Traffic> {
-  const all = await evidence.traffic(keyOf(service));
-  const traffic = usedPort ? trafficOfPort(all, usedPort) : all;
+  const serviceTraffic = await evidence.traffic(keyOf(service));
+  const traffic = usedPort ? trafficOfPort(serviceTraffic, usedPort) : serviceTraffic;
   if (traffic.failures === undefined) return traffic;
-  if (usedPort?.name && all.ports?.some(({ name }) => name === usedPort.name)) return traffic;
+  if (usedPort?.name && serviceTraffic.ports?.some(({ name }) => name === usedPort.name)) return traffic;
   const isAmbiguous = (await evidence.list('Ingress', service.metadata.namespace))
     .flatMap(backendsOf)
     .filter(({ name }) => name === service.metadata.name)

@@ -4,11 +4,11 @@ import { longestTimeoutMs, recurrenceMs } from './model/tolerances.js';
 
 /**
  * Returns the incident that the incident ID `last` refers to. That is the newest one, unless it is an
- * overload or an unexplained symptom that followed an identified failure. `all` is sorted by start time.
+ * overload or an unexplained symptom that followed an identified failure. `incidents` is sorted by start time.
  */
-export function lastIncident(all: readonly IncidentSummary[]): IncidentSummary | undefined {
-  const newest = all.at(-1);
-  const failure = all.findLast(({ origin = 'failure' }) => origin === 'failure');
+export function lastIncident(incidents: readonly IncidentSummary[]): IncidentSummary | undefined {
+  const newest = incidents.at(-1);
+  const failure = incidents.findLast(({ origin = 'failure' }) => origin === 'failure');
   if (newest === undefined || failure === undefined) return newest;
   return newest.startMs - failure.lastMs < (isOpen(failure) ? recurrenceMs : longestTimeoutMs)
     ? failure

@@ -65,7 +65,7 @@ export async function recordIncidents(
   const currentIncidents = async ({ reader }: Query) => {
     reader.requireOperator('incidents');
     const freshness = meter.read(await chronicle.refresh());
-    return { all: archive.entries().map(({ summary }) => summary), freshness };
+    return { allIncidents: archive.entries().map(({ summary }) => summary), freshness };
   };
   return {
     lanes: {
@@ -86,18 +86,18 @@ export async function recordIncidents(
       },
       incidents: async (query): Promise<IncidentList> => {
         const { sinceMs = 0, untilMs = Number.POSITIVE_INFINITY } = readPeriod(query.fields);
-        const { all, freshness } = await currentIncidents(query);
+        const { allIncidents, freshness } = await currentIncidents(query);
         return {
-          incidents: all.filter(({ startMs, lastMs }) => lastMs >= sinceMs && startMs <= untilMs),
+          incidents: allIncidents.filter(({ startMs, lastMs }) => lastMs >= sinceMs && startMs <= untilMs),
           freshness,
         };
       },
       incident: async (query): Promise<Incident> => {
-        const { all, freshness } = await currentIncidents(query);
-        const id = query.fields.id === 'last' ? lastIncident(all)?.id : readNumber(query.fields, 'id');
+        const { allIncidents, freshness } = await currentIncidents(query);
+        const id = query.fields.id === 'last' ? lastIncident(allIncidents)?.id : readNumber(query.fields, 'id');
         const incident = id === undefined ? undefined : await archive.read(archive.resolve(id));
         if (incident === undefined)
-          throw new WireError('notFound', [missingText(id, all), ...freshnessWarnings(freshness)].join('. '));
+          throw new WireError('notFound', [missingText(id, allIncidents), ...freshnessWarnings(freshness)].join('. '));
         const period = { sinceMs: incident.startMs, untilMs: incident.lastMs + 60_000 };
         return {
           ...incident,
@@ -108,7 +108,7 @@ export async function recordIncidents(
               ({ reason }) => reason !== 'data-lost' || incident.isPartial,
             ),
           },
-          overlapping: overlapping(incident, all),
+          overlapping: overlapping(incident, allIncidents),
           gaps: await gaps.find(period, ({ lane }) => lane === 'steps'),
         };
       },
@@ -149,19 +149,19 @@ function isDownIn({ down, open }: IncidentSummary, component: string): boolean {
   return down?.includes(component) ?? open.includes(`${component} is down`);
 }
 
-function missingText(id: number | undefined, all: readonly IncidentSummary[]): string {
-  if (all.length === 0) return 'there has been no incident';
-  const wasUsed = id !== undefined && id > 0 && all.some((other) => other.id > id);
+function missingText(id: number | undefined, allIncidents: readonly IncidentSummary[]): string {
+  if (allIncidents.length === 0) return 'there has been no incident';
+  const wasUsed = id !== undefined && id > 0 && allIncidents.some((other) => other.id > id);
   return `there is no incident ${id}${wasUsed ? ': it has expired' : ''}`;
 }
 
-function overlapping(incident: IncidentSummary, all: readonly IncidentSummary[]): Incident['overlapping'] {
+function overlapping(incident: IncidentSummary, allIncidents: readonly IncidentSummary[]): Incident['overlapping'] {
   const spanOf = (summary: IncidentSummary) => ({
     fromMs: summary.startMs,
     toMs: isOpen(summary) ? Number.POSITIVE_INFINITY : (summary.repairedMs ?? summary.lastMs),
   });
   const distance = ({ startMs }: IncidentSummary) => Math.abs(startMs - incident.startMs);
-  return all
+  return allIncidents
     .filter((other) => other.id !== incident.id && overlap(spanOf(other), spanOf(incident)))
     .sort((a, b) => distance(a) - distance(b))
     .slice(0, overlappingMax)

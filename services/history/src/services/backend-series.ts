@@ -52,9 +52,9 @@ export class BackendSeries {
       }));
     if (isDeleted) slices.delete(name);
     else slices.set(name, ready);
-    const all = [...slices.values()].flat();
-    const pods = completeList(all.map(({ pod }) => pod));
-    const nodes = pods.length === 0 ? [] : completeList(all.map(({ node }) => node));
+    const allEndpoints = [...slices.values()].flat();
+    const pods = completeList(allEndpoints.map(({ pod }) => pod));
+    const nodes = pods.length === 0 ? [] : completeList(allEndpoints.map(({ node }) => node));
     const last = points.at(-1) ?? { timeMs, pods: [], nodes: [] };
     if (`${last.pods} ${last.nodes}` === `${pods} ${nodes}`) return;
     const record = { service, timeMs: Math.max(timeMs, last.timeMs), pods, nodes };

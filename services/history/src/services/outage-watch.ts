@@ -165,9 +165,9 @@ export class OutageWatch {
 
   /** For an Ingress, the traffic of a failing backend, or else of the one that was used last. */
   #trafficOf(target: Target): Traffic {
-    const all = this.#servicesOf(target).map((service) => this.#dependencies.traffic.of(service));
-    all.sort((a, b) => (b.succeededMs ?? 0) - (a.succeededMs ?? 0));
-    return all.find(({ failures }) => failures !== undefined) ?? all[0] ?? {};
+    const backendTraffic = this.#servicesOf(target).map((service) => this.#dependencies.traffic.of(service));
+    backendTraffic.sort((a, b) => (b.succeededMs ?? 0) - (a.succeededMs ?? 0));
+    return backendTraffic.find(({ failures }) => failures !== undefined) ?? backendTraffic[0] ?? {};
   }
 
   /**

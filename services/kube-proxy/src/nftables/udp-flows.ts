@@ -17,9 +17,9 @@ export interface UdpFlows {
  */
 export function staleFlows(entries: string, listeners: readonly DesiredListener[]): UdpFlows[] {
   const serving = new Map<string, ReadonlySet<string>>();
-  for (const { protocol, host, port, backends, serving: all = backends } of listeners)
+  for (const { protocol, host, port, backends, serving: servingBackends = backends } of listeners)
     if (protocol === 'UDP')
-      serving.set(`${isAnyAddress(host) ? '' : host}:${port}`, new Set(all.map(({ host: backendHost }) => backendHost)));
+      serving.set(`${isAnyAddress(host) ? '' : host}:${port}`, new Set(servingBackends.map(({ host: backendHost }) => backendHost)));
   const stale = new Map<string, UdpFlows>();
   for (const line of entries.split('\n')) {
     const flow = parseEntry(line);

@@ -88,9 +88,9 @@ export class Freezer {
   }
 
   async #containersOf(podUids: readonly string[] | undefined): Promise<string[]> {
-    const all = await namesIn(this.#world, this.#podsDirectory);
+    const allPodUids = await namesIn(this.#world, this.#podsDirectory);
     const ids: string[] = [];
-    for (const uid of all.filter((name) => podUids?.includes(name) ?? true)) {
+    for (const uid of allPodUids.filter((name) => podUids?.includes(name) ?? true)) {
       const entryNames = await namesIn(this.#world, `${this.#podsDirectory}/${uid}/containers`);
       ids.push(...entryNames.map((name) => `${uid}_${name}`));
     }

@@ -12,9 +12,9 @@ export function hollowUsage(
 ): UsageReport {
   const byNode = [...byName].map(([name, { runtime }]) => ({ name, pods: runtime.usage() }));
   const nodes = byNode.map(({ name, pods }) => {
-    const all = pods.flatMap(({ containers }) => containers);
+    const allContainers = pods.flatMap(({ containers }) => containers);
     const sum = (key: 'cpuNanoCores' | 'memoryBytes') =>
-      all.reduce((total, container) => total + container[key], 0);
+      allContainers.reduce((total, container) => total + container[key], 0);
     return { name, cpuNanoCores: sum('cpuNanoCores'), memoryBytes: sum('memoryBytes') };
   });
   return { timeMs, windowMs: statsIntervalMs, nodes, pods: byNode.flatMap(({ pods }) => pods) };

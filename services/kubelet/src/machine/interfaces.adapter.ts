@@ -34,7 +34,7 @@ export function readInterfaces(pid: number | 'self'): InterfaceUse[] | undefined
  * each namespace, so interfaces without traffic are skipped, except for `eth0`.
  */
 export function parseInterfaces(text: string): InterfaceUse[] {
-  const all = [...text.matchAll(/^ *([^\s:]+): *([\d ]+)$/gm)].map(([, name = '', columns = '']) => {
+  const interfaces = [...text.matchAll(/^ *([^\s:]+): *([\d ]+)$/gm)].map(([, name = '', columns = '']) => {
     const numbers = columns.split(/ +/).map(Number);
     const traffic = (firstColumn: number): Traffic => {
       const [bytes = 0, packets = 0, errors = 0, dropped = 0] = numbers.slice(firstColumn);
@@ -42,7 +42,7 @@ export function parseInterfaces(text: string): InterfaceUse[] {
     };
     return { name, received: traffic(0), sent: traffic(8) };
   });
-  return all.filter(
+  return interfaces.filter(
     ({ name, received, sent }) => name === 'eth0' || (name !== 'lo' && received.bytes + sent.bytes > 0),
   );
 }

@@ -42,8 +42,8 @@ export function planPod(
   const runsOf = ({ name }: Container) => views.get(name)?.runs ?? [];
   // Leave out the containers that have not started since the last RestartAllContainers action.
   const viewsInRound = new Map([...views].filter(([, { isOutdated }]) => !isOutdated));
-  const plan = (all: readonly Container[], valid: typeof views = viewsInRound) =>
-    all.flatMap((container) =>
+  const plan = (group: readonly Container[], valid: typeof views = viewsInRound) =>
+    group.flatMap((container) =>
       valid.has(container.name)
         ? planContainer(pod, container, runsOf(container))
         : planFreshStart(container, runsOf(container)),

@@ -10,12 +10,12 @@ export interface HookTarget {
 }
 
 export function probesOf(container: Container): [ProbeKind, Probe][] {
-  const all: [ProbeKind, Probe | undefined][] = [
+  const optionalProbes: [ProbeKind, Probe | undefined][] = [
     ['startup', container.startupProbe],
     ['liveness', container.livenessProbe],
     ['readiness', container.readinessProbe],
   ];
-  return all.flatMap(([kind, probe]): [ProbeKind, Probe][] => (probe === undefined ? [] : [[kind, probe]]));
+  return optionalProbes.flatMap(([kind, probe]): [ProbeKind, Probe][] => (probe === undefined ? [] : [[kind, probe]]));
 }
 
 export function portOf(container: Container, port: number | string): number {

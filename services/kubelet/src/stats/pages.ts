@@ -58,18 +58,18 @@ const seconds = (nanos: number) => nanos / 1e9;
 
 /** Returns the response of `/metrics/resource`, which autoscaling uses (KEP-1916). */
 export function resourceMetrics(snapshot: StatsSnapshot): string {
-  const containers = snapshot.pods.flatMap(({ namespace, name, containers: all }) =>
-    all.map((use) => ({ labels: { container: use.name, namespace, pod: name }, use })),
+  const containers = snapshot.pods.flatMap(({ namespace, name, containers: podContainers }) =>
+    podContainers.map((use) => ({ labels: { container: use.name, namespace, pod: name }, use })),
   );
-  const pods = snapshot.pods.map(({ namespace, name, containers: all }) => ({
+  const pods = snapshot.pods.map(({ namespace, name, containers: podContainers }) => ({
     labels: { namespace, pod: name },
-    use: totalUsage(all),
+    use: totalUsage(podContainers),
   }));
   const node = [{ labels: {}, use: nodeUsage(snapshot) }];
-  const cpu = (all: readonly { labels: Sample['labels']; use: Usage }[]) =>
-    all.map(({ labels, use }) => ({ labels, value: seconds(use.cpuNanoSeconds) }));
-  const memory = (all: readonly { labels: Sample['labels']; use: Usage }[]) =>
-    all.map(({ labels, use }) => ({ labels, value: use.memoryBytes }));
+  const cpu = (labeledUsages: readonly { labels: Sample['labels']; use: Usage }[]) =>
+    labeledUsages.map(({ labels, use }) => ({ labels, value: seconds(use.cpuNanoSeconds) }));
+  const memory = (labeledUsages: readonly { labels: Sample['labels']; use: Usage }[]) =>
+    labeledUsages.map(({ labels, use }) => ({ labels, value: use.memoryBytes }));
   const starts = containers.map(({ labels, use }) => ({ labels, value: use.startedAtMs / 1000 }));
   return [
     ...family('container_cpu_usage_seconds_total', 'counter', 'CPU time of a container.', cpu(containers)),

@@ -160,7 +160,7 @@ function trafficOf(
 ): UsageValues {
   if (previousCounters === undefined || now === undefined || seconds === undefined) return {};
   const rate = (side: 'received' | 'sent') => {
-    const [from = 0, to = 0] = [previousCounters, now].map((all) => sum(all.map((use) => use[side].bytes)));
+    const [from = 0, to = 0] = [previousCounters, now].map((interfaces) => sum(interfaces.map((use) => use[side].bytes)));
     // The counters of a new sandbox begin at zero.
     return (to < from ? to : to - from) / seconds;
   };

@@ -234,15 +234,15 @@ t.test('every field of a pod is read by the kubelet, or accounted for', async (t
   t.teardown(() => server.close());
   const port = listeningPort(server);
   const type = { is: 'object', name: `${core}PodSpec` } as const;
-  const all = fieldsBelow(type);
-  t.ok(all.size > 250, 'the schema is found');
+  const allFields = fieldsBelow(type);
+  t.ok(allFields.size > 250, 'the schema is found');
   const listed = [
     ...Object.keys(handledElsewhere),
     ...Object.keys({ ...refused, ...unenforced }),
     ...withoutEffect,
   ];
   t.strictSame(
-    listed.filter((name) => !all.has(name)),
+    listed.filter((name) => !allFields.has(name)),
     [],
     'the tables only have fields that exist',
   );
@@ -252,7 +252,7 @@ t.test('every field of a pod is read by the kubelet, or accounted for', async (t
     t.pass('fsGroupChangePolicy is read', { skip: 'needs root' });
   }
   const reads = new Set<string>();
-  const unread = () => [...all].filter((name) => !reads.has(name) && !listed.includes(name));
+  const unread = () => [...allFields].filter((name) => !reads.has(name) && !listed.includes(name));
   const untilMs = world.clock.monotonicMs() + 10_000;
   for (let round = 0; unread().length > 0 && world.clock.monotonicMs() < untilMs; round += 1) {
     for (const [name, spec] of Object.entries(

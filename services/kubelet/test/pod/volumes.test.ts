@@ -173,8 +173,8 @@ t.test('items select keys and set file modes; a missing key or source is an erro
   const mode = async (path: string) => (await stat(`${volumePath}/${path}`)).mode & 0o777;
   t.strictSame([await mode('a/name'), await mode('a/word')], [0o640, 0o400]);
   t.strictSame(await readdir(`${volumePath}/a`), ['name', 'word']);
-  const all = await mount({ name: 'all', secret: { secretName: 'db', items: [] } });
-  t.equal(await readFile(`${all}/user`, 'utf8'), 'u', 'an empty list of items means all keys');
+  const allKeysPath = await mount({ name: 'all', secret: { secretName: 'db', items: [] } });
+  t.equal(await readFile(`${allKeysPath}/user`, 'utf8'), 'u', 'an empty list of items means all keys');
   const dotted = await mount({
     name: 'd',
     secret: { secretName: 'db', items: [{ key: 'user', path: './a//b' }] },

@@ -155,12 +155,12 @@ t.test('a user namespace needs 65,536 ids for each pod; its address selects the 
     hostNetwork,
     linux: linuxSandbox(makePod(more)),
   });
-  const allIds = 2 ** 32 - 1;
-  t.equal(refusalOfUserNamespace(config({}), allIds), undefined);
+  const fullIdCount = 2 ** 32 - 1;
+  t.equal(refusalOfUserNamespace(config({}), fullIdCount), undefined);
   t.match(refusalOfUserNamespace(config({}), 65_537), /needs 65536 user ids .* with 65537/);
   t.equal(refusalOfUserNamespace(config({ hostUsers: true }), 1), undefined);
-  t.match(refusalOfUserNamespace(config({ hostPID: true }), allIds), /cannot be combined/);
-  t.match(refusalOfUserNamespace(config({}, true), allIds), /cannot be combined/);
+  t.match(refusalOfUserNamespace(config({ hostPID: true }), fullIdCount), /cannot be combined/);
+  t.match(refusalOfUserNamespace(config({}, true), fullIdCount), /cannot be combined/);
   t.equal(firstHostIdOf({ ...config({}), ip: '10.244.1.2' }), 258 * 65_536);
   t.equal(firstHostIdOf({ ...config({ hostUsers: true }), ip: '10.244.1.2' }), undefined);
 });

@@ -5,11 +5,11 @@ import { defaultResources, type ResourceWeight, resourceShares, type Share } fro
 /**
  * Returns 100 × (1 − the standard deviation of the resources' utilization), so equal utilization scores 100.
  */
-function balanceScore(all: readonly Share[]): number {
+function balanceScore(shares: readonly Share[]): number {
   let count = 0;
   let sum = 0;
   let squares = 0;
-  for (const { capacity, requested } of all) {
+  for (const { capacity, requested } of shares) {
     if (capacity === 0) continue;
     const fraction = Math.min(1, requested / capacity);
     count += 1;

@@ -81,9 +81,9 @@ function checkResources(
   const { allocatable } = node;
   const reasons: string[] = [];
   let isUnresolvable = false;
-  const addShortage = (resource: string, amount: number, all: number) => {
+  const addShortage = (resource: string, amount: number, capacity: number) => {
     reasons.push(`Insufficient ${resource}`);
-    isUnresolvable ||= amount > all;
+    isUnresolvable ||= amount > capacity;
   };
   if (noPodSlot) reasons.push('Too many pods');
   if (noCpu) addShortage('cpu', requests.milliCpu, allocatable.milliCpu);
@@ -91,8 +91,8 @@ function checkResources(
   if (noDisk) addShortage('ephemeral-storage', requests.ephemeralBytes, allocatable.ephemeralBytes);
   for (const [resource, amount] of requests.scalars ?? []) {
     if (amount === 0 || isIgnored(resource)) continue;
-    const all = allocatable.scalars?.get(resource) ?? 0;
-    if (amount > all - (node.scalars?.get(resource) ?? 0)) addShortage(resource, amount, all);
+    const capacity = allocatable.scalars?.get(resource) ?? 0;
+    if (amount > capacity - (node.scalars?.get(resource) ?? 0)) addShortage(resource, amount, capacity);
   }
   return reasons.length === 0 ? undefined : refusal(reasons, isUnresolvable);
 }
@@ -168,13 +168,13 @@ function freesRequestedResource({ requests }: PodInfo, before: PodInfo, after: P
 
 type Shares = ReturnType<typeof resourceShares>;
 
-function createScorer({ type, shape }: ScoringStrategy): (all: Shares) => number {
+function createScorer({ type, shape }: ScoringStrategy): (shares: Shares) => number {
   if (type === 'RequestedToCapacityRatio') return ratioScorer(shape ?? []);
   const least = type === 'LeastAllocated';
-  return (all) => {
+  return (shares) => {
     let sum = 0;
     let weights = 0;
-    for (const { capacity, requested, weight } of all) {
+    for (const { capacity, requested, weight } of shares) {
       if (capacity === 0) continue;
       const used = Math.min(requested, capacity);
       const part = least ? capacity - used : used;
@@ -201,12 +201,12 @@ export function shapeFunction(shape: Shape): (utilization: number) => number {
   };
 }
 
-function ratioScorer(shape: Shape): (all: Shares) => number {
+function ratioScorer(shape: Shape): (shares: Shares) => number {
   const scoreAt = shapeFunction(shape);
-  return (all) => {
+  return (shares) => {
     let sum = 0;
     let weights = 0;
-    for (const { capacity, requested, weight } of all) {
+    for (const { capacity, requested, weight } of shares) {
       if (capacity === 0) continue;
       const utilization = requested > capacity ? 100 : Math.trunc((requested * 100) / capacity);
       const score = scoreAt(utilization);

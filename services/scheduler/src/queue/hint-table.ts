@@ -13,8 +13,8 @@ export class HintTable {
   readonly #withoutHints = new Set<string>();
 
   constructor({ plugins }: Profile) {
-    const all = new Set<Plugin>(Object.values(plugins).flat());
-    for (const { name, hints } of all) {
+    const uniquePlugins = new Set<Plugin>(Object.values(plugins).flat());
+    for (const { name, hints } of uniquePlugins) {
       if (hints === undefined) {
         this.#withoutHints.add(name);
         continue;

@@ -66,16 +66,16 @@ function portsOf({ block }: Directive): number[] {
  * longest prefix.
  */
 function locationOf(block: readonly Directive[], path: string): Directive | undefined {
-  const all = named(block, 'location');
+  const locations = named(block, 'location');
   const prefixOf = ({ args }: Directive) => args.at(-1) ?? '';
-  const [longest] = all
+  const [longest] = locations
     .filter((entry) => !/^[=~]/.test(entry.args[0] ?? '') && path.startsWith(prefixOf(entry)))
     .sort((a, b) => prefixOf(b).length - prefixOf(a).length);
   const matches = ({ args: [modifier = '', source] }: Directive) =>
     modifier.startsWith('~') &&
     longest?.args[0] !== '^~' &&
     compileRe2(`${modifier === '~*' ? '(?i)' : ''}${source}`).test(path);
-  return all.find(({ args }) => args.join('') === `=${path}`) ?? all.find(matches) ?? longest;
+  return locations.find(({ args }) => args.join('') === `=${path}`) ?? locations.find(matches) ?? longest;
 }
 
 async function respond(
@@ -103,7 +103,7 @@ async function respond(
   const expand = (text: string) =>
     text
       .replace(/\\([nrt\\])/g, (_all, code: string) => controlCharacters.get(code) ?? code)
-      .replace(/\$\{?(\w+)\}?/g, (all, key: string) => variables.get(key) ?? all);
+      .replace(/\$\{?(\w+)\}?/g, (reference, key: string) => variables.get(key) ?? reference);
   // The innermost directive comes first.
   const scope = [...(location?.block ?? []), ...block, ...http].map((entry) => ({
     ...entry,

@@ -108,7 +108,7 @@ export function formatTime(format: string, timeMs: number): string {
   const fields = new Map(
     Object.entries({ Y, m, d, H, M, S, a, b, F, T, s, e, y: Y?.slice(2), Z: 'UTC', z: '+0000' }),
   );
-  return format.replace(/%(.)/g, (all, letter: string) => fields.get(letter) ?? all);
+  return format.replace(/%(.)/g, (specifier, letter: string) => fields.get(letter) ?? specifier);
 }
 
 const date: Program = (task, args) => {

@@ -30,7 +30,7 @@ function expandCharacterSet(set = ''): string[] {
     ).join('');
   return [
     ...unescaped(set)
-      .replace(/\[:(\w+):\]/g, (all, name: string) => classes.get(name) ?? all)
+      .replace(/\[:(\w+):\]/g, (className, name: string) => classes.get(name) ?? className)
       .replace(/([\t-~])-([\t-~])/g, range),
   ];
 }
@@ -65,13 +65,13 @@ export function tableLines(rows: readonly (readonly string[])[]): string[] {
   const widths: number[] = [];
   for (const row of rows)
     for (const [at, cell] of row.entries()) widths[at] = Math.max(widths[at] ?? 0, cell.length);
-  let all = '';
+  let totalOutput = '';
   return rows.map((row) => {
     const line = row
       .map((cell, at) => cell.padEnd(widths[at] ?? 0))
       .join('  ')
       .trimEnd();
-    all = checkLength(all + line);
+    totalOutput = checkLength(totalOutput + line);
     return line;
   });
 }
@@ -107,8 +107,8 @@ const diff: Program = async (task, args) => {
 };
 
 const envsubst: Program = async (task, [shellFormat]) => {
-  const value = (all: string, braced?: string, name = braced ?? '') =>
-    shellFormat === undefined || shellFormat.split(/\W+/).includes(name) ? (task.env.get(name) ?? '') : all;
+  const value = (reference: string, braced?: string, name = braced ?? '') =>
+    shellFormat === undefined || shellFormat.split(/\W+/).includes(name) ? (task.env.get(name) ?? '') : reference;
   for await (const text of task.stdin) task.stdout(text.replace(/\$\{(\w+)\}|\$([A-Za-z_]\w*)/g, value));
   return 0;
 };

@@ -79,7 +79,7 @@ export const grep: Program = async (task, args) => {
     for await (const line of linesOf(inputOf(task, [name]))) {
       const isMatch = matches < matchesMax && pattern.test(line) !== options.has('v');
       matches += Number(isMatch);
-      const texts = options.has('o') ? pattern.all(line, -1).filter(Boolean) : [line];
+      const texts = options.has('o') ? pattern.findAll(line, -1).filter(Boolean) : [line];
       if (print(texts, isMatch) <= 0 && matches >= matchesMax) break;
     }
     return matches;

@@ -16,9 +16,9 @@ const toolPackages =
 const id: Program = (task, args) => {
   const options = new Options(args, 'u g G n');
   const { uid, gid, groups } = userOf(task);
-  const all = [...new Set([gid, ...groups])];
-  const [, chosen] = Object.entries({ u: [uid], g: [gid], G: all }).find(([name]) => options.has(name)) ?? [];
-  const fullOutput = `uid=${uid} gid=${gid} groups=${all}`.replace(/\b0\b/g, '0(root)');
+  const allGroups = [...new Set([gid, ...groups])];
+  const [, chosen] = Object.entries({ u: [uid], g: [gid], G: allGroups }).find(([name]) => options.has(name)) ?? [];
+  const fullOutput = `uid=${uid} gid=${gid} groups=${allGroups}`.replace(/\b0\b/g, '0(root)');
   return printLines(task, [
     chosen?.map((number) => (options.has('n') ? accountNameOf(number) : number)).join(' ') ?? fullOutput,
   ]);

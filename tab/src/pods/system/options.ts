@@ -26,8 +26,8 @@ export class Options {
           /^--([^=]*)(?:=(.*))?$/s.exec(word) ?? /^-(.)(.+)?$/s.exec(word) ?? [];
         const option = options.find(({ names }) => names.includes(name));
         if (option === undefined) {
-          const all = options.map(({ names: [first = ''] }) => dashed(first)).join(' ');
-          throw new UnsupportedError(`the option ${dashed(name)} (supported: ${all || 'none'})`);
+          const supportedOptions = options.map(({ names: [first = ''] }) => dashed(first)).join(' ');
+          throw new UnsupportedError(`the option ${dashed(name)} (supported: ${supportedOptions || 'none'})`);
         }
         // Splits combined flags: after `-a` in `-ab`, parsing continues with `-b`.
         if (!option.hasValue && attached !== undefined) rest.unshift(`-${attached}`);

@@ -64,14 +64,14 @@ function replicasOf({ kind, metadata, spec }: KubeObject, objects: readonly Kube
 }
 
 /** Returns the number of eligible nodes that the group needs, with a spare for surge and evicted pods. */
-export function nodesNeeded(group: PodGroup, all: readonly PodGroup[]): number {
+export function nodesNeeded(group: PodGroup, allGroups: readonly PodGroup[]): number {
   const { kind, replicas, spec } = group;
   const isExclusive = kind === 'StatefulSet' || conflicts(group, group);
   // A cordoned node still counts as an empty domain, so each other domain can hold only maxSkew pods.
   const spread = requiredSpread(spec).map(({ maxSkew, minDomains }) =>
     Math.max(Math.ceil(replicas / (maxSkew || 1)), (minDomains ?? 1) - 1),
   );
-  const blocked = all
+  const blocked = allGroups
     .filter((other) => other !== group && conflicts(group, other))
     .reduce((sum, other) => sum + other.replicas, 0);
   return Math.max(isExclusive ? replicas : Math.min(replicas, 2), ...spread) + blocked + 1;

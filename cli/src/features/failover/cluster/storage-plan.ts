@@ -43,7 +43,7 @@ export function planStorage(
   existing: readonly KubeObject[],
   nodesShareFiles: boolean,
 ): StoragePlan {
-  const all = [...objects, ...existing];
+  const allObjects = [...objects, ...existing];
   const defined = objects.filter(isStorageClass);
   const definedDefault = defined.find(({ metadata }) => metadata.annotations?.[defaultAnnotation] === 'true');
   const defaultName = definedDefault?.metadata.name ?? defaultClass;
@@ -59,7 +59,7 @@ export function planStorage(
   const missing: string[] = [];
   const shared: string[] = [];
   for (const name of classNames) {
-    if (name === '' || chosen.has(name) || hasStaticVolume(name, all)) continue;
+    if (name === '' || chosen.has(name) || hasStaticVolume(name, allObjects)) continue;
     const isNamed = ({ metadata }: KubeObject) => metadata.name === name;
     const definition = defined.find(isNamed);
     const exists = existing.filter(isStorageClass).some(isNamed);
@@ -68,7 +68,7 @@ export function planStorage(
       continue;
     }
     // `standard` is node-local in kubelab, but a disk in the clouds that use this name.
-    if (definition ? canProvision(definition, all) : exists && name !== 'standard') continue;
+    if (definition ? canProvision(definition, allObjects) : exists && name !== 'standard') continue;
     const isShared = claims.some((claim) => claim.isShared && (claim.className ?? defaultName) === name);
     if (isShared) shared.push(name);
     chosen.set(
@@ -86,16 +86,16 @@ export function planStorage(
   };
 }
 
-function hasStaticVolume(className: string, all: readonly KubeObject[]): boolean {
-  return all.some(
+function hasStaticVolume(className: string, allObjects: readonly KubeObject[]): boolean {
+  return allObjects.some(
     ({ kind, spec }) => kind === 'PersistentVolume' && valueAt(spec, 'storageClassName') === className,
   );
 }
 
-function canProvision({ provisioner }: StorageClass, all: readonly KubeObject[]): boolean {
+function canProvision({ provisioner }: StorageClass, allObjects: readonly KubeObject[]): boolean {
   return (
     builtInProvisioners.includes(provisioner) ||
-    all.some(({ kind, metadata }) => kind === 'CSIDriver' && metadata.name === provisioner)
+    allObjects.some(({ kind, metadata }) => kind === 'CSIDriver' && metadata.name === provisioner)
   );
 }
 

@@ -36,7 +36,7 @@ export function suiteCases(root: YamlMap, subject: TestSettings): SuiteCase[] {
   const suite = testFormat.read(root, 'suite');
   const expect = testFormat.read(root, 'expect');
   const common = commonLimits(root, expect, subject);
-  const all = suiteFaults.flatMap((name): SuiteCase[] => {
+  const allCases = suiteFaults.flatMap((name): SuiteCase[] => {
     const specific = limitsOf(faultLimits.read(expect, name));
     const isFailure = !plannedFaults.includes(name) && name !== 'api-outage';
     const limits = { ...(client?.printsOperations && !isStrict && defaultLimits), ...common, ...specific };
@@ -58,7 +58,7 @@ export function suiteCases(root: YamlMap, subject: TestSettings): SuiteCase[] {
   });
   return suiteFormat
     .read(suite, 'faults')
-    .flatMap((name) => all.filter((suiteCase) => suiteCase.name === name));
+    .flatMap((name) => allCases.filter((suiteCase) => suiteCase.name === name));
 }
 
 /**
@@ -84,8 +84,8 @@ function rowsOf(
   return first === undefined ? [] : [{ id: name, workloads: [first, ...others] }];
 }
 
-function uniqueName(workload: ObjectName, all: readonly ObjectName[]): string {
-  const sameName = all.filter(({ name }) => name === workload.name);
+function uniqueName(workload: ObjectName, workloads: readonly ObjectName[]): string {
+  const sameName = workloads.filter(({ name }) => name === workload.name);
   return sameName.length === 1 ? workload.name : `${workload.name}.${sameName.indexOf(workload) + 1}`;
 }
 

@@ -107,9 +107,9 @@ export async function readObjects(
     let count = 0;
     for (const file of type === 'file' ? [path] : await manifestFiles(disk, path)) {
       const parse = (text: string): KubeObject[] => {
-        const all = parseManifests(withoutHelmPreamble(text));
-        count += all.length;
-        return installedObjects(all, file, nodeFinder(text));
+        const parsedObjects = parseManifests(withoutHelmPreamble(text));
+        count += parsedObjects.length;
+        return installedObjects(parsedObjects, file, nodeFinder(text));
       };
       objects.push(...parseUserFile(file, await readUserBytes(disk, file), parse));
     }

@@ -28,8 +28,8 @@ export function chooseEntry(
   backends: readonly Backend[],
   flag = '',
 ): EntryPoint {
-  const all = entriesOf(objects, backends);
-  if (all.length === 0)
+  const entries = entriesOf(objects, backends);
+  if (entries.length === 0)
     throw new UsageError(
       'the manifests have no Service with a TCP port that selects a Deployment, StatefulSet or DaemonSet; add one, or write a scenario file (docs/tasks/failover.md)',
       exitCodes.invalid,
@@ -38,11 +38,11 @@ export function chooseEntry(
   if (parts === undefined || (parts.scheme === 'tcp' && (parts.path || parts.kind === 'ingress')))
     throw choiceError(
       '--entry must be [http://|https://]SERVICE[:PORT][/PATH], tcp://SERVICE[:PORT] or ingress/NAME[/PATH]',
-      all,
+      entries,
     );
   const { scheme, kind, name, port, path } = parts;
   const usesIngress = kind === 'ingress';
-  const matching = all.filter((entry) => {
+  const matching = entries.filter((entry) => {
     const owner = (usesIngress ? entry.route?.ingress : entry.service)?.metadata;
     const hasName = owner && (!name || [owner.name, `${owner.name}.${owner.namespace}`].includes(name));
     return hasName && (port === undefined || hasPort(entry.port, port));
@@ -52,7 +52,7 @@ export function chooseEntry(
     ...entryPointPreferences(objects, backends),
   ]);
   const [best] = narrow(candidates, addressPreferences);
-  if (best === undefined) throw choiceError(`--entry ${flag} matches nothing in the manifests`, all);
+  if (best === undefined) throw choiceError(`--entry ${flag} matches nothing in the manifests`, entries);
   if (!candidates.every((other) => sharesPods(best, other)))
     throw choiceError('the application has several entry points', candidates);
   const isInferred = scheme === undefined && (path === undefined || speaksHttp(best));

@@ -29,16 +29,16 @@ export function labelsOf(workload: KubeObject): Record<string, string> {
 }
 
 export function backendsOf(objects: readonly KubeObject[]): Backend[] {
-  const all = runningWorkloads(objects);
-  const hosts = new Map(all.map((workload) => [workload, mentionedHosts(workload, objects)]));
+  const allWorkloads = runningWorkloads(objects);
+  const hosts = new Map(allWorkloads.map((workload) => [workload, mentionedHosts(workload, objects)]));
   return ofKind(objects, 'Service').flatMap((service) => {
     const { name, namespace } = service.metadata;
     const matchLabels = service.spec?.selector ?? {};
-    const workloads = all.filter(
+    const workloads = allWorkloads.filter(
       (workload) =>
         workload.metadata.namespace === namespace && matchesSelector({ matchLabels }, labelsOf(workload)),
     );
-    const callers = all.filter((workload) => !workloads.includes(workload) && hosts.get(workload)?.has(name));
+    const callers = allWorkloads.filter((workload) => !workloads.includes(workload) && hosts.get(workload)?.has(name));
     return workloads.length > 0 && Object.keys(matchLabels).length > 0
       ? [{ service, workloads, callers }]
       : [];

@@ -59,8 +59,8 @@ export function judgeOperations(recording: CaseRecording): Violation[] {
 
 function effectsOf({ operations, endMs, faults, observations }: CaseRecording): Effect[] {
   const disturbances = disturbancesOf(operations, endMs);
-  return mergeOverlapping(faults).map((fault, index, all) => {
-    const untilMs = all[index + 1]?.fromMs ?? Number.POSITIVE_INFINITY;
+  return mergeOverlapping(faults).map((fault, index, mergedFaults) => {
+    const untilMs = mergedFaults[index + 1]?.fromMs ?? Number.POSITIVE_INFINITY;
     const observedMs = observations.find(({ fromMs }) => fromMs >= fault.toMs)?.fromMs ?? untilMs;
     const { healedMs = observedMs } = fault;
     const gaps = disturbances.filter((gap) => gap.toMs > fault.fromMs && onsetOf(gap) < untilMs);

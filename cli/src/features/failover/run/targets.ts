@@ -119,20 +119,20 @@ export class Targets {
   async #select(): Promise<Selection[]> {
     const session = this.#session;
     const { target, leader, workloads } = this.#case;
-    let all: Selection[] = [];
+    let selections: Selection[] = [];
     const obstacle = await pollUntilClear(session, async () => {
       const failures = new Set<string | undefined>();
-      all = await Promise.all(session.test.workloads.map((workload) => this.#selectIn(workload, failures)));
-      const empty = all.find(({ workload, pods }) => pods.length === 0 && workloads.includes(workload));
+      selections = await Promise.all(session.test.workloads.map((workload) => this.#selectIn(workload, failures)));
+      const empty = selections.find(({ workload, pods }) => pods.length === 0 && workloads.includes(workload));
       if (empty !== undefined) return `no pod of ${workloadText(empty.workload)} is running`;
-      if (all.some(({ candidates }) => candidates.length > 0)) return undefined;
+      if (selections.some(({ candidates }) => candidates.length > 0)) return undefined;
       if (leader !== undefined && failures.size > 0)
         return `suite.leader succeeded in no pod (${[...failures].join('; ')})`;
       await this.#rejectForeignTarget();
       return `no pod of ${workloads.map(workloadText).join(' or ')} matches ${target}`;
     });
     if (obstacle !== undefined) throw new RuleFailure('decided', `the fault would hit nothing: ${obstacle}`);
-    return all
+    return selections
       .filter(({ workload }) => workloads.includes(workload))
       .map((item) => (item.candidates.length > 0 ? item : { ...item, candidates: item.pods }));
   }

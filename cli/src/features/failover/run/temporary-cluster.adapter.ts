@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { nodeLabels, readMachine } from '@kubelab/kubelet';
 import type { CacheSettings } from '@kubelab/registry';
 import { portSpan, subnetOf } from '@kubelab/supervisor/cluster';
-import { removeWithAllOwners } from '@kubelab/supervisor/rootless';
+import { removeContainerFiles } from '@kubelab/supervisor/rootless';
 import { shellQuote, UsageError } from '@kubelab/terminal';
 import { subnetClaimAddress } from '@kubelab/topology';
 import { messageOf } from '@kubelab/world/helpers';
@@ -99,7 +99,7 @@ export class TemporaryCluster {
     await this.#cache?.close();
     if (failure !== undefined)
       return `${failure}; to try again, run: kubelab down --wipe --data ${shellQuote(data)}`;
-    return removeWithAllOwners(this.#host, this.#folder, undefined).then(() => undefined, messageOf);
+    return removeContainerFiles(this.#host, this.#folder, undefined).then(() => undefined, messageOf);
   }
 
   /**

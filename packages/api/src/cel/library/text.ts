@@ -108,7 +108,7 @@ const quote = (text: string) =>
   // biome-ignore lint/suspicious/noControlCharactersInRegex: these are the characters to escape.
   `"${text.replace(/[\u0007-\r\\"]/g, (letter) => escapes[letter] ?? letter)}"`;
 
-const findMatches = (text: string, pattern: string, max: number) => compilePattern(pattern).all(text, max);
+const findMatches = (text: string, pattern: string, max: number) => compilePattern(pattern).findAll(text, max);
 const linearCost = readingCost(1, true);
 
 /** cel-go's strings extension (version 2), and Kubernetes' find and findAll. */

@@ -123,13 +123,13 @@ export function checkResize(spec: Cursor<PodSpec>, old: Pod): void {
   // is skipped in that run, so that its error is never ignored.
   if (spec.value !== old.spec && !canNodeResize(old))
     spec.forbidden('Pod running on node without support for resize');
-  const resizesAll = hasFeature(spec, 'InPlacePodVerticalScalingInitContainers');
+  const canResizeInitContainers = hasFeature(spec, 'InPlacePodVerticalScalingInitContainers');
   const pairs = (['initContainers', 'containers'] as const).flatMap((list) =>
     spec.each(list).map((container, at) => ({
       resources: container.at('resources'),
       oldResources: old.spec?.[list]?.[at]?.resources ?? {},
       keepsPolicy: deepEqual(container.fields.resizePolicy, old.spec?.[list]?.[at]?.resizePolicy),
-      ends: !resizesAll && list === 'initContainers' && container.fields.restartPolicy !== 'Always',
+      ends: !canResizeInitContainers && list === 'initContainers' && container.fields.restartPolicy !== 'Always',
       list,
     })),
   );

@@ -62,13 +62,13 @@ export class BoundPolicies<P extends Policy, B extends Binding> {
     // Review kinds such as TokenReview are exempt, so that no policy can break authentication and
     // authorization.
     if (reviewKinds.includes(attributes.kind)) return [];
-    const bindings = byName(await this.#lookup.all<B>(this.#bindingKind));
+    const bindings = byName(await this.#lookup.list<B>(this.#bindingKind));
     if (bindings.length === 0) return [];
     const labelsOf = async (name: string) =>
       (await this.#lookup.get(namespaceKind, '', name))?.metadata.labels ?? {};
     const lookups = { labelsOf, equivalents: this.#equivalents };
     const matches: Bound<P, B>[] = [];
-    for (const policy of byName(await this.#lookup.all<P>(this.#policyKind))) {
+    for (const policy of byName(await this.#lookup.list<P>(this.#policyKind))) {
       const policyBindings = bindings.filter(({ spec }) => spec?.policyName === policy.metadata.name);
       const { matchConstraints = {} } = policy.spec ?? {};
       if (policyBindings.length === 0) continue;
@@ -138,8 +138,8 @@ export class BoundPolicies<P extends Policy, B extends Binding> {
       const param = await this.#lookup.get<KubeObject>(kind, namespace, name);
       return param === undefined ? [] : [param];
     }
-    const all = await this.#lookup.all(kind, kind.namespaced ? namespace : undefined);
-    return all.filter(({ metadata }) => matchesSelector(selector, metadata.labels ?? {}));
+    const candidates = await this.#lookup.list(kind, kind.namespaced ? namespace : undefined);
+    return candidates.filter(({ metadata }) => matchesSelector(selector, metadata.labels ?? {}));
   }
 }
 

@@ -16,13 +16,13 @@ export class Equivalents {
   }
 
   of(kind: KindInfo): readonly KindInfo[] {
-    const all = this.#groupVersions();
-    if (all !== this.#seen) this.#cache = new Map();
-    this.#seen = all;
+    const groupVersions = this.#groupVersions();
+    if (groupVersions !== this.#seen) this.#cache = new Map();
+    this.#seen = groupVersions;
     const cachedKinds = this.#cache.get(kind.schema);
     if (cachedKinds !== undefined) return cachedKinds;
     const storage = storageOf(kind);
-    const otherVersions = all
+    const otherVersions = groupVersions
       .flatMap(({ kinds }) => kinds)
       .filter((other) => other !== kind && storageOf(other) === storage);
     this.#cache.set(kind.schema, otherVersions);

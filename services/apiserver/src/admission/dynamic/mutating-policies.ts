@@ -133,13 +133,13 @@ async function invoke(
   const shown = await objectsOf(attributes, as);
   let current = decodeObject(as, deepClone(shown.object)).object;
   const variablesFor = (current: KubeObject): VariablesFactory => {
-    const all = {
+    const celVariables = {
       ...values,
       object: fromJson(current),
       oldObject: fromJson(shown.oldObject),
       params: fromJson(params),
     };
-    return (budget) => withVariables(variables, all, budget);
+    return (budget) => withVariables(variables, celVariables, budget);
   };
   const attempt = (step: () => boolean): boolean => {
     try {

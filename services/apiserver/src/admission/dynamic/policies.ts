@@ -163,18 +163,18 @@ export function evaluatePolicy(
   try {
     if (!meetsConditions(matchConditions, createVariables)) return [];
     const budget = policyBudget();
-    const all = createVariables(budget);
+    const celVariables = createVariables(budget);
     const denials = validations.flatMap((validation, expressionIndex) => {
       try {
-        const isValid = evaluateNamed(policyExpressions, validation.expression.trim(), all, budget) === true;
-        return isValid ? [] : [{ expressionIndex, ...denial(validation, all, budget) }];
+        const isValid = evaluateNamed(policyExpressions, validation.expression.trim(), celVariables, budget) === true;
+        return isValid ? [] : [{ expressionIndex, ...denial(validation, celVariables, budget) }];
       } catch (error) {
         return failed(asExpressionError(error)).map((failure): Denial => ({ expressionIndex, ...failure }));
       }
     });
     for (const { key, valueExpression } of spec?.auditAnnotations ?? []) {
       try {
-        const value = evaluateNamed(policyExpressions, valueExpression, all, budget);
+        const value = evaluateNamed(policyExpressions, valueExpression, celVariables, budget);
         if (typeof value === 'string' && value.trim() !== '')
           publish?.(key, value.trim().slice(0, annotationLengthMax));
       } catch (error) {

@@ -35,10 +35,10 @@ export function withVariables(
   const evaluators = new Map<string, () => Value>();
   for (const { name, expression } of variables) {
     // A variable can use only those that are declared before it.
-    const all = { ...values, variables: new LazyMap(new Map(evaluators)) };
+    const visibleValues = { ...values, variables: new LazyMap(new Map(evaluators)) };
     evaluators.set(
       name,
-      evaluatedOnce(name, () => policyExpressions.evaluate(expression, all, budget)),
+      evaluatedOnce(name, () => policyExpressions.evaluate(expression, visibleValues, budget)),
     );
   }
   return { ...values, variables: new LazyMap(evaluators) };

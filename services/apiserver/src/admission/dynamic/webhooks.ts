@@ -76,8 +76,8 @@ class Webhooks {
   async *concerned(attributes: ReviewedAttributes): AsyncGenerator<MatchedWebhook> {
     // Configurations of webhooks and policies are exempt, so that broken ones can be repaired.
     if (attributes.kind.group === mutatingWebhookKind.group) return;
-    const all = await this.#lookup.all<Configuration>(this.#kind);
-    const sorted = [...all].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
+    const configurations = await this.#lookup.list<Configuration>(this.#kind);
+    const sorted = [...configurations].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
     let matched = 0;
     const round = Number('again' in attributes && attributes.again === true);
     const hooks = sorted.flatMap(({ webhooks = [], metadata }) =>
@@ -192,7 +192,7 @@ class Webhooks {
  */
 export function validatingWebhooks(dependencies: PluginDependencies): AdmissionPlugin {
   const hooks = new Webhooks(dependencies, validatingWebhookKind);
-  const callAll = async (attributes: ReviewedAttributes) => {
+  const callInParallel = async (attributes: ReviewedAttributes) => {
     const concerned: MatchedWebhook[] = [];
     for await (const hook of hooks.concerned(attributes)) concerned.push(hook);
     if (concerned.length === 0) return;
@@ -203,8 +203,8 @@ export function validatingWebhooks(dependencies: PluginDependencies): AdmissionP
     name: 'ValidatingAdmissionWebhook',
     configuredBy: validatingWebhookKind,
     seesRequests: true,
-    validate: callAll,
-    connect: callAll,
+    validate: callInParallel,
+    connect: callInParallel,
   };
 }
 

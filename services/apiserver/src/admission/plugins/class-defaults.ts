@@ -34,7 +34,7 @@ export function defaultStorageClass({ storage }: PluginDependencies): AdmissionP
       const { metadata, spec } = object as PersistentVolumeClaim;
       if (spec === undefined || spec.storageClassName !== undefined) return;
       if (metadata.annotations?.[betaClassAnnotation] !== undefined) return;
-      const className = defaultOf(await lookup.all(storageClassKind), markers);
+      const className = defaultOf(await lookup.list(storageClassKind), markers);
       if (className !== undefined) spec.storageClassName = className;
     },
   };
@@ -52,7 +52,7 @@ export function defaultIngressClass({ storage }: PluginDependencies): AdmissionP
       const { metadata, spec } = object as Ingress;
       if (spec === undefined || spec.ingressClassName !== undefined) return;
       if (metadata.annotations?.[ingressAnnotation] !== undefined) return;
-      const className = defaultOf(await lookup.all(ingressClassKind), [
+      const className = defaultOf(await lookup.list(ingressClassKind), [
         'ingressclass.kubernetes.io/is-default-class',
       ]);
       if (className !== undefined) spec.ingressClassName = className;

@@ -25,7 +25,7 @@ const annotation = 'kubernetes.io/limit-ranger';
 export function limitRanger({ storage }: PluginDependencies): AdmissionPlugin {
   const lookup = new Lookup(storage);
   const rangesOf = ({ object }: Attributes) =>
-    lookup.all<LimitRange>(limitRangeKind, object.metadata.namespace ?? '');
+    lookup.list<LimitRange>(limitRangeKind, object.metadata.namespace ?? '');
   return {
     name: 'LimitRanger',
     configuredBy: limitRangeKind,

@@ -136,11 +136,11 @@ async function validateNamespaceLabels(
     throw statusErrors.invalid(kind, name, errors);
   const policy = policyOf(labels, 'enforce');
   if (operation === 'CREATE' || !mayRefuseMore(policy, policyOf(oldLabels, 'enforce'))) return;
-  const all = await lookup.all<Pod>(podKind, name);
-  const pods = all.slice(0, existingPodsMax);
-  if (pods.length < all.length)
+  const allPods = await lookup.list<Pod>(podKind, name);
+  const pods = allPods.slice(0, existingPodsMax);
+  if (pods.length < allPods.length)
     scope.warn(
-      `new PodSecurity enforce level only checked against the first ${pods.length} of ${all.length} existing pods`,
+      `new PodSecurity enforce level only checked against the first ${pods.length} of ${allPods.length} existing pods`,
     );
   const podsByViolation = new Map<string, string[]>();
   for (const pod of pods) {

@@ -12,7 +12,7 @@ export function priority({ storage }: PluginDependencies): AdmissionPlugin {
   const lookup = new Lookup(storage);
   /** If there are several default classes, the class with the lowest value is used. */
   const globalDefault = async () => {
-    const classes = await lookup.all<PriorityClass>(priorityClassKind);
+    const classes = await lookup.list<PriorityClass>(priorityClassKind);
     return classes
       .filter((priorityClass) => priorityClass.globalDefault === true)
       .sort((a, b) => (a.value ?? 0) - (b.value ?? 0))[0];
@@ -57,7 +57,7 @@ export function priority({ storage }: PluginDependencies): AdmissionPlugin {
     },
     validate: async ({ operation, kind, object }) => {
       if (kind !== priorityClassKind || object.globalDefault !== true) return;
-      const classes = await lookup.all<PriorityClass>(priorityClassKind);
+      const classes = await lookup.list<PriorityClass>(priorityClassKind);
       const other = classes.find(
         (priorityClass) =>
           priorityClass.globalDefault === true &&

@@ -47,7 +47,7 @@ export function resourceQuota({ storage }: PluginDependencies): AdmissionPlugin 
     const charged = resized || (subresource === '' && (chargedOnUpdate(kind) || movesScope()));
     if (operation === 'DELETE' || (operation === 'UPDATE' && !charged)) return [];
     if (operation === 'CREATE' && subresource !== '') return [];
-    const quotas = await lookup.all<ResourceQuota>(resourceQuotaKind, object.metadata.namespace ?? '');
+    const quotas = await lookup.list<ResourceQuota>(resourceQuotaKind, object.metadata.namespace ?? '');
     return quotas.filter((quota) => trackedResources(quota, kind).length > 0);
   };
   return {

@@ -82,8 +82,8 @@ function isSame(a: Resources, b: Resources): boolean {
 const comparedMax = 500;
 
 /** Removes duplicate tolerations, and tolerations that a broader toleration makes redundant. */
-function withoutCovered(all: readonly Toleration[]): Toleration[] {
-  const distinct = [...new Map(all.map((toleration) => [equalityText(toleration), toleration])).values()];
+function withoutCovered(tolerations: readonly Toleration[]): Toleration[] {
+  const distinct = [...new Map(tolerations.map((toleration) => [equalityText(toleration), toleration])).values()];
   if (distinct.length > comparedMax) return distinct;
   const retained = new Set(distinct);
   for (const toleration of distinct)

@@ -61,13 +61,13 @@ export class RuleCosts {
     },
   ): void {
     const times = count ?? Math.floor(requestBytesMax / (bytesMin + 1));
-    const all = Math.min(saturationLimit, cost * times);
-    if (all > expressionCostMax)
+    const totalCost = Math.min(saturationLimit, cost * times);
+    if (totalCost > expressionCostMax)
       this.errors.push(
-        fieldErrors.forbidden(field, overBudgetMessage(`estimated ${what} cost`, all, expressionCostMax)),
+        fieldErrors.forbidden(field, overBudgetMessage(`estimated ${what} cost`, totalCost, expressionCostMax)),
       );
-    this.#total = Math.min(saturationLimit, this.#total + all);
-    if (all >= schemaCostMax / 100) this.#costly.push({ field, cost: all });
+    this.#total = Math.min(saturationLimit, this.#total + totalCost);
+    if (totalCost >= schemaCostMax / 100) this.#costly.push({ field, cost: totalCost });
   }
 
   /** Returns all errors, including an error if the schema's total cost exceeds its limit. */

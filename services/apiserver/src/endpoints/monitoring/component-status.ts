@@ -48,12 +48,12 @@ export async function componentStatuses(
   info: RequestInfo & { readonly resource: true },
   form: AcceptedForm,
 ): Promise<ApiReply> {
-  const all = await Promise.all([
+  const allStatuses = await Promise.all([
     ...leaders.map((name) => leaderStatus(dependencies, name)),
     etcdStatus(dependencies.storage),
   ]);
   const labels = parseLabelSelector(call.query.labelSelector?.[0] ?? '');
-  const matchingStatuses = all.filter(({ metadata }) => info.name === '' || metadata.name === info.name);
+  const matchingStatuses = allStatuses.filter(({ metadata }) => info.name === '' || metadata.name === info.name);
   if (matchingStatuses.length === 0) throw statusErrors.notFound(componentStatusKind, info.name);
   if (form.form === 'table') {
     const options = {

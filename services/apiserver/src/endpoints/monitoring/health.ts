@@ -56,17 +56,17 @@ export function health(checks: HealthChecks, call: ApiCall, path: string): ApiRe
     });
   const [endpoint = '', ...rest] = path.split('/').filter((part) => part !== '');
   if (!['healthz', 'livez', 'readyz'].includes(endpoint)) return undefined;
-  const all = endpoint === 'readyz' ? checks.ready : checks.live;
-  if (rest.length > 0) return singleCheckReply(all.find((check) => check.name === rest.join('/')));
+  const endpointChecks = endpoint === 'readyz' ? checks.ready : checks.live;
+  if (rest.length > 0) return singleCheckReply(endpointChecks.find((check) => check.name === rest.join('/')));
   const excluded = call.query.exclude ?? [];
   const failed: HealthCheck[] = [];
-  const lines = all.map((check) => {
+  const lines = endpointChecks.map((check) => {
     if (excluded.includes(check.name)) return `[+]${check.name} excluded: ok`;
     if (checks.run(check, endpoint)) return `[+]${check.name} ok`;
     failed.push(check);
     return `[-]${check.name} failed: reason withheld`;
   });
-  const unknown = excluded.filter((name) => all.every((check) => check.name !== name));
+  const unknown = excluded.filter((name) => endpointChecks.every((check) => check.name !== name));
   if (unknown.length > 0) {
     const names = unknown.map((name) => JSON.stringify(name)).join(', ');
     lines.push(`warn: some health checks cannot be excluded: no matches for ${names}`);

@@ -127,11 +127,11 @@ export class MetricsApi {
       if (address !== undefined) byAddress.set(`${address.host}:${address.port}`, object as Node);
     }
     for (const key of this.#cache.keys()) if (!byAddress.has(key)) this.#cache.delete(key);
-    const all: (Report | undefined)[] = [];
+    const reports: (Report | undefined)[] = [];
     const waiting = [...byAddress];
     for (let batch = waiting.splice(0, requestsMax); batch.length > 0; batch = waiting.splice(0, requestsMax))
-      all.push(...(await Promise.all(batch.map(([key, node]) => this.#query(key, node)))));
-    return all.filter((report) => report !== undefined);
+      reports.push(...(await Promise.all(batch.map(([key, node]) => this.#query(key, node)))));
+    return reports.filter((report) => report !== undefined);
   }
 
   #query(key: string, node: Node): Promise<Report | undefined> {

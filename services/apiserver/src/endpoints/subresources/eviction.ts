@@ -137,12 +137,12 @@ async function chargeBudget(request: ObjectCall, pod: Pod): Promise<PodDisruptio
   const phase = pod.status?.phase;
   const isNotRunning = phase !== 'Running' && phase !== 'Unknown';
   if (isNotRunning || pod.metadata.deletionTimestamp !== undefined) return undefined;
-  const all = await new Lookup(request.apiObjects.storage).all<PodDisruptionBudget>(
+  const namespaceBudgets = await new Lookup(request.apiObjects.storage).list<PodDisruptionBudget>(
     disruptionBudgetKind,
     pod.metadata.namespace ?? '',
   );
   // An empty selector matches all pods of the namespace, and a missing selector matches no pods (policy/v1).
-  const budgets = all.filter(({ spec }) => matchesSelector(spec?.selector, pod.metadata.labels));
+  const budgets = namespaceBudgets.filter(({ spec }) => matchesSelector(spec?.selector, pod.metadata.labels));
   const [budget] = budgets;
   if (budgets.length > 1) {
     const text =

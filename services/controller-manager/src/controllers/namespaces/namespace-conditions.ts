@@ -52,17 +52,17 @@ export function namespaceConditions(
 ): Conditions {
   const problems = new Map<string, readonly [reason: string, message: string]>();
   if (undiscovered.length > 0) {
-    const all = undiscovered.map((api) => `${api}: stale GroupVersion discovery: ${api}`).join(', ');
-    const why = `unable to retrieve the complete list of server APIs: ${all}`;
+    const details = undiscovered.map((api) => `${api}: stale GroupVersion discovery: ${api}`).join(', ');
+    const why = `unable to retrieve the complete list of server APIs: ${details}`;
     const message = `Discovery failed for some groups, ${undiscovered.length} failing: ${why}`;
     problems.set('NamespaceDeletionDiscoveryFailure', ['DiscoveryFailed', message]);
   }
   if (failures.length > 0) {
-    const all = failures
+    const details = failures
       .map(({ message }) => message)
       .sort()
       .join(', ');
-    const message = `Failed to delete all resource types, ${failures.length} remaining: ${all}`;
+    const message = `Failed to delete all resource types, ${failures.length} remaining: ${details}`;
     problems.set('NamespaceDeletionContentFailure', ['ContentDeletionFailed', message]);
   }
   if (kinds.size > 0) {

@@ -245,17 +245,17 @@ function replicasFor(
   { used, ratioOf, busy }: Load,
 ): number {
   const ratio = ratioOf(used, measured);
-  const all = [...measured, ...(ratio === 1 ? [] : missing), ...(ratio > 1 ? unready : [])];
-  if (all.length === measured.length)
+  const countedPods = [...measured, ...(ratio === 1 ? [] : missing), ...(ratio > 1 ? unready : [])];
+  if (countedPods.length === measured.length)
     return isWithinTolerance(ratio, tolerance) ? currentReplicas : Math.ceil(ratio * measured.length);
-  const conservativeRatio = ratioOf(ratio < 1 ? used + sum(missing.map(busy)) : used, all);
+  const conservativeRatio = ratioOf(ratio < 1 ? used + sum(missing.map(busy)) : used, countedPods);
   if (
     isWithinTolerance(conservativeRatio, tolerance) ||
     (ratio < 1 && conservativeRatio > 1) ||
     (ratio > 1 && conservativeRatio < 1)
   )
     return currentReplicas;
-  const replicas = Math.ceil(conservativeRatio * all.length);
+  const replicas = Math.ceil(conservativeRatio * countedPods.length);
   const reversesDirection =
     (conservativeRatio < 1 && replicas > currentReplicas) ||
     (conservativeRatio > 1 && replicas < currentReplicas);

@@ -174,8 +174,8 @@ export const endpointsController: Controller = {
   start: (context, queue) => {
     watchServices(context, queue);
     const services = context.informer<Service>(serviceKind);
-    const all = context.informer<Endpoints>(endpointsKind);
-    all.handle({
+    const endpointsInformer = context.informer<Endpoints>(endpointsKind);
+    endpointsInformer.handle({
       changed: (endpoints, old) => {
         const hasService = services.get(keyOf(endpoints)) !== undefined;
         // React to changed subsets, even after the controller's own writes. If the watch was behind, the
@@ -188,7 +188,7 @@ export const endpointsController: Controller = {
         const isLock = endpoints.metadata.annotations?.[leaderAnnotation] !== undefined;
         const mayBeLeftover =
           (endpoints.metadata.labels?.[managedBy] === controllerName && !hasService) ||
-          (!all.synced && !isLock);
+          (!endpointsInformer.synced && !isLock);
         if (hasNewSubsets || mayBeLeftover) queue.add(keyOf(endpoints));
       },
       deleted: (endpoints) => queue.add(keyOf(endpoints)),
@@ -266,7 +266,7 @@ function subsetsOf(service: Service, selected: readonly Pod[]) {
   const [family = 'IPv4'] = serviceFamilies(service);
   const publishesNotReady = service.spec?.publishNotReadyAddresses === true;
   const serves = (pod: Pod) => publishesNotReady || isReady(pod);
-  const all = selected
+  const backendPods = selected
     .filter(
       (pod) => isBackend(pod, family) && (publishesNotReady || pod.metadata.deletionTimestamp === undefined),
     )
@@ -278,7 +278,7 @@ function subsetsOf(service: Service, selected: readonly Pod[]) {
     targetRef: targetRef(pod),
   });
   const addressesOf = (pods: readonly Pod[]) => pods.map(addressOf).sort((a, b) => (a.ip < b.ip ? -1 : 1));
-  const subsets = groupByPods(service, all.slice(0, addressesMax)).map(({ ports, pods }): EndpointSubset => {
+  const subsets = groupByPods(service, backendPods.slice(0, addressesMax)).map(({ ports, pods }): EndpointSubset => {
     const addresses = addressesOf(pods.filter(serves));
     const notReadyAddresses = addressesOf(pods.filter((pod) => !serves(pod)));
     return {
@@ -289,15 +289,15 @@ function subsetsOf(service: Service, selected: readonly Pod[]) {
         : { ports: ports.map(({ name, ...port }) => (name === '' ? port : { name, ...port })) }),
     };
   });
-  return { subsets, isTruncated: all.length > addressesMax };
+  return { subsets, isTruncated: backendPods.length > addressesMax };
 }
 
 /**
  * Groups ports by the set of pods that serve them. So each port is in one subset, and a pod may be in
  * several.
  */
-function groupByPods(service: Service, all: readonly Pod[]): { ports: ResolvedPort[]; pods: Pod[] }[] {
-  const groups = groupByPorts(service, all);
+function groupByPods(service: Service, backendPods: readonly Pod[]): { ports: ResolvedPort[]; pods: Pod[] }[] {
+  const groups = groupByPorts(service, backendPods);
   // A headless Service needs no ports.
   if ((service.spec?.ports ?? []).length === 0) return groups;
   const distinct = new Map(groups.flatMap(({ ports }) => ports).map((port) => [JSON.stringify(port), port]));

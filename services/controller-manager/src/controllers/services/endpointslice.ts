@@ -100,8 +100,8 @@ function watchTopology(context: ControllerContext, add: (key: string) => void): 
 }
 
 function warn({ events }: ControllerContext, service: Service, errors: readonly string[]): void {
-  const all = errors.length === 1 ? errors[0] : `[${errors.join(', ')}]`;
-  const message = `Error updating Endpoint Slices for Service ${keyOf(service)}: ${all}`;
+  const errorText = errors.length === 1 ? errors[0] : `[${errors.join(', ')}]`;
+  const message = `Error updating Endpoint Slices for Service ${keyOf(service)}: ${errorText}`;
   events.record(service, { type: 'Warning', reason: 'FailedToUpdateEndpointSlices', message });
 }
 
@@ -135,14 +135,14 @@ function withoutOrphanedPods(
 function groupsOf(
   context: ControllerContext,
   service: Service,
-  all: readonly Pod[],
+  servicePods: readonly Pod[],
   reports: HintReports,
 ): EndpointGroup[] {
   const nodes = isTopologyAware(service) ? context.informer<Node>(nodeKind).list() : [];
   return serviceFamilies(service).flatMap((addressType) => {
     const groups = groupByPorts(
       service,
-      all.filter((pod) => isBackend(pod, addressType)),
+      servicePods.filter((pod) => isBackend(pod, addressType)),
     );
     const plain = groups.flatMap(({ pods }) =>
       pods.map((pod) => endpointOf(context, service, pod, addressType)),

@@ -54,14 +54,14 @@ function isMirrored({ metadata: { labels, annotations } }: Endpoints, service: S
 
 function groupsOf({ subsets = [] }: Endpoints): EndpointGroup[] {
   return subsets.flatMap(({ addresses = [], notReadyAddresses = [], ports = [] }) => {
-    const all = [...addresses, ...notReadyAddresses].slice(0, endpointsMax).map(({ ip, ...rest }, index) => ({
+    const mirroredAddresses = [...addresses, ...notReadyAddresses].slice(0, endpointsMax).map(({ ip, ...rest }, index) => ({
       family: ipFamilyOf(ip),
       endpoint: { addresses: [standardIp(ip)], conditions: { ready: index < addresses.length }, ...rest },
     }));
-    return [...new Set(all.map(({ family }) => family))].map((addressType) => ({
+    return [...new Set(mirroredAddresses.map(({ family }) => family))].map((addressType) => ({
       addressType,
       ports: ports.map((port) => ({ name: '', ...port })),
-      endpoints: all.filter(({ family }) => family === addressType).map(({ endpoint }) => endpoint),
+      endpoints: mirroredAddresses.filter(({ family }) => family === addressType).map(({ endpoint }) => endpoint),
     }));
   });
 }

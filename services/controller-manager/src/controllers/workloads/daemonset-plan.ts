@@ -90,7 +90,7 @@ export interface DaemonPlan {
 export function daemonSetState(
   set: DaemonSet,
   template: Pod,
-  all: { readonly nodes: readonly Node[]; readonly pods: readonly Pod[] },
+  cluster: { readonly nodes: readonly Node[]; readonly pods: readonly Pod[] },
   nowMs: number,
 ): DaemonSetState {
   const { labels = {} } = template.metadata;
@@ -100,7 +100,7 @@ export function daemonSetState(
     );
   const isAvailable = (pod: Pod) => availability(pod, set.spec?.minReadySeconds ?? 0, nowMs).available;
   const byNode = new Map<string, Pod[]>();
-  for (const pod of all.pods) {
+  for (const pod of cluster.pods) {
     const name = targetOf(pod);
     if (name !== undefined && !(isFinished(pod) && isTerminating(pod)))
       byNode.set(name, [...(byNode.get(name) ?? []), pod]);
@@ -111,7 +111,7 @@ export function daemonSetState(
       ? Number(isUpdated(a)) - Number(isUpdated(b))
       : byAge(a, b);
   const nodes: DaemonNode[] = [];
-  for (const node of all.nodes) {
+  for (const node of cluster.nodes) {
     const { name } = node.metadata;
     const pods = byNode.get(name)?.sort(order) ?? [];
     byNode.delete(name);

@@ -102,11 +102,11 @@ export function withPauseAndStart(
 
 /** Computes the numbers of pods and the condition Available. */
 export function countedStatus(deployment: Deployment, sets: Sets, nowMs: number): DeploymentStatus {
-  const all = allOf(sets);
+  const allSets = allOf(sets);
   const sum = (count: (set: ReplicaSet) => number | undefined) =>
-    all.reduce((total, set) => total + (count(set) ?? 0), 0);
+    allSets.reduce((total, set) => total + (count(set) ?? 0), 0);
   const availableReplicas = sum(({ status }) => status?.availableReplicas);
-  const countsTerminating = all.some(({ status }) => status?.terminatingReplicas !== undefined);
+  const countsTerminating = allSets.some(({ status }) => status?.terminatingReplicas !== undefined);
   const counts = {
     ...deployment.status,
     observedGeneration: deployment.metadata.generation ?? 0,

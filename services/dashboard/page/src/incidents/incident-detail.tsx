@@ -58,12 +58,12 @@ function IncidentReport(props: {
 }) {
   const { incident, address, children } = props;
   const { query } = route.value;
-  const all = query.has('all');
+  const showAll = query.has('all');
   const chosen = Number(query.get('step'));
   useEffect(() => document.getElementById(`step-${chosen}`)?.scrollIntoView({ block: 'nearest' }), [chosen]);
   const folded = timelineRows(incident, { all: false });
-  const step = (number: number) => `${link('/incidents', address)}?${all ? 'all=1&' : ''}step=${number}`;
-  const rows = all ? timelineRows(incident, { all }) : folded;
+  const step = (number: number) => `${link('/incidents', address)}?${showAll ? 'all=1&' : ''}step=${number}`;
+  const rows = showAll ? timelineRows(incident, { all: showAll }) : folded;
   return (
     <article class="story incident">
       <div class="view-head">
@@ -74,8 +74,8 @@ function IncidentReport(props: {
             All incidents
           </a>
           {folded.length === incident.steps.length ? null : (
-            <button type="button" class="button" onClick={() => setQuery({ all: all ? undefined : '1' })}>
-              {all ? 'Collapse repeated steps' : `Show all ${incident.steps.length} steps`}
+            <button type="button" class="button" onClick={() => setQuery({ all: showAll ? undefined : '1' })}>
+              {showAll ? 'Collapse repeated steps' : `Show all ${incident.steps.length} steps`}
             </button>
           )}
           <a class="button" href={viewLink('/logs', paddedPeriod(incident))}>
@@ -84,7 +84,7 @@ function IncidentReport(props: {
           <a class="button" href={viewLink('/usage', paddedPeriod(incident))}>
             Usage
           </a>
-          <button type="button" class="button button-primary" onClick={() => download(incident, all)}>
+          <button type="button" class="button button-primary" onClick={() => download(incident, showAll)}>
             Save as HTML
           </button>
         </nav>
@@ -135,9 +135,9 @@ function elementsOf(markup: Markup): ComponentChild {
     : h(markup.tag, markup.attributes, ...markup.children.map(elementsOf));
 }
 
-function download(incident: Incident, all: boolean): void {
+function download(incident: Incident, showAll: boolean): void {
   const anchor = document.createElement('a');
-  anchor.href = URL.createObjectURL(new Blob([incidentFile(incident, { all })], { type: 'text/html' }));
+  anchor.href = URL.createObjectURL(new Blob([incidentFile(incident, { all: showAll })], { type: 'text/html' }));
   anchor.download = `incident-${incident.id}.html`;
   anchor.click();
   URL.revokeObjectURL(anchor.href);

@@ -92,7 +92,7 @@ export function Sources({ address, onChange }: Props) {
       ) : (
         <>
           <NamespaceField
-            all
+            allowsAll
             value={address.namespace ?? ''}
             onChange={(namespace) => onChange({ namespace })}
           />

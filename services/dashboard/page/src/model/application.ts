@@ -183,12 +183,12 @@ function looseRows(pods: readonly PodCell[]): Row[] {
  * Returns the rows with a name that contains `filter`, truncated to `drawnMax`. `isCut` reports whether
  * anything was dropped.
  */
-export function drawnRows(all: readonly Row[], filter: string): { rows: Row[]; isCut: boolean } {
+export function drawnRows(allRows: readonly Row[], filter: string): { rows: Row[]; isCut: boolean } {
   const matches = ({ key }: { readonly key: string }) => shortKey(key).includes(filter.trim().toLowerCase());
   const isReady = ({ tone }: PodCell) => Number(tone === 'ready');
   const rows: Row[] = [];
   let [room, isCut] = [drawnMax.pods, false];
-  for (const { heads, pods: rowPods } of all) {
+  for (const { heads, pods: rowPods } of allRows) {
     const pods = heads.some(matches) ? rowPods : rowPods.filter(matches);
     if (pods.length === 0 && !heads.some(matches)) continue;
     if (rows.length === drawnMax.rows || room === 0) return { rows, isCut: true };

@@ -187,12 +187,12 @@ export class ActivityLog {
 
   /** A member is cut off if it keeps asking for votes although a leader has a majority. */
   #findCutOff(atMs: number): void {
-    const all = [...this.#members.values()].filter(({ name }) => !this.#outages.has(name));
-    const leader = all.find(({ role, term }) => role === 'leader' && term === this.#term)?.name;
+    const respondingMembers = [...this.#members.values()].filter(({ name }) => !this.#outages.has(name));
+    const leader = respondingMembers.find(({ role, term }) => role === 'leader' && term === this.#term)?.name;
     const voters = this.#members.get(leader ?? '')?.voters ?? [...this.#members.keys()];
-    const followers = all.filter((member) => member.leader === leader && voters.includes(member.name));
+    const followers = respondingMembers.filter((member) => member.leader === leader && voters.includes(member.name));
     const hasMajority = 2 * followers.length > voters.length;
-    for (const { name, role, leader: followed } of all) {
+    for (const { name, role, leader: followed } of respondingMembers) {
       const preVotingMs = this.#preVotingSinceMs.get(name) ?? atMs;
       if (role === 'preCandidate' && hasMajority) {
         this.#preVotingSinceMs.set(name, preVotingMs);

@@ -115,8 +115,8 @@ export function machinesWidth(contents: MachineContents, machinesMax: number): n
 export function machineLayout(contents: MachineContents, top: number, room: Size): MachineLayout {
   const { cardsOf, rows, hasVisitors, balancer } = contents;
   const { left, width, perTier } = columnsOf(contents, room.width);
-  const all = [...cardsOf].map(([name, cards]) => ({ name, cards: cardsInMachine(cards, width) }));
-  const tiers = Math.ceil(all.length / perTier);
+  const allMachines = [...cardsOf].map(([name, cards]) => ({ name, cards: cardsInMachine(cards, width) }));
+  const tiers = Math.ceil(allMachines.length / perTier);
   const isBare = cardsOf.has(noMachine);
   const spare = rows === undefined || isBare ? 0 : (room.height - margin - top) / tiers - channelHeight;
   const entrance = { x: left, y: top + channelHeight + padding, width: headWidth, height: cardHeight };
@@ -128,7 +128,7 @@ export function machineLayout(contents: MachineContents, top: number, room: Size
     : [];
   const [machines, bands]: [Machine[], Band[]] = [[], []];
   for (let tier = 0; tier < tiers; tier += 1) {
-    const tierNodes = all.slice(tier * perTier, (tier + 1) * perTier);
+    const tierNodes = allMachines.slice(tier * perTier, (tier + 1) * perTier);
     const y = (tier === 0 ? top : bottomOf(machines)) + channelHeight;
     const cardsHeight = bottomOf(tierNodes.flatMap(({ cards }) => cards)) + 4;
     const belowVisitors = visitors === undefined ? 0 : bottomOf([visitors]) + (isBare ? 24 : 6);

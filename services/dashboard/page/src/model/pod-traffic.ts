@@ -65,7 +65,7 @@ export function podProblemsOf(
   return problems;
 }
 
-export function podLinksOf(all: readonly PodFlow[], cuts: readonly PodCut[], chart: Chart): PodLink[] {
+export function podLinksOf(allFlows: readonly PodFlow[], cuts: readonly PodCut[], chart: Chart): PodLink[] {
   const boxOf = ({ kind, key }: FlowEnd) =>
     kind === 'pod'
       ? chart.pods.get(key)
@@ -73,7 +73,7 @@ export function podLinksOf(all: readonly PodFlow[], cuts: readonly PodCut[], cha
   const pairs = new Map<string, { from: Box; to: Box; flows: PodFlow[] }>();
   // Skip healthy connections to Services. They are already drawn, either through a kube-proxy or directly to
   // the pod.
-  for (const flow of all.filter(({ server, stalled }) => server.kind === 'pod' || stalled > 0)) {
+  for (const flow of allFlows.filter(({ server, stalled }) => server.kind === 'pod' || stalled > 0)) {
     const from = boxOf(flow.client);
     const to = boxOf(flow.server);
     if (from === undefined || to === undefined || from === to) continue;

@@ -18,7 +18,7 @@ export interface Quorum {
 }
 
 /** Adds the members that have never reported: those that are configured, or that others list as voters. */
-export function allMembers(moments: readonly RaftMoment[], configured: readonly MemberState[]): RaftMoment[] {
+export function addUnreportedMembers(moments: readonly RaftMoment[], configured: readonly MemberState[]): RaftMoment[] {
   const names = new Set([...moments, ...configured].map(({ name }) => name).concat(votersOf(moments)));
   return [...names]
     .sort()
@@ -43,7 +43,7 @@ function votersOf(moments: readonly RaftMoment[]): readonly string[] {
  * is in the past.
  */
 export function quorumAt(history: RaftHistory, atMs: number, configured: readonly MemberState[]): Quorum {
-  const members = allMembers(history.membersAt(atMs), configured);
+  const members = addUnreportedMembers(history.membersAt(atMs), configured);
   const statuses = members.flatMap(({ status }) => status ?? []);
   const voters = votersOf(members);
   const needed = Math.floor(voters.length / 2) + 1;

@@ -96,11 +96,11 @@ export class RaftHistory {
 
   /** Returns the time from the first to the last sample, or undefined if there are none. */
   span(): { readonly fromMs: number; readonly toMs: number } | undefined {
-    const all = [...this.#members.values()].filter((samples) => samples.length > 0);
-    if (all.length === 0) return undefined;
+    const sampleLists = [...this.#members.values()].filter((samples) => samples.length > 0);
+    if (sampleLists.length === 0) return undefined;
     return {
-      fromMs: Math.min(...all.map((samples) => samples[0]?.atMs ?? 0)),
-      toMs: Math.max(...all.map((samples) => samples.at(-1)?.atMs ?? 0)),
+      fromMs: Math.min(...sampleLists.map((samples) => samples[0]?.atMs ?? 0)),
+      toMs: Math.max(...sampleLists.map((samples) => samples.at(-1)?.atMs ?? 0)),
     };
   }
 

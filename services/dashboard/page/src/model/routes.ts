@@ -91,15 +91,15 @@ function laneOf(card: Placed, layout: Layout): Lane {
     sides.filter(({ x, railX }) => railX < x),
   ];
   const below = inZone(layout, 'machine').sort((a, b) => a.railX - b.railX);
-  const all = [...left, ...below, ...right.toReversed()];
+  const allClients = [...left, ...below, ...right.toReversed()];
   const placeIn = (cards: readonly Placed[]) =>
     Math.max(0, cards.indexOf(card) + 0.5) / Math.max(1, cards.length);
   const depthIn = (cards: readonly Placed[]) => {
     const index = cards.indexOf(card);
     return index < 0 ? 0 : Math.min(2 * index, 2 * (cards.length - index) - 1) / cards.length;
   };
-  const share = placeIn(all) - 0.5;
-  const y = bus.y + bus.height * depthIn(isWide ? [...left, ...right.toReversed()] : all);
+  const share = placeIn(allClients) - 0.5;
+  const y = bus.y + bus.height * depthIn(isWide ? [...left, ...right.toReversed()] : allClients);
   const inwards = left.includes(card) ? 0.5 - placeIn(left) : placeIn(right) - 0.5;
   const x =
     isWide && card.zone === 'side'

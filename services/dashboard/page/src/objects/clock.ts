@@ -49,9 +49,9 @@ export function atNextDraw(work: () => void): void {
   if (isRequested) return;
   const draw = () => {
     drawnMs = performance.now();
-    const all = [...waiting];
+    const callbacks = [...waiting];
     waiting.clear();
-    for (const callback of all) callback();
+    for (const callback of callbacks) callback();
   };
   if (document.hidden) later(draw, tickMs);
   else later(() => requestAnimationFrame(draw), Math.max(0, drawnMs + drawMs - performance.now()));

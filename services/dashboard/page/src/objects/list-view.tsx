@@ -62,7 +62,7 @@ export function ListView({ kind }: { readonly kind: Kind }) {
         />
         <CollapsibleFilters values={[namespace, labels, words]}>
           {kind.namespaced ? (
-            <NamespaceField all value={namespace} onChange={(ns) => setQuery({ ns })} />
+            <NamespaceField allowsAll value={namespace} onChange={(ns) => setQuery({ ns })} />
           ) : null}
           {/* biome-ignore lint/a11y/noLabelWithoutControl: DraftInput is the control */}
           <label class="o-inline">
@@ -138,9 +138,9 @@ function Rows(props: {
   const { feed, kind, showNamespace } = props;
   const [order, setOrder] = useState<Order>({ column: -1, descending: false });
   const version = feed.version.value;
-  const all = feed.columns.value;
+  const allColumns = feed.columns.value;
   const layout = { isWide: props.wide, isPhone: isPhone.value, showNamespace };
-  const shown = useMemo(() => shownColumns(all, layout), [all, ...Object.values(layout)]);
+  const shown = useMemo(() => shownColumns(allColumns, layout), [allColumns, ...Object.values(layout)]);
   const columns = useMemo(() => shown.map(({ column }) => column), [shown]);
   const rows = useMemo(() => {
     const words = wordsOf(props.words);

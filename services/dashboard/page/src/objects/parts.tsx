@@ -76,20 +76,20 @@ function useNamespaces(): readonly string[] | undefined {
 export function NamespaceField(props: {
   readonly value: string;
   /** Whether `''`, which stands for all namespaces, can be selected. */
-  readonly all: boolean;
+  readonly allowsAll: boolean;
   readonly onChange: (namespace: string) => void;
 }) {
-  const { value, all, onChange } = props;
+  const { value, allowsAll, onChange } = props;
   const namespaces = useNamespaces();
   return (
     // biome-ignore lint/a11y/noLabelWithoutControl: the control is one of two
     <label class="o-inline">
       <span>Namespace</span>
       {namespaces === undefined ? (
-        <DraftInput placeholder={all ? 'All' : ''} value={value} onChange={onChange} />
+        <DraftInput placeholder={allowsAll ? 'All' : ''} value={value} onChange={onChange} />
       ) : (
         <select class="input" value={value} onChange={(event) => onChange(event.currentTarget.value)}>
-          {all ? <option value="">All</option> : null}
+          {allowsAll ? <option value="">All</option> : null}
           {(value === '' || namespaces.includes(value) ? namespaces : [...namespaces, value]).map((name) => (
             <option key={name} value={name}>
               {name}

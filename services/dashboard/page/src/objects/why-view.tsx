@@ -49,7 +49,7 @@ function PodPicker({ namespace, name }: { readonly namespace: string; readonly n
   }, [ns]);
   return (
     <>
-      <NamespaceField all={false} value={ns} onChange={setNs} />
+      <NamespaceField allowsAll={false} value={ns} onChange={setNs} />
       <label class="o-inline">
         <span>Pod</span>
         <select

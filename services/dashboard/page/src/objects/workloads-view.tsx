@@ -39,7 +39,7 @@ export default function WorkloadsView() {
       <header class="view-head">
         <h1>Workloads</h1>
         <CollapsibleFilters values={[namespace, words]}>
-          <NamespaceField all value={namespace} onChange={(ns) => setQuery({ ns })} />
+          <NamespaceField allowsAll value={namespace} onChange={(ns) => setQuery({ ns })} />
           <label class="o-inline">
             <span>Find</span>
             <input

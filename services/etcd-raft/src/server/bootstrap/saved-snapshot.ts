@@ -73,9 +73,9 @@ export async function restoreSnapshot(
 }
 
 function rewriteAllKeys(store: MvccStore): void {
-  const all = store.range({ key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) });
-  if (all instanceof StoreError) throw all;
-  for (const { key, value, lease } of all.kvs) {
+  const allKeys = store.range({ key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) });
+  if (allKeys instanceof StoreError) throw allKeys;
+  for (const { key, value, lease } of allKeys.kvs) {
     const put = { type: 'put', key, value, lease } as const;
     const result = store.txn({ compare: [], success: [put], failure: [] }, undefined);
     if (result instanceof StoreError) throw result;

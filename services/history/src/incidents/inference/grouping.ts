@@ -25,7 +25,7 @@ export function groupIntoIncidents(model: ClusterModel): Incidents {
   const retained = new Set(graphs);
   return {
     graphs: graphs.sort((a, b) => a.startMs - b.startMs),
-    ownerOf: (event) => grouping.allOwners.list(event).find((graph) => retained.has(graph)),
+    ownerOf: (event) => grouping.incidentsByEvent.list(event).find((graph) => retained.has(graph)),
   };
 }
 
@@ -36,8 +36,8 @@ class Grouping {
    * The incidents to which each event belongs. Only a command that repairs several failures belongs to more
    * than one.
    */
-  readonly allOwners = new Multimap<Event, IncidentGraph>();
-  /** Like `allOwners`, but limited to the incidents that still accept events. */
+  readonly incidentsByEvent = new Multimap<Event, IncidentGraph>();
+  /** Like `incidentsByEvent`, but limited to the incidents that still accept events. */
   readonly #openIncidentsByEvent = new Multimap<Event, IncidentGraph>();
   readonly #model: ClusterModel;
   readonly #suspects: Suspects;
@@ -217,7 +217,7 @@ class Grouping {
 
   #assign(event: Event, graph: IncidentGraph): void {
     this.#openIncidentsByEvent.add(event, graph);
-    this.allOwners.add(event, graph);
+    this.incidentsByEvent.add(event, graph);
   }
 
   #add(graph: IncidentGraph, event: Event, links: readonly Link[]): void {

@@ -31,9 +31,9 @@ export interface Progress {
 
 const closedMs = ({ closedBy }: Condition) => closedBy?.timeMs ?? forever;
 
-export function progressOf(graph: IncidentGraph, all: readonly IncidentGraph[]): Progress {
+export function progressOf(graph: IncidentGraph, allGraphs: readonly IncidentGraph[]): Progress {
   const open = stillOpen(graph.conditions);
-  const blocking = blockingConditions(graph, all);
+  const blocking = blockingConditions(graph, allGraphs);
   const [blocker] = stillOpen(blocking);
   const recovery = blocker === undefined ? withRouting(graph, lastToClose(graph, blocking)) : undefined;
   const repair = open.length === 0 ? lastToClose(graph, graph.conditions) : undefined;
@@ -59,7 +59,7 @@ function lastToClose(graph: IncidentGraph, conditions: readonly Condition[]): Ev
  * Returns the conditions that delay the recovery. Once the cluster has recovered and another incident has
  * begun, later conditions are ignored, unless the failure is recurring.
  */
-function blockingConditions(graph: IncidentGraph, all: readonly IncidentGraph[]): Condition[] {
+function blockingConditions(graph: IncidentGraph, allGraphs: readonly IncidentGraph[]): Condition[] {
   const isRecurring = graph.root.group !== undefined || graph.has('machine.overloaded');
   // After a fault, the events of pods and proxies show when the application is back.
   const isAppIncident = is(graph.root, 'app.failing') || graph.has('app.changed');
@@ -70,7 +70,7 @@ function blockingConditions(graph: IncidentGraph, all: readonly IncidentGraph[])
     const calmFromMs = (recoveredMs ?? forever) + simultaneousMs;
     const { timeMs } = condition.openedBy;
     const isBetween = ({ startMs }: IncidentGraph) => calmFromMs < startMs && startMs <= timeMs;
-    if (!isRecurring && calmFromMs < timeMs && all.some(isBetween)) break;
+    if (!isRecurring && calmFromMs < timeMs && allGraphs.some(isBetween)) break;
     blocking.push(condition);
     recoveredMs = Math.max(recoveredMs ?? 0, closedMs(condition));
   }

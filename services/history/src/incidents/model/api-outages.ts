@@ -126,10 +126,10 @@ function commonOutages(servers: readonly (readonly Outage[])[]): Outage[] {
   const possible = servers.map((list) =>
     list.map(({ earliestMs, fromMs, toMs }) => ({ fromMs: Math.min(fromMs, earliestMs + 1), toMs })),
   );
-  const all = servers.flat();
+  const allOutages = servers.flat();
   return sharedBy(possible).flatMap((span) => {
     // Ignore apiservers that were already down. They do not show when the last remaining apiserver failed.
-    const begun = all.filter((outage) => overlap(outage, span) && outage.fromMs >= span.fromMs);
+    const begun = allOutages.filter((outage) => overlap(outage, span) && outage.fromMs >= span.fromMs);
     const fromMs = Math.min(...begun.map((outage) => outage.fromMs));
     return fromMs < span.toMs ? [{ earliestMs: span.fromMs, fromMs, toMs: span.toMs }] : [];
   });

@@ -68,11 +68,11 @@ export function withPastStates(past: PastStates, measured: Measurements): Measur
     spans: concatenated(earlier.spans, clipped(current?.spans ?? unobserved, later)),
   });
   const merged = (earlier: readonly TargetStates[], current: readonly TargetStates[]): TargetStates[] => {
-    const all = [...earlier, ...current];
+    const allTargets = [...earlier, ...current];
     // A Service has one unnamed port until a sample names its ports.
-    const named = all.some(({ port }) => port !== undefined)
-      ? all.filter(({ port }) => port !== undefined)
-      : all;
+    const named = allTargets.some(({ port }) => port !== undefined)
+      ? allTargets.filter(({ port }) => port !== undefined)
+      : allTargets;
     return [...new Map(named.map((states) => [states.port ?? states.target, states])).values()].map(
       (states) => {
         const matches = ({ target, port = states.port }: TargetStates) =>

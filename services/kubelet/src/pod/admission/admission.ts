@@ -95,11 +95,11 @@ export class Admission {
   #shortage(pod: Pod): Rejection | undefined {
     const { allocations, allocatable } = this.#dependencies;
     const requests = podRequestsOf(pod);
-    const all = [...allocations.pods()];
-    if (shortageOf(requests, all, allocatable) === undefined) return undefined;
+    const allAllocations = [...allocations.pods()];
+    if (shortageOf(requests, allAllocations, allocatable) === undefined) return undefined;
     // Pods that have terminated or were deleted keep their allocation until they are
     // cleaned up, but no longer count.
-    const active = all.filter(({ key, uid }) => this.#activePod(key, uid) !== undefined);
+    const active = allAllocations.filter(({ key, uid }) => this.#activePod(key, uid) !== undefined);
     return shortageOf(requests, active, allocatable);
   }
 

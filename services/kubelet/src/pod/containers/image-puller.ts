@@ -272,9 +272,9 @@ async function pullWithSecrets(
   { runtime, runtimeHandler, pod }: ImagePullerDependencies,
   { image, reference, secrets }: PullInput,
 ): Promise<Image> {
-  let all: readonly Credentials[];
+  let matchingCredentials: readonly Credentials[];
   try {
-    all = credentialsFor(reference, secrets);
+    matchingCredentials = credentialsFor(reference, secrets);
   } catch (error) {
     // Hide the parser's message, because it may quote part of the secret.
     if (error instanceof SyntaxError)
@@ -282,7 +282,7 @@ async function pullWithSecrets(
     throw error;
   }
   const errors: RuntimeError[] = [];
-  for (const credentials of all.length === 0 ? [undefined] : all) {
+  for (const credentials of matchingCredentials.length === 0 ? [undefined] : matchingCredentials) {
     try {
       return await runtime.PullImage(image, credentials, runtimeHandler, pod.metadata.uid);
     } catch (error) {

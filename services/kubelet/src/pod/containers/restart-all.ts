@@ -31,8 +31,8 @@ export function roundOf(pod: Pod, memory: PodMemory, runs: Runs | undefined): Ro
   const isTerminating = pod.metadata.deletionTimestamp !== undefined || memory.failed !== undefined;
   if (isTerminating || !mayRestartAll(pod)) return firstRound;
   const { initContainers = [], containers = [] } = pod.spec ?? {};
-  const all = [...initContainers, ...containers];
-  const latest = all.flatMap(({ name }) => runs?.get(name)?.[0] ?? []);
+  const allContainers = [...initContainers, ...containers];
+  const latest = allContainers.flatMap(({ name }) => runs?.get(name)?.[0] ?? []);
   const currentRound = Math.max(memory.round ?? 0, ...latest.map(roundNumberOf));
   const exitOf = ({ name }: Container) =>
     latest.find(
@@ -44,7 +44,7 @@ export function roundOf(pod: Pod, memory: PodMemory, runs: Runs | undefined): Ro
       const run = exitOf(container);
       return run !== undefined && run.finishedAtMs <= timeMs && !restarts(pod, container, run);
     });
-  const needsNewRound = all.some((container) => {
+  const needsNewRound = allContainers.some((container) => {
     const run = exitOf(container);
     return run !== undefined && restartsAll(container, run) && !wasCompleteAt(run.finishedAtMs);
   });

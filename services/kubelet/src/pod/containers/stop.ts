@@ -36,9 +36,9 @@ export class PodStopper {
    */
   async stopAll(pod: Pod, sandbox: PodSandbox, graceMs = graceMsOf(pod)): Promise<void> {
     const { world, runtime } = this.#dependencies;
-    const all = await runtime.ListContainers(sandbox.id);
+    const containerStatuses = await runtime.ListContainers(sandbox.id);
     const running = new Map(
-      all.filter(({ state }) => state === 'CONTAINER_RUNNING').map((run) => [run.name, run]),
+      containerStatuses.filter(({ state }) => state === 'CONTAINER_RUNNING').map((run) => [run.name, run]),
     );
     const deadlineMs = world.clock.monotonicMs() + graceMs;
     const leftMs = () =>

@@ -81,9 +81,9 @@ function needsPodLimit(pod: Pod, resource: string): boolean {
   if (limit === undefined) return false;
   const limited = (containers: readonly Container[] = []) =>
     containers.map((container) => withPodLimits(pod, container));
-  const all = {
+  const specWithLimits = {
     containers: limited(pod.spec?.containers),
     initContainers: limited(pod.spec?.initContainers),
   };
-  return quantityValue(podResources(all, 'limits')[resource]) > quantityValue(limit);
+  return quantityValue(podResources(specWithLimits, 'limits')[resource]) > quantityValue(limit);
 }

@@ -200,8 +200,8 @@ export function resourceValue(
   allocatable: Allocatable,
   currentContainer?: Container,
 ): string {
-  const all = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
-  const container = containerName === '' ? currentContainer : all.find(({ name }) => name === containerName);
+  const allContainers = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
+  const container = containerName === '' ? currentContainer : allContainers.find(({ name }) => name === containerName);
   if (container === undefined) throw new ConfigError(`container "${containerName}" not found`);
   const [kind = '', ...rest] = resource.split('.');
   const name = rest.join('.');

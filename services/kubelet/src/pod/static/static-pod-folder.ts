@@ -108,12 +108,12 @@ export class StaticPodFolder {
  * first, so that `web.bak` does not replace the pod of `web.yaml`.
  */
 async function manifestNames({ disk }: World, directory: string): Promise<string[]> {
-  const all = await disk.list(directory).catch((error: unknown) => {
+  const fileNames = await disk.list(directory).catch((error: unknown) => {
     if (error instanceof DiskError && error.code === 'notFound') return [];
     throw error;
   });
   const rank = (name: string) => (/\.(ya?ml|json)$/.test(name) ? 0 : 1);
-  return all.filter((name) => !name.startsWith('.')).sort((left, right) => rank(left) - rank(right));
+  return fileNames.filter((name) => !name.startsWith('.')).sort((left, right) => rank(left) - rank(right));
 }
 
 interface ParseContext {

@@ -48,7 +48,7 @@ export async function nodePathOf(path: string, sandbox: PodSandbox): Promise<str
 /** Adds the machine's own logs, such as its journal, to each mount of the node's whole /var/log. */
 export async function withMachineLogs(mounts: readonly Mount[], sandbox: PodSandbox): Promise<Mount[]> {
   const root = varLogOf(sandbox);
-  const all = [...mounts];
+  const allMounts = [...mounts];
   for (const mount of mounts.filter(({ hostPath }) => hostPath === root))
     for (const entry of await entriesOf(varLog)) {
       const containerPath = posix.join(mount.containerPath, entry.name);
@@ -57,9 +57,9 @@ export async function withMachineLogs(mounts: readonly Mount[], sandbox: PodSand
       // The mount point must exist, because the volume may be read-only.
       if (entry.isDirectory()) await makeFolder(`${root}/${entry.name}`);
       else await writeFile(`${root}/${entry.name}`, '', { flag: 'a' });
-      all.push({ ...mount, containerPath, hostPath: `${varLog}/${entry.name}` });
+      allMounts.push({ ...mount, containerPath, hostPath: `${varLog}/${entry.name}` });
     }
-  return all;
+  return allMounts;
 }
 
 /** Maintains the links in the node's /var/log while at least one pod mounts that folder. */

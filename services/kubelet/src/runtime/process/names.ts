@@ -57,8 +57,8 @@ export class PodDnsSetup {
     const { service, endpoints } = this.#servers;
     const { servers = [], searches, options } = linux?.dnsConfig ?? {};
     if (!servers.some((server) => service.includes(server))) return {};
-    const all = [...servers, ...currentOf(endpoints)];
-    return { KUBELAB_DNS: JSON.stringify({ servers: all, searches, options }) };
+    const allServers = [...servers, ...currentOf(endpoints)];
+    return { KUBELAB_DNS: JSON.stringify({ servers: allServers, searches, options }) };
   }
 
   /** Returns the command line that runs `argv` with the pod's resolv.conf. */

@@ -24,20 +24,20 @@ export class SharedNetwork {
   #previousCookies = new Set<number>();
 
   /** Returns the sockets of each readable pod by its sandbox ID. */
-  async split(all: SocketLists, pods: readonly SharedNetworkPod[]): Promise<Map<string, SocketLists>> {
-    const sockets = [...all.tcp, ...(all.udp ?? [])].filter(({ inode }) => inode !== 0);
+  async split(nodeSockets: SocketLists, pods: readonly SharedNetworkPod[]): Promise<Map<string, SocketLists>> {
+    const sockets = [...nodeSockets.tcp, ...(nodeSockets.udp ?? [])].filter(({ inode }) => inode !== 0);
     const isNew = ({ cookie }: KernelSocket) => !this.#searchedCookies.has(cookie);
     const needsSearch =
-      all.tcp.some((socket) => socket.state === 'listening' && isNew(socket)) ||
+      nodeSockets.tcp.some((socket) => socket.state === 'listening' && isNew(socket)) ||
       sockets.some((socket) => this.#previousCookies.has(socket.cookie) && isNew(socket));
     this.#previousCookies = new Set(sockets.map(({ cookie }) => cookie));
     if (needsSearch) await this.#search(pods);
     const byPod = new Map<string, { tcp: KernelSocket[]; udp: KernelSocket[] | undefined }>();
     for (const { sandbox } of pods) {
-      if (!this.#unreadable.has(sandbox.id)) byPod.set(sandbox.id, { tcp: [], udp: all.udp && [] });
+      if (!this.#unreadable.has(sandbox.id)) byPod.set(sandbox.id, { tcp: [], udp: nodeSockets.udp && [] });
     }
     for (const protocol of ['tcp', 'udp'] as const) {
-      for (const socket of all[protocol] ?? [])
+      for (const socket of nodeSockets[protocol] ?? [])
         byPod.get(this.#sandboxByInode.get(socket.inode) ?? '')?.[protocol]?.push(socket);
     }
     return byPod;

@@ -122,7 +122,7 @@ export function substitute(
   const result = replaceMatches(regex, text, ([match = ''], position) => {
     if (position > 0 && !isGlobal) return match;
     count += 1;
-    return afterMatches.reduce((all, part) => checkLength(all + match + part), leadingPart);
+    return afterMatches.reduce((output, part) => checkLength(output + match + part), leadingPart);
   });
   return { text: result, count };
 }

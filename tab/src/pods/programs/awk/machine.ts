@@ -194,7 +194,7 @@ export class Machine {
   #join(expressions: readonly Expression[], separatorName: 'OFS' | 'SUBSEP'): string {
     const texts = expressions.map((expression) => this.#evaluateText(expression));
     const separator = this.memory.setting(separatorName);
-    return texts.reduce((all, text) => checkLength(all + separator + text));
+    return texts.reduce((joinedText, text) => checkLength(joinedText + separator + text));
   }
 
   #evaluateText(expression: Expression): string {

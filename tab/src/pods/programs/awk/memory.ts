@@ -95,7 +95,7 @@ export class Memory {
     const separator = this.setting('OFS');
     const [first = '', ...others] = this.#fields.map(toText);
     this.#record = inputValue(
-      this.count(others.reduce((all, text) => checkLength(all + separator + text), first)),
+      this.count(others.reduce((joinedText, text) => checkLength(joinedText + separator + text), first)),
     );
   }
 }

@@ -134,7 +134,7 @@ export class Editor {
         if (!isChosen) return groups[0] ?? '';
         hasReplaced = true;
         return replacement.reduce<string>(
-          (all, part) => checkLength(all + (typeof part === 'string' ? part : groups[part])),
+          (output, part) => checkLength(output + (typeof part === 'string' ? part : groups[part])),
           '',
         );
       },

@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { ageText, clockText, durationText } from '../../model/format.js';
-import { allMembers, type Quorum, quorumAt, quorumText } from '../../model/quorum.js';
+import { addUnreportedMembers, type Quorum, quorumAt, quorumText } from '../../model/quorum.js';
 import { type Ballot, type RaftHistory, type RaftMoment, roleText } from '../../model/raft-history.js';
 import { link } from '../../router.js';
 import { Notice } from '../../ui/notice.js';
@@ -45,7 +45,7 @@ export function RaftPanel({ history, nowMs, title, atMs, earlier, states = [] }:
   const momentMs = atMs ?? chosen.value ?? endMs;
   const isLive = (atMs ?? chosen.value) === undefined;
   const configured = isLive ? states : [];
-  const moments = allMembers(history.membersAt(momentMs), configured);
+  const moments = addUnreportedMembers(history.membersAt(momentMs), configured);
   return (
     <div class="raft">
       {title === undefined ? null : (

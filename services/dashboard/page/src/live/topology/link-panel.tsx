@@ -21,12 +21,12 @@ const showMs = 250;
 function useMessages(edge: readonly [string, string], isFrozen: () => boolean): readonly ListedMessage[] {
   const shown = useSignal<readonly ListedMessage[]>([]);
   useEffect(() => {
-    let all = shown.peek();
+    let receivedMessages = shown.peek();
     const stop = watchEdge(edge, (more) => {
-      all = withMessages(all, more);
+      receivedMessages = withMessages(receivedMessages, more);
     });
     const timer = setInterval(() => {
-      if (!isFrozen() || shown.peek().length === 0) shown.value = all;
+      if (!isFrozen() || shown.peek().length === 0) shown.value = receivedMessages;
     }, showMs);
     return () => {
       stop();

@@ -17,11 +17,11 @@ export function ServiceAlerts({ incidents }: { readonly incidents: readonly Inci
         (subjects.includes(`service/${service}`) ||
           effect?.services.some((candidate) => candidate.service === service)),
     );
-  const all = emptyServices.value.toSorted((a, b) => (incidentOf(b)?.id ?? 0) - (incidentOf(a)?.id ?? 0));
-  if (all.length === 0) return null;
+  const services = emptyServices.value.toSorted((a, b) => (incidentOf(b)?.id ?? 0) - (incidentOf(a)?.id ?? 0));
+  if (services.length === 0) return null;
   return (
     <ul class="service-alerts" aria-label="Services without endpoints">
-      {all.slice(0, shownMax).map((service) => {
+      {services.slice(0, shownMax).map((service) => {
         const [namespace = '', name = ''] = service.split('/');
         const incident = incidentOf(service);
         return (
@@ -38,7 +38,7 @@ export function ServiceAlerts({ incidents }: { readonly incidents: readonly Inci
           </li>
         );
       })}
-      {all.length > shownMax ? <li title={all.join(', ')}>and {all.length - shownMax} more</li> : null}
+      {services.length > shownMax ? <li title={services.join(', ')}>and {services.length - shownMax} more</li> : null}
     </ul>
   );
 }

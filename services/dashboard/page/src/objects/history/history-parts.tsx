@@ -145,9 +145,9 @@ export function ChangeTable(props: {
   const [expanded, setExpanded] = useState('');
   useEffect(() => chosen.current?.scrollIntoView({ block: 'nearest' }), [index]);
   const isOneObject = new Set(changes.map(changeKey)).size === 1;
-  const all = changeRows(changes, index, (group) => isOneObject || group === expanded);
-  const middle = all.findIndex((row) => row.index === index);
-  const rows = all.slice(Math.max(0, middle - rowsAround), middle + rowsAround + 1);
+  const allRows = changeRows(changes, index, (group) => isOneObject || group === expanded);
+  const middle = allRows.findIndex((row) => row.index === index);
+  const rows = allRows.slice(Math.max(0, middle - rowsAround), middle + rowsAround + 1);
   return (
     <div class="card o-changes">
       <table class="table">

@@ -27,7 +27,7 @@ export default function HistoryView() {
   const { query } = route.value;
   const object = query.get('object') ?? '';
   const namespace = query.get('ns') ?? '';
-  const all = query.get('all') === '1';
+  const showsNoisyResources = query.get('all') === '1';
   const [kindName = '', namespaceSegment = '', name = ''] = object.split('/');
   const kind = findKind(kinds.value ?? [], kindName);
   const untilMs = Number(query.get('until')) || undefined;
@@ -35,12 +35,12 @@ export default function HistoryView() {
   const scope: ChangeQuery =
     kind !== undefined && object !== ''
       ? { group: storedGroup(kind), resource: kind.resource, namespace: namespaceOf(namespaceSegment), name }
-      : { ...(namespace === '' ? {} : { namespace }), ...(all ? {} : { without: noisyResources }) };
+      : { ...(namespace === '' ? {} : { namespace }), ...(showsNoisyResources ? {} : { without: noisyResources }) };
   return (
     <div class="o-page">
       <header class="view-head">
         <h1>Time travel</h1>
-        <CollapsibleFilters values={[query.get('q'), object, namespace, all, untilMs]}>
+        <CollapsibleFilters values={[query.get('q'), object, namespace, showsNoisyResources, untilMs]}>
           <label class="o-inline">
             <span>Find</span>
             <input
@@ -53,11 +53,11 @@ export default function HistoryView() {
           </label>
           {object === '' ? (
             <>
-              <NamespaceField all value={namespace} onChange={(ns) => setQuery({ ns, at: '', from: '' })} />
+              <NamespaceField allowsAll value={namespace} onChange={(ns) => setQuery({ ns, at: '', from: '' })} />
               <label class="o-inline o-check">
                 <input
                   type="checkbox"
-                  checked={all}
+                  checked={showsNoisyResources}
                   onChange={(event) => setQuery({ all: event.currentTarget.checked ? '1' : '' })}
                 />
                 <span>Show Events and Leases</span>

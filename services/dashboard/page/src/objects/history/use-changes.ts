@@ -25,9 +25,9 @@ export function useChanges(query: ChangeQuery) {
           { ...query, after: loaded?.position },
           unmounted.signal,
         );
-        const all = mergeChanges(loaded?.changes ?? [], response.changes, Number.POSITIVE_INFINITY);
-        const more = (loaded?.more ?? 0) + response.more + Math.max(0, all.length - changesMax);
-        loaded = { ...response, changes: all.slice(-changesMax), more };
+        const mergedChanges = mergeChanges(loaded?.changes ?? [], response.changes, Number.POSITIVE_INFINITY);
+        const more = (loaded?.more ?? 0) + response.more + Math.max(0, mergedChanges.length - changesMax);
+        loaded = { ...response, changes: mergedChanges.slice(-changesMax), more };
         setPage(loaded);
         setError(undefined);
       } catch (failure) {

@@ -11,8 +11,8 @@ import { wordsOf } from './table.js';
 export function mergeChanges(old: readonly Change[], more: readonly Change[], max: number): Change[] {
   const keyOf = (change: Change) => `${change.revision} ${change.timeMs} ${changeKey(change)}`;
   const knownKeys = new Set(old.map(keyOf));
-  const all = sortChanges([...old, ...more.filter((change) => !knownKeys.has(keyOf(change)))]);
-  return all.length > max ? all.slice(all.length - max) : all;
+  const mergedChanges = sortChanges([...old, ...more.filter((change) => !knownKeys.has(keyOf(change)))]);
+  return mergedChanges.length > max ? mergedChanges.slice(mergedChanges.length - max) : mergedChanges;
 }
 
 /** Returns the same key for all changes of an object. */
@@ -37,8 +37,8 @@ function withoutNoise(object: JsonObject): JsonObject {
 }
 
 /** Formats an object as YAML, or '' if it does not exist. */
-export function historyText(object: JsonObject | undefined, all: boolean): string {
-  return object === undefined ? '' : yamlText(all ? object : withoutNoise(object));
+export function historyText(object: JsonObject | undefined, includesAllFields: boolean): string {
+  return object === undefined ? '' : yamlText(includesAllFields ? object : withoutNoise(object));
 }
 
 /** Returns the field manager, or the user if the client has not named one. */

@@ -67,8 +67,8 @@ export class LogLines {
     for (const part of parts) this.#add(more, this.#splitLongLine(more, part));
     this.#rest = this.#splitLongLine(more, rest);
     if (more.length === 0) return;
-    const all = this.#lines.concat(more);
-    this.#lines = all.length > this.#max ? all.slice(all.length - this.#max) : all;
+    const allLines = this.#lines.concat(more);
+    this.#lines = allLines.length > this.#max ? allLines.slice(allLines.length - this.#max) : allLines;
   }
 
   /** Ends the stream. An unfinished last line counts as a line. */

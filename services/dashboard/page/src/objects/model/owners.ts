@@ -31,10 +31,10 @@ const depthMax = 16;
 /**
  * Builds the ownerReference trees of `subject`. Each tree leads from a topmost owner down to `subject` and
  * includes all dependents of `subject`. There are several trees if the object has several owners. Owners that
- * are not in `all` (in another namespace, or deleted) appear as missing.
+ * are not in `allObjects` (in another namespace, or deleted) appear as missing.
  */
-export function ownerTrees(all: readonly Owned[], subject: Owned): TreeNode[] {
-  const byUid = new Map(all.map((object) => [object.uid, object]));
+export function ownerTrees(allObjects: readonly Owned[], subject: Owned): TreeNode[] {
+  const byUid = new Map(allObjects.map((object) => [object.uid, object]));
   byUid.set(subject.uid, subject);
   const children = new Map<string, Owned[]>();
   for (const object of byUid.values())

@@ -102,10 +102,10 @@ const phoneColumns = ['Name', 'Status', 'Ready'];
 
 /** Selects and orders the columns of a list. Unlike kubectl, it always includes a pod's node. */
 export function shownColumns(
-  all: readonly Column[],
+  allColumns: readonly Column[],
   { isWide, isPhone, showNamespace }: Readonly<Record<'isWide' | 'isPhone' | 'showNamespace', boolean>>,
 ): { readonly column: Column; readonly cellOf: (row: Row) => Cell }[] {
-  const shown = all
+  const shown = allColumns
     .map((column, index) => ({ column, cellOf: (row: Row) => row.cells[index] ?? null }))
     .filter(({ column }) => isWide || column.priority === 0 || column.name === 'Node');
   const namespace = showNamespace ? [{ column: namespaceColumn, cellOf: (row: Row) => row.namespace }] : [];
@@ -145,8 +145,8 @@ function compareCells(a: Cell, b: Cell): number {
 /** Returns whether every word occurs in the row's cells, name or namespace. */
 export function matchesWords(row: Row, words: readonly string[]): boolean {
   if (words.length === 0) return true;
-  const all = `${row.key} ${row.cells.join(' ')}`.toLowerCase();
-  return words.every((word) => all.includes(word));
+  const rowText = `${row.key} ${row.cells.join(' ')}`.toLowerCase();
+  return words.every((word) => rowText.includes(word));
 }
 
 export function wordsOf(filter: string): string[] {

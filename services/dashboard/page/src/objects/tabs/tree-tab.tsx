@@ -33,7 +33,7 @@ export function TreeTab({ object }: { readonly object: JsonObject }) {
     const unmounted = new AbortController();
     const refresh = async () => {
       try {
-        const { nodes, refused, failed } = await readAll(object, kinds.value ?? [], unmounted.signal);
+        const { nodes, refused, failed } = await listCandidates(object, kinds.value ?? [], unmounted.signal);
         setTrees(ownerTrees(nodes, ownedOf(object, '')));
         const notes = [
           ...omitted(refused, 'you lack permission to read them'),
@@ -106,14 +106,14 @@ function Branch({ node }: { readonly node: TreeNode }) {
  * Lists all objects that could be owners or dependents of `object`. Owners are in the same namespace or
  * cluster-scoped. Only a cluster-scoped object can own objects in all namespaces.
  */
-async function readAll(
+async function listCandidates(
   object: JsonObject,
-  all: readonly Kind[],
+  allKinds: readonly Kind[],
   signal: AbortSignal,
 ): Promise<{ readonly nodes: SummarizedObject[]; readonly refused: string[]; readonly failed: string[] }> {
   const { namespace } = isObject(object.metadata) ? object.metadata : {};
   const scope = typeof namespace === 'string' ? namespace : '';
-  const kindsToList = all.filter(({ resource, group }) => resource !== 'events' && group !== 'metrics.k8s.io');
+  const kindsToList = allKinds.filter(({ resource, group }) => resource !== 'events' && group !== 'metrics.k8s.io');
   const nodes: SummarizedObject[] = [];
   const refused: string[] = [];
   const failed: string[] = [];

@@ -26,10 +26,10 @@ export function YamlTab(props: {
   readonly deleted: boolean;
 }) {
   const { place, object, deleted } = props;
-  const [all, setAll] = useState(false);
+  const [showsManagedFields, setShowsManagedFields] = useState(false);
   const [edit, setEdit] = useState<Edit | undefined>(undefined);
   const [applied, setApplied] = useState<string | undefined>(undefined);
-  const text = useMemo(() => yamlText(all ? object : withoutManagedFields(object)), [object, all]);
+  const text = useMemo(() => yamlText(showsManagedFields ? object : withoutManagedFields(object)), [object, showsManagedFields]);
   const begin = () => {
     setApplied(undefined);
     setEdit({ base: object, text: yamlText(withoutManagedFields(object)) });
@@ -64,7 +64,7 @@ export function YamlTab(props: {
           Copy
         </button>
         <label class="o-inline o-check">
-          <input type="checkbox" checked={all} onChange={(event) => setAll(event.currentTarget.checked)} />
+          <input type="checkbox" checked={showsManagedFields} onChange={(event) => setShowsManagedFields(event.currentTarget.checked)} />
           <span>managedFields</span>
         </label>
         {applied === undefined ? null : (

@@ -36,12 +36,12 @@ export function withShellEvent(runs: readonly CommandRun[], event: ShellEvent): 
 
 function appended(output: readonly Output[], { stream, text }: Output): Output[] {
   const last = output.at(-1);
-  const all =
+  const chunks =
     last?.stream === stream
       ? output.with(-1, { stream, text: last.text + text })
       : [...output, { stream, text }];
-  let excess = all.reduce((sum, part) => sum + part.text.length, 0) - outputLengthMax;
-  return all.flatMap((part) => {
+  let excess = chunks.reduce((sum, part) => sum + part.text.length, 0) - outputLengthMax;
+  return chunks.flatMap((part) => {
     const retained = part.text.slice(Math.max(0, excess));
     excess -= part.text.length;
     return retained === '' ? [] : [{ stream: part.stream, text: retained }];

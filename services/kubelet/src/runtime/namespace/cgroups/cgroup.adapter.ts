@@ -283,8 +283,8 @@ async function exists(path: string, mode = constants.F_OK): Promise<boolean> {
 
 /** Returns the controllers that limits need and that are available in a version 2 group. */
 async function controllersOf(directory: string): Promise<string[]> {
-  const all = (await readFile(`${directory}/cgroup.controllers`, 'utf8')).trim().split(' ');
-  return ['cpu', 'memory', 'pids'].filter((controller) => all.includes(controller));
+  const availableControllers = (await readFile(`${directory}/cgroup.controllers`, 'utf8')).trim().split(' ');
+  return ['cpu', 'memory', 'pids'].filter((controller) => availableControllers.includes(controller));
 }
 
 /** Enables the controllers for the groups below this one (cgroups(7), cgroup.subtree_control). */

@@ -227,8 +227,8 @@ export class NamespaceImages {
   async #unpackArriving({ config, layers, arrival }: ArrivingImage): Promise<void> {
     await arrival(config);
     const content = await this.#store.json<ImageConfig>(config.digest);
-    const all = layersOf(layers, content, (digest) => this.#store.blobPath(digest));
-    await this.unpacked.rootOf(all, {
+    const imageLayers = layersOf(layers, content, (digest) => this.#store.blobPath(digest));
+    await this.unpacked.rootOf(imageLayers, {
       arrival: ({ digest, sizeBytes }) => arrival({ digest, size: sizeBytes }),
     });
   }
@@ -255,11 +255,11 @@ export class NamespaceImages {
   async collect(isDiskFull: () => Promise<boolean>): Promise<void> {
     const store = this.#store;
     if ((await store.pulls()).length > 0) return; // A running pull has layers that belong to no image yet.
-    const layersOfAll = async () => Promise.all((await store.list()).map((image) => this.#layersOf(image)));
-    await this.unpacked.collect(await layersOfAll(), { layouts: false });
+    const listStoredLayers = async () => Promise.all((await store.list()).map((image) => this.#layersOf(image)));
+    await this.unpacked.collect(await listStoredLayers(), { layouts: false });
     if (!(await isDiskFull())) return;
     await store.collect(); // Removes the blobs of replaced images and of abandoned pulls.
-    await this.unpacked.collect(await layersOfAll(), { layouts: true });
+    await this.unpacked.collect(await listStoredLayers(), { layouts: true });
     const untilMs = this.#options.world.clock.nowMs() - unusedMsMin;
     const candidates = (await store.list()).filter(
       ({ source, createdAtMs }) => source === 'registry' && createdAtMs < untilMs,
@@ -269,7 +269,7 @@ export class NamespaceImages {
       if (await this.unpacked.isUsed(await this.#layersOf(image))) continue;
       await store.remove(image.name);
       await store.collect();
-      await this.unpacked.collect(await layersOfAll(), { layouts: true });
+      await this.unpacked.collect(await listStoredLayers(), { layouts: true });
     }
   }
 

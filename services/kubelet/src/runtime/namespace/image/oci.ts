@@ -59,16 +59,16 @@ export function chooseManifest(
   reference: string,
   architecture: string,
 ): Descriptor | undefined {
-  const all = index.manifests ?? [];
+  const manifests = index.manifests ?? [];
   const digest = digestOf(reference);
-  if (digest !== undefined) return all.find((manifest) => manifest.digest === digest);
+  if (digest !== undefined) return manifests.find((manifest) => manifest.digest === digest);
   const tag = imageTag(reference);
-  const tagged = all.filter(({ annotations }) => {
+  const tagged = manifests.filter(({ annotations }) => {
     const name = annotations?.[refName];
     return name === tag || (name?.includes('/') === true && imageTag(name) === tag);
   });
-  const untagged = all.every(({ annotations }) => annotations?.[refName] === undefined);
-  const candidates = tagged.length > 0 ? tagged : untagged ? all : [];
+  const untagged = manifests.every(({ annotations }) => annotations?.[refName] === undefined);
+  const candidates = tagged.length > 0 ? tagged : untagged ? manifests : [];
   return candidates.find(
     ({ platform }) =>
       platform === undefined || (platform.os === 'linux' && platform.architecture === architecture),

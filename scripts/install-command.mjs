@@ -4,8 +4,8 @@ import { lstatSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { prepareCluster, root } from './prepare.mjs';
 
-const [folder, ...others] = process.argv.slice(2);
-if (!folder || folder.startsWith('-') || others.length > 0) {
+const [folder, ...extraArgs] = process.argv.slice(2);
+if (!folder || folder.startsWith('-') || extraArgs.length > 0) {
   console.error('usage: node scripts/install-command.mjs FOLDER');
   process.exit(2);
 }

@@ -193,7 +193,7 @@ async function callsOfRestore(t: Test, failing: string, reason?: RegExp): Promis
   const plan = {
     keys: { revision: 5, snapshot: emptyStream },
     volumes,
-    otherDisks: ['disks/d'],
+    unrestoredDisks: ['disks/d'],
     members: { a: address, b: address },
   };
   const work = runRestore(world, site, plan, { progress: () => {}, interrupted: interruption.signal });

@@ -115,7 +115,7 @@ t.test('doctor gives advice for each failed check', async (t) => {
     translatesAddresses: false,
     missingForIpv6: ['IPv6'],
   };
-  const [containersFinding, ...others] = findingsOf({
+  const [containersFinding, ...otherFindings] = findingsOf({
     containers,
     clusterHasProcesses: true,
     lowPorts: false,
@@ -123,10 +123,10 @@ t.test('doctor gives advice for each failed check', async (t) => {
   });
   t.match(containersFinding, { subject: 'containers', ok: true, text: /^run with built-in, in a user namespace/ });
   t.strictSame(
-    others.filter(({ ok, advice }) => ok || advice.length === 0),
+    otherFindings.filter(({ ok, advice }) => ok || advice.length === 0),
     [],
   );
-  const adviceFor = (name: string) => others.find(({ subject }) => subject === name)?.advice;
+  const adviceFor = (name: string) => otherFindings.find(({ subject }) => subject === name)?.advice;
   t.match(adviceFor('OCI runtimes'), ['crun failed (hybrid)', /^install crun or runc/]);
   t.match(adviceFor('other networks'), [/^install slirp4netns or pasta/, /^install nftables/]);
 });

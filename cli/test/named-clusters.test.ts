@@ -13,8 +13,8 @@ const defaultDirectory = '/home/ann/shop/.kubelab';
 t.test('a named cluster has its folder next to the default one', async (t) => {
   t.equal(namedDataDirectory(defaultDirectory, 'a'), '/home/ann/shop/.kubelab-a');
   t.equal(clusterNameOf(defaultDirectory, '/home/ann/shop/.kubelab-a'), 'a');
-  for (const other of [defaultDirectory, '/home/ann/.kubelab-a', '/home/ann/shop/.kubelab-A/x'])
-    t.equal(clusterNameOf(defaultDirectory, other), undefined, other);
+  for (const otherDirectory of [defaultDirectory, '/home/ann/.kubelab-a', '/home/ann/shop/.kubelab-A/x'])
+    t.equal(clusterNameOf(defaultDirectory, otherDirectory), undefined, otherDirectory);
   for (const bad of ['', 'A', '../x', '-a', 'a-', 'a b']) t.notOk(isClusterName(bad), bad);
 });
 

@@ -29,8 +29,8 @@ t.test('kube-proxy gets the mode, and the next start remembers it', async (t) =>
       .find(({ kind }) => kind === 'kube-proxy')
       ?.args.join(' ');
   t.match(argsOf(read), / --proxy-mode nftables /);
-  const { proxyMode: _, ...others } = cluster;
-  t.notMatch(argsOf(others), '--proxy-mode');
+  const { proxyMode: _, ...withoutProxyMode } = cluster;
+  t.notMatch(argsOf(withoutProxyMode), '--proxy-mode');
 });
 
 t.test('nftables is refused for pods with loopback addresses', async (t) => {

@@ -128,8 +128,8 @@ t.test('for an Ingress, connections from the ingress controller to the backends 
   }));
   t.match(explain(undefined, { policies }, 'ing/shop')[0], /^the ingress controller can connect to /);
   const ingresses = [{ ...shop, spec: { ...shop.spec, ingressClassName: 'nginx' } }];
-  const others = explain(undefined, { policies, ingresses }, 'ingress/shop').join('\n');
-  t.match(others, /^the ingress controller cannot connect/);
+  const nginxOutput = explain(undefined, { policies, ingresses }, 'ingress/shop').join('\n');
+  t.match(nginxOutput, /^the ingress controller cannot connect/);
   t.throws(() => explain(undefined), /--to must be pod\/NAME:PORT/);
 });
 

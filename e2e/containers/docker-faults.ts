@@ -153,8 +153,8 @@ function untilResumed(what: string, load: Load, sinceMs: number): Promise<unknow
 const holderOf = async ({ kubelab }: ComposeCluster, role: string) => (await kubelab('which', role)).trim();
 
 function untilTakenOver(cluster: ComposeCluster, role: string, former: string): Promise<unknown> {
-  const isOther = async () => (await holderOf(cluster, role)) !== former;
-  return until(`another one is the ${role}`, isOther, { timeoutMs: waitTimeoutMs });
+  const hasNewHolder = async () => (await holderOf(cluster, role)) !== former;
+  return until(`another one is the ${role}`, hasNewHolder, { timeoutMs: waitTimeoutMs });
 }
 
 const everyKind = groups.map(

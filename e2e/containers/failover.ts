@@ -69,8 +69,8 @@ const killedMachines: ClusterTest = {
     t.teardown(() => kubectl('delete', 'deployment', 'mover'));
     const podListArgs = ['pods', '--selector=app=mover'];
     const onlyPod = async () => {
-      const [pod, other] = (await kubectl.json('get', ...podListArgs)).items();
-      return other === undefined && pod?.at('status.phase') === 'Running' && pod;
+      const [pod, secondPod] = (await kubectl.json('get', ...podListArgs)).items();
+      return secondPod === undefined && pod?.at('status.phase') === 'Running' && pod;
     };
     for (let kill = 1; kill <= kills; kill += 1) {
       const node = String((await until('one pod runs', onlyPod, waitOptions)).at('spec.nodeName'));

@@ -67,10 +67,10 @@ const growsAndShrinks: ClusterTest = {
     t.strictSame(membersIn(status), ['etcd-raft-1', 'etcd-raft-2', 'etcd-raft-3']);
     t.strictSame([...(await namesOf(kubectl, 'nodes'))], ['node-2', 'node-3']);
     t.notMatch(status, 'finish');
-    const { 'cloud-controller-manager-2': moved, ...others } = await startTimesOf(cluster);
+    const { 'cloud-controller-manager-2': moved, ...otherStartTimes } = await startTimesOf(cluster);
     t.ok(moved, 'node-3 has taken the cloud-controller-manager of node-1');
-    t.has(grown, others, 'the other containers kept running');
-    t.notMatch(Object.keys(others).join(), /etcd-raft-[04]|(machine|node|kube-proxy)-[14]/);
+    t.has(grown, otherStartTimes, 'the other containers kept running');
+    t.notMatch(Object.keys(otherStartTimes).join(), /etcd-raft-[04]|(machine|node|kube-proxy)-[14]/);
     t.notMatch(await docker('volume', 'ls'), volumeOf(cluster, 'node-1'));
     await writes.stop();
     const stored = await namesOf(kubectl, 'configmaps');

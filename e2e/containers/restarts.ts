@@ -38,8 +38,8 @@ const isRepairedAfter = (command: string): ClusterTest => ({
     await shell(cluster, command);
     const onlyCommand = async () => {
       const { stdout } = await cluster.wrapper(['status']);
-      const [suggestion, ...others] = stdout.match(/docker compose [^']+/g) ?? [];
-      if (suggestion === undefined || others.length > 0) throw new Error(stdout);
+      const [suggestion, ...otherSuggestions] = stdout.match(/docker compose [^']+/g) ?? [];
+      if (suggestion === undefined || otherSuggestions.length > 0) throw new Error(stdout);
       return suggestion;
     };
     await shell(cluster, await until('status prints one command', onlyCommand, { timeoutMs: waitTimeoutMs }));

@@ -94,9 +94,9 @@ export class Connection {
 
   static async open(kubeconfig: string): Promise<Connection> {
     const config = new KubeConfig();
-    const [firstPath = '', ...others] = kubeconfig.split(delimiter).filter((path) => path !== '');
+    const [firstPath = '', ...otherPaths] = kubeconfig.split(delimiter).filter((path) => path !== '');
     config.loadFromFile(firstPath);
-    for (const path of others) {
+    for (const path of otherPaths) {
       const extraConfig = new KubeConfig();
       extraConfig.loadFromFile(path);
       config.mergeConfig(extraConfig, true);

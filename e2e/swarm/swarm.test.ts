@@ -189,8 +189,8 @@ step('the web page has a link, and the rules of "Access" close the ports to othe
 
 for (const victim of machines.toReversed().filter(({ number }) => !isBrief || number !== 2)) {
   step(`machine ${victim.number} fails and returns, under writes`, async (t) => {
-    const others = machines.filter((machine) => machine !== victim);
-    const [survivor = firstMachine] = others;
+    const survivors = machines.filter((machine) => machine !== victim);
+    const [survivor = firstMachine] = survivors;
     const writers = startWriters(`without-${victim.number}`);
     t.teardown(() => Promise.all([...writers.values()].map((load) => load.stop())));
     await untilWriting(writers, machines);
@@ -198,11 +198,11 @@ for (const victim of machines.toReversed().filter(({ number }) => !isBrief || nu
 
     await victim.kill();
     const killedMs = performance.now();
-    await untilWriting(writers, others);
+    await untilWriting(writers, survivors);
     t.comment(`both other machines accept writes after ${secondsSince(killedMs)}`);
-    await untilPodsOn(others);
+    await untilPodsOn(survivors);
     t.comment(`the pods have moved after ${secondsSince(killedMs)}`);
-    await untilServed(others);
+    await untilServed(survivors);
     t.comment(`the pods answer after ${secondsSince(killedMs)}`);
     t.strictSame(await lostWrites(writers, survivor), [], 'the other machines have every acknowledged write');
     // Swarm's own election can outlast kubelab's whole recovery: each round takes 10 to 20 s.

@@ -95,9 +95,9 @@ async function assertContainer(t: Test, session: Session, pod: string): Promise<
 export async function assertNothingIsLeft(t: Test, { kubeconfig }: Session): Promise<void> {
   const hasNoOtherProcess = async () => {
     const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
-    const others = pids.filter((pid) => ![1, process.ppid, process.pid].includes(Number(pid)));
-    if (others.length === 0) return true;
-    throw new Error(others.map((pid) => read(`/proc/${pid}/cmdline`).replaceAll('\0', ' ')).join('\n'));
+    const otherPids = pids.filter((pid) => ![1, process.ppid, process.pid].includes(Number(pid)));
+    if (otherPids.length === 0) return true;
+    throw new Error(otherPids.map((pid) => read(`/proc/${pid}/cmdline`).replaceAll('\0', ' ')).join('\n'));
   };
   t.ok(
     await until('all processes have ended', hasNoOtherProcess, { timeoutMs: 30_000 }),

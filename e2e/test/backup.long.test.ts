@@ -13,7 +13,7 @@ import { mustRun, run, until } from '../src/run.js';
  * disks.
  */
 const cluster = testCluster({ port: 29_443 });
-const other = testCluster({ port: 29_643, nodes: 1 });
+const newCluster = testCluster({ port: 29_643, nodes: 1 });
 const kubectl = cluster.kubectl();
 const waitOptions = { timeoutMs: waitTimeoutMs };
 const timeout = 300_000;
@@ -22,7 +22,7 @@ const fileOf = (name: string) => join(cluster.dataDirectory, name);
 const backup = fileOf('lab.tar');
 const snapshot = fileOf('snapshot.db');
 
-t.teardown(() => Promise.all([cluster.remove(), other.remove()]));
+t.teardown(() => Promise.all([cluster.remove(), newCluster.remove()]));
 
 const claimAndPod = `
 apiVersion: v1
@@ -196,15 +196,15 @@ t.test(
   'a new cluster with other addresses and fewer components runs the workloads',
   { timeout },
   async (t) => {
-    await other.kubelab('restore', backup, '--yes');
+    await newCluster.kubelab('restore', backup, '--yes');
     writeFileSync(fileOf('small.yaml'), '{members: 1, apiservers: 1, schedulers: 1, controllerManagers: 1}');
-    await other.up('--config', fileOf('small.yaml'), '--without', 'dashboard,chaos,dns,history');
-    const kubectl = other.kubectl();
-    await Promise.all([untilPods(kubectl, 3), untilReady(other, 'notes')]);
+    await newCluster.up('--config', fileOf('small.yaml'), '--without', 'dashboard,chaos,dns,history');
+    const kubectl = newCluster.kubectl();
+    await Promise.all([untilPods(kubectl, 3), untilReady(newCluster, 'notes')]);
     t.equal(await kubectl('get', 'nodes', '-o', 'name'), 'node/node-1\n');
-    const notes = [notePath(other), notePath(other, 'volumes/disks')];
+    const notes = [notePath(newCluster), notePath(newCluster, 'volumes/disks')];
     t.equal(await kubectl('exec', 'notes', '--', 'cat', ...notes), 'savedon a disk');
-    t.equal(statSync(notePath(other)).mode & 0o777, 0o640);
+    t.equal(statSync(notePath(newCluster)).mode & 0o777, 0o640);
     const { clusterIP, ports } = propertiesOf((await kubectl.json('get', 'service', 'echo')).at('spec'));
     await until(
       'the Service answers',

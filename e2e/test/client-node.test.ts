@@ -368,15 +368,15 @@ t.test('a Lease elects one leader, and a new leader when the first stops renewin
       name,
       body: { ...initialLease, spec: { ...body(who).spec, leaseTransitions: 1 } },
     });
-  const others = ['a', 'b', 'c'].filter((who) => who !== leader);
-  const taken = await Promise.allSettled(others.map(takeOver));
+  const otherCandidates = ['a', 'b', 'c'].filter((who) => who !== leader);
+  const taken = await Promise.allSettled(otherCandidates.map(takeOver));
   t.equal(taken.filter(({ status }) => status === 'fulfilled').length, 1, 'only one candidate takes over');
   const renewal = await errorResponseOf(
     leases.replaceNamespacedLease({ namespace, name, body: { ...initialLease, spec: body(String(leader)).spec } }),
   );
   t.equal(renewal.code, 409, 'the former leader cannot renew the Lease');
   const now = await leases.readNamespacedLease({ namespace, name });
-  t.ok(others.includes(now.spec?.holderIdentity ?? ''));
+  t.ok(otherCandidates.includes(now.spec?.holderIdentity ?? ''));
   t.equal(now.spec?.leaseTransitions, 1);
 });
 

@@ -86,7 +86,7 @@ t.test('a changed duration unit and an array item of the wrong type are detected
   const facts = (tookMs: readonly unknown[]) => jsonFacts([{ tookMs }], { scales: { '.tookMs[]': 100 } });
   const lost = (...tookMs: unknown[]) => lostFacts(facts([1_500, 0]), facts(tookMs));
   t.strictSame(lost(9_000), []);
-  for (const other of [1.5, 2, 1_500_000]) t.strictSame(lost(other), ['.tookMs[] is between 100 and 100000']);
+  for (const rescaledDuration of [1.5, 2, 1_500_000]) t.strictSame(lost(rescaledDuration), ['.tookMs[] is between 100 and 100000']);
   t.strictSame(lost(1_500, '0'), ['.tookMs[] has one type']);
 });
 

@@ -77,14 +77,14 @@ t.test('requests without credentials, with a used link or from other origins are
 t.test('the session survives reloads, works in other tabs, and is not sent to other ports', async (t) => {
   const { page } = currentDashboard();
   const seen: IncomingHttpHeaders[] = [];
-  const other = createServer((request, response) => {
+  const otherServer = createServer((request, response) => {
     seen.push(request.headers);
     response.setHeader('content-type', 'text/html');
     response.end('<title>other</title>');
   });
-  await new Promise<void>((listening) => other.listen(0, '127.0.0.1', listening));
-  t.teardown(() => other.close().closeAllConnections());
-  const bound = other.address();
+  await new Promise<void>((listening) => otherServer.listen(0, '127.0.0.1', listening));
+  t.teardown(() => otherServer.close().closeAllConnections());
+  const bound = otherServer.address();
   const port = typeof bound === 'object' && bound !== null ? bound.port : 0;
   t.equal(new URL(page.url()).pathname, '/', 'the token is removed from the URL');
   await page.reload();
@@ -339,10 +339,10 @@ t.test('while an apiserver is paused, lists are updated through the other apiser
   await open('#/objects/configmaps?ns=default');
   await page.getByRole('gridcell', { name: 'kube-root-ca.crt' }).waitFor();
   const otherApiserverPorts = { 'apiserver-0': 18_245, 'apiserver-1': 18_244 };
-  for (const [name, other] of Object.entries(otherApiserverPorts)) {
+  for (const [name, otherPort] of Object.entries(otherApiserverPorts)) {
     const { id } = JSON.parse(await cluster.kubelab('chaos', 'inject', 'pause', name, '-o', 'json'));
     const configMapName = `while-${name}-is-paused`;
-    await cluster.kubectl()('create', 'configmap', configMapName, '--server', `https://127.0.0.1:${other}`);
+    await cluster.kubectl()('create', 'configmap', configMapName, '--server', `https://127.0.0.1:${otherPort}`);
     await page.getByRole('gridcell', { name: configMapName }).waitFor();
     await cluster.kubelab('chaos', 'heal', id);
   }

@@ -150,21 +150,21 @@ t.test('etcdctl and etcd can use a snapshot that kubelab saved', async (t) => {
     /REVISION \| TOTAL KEYS/,
   );
 
-  const other = await memberOptions('real');
+  const etcdOptions = await memberOptions('real');
   await offlineEtcdctl(
     'snapshot',
     'restore',
     path('own.db'),
     '--name',
-    other.name,
+    etcdOptions.name,
     '--data-dir',
-    other.dataDirectory,
+    etcdOptions.dataDirectory,
     '--initial-cluster',
-    `${other.name}=${etcdPeerUrl(other)}`,
+    `${etcdOptions.name}=${etcdPeerUrl(etcdOptions)}`,
     '--initial-advertise-peer-urls',
-    etcdPeerUrl(other),
+    etcdPeerUrl(etcdOptions),
   );
-  await verifyTestData(t, await stopAtTeardown(startEtcd(other)), testData);
+  await verifyTestData(t, await stopAtTeardown(startEtcd(etcdOptions)), testData);
 
   const again = { ...(await memberOptions('again')), flags: ['--backend', 'lmdb'] };
   const { stdout, stderr } = await restoreMember({ ...again, snapshot: path('own.db') });

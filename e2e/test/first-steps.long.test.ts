@@ -135,20 +135,20 @@ t.test('a shared link opens the election at the same message on a small screen',
   await page.locator('.stepper-passed', { hasText: 'dropped' }).waitFor();
   const stepperText = await stepperTextOf(page);
   await press('Copy a link');
-  const other = await visit(await page.getByLabel('The link').inputValue(), 390);
+  const otherPage = await visit(await page.getByLabel('The link').inputValue(), 390);
   await press('Close');
-  await other.getByRole('button', { name: 'Deliver it' }).waitFor();
-  t.equal(await stepperTextOf(other), stepperText);
-  t.equal(await other.getByRole('timer').textContent(), await page.getByRole('timer').textContent());
-  t.equal(await other.locator('.tab-banner').count(), 0, 'no warning that the run differs');
-  t.equal(await other.locator('html').evaluate((html) => html.scrollWidth), 390);
-  const diagram = await other.locator('[data-component=etcd-raft-0]').boundingBox();
-  const slideBox = await other.locator('.slide').boundingBox();
+  await otherPage.getByRole('button', { name: 'Deliver it' }).waitFor();
+  t.equal(await stepperTextOf(otherPage), stepperText);
+  t.equal(await otherPage.getByRole('timer').textContent(), await page.getByRole('timer').textContent());
+  t.equal(await otherPage.locator('.tab-banner').count(), 0, 'no warning that the run differs');
+  t.equal(await otherPage.locator('html').evaluate((html) => html.scrollWidth), 390);
+  const diagram = await otherPage.locator('[data-component=etcd-raft-0]').boundingBox();
+  const slideBox = await otherPage.locator('.slide').boundingBox();
   t.ok(
     diagram !== null && slideBox !== null && diagram.y + diagram.height < slideBox.y,
     'the diagram and the text are both visible',
   );
-  await other.close();
+  await otherPage.close();
 });
 
 t.test('the user steps through the election message by message', waitOptions, async (t) => {
@@ -217,8 +217,8 @@ t.test(
     await page.goto(`${site.url}#/course/03-store/3`);
     await page.locator('.term').first().click();
     t.match(await page.locator('.term-definition').textContent(), /\w+ \w+/);
-    const other = await visit(`${site.url}#/?moment=damaged`);
-    t.match(await other.getByRole('alert').textContent(), /link/);
+    const otherPage = await visit(`${site.url}#/?moment=damaged`);
+    t.match(await otherPage.getByRole('alert').textContent(), /link/);
     t.strictSame(errors, []);
   },
 );

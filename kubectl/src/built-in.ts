@@ -47,7 +47,7 @@ async function run(context: ContextWithVerbs, raw: readonly string[], errors: Ku
   // Reports `create pod` as an unknown command instead of treating `pod` as an argument.
   const isUnknown = words.length > 1 && verbs.some(({ name }) => name.startsWith(`${verb?.name} `));
   if (verb === undefined || isUnknown) {
-    const isGroup = verbs.some((other) => titleOf(other).startsWith(`${words.join(' ')} `));
+    const isGroup = verbs.some((candidate) => titleOf(candidate).startsWith(`${words.join(' ')} `));
     if (words.length === 0 || isGroup) return context.terminal.print(help(context, words.join(' ')));
     if (words[0] === 'options') return context.terminal.print(['Global flags:', ...commonFlags].join('\n  '));
     throw unknownCommand(context, words);
@@ -112,9 +112,9 @@ function help(context: ContextWithVerbs, group: string): string {
 }
 
 function helpFor(context: ContextWithVerbs, verb: Verb): string {
-  const related = context.verbs.filter((other) => other === verb || other.name.startsWith(`${verb.name} `));
-  const usages = related.map((other) =>
-    `  ${programName(context)} ${titleOf(other)} ${other.usage}`.trimEnd(),
+  const related = context.verbs.filter((candidate) => candidate === verb || candidate.name.startsWith(`${verb.name} `));
+  const usages = related.map((candidate) =>
+    `  ${programName(context)} ${titleOf(candidate)} ${candidate.usage}`.trimEnd(),
   );
   return [
     'Usage:',

@@ -22,12 +22,12 @@ const serverSideManager = 'kubelab-kubectl';
 
 export function withLastApplied(object: KubeObject): KubeObject {
   const { [lastAppliedAnnotation]: _old, ...given } = object.metadata.annotations ?? {};
-  const others = Object.fromEntries(Object.entries(given).map(([key, value]) => [key, value ?? '']));
+  const otherAnnotations = Object.fromEntries(Object.entries(given).map(([key, value]) => [key, value ?? '']));
   const annotated = (annotations: Record<string, string>) => ({
     ...object,
     metadata: { ...object.metadata, annotations },
   });
-  return annotated({ ...others, [lastAppliedAnnotation]: `${goJson(annotated(others))}\n` });
+  return annotated({ ...otherAnnotations, [lastAppliedAnnotation]: `${goJson(annotated(otherAnnotations))}\n` });
 }
 
 /** `create` and `replace` update the annotation if the manifest has one. */
@@ -46,8 +46,8 @@ export function lastAppliedOf({ kind, object }: ObjectWithKind): JsonObject | un
   const entryOf = (name: string) => managedFields.find(({ manager }) => manager === name);
   const entry = entryOf(serverSideManager);
   if (entry === undefined || (entryOf(applyManager)?.time ?? '') > (entry.time ?? '')) return recorded;
-  const others = managedFields.filter((other) => other !== entry).map(({ fieldsV1 }) => fieldsV1);
-  const owned = membersOf(entry.fieldsV1).length === 0 ? {} : ownedPart(object, entry.fieldsV1, others);
+  const otherSets = managedFields.filter((other) => other !== entry).map(({ fieldsV1 }) => fieldsV1);
+  const owned = membersOf(entry.fieldsV1).length === 0 ? {} : ownedPart(object, entry.fieldsV1, otherSets);
   return strategicMergePatch(kind.schema, recorded ?? {}, owned);
 }
 
@@ -67,15 +67,15 @@ const membersOf = (set: unknown) => (isObject(set) ? Object.entries(set).filter(
  * Returns the part of `value` that the managedFields set (FieldsV1) covers. The last parameter holds the
  * other managers' sets.
  */
-function ownedPart(value: unknown, set: unknown, others: readonly unknown[]): unknown {
+function ownedPart(value: unknown, set: unknown, otherSets: readonly unknown[]): unknown {
   const members = membersOf(set);
   // A set without members is an atomic value, or an empty map into which other managers have written.
-  if (members.length === 0 && others.every((other) => membersOf(other).length === 0)) return value;
+  if (members.length === 0 && otherSets.every((other) => membersOf(other).length === 0)) return value;
   const part = (inner: unknown, [key, innerSet]: [string, unknown]) =>
     ownedPart(
       inner,
       innerSet,
-      others.map((other) => (isObject(other) ? other[key] : undefined)),
+      otherSets.map((other) => (isObject(other) ? other[key] : undefined)),
     );
   if (isObject(value))
     return Object.fromEntries(

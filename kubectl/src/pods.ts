@@ -65,9 +65,9 @@ export async function resolvePods(
     const penalties = [metadata.deletionTimestamp !== undefined, status?.phase !== 'Running', !isReady];
     return `${penalties.map(Number).join('')}${metadata.creationTimestamp}`;
   };
-  const [bestPod, ...others] = items.toSorted((a, b) => Number(rank(a) > rank(b)) - Number(rank(a) < rank(b)));
+  const [bestPod, ...otherPods] = items.toSorted((a, b) => Number(rank(a) > rank(b)) - Number(rank(a) < rank(b)));
   if (bestPod === undefined) throw new KubectlError(`${word} has no pods`);
-  return [bestPod, ...others];
+  return [bestPod, ...otherPods];
 }
 
 /**

@@ -86,8 +86,8 @@ export async function runCluster(environment: Host, options: CheckedOptions): Pr
     await settled;
     // Stops in reverse order, because nodes and controllers send their last requests to the apiserver. The
     // list is emptied, so that a stopped Cluster object does not keep its components in memory.
-    const [apiserver, ...others] = running.splice(0);
-    await Promise.all(others.reverse().map((component) => component.stop()));
+    const [apiserver, ...otherComponents] = running.splice(0);
+    await Promise.all(otherComponents.reverse().map((component) => component.stop()));
     await apiserver?.stop();
     subnet.release();
     await world.disk.remove(directory);

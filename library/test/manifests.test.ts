@@ -145,14 +145,14 @@ t.test('an invalid path or object is rejected with an error that names it', asyn
 });
 
 t.test('a port that is in use causes a PortInUseError', async (t) => {
-  const other = createServer();
+  const portHolder = createServer();
   const port = await new Promise<number>((resolve) =>
-    other.listen(0, '127.0.0.1', () => {
-      const address = other.address();
+    portHolder.listen(0, '127.0.0.1', () => {
+      const address = portHolder.address();
       resolve(typeof address === 'object' && address !== null ? address.port : 0);
     }),
   );
-  t.teardown(() => other.close());
+  t.teardown(() => portHolder.close());
   const error: unknown = await startCluster({ ...withoutScheduler, port }).catch((cause: unknown) => cause);
   t.ok(error instanceof PortInUseError);
   t.match(error, { port, code: 'addressInUse', name: 'NetworkError' });

@@ -146,11 +146,11 @@ function load(module, path, file) {
   parts.set(path, { module });
   const text = readFileSync(file, 'latin1'); // The build escapes all other characters.
   const run = compiled(path, text).runInThisContext();
-  const requireOther = createRequire(path);
+  const defaultRequire = createRequire(path);
   const requirePart = (name) => {
     const partPath = join(dirname(path), name);
     const part = name.startsWith('./') ? parts.get(partPath) : undefined;
-    if (part === undefined) return requireOther(name);
+    if (part === undefined) return defaultRequire(name);
     if (part.module === undefined) load({ exports: {} }, partPath, part.descriptor);
     return parts.get(partPath).module.exports;
   };
@@ -158,7 +158,7 @@ function load(module, path, file) {
   run.call(
     module.exports,
     module.exports,
-    Object.assign(requirePart, requireOther),
+    Object.assign(requirePart, defaultRequire),
     module,
     path,
     dirname(path),
@@ -171,7 +171,7 @@ require.extensions['.cjs'] = (module, path) => {
   // Files outside dist use the default loader: they may contain non-Latin-1 text, and no cache should be
   // written into their folders.
   if (!path.startsWith(__dirname + sep)) return loadOther(module, path);
-  for (const other of readdirSync(dirname(path)).map((name) => join(dirname(path), name)))
-    if (other.endsWith('.cjs') && other !== path) parts.set(other, { descriptor: openSync(other, 'r') });
+  for (const siblingPath of readdirSync(dirname(path)).map((name) => join(dirname(path), name)))
+    if (siblingPath.endsWith('.cjs') && siblingPath !== path) parts.set(siblingPath, { descriptor: openSync(siblingPath, 'r') });
   load(module, path, path);
 };

@@ -27,8 +27,8 @@ export function* cliViolations(sources) {
       if (folder !== 'commands' || basename(path, '.ts') !== command)
         yield [path, lineOf(index), `defines a command that belongs in cli/src/commands/${command}.ts`];
   }
-  for (const [firstFeature, ...others] of findCycles(featureImports(sources)))
-    yield [firstFeature, 1, `imports itself through ${others.join(', ')}: move what they share to a folder below`];
+  for (const [firstFeature, ...otherFeatures] of findCycles(featureImports(sources)))
+    yield [firstFeature, 1, `imports itself through ${otherFeatures.join(', ')}: move what they share to a folder below`];
 }
 
 function featureImports(sources) {

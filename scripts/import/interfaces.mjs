@@ -4,7 +4,7 @@ import { shortName } from './go-sources.mjs';
 import { sortedFields } from './schema.mjs';
 
 /** These API versions get no interface, because kubelab's code uses the storage version of each kind. */
-const otherVersions = ['io.k8s.api.autoscaling.v1.HorizontalPodAutoscaler', 'io.k8s.api.events.v1.Event'];
+const skippedVersions = ['io.k8s.api.autoscaling.v1.HorizontalPodAutoscaler', 'io.k8s.api.events.v1.Event'];
 const unstoredKinds = [
   'io.k8s.api.core.v1.Binding',
   'io.k8s.api.autoscaling.v1.Scale',
@@ -27,7 +27,7 @@ export function interfacesOf(schema, resources) {
   const stored = resources.filter(({ isStored }) => isStored).map(({ type }) => type);
   const kinds = [
     ...stored.filter((type) => /\.(core|rbac)\./.test(type)),
-    ...stored.filter((type) => !otherVersions.includes(type)),
+    ...stored.filter((type) => !skippedVersions.includes(type)),
     ...unstoredKinds,
   ];
   const interfaceNames = namesOf(schema, kinds);

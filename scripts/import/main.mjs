@@ -44,13 +44,13 @@ function unsetRow([type, fields]) {
   return type.endsWith('List') || marked.length === 0 ? [] : [[type, marked.join(' ')]];
 }
 
-/** Prints the kinds and fields that exist in `version` but not in `other`, with their feature gates. */
-function printDifference(label, version, other) {
+/** Prints the kinds and fields that exist in `version` but not in `otherVersion`, with their feature gates. */
+function printDifference(label, version, otherVersion) {
   for (const { type } of resourcesOf(version.sources))
-    if (!other.schema.has(type)) console.log(`${label}: the kind ${shortName(type)}`);
+    if (!otherVersion.schema.has(type)) console.log(`${label}: the kind ${shortName(type)}`);
   for (const [type, fields] of version.schema)
     for (const { name, gates } of fields)
-      if (other.schema.get(type)?.every((field) => field.name !== name))
+      if (otherVersion.schema.get(type)?.every((field) => field.name !== name))
         console.log(`${label}: ${shortName(type)}.${name} ${gates.join(' ')}`);
 }
 

@@ -25,12 +25,12 @@ function check(kind, cluster, read) {
   const decode = (value) => api.decodeObject(kind, value, cluster);
   const { object, unknownFields } = decode(JSON.parse(read('json')));
   const protobuf = read('pb');
-  const others = {
+  const valuesByFormat = {
     YAML: api.parseFirstDocument(read('yaml').toString()),
     'decoded protobuf': decodeProtobuf(protobuf),
     'encoded protobuf': decodeProtobuf(encodeProtobuf(object)),
   };
-  const differing = Object.keys(others).filter((form) => !api.deepEqual(decode(others[form]).object, object));
+  const differing = Object.keys(valuesByFormat).filter((form) => !api.deepEqual(decode(valuesByFormat[form]).object, object));
   if (unknownFields.length === 0 && !protobuf.equals(encodeProtobuf(object)))
     differing.push('a byte of protobuf');
   return [

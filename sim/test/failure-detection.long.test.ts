@@ -116,9 +116,9 @@ t.test('a kubelet that restarts immediately does not make its node NotReady', as
 t.test('a paused or partitioned node is detected after 30 to 55 s', async (t) => {
   const { simulation, cluster } = scene;
   const cut = (blocked: boolean) => {
-    for (const other of cluster.hosts()) {
-      simulation.network.setFaults('node-2', other, { blocked });
-      simulation.network.setFaults(other, 'node-2', { blocked });
+    for (const otherHost of cluster.hosts()) {
+      simulation.network.setFaults('node-2', otherHost, { blocked });
+      simulation.network.setFaults(otherHost, 'node-2', { blocked });
     }
   };
   const faults: readonly (readonly [what: string, begin: () => void, end: () => void])[] = [

@@ -2,14 +2,14 @@ import t from 'tap';
 import { runSeed } from '../src/run.js';
 
 t.test('the same seed gives the same hash, and another seed a different hash', async (t) => {
-  const [firstRun, again, other] = [
+  const [firstRun, again, otherSeedRun] = [
     await runSeed({ seed: 11 }),
     await runSeed({ seed: 11 }),
     await runSeed({ seed: 12 }),
   ];
   t.equal(firstRun.hash, again.hash);
   t.equal(firstRun.events, again.events);
-  t.not(firstRun.hash, other.hash);
+  t.not(firstRun.hash, otherSeedRun.hash);
   t.equal(firstRun.violation, undefined);
   t.ok(firstRun.operations > 100, 'clients make progress between the faults');
 });

@@ -95,11 +95,11 @@ t.test('reads, watches and speed changes do not affect the simulation', async (t
 
   const moment = await page.call('moment');
   t.ok(moment.length < 800, `the link is short: ${moment.length}`);
-  const other = openDashboard(t, moment);
-  t.equal(await other.call('moment'), moment, 'a replay without dashboard reads has the same hash');
-  t.equal(other.output, page.output);
-  t.match(other.phases[0], { type: 'replaying', totalMs: page.elapsedMs });
-  t.strictSame(other.phases.at(-1), { type: 'ready' });
+  const replayedDashboard = openDashboard(t, moment);
+  t.equal(await replayedDashboard.call('moment'), moment, 'a replay without dashboard reads has the same hash');
+  t.equal(replayedDashboard.output, page.output);
+  t.match(replayedDashboard.phases[0], { type: 'replaying', totalMs: page.elapsedMs });
+  t.strictSame(replayedDashboard.phases.at(-1), { type: 'ready' });
 });
 
 t.test('time is paused in a hidden tab, and the dashboard can read objects while etcd is down', async (t) => {
@@ -123,17 +123,17 @@ t.test('a lab that waits for the user continues after a reload', async (t) => {
   const events = page.socket(streamUrl('scenario.run'), head);
   await eventually(() => events() !== '');
   await page.call('pause');
-  const other = openDashboard(t, await page.call('moment'));
-  t.strictSame(await other.call('openStreams'), [{ component: 'chaos-0', method: 'scenario.run', head }]);
-  const replayedEvents = other.socket(streamUrl('scenario.run'), head);
+  const replayedDashboard = openDashboard(t, await page.call('moment'));
+  t.strictSame(await replayedDashboard.call('openStreams'), [{ component: 'chaos-0', method: 'scenario.run', head }]);
+  const replayedEvents = replayedDashboard.socket(streamUrl('scenario.run'), head);
   await eventually(() => replayedEvents() !== '');
   t.equal(replayedEvents(), events());
-  t.equal(other.labels.length, 1, 'the lab is not started twice');
+  t.equal(replayedDashboard.labels.length, 1, 'the lab is not started twice');
   await page.reload();
   const attached = page.socket(streamUrl('scenario.run'), head);
   await eventually(() => attached() !== '');
   t.equal(attached(), events(), 'a worker that outlives the reload repeats the events');
-  t.strictSame(page.labels, other.labels, 'the reload has not stopped the lab');
+  t.strictSame(page.labels, replayedDashboard.labels, 'the reload has not stopped the lab');
 });
 
 t.test('a link from another version shows a notice, and its replay can be stopped', async (t) => {

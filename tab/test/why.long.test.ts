@@ -116,9 +116,9 @@ t.test('`kubelab why` names the cause, and healthy setups raise no alarm', async
 
 async function checkNoTraffic(t: Test): Promise<void> {
   const states = async () => (await incidentsIn('refusing')).map(({ state }) => state);
-  const others = Object.keys(whyCases).filter((name) => name !== 'refusing');
+  const otherNamespaces = Object.keys(whyCases).filter((name) => name !== 'refusing');
   await mustSucceed(
-    `kubectl delete namespace --wait=false ${others.join(' ')}; K delete pod client --now`,
+    `kubectl delete namespace --wait=false ${otherNamespaces.join(' ')}; K delete pod client --now`,
     'refusing',
   );
   await pass(run, 35_000);

@@ -18,7 +18,7 @@ export interface Bundle {
   readonly name: string;
   readonly definitions: readonly CrdSize[];
   /** Number of other objects: ConfigMaps, ClusterRoles, Services and Deployments, a quarter each. */
-  readonly others: number;
+  readonly otherObjectCount: number;
   /** Size of the data in each ConfigMap. ConfigMaps that hold Grafana dashboards are large. */
   readonly configMapBytes: number;
 }
@@ -32,7 +32,7 @@ export const bundles: readonly Bundle[] = [
       { name: 'applicationset', nodes: 7_000, isDescribed: false },
       { name: 'appproject', nodes: 100 },
     ],
-    others: 56,
+    otherObjectCount: 56,
     configMapBytes: 1_000,
   },
   {
@@ -54,7 +54,7 @@ export const bundles: readonly Bundle[] = [
         nodes: 200,
       })),
     ],
-    others: 60,
+    otherObjectCount: 60,
     configMapBytes: 1_000,
   },
   {
@@ -69,7 +69,7 @@ export const bundles: readonly Bundle[] = [
       ...['podmonitor', 'probe', 'servicemonitor'].map((name) => ({ name, nodes: 300 })),
       { name: 'prometheusrule', nodes: 30 },
     ],
-    others: 120,
+    otherObjectCount: 120,
     configMapBytes: 40_000,
   },
 ];
@@ -77,10 +77,10 @@ export const bundles: readonly Bundle[] = [
 /** The objects of a bundle, CRDs first. A different `group` gives another copy of the bundle. */
 export function bundleObjects(bundle: Bundle, group: string): object[] {
   const [firstLabel, second] = group.split('.');
-  const others = Array.from({ length: bundle.others }, (_, index) =>
+  const otherObjects = Array.from({ length: bundle.otherObjectCount }, (_, index) =>
     generateNonCrdObject(`${firstLabel}-${second}-${index}`, index, bundle.configMapBytes),
   );
-  return [...bundle.definitions.map((size) => generateCrd(size, group)), ...others];
+  return [...bundle.definitions.map((size) => generateCrd(size, group)), ...otherObjects];
 }
 
 function generateCrd(size: CrdSize, group: string): CustomResourceDefinition {

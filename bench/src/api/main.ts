@@ -116,11 +116,11 @@ function formatResult(result: Result): string {
   const rate = perSecond >= 10 ? Math.round(perSecond).toLocaleString('en-US') : perSecond.toFixed(2);
   const lag = eventLoopLagMs === undefined ? '?' : eventLoopLagMs.toFixed(0);
   const metrics = `${rate}/s, p50 ${p50Ms.toFixed(1)} p99 ${p99Ms.toFixed(1)} ms`;
-  const others = `loop ${lag} ms, others ${othersWaitedMs.toFixed(0)} ms, ${residentMiB.toFixed(0)} MiB`;
+  const healthText = `loop ${lag} ms, others ${othersWaitedMs.toFixed(0)} ms, ${residentMiB.toFixed(0)} MiB`;
   const { apiserver, store, client } = result.cpuUs;
   const cpu = [apiserver, store, client].map((us) => Math.round(us).toLocaleString('en-US')).join(' + ');
   const more = note === undefined ? '' : ` (${note})`;
-  return `${name.padEnd(56)} ${metrics.padEnd(40)} ${cpu.padEnd(24)} ${others}${more}`;
+  return `${name.padEnd(56)} ${metrics.padEnd(40)} ${cpu.padEnd(24)} ${healthText}${more}`;
 }
 
 interface StartupTimes {

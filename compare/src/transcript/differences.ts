@@ -39,9 +39,9 @@ export function differences(expected: unknown, actual: unknown, path: readonly s
   ];
 }
 
-function without(items: readonly unknown[], others: readonly unknown[]): unknown[] {
+function without(items: readonly unknown[], itemsToRemove: readonly unknown[]): unknown[] {
   const rest = [...items];
-  for (const other of others) {
+  for (const other of itemsToRemove) {
     const index = rest.findIndex((item) => deepEqual(item, other));
     if (index >= 0) rest.splice(index, 1);
   }

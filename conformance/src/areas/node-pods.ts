@@ -143,13 +143,13 @@ async function createTaintedNode(lab: Lab, tolerationSecondsByPod: Readonly<Reco
   await lab.create('nodes', { metadata: { labels: { lab: lab.id } }, spec: { taints: [noKubeletTaint] } });
   for (const [name, tolerationSeconds] of Object.entries(tolerationSecondsByPod)) {
     const toleration = { key: 'lab', operator: 'Exists', effect: 'NoExecute', tolerationSeconds };
-    const others = ['not-ready', 'unreachable'].map((key) => ({
+    const defaultTolerations = ['not-ready', 'unreachable'].map((key) => ({
       key: `node.kubernetes.io/${key}`,
       operator: 'Exists',
     }));
     await createUnscheduledPod(lab, {
       name,
-      spec: { nodeName: lab.id, tolerations: [toleration, ...others] },
+      spec: { nodeName: lab.id, tolerations: [toleration, ...defaultTolerations] },
     });
   }
   await setTaint(lab, true);
@@ -159,8 +159,8 @@ async function setTaint(lab: Lab, isOn: boolean): Promise<void> {
   const labTaint = { key: 'lab', value: 'yes', effect: 'NoExecute' };
   await lab.replace('nodes', lab.id, (node) => {
     const allTaints = (fieldAt(node, 'spec.taints') ?? []) as { key: string }[];
-    const others = allTaints.filter(({ key }) => key !== 'lab');
-    return { ...node, spec: { ...propertiesOf(node.spec), taints: isOn ? [...others, labTaint] : others } };
+    const otherTaints = allTaints.filter(({ key }) => key !== 'lab');
+    return { ...node, spec: { ...propertiesOf(node.spec), taints: isOn ? [...otherTaints, labTaint] : otherTaints } };
   });
 }
 
@@ -427,7 +427,7 @@ const resizes: readonly Behaviour[] = [
   ),
 ];
 
-const others: readonly Behaviour[] = [
+const otherChecks: readonly Behaviour[] = [
   checkOnNodes('a log is read over a WebSocket', async (lab) => {
     await output(lab, ['echo', 'container is alive']);
     const url = lab.connection.url(lab.path('pods', 'pod', { sub: 'log' }));
@@ -468,5 +468,5 @@ export const pods: readonly Behaviour[] = [
   ...probes,
   ...hooks,
   ...resizes,
-  ...others,
+  ...otherChecks,
 ];

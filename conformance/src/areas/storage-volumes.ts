@@ -429,7 +429,7 @@ const expressions: readonly Behaviour[] = [
   ),
 ];
 
-const others: readonly Behaviour[] = [
+const otherChecks: readonly Behaviour[] = [
   check('a ConfigMap volume has binary data', async (lab) => {
     const binary = Buffer.from([222, 202, 0, 10]);
     await lab.create('configmaps', {
@@ -492,5 +492,5 @@ export const volumes: readonly Behaviour[] = [
   ...emptyDirs,
   ...subPaths,
   ...expressions,
-  ...others,
+  ...otherChecks,
 ];

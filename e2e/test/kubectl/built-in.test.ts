@@ -189,10 +189,10 @@ t.test('unsupported commands and flags are reported, with how to get the real ku
 });
 
 t.test('--server names another apiserver, and a refused connection is reported', async (t) => {
-  const other = createServer().listen(0, '127.0.0.1');
-  await once(other, 'listening');
-  const { port } = other.address() as AddressInfo;
-  await once(other.close(), 'close');
+  const tempServer = createServer().listen(0, '127.0.0.1');
+  await once(tempServer, 'listening');
+  const { port } = tempServer.address() as AddressInfo;
+  await once(tempServer.close(), 'close');
   t.equal(
     await kubectl(`--server https://127.0.0.1:${port} get pods`),
     `The connection to the server 127.0.0.1:${port} was refused - is the cluster running?\n[1]`,

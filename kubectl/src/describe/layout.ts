@@ -41,8 +41,8 @@ export const optional = (title: string, value: string | number | undefined): str
   value !== undefined && value !== '' && `${title}:\t${value}`;
 
 /** Prints the values below each other, the first next to the title. */
-export function listLines(title: string, [first = none, ...others]: readonly string[]): Lines {
-  return [`${title}:\t${first}`, others.map((value) => `\t${value}`)];
+export function listLines(title: string, [first = none, ...otherValues]: readonly string[]): Lines {
+  return [`${title}:\t${first}`, otherValues.map((value) => `\t${value}`)];
 }
 
 /**

@@ -149,8 +149,8 @@ export async function describeIngress(
     if (service === undefined)
       return `APIGroup: ${resource?.apiGroup ?? none}, Kind: ${resource?.kind}, Name: ${resource?.name}`;
     const backendPort = service.port?.number ?? service.port?.name;
-    const backendService = services.find((other) => other.metadata.name === service.name);
-    const port = backendService?.spec?.ports?.find((other) => other.port === backendPort || other.name === backendPort);
+    const backendService = services.find((candidate) => candidate.metadata.name === service.name);
+    const port = backendService?.spec?.ports?.find((candidate) => candidate.port === backendPort || candidate.name === backendPort);
     const serviceSlices = slices.filter(
       (slice) => slice.metadata.labels?.['kubernetes.io/service-name'] === service.name,
     );

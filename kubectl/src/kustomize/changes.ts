@@ -32,8 +32,8 @@ const references: Readonly<Record<string, RegExp>> = {
 };
 
 export function requireSupportedKinds(resources: readonly Resource[], field: string): void {
-  const other = resources.find(({ object }) => !supportedKinds.includes(object.kind));
-  if (other !== undefined) throw new RefusedError(`${field} in a kustomization with a ${other.object.kind}`);
+  const unsupportedResource = resources.find(({ object }) => !supportedKinds.includes(object.kind));
+  if (unsupportedResource !== undefined) throw new RefusedError(`${field} in a kustomization with a ${unsupportedResource.object.kind}`);
 }
 
 export function schemaOf({ apiVersion, kind }: KubeObject): string | undefined {
@@ -60,7 +60,7 @@ export function updateNameReferences(resources: readonly Resource[]): void {
   for (const { object } of resources)
     for (const [kind, paths] of Object.entries(references)) {
       const candidates = resources.filter(
-        (other) => other.object.kind === kind && namespaceOf(other.object) === namespaceOf(object),
+        (candidate) => candidate.object.kind === kind && namespaceOf(candidate.object) === namespaceOf(object),
       );
       rewrite(
         object,

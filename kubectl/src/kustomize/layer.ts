@@ -46,8 +46,8 @@ export function listOf(value: unknown): unknown[] {
  */
 export function requireKnownKeys(value: unknown, keys: string): JsonObject {
   if (!isObject(value)) throw new KubectlError('invalid Kustomization: a map is expected');
-  const other = Object.keys(value).find((key) => !keys.split(' ').includes(key));
-  if (other !== undefined) throw new RefusedError(`"${other}" in a kustomization; here it has: ${keys}`);
+  const unknownKey = Object.keys(value).find((key) => !keys.split(' ').includes(key));
+  if (unknownKey !== undefined) throw new RefusedError(`"${unknownKey}" in a kustomization; here it has: ${keys}`);
   return value;
 }
 

@@ -74,12 +74,12 @@ async function diffObject(
 }
 
 /** Hides the values of a Secret, and marks those that differ in the other version. */
-function maskedYaml(object: KubeObject, other = object, side = ''): string {
+function maskedYaml(object: KubeObject, otherVersion = object, side = ''): string {
   if (object.kind !== 'Secret' || !isObject(object.data)) return `${manifestText(object)}\n`;
-  const others = new Map(Object.entries(other.data ?? {}));
+  const otherValues = new Map(Object.entries(otherVersion.data ?? {}));
   const masked = Object.entries(object.data).map(([key, value]) => [
     key,
-    (others.get(key) ?? value) === value ? '***' : `*** (${side})`,
+    (otherValues.get(key) ?? value) === value ? '***' : `*** (${side})`,
   ]);
   return `${manifestText({ ...object, data: Object.fromEntries(masked) })}\n`;
 }

@@ -76,7 +76,7 @@ function portsOf({ args }: Session, source: ObjectWithKind) {
   const target = args.text('target-port');
   return ports.flatMap((port, index) => {
     const declaredProtocols = declared
-      .filter((other) => other.port === port)
+      .filter((candidate) => candidate.port === port)
       .map(({ protocol = 'TCP' }) => protocol);
     const protocols =
       declaredProtocols.length === 0 || args.text('protocol')

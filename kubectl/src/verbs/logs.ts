@@ -73,12 +73,12 @@ async function podsOf(session: Session): Promise<Pod[]> {
   const { args, namespace } = session;
   const labelSelector = args.text('selector');
   if (labelSelector === undefined) {
-    const [firstPod, ...others] = await resolvePods(session, args.words[0]).catch((error: unknown) => {
+    const [firstPod, ...otherPods] = await resolvePods(session, args.words[0]).catch((error: unknown) => {
       if (!(error instanceof ApiError) || error.code !== 404) throw error;
       throw new KubectlError(`error from server (NotFound): ${error.message} in namespace "${namespace}"`);
     });
-    if (args.has('all-pods')) return [firstPod, ...others];
-    if (others.length > 0) session.warn(`Found ${others.length + 1} pods, using pod/${firstPod.metadata.name}`);
+    if (args.has('all-pods')) return [firstPod, ...otherPods];
+    if (otherPods.length > 0) session.warn(`Found ${otherPods.length + 1} pods, using pod/${firstPod.metadata.name}`);
     return [firstPod];
   }
   if (args.words.length > 0) throw session.usageError('only a selector (-l) or a POD name is allowed');

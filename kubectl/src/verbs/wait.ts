@@ -73,8 +73,8 @@ function fieldCondition(text: string): (object: KubeObject) => boolean {
   if (!path) throw new KubectlError('jsonpath expression cannot be empty');
   const find = fieldPath(path);
   return (object) => {
-    const [value, ...others] = find(object);
-    if (others.length > 0) throw new KubectlError('given jsonpath expression matches more than one value');
+    const [value, ...otherValues] = find(object);
+    if (otherValues.length > 0) throw new KubectlError('given jsonpath expression matches more than one value');
     if (value === undefined || expected === undefined) return value !== undefined;
     if (typeof value === 'object' && value !== null)
       throw new KubectlError('jsonpath leads to a nested object or list which is not supported');

@@ -19,8 +19,8 @@ t.test('shareParts leaves the JSON of both objects unchanged', async (t) => {
     ...['{"a":1}', '{"a":null}', '{"a":1,"b":2}', '{"b":2,"a":1}', '{"__proto__":{}}'],
   ];
   for (const spec of specs) {
-    for (const other of specs) {
-      const pair = [objectOf('a', spec), objectOf('a', other)] as const;
+    for (const otherSpec of specs) {
+      const pair = [objectOf('a', spec), objectOf('a', otherSpec)] as const;
       const originalJson = JSON.stringify(pair);
       shareParts(...pair);
       t.equal(JSON.stringify(pair), originalJson);

@@ -54,11 +54,11 @@ export class FieldReader {
   }
 
   rejectUnknownFields(): void {
-    const other = Object.keys(this.#value).find((field) => !this.#knownFields.has(field));
-    if (other === undefined) return;
+    const unknownField = Object.keys(this.#value).find((field) => !this.#knownFields.has(field));
+    if (unknownField === undefined) return;
     const validFields = [...this.#knownFields].sort().join(', ');
     throw new FaultError(
-      this.path(other),
+      this.path(unknownField),
       `unknown field for a fault of kind ${this.#kind}; valid fields: ${validFields}`,
     );
   }

@@ -91,7 +91,7 @@ function partitioned(sides: readonly ReadonlySet<string>[], isOneWay: boolean): 
     blocks: ({ client, server }) =>
       client !== server &&
       clientSides.some(
-        (side) => side.has(client) && sides.some((other) => other !== side && other.has(server)),
+        (side) => side.has(client) && sides.some((otherSide) => otherSide !== side && otherSide.has(server)),
       ),
   };
 }

@@ -10,9 +10,9 @@ export function parsePodSet(given: unknown, path: string): PodSet {
       path,
       `must be a pod (db-0), a selector (shop/app=db) or all pods of a namespace (shop/*), not ${show(given)}`,
     );
-  const other = Object.keys(value).find((field) => !['namespace', 'selector', 'name'].includes(field));
-  if (other !== undefined)
-    throw new FaultError(`${path}.${other}`, 'pods are chosen by namespace, and selector or name');
+  const unknownField = Object.keys(value).find((field) => !['namespace', 'selector', 'name'].includes(field));
+  if (unknownField !== undefined)
+    throw new FaultError(`${path}.${unknownField}`, 'pods are chosen by namespace, and selector or name');
   const fields = new FieldReader(value, path, 'pods');
   const podSet: PodSet = {
     namespace: 'default',

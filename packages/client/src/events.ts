@@ -70,13 +70,13 @@ export class EventRecorder {
   as(component: string): EventRecorder {
     const existingChild = this.#children.get(component);
     if (existingChild !== undefined) return existingChild;
-    const other = new EventRecorder({ ...this.#options, component });
-    this.#children.set(component, other);
-    return other;
+    const child = new EventRecorder({ ...this.#options, component });
+    this.#children.set(component, child);
+    return child;
   }
 
   stop(): void {
-    for (const other of this.#children.values()) other.stop();
+    for (const child of this.#children.values()) child.stop();
     this.#stopped = true;
     this.#queue = [];
   }

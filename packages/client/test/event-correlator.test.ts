@@ -17,9 +17,9 @@ t.test('a repeated event increases its count', async (t) => {
   t.strictSame([firstResult.message, firstResult.record.count, firstResult.record.name], ['no', 1, 'event-1']);
   const second = correlator.correlate(event('no'), 1_000, generateName);
   t.strictSame([second.record.count, second.record.name], [2, 'event-1']);
-  const other = correlator.correlate(event('no', 'web', 'Pulled'), 1_000, generateName);
+  const otherReasonResult = correlator.correlate(event('no', 'web', 'Pulled'), 1_000, generateName);
   t.strictSame(
-    [other.record.count, other.record.name],
+    [otherReasonResult.record.count, otherReasonResult.record.name],
     [1, 'event-2'],
     'a different reason starts a new event',
   );

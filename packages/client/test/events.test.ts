@@ -109,11 +109,11 @@ t.test('a recorder rate-limits bursts, survives API errors, and writes nothing a
   await pass(1);
   t.strictSame([api.count('POST events'), api.count('PATCH events')], [1, 24]);
   api.refuse = undefined;
-  const other = recorder.as('other');
-  t.equal(recorder.as('other'), other);
+  const childRecorder = recorder.as('other');
+  t.equal(recorder.as('other'), childRecorder);
   for (const reason of ['Begun', 'Waiting']) recorder.record(pod, { ...pulled, type: 'Warning', reason });
   recorder.stop();
-  other.record(pod, pulled);
+  childRecorder.record(pod, pulled);
   await pass(1);
   t.strictSame(api.events, [{ reason: 'Begun', name: 'web', message: 'done' }]);
   t.strictSame(logged, ['warn too many events at once; some were dropped']);

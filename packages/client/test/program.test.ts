@@ -95,11 +95,11 @@ t.test('a write continues the trace of the object that it references, for up to 
   t.equal(traceId('POST', 'pods/web/binding'), 'a'.repeat(32));
   // The body imitates protobuf, in which a UID is plain text.
   t.equal(traceId('POST', 'configmaps', `\x12$${uid}\x1a`), 'a'.repeat(32));
-  const other = `00-${'c'.repeat(32)}-${'d'.repeat(16)}-01`;
+  const otherTrace = `00-${'c'.repeat(32)}-${'d'.repeat(16)}-01`;
   traceId('PUT', 'pods/web/status');
   const ownerReferences = [{ uid: world.random.uuid() }];
   const echo = { ...object, metadata: { ...object.metadata, ownerReferences } };
-  traces.received('/api/v1/pods', encode({ type: 'MODIFIED', object: echo }), other);
+  traces.received('/api/v1/pods', encode({ type: 'MODIFIED', object: echo }), otherTrace);
   t.equal(
     traceId('PUT', 'pods/web/status'),
     'a'.repeat(32),

@@ -24,7 +24,7 @@ export interface JournalHead {
 
 /** Incident steps are sent almost immediately, because they would be lost if this component were killed. */
 const stepDelayMs = 5;
-const otherDelayMs = 200;
+const defaultDelayMs = 200;
 const batchBytesMax = 256 * 1024;
 const encoder = new TextEncoder();
 
@@ -44,7 +44,7 @@ export function journalStream({ timers }: World, journal: Journal): StreamHandle
       });
     };
     const stop = journal.follow((event) => {
-      const delayMs = event === 'steps' ? stepDelayMs : otherDelayMs;
+      const delayMs = event === 'steps' ? stepDelayMs : defaultDelayMs;
       if (event === 'flush') send();
       else if (!isBlocked && !waits.has(delayMs)) waits.set(delayMs, timers.setTimeout(send, delayMs));
     });

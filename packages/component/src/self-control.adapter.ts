@@ -212,8 +212,8 @@ async function expire(options: SelfControlOptions, afterResponse: (work: () => v
   const notAfter = new Date(expiryOf(readFileSync(expiredFile(files.cert), 'utf8'))).toISOString();
   await serveOnHoldPort(options, holdService('expired', 'renew', renew, notAfter));
   const args = process.argv.slice(1).map((argument) => {
-    const [validPath = '', other = ''] = [...expired].find(([path]) => argument.endsWith(path)) ?? [];
-    return validPath === '' ? argument : `${argument.slice(0, -validPath.length)}${other}`;
+    const [validPath = '', expiredPath = ''] = [...expired].find(([path]) => argument.endsWith(path)) ?? [];
+    return validPath === '' ? argument : `${argument.slice(0, -validPath.length)}${expiredPath}`;
   });
   const start = async () => {
     await stopComponent(options);

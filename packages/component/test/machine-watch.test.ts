@@ -48,5 +48,5 @@ t.test("a machine's exit cuts its connections and refuses new ones, until it sta
     await t.rejects(connect(host), { code: 'refused', machine: 'machine-1' });
     rmSync(lock);
   }
-  for (const other of ['apiserver-0', '192.0.2.102', '..']) t.equal(await connect(other), unresponsive);
+  for (const unwatchedHost of ['apiserver-0', '192.0.2.102', '..']) t.equal(await connect(unwatchedHost), unresponsive);
 });

@@ -114,7 +114,7 @@ inEachWorld("a message above the receiver's limit closes the connection", async 
 
 inEachWorld('closing a listener ends its own connections and frees its address', async (t, world) => {
   const { listener, untilClosed } = await connected(t, world);
-  const other = await connected(t, world);
+  const otherPair = await connected(t, world);
   const { address } = listener;
   await t.rejects(connected(t, world, address.port), { code: 'addressInUse' });
   await t.rejects(world.network.connect({ ...clientOptions, address, signal: AbortSignal.abort() }), {
@@ -124,7 +124,7 @@ inEachWorld('closing a listener ends its own connections and frees its address',
   await untilClosed();
   await t.rejects(world.network.connect({ ...clientOptions, address }), { code: 'refused' });
   await connected(t, world, address.port);
-  t.strictSame(other.client.closes, []);
+  t.strictSame(otherPair.client.closes, []);
 });
 
 inEachWorld('a file is written, read and truncated at positions', async (t, { disk }, folder) => {

@@ -53,8 +53,8 @@ function summaryMarkup(incident: Incident, links: TimelineLinks): Markup {
       paragraphs.map((text) => element('p', { class: styles[heading] }, text)),
     ),
   );
-  const related = (incident.overlapping ?? []).map((other) =>
-    element('p', {}, element('a', { href: links.incident?.(other.id) }, overlapText(incident, other))),
+  const related = (incident.overlapping ?? []).map((otherIncident) =>
+    element('p', {}, element('a', { href: links.incident?.(otherIncident.id) }, overlapText(incident, otherIncident))),
   );
   return element(
     'dl',

@@ -78,10 +78,10 @@ export function hasRelapsed({ effect, recoveredMs }: IncidentSummary): boolean {
 /** Returns the sentence that describes an overlapping incident. */
 export function overlapText(
   { startMs }: Incident,
-  other: NonNullable<Incident['overlapping']>[number],
+  otherIncident: NonNullable<Incident['overlapping']>[number],
 ): string {
-  const when = `${spanText(Math.abs(other.fromMs - startMs))} ${other.fromMs < startMs ? 'earlier' : 'later'}`;
-  return `Incident ${other.id} began ${when}, and overlaps this one: ${other.title}.`;
+  const when = `${spanText(Math.abs(otherIncident.fromMs - startMs))} ${otherIncident.fromMs < startMs ? 'earlier' : 'later'}`;
+  return `Incident ${otherIncident.id} began ${when}, and overlaps this one: ${otherIncident.title}.`;
 }
 
 export function outcomeText(incident: IncidentSummary): string {
@@ -135,8 +135,8 @@ export function foldedText(folded: readonly IncidentStep[], startMs: number): st
   const times = folded.map(({ timeMs }) => timeMs - startMs);
   const [first, last] = [offsetText(Math.min(...times)), offsetText(Math.max(...times))];
   const when = first === last ? `at ${first}` : `from ${first} to ${last}`;
-  const others = folded.some(({ subject }) => podOf(subject) !== undefined) ? 'pods' : 'components';
-  return `${folded.length} more like this for other ${others}, ${when}`;
+  const subjectNoun = folded.some(({ subject }) => podOf(subject) !== undefined) ? 'pods' : 'components';
+  return `${folded.length} more like this for other ${subjectNoun}, ${when}`;
 }
 
 /** Returns a sentence for each reason why the report may lack steps. */

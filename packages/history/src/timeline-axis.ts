@@ -129,7 +129,7 @@ function effectLines({ effect, overlapping = [] }: Incident, scale: TimeScale): 
       .filter((interval) => interval.state === state && isVisible(interval));
   const unobserved = inState('not-observed');
   const drawn = ['api', ...effect.services.map(({ service }) => `service/${service}`)];
-  const others = [...new Set(timelines.map(({ target }) => target))].filter(
+  const otherDownTargets = [...new Set(timelines.map(({ target }) => target))].filter(
     (target) => !drawn.includes(target) && inState('down')(target).length > 0,
   );
   const partialOutages = effect.servers.flatMap((stall) =>
@@ -151,7 +151,7 @@ function effectLines({ effect, overlapping = [] }: Incident, scale: TimeScale): 
       otherOutages(({ noReads }) => noReads),
       gaps(effect.noReads, 'stalled', 'out'),
     ),
-    ...others.map((target) =>
+    ...otherDownTargets.map((target) =>
       band(
         target.replace('service/', 'Service '),
         effect.noticed,

@@ -119,12 +119,12 @@ function createPath(plan: Plan, path: string, type: 'folder' | 'file'): void {
 function mount(plan: Plan, { type, source, destination, options }: Mount, from: string): void {
   const what = `error mounting "${source}" to rootfs at "${destination}"`;
   const flags = options.reduce((sum, option) => sum | (mountFlags[option] ?? 0), 0);
-  const others = options.filter((option) => mountFlags[option] === undefined);
+  const nonFlagOptions = options.filter((option) => mountFlags[option] === undefined);
   if (type !== 'bind') {
-    plan.call(what, 'mount', from, destination, type, flags, others.join(','));
+    plan.call(what, 'mount', from, destination, type, flags, nonFlagOptions.join(','));
     return;
   }
-  const unknown = others.find((option) => !bindOptions.includes(option));
+  const unknown = nonFlagOptions.find((option) => !bindOptions.includes(option));
   if (unknown !== undefined) throw new UnsupportedFeatureError(`the mount option ${unknown}`);
   plan.call(what, 'mount', from, destination, 0, MS.BIND | MS.REC);
   if (options.includes('rprivate')) plan.call(what, 'mount', 0, destination, 0, MS.PRIVATE | MS.REC);

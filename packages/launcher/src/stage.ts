@@ -170,8 +170,8 @@ function bindFromNamespace(
   step: StageStep & { readonly type: 'borrow' },
   directory: string,
 ): void {
-  const [current, other] = [open(plan, '/proc/self/ns/mnt', O.RDONLY), open(plan, step.namespace, O.RDONLY)];
-  plan.call(`enter ${step.namespace}`, 'setns', other, NEW.mount);
+  const [current, sourceNamespace] = [open(plan, '/proc/self/ns/mnt', O.RDONLY), open(plan, step.namespace, O.RDONLY)];
+  plan.call(`enter ${step.namespace}`, 'setns', sourceNamespace, NEW.mount);
   const tree = plan.call(
     `clone ${step.source}`,
     'open_tree',
@@ -181,7 +181,7 @@ function bindFromNamespace(
   );
   plan.call('return to the own mounts', 'setns', current, NEW.mount);
   plan.call(`chdir ${directory}`, 'chdir', directory);
-  for (const namespace of [current, other]) plan.attempt('close', namespace);
+  for (const namespace of [current, sourceNamespace]) plan.attempt('close', namespace);
   create(plan, step.at, 'folder');
   attach(plan, tree, step.at);
 }

@@ -23,7 +23,7 @@ export function allowed(index: PolicyIndex, connection: Connection): Verdict {
  */
 function decide(index: PolicyIndex, connection: Connection, direction: Direction): Decision {
   const { from, to } = connection;
-  const [subject, other] = direction === 'egress' ? [from, to] : [to, from];
+  const [subject, counterpart] = direction === 'egress' ? [from, to] : [to, from];
   if (!('pod' in subject) || !hasOwnNetwork(subject.pod)) return { allowed: true, reason: 'notPod' };
   const policies = index.selecting(subject.pod, direction);
   if (policies.length === 0) return { allowed: true, reason: 'notIsolated' };
@@ -33,7 +33,7 @@ function decide(index: PolicyIndex, connection: Connection, direction: Direction
     const rule = rules.findIndex(
       ({ peers, ports }) =>
         (ports === undefined || ports.some((port) => includesPort(port, target, connection))) &&
-        (peers === undefined || peers.some((peer) => index.isPeer(peer, namespace, other))),
+        (peers === undefined || peers.some((peer) => index.isPeer(peer, namespace, counterpart))),
     );
     if (rule >= 0) return { allowed: true, reason: 'rule', policy: key, rule };
   }
@@ -47,12 +47,12 @@ function isSamePod(from: Party, to: Party): boolean {
 }
 
 /**
- * Whether `party` is the node on which the pod `other` runs. Such traffic is always allowed, so that the
+ * Whether `party` is the node on which the pod `counterpart` runs. Such traffic is always allowed, so that the
  * kubelet's probes work.
  */
-function isNodeOf(party: Party, other: Party): boolean {
-  if (!('pod' in other) || !hasOwnNetwork(other.pod)) return false;
-  const { hostIP, hostIPs = [] } = other.pod.status ?? {};
+function isNodeOf(party: Party, counterpart: Party): boolean {
+  if (!('pod' in counterpart) || !hasOwnNetwork(counterpart.pod)) return false;
+  const { hostIP, hostIPs = [] } = counterpart.pod.status ?? {};
   const node = [hostIP, ...hostIPs.map(({ ip }) => ip)];
   const addresses =
     'address' in party ? [party.address] : hasOwnNetwork(party.pod) ? [] : addressesOf(party.pod);

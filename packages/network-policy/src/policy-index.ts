@@ -61,9 +61,9 @@ export class PolicyIndex {
     const compiledPolicies = policies.map(compilePolicy);
     this.isolatesEgress = compiledPolicies.some(({ rules }) => rules.egress !== undefined);
     for (const compiled of compiledPolicies) {
-      const others = this.#policies.get(compiled.namespace);
-      if (others === undefined) this.#policies.set(compiled.namespace, [compiled]);
-      else others.push(compiled);
+      const namespacePolicies = this.#policies.get(compiled.namespace);
+      if (namespacePolicies === undefined) this.#policies.set(compiled.namespace, [compiled]);
+      else namespacePolicies.push(compiled);
     }
     this.#namespaces = new Map(namespaces.map((namespace) => [namespace.metadata.name, namespace]));
     this.dnsServers = dnsServers(slices);

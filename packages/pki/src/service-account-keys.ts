@@ -28,8 +28,8 @@ export function generateSigningKeyPem(): string {
  */
 export function serviceAccountKeys(signingKeyPem: string, publicKeysPem: string): ServiceAccountKeys {
   const signingKey = readSigningKey(signingKeyPem);
-  const others = readVerifyingKeys(publicKeysPem).filter(({ kid }) => kid !== signingKey.kid);
-  return { signingKey, publicKeys: [signingKey, ...others] };
+  const previousKeys = readVerifyingKeys(publicKeysPem).filter(({ kid }) => kid !== signingKey.kid);
+  return { signingKey, publicKeys: [signingKey, ...previousKeys] };
 }
 
 /** The text for `sa.pub`: the public half of the signing key, then all other accepted keys. */

@@ -73,10 +73,10 @@ t.test('a certificate is reissued if its subject or hosts change, or if it is ab
     };
     const originalPem = await ensure();
     t.equal(await ensure(), originalPem, 'kept');
-    const other = await ensure({ commonName: 'system:node:node-2' });
-    t.not(other, originalPem, 'another name');
+    const withOtherName = await ensure({ commonName: 'system:node:node-2' });
+    t.not(withOtherName, originalPem, 'another name');
     const grouped = await ensure({ organizations: ['system:nodes', 'more'] });
-    t.not(grouped, other, 'another group');
+    t.not(grouped, withOtherName, 'another group');
     const fewer = await ensure({ hosts: ['node-1'] });
     t.not(fewer, await ensure({ hosts: ['node-1', 'node-9'] }), 'other hosts');
     const last = await ensure();

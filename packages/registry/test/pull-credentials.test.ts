@@ -129,21 +129,21 @@ t.test('a registry that is the target of a redirect gets its own token, and no p
 
 t.test('when a token server redirects, the password is sent only to the same origin', async (t) => {
   const { registry, pull, host } = await setUp(t);
-  const { registry: other } = await setUp(t);
+  const { registry: otherServer } = await setUp(t);
   registry.addImage('app', 'latest', [randomBytes(10)]);
-  other.instead = (_, response) => void response.end('{"token":"good"}') === undefined;
+  otherServer.instead = (_, response) => void response.end('{"token":"good"}') === undefined;
   registry.instead = ({ url = '', headers }, response) => {
     if (headers.authorization === 'Bearer good') return false;
     if (url.startsWith('/token')) response.writeHead(302, { location: '/moved' });
     else if (url === '/moved' && headers.authorization !== undefined)
-      response.writeHead(302, { location: `http://${other.host}/` });
+      response.writeHead(302, { location: `http://${otherServer.host}/` });
     else response.writeHead(401, { 'www-authenticate': `Bearer realm="http://${host}/token"` });
     response.end();
     return true;
   };
   await pull(`${host}/app`, { credentials: { username: 'a', password: 'b' } });
   t.strictSame(
-    other.headers.map(({ authorization }) => authorization),
+    otherServer.headers.map(({ authorization }) => authorization),
     [undefined],
   );
 });

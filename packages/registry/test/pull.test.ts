@@ -86,8 +86,8 @@ t.test('several processes fetch a blob only once', async (t) => {
   const shared = layer();
   registry.addImage('a', 'latest', [shared, layer()]);
   registry.addImage('b', 'latest', [shared, layer()]);
-  const others = [1, 2, 3].map(() => new ImageStore(world, store.directory));
-  await Promise.all(others.flatMap((store) => [pull(`${host}/a`, { store }), pull(`${host}/b`, { store })]));
+  const stores = [1, 2, 3].map(() => new ImageStore(world, store.directory));
+  await Promise.all(stores.flatMap((store) => [pull(`${host}/a`, { store }), pull(`${host}/b`, { store })]));
   t.equal(registry.count(/GET .*blobs/), 4, 'three layers and one configuration');
   await store.remove(`${host}/a:latest`);
   await store.collect();

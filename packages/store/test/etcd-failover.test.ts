@@ -150,8 +150,8 @@ t.test('a server is refused if its certificate has another name', async (sub) =>
     tls: await issueTlsFiles(`${t.testdirName}/pki`, 'misnamed', ['elsewhere']),
   });
   sub.teardown(() => misnamed.stop());
-  const other = connect({ endpoints: misnamed.endpoints, tls: await clientTls() });
-  await sub.rejects(other.range({ key: bytes('k') }, { deadlineMs: 2_000 }), {
+  const client = connect({ endpoints: misnamed.endpoints, tls: await clientTls() });
+  await sub.rejects(client.range({ key: bytes('k') }, { deadlineMs: 2_000 }), {
     message: /altnames|cert's list/,
   });
 });

@@ -269,9 +269,9 @@ t.test('compaction and denied permission end a watch, but a lost leader does not
     canceled({ cancelReason: 'rpc error: etcdserver: permission denied' }),
   ).responses;
   await t.rejects(denied.next(), { code: 'permissionDenied' });
-  const other = scriptedWatch(watchAllKeys, canceled({ cancelReason: 'etcdserver: no leader' }));
-  t.strictSame(await take(other.responses, 1), ['9: put /a@9']);
-  other.watch.close();
+  const leaderlessWatch = scriptedWatch(watchAllKeys, canceled({ cancelReason: 'etcdserver: no leader' }));
+  t.strictSame(await take(leaderlessWatch.responses, 1), ['9: put /a@9']);
+  leaderlessWatch.watch.close();
 });
 
 t.test('a paged read uses a single revision, and starts over if that revision is compacted', async (t) => {

@@ -114,7 +114,7 @@ function siteOf(layout: ClusterLayout, instance: Instance): Site {
       instances
         .filter((other) => other.description.kind === kind && isActivePeer(other))
         .map((other) => peer(other, port)),
-    others: () => instances.filter(({ name }) => name !== instance.name).map((other) => peer(other, 'wire')),
+    otherInstances: () => instances.filter(({ name }) => name !== instance.name).map((other) => peer(other, 'wire')),
     keyFile: (name) => `${layout.pki}/${name}`,
   };
 }

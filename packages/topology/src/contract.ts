@@ -137,7 +137,7 @@ export interface Port {
   /** The port number inside a container. */
   readonly container: number;
   /** docker compose publishes the port at KUBELAB_ADDRESS, which other machines may be able to reach. */
-  readonly forOthers?: true;
+  readonly isExposed?: true;
   /** The environment variable that overrides this port's published number in docker compose. */
   readonly variable?: string;
 }
@@ -169,7 +169,7 @@ export interface Site {
    */
   peers(kind: string, port?: string): readonly Peer[];
   /** All other instances of the cluster, with their wire ports. */
-  others(): readonly Peer[];
+  otherInstances(): readonly Peer[];
   /** Returns the path of a file of the folder `pki`. */
   keyFile(name: string): string;
   /** The instance's data directory. In a container, it requires `keepsData`. */

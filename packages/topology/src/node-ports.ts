@@ -15,8 +15,8 @@ export const exampleNodePort = 30_080;
 /** Returns all NodePorts that are published on the user's machine, with those of the Ingress. */
 export function publishedNodePorts({ nodePorts }: Topology): PortRange[] {
   if (nodePorts === undefined) return [];
-  const others = ingressNodePorts.filter((port) => port < nodePorts.first || port > nodePorts.last);
-  return [nodePorts, ...others.map((port) => ({ first: port, last: port }))];
+  const extraIngressPorts = ingressNodePorts.filter((port) => port < nodePorts.first || port > nodePorts.last);
+  return [nodePorts, ...extraIngressPorts.map((port) => ({ first: port, last: port }))];
 }
 
 /** Formats a range: `30080-30099`, or `31080` if it has one port. */

@@ -93,8 +93,8 @@ function currentSlowdown({ clock, disk }: QueryWorld): Promise<number> {
     if (count === 0) return 1;
     // The fourth field is RUNNABLE/ALL. Subtract one for this thread, which is runnable while it reads the
     // file.
-    const others = Number(/(\d+)\//.exec(await readProc(disk, 'loadavg'))?.[1] ?? 1) - 1;
-    return Math.min(slowdownMax, Math.max(1, others / count));
+    const otherRunnable = Number(/(\d+)\//.exec(await readProc(disk, 'loadavg'))?.[1] ?? 1) - 1;
+    return Math.min(slowdownMax, Math.max(1, otherRunnable / count));
   });
   samples.set(disk, { atMs, cpus, slowdown });
   return slowdown;

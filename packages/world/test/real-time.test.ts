@@ -18,10 +18,10 @@ t.test('one-second intervals fire together, even if they were started at differe
   const second: number[] = [];
   const firstTimer = realTimers.setInterval(() => firstTickTimes.push(performance.now()), 1_000);
   await realTimers.sleep(300);
-  const other = realTimers.setInterval(() => second.push(performance.now()), 1_000);
+  const secondTimer = realTimers.setInterval(() => second.push(performance.now()), 1_000);
   while (firstTickTimes.length < 3 || second.length < 2) await realTimers.sleep(20);
   firstTimer.cancel();
-  other.cancel();
+  secondTimer.cancel();
   const apartMs = Math.abs((firstTickTimes.at(-1) ?? 0) - (second.at(-1) ?? 0)) % 1_000;
   t.ok(Math.min(apartMs, 1_000 - apartMs) < 200, `${apartMs} ms apart`);
   const counts = [firstTickTimes.length, second.length];

@@ -74,7 +74,7 @@ function rootPaths({ health: { live, ready }, about, context }: HandlerDependenc
     ...live.flatMap(({ name }) => [`/healthz/${name}`, `/livez/${name}`]),
     ...ready.map(({ name }) => `/readyz/${name}`),
   ];
-  const others = [
+  const otherPaths = [
     '/.well-known/openid-configuration',
     '/healthz',
     '/livez',
@@ -85,7 +85,7 @@ function rootPaths({ health: { live, ready }, about, context }: HandlerDependenc
     '/readyz',
     ...about.keys(),
   ];
-  return [...new Set([...groups, ...checks, ...others])].sort();
+  return [...new Set([...groups, ...checks, ...otherPaths])].sort();
 }
 
 /** Serves the keys with which other programs verify tokens of service accounts (KEP-1393). */

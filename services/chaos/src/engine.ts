@@ -401,8 +401,8 @@ export class ChaosEngine {
     if (effect.kind === 'traffic' && (await processes.state(effect.at).catch(ignoreWireError)) === 'down')
       return true;
     if (effect.kind === 'certificate' && (await this.#awaitsRenewal(effect.at, ending))) return false;
-    const others = this.#store.active.filter(({ record }) => record.id !== id);
-    if (blockingFaultOf(effect.at, others) !== undefined) {
+    const otherFaults = this.#store.active.filter(({ record }) => record.id !== id);
+    if (blockingFaultOf(effect.at, otherFaults) !== undefined) {
       const isInKernel =
         effect.kind === 'node' || (effect.kind === 'traffic' && kindOf(effect.at) === 'kube-proxy');
       if (isInKernel) return this.#store.get(id)?.activities?.[effect.at] === undefined;

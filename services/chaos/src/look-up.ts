@@ -111,8 +111,8 @@ async function findPods(client: Client, set: PodSet): Promise<FaultPod[]> {
     ({ metadata }) => name !== undefined || metadata.deletionTimestamp === undefined,
   );
   if (current.length === 0) {
-    const others = items.length === 0 ? '' : ', except unscheduled, finished or terminating ones';
-    throw new WireError('invalidArgument', `no pod matches ${describePodSet(set)}${others}`);
+    const exclusionText = items.length === 0 ? '' : ', except unscheduled, finished or terminating ones';
+    throw new WireError('invalidArgument', `no pod matches ${describePodSet(set)}${exclusionText}`);
   }
   return current.map(({ metadata, spec }) => ({
     namespace,

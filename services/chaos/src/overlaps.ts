@@ -21,8 +21,8 @@ function conflictOf(affected: FaultEntry, cause: FaultEntry): string | undefined
   for (const effect of affected.effects) {
     const { kind, at } = effect;
     if (kind === 'clock') {
-      const isOpposite = (other: Effect) =>
-        other.kind === 'clock' && other.at === at && other.skewMs * effect.skewMs < 0;
+      const isOpposite = (otherEffect: Effect) =>
+        otherEffect.kind === 'clock' && otherEffect.at === at && otherEffect.skewMs * effect.skewMs < 0;
       if (cause.effects.some(isOpposite))
         return `${cause.record.id} shifts the clock of ${at} in the opposite direction, and the offsets add up`;
     }

@@ -58,7 +58,7 @@ async function startEngine(world: World, config: ChaosConfig): Promise<RunningCo
   const { telemetry, links, tls, name, dataDirectory } = config;
   const { log } = telemetry;
   const context = { world, telemetry, links };
-  const allComponents = derived(config.components, (others) => ({ ...others, [name]: ownAddress(config.listen) }));
+  const allComponents = derived(config.components, (otherComponents) => ({ ...otherComponents, [name]: ownAddress(config.listen) }));
   const calls = new ComponentCalls(context, tls, allComponents);
   const processes =
     config.supervisor === undefined

@@ -84,10 +84,10 @@ export function withActivity(
   reported: readonly FaultActivity[],
 ): FaultEntry | undefined {
   const { record } = entry;
-  const { [name]: previousActivity, ...others } = entry.activities ?? {};
+  const { [name]: previousActivity, ...otherActivities } = entry.activities ?? {};
   const current = activityOf(record.id, reported);
   if (JSON.stringify(current) === JSON.stringify(previousActivity)) return undefined;
-  if (current === undefined) return { ...entry, activities: others };
+  if (current === undefined) return { ...entry, activities: otherActivities };
   const activities = { ...entry.activities, [name]: current };
   const hits = (record.hits ?? 0) + Math.max(0, current.hits - (previousActivity?.hits ?? 0));
   // Hits are not counted for node faults. These also block the kubelet's messages, so dropped packets alone

@@ -26,8 +26,8 @@ t.test('the CSI driver creates, attaches, clones and deletes disks, even under a
   const publish = (nodeId: string) =>
     csi.controllerPublishVolume({ volumeId: 'a', nodeId, volumeCapability });
   const results = await Promise.allSettled(nodes.map(publish));
-  const [winner = '', ...others] = nodes.filter((_, index) => results[index]?.status === 'fulfilled');
-  t.strictSame(others, [], 'only one of three concurrent attach calls succeeds');
+  const [winner = '', ...otherWinners] = nodes.filter((_, index) => results[index]?.status === 'fulfilled');
+  t.strictSame(otherWinners, [], 'only one of three concurrent attach calls succeeds');
   const device = diskPaths(directory, 'a').device(winner);
   writeFileSync(`${device}/file`, 'text');
   chmodSync(`${device}/file`, 0o640);

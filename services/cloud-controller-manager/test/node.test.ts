@@ -7,7 +7,7 @@ import { CloudCluster } from './harness.js';
 
 const loadBalancers = { range: '127.160.0.0/16' };
 const taint = { key: 'node.cloudprovider.kubernetes.io/uninitialized', value: 'true', effect: 'NoSchedule' };
-const other = { key: 'example.com/mine', effect: 'NoSchedule' };
+const userTaint = { key: 'example.com/mine', effect: 'NoSchedule' };
 
 /** Marks a node as unreachable, as the node lifecycle controller does. */
 function markUnreachable(cluster: CloudCluster, name: string): Promise<Node> {
@@ -30,7 +30,7 @@ t.test(
   'a node with the taint `uninitialized` gets labels and addresses, and loses only this taint',
   async (t) => {
     const cluster = await CloudCluster.start(t);
-    await cluster.addNode('node-1', { spec: { taints: [taint, other] } });
+    await cluster.addNode('node-1', { spec: { taints: [taint, userTaint] } });
     const metadata: InstanceMetadata = {
       providerId: 'test://1',
       instanceType: 'large',
@@ -46,7 +46,7 @@ t.test(
     const node = () => cluster.get<Node>(nodeKind, 'node-1');
     await cluster.until('the node is initialized', async () => (await node()).spec?.taints?.length === 1);
     const { spec, status, metadata: nodeMetadata } = await node();
-    t.strictSame(spec?.taints, [other]);
+    t.strictSame(spec?.taints, [userTaint]);
     t.equal(spec?.providerID, 'test://1');
     t.strictSame(status?.addresses, metadata.addresses);
     t.match(nodeMetadata.labels, {
@@ -108,9 +108,9 @@ t.test('a taint that is added during initialization stays', async (t) => {
   };
   cluster.run({ name: 'test', instances: { metadata, exists: async () => true } });
   await cluster.until('the provider is called', async () => respond !== undefined);
-  await cluster.patch(nodeKind, 'node-1', { spec: { taints: [taint, other] } });
+  await cluster.patch(nodeKind, 'node-1', { spec: { taints: [taint, userTaint] } });
   respond?.({ providerId: 'test://1' });
   const spec = async () => (await cluster.get<Node>(nodeKind, 'node-1')).spec;
   await cluster.until('the node is initialized', async () => (await spec())?.providerID !== undefined);
-  t.strictSame((await spec())?.taints, [other]);
+  t.strictSame((await spec())?.taints, [userTaint]);
 });

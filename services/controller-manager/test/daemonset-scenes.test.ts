@@ -153,7 +153,7 @@ t.test('failed pods are deleted after 0, 1, 2 and 4 s; a spec change resets the 
 
 t.test('default DaemonSet tolerations override only matching template tolerations', async (t) => {
   const forever = { key: 'node.kubernetes.io/not-ready', operator: 'Exists', effect: 'NoExecute' };
-  const others = [
+  const unrelatedTolerations = [
     { ...forever, key: 'k' },
     { ...forever, effect: 'NoSchedule' },
     { key: 'node.kubernetes.io/unreachable', effect: 'NoExecute' },
@@ -165,10 +165,10 @@ t.test('default DaemonSet tolerations override only matching template toleration
     const spec = {
       containers: [],
       hostNetwork,
-      tolerations: [{ tolerationSeconds: 5, ...forever }, ...others],
+      tolerations: [{ tolerationSeconds: 5, ...forever }, ...unrelatedTolerations],
     };
     const tolerations = pinToNode({ ...aNew, spec }, 'a').spec?.tolerations ?? [];
-    t.strictSame([tolerations.slice(0, 4), tolerations.length], [[forever, ...others], count]);
+    t.strictSame([tolerations.slice(0, 4), tolerations.length], [[forever, ...unrelatedTolerations], count]);
   }
 });
 

@@ -280,12 +280,12 @@ t.test('a ReplicaSet name collision increments collisionCount', async (t) => {
   const [originalSet] = await sets(cluster);
   await cluster.delete(deploymentKind, 'web', { propagationPolicy: 'Foreground' });
   await cluster.until('gone', async () => (await sets(cluster)).length === 0);
-  const other = { 'not-web': 'x' };
+  const otherLabels = { 'not-web': 'x' };
   await cluster.create(replicaSetKind, {
     apiVersion: 'apps/v1',
     kind: 'ReplicaSet',
     metadata: { name: originalSet?.metadata.name ?? '', namespace: 'default' },
-    spec: { replicas: 0, selector: { matchLabels: other }, template: template(other) },
+    spec: { replicas: 0, selector: { matchLabels: otherLabels }, template: template(otherLabels) },
   });
   await cluster.create(deploymentKind, deployment(1));
   await cluster.until('1 again', () => isDone(cluster));

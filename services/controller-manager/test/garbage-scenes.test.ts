@@ -45,9 +45,9 @@ const cases: [string, dependent: Metadata, others: KubeObject[], policy?: string
   ['a background deletion propagates', blocking, [secret('leaf', ownedBy(secret('x')))], 'Background'],
   ['the end of a chain is deleted at once', blocking, [waiting], 'Background'],
 ];
-for (const [title, metadata, others, policy] of cases)
+for (const [title, metadata, otherObjects, policy] of cases)
   t.test(title, async (t) => {
-    const scene = new Scene(garbageCollector, secret('x', metadata), ...others);
+    const scene = new Scene(garbageCollector, secret('x', metadata), ...otherObjects);
     t.strictSame([...new Set(await scene.run())], policy === undefined ? [] : ['DELETE secrets/x']);
     t.equal(scene.written('DELETE')?.propagationPolicy, policy);
   });

@@ -239,10 +239,10 @@ t.test('the finalizer is removed from pods that no running job will count', asyn
 });
 
 t.test('an indexed pod does not repeat a finalizer or JOB_COMPLETION_INDEX from its template', async (t) => {
-  const [own, other] = [{ name: 'JOB_COMPLETION_INDEX', value: 'x' }, { name: 'OTHER' }];
+  const [own, otherVariable] = [{ name: 'JOB_COMPLETION_INDEX', value: 'x' }, { name: 'OTHER' }];
   const spec = {
-    containers: [{ name: 'a', env: [own, other] }],
-    initContainers: [{ name: 'b', env: [other] }],
+    containers: [{ name: 'a', env: [own, otherVariable] }],
+    initContainers: [{ name: 'b', env: [otherVariable] }],
   };
   const given = job({ template: { metadata: makePod('Pending').metadata, spec }, ...indexed });
   const [created] =
@@ -252,7 +252,7 @@ t.test('an indexed pod does not repeat a finalizer or JOB_COMPLETION_INDEX from 
     [created?.metadata.finalizers, created?.spec?.containers],
     [[trackingFinalizer], spec.containers],
   );
-  t.hasStrict(created?.spec?.initContainers, [{ env: [other, { name: own.name }] }]);
+  t.hasStrict(created?.spec?.initContainers, [{ env: [otherVariable, { name: own.name }] }]);
 });
 
 t.test('the pods of a job without indexes have neither an index nor a hostname', async (t) => {

@@ -104,9 +104,9 @@ t.test('the CA is published as the only bundle of its signer', async (t) => {
   const { lab, create } = await start(t, ['kube-apiserver-serving-clustertrustbundle-publisher']);
   const spec = { signerName: 'kubernetes.io/kube-apiserver-serving', trustBundle: lab.options.caPem };
   await create(kinds.trustBundleKind, 'kubernetes.io:kube-apiserver-serving:old', spec);
-  const [bundle, ...others] = await lab.list<ClusterTrustBundle>(kinds.trustBundleKind);
+  const [bundle, ...otherBundles] = await lab.list<ClusterTrustBundle>(kinds.trustBundleKind);
   t.match(bundle, { metadata: { name: /:[\da-f]{24}$/ }, spec });
-  t.strictSame(others, []);
+  t.strictSame(otherBundles, []);
   await lab.delete(kinds.trustBundleKind, bundle?.metadata.name ?? '');
   await lab.advance(1_000);
   t.has(await lab.list(kinds.trustBundleKind), [{ spec }]);

@@ -84,7 +84,7 @@ t.test(
       spec: { replicas, ...workload },
     });
     const [set, sibling, foreign] = [setOf('new', 'web', 1), setOf('old', 'web', 1), setOf('other', 'db', 2)];
-    const others = [
+    const otherPods = [
       podInState('Ready', 'y', ownedBy(set), 'b'),
       podInState('Ready', 'related', ownedBy(sibling), 'b'),
       podInState('Failed', 'ended', ownedBy(sibling)),
@@ -102,7 +102,7 @@ t.test(
         sibling,
         foreign,
         podInState('Ready', 'x', { annotations, ...ownedBy(set) }),
-        ...others,
+        ...otherPods,
       );
       t.strictSame([await scene.run(), await scene.put(set).run()], [[`DELETE pods/${deleted}`], []]);
     }

@@ -60,8 +60,8 @@ t.test('matching pods are adopted; pods that no longer match are released and re
 
 t.test('a failed pod is replaced; pods of other owners are ignored', async (t) => {
   const cluster = await start(t);
-  const other = { apiVersion: 'apps/v1', kind: 'DaemonSet', name: 'd', uid: 'u', controller: true };
-  await cluster.create(podKind, barePod('theirs', { ownerReferences: [other] }));
+  const otherOwner = { apiVersion: 'apps/v1', kind: 'DaemonSet', name: 'd', uid: 'u', controller: true };
+  await cluster.create(podKind, barePod('theirs', { ownerReferences: [otherOwner] }));
   await cluster.create(replicaSetKind, set('web', 1));
   await cluster.until('made', async () => (await cluster.listPods()).length === 2);
   const ownedPod = (await cluster.listPods()).find(({ metadata }) => metadata.name !== 'theirs');

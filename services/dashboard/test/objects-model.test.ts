@@ -187,8 +187,8 @@ t.test('a line diff contains both texts, and is as short as possible', async (t)
   const [, changed] = rebuilt('a\nb\n', 'a\nc\n').lines;
   t.strictSame(changed, { kind: 'removed', text: 'b', before: 2, after: undefined });
   const long = Array.from({ length: 3_000 }, (_, index) => `${index}\n`).join('');
-  const other = Array.from({ length: 3_000 }, (_, index) => `x${index}\n`).join('');
-  t.equal(rebuilt(long, other).after, other, 'texts that have nothing in common');
+  const unrelatedText = Array.from({ length: 3_000 }, (_, index) => `x${index}\n`).join('');
+  t.equal(rebuilt(long, unrelatedText).after, unrelatedText, 'texts that have nothing in common');
 });
 
 t.test('unchanged lines are folded, except some around changes', async (t) => {
@@ -219,8 +219,8 @@ t.test('an owner tree runs from the root owner to all dependents, and stops at c
     owned('Pod', 'b', 'set'),
     owned('Pod', 'a', 'set'),
   ];
-  const [tree, ...others] = ownerTrees(allObjects, set);
-  t.strictSame(others, []);
+  const [tree, ...otherTrees] = ownerTrees(allObjects, set);
+  t.strictSame(otherTrees, []);
   t.equal(tree?.object.name, 'deployment');
   t.strictSame(
     tree?.children.map(({ object }) => object.name),
@@ -396,7 +396,7 @@ t.test("the scheduling matrix shows each plugin's result for each node", async (
     { kind: 'score', score: 50, weighted: 100 },
   ]);
   t.strictSame(matrix.rows[1]?.cells[1], { kind: 'refused', reasons: ['Insufficient cpu'] });
-  t.strictSame(matrix.others, [{ plugin: 'TaintToleration', reasons: ['untolerated'], nodes: 5 }]);
+  t.strictSame(matrix.unnamedRejections, [{ plugin: 'TaintToleration', reasons: ['untolerated'], nodes: 5 }]);
   const only = whyMatrix({
     ...head,
     outcome: 'scheduled',

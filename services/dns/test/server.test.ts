@@ -103,8 +103,8 @@ t.test('cluster names are resolved over UDP and TCP', async (t) => {
   t.strictSame(dataOf(answer), ['10.96.0.20']);
   const missing = await queryUdp(address, query('webb.shop.svc.ZONE'));
   t.match(missing, { rcode: 'NXDOMAIN', answers: { length: 0 }, authorities: [{ type: 'SOA', ttl: 5 }] });
-  const other = await queryUdp(address, query('web.shop.svc.ZONE', 'AAAA'));
-  t.match(other, {
+  const aaaaResponse = await queryUdp(address, query('web.shop.svc.ZONE', 'AAAA'));
+  t.match(aaaaResponse, {
     rcode: 'NOERROR',
     answers: { length: 0 },
     authorities: [{ type: 'SOA', data: { minimum: 5 } }],

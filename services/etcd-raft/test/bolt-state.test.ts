@@ -215,10 +215,10 @@ t.test('an abandoned snapshot does not block compaction, whether or not reading 
 t.test('replacing the state aborts all reads of the old state', async (t) => {
   const state = newState();
   for (let i = 0; i < 2_000; i += 1) apply(state, [put(`k${i}`, 'v'.repeat(400))]);
-  const other = newState();
+  const emptyState = newState();
   const { chunks } = await saveState(state, nextTurn);
   await chunks.next();
-  await state.restore(other.snapshot());
+  await state.restore(emptyState.snapshot());
   await t.rejects(concatChunks(chunks));
 });
 
@@ -245,10 +245,10 @@ t.test('a restore invalidates earlier tokens, and reports passwords that etcd ha
   const saved = readOnlyFile(appendHash(await concatChunks((await saveState(state, nextTurn)).chunks)));
   const loaded = await loadState(saved, options);
   const again = await loadState(saved, options);
-  const other = await loadState(saved, { ...options, clusterId: '2'.padStart(16, '0') });
+  const otherClusterLoad = await loadState(saved, { ...options, clusterId: '2'.padStart(16, '0') });
   t.strictSame(loaded.foreignPasswords, ['root']);
   t.equal(loaded.state.auth.enabled, true);
   t.strictSame(loaded.state.auth.tokenKey, again.state.auth.tokenKey, 'each member has the same key');
   t.notSame(loaded.state.auth.tokenKey, state.auth.tokenKey);
-  t.notSame(loaded.state.auth.tokenKey, other.state.auth.tokenKey);
+  t.notSame(loaded.state.auth.tokenKey, otherClusterLoad.state.auth.tokenKey);
 });

@@ -156,9 +156,9 @@ class Group {
 
   /** Blocks all messages between `id` and the other members. */
   cutOff(id: string): void {
-    for (const other of this.running.keys()) {
-      this.simulation.network.setFaults(id, other, { blocked: true });
-      this.simulation.network.setFaults(other, id, { blocked: true });
+    for (const peerId of this.running.keys()) {
+      this.simulation.network.setFaults(id, peerId, { blocked: true });
+      this.simulation.network.setFaults(peerId, id, { blocked: true });
     }
     this.running.delete(id);
   }

@@ -27,11 +27,11 @@ t.test('a container CPU limit is a failure, and not part of an overload episode'
   const records = [...overload(0), ...overload(8, 0.01), ...overload(40, 0.01)];
   t.strictSame(originsOf(records), ['overload', 'failure']);
   t.equal(reports(records)[1]?.steps[1]?.causes[0]?.rule, 'cpu-limit');
-  const others = ['dns-0', 'node-1', 'node-2'].map((name) =>
+  const otherThrottling = ['dns-0', 'node-1', 'node-2'].map((name) =>
     step(0, name, 'machine.overloaded', { untilMs: atSecond(3), cpuLimit: 2 }),
   );
   t.strictSame(
-    originsOf([...others, ...overload(0, 2)]),
+    originsOf([...otherThrottling, ...overload(0, 2)]),
     ['overload'],
     'a CPU limit that many components share counts as an overload',
   );

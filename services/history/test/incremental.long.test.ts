@@ -122,8 +122,8 @@ for (const becomesReady of [false, true]) {
       const count = await run.updateAt(9_020);
       t.ok(count < 900, `${count} of ${schedule.arrivals.length} records`);
       await run.updateAt(11_000);
-      const [incident, ...others] = run.incidents();
-      t.equal(others.length, 0);
+      const [incident, ...otherIncidents] = run.incidents();
+      t.equal(otherIncidents.length, 0);
       t.match(incident, {
         startMs: atSecond(0),
         stepCount: schedule.arrivals.length,

@@ -76,7 +76,7 @@ export class ClientNames {
   #identifyByAddress(address: string | undefined, start: HopStart): HopClient | Promise<HopClient> {
     const { world, ownPodAt } = this.#options;
     if (!address) return {};
-    const clientPod = ownPodAt(address) ?? this.#otherPodAt(address);
+    const clientPod = ownPodAt(address) ?? this.#remotePodAt(address);
     // Do not retry for UDP: the delay would record a DNS query after the connection that followed it.
     if (clientPod !== undefined || start.protocol === 'UDP') return { clientPod };
     return world.timers
@@ -109,7 +109,7 @@ export class ClientNames {
     return address;
   }
 
-  #otherPodAt(address: string): string | undefined {
+  #remotePodAt(address: string): string | undefined {
     const { world, followPods } = this.#options;
     if (followPods === undefined || this.#isStopped) return undefined;
     if (this.#podWatch === undefined) {

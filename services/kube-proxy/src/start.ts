@@ -95,11 +95,11 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
     if (stopped || !feed.synced || !policies.isSynced) return;
     const serviceState = { ...feed.current(), nodeName: config.nodeName };
     const node = nodes.get(config.nodeName);
-    const others = otherNodesInput(serviceState, config, () => allNodes.list());
+    const otherNodeFields = otherNodesInput(serviceState, config, () => allNodes.list());
     const desired = desiredListeners({
       ...serviceState,
       ...localNodeInput(node, config),
-      ...others,
+      ...otherNodeFields,
       nodePortHosts: hosts.tcp,
       udpNodePortHosts: hosts.udp,
     });
@@ -107,7 +107,7 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
     if (stopped) return;
     const hostPorts = pods.listeners();
     const listeners = [...hostPorts, ...desired.filter(({ host }) => !missing.has(host))];
-    const applyKernelRules = rules && (() => rules.apply({ ...serviceState, ...others }, { node, hostPorts }));
+    const applyKernelRules = rules && (() => rules.apply({ ...serviceState, ...otherNodeFields }, { node, hostPorts }));
     plane.apply(rules?.remaining(listeners) ?? listeners, healthChecks(serviceState), applyKernelRules);
     // The retry has its own timer, so that it does not delay other changes.
     retry?.cancel();

@@ -226,8 +226,8 @@ t.test('connections that plain round robin would have sent to a dead backend cou
 t.test('a NodePort that another process uses is logged once, and served when it is free', async (t) => {
   const a = await startBackend(t, 'a');
   const { proxy, logged } = startProxy(t);
-  const other = createServer((socket) => socket.end('other\n'));
-  const port = await listen(other, host, 0);
+  const otherServer = createServer((socket) => socket.end('other\n'));
+  const port = await listen(otherServer, host, 0);
   const unusedPort = await freePort();
   proxy.apply([listener(port, [a]), listener(unusedPort, [a])]);
   await proxy.settled();
@@ -237,7 +237,7 @@ t.test('a NodePort that another process uses is logged once, and served when it 
   t.equal(warnings.length, 1);
   t.match(warnings[0], `"address":"${host}:${port}"`);
   t.equal(await backendNameAt(port), 'other');
-  await new Promise((resolve) => other.close(resolve));
+  await new Promise((resolve) => otherServer.close(resolve));
   while (!proxy.bound().includes(`${host}:${port}`)) await world.timers.sleep(20);
   t.equal(await backendNameAt(port), 'a');
 });

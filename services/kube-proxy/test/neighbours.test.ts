@@ -49,10 +49,10 @@ t.test('when a kube-proxy exits, another on the machine immediately takes over i
   const boundCount = () => proxies.reduce((sum, { proxy }) => sum + proxy.bound().length, 0);
   t.equal(boundCount(), listeners.length);
   while (proxies.length > 1) {
-    const [firstProxy, ...others] = proxies;
+    const [firstProxy, ...otherProxies] = proxies;
     firstProxy?.end();
     const startMs = world.clock.monotonicMs();
-    proxies = others;
+    proxies = otherProxies;
     while (boundCount() < listeners.length && world.clock.monotonicMs() - startMs < 5_000)
       await world.timers.sleep(5);
     t.equal(boundCount(), listeners.length);

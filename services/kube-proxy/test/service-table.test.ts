@@ -251,12 +251,12 @@ t.test('text that is not an address does not get into the rules', async (t) => {
 });
 
 t.test('a new endpoint changes one element, and adds chains', async (t) => {
-  const other: Service = service(
+  const otherService: Service = service(
     { clusterIP: '10.96.0.8' },
     { metadata: { name: 'db', namespace: 'default' } },
   );
   const tableWithPods = (pods: Readonly<Record<string, string>>) =>
-    tableOf([service({}), other], [slice(pods)]);
+    tableOf([service({}), otherService], [slice(pods)]);
   const [old, next] = [
     tableWithPods({ '10.244.1.2': 'node-1' }),
     tableWithPods({ '10.244.1.2': 'node-1', '10.244.1.3': 'node-1' }),

@@ -168,10 +168,10 @@ t.test('a hollow node can stop its heartbeats, and resume them', async (t) => {
     cluster.api.put('nodes', { ...node(), metadata: { ...node().metadata, annotations } });
   annotate({ 'hollow.kubelab.dev/heartbeat': 'stop' });
   await cluster.pass(20_000);
-  const [unresponsive, other] = [leasesOf('hollow-1'), leasesOf('hollow-0')];
+  const [unresponsive, healthyNodeWrites] = [leasesOf('hollow-1'), leasesOf('hollow-0')];
   await cluster.pass(minute);
   t.equal(leasesOf('hollow-1'), unresponsive);
-  t.equal(leasesOf('hollow-0'), other + 6);
+  t.equal(leasesOf('hollow-0'), healthyNodeWrites + 6);
   const unknown = [{ type: 'Ready', status: 'Unknown' }];
   cluster.api.put('nodes', { ...node(), status: { conditions: unknown } });
   annotate({});

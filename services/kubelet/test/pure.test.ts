@@ -53,13 +53,13 @@ t.test('isOwnWrite recognizes watch events that only echo a status write by the 
   t.equal(isOwnWrite(makePod({}), undefined, '7'), false, 'the pod is new to this kubelet');
   t.equal(isOwnWrite(makePod({}, 'Succeeded'), old, '7'), false, 'a finished pod needs clean-up');
   // After an interrupted watch, an event may combine missed changes with the kubelet's own write.
-  const others = [
+  const missedChanges = [
     { generation: 2 },
     { labels: { a: '2' } },
     { annotations: { b: '1' } },
     { deletionTimestamp: 'now' },
   ];
-  for (const other of others) t.equal(isOwnWrite(makePod(other), old, '7'), false, JSON.stringify(other));
+  for (const change of missedChanges) t.equal(isOwnWrite(makePod(change), old, '7'), false, JSON.stringify(change));
 });
 
 t.test('a node reports the fields that Helm charts read', async (t) => {

@@ -58,7 +58,7 @@ export function addEventHandlers(targets: EventTargets): void {
       queue()?.event({ kind: 'Node/Delete', node: { before: node } });
     },
   });
-  const others: readonly (readonly [OtherEventKind, Pick<Informer<KubeObject>, 'handle'>])[] = [
+  const otherInformers: readonly (readonly [OtherEventKind, Pick<Informer<KubeObject>, 'handle'>])[] = [
     ['PersistentVolume/Change', informers.volumes],
     ['PersistentVolumeClaim/Change', informers.claims],
     ['StorageClass/Change', informers.storageClasses],
@@ -69,7 +69,7 @@ export function addEventHandlers(targets: EventTargets): void {
     ['ResourceSlice/Change', informers.resourceSlices],
     ['ResourceClaim/Change', informers.resourceClaims],
   ];
-  for (const [kind, informer] of others)
+  for (const [kind, informer] of otherInformers)
     informer.handle({ changed: (object, before) => queue()?.event({ kind, object, before }) });
   const onTaintRuleChange = (object: KubeObject) =>
     queue()?.event({ kind: 'DeviceTaintRule/Change', object });

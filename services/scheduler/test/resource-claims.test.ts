@@ -142,13 +142,13 @@ t.test('a pod is tried again if its claim changes, or if another claim frees its
   const table = new HintTable(clusterWithClaims(claim('x')).profile);
   const helps = (object: ResourceClaim, before?: ResourceClaim, incomingPod = podWithClaims('x')) =>
     table.helps('DynamicResources', createPodInfo(incomingPod), { kind: 'ResourceClaim/Change', object, before });
-  const [own, other, busy] = [claim('x'), claim('y'), claim('y', allocatedOn('b'))];
+  const [own, otherClaim, busy] = [claim('x'), claim('y'), claim('y', allocatedOn('b'))];
   t.strictSame(
-    [helps(own), helps(claim('x', allocatedOn('b')), own), helps(other, busy)],
+    [helps(own), helps(claim('x', allocatedOn('b')), own), helps(otherClaim, busy)],
     [true, true, true],
   );
   t.strictSame(
-    [helps(own, own), helps(other), helps(busy, busy), helps(own, undefined, podWithClaims('x', 'z'))],
+    [helps(own, own), helps(otherClaim), helps(busy, busy), helps(own, undefined, podWithClaims('x', 'z'))],
     [false, false, false, false],
   );
 });

@@ -37,8 +37,8 @@ function drawFaultsOf(random: Random, target: string, { all, watchers }: FaultHo
   if (roll < 0.5) return [{ kind: 'pause', target, durationMs: drawMs() }];
   if (roll < 0.7) return [partitionHost(target, [...all, ...watchers], direction, drawMs())];
   if (roll < 0.88) {
-    const others = all.filter((other) => other !== target);
-    return [partitionHost(target, [others[random.int(others.length)] ?? ''], direction, drawMs())];
+    const otherHosts = all.filter((other) => other !== target);
+    return [partitionHost(target, [otherHosts[random.int(otherHosts.length)] ?? ''], direction, drawMs())];
   }
   const slow = { delayMs: random.next() * 300, jitterMs: random.next() * 600, durationMs: drawMs() };
   return [

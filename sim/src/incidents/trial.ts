@@ -77,8 +77,8 @@ export class Trial {
       if (planned.gapMs > 0) earlier.push(...(await scene.summaries(startMs)));
       const isFree = (name: string) =>
         faults.every(({ victim, toMs }) => victim !== name || toMs < scene.nowMs - 3_000);
-      const others = planned.action === 'change' ? [] : scene.cluster.store.members();
-      const victim = [...this.#candidates(planned), ...others].find(isFree) ?? '';
+      const fallbackVictims = planned.action === 'change' ? [] : scene.cluster.store.members();
+      const victim = [...this.#candidates(planned), ...fallbackVictims].find(isFree) ?? '';
       const fault = { ...planned, victim, fromMs: scene.nowMs, toMs: Number.POSITIVE_INFINITY };
       faults.push(fault);
       repairs.push(this.#injectAndRepair(fault));

@@ -75,12 +75,12 @@ export function startSimulatedScheduler(world: World, config: ComponentConfig): 
 export function startSimulatedHistory(
   world: World,
   config: ComponentConfig,
-  { others, bytesMax }: { readonly others: readonly string[]; readonly bytesMax: number },
+  { componentHosts, bytesMax }: { readonly componentHosts: readonly string[]; readonly bytesMax: number },
   start = startHistory,
 ): Promise<RunningComponent> {
   return start(world, {
     ...config,
-    components: wireAddressesOf(others),
+    components: wireAddressesOf(componentHosts),
     apiservers,
     dataDirectory: '/history',
     hasNodeNetworks: true,

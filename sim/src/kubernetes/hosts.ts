@@ -199,9 +199,9 @@ export class SimulatedCluster {
   }
 
   #startHistory(world: World, dependencies: ComponentDependencies): Promise<RunningComponent> {
-    const others = this.hosts().filter((name) => name !== world.host);
+    const componentHosts = this.hosts().filter((name) => name !== world.host);
     const config = configOf(dependencies, tlsOf('kubelab:history', [operatorsGroup]));
-    return startSimulatedHistory(world, config, { others, bytesMax: 2 ** 30 }, this.#options.startHistory);
+    return startSimulatedHistory(world, config, { componentHosts, bytesMax: 2 ** 30 }, this.#options.startHistory);
   }
 }
 

@@ -33,7 +33,7 @@ export function machineAddress(cluster: ClusterOptions, instance: Instance, port
   const { published } = cluster;
   if (published === undefined) return local(localPort(instance, portName, cluster.port));
   const port = publishedPort(cluster, localPort(instance, portName, defaultPort));
-  return portOf(instance.description, portName).forOthers ? { host: published.address, port } : local(port);
+  return portOf(instance.description, portName).isExposed ? { host: published.address, port } : local(port);
 }
 
 /** The Compose expression for the host address at which the API and the dashboard are published. */
@@ -45,9 +45,9 @@ export const addressExpression = `\${KUBELAB_ADDRESS:-127.0.0.1}`;
  */
 export function publishedPorts(instance: Instance, topology: Topology): string[] {
   const named = Object.keys(instance.description.ports).map((portName) => {
-    const { container, forOthers, variable } = portOf(instance.description, portName);
+    const { container, isExposed, variable } = portOf(instance.description, portName);
     const port = portExpression(localPort(instance, portName, defaultPort), variable);
-    return `${forOthers ? addressExpression : '127.0.0.1'}:${port}:${container}`;
+    return `${isExposed ? addressExpression : '127.0.0.1'}:${port}:${container}`;
   });
   // Services may have no authentication, so KUBELAB_ADDRESS does not expose them to a network.
   const ranges = (instance.description.container.publishes?.(topology) ?? []).map(

@@ -51,8 +51,8 @@ export function swarmContainers(topology: Topology): SwarmContainer[] {
   const nodes = instances
     .filter(({ description }) => description.kind === 'kubelet')
     .map((kubelet): SwarmContainer => {
-      const others = instancesOn(kubelet.index).filter((instance) => instance !== kubelet);
-      return { name: machineName(kubelet.index), machine: kubelet.index, components: [kubelet, ...others] };
+      const otherComponents = instancesOn(kubelet.index).filter((instance) => instance !== kubelet);
+      return { name: machineName(kubelet.index), machine: kubelet.index, components: [kubelet, ...otherComponents] };
     });
   return [...standalone, ...nodes];
 }

@@ -37,8 +37,8 @@ export function environmentOf(
   const env: Record<string, string> = { ...allocatorSettings, ...allocatorOverrides(kind), ...baseEnv };
   const exportsSpans = baseEnv.OTEL_EXPORTER_OTLP_ENDPOINT || baseEnv.OTEL_EXPORTER_OTLP_TRACES_ENDPOINT;
   if (exportsSpans || descriptionOf(kind).process?.needsPublicCas) return env;
-  const { SSL_CERT_FILE: _, ...others } = env;
-  return others;
+  const { SSL_CERT_FILE: _, ...envWithoutCertFile } = env;
+  return envWithoutCertFile;
 }
 
 /** Arguments for Node.js with which benchmarks observe a process (bench/README.md). */

@@ -8,13 +8,13 @@ import type { Step, StepDependencies } from './step.js';
 /** Returns the reason why a member must not leave now, or undefined if the others keep a quorum. */
 export function quorumProblem(members: readonly StoreMember[], name: string): string | undefined {
   if (members.find((member) => member.name === name)?.isLearner !== false) return undefined;
-  const others = members.filter((member) => !member.isLearner && member.name !== name);
-  const down = others.filter(({ isHealthy }) => !isHealthy).map((member) => member.name);
-  const quorum = Math.floor(others.length / 2) + 1;
-  if (others.length - down.length >= quorum) return undefined;
-  if (others.length === 0) return `${name} is the only voting etcd member`;
+  const otherVoters = members.filter((member) => !member.isLearner && member.name !== name);
+  const down = otherVoters.filter(({ isHealthy }) => !isHealthy).map((member) => member.name);
+  const quorum = Math.floor(otherVoters.length / 2) + 1;
+  if (otherVoters.length - down.length >= quorum) return undefined;
+  if (otherVoters.length === 0) return `${name} is the only voting etcd member`;
   return (
-    `without ${name} etcd would lose quorum: it would need ${quorum} of ${others.length} members, ` +
+    `without ${name} etcd would lose quorum: it would need ${quorum} of ${otherVoters.length} members, ` +
     `and ${down.join(' and ')} ${down.length === 1 ? 'is' : 'are'} down. Start or remove ${down[0]} first`
   );
 }

@@ -22,10 +22,10 @@ export async function refuseChange(
   if (change.action !== 'remove' || change.force) return undefined;
   if (kind === 'kubelet') return refuseNodeRemoval(dependencies);
   if (kind !== 'apiserver' || !(await machinery.isReady(name))) return undefined;
-  const others = components(dependencies.cluster()).filter(
+  const otherApiservers = components(dependencies.cluster()).filter(
     (spec) => spec.kind === kind && spec.name !== name,
   );
-  const ready = await Promise.all(others.map((spec) => machinery.isReady(spec.name)));
+  const ready = await Promise.all(otherApiservers.map((spec) => machinery.isReady(spec.name)));
   return ready.includes(true) ? undefined : `${name} is the only working apiserver; start another one first`;
 }
 

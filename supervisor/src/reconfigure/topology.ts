@@ -75,8 +75,8 @@ export function withoutKinds<T extends TopologyOptions>(cluster: T, kinds: reado
 
 /** Undoes withoutKinds() for one kind. */
 export function withKind<T extends TopologyOptions>(cluster: T, kind: string): T {
-  const others = Object.entries(cluster.numbers ?? {}).filter(([other]) => other !== kind);
-  return { ...cluster, numbers: recordIfAny(others) };
+  const otherKinds = Object.entries(cluster.numbers ?? {}).filter(([other]) => other !== kind);
+  return { ...cluster, numbers: recordIfAny(otherKinds) };
 }
 
 /**
@@ -117,10 +117,10 @@ export function beginChange(cluster: ClusterOptions, change: Change): StartedCha
   const started = change.action === 'add' ? add(cluster, kind, change.own) : remove(cluster, kind, change);
   if (kind !== 'etcd-raft') return started;
   // Removals are always allowed, because an unfinished change may be blocked until a member is removed.
-  const other = namesIn(cluster, kind).find((name) => cluster.own?.[name]?.phase !== undefined);
-  if (other !== undefined && change.action === 'add')
+  const changingMember = namesIn(cluster, kind).find((name) => cluster.own?.[name]?.phase !== undefined);
+  if (changingMember !== undefined && change.action === 'add')
     throw new UsageError(
-      `members are added one at a time, and ${other} is still ${cluster.own?.[other]?.phase}; 'kubelab status' shows what it is waiting for`,
+      `members are added one at a time, and ${changingMember} is still ${cluster.own?.[changingMember]?.phase}; 'kubelab status' shows what it is waiting for`,
     );
   return { ...started, cluster: withRunningStore(started.cluster) };
 }
@@ -190,6 +190,6 @@ export function finish(cluster: ClusterOptions, name: string): ClusterOptions {
   if (phase !== 'leaving' || instance === undefined)
     return withPhase(cluster, name, phase === 'replacing' ? 'joining' : undefined);
   const { kind } = instance.description;
-  const others = instanceNumbers(cluster, kind).filter((number) => number !== instance.index);
-  return withNumbers(cluster, kind, others);
+  const remainingNumbers = instanceNumbers(cluster, kind).filter((number) => number !== instance.index);
+  return withNumbers(cluster, kind, remainingNumbers);
 }

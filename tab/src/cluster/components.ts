@@ -106,7 +106,7 @@ export function componentsOf(mirror: StoreMirror, pods: SimulatedPods, site: Sit
     ),
     ...define('history', [historyHost], (world, config) =>
       startSimulatedHistory(world, config, {
-        others: [...namesExcept(historyHost), supervisorHost],
+        componentHosts: [...namesExcept(historyHost), supervisorHost],
         bytesMax: historyBytesMax,
       }),
     ),

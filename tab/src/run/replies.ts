@@ -13,8 +13,8 @@ export function splitUrl(url: string): { path: string; query: Record<string, str
 }
 
 function apiRequestOf({ method, url, headers, body = '' }: PageRequest): ApiRequest {
-  const { traceparent: trace, ...others } = headers;
-  return { method, ...splitUrl(url), headers: others, body: Buffer.from(body), trace };
+  const { traceparent: trace, ...otherHeaders } = headers;
+  return { method, ...splitUrl(url), headers: otherHeaders, body: Buffer.from(body), trace };
 }
 
 function replyWhole(reply: Replier, status: number, text: string): void {

@@ -54,7 +54,7 @@ const npx: Program = (task, args) =>
  * Programs that need no session. Bash's `complete` is a no-op, because tab completion already works for
  * aliases of kubectl.
  */
-const otherPrograms = { ...commonPrograms, help, minikube, docker, npx, complete: () => 0 };
+const standalonePrograms = { ...commonPrograms, help, minikube, docker, npx, complete: () => 0 };
 
 /**
  * Starts the shell of the browser terminal. Variables, aliases, functions and jobs persist across command
@@ -87,7 +87,7 @@ export function startShell(context: ShellEnvironment): Shell {
   let lastCode = 0;
   const run = async (line: string, io: CommandIo) => {
     const session: Session = { context, io, settings, ports, jobs: persistentState.jobs, cleanups: [] };
-    const programs = new Map<string, Program>(Object.entries(otherPrograms));
+    const programs = new Map<string, Program>(Object.entries(standalonePrograms));
     // The history needs no limit, because a simulation run accepts only a limited number of commands.
     history.push(`${String(history.length + 1).padStart(5)}  ${line}`);
     programs.set('history', (task) => printLines(task, history));
@@ -112,7 +112,7 @@ export function startShell(context: ShellEnvironment): Shell {
     await Promise.all(session.cleanups);
     return code;
   };
-  const programs = Object.keys({ ...otherPrograms, ...sessionPrograms });
+  const programs = Object.keys({ ...standalonePrograms, ...sessionPrograms });
   return {
     run,
     complete: (line, reader) =>

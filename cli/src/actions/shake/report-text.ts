@@ -46,7 +46,7 @@ function excerptOf(output: readonly string[]): string[] {
 
 function findingLines(finding: Finding, results: readonly PlanResult[]): string[] {
   const { plan, plans, differences, story: timeline, output, command } = finding;
-  const others = results
+  const otherPlans = results
     .filter((other) => other.plan !== plan && plans.includes(other.plan))
     .map((other) =>
       differences.some(({ text }) => text === other.reason) ? other.plan : `${other.plan} (${other.reason})`,
@@ -59,7 +59,7 @@ function findingLines(finding: Finding, results: readonly PlanResult[]): string[
     ),
     ...section('Timeline', timeline, timeline.length),
     ...section("Last lines of the operator's output (use --verbose for all)", excerptOf(output)),
-    ...section('Other plans with this result', others),
+    ...section('Other plans with this result', otherPlans),
     ...section('To reproduce', [command]),
   ];
 }

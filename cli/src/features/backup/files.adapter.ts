@@ -40,7 +40,7 @@ function rethrowAsUsageError(action: string): (error: unknown) => never {
 }
 
 /** The magic bytes, in hex, of unsupported compression formats, keyed by the program that unpacks them. */
-const otherCompressions = { unxz: 'fd377a585a', unzstd: '28b52ffd', bunzip2: '425a68', unzip: '504b0304' };
+const unsupportedMagics = { unxz: 'fd377a585a', unzstd: '28b52ffd', bunzip2: '425a68', unzip: '504b0304' };
 const gzipMagic = '1f8b';
 
 /** Opens a file. If it is gzipped, the result has its unpacked content. */
@@ -52,7 +52,7 @@ export async function openFile(path: string): Promise<OpenFile> {
   const start = Buffer.from(await file.read(0, 8)).toString('hex');
   if (start.startsWith(gzipMagic))
     return fileOf(path, await withHandle(handle, () => gunzipToTempFile(path, handle)));
-  const [program] = Object.entries(otherCompressions).find(([, bytes]) => start.startsWith(bytes)) ?? [];
+  const [program] = Object.entries(unsupportedMagics).find(([, bytes]) => start.startsWith(bytes)) ?? [];
   if (program === undefined) return file;
   await file.close();
   throw new UsageError(`${path} is compressed, but not with gzip; unpack it with ${program} first`);

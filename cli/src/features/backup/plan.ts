@@ -79,7 +79,7 @@ export function planRestore(
   return {
     keys,
     volumes,
-    otherDisks: target.nodes.length > 0 ? otherDisks : [],
+    unrestoredDisks: target.nodes.length > 0 ? otherDisks : [],
     members: storeMembers(cluster),
     notes,
     minors,

@@ -40,7 +40,7 @@ export interface RestorePlan {
    * CSI disks whose data is not restored. The restore must still ensure that their folders exist, because a
    * disk without a folder is unusable.
    */
-  readonly otherDisks: readonly string[];
+  readonly unrestoredDisks: readonly string[];
   readonly members: Readonly<Record<string, Address>>;
 }
 
@@ -97,7 +97,7 @@ export async function runRestore(
       `create a new etcd cluster of ${counted(Object.keys(plan.members).length, 'member')}, after revision ${store.revision}`,
     );
     await runAllToCompletion(members, (name) => site.member(name).install(id, store));
-    for (const disk of plan.otherDisks)
+    for (const disk of plan.unrestoredDisks)
       await site
         .volumes(undefined)
         .provide(disk)

@@ -54,9 +54,9 @@ export function startProblem(facts: Facts, component: ComponentFacts): string | 
 
 /** Returns the reason why these components would not become ready as static pods. */
 export function staticPodProblem(facts: Facts, chosen: readonly ComponentFacts[]): string | undefined {
-  const other = chosen.find(({ kind }) => !controlPlaneKinds.includes(kind));
-  if (other !== undefined)
-    return `${other.name} is not a control plane component (${controlPlaneKinds.join(', ')})`;
+  const nonControlPlane = chosen.find(({ kind }) => !controlPlaneKinds.includes(kind));
+  if (nonControlPlane !== undefined)
+    return `${nonControlPlane.name} is not a control plane component (${controlPlaneKinds.join(', ')})`;
   const unknown = chosen.find(({ isAdded }) => !isAdded);
   if (unknown !== undefined)
     return `${unknown.name} is not part of the cluster yet: '${startCommand(unknown.name)}'`;

@@ -62,8 +62,8 @@ export function bindFault(
   if (name === undefined) return undefined;
   const what = `${kind} ${name}${name === leader ? ' (leader)' : ''}`;
   if (kind !== 'partition') return { fault: { kind, target: name }, what };
-  const others = members.filter((member) => member !== name);
-  if (others.length === 0) return undefined;
-  const groups = direction === 'in' ? [others, [name]] : [[name], others];
+  const otherMembers = members.filter((member) => member !== name);
+  if (otherMembers.length === 0) return undefined;
+  const groups = direction === 'in' ? [otherMembers, [name]] : [[name], otherMembers];
   return { fault: { kind, groups, oneWay: direction !== 'both' }, what: what + directionTexts[direction] };
 }

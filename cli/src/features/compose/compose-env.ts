@@ -29,8 +29,8 @@ const defaultFiles = [
  * Puts the topology file after the first file of a COMPOSE_FILE, so that the user's overrides apply to it.
  */
 export function withTopologyFile(files: string, separator: string, path: string): string {
-  const others = files.replace(topologyFileExpression, topologyFileOf('')).split(separator);
-  return others
+  const paths = files.replace(topologyFileExpression, topologyFileOf('')).split(separator);
+  return paths
     .filter((file) => !isTopologyFile(file))
     .toSpliced(1, 0, path)
     .join(separator);

@@ -54,8 +54,8 @@ export const secretName = (file: string): string => `kubelab-${file}`;
 
 /** Returns the component whose volume is the container's /data. */
 export function volumeOwner({ name, components }: SwarmContainer): Instance | undefined {
-  const [owner, other] = components.filter(({ description }) => description.container.keepsData);
-  if (other !== undefined) throw new Error(`${owner?.name} and ${other.name} cannot share /data of ${name}`);
+  const [owner, secondOwner] = components.filter(({ description }) => description.container.keepsData);
+  if (secondOwner !== undefined) throw new Error(`${owner?.name} and ${secondOwner.name} cannot share /data of ${name}`);
   return owner;
 }
 
@@ -104,7 +104,7 @@ function commandOf(layout: ClusterLayout, instance: Instance): string[] {
  */
 function publishedPorts(instance: Instance): object[] {
   return Object.entries(instance.description.ports)
-    .filter(([, { forOthers }]) => forOthers)
+    .filter(([, { isExposed }]) => isExposed)
     .map(([name, { container, variable }]) => {
       const port = localPort({ ...instance, index: 0 }, name, defaultPort);
       const published = variable === undefined ? port : `\${${variable}:-${port}}`;

@@ -67,9 +67,9 @@ async function advice(queryLogs: QueryLogs, sources: LogFilter): Promise<string>
   const containers =
     container === undefined ? [] : await findNames({ container: undefined }, (line) => line.container);
   if (containers.length > 0) return `; containers with lines: ${formatNames(containers)}`;
-  const others =
+  const otherNamespaces =
     namespace === undefined ? [] : await findNames({ namespace: undefined }, (line) => line.namespace);
-  if (others.length > 0) return `; try -n ${others[0]}, or -A`;
+  if (otherNamespaces.length > 0) return `; try -n ${otherNamespaces[0]}, or -A`;
   if (pod !== undefined) {
     const owner = `deployment/${pod}`;
     if ((await findNames({ pod: undefined, owner }, (line) => line.pod)).length > 0) return `; try ${owner}`;

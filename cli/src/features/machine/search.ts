@@ -55,8 +55,8 @@ export async function findWorkingRuntime(
   if (!('missing' in direct)) return direct;
   const asUser = await searchRuntimes(machine, 'user-namespace', direct.missing);
   if (!('missing' in asUser)) return asUser;
-  const [firstExtra = '', ...others] = asUser.missing.filter((line) => !direct.missing.includes(line));
-  return { missing: firstExtra === '' ? direct.missing : [...direct.missing, `or else ${firstExtra}`, ...others] };
+  const [firstExtra = '', ...otherExtras] = asUser.missing.filter((line) => !direct.missing.includes(line));
+  return { missing: firstExtra === '' ? direct.missing : [...direct.missing, `or else ${firstExtra}`, ...otherExtras] };
 }
 
 async function searchRuntimes(

@@ -29,10 +29,10 @@ export async function resolveRuntime(
   const containers = await machine.containers(chosen);
   if (!('missing' in containers)) return { ...chosen, ...containers, runtime: 'namespace' };
   const needs = containers.missing.join('; ');
-  const other = cluster.previousOptions === undefined ? '--runtime process' : 'A new cluster with --runtime process';
+  const alternative = cluster.previousOptions === undefined ? '--runtime process' : 'A new cluster with --runtime process';
   if (chosen.runtime !== undefined)
     throw new UsageError(
-      `--runtime namespace needs ${needs}. ${other} works without it (docs/tasks/runtimes.md)`,
+      `--runtime namespace needs ${needs}. ${alternative} works without it (docs/tasks/runtimes.md)`,
     );
   machine.onUnavailable('containers (pods run as host processes)');
   return { runtime: 'process' };

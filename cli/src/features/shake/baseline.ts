@@ -98,12 +98,12 @@ export class Baseline {
 
   /** The resources that the operator watches once it has started. */
   watchedAtStart(): string[] {
-    const [firstRunWatches = [], ...others] = this.runs.map(({ entries }) =>
+    const [firstRunWatches = [], ...otherRunWatches] = this.runs.map(({ entries }) =>
       entries.flatMap((entry) =>
         entry.is === 'read' && entry.verb === 'watch' && entry.step === 0 ? [entry.resource] : [],
       ),
     );
-    return firstRunWatches.filter((resource) => others.every((watched) => watched.includes(resource)));
+    return firstRunWatches.filter((resource) => otherRunWatches.every((watched) => watched.includes(resource)));
   }
 
   pauseMs(step: number): number {

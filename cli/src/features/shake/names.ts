@@ -10,10 +10,10 @@ export function keyOf({ resource, namespace, name }: Omit<ObjectIdentity, 'gener
  * sets: `web-1f3` and `web-1a9` give `web-`. The longest prefixes come first.
  */
 export function randomPrefixes(first: ReadonlySet<string>, second: ReadonlySet<string>): string[] {
-  const others = new Set([...second].filter((text) => !first.has(text)).flatMap(prefixesOf));
+  const secondPrefixes = new Set([...second].filter((text) => !first.has(text)).flatMap(prefixesOf));
   const shared = [...first]
     .filter((text) => !second.has(text))
-    .flatMap((text) => prefixesOf(text).findLast((prefix) => others.has(prefix)) ?? []);
+    .flatMap((text) => prefixesOf(text).findLast((prefix) => secondPrefixes.has(prefix)) ?? []);
   return [...new Set(shared)].sort((a, b) => b.length - a.length);
 }
 

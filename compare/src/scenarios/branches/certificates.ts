@@ -71,13 +71,13 @@ export const certificateScenarios: readonly Scenario[] = [
   {
     name: 'certificate-secrets',
     async run(session) {
-      const [{ certPem, keyPem }, other] = [await createCa('a'), await createCa('b')];
+      const [{ certPem, keyPem }, otherCa] = [await createCa('a'), await createCa('b')];
       const pairs = {
         good: [certPem, keyPem],
         combined: [keyPem + certPem, certPem + keyPem],
         swapped: [keyPem, certPem],
         certificates: [certPem, certPem],
-        'other-key': [certPem, other.keyPem],
+        'other-key': [certPem, otherCa.keyPem],
         'no-certificate': [pemBlock('A'), keyPem],
         'no-key': [certPem, pemBlock('A')],
         'bad-certificate': [pemBlock('CERTIFICATE'), keyPem],

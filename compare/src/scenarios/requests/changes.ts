@@ -110,9 +110,9 @@ function changesAt(
   const choices = [
     ...new Set(elsewhere.filter((value) => typeof value === 'string' && /^[A-Z][a-zA-Z]+$/.test(value))),
   ];
-  const other =
+  const alternativeValue =
     current === undefined ? (elsewhere[0] ?? otherValue(type, current)) : otherValue(type, current);
-  const plausible = [undefined, ...(choices.length > 1 ? choices.slice(0, 5) : [other])];
+  const plausible = [undefined, ...(choices.length > 1 ? choices.slice(0, 5) : [alternativeValue])];
   // An absent field gets odd values only if no other sample has that field.
   const odd =
     current !== undefined || (isFirstOccurrence && elsewhere.length === 0)

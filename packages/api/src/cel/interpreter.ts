@@ -336,13 +336,13 @@ function conditional(condition: Step, yes: Step, no: Step): Step {
   };
 }
 
-/** Implements `or` and `orValue`. `other` is evaluated only if the optional is absent. */
-function alternative(optional: Step, other: Step, isValue: boolean): Step {
+/** Implements `or` and `orValue`. `fallback` is evaluated only if the optional is absent. */
+function alternative(optional: Step, fallback: Step, isValue: boolean): Step {
   return (run) => {
     const receiver = optional(run);
     run.charge(1);
     if (!(receiver instanceof Optional)) throw noOverload();
-    if (receiver.value === undefined) return other(run);
+    if (receiver.value === undefined) return fallback(run);
     return isValue ? receiver.value : receiver;
   };
 }

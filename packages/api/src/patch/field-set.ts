@@ -203,13 +203,13 @@ export function difference(a: FieldSet, b: FieldSet): FieldSet {
   if (isEmpty(b)) return a;
   const result: Record<string, FieldSet> = {};
   for (const [key, set] of Object.entries(a)) {
-    const other = b[key];
-    if (other === undefined) result[key] = set;
+    const otherSet = b[key];
+    if (otherSet === undefined) result[key] = set;
     else if (!isEmpty(set)) {
       // A leaf stands for the node itself, not for its content.
-      const rest = difference(set, isEmpty(other) ? { [self]: emptySet } : other);
+      const rest = difference(set, isEmpty(otherSet) ? { [self]: emptySet } : otherSet);
       if (!isEmpty(rest)) result[key] = hasChildren(rest) ? rest : emptySet;
-    } else if (!isMember(other)) result[key] = set;
+    } else if (!isMember(otherSet)) result[key] = set;
   }
   return result;
 }
@@ -217,12 +217,12 @@ export function difference(a: FieldSet, b: FieldSet): FieldSet {
 export function intersection(a: FieldSet, b: FieldSet): FieldSet {
   const result: Record<string, FieldSet> = {};
   for (const [key, set] of Object.entries(a)) {
-    const other = b[key];
-    if (other === undefined) continue;
-    if (isEmpty(set) || isEmpty(other)) {
-      if (isMember(set) && isMember(other)) result[key] = emptySet;
+    const otherSet = b[key];
+    if (otherSet === undefined) continue;
+    if (isEmpty(set) || isEmpty(otherSet)) {
+      if (isMember(set) && isMember(otherSet)) result[key] = emptySet;
     } else {
-      const common = intersection(set, other);
+      const common = intersection(set, otherSet);
       if (!isEmpty(common)) result[key] = common;
     }
   }

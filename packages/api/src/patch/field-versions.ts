@@ -29,8 +29,8 @@ export function otherVersion(kind: KindInfo, apiVersion: string): KindInfo | und
   if (kind.custom !== undefined) return kind.custom.version?.(apiVersion);
   const slashIndex = apiVersion.indexOf('/');
   const [group, version] = [apiVersion.slice(0, Math.max(0, slashIndex)), apiVersion.slice(slashIndex + 1)];
-  const other = findKind({ group, version, kind: kind.kind });
-  return other?.storedAs === undefined && kind.storedAs === undefined ? undefined : other;
+  const otherKind = findKind({ group, version, kind: kind.kind });
+  return otherKind?.storedAs === undefined && kind.storedAs === undefined ? undefined : otherKind;
 }
 
 /**
@@ -67,16 +67,16 @@ function convertObjects(
  * written.
  */
 export function changesIn(
-  other: KindInfo,
+  otherKind: KindInfo,
   context: ConversionContext,
   before: KubeObject,
   after: KubeObject,
 ) {
   const [oldObject = before, newObject = after] = convertObjects(context, [before, after], {
     from: context.kind,
-    to: other,
+    to: otherKind,
   });
-  return compareObjects(other.schema, oldObject, newObject);
+  return compareObjects(otherKind.schema, oldObject, newObject);
 }
 
 /**
@@ -98,9 +98,9 @@ export function abandonedFields(
   const [inAppliedVersion = merged] = convertObjects(context, [merged], { from: kind, to: from });
   let remaining = deepClone(inAppliedVersion);
   removePaths(from.schema, remaining, last.set, noOwners);
-  const others = new Set([from, ...owners.map(kindOf)]);
-  others.delete(kind);
-  for (const to of [...others, kind]) {
+  const otherVersions = new Set([from, ...owners.map(kindOf)]);
+  otherVersions.delete(kind);
+  for (const to of [...otherVersions, kind]) {
     const [whole = merged] = convertObjects(context, [merged], { from: kind, to });
     const [rest = remaining] = convertObjects(context, [remaining], { from, to });
     const owned = owners

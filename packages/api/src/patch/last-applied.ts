@@ -42,8 +42,8 @@ export function updateLastApplied(result: KubeObject, intent: KubeObject): void 
   const { annotations } = result.metadata;
   if (annotations === undefined || lastApplied(result) === undefined) return;
   const { managedFields: _fields, annotations: given, ...metadata } = intent.metadata;
-  const { [annotation]: _itself, ...others } = given ?? {};
-  const retained = Object.keys(others).length === 0 ? undefined : others;
+  const { [annotation]: _itself, ...otherAnnotations } = given ?? {};
+  const retained = Object.keys(otherAnnotations).length === 0 ? undefined : otherAnnotations;
   const text = `${jsonText({ ...intent, metadata: { annotations: retained, ...metadata } })}\n`;
   if (text.length > annotationBytesMax) delete annotations[annotation];
   else annotations[annotation] = text;

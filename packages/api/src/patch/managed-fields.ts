@@ -82,12 +82,12 @@ export function trackUpdate(context: WriteContext, before: KubeObject | undefine
     return;
   }
   const touched = union(changed, removed);
-  const others = entries
+  const otherEntries = entries
     .filter((entry) => !isWritersEntry(entry, context, 'Update') && isOfGroup(kind, entry))
     .map((entry) => {
-      const other = otherVersion(kind, entry.apiVersion);
+      const otherKind = otherVersion(kind, entry.apiVersion);
       const inEntryVersion =
-        other === undefined ? undefined : changesIn(other, context, before ?? after, after);
+        otherKind === undefined ? undefined : changesIn(otherKind, context, before ?? after, after);
       return {
         ...entry,
         set: difference(
@@ -99,7 +99,7 @@ export function trackUpdate(context: WriteContext, before: KubeObject | undefine
   const mine = entries.find((entry) => isWritersEntry(entry, context, 'Update'));
   const set = union(difference(mine?.set ?? emptySet, removed), changed);
   const time = mine !== undefined && isEmpty(changed) ? mine.time : timestamp(context.nowMs);
-  writeEntries(after, [...others, { time, set, ...entryIdentity(context, 'Update') }]);
+  writeEntries(after, [...otherEntries, { time, set, ...entryIdentity(context, 'Update') }]);
 }
 
 const emptyObjects = new WeakMap<KindInfo, KubeObject>();
@@ -157,7 +157,7 @@ export function applyIntent(
       : live;
   const entries = live === undefined ? [] : entriesBeforeApply(context, live);
   const mine = entries.find((entry) => isWritersEntry(entry, context, 'Apply'));
-  const others = entries.filter((entry) => entry !== mine);
+  const otherEntries = entries.filter((entry) => entry !== mine);
   const merged = toObject(
     mergeIntent(kind.schema, deepClone(start), restoreSentValues(intent, sent)),
     intent,
@@ -167,12 +167,12 @@ export function applyIntent(
   const [before, result] =
     sent === undefined ? [start, merged] : [withNulls(kind, start), decodeObject(kind, merged).object];
   const changed =
-    others.length === 0 && sent === undefined
+    otherEntries.length === 0 && sent === undefined
       ? emptySet
       : compareObjects(kind.schema, before, merged).changed;
-  const conflicts = others.map((entry) => {
-    const other = otherVersion(kind, entry.apiVersion);
-    const inEntryVersion = other === undefined ? changed : changesIn(other, context, start, result).changed;
+  const conflicts = otherEntries.map((entry) => {
+    const otherKind = otherVersion(kind, entry.apiVersion);
+    const inEntryVersion = otherKind === undefined ? changed : changesIn(otherKind, context, start, result).changed;
     return { entry, set: intersection(entry.set, inEntryVersion) };
   });
   if (!context.force) {
@@ -184,12 +184,12 @@ export function applyIntent(
     );
   }
   const abandoned =
-    mine === undefined ? emptySet : removeAbandoned(context, result, { mine, others, wanted: intentFields });
+    mine === undefined ? emptySet : removeAbandoned(context, result, { mine, others: otherEntries, wanted: intentFields });
   if (context.manager === kubectlManager) updateLastApplied(result, sent ?? intent);
   const removed = isEmpty(abandoned) ? emptySet : compareObjects(kind.schema, start, result).removed;
   const remainingEntries = conflicts.map(({ entry, set }) => {
-    const other = otherVersion(kind, entry.apiVersion);
-    const inEntryVersion = other === undefined ? removed : changesIn(other, context, start, result).removed;
+    const otherKind = otherVersion(kind, entry.apiVersion);
+    const inEntryVersion = otherKind === undefined ? removed : changesIn(otherKind, context, start, result).removed;
     return { ...entry, set: difference(entry.set, union(set, inEntryVersion)) };
   });
   const time =
@@ -207,22 +207,22 @@ function removeAbandoned(
   merged: KubeObject,
   {
     mine,
-    others,
+    others: otherEntries,
     wanted: intentFields,
   }: { readonly mine: Entry; readonly others: readonly Entry[]; readonly wanted: FieldSet },
 ): FieldSet {
   const { kind } = context;
   const ownedBy = (entries: readonly Entry[]) => entries.reduce((all, { set }) => union(all, set), emptySet);
-  const hasMixedVersions = [mine, ...others].some(
+  const hasMixedVersions = [mine, ...otherEntries].some(
     ({ apiVersion }) => otherVersion(kind, apiVersion) !== undefined,
   );
   const abandoned = hasMixedVersions
-    ? abandonedFields(context, merged, mine, [...others, { apiVersion: groupVersionOf(kind), set: intentFields }])
-    : others.reduce((rest, { set }) => difference(rest, set), difference(mine.set, intentFields));
+    ? abandonedFields(context, merged, mine, [...otherEntries, { apiVersion: groupVersionOf(kind), set: intentFields }])
+    : otherEntries.reduce((rest, { set }) => difference(rest, set), difference(mine.set, intentFields));
   if (isEmpty(abandoned)) return abandoned;
   // Entries of other versions use other paths, so every field that is not abandoned counts as owned.
-  const owned = hasMixedVersions ? difference(fieldsOf(kind.schema, merged), abandoned) : ownedBy(others);
-  const applied = ownedBy(others.filter(({ operation }) => operation === 'Apply'));
+  const owned = hasMixedVersions ? difference(fieldsOf(kind.schema, merged), abandoned) : ownedBy(otherEntries);
+  const applied = ownedBy(otherEntries.filter(({ operation }) => operation === 'Apply'));
   removePaths(kind.schema, merged, abandoned, {
     owned,
     intentFields,

@@ -196,17 +196,17 @@ function sortMergedList(
   const [position, livePosition] = [positionsIn(order, mergeKey), positionsIn(live, mergeKey)];
   const placed = list.map((item) => ({ item, at: position(item), liveAt: livePosition(item) }));
   const named = placed.filter(({ at }) => at >= 0).sort((a, b) => a.at - b.at);
-  const others = placed.filter(({ at }) => at < 0);
+  const unlistedItems = placed.filter(({ at }) => at < 0);
   const result: unknown[] = [];
   let next = 0;
   for (const { item, liveAt } of named) {
-    for (let other = others[next]; other !== undefined && other.liveAt < liveAt; other = others[next]) {
+    for (let other = unlistedItems[next]; other !== undefined && other.liveAt < liveAt; other = unlistedItems[next]) {
       result.push(other.item);
       next += 1;
     }
     result.push(item);
   }
-  return [...result, ...others.slice(next).map(({ item }) => item)];
+  return [...result, ...unlistedItems.slice(next).map(({ item }) => item)];
 }
 
 function removeFromList(result: JsonObject, name: string, values: unknown): void {

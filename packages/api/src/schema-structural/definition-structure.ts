@@ -107,8 +107,8 @@ function resourceFieldErrors(schema: Schema, level: Level, path: string): FieldE
       properties = {},
       ...rest
     } = metadata;
-    const others = Object.keys(properties).filter((name) => name !== 'name' && name !== 'generateName');
-    if (others.length > 0 || Object.keys(rest).length > 0)
+    const otherProperties = Object.keys(properties).filter((name) => name !== 'name' && name !== 'generateName');
+    if (otherProperties.length > 0 || Object.keys(rest).length > 0)
       errors.push(
         fieldErrors.forbidden(
           field,

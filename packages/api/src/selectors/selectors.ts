@@ -44,12 +44,12 @@ export function requirementsOf(selector: SelectorLike | undefined | null): Requi
 /** Formats a selector like in a query: `a=b,c in (d,e),!f`. */
 export function labelSelectorText({ matchLabels = {}, matchExpressions = [] }: SelectorLike): string {
   const equal = Object.entries(matchLabels).map(([key, value]) => `${key}=${String(value)}`);
-  const others = matchExpressions.map(({ key, operator, values = [] }) => {
+  const setBasedTerms = matchExpressions.map(({ key, operator, values = [] }) => {
     if (operator === 'Exists') return key;
     if (operator === 'DoesNotExist') return `!${key}`;
     return `${key} ${operator === 'In' ? 'in' : 'notin'} (${[...values].sort().join(',')})`;
   });
-  return [...equal, ...others].sort(byKey).join(',');
+  return [...equal, ...setBasedTerms].sort(byKey).join(',');
 }
 
 function byKey(a: string, b: string): number {

@@ -14,11 +14,11 @@ export function aggregatedRules(
 ): readonly PolicyRule[] | undefined {
   const selectors = role.aggregationRule?.clusterRoleSelectors;
   if (selectors === undefined) return undefined;
-  const others = allRoles
+  const otherRoles = allRoles
     .filter(({ metadata }) => metadata.name !== role.metadata.name)
     .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
   const sources = selectors.flatMap((selector) =>
-    others.filter(({ metadata }) => matchesSelector(selector, metadata.labels)),
+    otherRoles.filter(({ metadata }) => matchesSelector(selector, metadata.labels)),
   );
   const rules: PolicyRule[] = [];
   for (const rule of sources.flatMap((source) => source.rules ?? []))

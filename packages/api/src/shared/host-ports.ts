@@ -28,7 +28,7 @@ export function hostPortsOf(pod: Pod): readonly HostPort[] {
 
 /** Whether a requested port is already in use, with the same protocol and an overlapping address. */
 export function hostPortsConflict(requestedPorts: readonly HostPort[], taken: readonly HostPort[]): boolean {
-  return taken.length > 0 && requestedPorts.some((port) => taken.some((other) => overlaps(port, other)));
+  return taken.length > 0 && requestedPorts.some((port) => taken.some((usedPort) => overlaps(port, usedPort)));
 }
 
 function overlaps(a: HostPort, b: HostPort): boolean {

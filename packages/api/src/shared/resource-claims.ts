@@ -27,8 +27,8 @@ export function isReservedFor({ status }: ResourceClaim, { metadata }: Pod): boo
 }
 
 export function withReservation(claim: ResourceClaim, { metadata: { name, uid = '' } }: Pod): ResourceClaim {
-  const others = (claim.status?.reservedFor ?? []).filter((consumer) => consumer.uid !== uid);
-  return { ...claim, status: { ...claim.status, reservedFor: [...others, { resource: 'pods', name, uid }] } };
+  const otherConsumers = (claim.status?.reservedFor ?? []).filter((consumer) => consumer.uid !== uid);
+  return { ...claim, status: { ...claim.status, reservedFor: [...otherConsumers, { resource: 'pods', name, uid }] } };
 }
 
 /**

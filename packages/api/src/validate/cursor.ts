@@ -147,17 +147,17 @@ export class Cursor<T> {
 
   /** Returns a cursor with the same path and another value. */
   holding<V>(value: V | undefined): Cursor<V> {
-    const other = new Cursor(value, this.#step, this.#parent, this.errors);
-    other.#alias = this.#alias;
-    other.#cluster = this.#cluster;
-    return other;
+    const copy = new Cursor(value, this.#step, this.#parent, this.errors);
+    copy.#alias = this.#alias;
+    copy.#cluster = this.#cluster;
+    return copy;
   }
 
   /** Returns a cursor for the same value that reports its errors at the path of `base`, plus a suffix. */
   reportedAt(base: Cursor<unknown> | string, suffix = ''): Cursor<T> {
-    const other = this.holding(this.value);
-    other.#alias = typeof base === 'string' ? { base: undefined, suffix: base } : { base, suffix };
-    return other;
+    const copy = this.holding(this.value);
+    copy.#alias = typeof base === 'string' ? { base: undefined, suffix: base } : { base, suffix };
+    return copy;
   }
 
   /** Calls `check` with this cursor. This lets a check function end an optional chain. */

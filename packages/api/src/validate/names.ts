@@ -25,9 +25,9 @@ export function checkDriverName(name: Cursor<string>): void {
  * Reports a list that contains both the wildcard `*` and other items. Returns whether the list contains the
  * wildcard.
  */
-export function checkWildcard(list: Cursor<string[]>, others: string): boolean {
+export function checkWildcard(list: Cursor<string[]>, itemsName: string): boolean {
   const hasWildcard = list.value?.includes('*') === true;
-  if (hasWildcard && list.length > 1) list.invalid(`if '*' is present, must not specify other ${others}`);
+  if (hasWildcard && list.length > 1) list.invalid(`if '*' is present, must not specify other ${itemsName}`);
   return hasWildcard;
 }
 

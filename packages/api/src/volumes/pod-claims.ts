@@ -60,11 +60,11 @@ export function claimState(chain: ClaimChain, node: string): { text: string; isA
   if (claim === undefined) return waiting('the claim does not exist');
   if (volume === undefined) return waiting('the claim has no volume yet');
   const attachment = attachments.find(({ spec }) => spec.nodeName === node);
-  const other = attachments.find(({ spec }) => spec.nodeName !== node);
-  const { attached, attachError, detachError } = (attachment ?? other)?.status ?? {};
-  const attachedNode = (attachment ?? other)?.spec.nodeName;
+  const otherNodeAttachment = attachments.find(({ spec }) => spec.nodeName !== node);
+  const { attached, attachError, detachError } = (attachment ?? otherNodeAttachment)?.status ?? {};
+  const attachedNode = (attachment ?? otherNodeAttachment)?.spec.nodeName;
   if (attachedNode === undefined) return { text: unattachedText(volume), isAwaited: false };
-  if ((attachment ?? other)?.metadata.deletionTimestamp !== undefined)
+  if ((attachment ?? otherNodeAttachment)?.metadata.deletionTimestamp !== undefined)
     return waiting(`being detached from ${attachedNode}${detachError ? `: ${detachError.message}` : ''}`);
   if (attachment !== undefined && attached === true) return { text: `attached to ${node}`, isAwaited: false };
   if (attachment !== undefined)

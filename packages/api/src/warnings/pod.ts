@@ -128,9 +128,9 @@ function* portWarnings(ports: readonly Cursor<ContainerPort>[]): Iterable<string
     if (hostIP && !hostPort)
       yield `${port.path}: hostIP set without hostPort: {Name:${name} HostPort:0 ContainerPort:${containerPort} Protocol:${protocol} HostIP:${hostIP}}`;
     const earlier = byNumber.get(`${containerPort}/${protocol}`) ?? [];
-    for (const other of earlier) {
-      const conflict = conflictOf(port.fields, other.fields);
-      if (conflict !== undefined) yield `${port.path}: ${conflict} port definition with ${other.path}`;
+    for (const otherPort of earlier) {
+      const conflict = conflictOf(port.fields, otherPort.fields);
+      if (conflict !== undefined) yield `${port.path}: ${conflict} port definition with ${otherPort.path}`;
     }
     if (earlier.length < comparedPortsMax) byNumber.set(`${containerPort}/${protocol}`, [...earlier, port]);
     const firstPortPath = byName.get(name)?.path;
@@ -140,10 +140,10 @@ function* portWarnings(ports: readonly Cursor<ContainerPort>[]): Iterable<string
   }
 }
 
-function conflictOf(port: Partial<ContainerPort>, other: Partial<ContainerPort>): string | undefined {
-  if (port.hostIP === other.hostIP && port.hostPort === other.hostPort) return 'duplicate';
-  if (!port.hostPort || !other.hostPort) return 'overlapping';
-  return port.hostPort === other.hostPort && !port.hostIP !== !other.hostIP
+function conflictOf(port: Partial<ContainerPort>, otherPort: Partial<ContainerPort>): string | undefined {
+  if (port.hostIP === otherPort.hostIP && port.hostPort === otherPort.hostPort) return 'duplicate';
+  if (!port.hostPort || !otherPort.hostPort) return 'overlapping';
+  return port.hostPort === otherPort.hostPort && !port.hostIP !== !otherPort.hostIP
     ? 'dangerously ambiguous'
     : undefined;
 }

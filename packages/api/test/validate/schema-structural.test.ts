@@ -337,11 +337,11 @@ t.test('defaults are set', async (t) => {
     t.strictSame(object, filled, JSON.stringify([schema, value]));
   }
   const schema = object({ a: { ...preserveUnknown, default: { x: [1] } } });
-  const [firstObject, other] = [{}, {}];
+  const [firstObject, secondObject] = [{}, {}];
   applySchemaDefaults(schema, firstObject);
-  applySchemaDefaults(schema, other);
+  applySchemaDefaults(schema, secondObject);
   Object.assign(propertiesOf(firstObject).a as object, { x: 2 });
-  t.strictSame(other, { a: { x: [1] } }, 'objects do not share a default value');
+  t.strictSame(secondObject, { a: { x: [1] } }, 'objects do not share a default value');
 });
 
 const named = (name: string, more: object = {}) => ({ name, ...more });

@@ -41,12 +41,12 @@ export function podCutWarnings(groups: Groups, oneWay: boolean, cluster: Resolve
     nodesAmong(group).flatMap((node) => {
       const problem = unsupportedReason(cluster, node, 'cut');
       if (problem !== undefined) return [`the pods of ${node} keep their direct connections: ${problem}`];
-      const others = separatedInstances(groups, index, oneWay);
+      const separatedNames = separatedInstances(groups, index, oneWay);
       const reachable = services
-        .filter(({ kind }) => ofKind(others, kind).length > 0)
+        .filter(({ kind }) => ofKind(separatedNames, kind).length > 0)
         .filter(
           ({ service, kind }) =>
-            !hasAllOfKind(others, kind, cluster) || requireLookupResults(cluster).peers(service).length === 0,
+            !hasAllOfKind(separatedNames, kind, cluster) || requireLookupResults(cluster).peers(service).length === 0,
         )
         .map(
           ({ kind }) =>
@@ -59,7 +59,7 @@ export function podCutWarnings(groups: Groups, oneWay: boolean, cluster: Resolve
 
 /** The instances from which a group is separated. */
 function separatedInstances(groups: Groups, index: number, oneWay: boolean): string[] {
-  return groups.filter((_, other) => other !== index && (!oneWay || index === 0 || other === 0)).flat();
+  return groups.filter((_, otherIndex) => otherIndex !== index && (!oneWay || index === 0 || otherIndex === 0)).flat();
 }
 
 function hasAllOfKind(instances: readonly string[], kind: string, cluster: Resolver): boolean {

@@ -68,7 +68,7 @@ export const partition: FaultType<PartitionFault> = {
     }
     const pairs = resolved.flatMap((group, index) =>
       resolved
-        .flatMap((other, otherIndex) => (otherIndex === index || (oneWay && index !== 0) ? [] : other))
+        .flatMap((otherGroup, otherIndex) => (otherIndex === index || (oneWay && index !== 0) ? [] : otherGroup))
         .flatMap((to) => group.map((from) => ({ from, to }))),
     );
     const cuts = wholeNode ? podCuts(resolved, oneWay, cluster) : [];

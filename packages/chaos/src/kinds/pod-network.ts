@@ -147,8 +147,8 @@ function argumentFields(command: string, words: readonly string[], options: Faul
   if (to === undefined || more.length > 0)
     throw new ArgumentError(`${command} needs two sets of pods, such as: db-0 shop/app=db`);
   // The --from option belongs to the isolate fault, and must not overwrite the first set of pods.
-  const { loss, from: _isolatedFrom, ...others } = options;
-  return { from, to, lossRate: loss, ...others };
+  const { loss, from: _isolatedFrom, ...otherOptions } = options;
+  return { from, to, lossRate: loss, ...otherOptions };
 }
 
 function parseEnds(fields: FieldReader): Pick<PodNetworkFault, 'from' | 'to' | 'oneWay'> {

@@ -83,10 +83,10 @@ function removeWithObservers<State, Operation>(
   for (let entry = pending.pop(); entry !== undefined; entry = pending.pop()) {
     const { operation } = entry;
     if (!model.changes(operation)) continue;
-    for (const other of entries) {
-      if (removed.has(other) || !model.observes(other.operation, operation)) continue;
-      removed.add(other);
-      pending.push(other);
+    for (const otherEntry of entries) {
+      if (removed.has(otherEntry) || !model.observes(otherEntry.operation, operation)) continue;
+      removed.add(otherEntry);
+      pending.push(otherEntry);
     }
   }
   return entries.filter((entry) => !removed.has(entry));

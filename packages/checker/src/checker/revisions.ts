@@ -19,9 +19,9 @@ export function checkRevisions(entries: readonly RevisionEntry[]): string | unde
   const writesByRevision = new Map<number, RevisionEntry>();
   for (const entry of entries) {
     if (!entry.changed) continue;
-    const other = writesByRevision.get(entry.revision);
-    if (other !== undefined)
-      return `revision ${entry.revision} was given twice: ${describeEntry(other)}; ${describeEntry(entry)}`;
+    const otherWrite = writesByRevision.get(entry.revision);
+    if (otherWrite !== undefined)
+      return `revision ${entry.revision} was given twice: ${describeEntry(otherWrite)}; ${describeEntry(entry)}`;
     writesByRevision.set(entry.revision, entry);
   }
   const byCall = [...entries].sort((a, b) => a.calledAtMs - b.calledAtMs);

@@ -265,7 +265,7 @@ class Client {
     );
     if (typeof outcome === 'string') return undefined;
     const { answer } = outcome;
-    const matches = (other: string) => (isPrefix ? other.startsWith(key) : other === key);
+    const matches = (otherKey: string) => (isPrefix ? otherKey.startsWith(key) : otherKey === key);
     const isOneSession = sessionBefore !== undefined && session?.() === sessionBefore;
     recorder.read(name, matches, answer, isOneSession ? sessionBefore : undefined);
     const times = { calledAtMs, returnedAtMs: world.clock.monotonicMs() };

@@ -141,7 +141,7 @@ export async function runCompactor(dependencies: CompactorDependencies): Promise
       // The header contains the current revision, but the response shows the requested one.
       recorder.read(
         name,
-        (other) => other.startsWith(prefix),
+        (otherKey) => otherKey.startsWith(prefix),
         { ...response, header: { ...response.header, revision } },
         undefined,
       );

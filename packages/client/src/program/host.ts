@@ -185,10 +185,10 @@ function observeTransport(inner: ApiTransport, lease: ObservedLease, traces: Inf
  */
 function preferJson({ path, headers = {} }: ApiRequest): NonNullable<ApiRequest['headers']> {
   if (path.startsWith('/apis/apps/') && path.includes('/controllerrevisions')) return headers;
-  const others = String(headers.accept ?? '')
+  const nonProtobufTypes = String(headers.accept ?? '')
     .split(',')
     .filter((type) => type !== '' && !type.includes('vnd.kubernetes.protobuf'));
-  return others.length === 0 ? headers : { ...headers, accept: others.join(',') };
+  return nonProtobufTypes.length === 0 ? headers : { ...headers, accept: nonProtobufTypes.join(',') };
 }
 
 /** The klog lines of Kubernetes binaries begin with their level and the date: `E0102 15:04:05`. */

@@ -89,9 +89,9 @@ async function beginRun(
   // Without this lock, a scratch folder that is not locked yet would look abandoned.
   const registration = await disk.lock(root, { holder, waitMs: lockWaitMs });
   try {
-    const others = await readdir(`${root}/runs`);
+    const existingRuns = await readdir(`${root}/runs`);
     const binding = { root, bytesMax, scratch: await mkdtemp(`${root}/runs/run-`) };
-    for (const name of others)
+    for (const name of existingRuns)
       if (await isAbandoned(disk, `${root}/runs/${name}`)) await discard(binding, `runs/${name}`);
     return { binding, lock: await disk.lock(binding.scratch, { holder, waitMs: 0 }) };
   } finally {

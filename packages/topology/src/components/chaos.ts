@@ -15,7 +15,7 @@ export const chaos = describe({
   identity: { user: (name) => `kubelab:${name}`, groups: [groups.operators] },
   ports: { wire: { offset: 54, container: 6500, variable: 'KUBELAB_CHAOS_PORT' } },
   flags: (site) => ({
-    components: memberList(site.others().filter(({ kind }) => kind !== 'dashboard')),
+    components: memberList(site.otherInstances().filter(({ kind }) => kind !== 'dashboard')),
     apiserver: addressList(site.peers('apiserver')),
     supervisor: site.settings.supervisor,
     'data-dir': site.dataDirectory,

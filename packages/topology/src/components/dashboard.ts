@@ -16,7 +16,7 @@ export const dashboard = describe({
   identity: { groups: [groups.operators], servesUsers: true },
   ports: {
     wire: { offset: 57, container: 6500 },
-    secure: { offset: 55, container: 8443, forOthers: true, variable: 'KUBELAB_DASHBOARD_PORT' },
+    secure: { offset: 55, container: 8443, isExposed: true, variable: 'KUBELAB_DASHBOARD_PORT' },
     // HTTP, for browsers on this machine.
     plain: { offset: 56, container: 8080, variable: 'KUBELAB_DASHBOARD_PLAIN_PORT' },
   },
@@ -24,7 +24,7 @@ export const dashboard = describe({
     'secure-listen': site.listen('secure'),
     'plain-listen': site.listen('plain'),
     apiserver: addressList(site.peers('apiserver', 'secure')),
-    components: memberList(site.others()),
+    components: memberList(site.otherInstances()),
   }),
   container: { address: 70 },
   page: { zone: 'others', task: 'serves the dashboard' },

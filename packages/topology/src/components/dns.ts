@@ -17,7 +17,7 @@ export const dns = describe({
     'dns-listen': site.network.dnsListen(site.index),
     'advertise-host': site.containerIp,
     'cluster-dns': site.network.dnsService,
-    peers: memberList(site.others().filter(({ kind }) => kind === 'dns')),
+    peers: memberList(site.otherInstances().filter(({ kind }) => kind === 'dns')),
     timings: site.settings.timings,
     strict: site.settings.strict,
     upstream: site.settings.dnsUpstream,

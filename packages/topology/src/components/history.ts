@@ -14,10 +14,10 @@ export const history = describe({
   calledKinds: [],
   identity: { user: () => 'kubelab:history', groups: [groups.operators] },
   ports: { wire: { offset: 59, container: 6500 } },
-  flags: ({ others, peers, settings, dataDirectory, topology }) => {
+  flags: ({ otherInstances, peers, settings, dataDirectory, topology }) => {
     const supervisor = settings.supervisor ?? settings.containerSupervisor;
     return {
-      components: `${memberList(others())}${supervisor === undefined ? '' : `,supervisor=${supervisor}`}`,
+      components: `${memberList(otherInstances())}${supervisor === undefined ? '' : `,supervisor=${supervisor}`}`,
       apiserver: addressList(peers('apiserver')),
       'data-dir': dataDirectory,
       'max-size': settings.historyMiB,

@@ -83,8 +83,8 @@ export function createInProcessNetwork(timers: Pick<Timers, 'setImmediate'>): Ne
         messageBytesMax,
         () => {},
       );
-      server.other = client;
-      client.other = server;
+      server.otherEnd = client;
+      client.otherEnd = server;
       listener.ends.add(server);
       options.accept(server);
       return client;
@@ -104,7 +104,7 @@ type Delivery =
 class ConnectionEnd implements Connection {
   readonly peer: Identity;
   readonly remote: string;
-  other: ConnectionEnd | undefined;
+  otherEnd: ConnectionEnd | undefined;
   readonly #timers: Pick<Timers, 'setImmediate'>;
   readonly #messageBytesMax: number;
   readonly #onClosed: (end: ConnectionEnd) => void;
@@ -131,7 +131,7 @@ class ConnectionEnd implements Connection {
   }
 
   get bufferedBytes(): number {
-    return this.other?.inboxBytes ?? 0;
+    return this.otherEnd?.inboxBytes ?? 0;
   }
 
   get inboxBytes(): number {
@@ -145,13 +145,13 @@ class ConnectionEnd implements Connection {
 
   send(parts: readonly Uint8Array[]): void {
     if (this.#isClosed) return;
-    this.other?.take({ is: 'message', data: new Uint8Array(Buffer.concat(parts)) });
+    this.otherEnd?.take({ is: 'message', data: new Uint8Array(Buffer.concat(parts)) });
   }
 
   close(code: number, reason: string): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.other?.take({ is: 'close', code, reason });
+    this.otherEnd?.take({ is: 'close', code, reason });
     // Drop messages that are still on their way to this end.
     this.#clearInbox();
     this.take({ is: 'close', code, reason });
@@ -204,6 +204,6 @@ class ConnectionEnd implements Connection {
       }
     }
     const hadMessages = inbox.some(({ is }) => is === 'message');
-    if (this.#inbox.length === 0 && hadMessages && !this.#isClosed) this.other?.drained();
+    if (this.#inbox.length === 0 && hadMessages && !this.#isClosed) this.otherEnd?.drained();
   }
 }

@@ -163,8 +163,8 @@ export class SimulatedDisk {
       lock: async (path, { holder, waitMs }) => {
         for (let waitedMs = 0; this.#locks.has(path) && waitedMs < waitMs; waitedMs += lockPollMs)
           await this.#kernel.delay(lockPollMs);
-        const other = this.#locks.get(path);
-        if (other !== undefined) throw new DiskError('inUse', path, `${path} is in use by ${other.holder}`);
+        const existingLock = this.#locks.get(path);
+        if (existingLock !== undefined) throw new DiskError('inUse', path, `${path} is in use by ${existingLock.holder}`);
         const lock = { holder };
         this.#locks.set(path, lock);
         const release = async () => void (this.#locks.get(path) === lock && this.#locks.delete(path));

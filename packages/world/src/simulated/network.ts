@@ -188,7 +188,7 @@ class Pipe {
     this.server = new ConnectionEnd(kernel, network, this, server, client);
   }
 
-  other(end: ConnectionEnd): ConnectionEnd {
+  otherEnd(end: ConnectionEnd): ConnectionEnd {
     return end === this.client ? this.server : this.client;
   }
 
@@ -196,7 +196,7 @@ class Pipe {
     for (const end of [this.client, this.server]) {
       if (end.host !== host) continue;
       end.vanish();
-      this.other(end).breakLater();
+      this.otherEnd(end).breakLater();
     }
   }
 }
@@ -221,16 +221,16 @@ class ConnectionEnd implements Connection {
   #waiting: Uint8Array[] = [];
   #closing: { readonly code: number; readonly reason: string } | undefined;
 
-  constructor(kernel: Kernel, network: SimulatedNetwork, pipe: Pipe, local: Party, other: Party) {
+  constructor(kernel: Kernel, network: SimulatedNetwork, pipe: Pipe, local: Party, remoteParty: Party) {
     this.#kernel = kernel;
     this.#network = network;
     this.#pipe = pipe;
     this.host = local.host;
     this.#messageBytesMax = local.messageBytesMax;
-    this.#otherHost = other.host;
-    this.#random = network.randomOf(local.host, other.host);
-    this.peer = other.identity;
-    this.remote = other.host;
+    this.#otherHost = remoteParty.host;
+    this.#random = network.randomOf(local.host, remoteParty.host);
+    this.peer = remoteParty.identity;
+    this.remote = remoteParty.host;
   }
 
   get bufferedBytes(): number {
@@ -289,7 +289,7 @@ class ConnectionEnd implements Connection {
       }
       if (this.#kernel.nowMs - this.#stalledSinceMs > stallMs) {
         this.#end(1006, 'the link is broken');
-        this.#pipe.other(this).breakLater();
+        this.#pipe.otherEnd(this).breakLater();
         return;
       }
       this.#kernel.schedule(retryMs, check);
@@ -298,12 +298,12 @@ class ConnectionEnd implements Connection {
   }
 
   #deliver(data: Uint8Array, delayMs: number, isDatagram: boolean): void {
-    const other = this.#pipe.other(this);
+    const otherEnd = this.#pipe.otherEnd(this);
     let isDropped = false;
     const arrive = () => {
-      if (!isDropped) other.receive(data);
+      if (!isDropped) otherEnd.receive(data);
       else if (!isDatagram) {
-        other.endFromPeer(1006, '');
+        otherEnd.endFromPeer(1006, '');
         this.breakLater();
       }
     };
@@ -331,12 +331,12 @@ class ConnectionEnd implements Connection {
   close(code: number, reason: string): void {
     if (this.#closed !== undefined || this.#closing !== undefined) return;
     this.#closing = { code, reason };
-    const other = this.#pipe.other(this);
+    const otherEnd = this.#pipe.otherEnd(this);
     const delayMs = Math.max(
       this.#network.delayMs(this.host, this.#otherHost),
       this.#arrivalMs - this.#kernel.nowMs,
     );
-    this.#kernel.scheduleOn(this.#otherHost, delayMs, () => other.endFromPeer(code, reason));
+    this.#kernel.scheduleOn(this.#otherHost, delayMs, () => otherEnd.endFromPeer(code, reason));
     this.#kernel.scheduleOn(this.host, 0, () => this.#end(code, reason));
   }
 

@@ -17,12 +17,12 @@ export function isTrue(definition: CustomResourceDefinition, type: string): bool
  */
 export function decideNames(
   definition: CustomResourceDefinition,
-  others: readonly CustomResourceDefinition[],
+  allDefinitions: readonly CustomResourceDefinition[],
   nowMs: number,
 ): Status {
   const requestedNames = definition.spec?.names ?? { kind: '', plural: '' };
   const group = definition.spec?.group;
-  const competingCrds = others.filter(
+  const competingCrds = allDefinitions.filter(
     (rival) => rival.spec?.group === group && rival.metadata.name !== definition.metadata.name,
   );
   const taken = takenNames(definition, competingCrds);

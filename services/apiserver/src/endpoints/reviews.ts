@@ -202,8 +202,8 @@ function metadataErrors(metadata: ObjectMeta, detail = 'must be empty'): FieldEr
     (items) => Object.keys(items ?? {}).length > 0,
   );
   if (!hasItems && ![name, generateName, resourceVersion, generation].some(Boolean)) return [];
-  const { managedFields, ...others } = metadata;
-  return [fieldErrors.invalid('metadata', { ...others, name: name || undefined, managedFields }, detail)];
+  const { managedFields, ...otherFields } = metadata;
+  return [fieldErrors.invalid('metadata', { ...otherFields, name: name || undefined, managedFields }, detail)];
 }
 
 function subjectErrors(spec: Spec): FieldError[] {

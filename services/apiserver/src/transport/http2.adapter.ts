@@ -148,9 +148,9 @@ async function serve(
 
 /** Removes the client's token and the pseudo-headers. Each Impersonate-* header is kept separately. */
 function receivedHeaders({ headers, rawHeaders }: Http2Request): ReceivedHeaders {
-  const { authorization: _secret, ':authority': host, ...others } = headers;
+  const { authorization: _secret, ':authority': host, ...otherHeaders } = headers;
   const shown: Record<string, string | readonly string[] | undefined> = host === undefined ? {} : { host };
-  for (const [name, value] of Object.entries(others)) {
+  for (const [name, value] of Object.entries(otherHeaders)) {
     if (name.startsWith(':')) continue;
     const isValue = (_: string, index: number) => index % 2 === 1 && rawHeaders[index - 1] === name;
     shown[name] = name.startsWith('impersonate-') ? rawHeaders.filter(isValue).map(utf8Header) : value;

@@ -20,7 +20,7 @@ import type { AcceptedWrite } from '../request/scope.js';
 const changesMax = 30;
 const changeLengthMax = 200;
 /** Larger requests are only shown if they are JSON, because YAML is slow to parse. */
-const otherFormsBytesMax = 32 * 1024;
+const nonJsonBytesMax = 32 * 1024;
 
 /** A response of `api.request`. Only the head and the payload are sent. */
 export interface WireResponse extends Message {
@@ -63,7 +63,7 @@ export function revealResponse(path: string, { code, contentType, body, served }
       : { body: { code, body: '(a stream)' } };
   if (served === undefined) return response;
   const { call, writes } = served;
-  const parseRequest = call.body.byteLength > otherFormsBytesMax ? undefined : () => parseBody(call).value;
+  const parseRequest = call.body.byteLength > nonJsonBytesMax ? undefined : () => parseBody(call).value;
   return {
     ...response,
     request: apiRequestContent(call, call.body, parseRequest).body,

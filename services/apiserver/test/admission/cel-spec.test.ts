@@ -19,7 +19,7 @@ import { pick } from '../harness.js';
  */
 
 /** These files test extensions that Kubernetes does not have. */
-const otherExtensions = new Set(['block_ext', 'encoders_ext']);
+const unsupportedExtensions = new Set(['block_ext', 'encoders_ext']);
 const protobufMessages =
   /TestAllTypes|google\.protobuf\.(?!Timestamp|Duration)|proto\.|NestedEnum|TestRequired|GlobalEnum/;
 /**
@@ -144,7 +144,7 @@ t.test('the CEL evaluator passes the cel-spec conformance tests', async (t) => {
     for (const inner of suite.suites ?? []) visit(inner, [...path, inner.name]);
     for (const { original } of suite.tests ?? []) {
       const isUnsupported =
-        otherExtensions.has(path[0] ?? '') || protobufMessages.test(JSON.stringify(original));
+        unsupportedExtensions.has(path[0] ?? '') || protobufMessages.test(JSON.stringify(original));
       // Kubernetes always type-checks expressions, and sets no CEL container (a namespace for names).
       if (isUnsupported || original.disableCheck === true || original.container !== undefined) continue;
       const name = [...path, original.name].join('/');

@@ -44,13 +44,13 @@ t.test('a kubelet may write its own objects only', async (t) => {
       'nodes "node-1" is forbidden: node "node-1" is not allowed to modify taints',
     );
     t.equal((await patch({ status: { phase: 'Running' } }, '/api/v1/nodes/node-1/status')).code, 200);
-    const other = await call('PATCH', '/api/v1/nodes/node-1/status', {
+    const otherNodeResponse = await call('PATCH', '/api/v1/nodes/node-1/status', {
       ...asNode2,
       headers: merge,
       body: {},
     });
     t.equal(
-      other.at('message'),
+      otherNodeResponse.at('message'),
       'nodes "node-1" is forbidden: node "node-2" is not allowed to modify node "node-1"',
     );
     t.equal(

@@ -37,7 +37,7 @@ t.test('rules select requests as in Kubernetes', async (t) => {
     t.ok(selects(`resources: [{resources: ['${name}']}]`), name);
   t.ok(selects("resources: [{group: '*'}]"));
   t.ok(selects('userGroups: [system:masters], namespaces: [a], verbs: [get]'));
-  for (const other of [
+  for (const nonMatchingSelector of [
     'resources: [{resources: [pods]}]',
     'resources: [{group: apps}]',
     "resources: [{group: '*', resources: [secrets]}]",
@@ -45,7 +45,7 @@ t.test('rules select requests as in Kubernetes', async (t) => {
     "nonResourceURLs: ['*']",
     'users: [ada]',
   ])
-    t.notOk(selects(other), other);
+    t.notOk(selects(nonMatchingSelector), nonMatchingSelector);
 });
 
 t.test('HTTPS and wire requests are audited, and requests succeed even if the audit log fails', async (t) => {

@@ -266,7 +266,7 @@ t.test('authorization', async (t) => {
 
   t.test('a kubelet may only read the Secrets of its own pods, and change its own node', async (t) => {
     const node = user('system:node:node-1', 'system:nodes');
-    const other = user('system:node:node-2', 'system:nodes');
+    const otherNode = user('system:node:node-2', 'system:nodes');
     await call('POST', '/api/v1/namespaces/default/secrets', { body: { metadata: { name: 'hidden' } } });
     const volumes = [{ name: 'v', secret: { secretName: 'hidden' } }];
     const podsPath = '/api/v1/namespaces/default/pods';
@@ -274,10 +274,10 @@ t.test('authorization', async (t) => {
     await call('POST', `${podsPath}/p/binding`, { body: { target: { kind: 'Node', name: 'node-1' } } });
     const read = (who: UserInfo) => call('GET', '/api/v1/namespaces/default/secrets/hidden', { user: who });
     await eventually('the pod is known', async () => (await read(node)).code === 200);
-    t.equal((await read(other)).code, 403);
-    t.equal((await call('DELETE', `${podsPath}/p`, { user: other })).code, 403);
+    t.equal((await read(otherNode)).code, 403);
+    t.equal((await call('DELETE', `${podsPath}/p`, { user: otherNode })).code, 403);
     const register = { metadata: { name: 'node-1' } };
-    t.equal((await call('POST', '/api/v1/nodes', { user: other, body: register })).code, 403);
+    t.equal((await call('POST', '/api/v1/nodes', { user: otherNode, body: register })).code, 403);
     const made = await call('POST', '/api/v1/nodes', { user: node, body: register });
     t.match(made.at('spec.taints.0'), { key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' });
   });

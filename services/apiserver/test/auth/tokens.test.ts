@@ -109,11 +109,11 @@ t.test('tokens of service accounts', async (t) => {
     t.equal(claims.exp - claims.iat, 365 * 86_400, 'extended for clients that never reload the token');
     t.equal(claims['kubernetes.io'].warnafter - claims.iat, 3607);
     await createServiceAccount(server, 'second');
-    const other = await call('POST', `${accounts}/second/token`, {
+    const wrongAccountResponse = await call('POST', `${accounts}/second/token`, {
       body: { spec: { boundObjectRef: { apiVersion: 'v1', kind: 'Pod', name: 'p' } } },
     });
     t.equal(
-      other.at('message'),
+      wrongAccountResponse.at('message'),
       'cannot bind token for serviceaccount "second" to pod running with different serviceaccount name.',
     );
     await call('DELETE', `${podsPath}/p`, { query: { gracePeriodSeconds: '0' } });

@@ -101,10 +101,10 @@ t.test('custom resources keep 64-bit integers', async (t) => {
   );
   t.equal(again.at('metadata.resourceVersion'), revision, 'an equal write changes nothing');
 
-  const other = await readyServer(server.store, 'apiserver-1', server.tokens);
-  t.teardown(() => other.stop());
+  const secondServer = await readyServer(server.store, 'apiserver-1', server.tokens);
+  t.teardown(() => secondServer.stop());
   t.match(
-    (await other.call('GET', `${path}/a`)).text,
+    (await secondServer.call('GET', `${path}/a`)).text,
     `"id":${large}`,
     'a second apiserver reads the exact value from the store',
   );

@@ -76,8 +76,8 @@ t.test('component statuses and bindings', async (t) => {
     t.equal((await call('GET', `${podsPath}/p`)).at('spec.nodeName'), 'node-1');
     const again = await call('POST', bindings, { body: { metadata: { name: 'p' }, target } });
     t.match(codeAndMessage(again), /^409 .*pod p is already assigned to node "node-1"/);
-    const other = await call('POST', `${podsPath}/p/binding`, { body: { metadata: { name: 'q' }, target } });
-    t.match(codeAndMessage(other), /^400 .*name in URL does not match name in Binding object/);
+    const nameMismatch = await call('POST', `${podsPath}/p/binding`, { body: { metadata: { name: 'q' }, target } });
+    t.match(codeAndMessage(nameMismatch), /^400 .*name in URL does not match name in Binding object/);
     t.equal((await call('GET', bindings)).code, 405);
   });
 });

@@ -20,12 +20,12 @@ t.test('TCP ports get the preferred NodePorts in order; reserved ones must be re
   const nodePort = async (spec = {}) => Number((await create(spec)).at('spec.ports.0.nodePort'));
   const local = await create({ type: 'LoadBalancer', externalTrafficPolicy: 'Local' });
   t.equal(local.at('spec.ports.0.nodePort'), 30_081);
-  const others = [
+  const nonPreferredPorts = [
     Number(local.at('spec.healthCheckNodePort')),
     await nodePort({ ports: [{ port: 53, protocol: 'UDP' }] }),
   ];
   t.strictSame([await nodePort(), await nodePort()], [30_082, 30_083]);
-  t.strictSame([...others, await nodePort()].toSorted(), [30_084, 30_085, 30_086]);
+  t.strictSame([...nonPreferredPorts, await nodePort()].toSorted(), [30_084, 30_085, 30_086]);
   t.match((await create({})).at('message'), /range is full/);
   t.equal(await nodePort({ ports: [{ port: 80, nodePort: 30_080 }] }), 30_080);
 });

@@ -456,10 +456,10 @@ t.test('requests such as reviews cannot be displayed as tables', async (t) => {
   ] as const) {
     const refused = await server.call('POST', target, { body: sent, headers: { accept } });
     t.match([refused.code, refused.at('reason')], [406, 'NotAcceptable'], target);
-    const other = await server.call('POST', target, {
+    const fallbackResponse = await server.call('POST', target, {
       body: sent,
       headers: { accept: `${accept},application/json` },
     });
-    t.equal(other.code, 201, 'the server falls back to the next accepted format');
+    t.equal(fallbackResponse.code, 201, 'the server falls back to the next accepted format');
   }
 });

@@ -40,12 +40,12 @@ const versions = (stored: 'v1' | 'v1beta1') => [
 ];
 
 function convertObject(object: Item, apiVersion: string): Item {
-  const { hostPort = '', host = '', port = '', ...others } = object.spec;
+  const { hostPort = '', host = '', port = '', ...otherFields } = object.spec;
   const [hostPart = '', second = ''] = hostPort.split(':');
   const spec: Record<string, string> = apiVersion.endsWith('/v1')
     ? { host: hostPart, port: second }
     : { hostPort: `${host}:${port}` };
-  return { ...object, apiVersion, spec: { ...others, ...spec, extra: 'x' } };
+  return { ...object, apiVersion, spec: { ...otherFields, ...spec, extra: 'x' } };
 }
 
 /** Starts an apiserver and a webhook. A test may replace how the webhook responds. */
@@ -398,13 +398,13 @@ t.test('fields keep their owners in each version', async (t) => {
 
 t.test('a CRD with an invalid caBundle is not served until it is corrected', async (t) => {
   const { call, hook } = await startWithWebhook(t);
-  const other = 'other.example.com';
+  const otherGroup = 'other.example.com';
   const clientConfig = { url: `${hook.url}/convert`, caBundle: Buffer.from('later').toString('base64') };
   const conversion = { strategy: 'Webhook', webhook: { clientConfig, conversionReviewVersions: ['v1'] } };
   const names = { plural: 'crontabs', kind: 'CronTab' };
-  const spec = { group: other, scope: 'Namespaced', names, versions: versions('v1'), conversion };
-  const path = `${crds}/crontabs.${other}`;
-  t.equal((await call('POST', crds, { body: { metadata: { name: `crontabs.${other}` }, spec } })).code, 201);
+  const spec = { group: otherGroup, scope: 'Namespaced', names, versions: versions('v1'), conversion };
+  const path = `${crds}/crontabs.${otherGroup}`;
+  t.equal((await call('POST', crds, { body: { metadata: { name: `crontabs.${otherGroup}` }, spec } })).code, 201);
   await eventually('decided', async () => (await call('GET', path)).text.includes('"Established"'));
   t.match((await call('GET', path)).at('status.conditions'), [
     { type: 'NamesAccepted', status: 'True' },
@@ -415,7 +415,7 @@ t.test('a CRD with an invalid caBundle is not served until it is corrected', asy
       message: 'The conversion webhook CABundle is invalid',
     },
   ]);
-  const served = async () => (await call('GET', `/apis/${other}/v1/crontabs`)).code;
+  const served = async () => (await call('GET', `/apis/${otherGroup}/v1/crontabs`)).code;
   t.equal(await served(), 404);
   const corrected = { conversion: { webhook: { clientConfig: { caBundle: hook.caBundle } } } };
   const headers = { 'content-type': 'application/merge-patch+json' };

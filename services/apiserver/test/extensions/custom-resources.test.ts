@@ -175,7 +175,7 @@ t.test('custom resources support /status, /scale and metadata.generation', async
 });
 
 t.test('patches, server-side apply and lists', async (t) => {
-  const [server, other] = await twoServers(t);
+  const [server, otherServer] = await twoServers(t);
   await createCrd(server, crdOf(cronTabs));
   const path = `${collection}/x`;
   const applyAs = (fieldManager: string, spec: object, force = 'false') =>
@@ -211,7 +211,7 @@ t.test('patches, server-side apply and lists', async (t) => {
   const strategic = { 'content-type': 'application/strategic-merge-patch+json' };
   t.equal((await server.call('PATCH', path, { body: {}, headers: strategic })).code, 415);
 
-  await other.call('POST', collection, { body: cronTab('y', { cronSpec: '1 * * * *', color: 'blue' }) });
+  await otherServer.call('POST', collection, { body: cronTab('y', { cronSpec: '1 * * * *', color: 'blue' }) });
   const selected = (await server.call('GET', collection, { query: { fieldSelector: 'spec.color=blue' } }))
     .json;
   t.match(selected, { kind: 'CronTabList', items: [{ metadata: { name: 'y' } }] });
@@ -265,7 +265,7 @@ t.test('the metadata of an embedded object may only have fields of ObjectMeta', 
 });
 
 t.test('after a schema change, stored objects are pruned and defaulted by the new schema', async (t) => {
-  const [server, other] = await twoServers(t);
+  const [server, otherServer] = await twoServers(t);
   const simple = (name: string, more: object, properties: object) => ({
     name,
     served: true,
@@ -285,21 +285,21 @@ t.test('after a schema change, stored objects are pruned and defaulted by the ne
   t.equal((await server.call('PATCH', path, { body: { spec: { versions } }, headers: merge })).code, 200);
   await eventually(
     'served anew',
-    async () => (await other.call('GET', '/apis/stable.example.com/v2')).code === 200,
+    async () => (await otherServer.call('GET', '/apis/stable.example.com/v2')).code === 200,
   );
-  t.match((await other.call('GET', `${collection}/x`)).json, {
+  t.match((await otherServer.call('GET', `${collection}/x`)).json, {
     apiVersion: 'stable.example.com/v1',
     spec: { a: 'a', b: undefined, c: 'd' },
   });
-  const second = await other.call('GET', `${collection.replace('/v1/', '/v2/')}/x`);
+  const second = await otherServer.call('GET', `${collection.replace('/v1/', '/v2/')}/x`);
   t.match(second.json, { apiVersion: 'stable.example.com/v2', spec: { a: 'a', c: undefined } });
-  const beta = await other.call('GET', `${collection.replace('/v1/', '/v1beta1/')}/x`);
+  const beta = await otherServer.call('GET', `${collection.replace('/v1/', '/v1beta1/')}/x`);
   t.equal(
     beta.headers.warning,
     '299 - "stable.example.com/v1beta1 CronTab is deprecated; use stable.example.com/v2 CronTab"',
   );
   t.strictSame((await server.call('GET', path)).at('status.storedVersions'), ['v1', 'v2']);
-  const groups = (await other.call('GET', '/apis/stable.example.com')).json;
+  const groups = (await otherServer.call('GET', '/apis/stable.example.com')).json;
   t.match(groups, { versions: [{ version: 'v2' }, { version: 'v1' }, { version: 'v1beta1' }] });
 });
 
@@ -344,7 +344,7 @@ async function watchToEnd(server: TestServer): Promise<string[]> {
 }
 
 t.test('objects are deleted before their CRD', async (t) => {
-  const [server, other] = await twoServers(t);
+  const [server, otherServer] = await twoServers(t);
   await createCrd(server, crdOf(cronTabs));
   await server.call('POST', collection, { body: cronTab('x', { cronSpec: '* * * * *' }) });
   const held = {
@@ -353,8 +353,8 @@ t.test('objects are deleted before their CRD', async (t) => {
   };
   await server.call('POST', collection, { body: held });
   const path = `${crds}/crontabs.stable.example.com`;
-  const watched = [watchToEnd(server), watchToEnd(other)];
-  const gone = await other.call('DELETE', path);
+  const watched = [watchToEnd(server), watchToEnd(otherServer)];
+  const gone = await otherServer.call('DELETE', path);
   t.match(gone.json, {
     metadata: { finalizers: ['customresourcecleanup.apiextensions.k8s.io'] },
     status: { conditions: [{}, {}, { type: 'Terminating', status: 'True' }] },
@@ -376,7 +376,7 @@ t.test('objects are deleted before their CRD', async (t) => {
   await eventually('gone', async () => (await server.call('GET', path)).code === 404);
   for (const types of await Promise.all(watched))
     t.equal(types.filter((type) => type === 'DELETED').length, 2, 'watches report the deletions');
-  for (const instance of [server, other]) {
+  for (const instance of [server, otherServer]) {
     await eventually('not served', async () => (await instance.call('GET', collection)).code === 404);
     await eventually(
       'not in discovery',

@@ -36,14 +36,14 @@ t.test('an update of a cached object reads nothing from the store', async (t) =>
 t.test('writes through an apiserver with a stale cache apply to the latest stored object', async (t) => {
   const stale = await readyServer();
   t.teardown(() => stale.stop());
-  const other = await readyServer(stale.store, 'apiserver-1');
-  t.teardown(() => other.stop());
+  const otherServer = await readyServer(stale.store, 'apiserver-1');
+  t.teardown(() => otherServer.stop());
   const firstVersion = await create(stale, 'shared');
   await stale.call('GET', path);
   stale.store.watchDelayMs = 4_000;
   const change = (server: TestServer, data: object) =>
     server.call('PATCH', `${path}/shared`, { body: { data }, headers: merge });
-  const second = (await change(other, { b: '2' })).at('metadata.resourceVersion');
+  const second = (await change(otherServer, { b: '2' })).at('metadata.resourceVersion');
   t.strictSame(
     (await change(stale, { a: '1' })).at('data'),
     { a: '1', b: '2' },
@@ -60,28 +60,28 @@ t.test('writes through an apiserver with a stale cache apply to the latest store
     'a PUT conflicts even if its resourceVersion matches the stale cache',
   );
   t.equal((await put(second)).code, 409);
-  const now = (await other.call('GET', `${path}/shared`)).at('metadata.resourceVersion');
+  const now = (await otherServer.call('GET', `${path}/shared`)).at('metadata.resourceVersion');
   t.equal(
     (await put(now)).code,
     200,
     'a PUT with the latest resourceVersion succeeds, although the cache is behind',
   );
-  await other.call('DELETE', `${path}/shared`);
+  await otherServer.call('DELETE', `${path}/shared`);
   t.equal((await change(stale, { d: '4' })).code, 404);
 });
 
 t.test('a retried apply owns only the fields that it sent', async (t) => {
   const stale = await readyServer();
   t.teardown(() => stale.stop());
-  const other = await readyServer(stale.store, 'apiserver-1');
-  t.teardown(() => other.stop());
+  const otherServer = await readyServer(stale.store, 'apiserver-1');
+  t.teardown(() => otherServer.stop());
   const spec = { ports: [{ name: 'a', port: 80 }], selector: { app: 'a' } };
   const services = '/api/v1/namespaces/default/services';
   await stale.call('POST', services, { body: { metadata: { name: 'web' }, spec } });
   await stale.call('GET', services);
   stale.store.watchDelayMs = 4_000;
   const labels = { changed: 'yes' };
-  await other.call('PATCH', `${services}/web`, { body: { metadata: { labels } }, headers: merge });
+  await otherServer.call('PATCH', `${services}/web`, { body: { metadata: { labels } }, headers: merge });
   const applied = await stale.call('PATCH', `${services}/web`, {
     body: { apiVersion: 'v1', kind: 'Service', spec: { ports: [{ name: 'b', port: 81 }] } },
     headers: { 'content-type': 'application/apply-patch+yaml' },

@@ -44,8 +44,8 @@ t.test('flags of the store', async (t) => {
     });
     t.equal(tls.identity.commonName, identityOf(tls.certPem).commonName);
     const { caFile } = files;
-    const other = await read({ store: 'etcd', caFile });
-    t.match(other, { tls: { caPem: tls.caPem, certPem: componentTls.certPem } });
+    const caOnlyConfig = await read({ store: 'etcd', caFile });
+    t.match(caOnlyConfig, { tls: { caPem: tls.caPem, certPem: componentTls.certPem } });
   });
 
   t.test('an http:// URL connects to etcd without TLS', async (t) => {

@@ -17,7 +17,7 @@ t.test('two apiservers that share a store', async (t) => {
   const second = await readyServer(firstServer.store, 'apiserver-1');
   t.teardown(() => second.stop());
   const both = [firstServer, second];
-  const other = (index: number) => both[(index + 1) % 2] ?? firstServer;
+  const otherServerFor = (index: number) => both[(index + 1) % 2] ?? firstServer;
   const instance = (index: number) => both[index % 2] ?? firstServer;
 
   t.test(
@@ -30,19 +30,19 @@ t.test('two apiservers that share a store', async (t) => {
         });
         t.equal(created.code, 201);
         const [got, listed, selected, paged] = await Promise.all([
-          other(index).call('GET', `${configMaps}/${name}`),
-          other(index).call('GET', configMaps),
-          other(index).call('GET', configMaps, { query: { labelSelector: `at=${index}` } }),
-          other(index).call('GET', configMaps, { query: { limit: '1' } }),
+          otherServerFor(index).call('GET', `${configMaps}/${name}`),
+          otherServerFor(index).call('GET', configMaps),
+          otherServerFor(index).call('GET', configMaps, { query: { labelSelector: `at=${index}` } }),
+          otherServerFor(index).call('GET', configMaps, { query: { limit: '1' } }),
         ]);
         t.equal(got.code, 200);
         t.ok(items(listed).some((item) => pick(item, 'metadata.name') === name));
         t.equal(items(selected).length, 1);
         t.ok(Number(paged.at('metadata.resourceVersion')) >= Number(created.at('metadata.resourceVersion')));
         await instance(index).call('DELETE', `${configMaps}/${name}`);
-        t.equal((await other(index).call('GET', `${configMaps}/${name}`)).code, 404);
+        t.equal((await otherServerFor(index).call('GET', `${configMaps}/${name}`)).code, 404);
         t.notOk(
-          items(await other(index).call('GET', configMaps)).some((item) => pick(item, 'metadata.name') === name),
+          items(await otherServerFor(index).call('GET', configMaps)).some((item) => pick(item, 'metadata.name') === name),
         );
       }
     },

@@ -121,7 +121,7 @@ t.test('HTTP/2', async (t) => {
         response.write('a part', () => response.destroy());
         return;
       }
-      const twice = (name: string, first: string, other: string) => [name, first, name, other];
+      const twice = (name: string, first: string, second: string) => [name, first, name, second];
       const options = twice('x-content-type-options', 'nosniff', 'nosniff');
       response.writeHead(200, [...options, ...twice('set-cookie', 'a=1', 'b=2')]).end();
     });
@@ -150,8 +150,8 @@ t.test('HTTP/2', async (t) => {
     const selfReview = await review(client, {});
     t.equal(selfReview.status.userInfo.username, 'kubernetes-admin');
     const groups = ['cn=admins,ou=groups', 'others'];
-    const other = await review(client, { 'impersonate-user': 'jane', 'impersonate-group': groups });
-    t.match(other.status.userInfo, { username: 'jane', groups: [...groups, 'system:authenticated'] });
+    const impersonatedReview = await review(client, { 'impersonate-user': 'jane', 'impersonate-group': groups });
+    t.match(impersonatedReview.status.userInfo, { username: 'jane', groups: [...groups, 'system:authenticated'] });
     const anonymous = connect(url, { ca: server.caPem });
     t.teardown(() => anonymous.destroy());
     t.equal((await sendRequest(anonymous, { ':path': configMaps })).head[':status'], 403);

@@ -255,8 +255,8 @@ t.test('proxy and log subresources', async (t) => {
     });
     const path = '/api/v1/namespaces/default/services/proxy/proxy';
     await server.call('POST', slices, { body: slice() });
-    const others = [undefined, { kind: 'Pod' }, { kind: 'Pod', name: '' }, { kind: 'Node', name: 'box' }];
-    for (const targetRef of [...others, { kind: 'Pod', name: 'box', namespace: 'other' }]) {
+    const invalidTargets = [undefined, { kind: 'Pod' }, { kind: 'Pod', name: '' }, { kind: 'Node', name: 'box' }];
+    for (const targetRef of [...invalidTargets, { kind: 'Pod', name: 'box', namespace: 'other' }]) {
       t.equal((await server.call('PUT', `${slices}/proxy`, { body: slice(targetRef) })).code, 200);
       const { code, text } = await sendRequest(`${path}/x`);
       t.match([code, text], [503, /no endpoints available for service/]);

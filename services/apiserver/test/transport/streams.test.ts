@@ -291,8 +291,8 @@ t.test('streams', async (t) => {
     t.match(await sendHttp(server, 'POST', exec, {}), { code: 400, text: /Upgrade request required/ });
     const spdy = { connection: 'Upgrade', upgrade: 'SPDY/3.1', 'x-stream-protocol-version': 'v1' };
     t.match(await sendHttp(server, 'POST', exec, spdy), { code: 403, text: /unable to negotiate protocol/ });
-    const other = { connection: 'Upgrade', upgrade: 'h2c' };
-    t.match(await sendHttp(server, 'GET', `${podsPath}/box`, other), { code: 200, text: /"name":"box"/ });
+    const h2cUpgrade = { connection: 'Upgrade', upgrade: 'h2c' };
+    t.match(await sendHttp(server, 'GET', `${podsPath}/box`, h2cUpgrade), { code: 200, text: /"name":"box"/ });
   });
 
   t.test('garbage on an upgraded connection does not affect other clients', async (t) => {

@@ -171,7 +171,7 @@ function podMetrics(
 }
 
 function leaderText(before: string | undefined, after: readonly string[]): string {
-  const others = after.filter((name, index) => index > 0 || name !== before);
-  if (others.length === 0) return before === undefined ? '' : `; ${before} is still the leader`;
-  return `; leaders: ${[before ?? 'none', ...others].join(', then ')}`;
+  const newLeaders = after.filter((name, index) => index > 0 || name !== before);
+  if (newLeaders.length === 0) return before === undefined ? '' : `; ${before} is still the leader`;
+  return `; leaders: ${[before ?? 'none', ...newLeaders].join(', then ')}`;
 }

@@ -57,7 +57,7 @@ async function otherClientsOf(
   namespaces: readonly Namespace[],
 ): Promise<(readonly [text: string, party: Party])[]> {
   const selectedUids = new Set([...sources, ...targets].map(({ metadata }) => metadata.uid));
-  const others = (await client.for<Pod>(podKind).list()).items.filter(
+  const otherPods = (await client.for<Pod>(podKind).list()).items.filter(
     ({ metadata, spec, status }) =>
       !selectedUids.has(metadata.uid) &&
       !metadata.deletionTimestamp &&
@@ -70,7 +70,7 @@ async function otherClientsOf(
       return labelSets.map((labels): Pod => ({ ...source, metadata: { name: '(new)', namespace, labels } }));
     }),
   );
-  return [...others, ...hypotheticalPods].map((pod) => [
+  return [...otherPods, ...hypotheticalPods].map((pod) => [
     `a pod in namespace ${pod.metadata.namespace}`,
     { pod },
   ]);
@@ -116,10 +116,10 @@ export async function checkAccount(
 }
 
 function permissionsBeyond(granted: Permission): Permission[] {
-  const others = Object.entries(sampledResources).flatMap(([group, resources]) =>
+  const otherResources = Object.entries(sampledResources).flatMap(([group, resources]) =>
     resources.map((resource) => ({ ...granted, group, resource })),
   );
-  const permissions = [granted, ...others].flatMap((permission) =>
+  const permissions = [granted, ...otherResources].flatMap((permission) =>
     [...readVerbs, 'create', 'update', 'patch', 'delete'].map((verb) => ({ ...permission, verb })),
   );
   const isGranted = ({ resource, verb }: Permission) =>

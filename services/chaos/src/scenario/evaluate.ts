@@ -202,14 +202,14 @@ async function checkNode(name: string, expectsReady: boolean, client: Client): P
 
 async function checkNodes({ taint }: Condition & { is: 'nodes' }, client: Client): Promise<ConditionResult> {
   const { items } = await client.for<Node>(nodeKind).list();
-  const others = items.filter(({ spec }) =>
+  const failingNodes = items.filter(({ spec }) =>
     taint === undefined
       ? spec?.unschedulable
       : !spec?.taints?.some(({ key, effect }) => [key, `${key}:${effect}`].includes(taint)),
   );
-  const nodeNames = others.map(({ metadata }) => metadata.name).join(', ') || 'none';
+  const nodeNames = failingNodes.map(({ metadata }) => metadata.name).join(', ') || 'none';
   return {
-    holds: others.length === 0,
+    holds: failingNodes.length === 0,
     saw: `${taint === undefined ? 'cordoned' : 'without the taint'}: ${nodeNames}`,
   };
 }

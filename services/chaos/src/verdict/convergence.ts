@@ -126,13 +126,13 @@ function checkServices({ services: allServices, pods, endpointSlices, endpoints 
       matchesSelector({ matchLabels: selector }, pod.metadata.labels),
     );
     const slices = slicesOf.get(nameOf(metadata)) ?? [];
-    const [primaryFamily = 'IPv4', ...others] = spec?.ipFamilies ?? [];
+    const [primaryFamily = 'IPv4', ...otherFamilies] = spec?.ipFamilies ?? [];
     const inEndpoints = (endpointsOf.get(nameOf(metadata)) ?? [])
       .flatMap(({ subsets }) => subsets ?? [])
       .flatMap(({ addresses }) => addresses ?? [])
       .map(({ ip }) => ip);
     return [
-      ...[primaryFamily, ...others].flatMap((family) =>
+      ...[primaryFamily, ...otherFamilies].flatMap((family) =>
         describeMismatch(
           `EndpointSlices of ${nameOf(metadata)}`,
           readyAddresses(slices, family),

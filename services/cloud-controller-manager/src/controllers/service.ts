@@ -127,16 +127,16 @@ class LoadBalancerReconciler {
    */
   #publish(ingress: readonly LoadBalancerIngress[]): Promise<Service> {
     const { finalizers = [] } = this.#service.metadata;
-    const others = finalizers.filter((entry) => entry !== finalizer);
-    return this.#patch([...others, finalizer], { loadBalancer: { ingress } });
+    const otherFinalizers = finalizers.filter((entry) => entry !== finalizer);
+    return this.#patch([...otherFinalizers, finalizer], { loadBalancer: { ingress } });
   }
 
   async #remove(isForeign: boolean): Promise<void> {
     this.#recordEvent('Normal', 'DeletingLoadBalancer', 'Deleting load balancer');
     await this.#balancers.ensureDeleted(this.#service);
     const { finalizers = [] } = this.#service.metadata;
-    const others = finalizers.filter((entry) => entry !== finalizer);
-    await this.#patch(others, isForeign ? undefined : { loadBalancer: null });
+    const otherFinalizers = finalizers.filter((entry) => entry !== finalizer);
+    await this.#patch(otherFinalizers, isForeign ? undefined : { loadBalancer: null });
     this.#recordEvent('Normal', 'DeletedLoadBalancer', 'Deleted load balancer');
   }
 

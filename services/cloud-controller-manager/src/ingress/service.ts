@@ -25,11 +25,11 @@ const ports = [
 
 /** Returns the ports that `kubectl get ingress` shows, each with its unprivileged alternative. */
 export function shownPorts({ spec }: Ingress): { readonly port: number; readonly alternative: number }[] {
-  const [http, https, otherHttp, otherHttps] = ports;
-  const plain = { port: http.port, alternative: otherHttp.port };
+  const [http, https, httpAlt, httpsAlt] = ports;
+  const plain = { port: http.port, alternative: httpAlt.port };
   return (spec?.tls ?? []).length === 0
     ? [plain]
-    : [plain, { port: https.port, alternative: otherHttps.port }];
+    : [plain, { port: https.port, alternative: httpsAlt.port }];
 }
 
 export interface ServerAddress {

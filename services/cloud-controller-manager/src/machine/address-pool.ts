@@ -42,8 +42,8 @@ export class AddressPool {
    */
   reserve(holder: string, address: string): boolean {
     if (!this.contains(address)) return false;
-    const other = this.#holders.get(address);
-    if (other !== undefined) return other === holder;
+    const currentHolder = this.#holders.get(address);
+    if (currentHolder !== undefined) return currentHolder === holder;
     this.release(holder);
     this.#holders.set(address, holder);
     this.#addresses.set(holder, address);

@@ -44,9 +44,9 @@ export function capabilityOf(spec: {
  * has changed.
  */
 export function finalizerPatch({ metadata }: KubeObject, finalizer: string, shouldBePresent: boolean) {
-  const others = (metadata.finalizers ?? []).filter((name) => name !== finalizer);
+  const otherFinalizers = (metadata.finalizers ?? []).filter((name) => name !== finalizer);
   return {
     resourceVersion: metadata.resourceVersion,
-    finalizers: shouldBePresent ? [...others, finalizer] : others,
+    finalizers: shouldBePresent ? [...otherFinalizers, finalizer] : otherFinalizers,
   };
 }

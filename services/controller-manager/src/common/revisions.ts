@@ -18,7 +18,7 @@ import { isSameTemplate } from './templates.js';
 
 /** The label with which pods name their revision. Revisions of DaemonSets have it too. */
 export const revisionHashLabel = 'controller-revision-hash';
-const otherHashLabel = 'controller.kubernetes.io/hash';
+const statefulSetHashLabel = 'controller.kubernetes.io/hash';
 
 export interface RevisionOwner extends KubeObject {
   spec?: { selector: object; template: PodTemplateSpec; revisionHistoryLimit?: number };
@@ -40,7 +40,7 @@ export function templateOf(revision: ControllerRevision | undefined): PodTemplat
 
 export function hashOf(revision: ControllerRevision): string {
   const { labels, name } = revision.metadata;
-  return labels?.[revisionHashLabel] ?? labels?.[otherHashLabel] ?? name;
+  return labels?.[revisionHashLabel] ?? labels?.[statefulSetHashLabel] ?? name;
 }
 
 export async function ownedRevisions(
@@ -120,7 +120,7 @@ async function createRevision(
   const hash = stableHash(owner.spec?.template, collisionCount);
   const name = `${owner.metadata.name}-${hash}`;
   const client = context.client.for<ControllerRevision>(controllerRevisionKind);
-  const label = ownerKind === daemonSetKind ? revisionHashLabel : otherHashLabel;
+  const label = ownerKind === daemonSetKind ? revisionHashLabel : statefulSetHashLabel;
   const object: ControllerRevision = {
     apiVersion: 'apps/v1',
     kind: 'ControllerRevision',

@@ -26,6 +26,6 @@ export let transport: Transport = {
   openSocket: openServerSocket,
 };
 
-export function replaceTransport(other: Transport): void {
-  transport = other;
+export function replaceTransport(replacement: Transport): void {
+  transport = replacement;
 }

@@ -205,12 +205,12 @@ class UpstreamPool {
   join(request: IncomingMessage, socket: Duplex, head: Buffer, target: Target): void {
     const upstream = this.#open(request, target, request.headers.upgrade ?? '');
     watchDial(upstream);
-    upstream.on('upgrade', (response, other, upstreamHead) => {
+    upstream.on('upgrade', (response, upstreamSocket, upstreamHead) => {
       this.#lastResponsive = target.address;
       socket.write(`HTTP/1.1 101 Switching Protocols\r\n${rawHeaders(response)}\r\n`, 'latin1');
       socket.write(upstreamHead);
-      other.write(head);
-      pipeBothWays(socket, other);
+      upstreamSocket.write(head);
+      pipeBothWays(socket, upstreamSocket);
     });
     upstream.on('response', (response) => {
       const { statusCode, statusMessage } = response;

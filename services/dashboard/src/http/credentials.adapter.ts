@@ -16,9 +16,9 @@ export function takeBearer({ headers }: CredentialRequest): string | undefined {
   const offered = (headers['sec-websocket-protocol'] ?? '').split(',').map((protocol) => protocol.trim());
   const tokenProtocol = offered.find((protocol) => protocol.startsWith(bearerProtocol));
   if (tokenProtocol === undefined) return token;
-  const others = offered.filter((protocol) => protocol !== tokenProtocol);
-  if (others.length === 0) delete headers['sec-websocket-protocol'];
-  else headers['sec-websocket-protocol'] = others.join(', ');
+  const otherProtocols = offered.filter((protocol) => protocol !== tokenProtocol);
+  if (otherProtocols.length === 0) delete headers['sec-websocket-protocol'];
+  else headers['sec-websocket-protocol'] = otherProtocols.join(', ');
   return token ?? Buffer.from(tokenProtocol.slice(bearerProtocol.length), 'base64url').toString();
 }
 

@@ -217,8 +217,8 @@ function formatRecords(answer: Buffer): string[] {
  */
 function rotateRandomly(answers: readonly ResourceRecord[], random: Random): readonly ResourceRecord[] {
   const aliases = answers.filter(({ type }) => type === 'CNAME').length;
-  const others = answers.length - aliases;
-  if (others < 2) return answers;
-  const start = aliases + random.int(others);
+  const otherCount = answers.length - aliases;
+  if (otherCount < 2) return answers;
+  const start = aliases + random.int(otherCount);
   return [...answers.slice(0, aliases), ...answers.slice(start), ...answers.slice(aliases, start)];
 }

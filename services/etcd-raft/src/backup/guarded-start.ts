@@ -132,7 +132,7 @@ async function requireFirstStart(
 }
 
 const otherMembers = ({ name, initialCluster }: GuardedConfig) =>
-  Object.entries(initialCluster).filter(([other]) => other !== name);
+  Object.entries(initialCluster).filter(([memberName]) => memberName !== name);
 
 /**
  * Queries the other members, and throws UnusableDataError if a response shows that this member has run
@@ -150,7 +150,7 @@ async function requireNeverStarted(
   const knowsMember = (response: BootstrapState) =>
     response !== null &&
     (response.clusterId === clusterId ? response.started.includes(id) : record === undefined);
-  const unresponsive = new Set(otherMembers(config).map(([other]) => other));
+  const unresponsive = new Set(otherMembers(config).map(([memberName]) => memberName));
   const waitingMessage = () =>
     `${name} has no data, and only founds a new store when all members have none. It waits for ${[...unresponsive].join(', ')}`;
   const controller = new AbortController();

@@ -371,9 +371,9 @@ export class WatchHub {
     if (group === undefined || !group.members.delete(watcher) || group.members.size > 0) return;
     this.#groups.delete(group.identity);
     this.#groupsByRange.delete(group);
-    const others = (this.#groupsByKey.get(group.low) ?? []).filter((other) => other !== group);
-    if (others.length === 0) this.#groupsByKey.delete(group.low);
-    else this.#groupsByKey.set(group.low, others);
+    const otherGroups = (this.#groupsByKey.get(group.low) ?? []).filter((other) => other !== group);
+    if (otherGroups.length === 0) this.#groupsByKey.delete(group.low);
+    else this.#groupsByKey.set(group.low, otherGroups);
   }
 
   #end(watcher: Watcher): void {

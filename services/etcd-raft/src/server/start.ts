@@ -115,10 +115,10 @@ export async function startMember(
 ): Promise<RunningComponent> {
   const { telemetry, links, tls } = config;
   const context = { world, telemetry, links };
-  const { record, others } = await resolveIdentity(context, config);
+  const { record, knownMembers } = await resolveIdentity(context, config);
   const backend = (await config.openBackend?.(`${config.dataDirectory}/state`)) ?? new MemoryBackend();
   const { state, header, follow, leader } = openState(world, record, backend);
-  const { transport, peers } = openLinks(context, tls, record, state, others);
+  const { transport, peers } = openLinks(context, tls, record, state, knownMembers);
   let diskFailed: (error: Error) => void = () => undefined;
   const failed = new Promise<Error>((resolve) => {
     diskFailed = resolve;
@@ -259,9 +259,9 @@ function openLinks(
   tls: ComponentConfig['tls'],
   record: MemberRecord,
   state: StoreState,
-  others: readonly InitialMember[],
+  knownMembers: readonly InitialMember[],
 ) {
-  const currentMembers = () => (state.members.list.length > 0 ? state.members.list : others);
+  const currentMembers = () => (state.members.list.length > 0 ? state.members.list : knownMembers);
   const peers = new PeerLinks(context, tls);
   const updatePeers = (members: readonly InitialMember[]) => {
     transport.setPeers(peersOf(members));
@@ -305,7 +305,7 @@ async function serveClients(
 async function resolveIdentity(
   context: WireContext,
   config: EtcdRaftConfig,
-): Promise<{ readonly record: MemberRecord; readonly others: readonly InitialMember[] }> {
+): Promise<{ readonly record: MemberRecord; readonly knownMembers: readonly InitialMember[] }> {
   const { world } = context;
   const { name, initialCluster, dataDirectory } = config;
   const localAddress = initialCluster[name];
@@ -328,7 +328,7 @@ async function resolveIdentity(
         ? await joinCluster(context, config, localAddress)
         : { ...storedRecord, name };
   const record = await claimDataDirectory(world, dataDirectory, expectedRecord);
-  return { record, others: record.joined ?? record.initialMembers };
+  return { record, knownMembers: record.joined ?? record.initialMembers };
 }
 
 /** Asks the other members for this member's id. */
@@ -338,7 +338,7 @@ async function joinCluster(
   localAddress: Address,
 ): Promise<MemberRecord> {
   const addresses = Object.entries(initialCluster)
-    .filter(([other]) => other !== name)
+    .filter(([memberName]) => memberName !== name)
     .map(([, address]) => address);
   const { clusterId, members } = await fetchCluster(context, {
     addresses,

@@ -303,9 +303,9 @@ export class AuthStore {
     const role = this.#roles.get(operation.role);
     if (role === undefined) return storeError('roleNotFound');
     const permission = copyPermission(operation.permission);
-    const others = role.permissions.filter((granted) => !sameRange(granted, permission));
+    const otherPermissions = role.permissions.filter((granted) => !sameRange(granted, permission));
     this.#bumpRevision();
-    const permissions = [...others, permission].sort(compareRanges);
+    const permissions = [...otherPermissions, permission].sort(compareRanges);
     this.#saveRole({ ...role, permissions });
     return undefined;
   }

@@ -44,14 +44,14 @@ for (const kind of kinds)
   });
 
 t.test('hash() covers the metadata, too', async (t) => {
-  const [firstFixture, other] = [kinds, kinds].map(([kind]) => kind?.open());
-  if (firstFixture === undefined || other === undefined) throw new Error('there is no backend');
-  t.strictSame(firstFixture.store.hashNow(), other.store.hashNow());
+  const [firstFixture, secondFixture] = [kinds, kinds].map(([kind]) => kind?.open());
+  if (firstFixture === undefined || secondFixture === undefined) throw new Error('there is no backend');
+  t.strictSame(firstFixture.store.hashNow(), secondFixture.store.hashNow());
   firstFixture.store.meta.put('lease/1', bytes('x'));
-  t.not(firstFixture.store.hashNow().hash, other.store.hashNow().hash);
-  other.store.meta.put('lease/1', bytes('x'));
-  t.strictSame(await firstFixture.store.hash(), other.store.hashNow());
-  await Promise.all([firstFixture.end(), other.end()]);
+  t.not(firstFixture.store.hashNow().hash, secondFixture.store.hashNow().hash);
+  secondFixture.store.meta.put('lease/1', bytes('x'));
+  t.strictSame(await firstFixture.store.hash(), secondFixture.store.hashNow());
+  await Promise.all([firstFixture.end(), secondFixture.end()]);
 });
 
 t.test('CRC-32C of a buffer equals the byte-by-byte result, at any offset and length', async (t) => {

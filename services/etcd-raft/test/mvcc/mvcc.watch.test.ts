@@ -231,14 +231,14 @@ t.test('watches with identical filters share response objects', async (t) => {
   const { store, end } = memory.open();
   const readers = [new Reader(), new Reader()];
   for (const reader of readers) store.hub.watch({ key: bytes('a'), rangeEnd: bytes('b') }, reader);
-  const other = new Reader();
-  store.hub.watch({ key: bytes('a'), rangeEnd: bytes('b'), prevKv: true }, other);
+  const prevKvReader = new Reader();
+  store.hub.watch({ key: bytes('a'), rangeEnd: bytes('b'), prevKv: true }, prevKvReader);
   store.txn(request(put('a', '1')), undefined);
   store.commit(1);
   store.txn(request(put('a', '2')), undefined);
   store.commit(2);
   t.equal(readers[0]?.responses[0], readers[1]?.responses[0]);
-  t.strictSame(other.received, ['put a=1 2', 'put a=2 3 was 1']);
+  t.strictSame(prevKvReader.received, ['put a=1 2', 'put a=2 3 was 1']);
   await end();
 });
 

@@ -9,9 +9,9 @@ const member = { name: 'first', id: '1', clusterId: '2', initialMembers: [] };
 t.test('a member refuses the data of another member or cluster', async (t) => {
   const directory = t.testdir();
   await claimDataDirectory(world, directory, member);
-  for (const other of [{ name: 'second' }, { clusterId: '3' }]) {
+  for (const overrides of [{ name: 'second' }, { clusterId: '3' }]) {
     await t.rejects(
-      claimDataDirectory(world, directory, { ...member, ...other }),
+      claimDataDirectory(world, directory, { ...member, ...overrides }),
       /belongs to first of cluster 2/,
     );
   }

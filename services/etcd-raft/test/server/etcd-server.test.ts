@@ -27,7 +27,7 @@ t.test('every member accepts writes, sees them at once, and serves linearizable 
       const staleRead = { key: bytes(name), serializable: true };
       const { kvs } = await group.of(name).range(staleRead, caller());
       t.equal(kvs[0]?.modRevision, header.revision);
-      for (const other of memberNames) t.equal(await get(group.of(other), name), 'x');
+      for (const peerName of memberNames) t.equal(await get(group.of(peerName), name), 'x');
     }
     await group.until(hasConverged(group));
   });
@@ -200,7 +200,7 @@ t.test('watches move away from a partitioned member, and miss no events', async 
   const group = await startCluster(10);
   await group.run(async () => {
     const cutOff = memberNames.find((name) => name !== group.leaderName()) ?? '';
-    const others = memberNames.filter((name) => name !== cutOff);
+    const majorityNames = memberNames.filter((name) => name !== cutOff);
     const seen = new Map<string, string[]>();
     // Each client connects to a random member, so use enough clients to hit the partitioned member.
     for (const name of ['p', 'q', 'r', 's', 't', 'u', 'v', 'w']) {
@@ -215,14 +215,14 @@ t.test('watches move away from a partitioned member, and miss no events', async 
     await group.wait(1_000);
     await group.leader().txn(txnOf(put('k', 'before')), caller());
     await group.wait(100);
-    for (const other of others)
+    for (const peerName of majorityNames)
       for (const [from, to] of [
-        [cutOff, other],
-        [other, cutOff],
+        [cutOff, peerName],
+        [peerName, cutOff],
       ] as const)
         group.simulation.network.setFaults(from, to, { blocked: true });
     await group.wait(1_000);
-    await group.of(others[0] ?? '').txn(txnOf(put('k', 'after')), caller());
+    await group.of(majorityNames[0] ?? '').txn(txnOf(put('k', 'after')), caller());
     await group.wait(3_000);
     for (const [name, values] of seen) t.strictSame(values, ['before', 'after'], name);
   });

@@ -170,7 +170,7 @@ t.test("each use extends a token's lifetime, even while many other tokens are is
   const useIntervalMs = tokenTtlMs - 1_000;
   t.equal(tokens.verify(unused, 1), 'root');
   for (let nowMs = 0; nowMs < 4 * tokenTtlMs; nowMs += useIntervalMs) {
-    for (let other = 0; other < 600; other += 1) tokens.verify(tokens.issue('root', nowMs + other), nowMs);
+    for (let index = 0; index < 600; index += 1) tokens.verify(tokens.issue('root', nowMs + index), nowMs);
     t.equal(tokens.verify(used, nowMs), 'root');
   }
   t.equal(tokens.verify(unused, 2 * tokenTtlMs), undefined);

@@ -104,7 +104,7 @@ async function diagnoseDeniedClients(
       (failed) =>
         failed.service === keyOf(service) && failed.backend?.result === 'denied' && failed.timeMs >= deniedMs,
     )
-    .flatMap((failed) => index.pods.find((other) => keyOf(other) === failed.clientPod) ?? []);
+    .flatMap((failed) => index.pods.find((candidate) => keyOf(candidate) === failed.clientPod) ?? []);
   // If kube-proxy could not identify the clients, treat every pod as a possible client.
   const deniedBy = (direction: 'ingress' | 'egress') =>
     (clients.length > 0 ? clients : index.pods).filter((from) =>
@@ -149,8 +149,8 @@ async function namespaceLabelSuspects(
   const distinctClients = [...new Set(clients)].slice(0, blockedMax);
   const deniesClient = (edited: KubeObject | undefined): boolean => {
     if (!is('Namespace', edited)) return true;
-    const namespaces = current.map((other) =>
-      other.metadata.name === edited.metadata.name ? edited : other,
+    const namespaces = current.map((candidate) =>
+      candidate.metadata.name === edited.metadata.name ? edited : candidate,
     );
     const index = new PolicyIndex({ policies, namespaces, pods: [pod, ...distinctClients] });
     return distinctClients.some((from) =>

@@ -108,7 +108,7 @@ export async function diagnoseTargetPort(
   const isRefused = failures !== undefined && failures.count > failures.denied;
   const portCase = { ...serviceCase, traffic, port, pod, refusedMs: isRefused ? failures.fromMs : undefined };
   const mismatch = `${targetText(port)}, but ${declarationText(portCase)}`;
-  if (pods.every((other) => targetPortOf(port, other) === undefined))
+  if (pods.every((candidate) => targetPortOf(port, candidate) === undefined))
     return finding(
       'broken',
       refOf(service),

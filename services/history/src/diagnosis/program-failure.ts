@@ -74,17 +74,17 @@ async function diagnoseStaleConfig(
     ({ kind, type }) => type === 'updated' && /^(Secret|ConfigMap)$/.test(kind),
   );
   if (change === undefined) return undefined;
-  for (const other of [pod, ...(await evidence.list('Pod', source.namespace))]) {
-    if (!hasOldValue(other, change)) continue;
-    const owner = refOf(await sourceOf(evidence, other));
+  for (const candidatePod of [pod, ...(await evidence.list('Pod', source.namespace))]) {
+    if (!hasOldValue(candidatePod, change)) continue;
+    const owner = refOf(await sourceOf(evidence, candidatePod));
     // If new pods fail and old ones work, the new value is suspect. A restart would spread the outage.
-    if (other !== pod && (change.kind !== 'Secret' || nameOf(owner) === nameOf(source))) continue;
+    if (candidatePod !== pod && (change.kind !== 'Secret' || nameOf(owner) === nameOf(source))) continue;
     const text = `started before ${nameOf(change)} changed, and still has the old value`;
     const action = /^(Deployment|StatefulSet|DaemonSet)$/.test(owner.kind)
       ? `run 'kubectl rollout restart ${kubectlArgsOf(owner)}'`
-      : `recreate ${nameOf(refOf(other))}`;
+      : `recreate ${nameOf(refOf(candidatePod))}`;
     return {
-      ...finding('broken', refOf(other), text, [{ ...change, isCircumstantial: undefined }]),
+      ...finding('broken', refOf(candidatePod), text, [{ ...change, isCircumstantial: undefined }]),
       fix: `If the new value is correct, ${action} to load it.`,
     };
   }

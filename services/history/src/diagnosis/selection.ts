@@ -42,18 +42,18 @@ export async function diagnoseSelection(evidence: Evidence, service: Service): P
   return diagnoseSelector(evidence, service, [...workloads, ...pods]);
 }
 
-/** Explains why the Service's selector matches none of `others`, the workloads and pods in its namespace. */
+/** Explains why the Service's selector matches none of `candidates`, the workloads and pods in its namespace. */
 async function diagnoseSelector(
   evidence: Evidence,
   service: Service,
-  others: readonly KubeObject[],
+  candidates: readonly KubeObject[],
 ): Promise<Finding[]> {
   const ref = refOf(service);
   const selector = service.spec?.selector ?? {};
   let previousTarget: KubeObject | undefined;
   // Matches every edit. As a side effect, it records the object that an earlier selector matched.
   const did: Suspect['did'] = (before) => {
-    previousTarget ??= others.find((other) => selects(before, other));
+    previousTarget ??= candidates.find((candidate) => selects(before, candidate));
     return true;
   };
   const [selectorChange] = await blame(evidence, { ...ref, fields: /^spec.selector/, did });
@@ -82,13 +82,13 @@ async function diagnoseSelector(
   const pairs = Object.entries(selector);
   const similar =
     previousTarget ??
-    others.find(({ metadata }) => metadata.name === ref.name) ??
-    others.find((other) => pairs.some(([key, value]) => labelsOf(other)[key] === value));
-  const unexposed = others.filter(
-    (other) =>
-      !controllerOf(other) &&
-      pairs.every(([key]) => key in labelsOf(other)) &&
-      !services.some((otherService) => selects(otherService, other)),
+    candidates.find(({ metadata }) => metadata.name === ref.name) ??
+    candidates.find((candidate) => pairs.some(([key, value]) => labelsOf(candidate)[key] === value));
+  const unexposed = candidates.filter(
+    (candidate) =>
+      !controllerOf(candidate) &&
+      pairs.every(([key]) => key in labelsOf(candidate)) &&
+      !services.some((otherService) => selects(otherService, candidate)),
   );
   const likelyTarget = similar ?? (unexposed.length === 1 ? unexposed[0] : undefined);
   const hint =

@@ -25,11 +25,11 @@ const stepsBytesMax = 16 * 2 ** 20;
 
 /**
  * Starts the recorder that stores trace steps, derives incidents from them, and serves incident and
- * availability queries. Service measurements come from one of the `others`.
+ * availability queries. Service measurements come from one of the `otherRecorders`.
  */
 export async function recordIncidents(
   context: RecorderContext,
-  others: readonly Recorder[],
+  otherRecorders: readonly Recorder[],
 ): Promise<Recorder> {
   const { world, folder, gaps } = context;
   const { limits } = folder;
@@ -43,7 +43,7 @@ export async function recordIncidents(
     steps,
     archive,
     log: context.telemetry.log,
-    surroundings: clusterEvidenceFrom(context, steps, others),
+    surroundings: clusterEvidenceFrom(context, steps, otherRecorders),
   });
   const meter = new FreshnessMeter(context, steps, archive);
   context.progress.onStored((lane, fromMs) => {
@@ -123,12 +123,12 @@ export async function recordIncidents(
 function clusterEvidenceFrom(
   context: RecorderContext,
   steps: SegmentLog,
-  others: readonly Recorder[],
+  otherRecorders: readonly Recorder[],
 ): EvidenceSource['surroundings'] {
   const { folder, gaps, sources } = context;
   return async (period) => ({
     services: [],
-    ...(await others.find((recorder) => recorder.services)?.services?.(period)),
+    ...(await otherRecorders.find((recorder) => recorder.services)?.services?.(period)),
     gaps: await gaps.find({ sinceMs: period.sinceMs }, ({ lane }) => lane === 'steps'),
     notStoringSinceMs: folder.notStoringSinceMs(),
     recordingSinceMs: folder.createdMs,

@@ -208,10 +208,10 @@ class SourceWatch {
 
   #onUnresponsive(): void {
     const { sources, telemetry } = this.#context;
-    const others = sources
+    const otherSources = sources
       .list()
       .filter(({ name }) => name !== telemetry.instance && name !== this.#source.name);
-    if (others.length > 0 && !others.some(({ client }) => client.connected)) {
+    if (otherSources.length > 0 && !otherSources.some(({ client }) => client.connected)) {
       this.#isolation.begin(this.#lostMs);
       return;
     }

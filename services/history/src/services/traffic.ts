@@ -49,11 +49,11 @@ export class RecentTraffic {
       name,
       ...addRecord(ports.find((candidate) => candidate.name === name) ?? {}, record, changedMs),
     };
-    const others = ports.filter((candidate) => candidate.name !== name).slice(1 - portsMax);
+    const otherPorts = ports.filter((candidate) => candidate.name !== name).slice(1 - portsMax);
     this.#entries.delete(service);
     this.#entries.set(service, {
       changedMs,
-      ports: [...others, port],
+      ports: [...otherPorts, port],
       ...addRecord(entry, record, changedMs),
     });
     const [oldest = ''] = this.#entries.keys();

@@ -75,7 +75,7 @@ export class NodeServices {
       ],
     });
     if (node !== undefined) this.#warnIfUnfiltered(node);
-    const others = allNodes.filter(({ metadata }) => metadata.name !== nodeName);
+    const otherNodes = allNodes.filter(({ metadata }) => metadata.name !== nodeName);
     for (const [nodeIp, kernel] of this.#tablesByNodeIp) {
       const isOfFamily = (address: string) => isIP(address.replace(/\/.*/, '')) === isIP(nodeIp);
       const podCidrsOf = (of: Node) => cidrsOf(of).filter(isOfFamily);
@@ -85,7 +85,7 @@ export class NodeServices {
         pinsHandshakes: this.#options.world.isStrict,
         listeners: [...hostPorts, ...listeners].filter(({ host }) => isOfFamily(host)),
         ownPods: node === undefined ? [] : podCidrsOf(node),
-        neighbours: new Map(others.map((other) => [other.metadata.name, podCidrsOf(other)])),
+        neighbours: new Map(otherNodes.map((other) => [other.metadata.name, podCidrsOf(other)])),
       });
     }
   }

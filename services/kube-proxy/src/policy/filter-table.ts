@@ -186,8 +186,8 @@ function peerMatches({ index, family, pod, direction, rule, name, sets }: RuleIn
   if (!sets.has(set)) {
     const { namespace } = index.factsOf(pod);
     const elements = new Map<string, string>();
-    for (const other of index.pods) {
-      const facts = index.factsOf(other);
+    for (const peerPod of index.pods) {
+      const facts = index.factsOf(peerPod);
       if (rule.peers.some((peer) => peer.kind === 'pods' && isSelected(peer, namespace, facts)))
         for (const address of facts[family.addresses]) elements.set(address, '');
     }
@@ -222,15 +222,15 @@ function listedPortMatches({ index, family, pod, rule, name, sets }: RuleInput):
   const match = `${family.ip} daddr . meta l4proto . th dport @${set} `;
   if (sets.has(set)) return [match];
   const from = index.factsOf(pod).namespace;
-  const isPeer = (other: Pod) => peers?.some((peer) => index.isPeer(peer, from, { pod: other })) !== false;
+  const isPeer = (peerPod: Pod) => peers?.some((peer) => index.isPeer(peer, from, { pod: peerPod })) !== false;
   const elements = new Map<string, string>();
-  const add = (other: Pod, protocol: string, port: number) => {
-    for (const address of index.factsOf(other)[family.addresses])
+  const add = (peerPod: Pod, protocol: string, port: number) => {
+    for (const address of index.factsOf(peerPod)[family.addresses])
       elements.set(`${address} . ${protocol.toLowerCase()} . ${port}`, '');
   };
-  for (const other of named.length === 0 ? [] : index.pods)
-    for (const entry of isPeer(other) ? named : [])
-      for (const number of resolveNamedPort(index.factsOf(other), entry)) add(other, entry.protocol, number);
+  for (const peerPod of named.length === 0 ? [] : index.pods)
+    for (const entry of isPeer(peerPod) ? named : [])
+      for (const number of resolveNamedPort(index.factsOf(peerPod), entry)) add(peerPod, entry.protocol, number);
   for (const server of servers)
     for (const { protocol, port, policyPort } of isPeer(server.pod) ? server.ports : []) {
       const requested = { protocol, port: policyPort };

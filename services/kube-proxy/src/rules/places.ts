@@ -29,9 +29,9 @@ export function hasHints({ endpoints }: EndpointSlice): boolean {
 
 /** Returns a predicate for the externalIPs that a node serves. It excludes the addresses of other nodes. */
 export function servesExternalIp(nodes: readonly Node[], nodeName: string): (address: string) => boolean {
-  const others = nodes.filter(({ metadata }) => metadata.name !== nodeName);
+  const otherNodes = nodes.filter(({ metadata }) => metadata.name !== nodeName);
   const taken = new Set(
-    others.flatMap(({ status }) => (status?.addresses ?? []).map(({ address }) => address)),
+    otherNodes.flatMap(({ status }) => (status?.addresses ?? []).map(({ address }) => address)),
   );
   return (address) => !taken.has(address);
 }

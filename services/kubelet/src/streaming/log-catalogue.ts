@@ -61,7 +61,7 @@ export class LogCatalogue {
         const run = await runtime.ContainerStatus(id);
         await this.#remove(
           run === undefined ? [] : [run],
-          (other) => other === id,
+          (containerId) => containerId === id,
           () => runtime.RemoveContainer(id),
         );
       },

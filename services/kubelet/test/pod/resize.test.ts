@@ -129,13 +129,13 @@ t.test('if the runtime cannot resize, the resize stays in progress with its erro
 t.test('requests and limits determine feasibility, cgroup values and the next resize step', async (t) => {
   const requests = { milliCpu: 1000, memoryBytes: 100 };
   const allocatable = { cpu: '2', memory: '100' };
-  t.equal(resizeProblem(requests, { others: [], allocatable }), undefined);
-  t.equal(resizeProblem(requests, { others: [], allocatable: {} }), undefined, 'allocatable is unknown');
-  t.match(resizeProblem({ milliCpu: 3000, memoryBytes: 200 }, { others: [], allocatable }), {
+  t.equal(resizeProblem(requests, { otherPodRequests: [], allocatable }), undefined);
+  t.equal(resizeProblem(requests, { otherPodRequests: [], allocatable: {} }), undefined, 'allocatable is unknown');
+  t.match(resizeProblem({ milliCpu: 3000, memoryBytes: 200 }, { otherPodRequests: [], allocatable }), {
     reason: 'Infeasible',
     message: /memory, requested: 200, capacity: 100/,
   });
-  t.match(resizeProblem(requests, { others: [{ milliCpu: 0, memoryBytes: 1 }], allocatable }), {
+  t.match(resizeProblem(requests, { otherPodRequests: [{ milliCpu: 0, memoryBytes: 1 }], allocatable }), {
     reason: 'Deferred',
     message: /memory, requested: 100, used: 1, capacity: 100/,
   });

@@ -293,8 +293,8 @@ t.test(
     const { conditions, podIPs, hostIPs } = (patched as { status: PodStatus }).status;
     t.strictSame(podIPs, result.podIPs);
     t.strictSame(hostIPs, result.hostIPs);
-    const others = conditions?.filter(({ type }) => type === gate.type);
-    t.strictSame(others, [gate]);
+    const gateConditions = conditions?.filter(({ type }) => type === gate.type);
+    t.strictSame(gateConditions, [gate]);
     t.strictSame(
       conditions?.filter((condition) => condition.type !== gate.type),
       result.conditions,

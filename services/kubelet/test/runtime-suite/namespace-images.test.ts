@@ -55,7 +55,7 @@ t.test('all nodes of a machine share images', async (t) => {
     layer({ name: 'etc/name', text: 'app' }, { name: 'app', text: 'x' }),
   ]);
   registry.addImage('other', 'latest', [base, layer({ name: 'etc/.wh.name' })]);
-  const [app, other] = [`${registry.host}/app`, `${registry.host}/other`];
+  const [app, otherImage] = [`${registry.host}/app`, `${registry.host}/other`];
   const countUnpacked = () =>
     readdirSync(join(imageStore, 'unpacked')).filter((name) => !name.includes('.')).length;
 
@@ -68,13 +68,13 @@ t.test('all nodes of a machine share images', async (t) => {
   });
 
   await t.test('all nodes see an image’s pull credentials until an anonymous pull succeeds', async (t) => {
-    await nodeA.pull(other, { username: 'ann', password: 'p' });
-    t.equal((await nodeB.present(other))?.pulledWith?.length, 1);
-    t.equal((await nodeB.pull(other, undefined)).pulledWith, undefined);
+    await nodeA.pull(otherImage, { username: 'ann', password: 'p' });
+    t.equal((await nodeB.present(otherImage))?.pulledWith?.length, 1);
+    t.equal((await nodeB.pull(otherImage, undefined)).pulledWith, undefined);
   });
 
   await t.test('images with the same base share its files, and do not change each other', async (t) => {
-    const [imageOnA, second] = [await nodeA.present(app), await nodeB.pull(other, undefined)];
+    const [imageOnA, second] = [await nodeA.present(app), await nodeB.pull(otherImage, undefined)];
     const inode = (root = '') => lstatSync(`${root}/data`).ino;
     t.equal(inode(imageOnA?.rootfs), inode(second.rootfs));
     t.strictSame(readdirSync(`${second.rootfs}/etc`), []);
@@ -126,7 +126,7 @@ t.test('all nodes of a machine share images', async (t) => {
   await t.test('on a full disk, GC removes unused images, except those loaded from files', async (t) => {
     const store = new ImageStore(world, imageStore);
     const [image] = await store.list();
-    t.match(image, { name: `${other}:latest` });
+    t.match(image, { name: `${otherImage}:latest` });
     const old = { createdAtMs: 0 };
     if (image !== undefined) {
       await store.put({ ...image, ...old });

@@ -111,11 +111,11 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
     const text = await pod.output();
     t.equal(text, 'new\nkept\n/app:\nfile\nkept\nimage /app\n0\nx\n');
     t.ok(pod.events().some((event) => event.endsWith('already present on machine')));
-    const other = create(node, 'oci-tag', {
+    const unknownTagPod = create(node, 'oci-tag', {
       ...neverRestart,
       containers: [{ name: 'main', image: 'lab/tool:9' }],
     });
-    await other.until('not there', () => other.status()?.state?.waiting?.message?.includes('not found'));
+    await unknownTagPod.until('not there', () => unknownTagPod.status()?.state?.waiting?.message?.includes('not found'));
     await node.dropPods();
   });
 

@@ -232,9 +232,9 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
     await apply([sticky], { web: [ipA, ipC] });
     const firstResponse = await b.request(serviceAddress);
     for (let count = 0; count < 12; count += 1) t.equal(await b.request(serviceAddress), firstResponse);
-    const other = firstResponse.startsWith(ipA) ? ipC : ipA;
-    await apply([sticky], { web: [other] });
-    t.equal(await b.request(serviceAddress), `${other} ${of(ipB)}`);
+    const otherEndpoint = firstResponse.startsWith(ipA) ? ipC : ipA;
+    await apply([sticky], { web: [otherEndpoint] });
+    t.equal(await b.request(serviceAddress), `${otherEndpoint} ${of(ipB)}`);
   });
 
   await t.test('a UDP client with a fixed port is rerouted when its endpoint is removed', async (t) => {

@@ -70,9 +70,9 @@ export async function startHost(name: string): Promise<Host> {
  */
 export async function connectHosts(
   [host, ...hostAddresses]: readonly [Host, ...string[]],
-  [other, ...otherAddresses]: readonly [Host, ...string[]],
+  [peer, ...peerAddresses]: readonly [Host, ...string[]],
 ): Promise<void> {
-  const device = `c${host.pid % 10_000}-${other.pid % 10_000}`;
+  const device = `c${host.pid % 10_000}-${peer.pid % 10_000}`;
   // With `nodad`, an IPv6 address can be used immediately.
   const configureVeth = `set -e; device=$1; shift; ip link set lo up; ip link set "$device" up
     for address; do
@@ -83,10 +83,10 @@ export async function connectHosts(
     done`;
   await runScript(host.world, 'ip link add "$1" type veth peer name "$1" netns "$2"', [
     device,
-    String(other.pid),
+    String(peer.pid),
   ]);
   await runScript(host.world, configureVeth, [device, ...hostAddresses]);
-  await runScript(other.world, configureVeth, [device, ...otherAddresses]);
+  await runScript(peer.world, configureVeth, [device, ...peerAddresses]);
 }
 
 export const node = (number: number): Node & { readonly spec: { readonly podCIDR: string } } => ({

@@ -51,11 +51,11 @@ export const nodeFacilities: readonly Behaviour[] = [
           ...spec,
         });
       const full = createPod('fqdn', { setHostnameAsFQDN: true });
-      const other = createPod('overridden', { hostnameOverride: 'a.example' });
+      const overridePod = createPod('overridden', { hostnameOverride: 'a.example' });
       const long = createPod('long-fqdn', { setHostnameAsFQDN: true, hostname: 'x'.repeat(40) });
       const name = 'fqdn.db.default.svc.cluster.local';
       assert.equal(await full.output(), `${name}\n${name}\tfqdn\n`);
-      assert.equal(await other.output(), 'a.example\na.example\n');
+      assert.equal(await overridePod.output(), 'a.example\na.example\n');
       await long.until('refused', () => long.events().some((text) => /SandBox .* is too long/.test(text)));
     },
   },

@@ -50,8 +50,8 @@ function createPodFaults({ name, podCidr }: PodNetworks['nodes'][number], pods: 
  * `isKept` reuse an established TCP connection.
  */
 export async function testPodFaults(t: Test, { pods, nodes, probe }: PodNetworks): Promise<void> {
-  const [a, b, c, other] = pods;
-  assert.ok(a && b && c && other);
+  const [a, b, c, unaffectedPod] = pods;
+  assert.ok(a && b && c && unaffectedPod);
   const proxies = nodes.map((node) => createPodFaults(node, pods));
   t.teardown(() => Promise.all(proxies.map((proxy) => proxy.stop())));
   const setFaults = (...faults: Parameters<PodFaults['set']>[0]) =>
@@ -95,7 +95,7 @@ export async function testPodFaults(t: Test, { pods, nodes, probe }: PodNetworks
   }
 
   await setFaults({ id: 'f2', fault: { kind: 'podPartition', ...between } });
-  t.strictSame(await request(a, [other], {}), [true], 'a partition does not affect other pods');
+  t.strictSame(await request(a, [unaffectedPod], {}), [true], 'a partition does not affect other pods');
   t.strictSame(await request(b, [c], {}), [true], 'pods on the same side still connect');
   t.strictSame(await request(b, [a], { protocol: 'UDP', waitMs: blockedTimeoutMs }), [false]);
   t.strictSame(

@@ -89,9 +89,9 @@ function containerRequests(pod: Pod, container: Container, withDefaults: boolean
   const status = statuses.find(({ name }) => name === container.name);
   if (status?.allocatedResources === undefined || !isInfeasible(pod)) add(sum, container.resources?.requests);
   for (const current of [status?.allocatedResources, status?.resources?.requests]) {
-    const other: ResourceTotals = new Map();
-    add(other, current);
-    raiseToMax(sum, other);
+    const statusTotals: ResourceTotals = new Map();
+    add(statusTotals, current);
+    raiseToMax(sum, statusTotals);
   }
   if (withDefaults) {
     if (!sum.has('cpu')) sum.set('cpu', defaultMilliCpu);

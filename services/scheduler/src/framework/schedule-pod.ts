@@ -258,14 +258,14 @@ class NodeSearch {
     if (nominations.size === 0) return this.#runFilters(node);
     const nominated = nominations.on(node.name);
     if (nominated.length === 0) return this.#runFilters(node);
-    const others = nominated.filter(
+    const competingPods = nominated.filter(
       (other) => other.key !== this.#pod.key && other.priority >= this.#pod.priority,
     );
-    if (others.length === 0) return this.#runFilters(node);
+    if (competingPods.length === 0) return this.#runFilters(node);
     const withNominated = node.clone();
-    for (const other of others) this.addPod(other, withNominated);
+    for (const other of competingPods) this.addPod(other, withNominated);
     const status = this.#runFilters(withNominated);
-    for (const other of others) this.removePod(other, withNominated);
+    for (const other of competingPods) this.removePod(other, withNominated);
     return status ?? this.#runFilters(node);
   }
 

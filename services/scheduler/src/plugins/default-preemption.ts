@@ -167,10 +167,10 @@ function selectVictims(
   try {
     const status = failed.filter(node);
     if (status !== undefined) return status;
-    const { violating, others } = splitByBudget(potentialVictims.sort(victimOrder), budgets);
+    const { violating, nonViolating } = splitByBudget(potentialVictims.sort(victimOrder), budgets);
     const victims: PodInfo[] = [];
     let violations = 0;
-    for (const victim of [...violating, ...others]) {
+    for (const victim of [...violating, ...nonViolating]) {
       putBack(victim);
       if (failed.filter(node) === undefined) continue;
       remove(victim);

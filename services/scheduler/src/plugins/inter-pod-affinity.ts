@@ -44,8 +44,8 @@ export function interPodAffinity(args: InterPodAffinityArgs, { listers }: Pick<H
           if (!('pod' in event)) return false;
           const { required, requiredAnti } = info.affinities;
           const { before, after } = event.pod;
-          const matchesAny = (terms: readonly AffinityTerm[], other: PodInfo | undefined) =>
-            other !== undefined && terms.some((term) => termMatches(term, other, labelsOf));
+          const matchesAny = (terms: readonly AffinityTerm[], otherPod: PodInfo | undefined) =>
+            otherPod !== undefined && terms.some((term) => termMatches(term, otherPod, labelsOf));
           const oldPod = before === undefined ? undefined : createPodInfo(before);
           const newPod = after === undefined ? undefined : createPodInfo(after);
           // The event helps if a pod that matches the waiting pod's affinity was added or removed, or if a
@@ -98,10 +98,10 @@ function countMatching(
     includes: () => true,
     count: ({ pods }) => {
       let count = 0;
-      for (const other of pods) {
+      for (const otherPod of pods) {
         if (
           selectors.every(
-            ({ term, namespaces }) => namespaces.has(other.namespace) && term.selector.matches(other.labels),
+            ({ term, namespaces }) => namespaces.has(otherPod.namespace) && term.selector.matches(otherPod.labels),
           )
         )
           count += 1;
@@ -120,7 +120,7 @@ interface TopologyCounts {
   in(value: string): number;
   readonly added: Map<string, number>;
   /** Whether tentatively adding or removing this pod changes the counts. */
-  counts(other: PodInfo): boolean;
+  counts(otherPod: PodInfo): boolean;
 }
 
 class AffinityFilter implements NodeFilter {
@@ -142,7 +142,7 @@ class AffinityFilter implements NodeFilter {
       counts: countMatching(required, topologyKey, snapshot, lookup),
       added: new Map<string, number>(),
     }));
-    const matchesAffinity = (other: PodInfo) => required.every((term) => termMatches(term, other, labelsOf));
+    const matchesAffinity = (otherPod: PodInfo) => required.every((term) => termMatches(term, otherPod, labelsOf));
     this.#affinity = affinity.map(({ topologyKey, counts, added }) => ({
       topologyKey,
       in: (value) => counts.in(value),
@@ -158,7 +158,7 @@ class AffinityFilter implements NodeFilter {
       });
     this.#antiAffinity = requiredAnti.map((term) => {
       const counts = countMatching([term], term.topologyKey, snapshot, lookup);
-      const matches = (other: PodInfo) => termMatches(term, other, labelsOf);
+      const matches = (otherPod: PodInfo) => termMatches(term, otherPod, labelsOf);
       return {
         topologyKey: term.topologyKey,
         in: (value) => counts.in(value),
@@ -169,8 +169,8 @@ class AffinityFilter implements NodeFilter {
     const existingAntiAffinity: TopologyCounts[] = [];
     for (const { term, domains } of snapshot.terms.held.requiredAnti.values()) {
       if (!termMatches(term, info, labelsOf)) continue;
-      const hasTerm = (other: PodInfo) =>
-        other.affinities.requiredAnti.some(({ text }) => text === term.text);
+      const hasTerm = (otherPod: PodInfo) =>
+        otherPod.affinities.requiredAnti.some(({ text }) => text === term.text);
       const { topologyKey } = term;
       existingAntiAffinity.push({
         topologyKey,
@@ -215,11 +215,11 @@ class AffinityFilter implements NodeFilter {
     this.#count(removed, node, -1);
   }
 
-  #count(other: PodInfo, { labels }: NodeInfo, sign: 1 | -1): void {
+  #count(otherPod: PodInfo, { labels }: NodeInfo, sign: 1 | -1): void {
     for (const list of [this.#affinity, this.#antiAffinity, this.#existingAntiAffinity]) {
       for (const topology of list) {
         const value = getField(labels, topology.topologyKey);
-        if (value === undefined || !topology.counts(other)) continue;
+        if (value === undefined || !topology.counts(otherPod)) continue;
         const sum = (topology.added.get(value) ?? 0) + sign;
         if (sum === 0) topology.added.delete(value);
         else topology.added.set(value, sum);

@@ -48,11 +48,11 @@ export function compileBudgets(budgets: readonly PodDisruptionBudget[]): Budget[
 export function splitByBudget(
   pods: readonly PodInfo[],
   budgets: readonly Budget[],
-): { readonly violating: readonly PodInfo[]; readonly others: readonly PodInfo[] } {
-  if (budgets.length === 0) return { violating: [], others: pods };
+): { readonly violating: readonly PodInfo[]; readonly nonViolating: readonly PodInfo[] } {
+  if (budgets.length === 0) return { violating: [], nonViolating: pods };
   const remainingBudgets = budgets.map((budget) => ({ ...budget }));
   const violating: PodInfo[] = [];
-  const others: PodInfo[] = [];
+  const nonViolating: PodInfo[] = [];
   for (const info of pods) {
     let isViolated = false;
     for (const budget of remainingBudgets) {
@@ -63,9 +63,9 @@ export function splitByBudget(
       budget.allowed -= 1;
       if (budget.allowed < 0) isViolated = true;
     }
-    (isViolated ? violating : others).push(info);
+    (isViolated ? violating : nonViolating).push(info);
   }
-  return { violating, others };
+  return { violating, nonViolating };
 }
 
 /** Makes all priorities non-negative, so that the sum for two pods is never lower than for one. */

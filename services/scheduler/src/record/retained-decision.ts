@@ -27,11 +27,11 @@ interface AnnotatedDecision extends Omit<DecisionRecord, 'pod' | 'outcome' | 'me
  */
 export function journalDecision(journal: Journal, uid: string, record: DecisionRecord): void {
   const chosen = record.scores.filter(({ node }) => node === record.node);
-  const others = record.scores.filter(({ node }) => node !== record.node);
+  const otherNodeScores = record.scores.filter(({ node }) => node !== record.node);
   const decision: DecisionRecord = {
     ...record,
     refused: record.refused.slice(0, retainedReasonsMax).map(truncateRefusal),
-    scores: [...chosen, ...others].slice(0, retainedNodesMax),
+    scores: [...chosen, ...otherNodeScores].slice(0, retainedNodesMax),
   };
   defer(journal, { uid, decision });
 }

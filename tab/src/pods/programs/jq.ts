@@ -54,11 +54,11 @@ async function evaluate(task: Task, filter: string, { input, flags }: { input: s
 }
 
 export async function jq(task: Task, args: readonly string[]): Promise<number> {
-  const [rest, others, flags]: [string[], string[], string[]] = [[...args], [], []];
+  const [rest, otherArgs, flags]: [string[], string[], string[]] = [[...args], [], []];
   while (rest.length > 0)
     if (/^--arg(json)?$/.test(rest[0] ?? '')) flags.push(...rest.splice(0, 3));
-    else others.push(...rest.splice(0, 1));
-  const options = new Options(others, jqOptions);
+    else otherArgs.push(...rest.splice(0, 1));
+  const options = new Options(otherArgs, jqOptions);
   const [filter = '.', ...fileNames] = options.words;
   flags.push(...passedSwitches.filter((name) => options.has(name)).map((name) => `-${name}`));
   const input = options.has('n') && !filter.includes('input') ? '' : await readAllText(inputOf(task, fileNames));

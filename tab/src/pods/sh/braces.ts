@@ -72,8 +72,8 @@ function sequence(parts: Word): Word[] | undefined {
   const text = parts.map((part) => plainText(part) ?? '$').join('');
   const [, first, last] = /^(-?\d{1,9})\.\.(-?\d{1,9})$/.exec(text) ?? [];
   if (first === undefined || last === undefined) {
-    const isOtherSequence = /^([-+]?\d+|[A-Za-z])\.\.([-+]?\d+|[A-Za-z])(\.\.[-+]?\d+)?$/.test(text);
-    if (isOtherSequence) throw new UnsupportedError(`the sequence {${text}}`);
+    const isUnsupportedSequence = /^([-+]?\d+|[A-Za-z])\.\.([-+]?\d+|[A-Za-z])(\.\.[-+]?\d+)?$/.test(text);
+    if (isUnsupportedSequence) throw new UnsupportedError(`the sequence {${text}}`);
     if (text.includes('..') && text.includes('{')) throw new UnsupportedError('braces inside a sequence');
     return undefined;
   }

@@ -129,20 +129,20 @@ const optionNames = new Map(
  * that the caller handles. Returns the ones that were found, followed by `-` if the options ended with `--`.
  */
 export function takeOptions(words: string[], options: Set<ShellOption>, otherLetters = ''): string {
-  let others = '';
+  let foundLetters = '';
   while (/^[-+]/.test(words[0] ?? '')) {
     const word = words.shift() ?? '';
-    if (word === '--') return `${others}-`;
+    if (word === '--') return `${foundLetters}-`;
     if (word.length === 1 || word.startsWith('--')) throw new UnsupportedError(`the shell option ${word}`);
     const sign = word.charAt(0);
     for (const letter of word.slice(1)) {
       const spelling = letter === 'o' ? `o ${words.shift() ?? ''}` : letter;
       const option = optionNames.get(spelling);
-      if (otherLetters.includes(letter)) others += letter;
+      if (otherLetters.includes(letter)) foundLetters += letter;
       else if (option === undefined) throw new UnsupportedError(`the shell option ${sign}${spelling}`);
       else if (sign === '-') options.add(option);
       else options.delete(option);
     }
   }
-  return others;
+  return foundLetters;
 }

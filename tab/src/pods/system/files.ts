@@ -132,7 +132,7 @@ export class Files {
 
 function store(disk: TextDisk, path: string, text: string): void {
   let length = path.length + text.length;
-  for (const [other, content] of disk) if (other !== path) length += other.length + content.length;
+  for (const [otherPath, content] of disk) if (otherPath !== path) length += otherPath.length + content.length;
   if (length > diskLengthMax || (disk.size >= filesMax && !disk.has(path)))
     throw new ProgramError('No space left on device');
   disk.set(path, text);

@@ -36,8 +36,8 @@ export async function findService(
     name === undefined ? selectsPod(item) : item.metadata.name === name,
   );
   const withClusterIp = candidates.filter(({ spec }) => spec?.clusterIP !== 'None');
-  const [service, other] = withClusterIp.length > 0 ? withClusterIp : candidates;
-  if (service === undefined || other !== undefined) return undefined;
+  const [service, secondService] = withClusterIp.length > 0 ? withClusterIp : candidates;
+  if (service === undefined || secondService !== undefined) return undefined;
   const ports = service.spec?.ports ?? [];
   const chosen =
     ports.length === 1 ? ports[0] : ports.find((item) => item.name === port || String(item.port) === port);

@@ -53,9 +53,9 @@ export class ClientLog {
       this.defect ??= 'the client printed more than 20 MiB';
       return;
     }
-    const [firstPart = '', ...others] = this.#decoder.decode(bytes, { stream: true }).split('\n');
+    const [firstPart = '', ...laterLines] = this.#decoder.decode(bytes, { stream: true }).split('\n');
     this.#partialLine += firstPart;
-    for (const next of others) {
+    for (const next of laterLines) {
       this.#endLine();
       this.#partialLine = next;
     }

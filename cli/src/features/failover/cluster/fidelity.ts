@@ -29,10 +29,10 @@ const withStrictSetting = (components: readonly Component[]): Component[] =>
  * has not reported its settings yet, so that the caller can retry.
  */
 export function requireStrict(components: readonly Component[], restartCommand: string): string | undefined {
-  const others = withStrictSetting(components).filter(({ strict }) => !strict);
+  const unconfirmedComponents = withStrictSetting(components).filter(({ strict }) => !strict);
   const joinNames = (list: readonly Component[]) => list.map(({ name }) => name).join(', ');
-  const lenient = others.filter(({ state }) => state === 'running');
-  if (lenient.length === 0) return others.length === 0 ? undefined : `no response from ${joinNames(others)}`;
+  const lenient = unconfirmedComponents.filter(({ state }) => state === 'running');
+  if (lenient.length === 0) return unconfirmedComponents.length === 0 ? undefined : `no response from ${joinNames(unconfirmedComponents)}`;
   const which = components.some(({ strict }) => strict) ? ` (not strict: ${joinNames(lenient)})` : '';
   throw new UsageError(`a strict test needs a strict cluster${which}. Run: ${restartCommand}`);
 }

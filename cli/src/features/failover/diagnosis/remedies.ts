@@ -126,13 +126,13 @@ export function spreadReplicas(workload: WorkloadRecord, topologyKey: string): C
     ...(kind === 'Deployment' && { matchLabelKeys: ['pod-template-hash'] }),
   };
   const terms = spec.affinity?.podAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
-  const others = terms.filter(
+  const remainingTerms = terms.filter(
     (term) => term.topologyKey !== topologyKey || !matchesSelector(term.labelSelector, labels),
   );
-  const podAffinity = { requiredDuringSchedulingIgnoredDuringExecution: others.length === 0 ? null : others };
+  const podAffinity = { requiredDuringSchedulingIgnoredDuringExecution: remainingTerms.length === 0 ? null : remainingTerms };
   const fields = {
     topologySpreadConstraints: [constraint],
-    ...(others.length < terms.length && { affinity: { podAffinity } }),
+    ...(remainingTerms.length < terms.length && { affinity: { podAffinity } }),
     ...(spec.nodeSelector?.[topologyKey] && { nodeSelector: { [topologyKey]: null } }),
     ...(spec.nodeName && { nodeName: null }),
   };

@@ -116,8 +116,8 @@ function imageContainer(map: YamlMap): Container {
 
 async function jobTemplate(folder: TestFolder, map: YamlMap): Promise<PodTemplateSpec> {
   const isJob = (object: KubeObject): object is Job => object.kind === 'Job';
-  const [job, other] = await readManifestItem(folder, clientFormat.read(map, 'job') ?? map);
-  if (job === undefined || other !== undefined || !isJob(job))
+  const [job, extraObject] = await readManifestItem(folder, clientFormat.read(map, 'job') ?? map);
+  if (job === undefined || extraObject !== undefined || !isJob(job))
     throw fieldError(map, 'job', 'job must be a single Job; list other objects under manifests');
   const template = job.spec?.template;
   if (template?.spec?.containers?.length !== 1)

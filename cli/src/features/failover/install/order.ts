@@ -24,13 +24,13 @@ export function phasesOf(objects: readonly KubeObject[], namespace: string): Pha
   const namespaces = [...usedNamespaces]
     .filter((name) => !objects.some(({ kind, metadata }) => kind === 'Namespace' && metadata.name === name))
     .map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } }));
-  const others = objects.filter((object) => !isInFirstPhase(object)).sort((a, b) => rankOf(a) - rankOf(b));
+  const laterObjects = objects.filter((object) => !isInFirstPhase(object)).sort((a, b) => rankOf(a) - rankOf(b));
   const hooks = (name: string): KubeObject[] =>
-    others.filter((object) => hooksOf(object).includes(name)).sort(compareHooks);
+    laterObjects.filter((object) => hooksOf(object).includes(name)).sort(compareHooks);
   return {
     first: [...namespaces, ...objects.filter(isInFirstPhase)],
     preInstall: hooks('pre-install'),
-    main: others.filter((object) => !hooksOf(object).some((name) => /^(pre|post)-install$/.test(name))),
+    main: laterObjects.filter((object) => !hooksOf(object).some((name) => /^(pre|post)-install$/.test(name))),
     postInstall: hooks('post-install'),
   };
 }

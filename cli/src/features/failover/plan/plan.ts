@@ -140,13 +140,13 @@ function requireDistinct(sources: readonly Source[], request: PlanRequest): void
     objects.filter(isWorkload).map((object) => ({ path, object })),
   );
   for (const { path, object } of workloads) {
-    const others = workloads.filter(
+    const conflicts = workloads.filter(
       (other) => titleOf(other.object) === titleOf(object) && !deepEqual(other.object, object),
     );
     const problem = `${titleOf(object)} is defined more than once`;
-    if (others.some((other) => other.path !== path))
-      throw ambiguousSourceError(problem, [path, ...others.map((other) => other.path)], request);
-    if (others.some((other) => other.object.metadata.namespace === object.metadata.namespace))
+    if (conflicts.some((other) => other.path !== path))
+      throw ambiguousSourceError(problem, [path, ...conflicts.map((other) => other.path)], request);
+    if (conflicts.some((other) => other.object.metadata.namespace === object.metadata.namespace))
       throw new UserFileError({ file: path }, `${problem}; pass only one version to --app`);
   }
 }

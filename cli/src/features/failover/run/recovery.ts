@@ -24,15 +24,15 @@ export async function servedPorts(session: Session): Promise<ServedPorts> {
   const listening = await listeningPorts(session);
   const served = new Map<ObjectName, readonly number[]>();
   for (const workload of session.test.workloads) {
-    const [firstPodPorts, ...others] = (await workloadPods(session, workload)).map(listening);
-    if (firstPodPorts === undefined || others.includes(undefined))
+    const [firstPodPorts, ...otherPodPorts] = (await workloadPods(session, workload)).map(listening);
+    if (firstPodPorts === undefined || otherPodPorts.includes(undefined))
       session.warn(
         `The sockets of ${workload.name} are unknown, so only readiness shows that its replicas serve.`,
       );
     else
       served.set(
         workload,
-        firstPodPorts.filter((port) => others.every((ports) => ports?.includes(port))),
+        firstPodPorts.filter((port) => otherPodPorts.every((ports) => ports?.includes(port))),
       );
   }
   return served;

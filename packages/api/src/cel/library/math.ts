@@ -18,8 +18,8 @@ function extremumFunctions(name: string, isBetter: (a: Value, b: Value) => boole
     ...numbers.flatMap((type) => [
       declare(`math.${title}(${type}): ${type}`, (value: Value) => value),
       declare(`math.${title}(list<${type}>): ${type}`, (list: Value[]) => ofList(list), listCost),
-      ...numbers.map((other) =>
-        declare(`math.${title}(${type}, ${other}): ${type === other ? type : 'dyn'}`, ofPair),
+      ...numbers.map((otherType) =>
+        declare(`math.${title}(${type}, ${otherType}): ${type === otherType ? type : 'dyn'}`, ofPair),
       ),
     ]),
   ];

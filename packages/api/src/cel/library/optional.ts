@@ -76,7 +76,7 @@ export const optionalLibrary: Library = [
   declare('optional<A>->or(optional<A>): optional<A>', (a: Optional, b: Optional) =>
     a.value === undefined ? b : a,
   ),
-  declare('optional<A>->orValue(A): A', ({ value }: Optional, other: Value) => value ?? other),
+  declare('optional<A>->orValue(A): A', ({ value }: Optional, fallback: Value) => value ?? fallback),
   // `mapInsert` mutates its map. That is safe, because only the transformMap and transformMapEntry macros
   // call it, on the map that they are still building.
   declare('cel.@mapInsert(map<A, B>, A, B): map<A, B>', (map: EntryMap, key: Value, value: Value) =>

@@ -42,18 +42,18 @@ const parse = (text: string, normalize = false) => new Semver(normalize ? normal
  */
 function compare(a: Semver, b: Semver): number {
   for (const [at, number] of a.numbers.entries()) {
-    const other = b.numbers[at] ?? 0n;
-    if (number !== other) return number < other ? -1 : 1;
+    const otherNumber = b.numbers[at] ?? 0n;
+    if (number !== otherNumber) return number < otherNumber ? -1 : 1;
   }
   if (a.prerelease.length === 0 || b.prerelease.length === 0)
     return Math.sign(b.prerelease.length - a.prerelease.length);
   for (const [at, part] of a.prerelease.entries()) {
-    const other = b.prerelease[at];
-    if (other === undefined) return 1;
-    if (part === other) continue;
-    const [isNumber, isOtherNumber] = [part, other].map((identifier) => /^\d+$/.test(identifier));
-    if (isNumber && isOtherNumber) return BigInt(part) < BigInt(other) ? -1 : 1;
-    return isNumber !== isOtherNumber ? (isNumber ? -1 : 1) : part < other ? -1 : 1;
+    const otherPart = b.prerelease[at];
+    if (otherPart === undefined) return 1;
+    if (part === otherPart) continue;
+    const [isNumber, isOtherNumber] = [part, otherPart].map((identifier) => /^\d+$/.test(identifier));
+    if (isNumber && isOtherNumber) return BigInt(part) < BigInt(otherPart) ? -1 : 1;
+    return isNumber !== isOtherNumber ? (isNumber ? -1 : 1) : part < otherPart ? -1 : 1;
   }
   return a.prerelease.length < b.prerelease.length ? -1 : 0;
 }

@@ -67,9 +67,9 @@ function checkSubject(subject: Cursor<FlowcontrolSubject>): void {
     if (name?.text !== '*') name?.format(dnsSubdomain);
     subject.given(field)?.need('namespace', 'must specify namespace for service account')?.format(dnsLabel);
   }
-  for (const [otherKind, other] of subjectFields)
-    if (other !== field)
-      subject.given(other)?.forbidden(`${other} is forbidden when subject kind is not '${otherKind}'`);
+  for (const [otherKind, otherField] of subjectFields)
+    if (otherField !== field)
+      subject.given(otherField)?.forbidden(`${otherField} is forbidden when subject kind is not '${otherKind}'`);
 }
 
 function checkVerbs(list: Cursor<string[]>): void {

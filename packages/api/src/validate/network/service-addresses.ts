@@ -53,16 +53,16 @@ export function checkFamilies(spec: Cursor<ServiceSpec>): void {
   if (addresses.length > 1 && new Set(addresses.map(ipFamilyOf)).size < 2)
     list.invalid('may specify no more than one IP for each IP family');
   for (const [at, address] of list.items().entries()) {
-    const other = ipFamilyOf(address.text) === 'IPv4' ? 'IPv6' : 'IPv4';
-    if (ipFamilies[at] === other)
-      address.invalid(`expected an ${other} value as indicated by \`ipFamilies[${at}]\``);
+    const otherFamily = ipFamilyOf(address.text) === 'IPv4' ? 'IPv6' : 'IPv4';
+    if (ipFamilies[at] === otherFamily)
+      address.invalid(`expected an ${otherFamily} value as indicated by \`ipFamilies[${at}]\``);
   }
 }
 
 /** Whether two Service specs have the same cluster IPs, IP families and IP family policy. */
-export function hasSameFamilies(spec: ServiceSpec, other: ServiceSpec): boolean {
+export function hasSameFamilies(spec: ServiceSpec, otherSpec: ServiceSpec): boolean {
   const fieldNames = ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy'] as const;
-  return fieldNames.every((name) => deepEqual(spec[name], other[name]));
+  return fieldNames.every((name) => deepEqual(spec[name], otherSpec[name]));
 }
 
 /**

@@ -37,7 +37,7 @@ export function checkHandlers(container: Cursor<Container>, graceSeconds = 30): 
 }
 
 function checkHandler(handler: Cursor<Handler>, graceSeconds: number): void {
-  const [type, ...others] = handlerTypes.filter((name) => handler.fields[name] !== undefined);
+  const [type, ...extraTypes] = handlerTypes.filter((name) => handler.fields[name] !== undefined);
   if (type === undefined) handler.required('must specify a handler type');
   else if (type === 'exec') handler.at(type).need('command');
   else if (type === 'httpGet') checkHttpGet(handler.at(type));
@@ -46,7 +46,7 @@ function checkHandler(handler: Cursor<Handler>, graceSeconds: number): void {
     const text = `must be non-negative and less than terminationGracePeriodSeconds (${graceSeconds})`;
     sleep.at('seconds').reportedAt(sleep).between(0, graceSeconds, text);
   } else checkPort(handler.at(type).at('port'));
-  for (const other of others) handler.at(other).forbidden('may not specify more than 1 handler type');
+  for (const extraType of extraTypes) handler.at(extraType).forbidden('may not specify more than 1 handler type');
 }
 
 function checkHttpGet(action: Cursor<HTTPGetAction>): void {

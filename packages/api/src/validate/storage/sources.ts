@@ -18,7 +18,7 @@ export function sourceUnion<T>(checks: SourceChecks<T>): (volume: Cursor<T>) => 
   const order = Object.keys(checks);
   const isSource = (name: string): name is keyof T & string => Object.hasOwn(checks, name);
   return (volume) => {
-    const [firstSource, ...others] = Object.keys(volume.fields)
+    const [firstSource, ...extraSources] = Object.keys(volume.fields)
       .filter(isSource)
       .sort((a, b) => order.indexOf(a) - order.indexOf(b));
     if (firstSource === undefined) volume.required('must specify a volume type');
@@ -29,7 +29,7 @@ export function sourceUnion<T>(checks: SourceChecks<T>): (volume: Cursor<T>) => 
           : volume.at(firstSource),
         volume,
       );
-    for (const name of others)
+    for (const name of extraSources)
       volume
         .reportedAt(volume, `.${namesInErrors.get(name) ?? name}`)
         .forbidden('may not specify more than 1 volume type');

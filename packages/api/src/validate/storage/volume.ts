@@ -115,9 +115,9 @@ function checkSources(spec: Cursor<PersistentVolumeSpec>): void {
   const sourceNames = Object.keys(sourceChecks);
   // Kubernetes accepts a flexVolume together with a source that it checks earlier.
   const hasEarlierSource = sourceNames.slice(0, sourceNames.indexOf('flexVolume')).some((name) => name in spec.fields);
-  const { flexVolume: _flexVolume, ...others } = spec.fields;
+  const { flexVolume: _flexVolume, ...otherFields } = spec.fields;
 
-  checkSource(hasEarlierSource ? spec.holding(others) : spec);
+  checkSource(hasEarlierSource ? spec.holding(otherFields) : spec);
   if (hasEarlierSource) spec.given('flexVolume')?.check(sharedSources.flexVolume);
 }
 

@@ -148,14 +148,14 @@ function operationErrors(resources: MatchResources | undefined, parentField: str
 
 /** For each patchType: the required field, the forbidden field, and the result type of the expression. */
 const patchFields = {
-  ApplyConfiguration: { own: 'applyConfiguration', other: 'jsonPatch', wanted: 'Object' },
-  JSONPatch: { own: 'jsonPatch', other: 'applyConfiguration', wanted: 'list(JSONPatch)' },
+  ApplyConfiguration: { own: 'applyConfiguration', forbiddenField: 'jsonPatch', wanted: 'Object' },
+  JSONPatch: { own: 'jsonPatch', forbiddenField: 'applyConfiguration', wanted: 'list(JSONPatch)' },
 } as const;
 
 function mutationErrors(mutation: Mutation, parentField: string, declarations: CelDeclarations): FieldError[] {
   const { patchType } = mutation;
   // The schema allows no other types.
-  const { own, other, wanted: resultType } = patchFields[patchType === 'JSONPatch' ? patchType : 'ApplyConfiguration'];
+  const { own, forbiddenField, wanted: resultType } = patchFields[patchType === 'JSONPatch' ? patchType : 'ApplyConfiguration'];
   const { expression = '' } = mutation[own] ?? {};
   const field = `${parentField}.${own}`;
   const errors =
@@ -169,9 +169,9 @@ function mutationErrors(mutation: Mutation, parentField: string, declarations: C
             resultType,
             declarations,
           });
-  if (mutation[other] === undefined) return errors;
+  if (mutation[forbiddenField] === undefined) return errors;
   const why = `must not be specified when patchType is ${patchType}`;
-  return [...errors, fieldErrors.invalid(`${parentField}.${other}`, `{${other}}`, why)];
+  return [...errors, fieldErrors.invalid(`${parentField}.${forbiddenField}`, `{${forbiddenField}}`, why)];
 }
 
 function conditionErrors(

@@ -49,9 +49,9 @@ export async function selectedKind(
     const { kind } = attributes;
     if (rules.some((rule) => matchesRule(attributes, kind, rule))) return kind;
     if (criteria.matchPolicy === 'Exact' || rules.length === 0) return undefined;
-    const others = equivalents.of(kind);
+    const otherVersions = equivalents.of(kind);
     for (const rule of rules) {
-      const found = others.find((other) => matchesRule(attributes, other, rule));
+      const found = otherVersions.find((other) => matchesRule(attributes, other, rule));
       if (found !== undefined) return found;
     }
     return undefined;

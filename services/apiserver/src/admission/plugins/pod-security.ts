@@ -154,8 +154,8 @@ async function validateNamespaceLabels(
   scope.warn(
     `existing pods in namespace "${name}" violate the new PodSecurity enforce level "${policy.level}:${policy.version}"`,
   );
-  for (const [reasons, [firstPod = '', ...others]] of podsByViolation) {
-    const more = others.length === 1 ? ' (and 1 other pod)' : ` (and ${others.length} other pods)`;
-    scope.warn(`${firstPod}${others.length === 0 ? '' : more}: ${reasons}`);
+  for (const [reasons, [firstPod = '', ...otherPods]] of podsByViolation) {
+    const more = otherPods.length === 1 ? ' (and 1 other pod)' : ` (and ${otherPods.length} other pods)`;
+    scope.warn(`${firstPod}${otherPods.length === 0 ? '' : more}: ${reasons}`);
   }
 }

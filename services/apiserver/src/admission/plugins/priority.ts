@@ -58,13 +58,13 @@ export function priority({ storage }: PluginDependencies): AdmissionPlugin {
     validate: async ({ operation, kind, object }) => {
       if (kind !== priorityClassKind || object.globalDefault !== true) return;
       const classes = await lookup.list<PriorityClass>(priorityClassKind);
-      const other = classes.find(
+      const existingDefault = classes.find(
         (priorityClass) =>
           priorityClass.globalDefault === true &&
           (operation === 'CREATE' || priorityClass.metadata.name !== object.metadata.name),
       );
-      if (other === undefined) return;
-      const why = `PriorityClass ${other.metadata.name} is already marked as default. Only one default can exist`;
+      if (existingDefault === undefined) return;
+      const why = `PriorityClass ${existingDefault.metadata.name} is already marked as default. Only one default can exist`;
       throw statusErrors.forbidden(kind, object.metadata.name, why);
     },
   };

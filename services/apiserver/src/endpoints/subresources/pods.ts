@@ -192,12 +192,12 @@ export function containerName(pod: Pod, requestedName: string | undefined): stri
   }
   const [only] = main;
   if (only !== undefined && main.length === 1) return only;
-  const others = (sort: string, list: readonly string[]) =>
+  const choicesText = (sort: string, list: readonly string[]) =>
     list.length === 0 ? '' : ` or one of the ${sort} containers: [${list.join(' ')}]`;
   throw statusErrors.badRequest(
     `a container name must be specified for pod ${name}, choose one of: [${main.join(' ')}]` +
-      others('init', init) +
-      others('ephemeral', ephemeral),
+      choicesText('init', init) +
+      choicesText('ephemeral', ephemeral),
   );
 }
 

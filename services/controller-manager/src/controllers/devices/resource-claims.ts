@@ -76,8 +76,8 @@ async function release(context: ControllerContext, claim: ResourceClaim, callCon
     (hasShrunk || deletionTimestamp !== undefined)
   ) {
     const freed = await client.updateStatus({ ...claim, status: {} }, callContext);
-    const others = finalizers.filter((entry) => entry !== allocatedClaimFinalizer);
-    await client.update({ ...freed, metadata: { ...freed.metadata, finalizers: others } }, callContext);
+    const otherFinalizers = finalizers.filter((entry) => entry !== allocatedClaimFinalizer);
+    await client.update({ ...freed, metadata: { ...freed.metadata, finalizers: otherFinalizers } }, callContext);
   } else if (hasShrunk)
     await client.updateStatus({ ...claim, status: { ...claim.status, reservedFor } }, callContext);
   // Delete the claim of a finished pod now. The garbage collector would wait until the pod is deleted.

@@ -43,10 +43,10 @@ export async function migrate(
   const definition = await ignoringNotFound(
     client.for<CustomResourceDefinition>(crdKind).get(undefined, name, callContext),
   );
-  const others = [...kindsOf(world), ...viewKinds, ...(await discoverAggregated(context, callContext)).kinds];
+  const knownKinds = [...kindsOf(world), ...viewKinds, ...(await discoverAggregated(context, callContext)).kinds];
   const kind = definition
     ? customKind(definition)
-    : others.find((other) => qualifiedResource(other) === name);
+    : knownKinds.find((candidate) => qualifiedResource(candidate) === name);
   if (kind === undefined) {
     const ageMs = world.clock.nowMs() - Date.parse(migration.metadata.creationTimestamp ?? '');
     if (ageMs < missingMsMax) return { requeueAfterMs: retryMs };

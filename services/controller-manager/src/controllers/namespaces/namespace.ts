@@ -61,14 +61,14 @@ async function reconcile(
   if (namespace?.metadata.deletionTimestamp === undefined) return undefined;
   if (!namespace.spec?.finalizers?.length) return undefined;
   const aggregated = await discoverAggregated(context, callContext);
-  const others = [...kindsOf(context.world), ...customKinds(context), ...aggregated.kinds].filter(
+  const nonPodKinds = [...kindsOf(context.world), ...customKinds(context), ...aggregated.kinds].filter(
     (kind) => kind.namespaced && kind !== podKind && kind.verbs.includes('delete'),
   );
   const left: NamespaceContent = { kinds: new Map(), finalizers: new Map(), failures: [] };
   // A create that was admitted before the deletion may arrive late, so repeat until a pass finds nothing to
   // delete.
-  let deleted = await deleteContent(context, name, others, left, callContext);
-  while (deleted > 0 && isEmpty(left)) deleted = await deleteContent(context, name, others, left, callContext);
+  let deleted = await deleteContent(context, name, nonPodKinds, left, callContext);
+  while (deleted > 0 && isEmpty(left)) deleted = await deleteContent(context, name, nonPodKinds, left, callContext);
   const waitedMs = context.world.clock.nowMs() - Date.parse(namespace.metadata.deletionTimestamp);
   // The keys are `RESOURCE.GROUP`, and the group of pods is empty.
   const reported = left.kinds.has('pods.')
@@ -115,14 +115,14 @@ function hasOverduePods(
 async function deleteContent(
   context: ControllerContext,
   namespace: string,
-  others: readonly KindInfo[],
+  nonPodKinds: readonly KindInfo[],
   left: NamespaceContent,
   callContext: CallContext,
 ): Promise<number> {
   // Delete pods first, so that policies and quotas stay in force while they run (KEP-5080).
   let deleted = await deleteKind(context, namespace, podKind, left, callContext);
   if (left.kinds.size > 0) return deleted;
-  for (const kind of others) deleted += await deleteKind(context, namespace, kind, left, callContext);
+  for (const kind of nonPodKinds) deleted += await deleteKind(context, namespace, kind, left, callContext);
   return deleted;
 }
 

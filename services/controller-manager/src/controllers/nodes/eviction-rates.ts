@@ -68,7 +68,7 @@ export class EvictionRates {
     const perSecond = evictionsPerSecond(zone, nodes);
     const nowMs = this.#world.clock.monotonicMs();
     if (perSecond === 0 || nowMs < (this.#nextAtMs.get(zone) ?? 0)) return false;
-    for (const [other, atMs] of this.#nextAtMs) if (atMs <= nowMs) this.#nextAtMs.delete(other);
+    for (const [otherZone, atMs] of this.#nextAtMs) if (atMs <= nowMs) this.#nextAtMs.delete(otherZone);
     this.#nextAtMs.set(zone, nowMs + 1_000 / perSecond);
     return true;
   }

@@ -28,9 +28,9 @@ const configKey = `${joinConfig.namespace}/${joinConfig.name}`;
 export function findFreePodCidr(range: string, taken: readonly string[], last = ''): string | undefined {
   const whole = parseCidr(range);
   if (whole?.address.version !== 4 || whole.prefix > nodePrefix) return undefined;
-  const others = taken.flatMap((text) => parseCidr(text) ?? []);
+  const usedSubnets = taken.flatMap((text) => parseCidr(text) ?? []);
   const overlaps = (subnet: Cidr) =>
-    others.some((other) => containsCidr(other, subnet) || containsCidr(subnet, other));
+    usedSubnets.some((other) => containsCidr(other, subnet) || containsCidr(subnet, other));
   const length = Math.min(subnetsMax, sizeOfCidr(whole) / nodeSize);
   const subnets = Array.from({ length }, (_, index) => `${addressInCidr(whole, index * nodeSize)}/${nodePrefix}`);
   const startIndex = subnets.indexOf(last) + 1;

@@ -206,8 +206,8 @@ class Reconciliation {
       .informer(autoscalerKind)
       .inNamespace(namespace)
       .filter((autoscaler) => {
-        const other = selectors.get(keyOf(autoscaler));
-        return other !== undefined && pods.some(({ metadata }) => matchesAll(other, metadata.labels));
+        const otherSelector = selectors.get(keyOf(autoscaler));
+        return otherSelector !== undefined && pods.some(({ metadata }) => matchesAll(otherSelector, metadata.labels));
       });
     if (matchingAutoscalers.length < 2) return pods;
     const autoscalerNames = matchingAutoscalers.map(keyOf).join(' ');

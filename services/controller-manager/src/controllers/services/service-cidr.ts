@@ -56,7 +56,7 @@ export const serviceCidrController: Controller = {
 };
 
 function isNeeded(context: ControllerContext, range: ServiceCIDR): boolean {
-  const others = context.informer<ServiceCIDR>(kind).list().filter(isLive);
+  const liveRanges = context.informer<ServiceCIDR>(kind).list().filter(isLive);
   return context
     .informer(addressKind)
     .list()
@@ -64,7 +64,7 @@ function isNeeded(context: ControllerContext, range: ServiceCIDR): boolean {
       ({ metadata: { name, labels } }) =>
         labels?.['ipaddress.kubernetes.io/managed-by'] === 'ipallocator.k8s.io' &&
         contains(range, name) &&
-        !others.some((other) => contains(other, name)),
+        !liveRanges.some((other) => contains(other, name)),
     );
 }
 

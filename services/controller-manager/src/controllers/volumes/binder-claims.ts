@@ -65,7 +65,7 @@ class ClaimBinder {
     const isDelayed = storageClass?.volumeBindingMode === 'WaitForFirstConsumer';
     // With WaitForFirstConsumer, the scheduler chooses among the free volumes.
     const volume = findVolume(
-      this.#volumes.list().filter((other) => !isDelayed || isReservedFor(other, claim)),
+      this.#volumes.list().filter((candidate) => !isDelayed || isReservedFor(candidate, claim)),
       claim,
     );
     if (volume !== undefined) return this.#bind(volume);

@@ -27,7 +27,7 @@ export async function reconcileVolume(
   }
   const claim = await claimOf(context, volume, callContext);
   if (claim === undefined) return reclaim(context, volume, callContext);
-  if (!claim.spec?.volumeName) warnOfOtherMode(context, volume, claim);
+  if (!claim.spec?.volumeName) warnOnVolumeModeMismatch(context, volume, claim);
   // Nothing to do here: any incomplete binding is finished when the PVC is reconciled.
   if (!claim.spec?.volumeName || claim.spec.volumeName === volume.metadata.name) return;
   // The PVC was bound to another PV in the meantime.
@@ -37,7 +37,7 @@ export async function reconcileVolume(
   await context.client.for<PersistentVolume>(persistentVolumeKind).update(unbound(volume), callContext);
 }
 
-function warnOfOtherMode(
+function warnOnVolumeModeMismatch(
   { events }: ControllerContext,
   volume: PersistentVolume,
   claim: PersistentVolumeClaim,

@@ -129,14 +129,14 @@ export async function syncClaimOwners(
       (reference) =>
         reference.uid === setUid || (reference.kind === 'Pod' && reference.name === pod.metadata.name),
     );
-    const others = currentOwners.filter((reference) => !managed.includes(reference));
+    const otherOwners = currentOwners.filter((reference) => !managed.includes(reference));
     // An object has at most one controller, so the policy does not apply to another controller's claim.
-    const desiredOwners = others.some(({ controller }) => controller === true)
+    const desiredOwners = otherOwners.some(({ controller }) => controller === true)
       ? []
       : retentionOwners(set, pod, condemned);
     if (deepEqual(managed, desiredOwners)) continue;
     const { name, uid, resourceVersion } = claim.metadata;
-    const patch = { metadata: { uid, resourceVersion, ownerReferences: [...others, ...desiredOwners] } };
+    const patch = { metadata: { uid, resourceVersion, ownerReferences: [...otherOwners, ...desiredOwners] } };
     const client = context.client.for<PersistentVolumeClaim>(persistentVolumeClaimKind);
     await ignoringNotFound(client.patch({ namespace, name }, 'merge', patch, callContext));
     isChanged = true;

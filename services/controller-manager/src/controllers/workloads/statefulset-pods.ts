@@ -23,7 +23,7 @@ export function podOfOrdinal(
     name: template.metadata.name,
     persistentVolumeClaim: { claimName: claimName(set, template, ordinal), readOnly: false },
   }));
-  const others = (pod.spec?.volumes ?? []).filter(
+  const otherVolumes = (pod.spec?.volumes ?? []).filter(
     (volume) => !claims.some((claim) => claim.name === volume.name),
   );
   const subdomain = set.spec?.serviceName ?? '';
@@ -41,7 +41,7 @@ export function podOfOrdinal(
       ...pod.spec,
       hostname: name,
       subdomain,
-      ...(claims.length + others.length === 0 ? {} : { volumes: [...claims, ...others] }),
+      ...(claims.length + otherVolumes.length === 0 ? {} : { volumes: [...claims, ...otherVolumes] }),
     },
   };
 }

@@ -111,7 +111,7 @@ function ActionButton(props: {
 
 function ExerciseIntro({ exercise }: { readonly exercise: ExerciseSummary }) {
   const obstacle = whyUnavailable(exercise);
-  const other = openExercise.value;
+  const currentExercise = openExercise.value;
   const foot = (
     <ActionButton action="start" class="button-primary slide-place" disabled={obstacle !== undefined}>
       Start the exercise
@@ -123,7 +123,7 @@ function ExerciseIntro({ exercise }: { readonly exercise: ExerciseSummary }) {
         <p>
           Starting the exercise creates this problem in your cluster. Find the cause, fix it, and check your
           fix.
-          {other === undefined ? '' : ` The current exercise, “${other.title}”, is cleaned up first.`}
+          {currentExercise === undefined ? '' : ` The current exercise, “${currentExercise.title}”, is cleaned up first.`}
         </p>
       ) : (
         <>

@@ -42,11 +42,11 @@ function LabNotFound({ name }: { readonly name: string }) {
 
 function LabIntro({ lab }: { readonly lab: LabSummary }) {
   useStage(lab, lab.name);
-  const other = runningLab.value;
-  const start = (stepwise: boolean) => (other === undefined ? () => startLab(lab, { stepwise }) : undefined);
+  const otherLab = runningLab.value;
+  const start = (stepwise: boolean) => (otherLab === undefined ? () => startLab(lab, { stepwise }) : undefined);
   const foot = (
     <Pager back={() => go('#/labs')} next={start(true)} nextLabel="Step by step">
-      <button type="button" class="button button-quiet" disabled={other !== undefined} onClick={start(false)}>
+      <button type="button" class="button button-quiet" disabled={otherLab !== undefined} onClick={start(false)}>
         Run all steps
       </button>
     </Pager>
@@ -56,9 +56,9 @@ function LabIntro({ lab }: { readonly lab: LabSummary }) {
       <p>
         <LabText text={lab.goal} />
       </p>
-      {other === undefined ? null : (
+      {otherLab === undefined ? null : (
         <p class="callout callout-warn">
-          Finish or stop the lab <a href={link('/labs', other.name)}>{other.title}</a> first.
+          Finish or stop the lab <a href={link('/labs', otherLab.name)}>{otherLab.title}</a> first.
         </p>
       )}
     </Slide>

@@ -65,10 +65,10 @@ export function faultOf(kind: FaultKind, values: Values): FaultInput {
 export function withPresentNames(text: string, instanceNames: readonly string[]): string {
   const used = new Set<string>(text.match(/[a-z-]+-\d+/g));
   return text.replace(/([a-z-]+-)\d+/g, (name, prefix: string) => {
-    const other = instanceNames.includes(name)
+    const replacement = instanceNames.includes(name)
       ? name
       : instanceNames.find((candidate) => candidate.startsWith(prefix) && !used.has(candidate));
-    used.add(other ?? name);
-    return other ?? name;
+    used.add(replacement ?? name);
+    return replacement ?? name;
   });
 }

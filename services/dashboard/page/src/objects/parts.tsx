@@ -193,8 +193,8 @@ export function PodCells({ pods, max = 400 }: { readonly pods: readonly PodCell[
   );
 }
 
-function areSame(some: readonly PodCell[], others: readonly PodCell[]): boolean {
-  return some.length === others.length && some.every((pod, index) => pod === others[index]);
+function areSame(some: readonly PodCell[], right: readonly PodCell[]): boolean {
+  return some.length === right.length && some.every((pod, index) => pod === right[index]);
 }
 
 export function ToneLegend({ pods }: { readonly pods: readonly PodCell[] }) {

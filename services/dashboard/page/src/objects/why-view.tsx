@@ -217,14 +217,14 @@ function placementText(node: string | undefined, isHypothetical: boolean): strin
 }
 
 function Matrix({ decision }: { readonly decision: Decision }) {
-  const { columns, rows, others } = whyMatrix(decision);
+  const { columns, rows, unnamedRejections } = whyMatrix(decision);
   const best = Math.max(
     1,
     ...rows.flatMap(({ cells }) => cells.map((cell) => (cell.kind === 'score' ? cell.weighted : 0))),
   );
   return (
     <>
-      {others.map(({ plugin, reasons, nodes }) => (
+      {unnamedRejections.map(({ plugin, reasons, nodes }) => (
         <p class="o-note" key={`${plugin} ${reasons.join()}`}>
           <span class="badge badge-bad">{plugin}</span> rejected {nodes} {rows.length === 0 ? '' : 'more '}
           nodes: {reasons.join(', ')}

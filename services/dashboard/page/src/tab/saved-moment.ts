@@ -66,8 +66,8 @@ function stored<Value>(key: string): Value | undefined {
 /** Returns a shareable URL that opens the current view at the given moment. */
 export function urlOf(moment: string): string {
   const { path, query } = route.peek();
-  const others = new URLSearchParams([...query].filter(([name]) => name !== 'moment' && name !== 'seed'));
-  const queryString = [others.toString(), `moment=${moment}`].filter(Boolean).join('&');
+  const otherParameters = new URLSearchParams([...query].filter(([name]) => name !== 'moment' && name !== 'seed'));
+  const queryString = [otherParameters.toString(), `moment=${moment}`].filter(Boolean).join('&');
   return new URL(`#${path}?${queryString}`, location.href).href;
 }
 

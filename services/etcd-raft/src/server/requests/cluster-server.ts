@@ -64,8 +64,8 @@ export function createClusterServer(dependencies: ServerDependencies): ClusterAp
       checkUrls(peerUrls);
       await authorize(caller);
       requireMember(dependencies, id);
-      const others = members.list.filter((member) => member.id !== id);
-      if (others.some((member) => member.peerUrls.some((url) => peerUrls.includes(url))))
+      const otherMembers = members.list.filter((member) => member.id !== id);
+      if (otherMembers.some((member) => member.peerUrls.some((url) => peerUrls.includes(url))))
         throw storeError('peerUrlExists');
       const header = await submitCommand(dependencies, { type: 'memberUpdate', id, peerUrls }, caller);
       return { header, members: members.list };

@@ -33,7 +33,7 @@ export function worstFirst(lines: readonly ImpactLine[]): string[] {
     const sorted = bySeverity.list(name).toSorted((a, b) => (b.lengthMs ?? 0) - (a.lengthMs ?? 0));
     const texts = sorted.map(({ text }) => text);
     if (sorted.length <= linesMax + 1) return texts;
-    const others = sorted.slice(linesMax).map(({ subject }) => subject);
-    return [...texts.slice(0, linesMax), `${rest}: ${listText(others)}`];
+    const overflowSubjects = sorted.slice(linesMax).map(({ subject }) => subject);
+    return [...texts.slice(0, linesMax), `${rest}: ${listText(overflowSubjects)}`];
   });
 }

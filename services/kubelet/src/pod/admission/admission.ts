@@ -107,8 +107,8 @@ export class Admission {
     const hostPorts = hostPortsOf(pod);
     if (hostPorts.length === 0) return true;
     return ![...this.#dependencies.allocations.pods()].some(({ key, uid }) => {
-      const other = this.#activePod(key, uid);
-      return other !== undefined && hostPortsConflict(hostPorts, hostPortsOf(other));
+      const otherPod = this.#activePod(key, uid);
+      return otherPod !== undefined && hostPortsConflict(hostPorts, hostPortsOf(otherPod));
     });
   }
 
@@ -121,13 +121,13 @@ export class Admission {
 
 function shortageOf(
   podRequests: PodRequests,
-  others: readonly { readonly used: PodRequests }[],
+  otherPods: readonly { readonly used: PodRequests }[],
   allocatable: Allocatable,
 ): Rejection | undefined {
   const sum = (amountOf: (use: PodRequests) => number) =>
-    others.reduce((total, { used }) => total + amountOf(used), 0);
+    otherPods.reduce((total, { used }) => total + amountOf(used), 0);
   const rows = [
-    { name: 'pods', requested: 1, used: others.length },
+    { name: 'pods', requested: 1, used: otherPods.length },
     { name: 'cpu', requested: podRequests.milliCpu, used: sum(({ milliCpu }) => milliCpu) },
     { name: 'memory', requested: podRequests.memoryBytes, used: sum(({ memoryBytes }) => memoryBytes) },
   ];

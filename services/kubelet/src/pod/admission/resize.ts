@@ -71,12 +71,12 @@ export class Allocations {
       this.#allocationsByUid.set(uid, currentAllocation.pending === undefined ? currentAllocation : { ...currentAllocation, pending: undefined });
       return pod;
     }
-    const others = [...this.#allocationsByUid]
-      .filter(([other]) => other !== uid)
+    const otherPodRequests = [...this.#allocationsByUid]
+      .filter(([otherUid]) => otherUid !== uid)
       .map(([, allocation]) => allocation.used);
     const pending = isStaticPod(pod)
       ? infeasible('In-place resize of static-pods is not supported')
-      : resizeProblem(podRequestsOf(pod), { others, allocatable: this.#allocatable });
+      : resizeProblem(podRequestsOf(pod), { otherPodRequests, allocatable: this.#allocatable });
     if (pending !== undefined) {
       this.#allocationsByUid.set(uid, { ...currentAllocation, pending });
       return withAmounts(pod, currentAllocation.containers);
@@ -133,7 +133,7 @@ export function allocatableAmount(allocatable: Allocatable, name: string): numbe
 /** Returns undefined if the node has room. Resources that are not in `allocatable` are unlimited. */
 export function resizeProblem(
   requests: PodRequests,
-  node: { readonly others: readonly PodRequests[]; readonly allocatable: Allocatable },
+  node: { readonly otherPodRequests: readonly PodRequests[]; readonly allocatable: Allocatable },
 ): ResizeProblem | undefined {
   const capacityOf = (name: string) => allocatableAmount(node.allocatable, name);
   const rows = [
@@ -159,7 +159,7 @@ export function resizeProblem(
     );
   }
   for (const { name, requested, of, capacity } of rows) {
-    const used = node.others.reduce((sum, use) => sum + of(use), 0);
+    const used = node.otherPodRequests.reduce((sum, use) => sum + of(use), 0);
     if (requested + used <= capacity) continue;
     const message = `Node didn't have enough resource: ${name}, requested: ${requested}, used: ${used}, capacity: ${capacity}`;
     return { reason: 'Deferred', message };

@@ -155,8 +155,8 @@ function observedGenerationOf({ metadata: { generation } }: Pod): { observedGene
   return generation === undefined ? {} : { observedGeneration: generation };
 }
 
-function addressList(primaryIp: string, others: readonly string[] = []): { ip: string }[] {
-  return [primaryIp, ...others].map((ip) => ({ ip }));
+function addressList(primaryIp: string, additionalIps: readonly string[] = []): { ip: string }[] {
+  return [primaryIp, ...additionalIps].map((ip) => ({ ip }));
 }
 
 /**

@@ -272,14 +272,14 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
       const createPod = (name: string, text: string, more = {}) =>
         create(node, name, { ...neverRestart, containers: [script(text, more)] });
       const file = createPod('message', 'echo why >/dev/termination-log; exit 1');
-      const other = createPod('message-elsewhere', 'echo there >/tmp/said; exit 0', {
+      const customPathPod = createPod('message-elsewhere', 'echo there >/tmp/said; exit 0', {
         terminationMessagePath: '/tmp/said',
       });
       const log = createPod('message-log', 'echo the log; exit 1', {
         terminationMessagePolicy: 'FallbackToLogsOnError',
       });
       assert.equal((await file.terminated()).message, 'why\n');
-      assert.equal((await other.terminated()).message, 'there\n');
+      assert.equal((await customPathPod.terminated()).message, 'there\n');
       assert.equal((await log.terminated()).message, 'the log\n');
     },
   },

@@ -93,9 +93,9 @@ export class Memory {
       index < this.#fields.length ? this.#fields[index] : '',
     );
     const separator = this.setting('OFS');
-    const [first = '', ...others] = this.#fields.map(toText);
+    const [first = '', ...otherFields] = this.#fields.map(toText);
     this.#record = inputValue(
-      this.count(others.reduce((joinedText, text) => checkLength(joinedText + separator + text), first)),
+      this.count(otherFields.reduce((joinedText, text) => checkLength(joinedText + separator + text), first)),
     );
   }
 }

@@ -128,8 +128,8 @@ class Parser {
     const text = this.#regexUntil(delimiter);
     const replacement = this.#replacementUntil(delimiter);
     const flags: string[] = scanner.take(/[gpiI\d \t]*/y)?.match(/\d+|\S/g) ?? [];
-    const otherFlag = scanner.peek(/[wemM]/y);
-    if (otherFlag !== undefined) throw new UnsupportedError(`the flag ${otherFlag} of s`);
+    const unsupportedFlag = scanner.peek(/[wemM]/y);
+    if (unsupportedFlag !== undefined) throw new UnsupportedError(`the flag ${unsupportedFlag} of s`);
     const numbers = flags.filter((flag) => /\d/.test(flag)).map(Number);
     const isRepeated = (flag: string) => flags.indexOf(flag) !== flags.lastIndexOf(flag);
     if (numbers.length > 1 || numbers[0] === 0 || isRepeated('g') || isRepeated('p')) {

@@ -82,8 +82,8 @@ function Links({ boxes, select }: { readonly boxes: Boxes; readonly select: (wha
   );
   const lines = [...boxes].flatMap(([name, box]) =>
     [...boxes]
-      .filter(([other]) => name < other)
-      .map(([other, otherBox]) => ({ key: `${name}|${other}`, ends: lineBetween(box, otherBox) })),
+      .filter(([otherName]) => name < otherName)
+      .map(([otherName, otherBox]) => ({ key: `${name}|${otherName}`, ends: lineBetween(box, otherBox) })),
   );
   return (
     <svg class="election-links" aria-hidden="true">

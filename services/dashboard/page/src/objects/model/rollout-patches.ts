@@ -48,8 +48,8 @@ export function undoPatch(revision: unknown): Patch | undefined {
   if (!isObject(spec.template)) return undefined;
   const metadata = isObject(spec.template.metadata) ? spec.template.metadata : {};
   const labels = isObject(metadata.labels) ? metadata.labels : {};
-  const { 'pod-template-hash': _hash, ...others } = labels;
-  const template = { ...spec.template, metadata: { ...metadata, labels: others } };
+  const { 'pod-template-hash': _hash, ...otherLabels } = labels;
+  const template = { ...spec.template, metadata: { ...metadata, labels: otherLabels } };
   return {
     type: 'application/json-patch+json',
     body: [{ op: 'replace', path: '/spec/template', value: template }],

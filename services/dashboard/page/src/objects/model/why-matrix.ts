@@ -70,7 +70,7 @@ export interface Matrix {
    * Rejections that have no row: a plugin rejected all nodes at once, or more nodes than the scheduler
    * records by name.
    */
-  readonly others: readonly {
+  readonly unnamedRejections: readonly {
     readonly plugin: string;
     readonly reasons: readonly string[];
     readonly nodes: number;
@@ -124,10 +124,10 @@ export function whyMatrix(decision: Decision): Matrix {
       ),
     })),
   );
-  const others = decision.refused
+  const unnamedRejections = decision.refused
     .filter(({ more }) => more > 0)
     .map(({ plugin, reasons, more }) => ({ plugin, reasons, nodes: more }));
-  return { columns, rows: [...unscored, ...scored, ...refused], others };
+  return { columns, rows: [...unscored, ...scored, ...refused], unnamedRejections };
 }
 
 function marks({ node: chosen, nominatedNode }: Decision, node: string) {

@@ -33,7 +33,7 @@ export function EndpointsTab({ namespace, name }: { readonly namespace: string; 
   if (services.isLoading || slices.isLoading) return <p aria-busy="true" />;
   if (service === undefined) return <p class="muted">There is no such Service.</p>;
   const rows = slices.items.flatMap((slice) => slice.rows);
-  const [ready, others] = [
+  const [ready, notReadyRows] = [
     rows.filter(({ state }) => state === 'ready'),
     rows.filter(({ state }) => state !== 'ready'),
   ];
@@ -52,7 +52,7 @@ export function EndpointsTab({ namespace, name }: { readonly namespace: string; 
         </p>
       )}
       <ul aria-label="Endpoints">
-        {[...others, ...ready]
+        {[...notReadyRows, ...ready]
           .slice(0, rowsMax)
           .map(({ address, name: target = address, isPod, node, state }) => (
             <li key={`${target} ${address}`}>

@@ -128,6 +128,6 @@ export async function privateFiles(
     outputEntries
       .filter((line) => line.startsWith(type))
       .map((line) => line.slice(1))
-      .filter((path) => !needed.some((other) => isWithin(other, path) || isWithin(path, other)));
+      .filter((path) => !needed.some((neededPath) => isWithin(neededPath, path) || isWithin(path, neededPath)));
   return { files: pathsOfType('f'), directories: pathsOfType('d') };
 }

@@ -99,10 +99,10 @@ async function readLine(): Promise<string | undefined> {
   return done === true ? undefined : value;
 }
 
-function resolvePath(given: string): string {
+function resolvePath(userPath: string): string {
   const shared = process.env.KUBELAB_SHARED_DIRECTORY;
-  if (shared === undefined) return resolve(workingDirectory, given);
-  const path = sharedPath({ shared, workingDirectory }, given);
+  if (shared === undefined) return resolve(workingDirectory, userPath);
+  const path = sharedPath({ shared, workingDirectory }, userPath);
   if (!isAbsolute(path)) process.on('exit', keepOwner(path));
   return path;
 }

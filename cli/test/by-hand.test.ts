@@ -28,14 +28,14 @@ const down = { isAdded: true };
 const base = { 'etcd-raft-0': up, 'apiserver-0': up };
 
 /** Describes a cluster that has only the given components. */
-function facts(given: Readonly<Record<string, Partial<ComponentFacts>>>): Facts {
+function facts(overrides: Readonly<Record<string, Partial<ComponentFacts>>>): Facts {
   const absent = { isAdded: false, isLearner: false, isStatic: false };
   return {
     components: possibleInstances(empty).map(({ name, description: { kind } }) => ({
       name,
       kind,
       ...absent,
-      ...given[name],
+      ...overrides[name],
     })),
   };
 }

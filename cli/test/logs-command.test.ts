@@ -61,9 +61,9 @@ function setUpCommand(texts: readonly (string | Partial<LogLine>)[]) {
   const world = simulation.world('cli');
   const startMs = world.clock.nowMs();
   const stored: LogLine[] = [];
-  const add = (given: string | Partial<LogLine>) => {
+  const add = (textOrFields: string | Partial<LogLine>) => {
     const source = { namespace: 'shop', pod: 'web-1', container: 'main' };
-    const fields = typeof given === 'string' ? { text: given } : given;
+    const fields = typeof textOrFields === 'string' ? { text: textOrFields } : textOrFields;
     stored.push({ timeMs: startMs + stored.length, text: '', ...source, ...fields });
   };
   texts.forEach(add);

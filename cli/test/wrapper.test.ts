@@ -224,7 +224,7 @@ t.test('without Docker, the wrapper says where to get Docker', async (t) => {
 t.test('host paths are translated to container paths', async (t) => {
   const linux = { shared: '/home/ada/lab', workingDirectory: '/work/examples' };
   const windows = { shared: 'C:/Users/Ada/lab', workingDirectory: '/work' };
-  for (const [directory, given, expected] of [
+  for (const [directory, hostPath, expected] of [
     [linux, 'echo.yaml', 'echo.yaml'],
     [linux, '../x.yaml', '../x.yaml'],
     [linux, '../../lab/x.yaml', '../x.yaml'],
@@ -236,8 +236,8 @@ t.test('host paths are translated to container paths', async (t) => {
     [windows, 'c:\\users\\ada\\lab\\My.yaml', 'My.yaml'],
     [windows, '/c/Users/Ada/lab/My.yaml', 'My.yaml'],
   ] as const)
-    t.equal(sharedPath(directory, given), expected, given);
-  for (const given of ['../../x.yaml', '/home/ada/lab2/x.yaml', '/tmp/x.yaml'])
-    t.throws(() => sharedPath(linux, given), /container that sees only \/home\/ada\/lab\. Run it in/);
+    t.equal(sharedPath(directory, hostPath), expected, hostPath);
+  for (const hostPath of ['../../x.yaml', '/home/ada/lab2/x.yaml', '/tmp/x.yaml'])
+    t.throws(() => sharedPath(linux, hostPath), /container that sees only \/home\/ada\/lab\. Run it in/);
   t.throws(() => sharedPath(windows, 'D:\\x.yaml'), /sees only C:/);
 });

@@ -112,8 +112,8 @@ export class RecordingSession implements Session {
   }
 
   async create(...objects: readonly (object | string)[]): Promise<void> {
-    for (const body of objects.flatMap((given) =>
-      typeof given === 'string' ? parseDocuments(given) : given,
+    for (const body of objects.flatMap((objectOrYaml) =>
+      typeof objectOrYaml === 'string' ? parseDocuments(objectOrYaml) : objectOrYaml,
     )) {
       if (!isKubeObject(body)) throw new Error(`not an object of the API: ${JSON.stringify(body)}`);
       const { namespace = this.namespace, name, generateName } = body.metadata;

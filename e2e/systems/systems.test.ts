@@ -16,8 +16,8 @@ import { checkoutFolder } from './paths.js';
 import { briefNames, describe, type System, systems } from './table.js';
 
 const sessionSeconds = 600;
-const given = process.env.KUBELAB_SYSTEMS?.split(' ').filter(Boolean) ?? [];
-const selectedNames = given.length === 0 && isBrief ? briefNames : given;
+const requestedNames = process.env.KUBELAB_SYSTEMS?.split(' ').filter(Boolean) ?? [];
+const selectedNames = requestedNames.length === 0 && isBrief ? briefNames : requestedNames;
 const chosen = systems.filter(({ name }) => selectedNames.length === 0 || selectedNames.includes(name));
 const unknown = selectedNames.filter((name) => !systems.some((system) => system.name === name));
 if (unknown.length > 0) throw new Error(`e2e/systems/table.ts has no system ${unknown.join(', ')}`);

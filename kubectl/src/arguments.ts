@@ -16,7 +16,7 @@ export class Arguments {
   /** The arguments after `--`. */
   readonly command: string[] = [];
   /** The flags in their order, each as `--NAME=VALUE`. */
-  readonly given: string[] = [];
+  readonly givenFlags: string[] = [];
   readonly #values = new Map<string, string[]>();
 
   /** `advice` is appended to the error message for an unknown flag. */
@@ -46,7 +46,7 @@ export class Arguments {
         const value = attached ?? (flag.takesValue ? rest.shift() : 'true');
         if (value === undefined) throw new KubectlError(`flag needs an argument: ${shown}`);
         this.add(flag.name, value);
-        this.given.push(`--${flag.name}=${value}`);
+        this.givenFlags.push(`--${flag.name}=${value}`);
         this.#check(flag.name, flag.value);
       }
     }

@@ -91,9 +91,9 @@ function unknownCommand(context: ContextWithVerbs, [commandName, second]: readon
   const { verbs } = context;
   const related = verbs.map(titleOf).filter((title) => title.startsWith(`${commandName} `));
   const supportedCommands = related.length > 0 ? related : new Set(verbs.map((verb) => titleOf(verb).split(' ')[0]));
-  const given = related.length > 0 ? `${commandName} ${second}` : commandName;
+  const typedCommand = related.length > 0 ? `${commandName} ${second}` : commandName;
   return new KubectlError(
-    `unknown command "${given}" for the built-in kubectl, which supports: ${[...supportedCommands].join(', ')}.\n${stockKubectlHint(context)}`,
+    `unknown command "${typedCommand}" for the built-in kubectl, which supports: ${[...supportedCommands].join(', ')}.\n${stockKubectlHint(context)}`,
   );
 }
 

@@ -21,8 +21,8 @@ export const applyManager = 'kubectl-client-side-apply';
 const serverSideManager = 'kubelab-kubectl';
 
 export function withLastApplied(object: KubeObject): KubeObject {
-  const { [lastAppliedAnnotation]: _old, ...given } = object.metadata.annotations ?? {};
-  const otherAnnotations = Object.fromEntries(Object.entries(given).map(([key, value]) => [key, value ?? '']));
+  const { [lastAppliedAnnotation]: _old, ...declaredAnnotations } = object.metadata.annotations ?? {};
+  const otherAnnotations = Object.fromEntries(Object.entries(declaredAnnotations).map(([key, value]) => [key, value ?? '']));
   const annotated = (annotations: Record<string, string>) => ({
     ...object,
     metadata: { ...object.metadata, annotations },
@@ -84,7 +84,7 @@ function ownedPart(value: unknown, set: unknown, otherSets: readonly unknown[]):
   if (!Array.isArray(value)) return value;
   return members.flatMap((member) => {
     const key = parseExact(member[0].slice(2));
-    const item: unknown = value.find((given) => deepEqual(given, isObject(key) ? { ...given, ...key } : key));
+    const item: unknown = value.find((candidate) => deepEqual(candidate, isObject(key) ? { ...candidate, ...key } : key));
     return item === undefined ? [] : [part(item, member)];
   });
 }

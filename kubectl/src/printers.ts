@@ -132,7 +132,7 @@ function jsonOutput(value: object): string {
 }
 
 function itemsOf(value: KubeObject | ObjectList): readonly KubeObject[] {
-  const isList = (given: KubeObject | ObjectList): given is ObjectList => given.kind === 'List';
+  const isList = (candidate: KubeObject | ObjectList): candidate is ObjectList => candidate.kind === 'List';
   return isList(value) ? value.items : [value];
 }
 

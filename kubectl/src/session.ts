@@ -108,10 +108,10 @@ export class Session {
     const fieldManager = verb.fieldManager ?? `kubectl-${verb.name.split(/[ |]/)[0]}`;
     const dryRun = this.dryRun === 'none' ? undefined : 'All';
     const warned = new Set<string>();
-    const request = async (given: ApiRequest) => {
-      const query = { ...given.query, dryRun, fieldManager: given.query?.fieldManager ?? fieldManager };
+    const request = async (apiRequest: ApiRequest) => {
+      const query = { ...apiRequest.query, dryRun, fieldManager: apiRequest.query?.fieldManager ?? fieldManager };
       const response = await this.link.transport.request(
-        given.method === 'GET' ? given : { ...given, query },
+        apiRequest.method === 'GET' ? apiRequest : { ...apiRequest, query },
       );
       for (const [, text = ''] of (response.headers.warning ?? '').matchAll(/299 \S+ "((?:[^"\\]|\\.)*)"/g)) {
         if (!warned.has(text)) this.warn(`Warning: ${text.replace(/\\(.)/g, '$1')}`);
@@ -172,7 +172,7 @@ export class Session {
   /** With `--record`, adds the command line as the cause of the change. */
   recorded(object: KubeObject): KubeObject {
     if (!this.args.has('record')) return object;
-    const cause = ['kubectl', this.#title, ...this.args.words, ...this.args.given].join(' ');
+    const cause = ['kubectl', this.#title, ...this.args.words, ...this.args.givenFlags].join(' ');
     const annotations = { ...object.metadata.annotations, 'kubernetes.io/change-cause': cause };
     return { ...object, metadata: { ...object.metadata, annotations } };
   }
@@ -188,12 +188,12 @@ export class Session {
 
   /** The `fieldValidation` query parameter that corresponds to `--validate`. */
   get fieldValidation(): string {
-    const given = this.args.text('validate') ?? 'true';
+    const flagValue = this.args.text('validate') ?? 'true';
     const mode = getField(
       { true: 'Strict', strict: 'Strict', warn: 'Warn', false: 'Ignore', ignore: 'Ignore' },
-      given,
+      flagValue,
     );
-    if (mode === undefined) throw new RefusedError(`--validate=${given}; it has strict, warn and ignore`);
+    if (mode === undefined) throw new RefusedError(`--validate=${flagValue}; it has strict, warn and ignore`);
     return mode;
   }
 

@@ -15,7 +15,7 @@ export interface Table {
 export const tableAccept = 'application/json;as=Table;v=v1;g=meta.k8s.io';
 
 export function asTable(value: unknown): Table {
-  const isTable = (given: unknown): given is Table => isObject(given) && Array.isArray(given.rows);
+  const isTable = (candidate: unknown): candidate is Table => isObject(candidate) && Array.isArray(candidate.rows);
   if (isTable(value)) return value;
   throw new KubectlError('the server responded with something other than a table');
 }

@@ -42,13 +42,13 @@ export class FaultInjector implements ClusterFaults {
     this.#targets = targets;
   }
 
-  async inject(given: Fault | ApiFault): Promise<InjectedFault> {
+  async inject(faultSpec: Fault | ApiFault): Promise<InjectedFault> {
     if (this.#active.size >= desiredFaultsMax)
       throw new ClusterOptionError(`a cluster can have at most ${desiredFaultsMax} faults; heal some first`);
     this.#injections += 1;
     const id = `injected-${this.#injections}`;
     try {
-      const injected = this.#add(id, checkFault(given));
+      const injected = this.#add(id, checkFault(faultSpec));
       this.#active.set(id, injected);
       return await injected;
     } catch (error) {
@@ -96,8 +96,8 @@ export class FaultInjector implements ClusterFaults {
   }
 }
 
-function checkFault(given: unknown): ApiFault | PodNetworkFault {
-  const fault = parseFault(given);
+function checkFault(faultSpec: unknown): ApiFault | PodNetworkFault {
+  const fault = parseFault(faultSpec);
   if (fault.kind === 'api' || fault.kind === 'podPartition' || fault.kind === 'podDelay') return fault;
   throw new FaultError(
     'fault.kind',

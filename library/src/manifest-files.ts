@@ -92,7 +92,7 @@ async function filesOf(disk: Disk, path: string): Promise<string[]> {
   try {
     const names = await disk.list(path);
     const files: string[] = [];
-    for (const name of names.filter((given) => manifestFilePattern.test(given)))
+    for (const name of names.filter((fileName) => manifestFilePattern.test(fileName)))
       if ((await disk.fileSize(`${path}/${name}`)) !== undefined) files.push(`${path}/${name}`);
     return files;
   } catch (error) {

@@ -170,14 +170,14 @@ export function checkUser(who: Parameters<Cluster['kubeconfigFor']>[0]): {
   return { user, groups };
 }
 
-function checkControllers(given: boolean | readonly string[], validNames: readonly string[]): readonly string[] {
-  if (given === true) return ['*'];
-  if (given === false) return [];
+function checkControllers(value: boolean | readonly string[], validNames: readonly string[]): readonly string[] {
+  if (value === true) return ['*'];
+  if (value === false) return [];
   const expected = `names from ${validNames.join(', ')}`;
-  if (!Array.isArray(given)) throw invalidOption('controllers', `true, false, or ${expected}`, given);
-  const unknown = given.find((name) => !validNames.includes(name));
+  if (!Array.isArray(value)) throw invalidOption('controllers', `true, false, or ${expected}`, value);
+  const unknown = value.find((name) => !validNames.includes(name));
   if (unknown !== undefined) throw invalidOption('controllers', expected, unknown);
-  return given;
+  return value;
 }
 
 function checkVersion(text: string | undefined): CheckedOptions['kubernetesVersion'] {
@@ -207,8 +207,8 @@ function checkPath(option: string, value: string | undefined): string | undefine
   throw invalidOption(option, 'the path of a directory', value);
 }
 
-function invalidOption(option: string, expected: string, given: unknown): ClusterOptionError {
+function invalidOption(option: string, expected: string, value: unknown): ClusterOptionError {
   const shown =
-    typeof given === 'string' ? `'${given.slice(0, 80)}'` : String(JSON.stringify(given)).slice(0, 80);
+    typeof value === 'string' ? `'${value.slice(0, 80)}'` : String(JSON.stringify(value)).slice(0, 80);
   return new NamedOptionError(option, (name) => `${name} must be ${expected}, not ${shown}`);
 }

@@ -244,8 +244,8 @@ const invalidOptions: readonly (readonly [object, RegExp])[] = [
 
 for (const [options, message] of invalidOptions) {
   t.test(`an invalid option is rejected: ${JSON.stringify(options)}`, async (t) => {
-    const given: StartOptions = options;
-    await t.rejects(startCluster(given), { name: 'ClusterOptionError', message });
+    const startOptions: StartOptions = options;
+    await t.rejects(startCluster(startOptions), { name: 'ClusterOptionError', message });
   });
 }
 

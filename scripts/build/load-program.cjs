@@ -6,9 +6,9 @@
 // V8 refuses compiled code unless all its flags are the same as when the code was made. That includes the
 // code of Node.js' own modules, which is made without flags. The heap is already sized at this point, so
 // --max-semi-space-size can be reset to its default before any of those modules is loaded.
-const givenFlag = (name) => process.execArgv.find((flag) => flag.startsWith(`--${name}=`));
+const findExecFlag = (name) => process.execArgv.find((flag) => flag.startsWith(`--${name}=`));
 const setFlag = (flag) => require('node:v8').setFlagsFromString(flag);
-if (givenFlag('max-semi-space-size') !== undefined) setFlag('--max-semi-space-size=0');
+if (findExecFlag('max-semi-space-size') !== undefined) setFlag('--max-semi-space-size=0');
 
 /** Flags that V8 reads while it runs. They are off until the start has loaded Node.js' modules. */
 const lateFlags = [];
@@ -21,7 +21,7 @@ function setAfterStart(flag, defaultFlag) {
   }, lateFlagsAfterMs).unref();
 }
 
-const growthFlag = givenFlag('heap-growing-percent');
+const growthFlag = findExecFlag('heap-growing-percent');
 const defaultGrowthFlag = '--heap-growing-percent=0';
 if (growthFlag !== undefined) {
   setFlag(defaultGrowthFlag);

@@ -69,8 +69,8 @@ interface Measurement {
  * variants. Ctrl-C or SIGTERM stops after the current round and still prints the results. Fewer rounds give
  * wider confidence intervals.
  */
-export async function benchTrace(given: TraceBenchOptions): Promise<void> {
-  const options = { ...given, rounds: Math.max(roundsMin, given.rounds) };
+export async function benchTrace(requestedOptions: TraceBenchOptions): Promise<void> {
+  const options = { ...requestedOptions, rounds: Math.max(roundsMin, requestedOptions.rounds) };
   const main = join(options.root, 'dist/apiserver.mjs');
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-bench-trace-'));
   const cluster = await ApiCluster.create({ root: options.root, directory, main });

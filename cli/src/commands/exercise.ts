@@ -35,9 +35,9 @@ export function exerciseCommands(backup?: ExerciseCaller['backup']): AddCommand 
         'after',
         examples('kubelab exercise start no-answer', 'kubelab exercise start ./mine.yaml'),
       )
-      .action(async (given: string) => {
+      .action(async (nameOrPath: string) => {
         const { openExercise } = host.actions ?? (await import('../actions/exercise/start.js'));
-        await openExercise(host, getDataDirectory(), { given, backup });
+        await openExercise(host, getDataDirectory(), { nameOrPath, backup });
       });
     exercise
       .command('check')

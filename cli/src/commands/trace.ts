@@ -67,16 +67,16 @@ export const addTrace: AddCommand<ActionHost> = (program, host, getDataDirectory
       ),
     )
     .action(
-      async (object: string | undefined, given: Omit<TraceOptions, 'namespace'> & { namespace?: string }) => {
+      async (object: string | undefined, flags: Omit<TraceOptions, 'namespace'> & { namespace?: string }) => {
         // When following, the object may not exist yet, so it is not looked up to determine the namespace.
-        const named = object ?? (given.follow || given.bodies ? undefined : given.about);
+        const named = object ?? (flags.follow || flags.bodies ? undefined : flags.about);
         const namespace = await namespaceOfObject(
           host,
           getDataDirectory(),
-          given.namespace,
+          flags.namespace,
           named ? [named] : [],
         );
-        const options = { ...given, namespace };
+        const options = { ...flags, namespace };
         if (object === undefined) {
           const { trace } = host.actions ?? (await import('../actions/trace/trace.js'));
           return trace(host, getDataDirectory(), { ...options, object: options.about });

@@ -32,9 +32,9 @@ export const addVerdict: AddCommand<ActionHost> = (program, host, getDataDirecto
       'after',
       examples('kubelab verdict start --follow', 'kubelab verdict -o json', 'kubelab verdict stop'),
     )
-    .action(async (given: 'start' | 'stop' | undefined, { picture, clients, ...flags }: VerdictFlags) => {
+    .action(async (requestedAction: 'start' | 'stop' | undefined, { picture, clients, ...flags }: VerdictFlags) => {
       const { verdict } = host.actions ?? (await import('../actions/faults/verdict.js'));
-      const options = { ...flags, action: given, clients, picture: host.resolvePath(picture) };
+      const options = { ...flags, action: requestedAction, clients, picture: host.resolvePath(picture) };
       await withExitCode(verdict(host, getDataDirectory(), options));
     });
 };

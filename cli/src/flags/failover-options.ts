@@ -31,8 +31,8 @@ export function addFailoverOptions(command: Command): Command {
 }
 
 export function requireAppOrScenario(command: Command, scenario: string | undefined): void {
-  const given = appFlags.find((name) => command.getOptionValue(name) !== undefined);
-  if (given === undefined) return;
-  if (given !== 'app') throw new UsageError(`--${given} needs --app`, 2);
+  const firstAppFlag = appFlags.find((name) => command.getOptionValue(name) !== undefined);
+  if (firstAppFlag === undefined) return;
+  if (firstAppFlag !== 'app') throw new UsageError(`--${firstAppFlag} needs --app`, 2);
   if (scenario !== undefined) throw new UsageError('specify either --app or a scenario file', 2);
 }

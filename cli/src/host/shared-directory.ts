@@ -22,13 +22,13 @@ export interface SharedDirectory {
  * path, so that the path is valid both in the container and, when printed in a message, on the host. Throws
  * UsageError for a file that is not mounted.
  */
-export function sharedPath({ shared, workingDirectory }: SharedDirectory, given: string): string {
+export function sharedPath({ shared, workingDirectory }: SharedDirectory, userPath: string): string {
   // The Compose service's entry point passes /state, which must not be translated even if the mounted
   // directory is the host's root.
-  if (given === '/state') return given;
+  if (userPath === '/state') return userPath;
   const isWindows = /^[a-z]:/i.test(shared);
   // Git Bash writes C:\Users as /c/Users.
-  const typed = isWindows ? given.replaceAll('\\', '/').replace(/^\/([a-z])\//i, '$1:/') : given;
+  const typed = isWindows ? userPath.replaceAll('\\', '/').replace(/^\/([a-z])\//i, '$1:/') : userPath;
   const isAbsolute = typed.startsWith('/') || (isWindows && /^[a-z]:/i.test(typed));
   const hostWorkingDirectory = posix.join(shared, posix.relative(mountPoint, workingDirectory));
   const hostPath = isAbsolute ? posix.normalize(typed) : posix.join(hostWorkingDirectory, typed);
@@ -38,6 +38,6 @@ export function sharedPath({ shared, workingDirectory }: SharedDirectory, given:
   const inContainer = posix.resolve(workingDirectory, typed);
   if (containerLocalPath.test(inContainer)) return inContainer;
   throw new UsageError(
-    `cannot access '${given}': this command runs in a container that sees only ${shared}. Run it in a directory that contains the file, or pipe the file in and pass - as its name`,
+    `cannot access '${userPath}': this command runs in a container that sees only ${shared}. Run it in a directory that contains the file, or pipe the file in and pass - as its name`,
   );
 }

@@ -39,9 +39,9 @@ t.test('the built-in kubectl prints the same transcript as the real kubectl', as
   await kubectl(`create namespace ${namespace}`);
   const text = readFileSync(join(root, 'e2e/test/kubectl/transcripts/first-hour.txt'), 'utf8');
   for (const { command, expected, eventually, line } of parseTranscript(text)) {
-    const [words = '', given] = command.replaceAll('$NS', namespace).split(/ <<<| <<END\n/);
+    const [words = '', heredoc] = command.replaceAll('$NS', namespace).split(/ <<<| <<END\n/);
     const args = (words.match(/'[^']*'|\S+/g) ?? []).slice(1).map((word) => word.replaceAll("'", ''));
-    const input = `${given?.replace(/^'|'$|\nEND$/g, '') ?? ''}\n`;
+    const input = `${heredoc?.replace(/^'|'$|\nEND$/g, '') ?? ''}\n`;
     let printed: string[] = [];
     const outputMatches = async () => {
       printed = await start(['-n', namespace, ...args], { input }).printed;

@@ -106,7 +106,7 @@ async function addEphemeralContainer(session: Session, pod: Pod): Promise<DebugT
     ...debugContainer(session, { name }),
     targetContainerName: session.args.text('target'),
   };
-  const order = [...(pod.spec?.ephemeralContainers ?? []), container].map((given) => ({ name: given.name }));
+  const order = [...(pod.spec?.ephemeralContainers ?? []), container].map((entry) => ({ name: entry.name }));
   await session.send({
     method: 'PATCH',
     path: podPath(pod, 'ephemeralcontainers'),

@@ -73,10 +73,10 @@ export const remove: Verb = {
  * 0 is raised to 1.
  */
 function gracePeriodOf({ args }: Session): number | undefined {
-  const given = args.integer('grace-period') ?? -1;
-  if (args.has('now') && given !== -1)
+  const flagSeconds = args.integer('grace-period') ?? -1;
+  if (args.has('now') && flagSeconds !== -1)
     throw new KubectlError('--now and --grace-period cannot be specified together');
-  const seconds = args.has('now') ? 1 : given;
+  const seconds = args.has('now') ? 1 : flagSeconds;
   if (!args.has('force')) return seconds < 0 ? undefined : Math.max(seconds, 1);
   if (seconds > 0)
     throw new KubectlError('--force and --grace-period greater than 0 cannot be specified together');

@@ -75,8 +75,8 @@ async function save(
   { kind, object }: ObjectWithKind,
   [edited, ...more]: readonly KubeObject[],
 ): Promise<void> {
-  const identity = (given: KubeObject) =>
-    [given.apiVersion, given.kind, given.metadata.namespace, given.metadata.name].join();
+  const identity = (candidate: KubeObject) =>
+    [candidate.apiVersion, candidate.kind, candidate.metadata.namespace, candidate.metadata.name].join();
   if (edited === undefined || more.length > 0 || identity(edited) !== identity(object))
     throw new KubectlError(
       'the file must hold one object, with the same apiVersion, kind, namespace and name',

@@ -73,8 +73,8 @@ function fieldLines(schemas: Schemas, field: Schema, parents: readonly Schema[] 
 const enumOf = (schema: Schema) => (schema.enum ?? []).map((value) => (value === '' ? '""' : value));
 
 /** The description of a field, followed by that of its type. */
-function descriptionOf(schemas: Schemas, given: Schema): string {
-  const { description, allOf = [], items, additionalProperties } = schemas.get(given.$ref ?? '') ?? given;
+function descriptionOf(schemas: Schemas, fieldSchema: Schema): string {
+  const { description, allOf = [], items, additionalProperties } = schemas.get(fieldSchema.$ref ?? '') ?? fieldSchema;
   const inner = [...allOf, items, additionalProperties].map((schema) =>
     schema ? descriptionOf(schemas, schema) : '',
   );

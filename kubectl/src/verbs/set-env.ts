@@ -21,10 +21,10 @@ export const setEnv: Verb = {
   ],
   async run(session) {
     const { args } = session;
-    const [words, given] = splitObjectsAndChanges(args.words, 'environment');
+    const [words, changeArgs] = splitObjectsAndChanges(args.words, 'environment');
     if (args.has('list') && args.text('output'))
       throw new KubectlError('--list and --output may not be specified together');
-    const changes = [...args.allValues('env'), ...given];
+    const changes = [...args.allValues('env'), ...changeArgs];
     const isRemoval = (change: string) => /^[^=]+-$/.test(change);
     const values = changes
       .filter((change) => !isRemoval(change))

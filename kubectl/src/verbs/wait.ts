@@ -56,7 +56,7 @@ function parseCondition(text: string): (object: KubeObject) => boolean {
     if (!isObject(status) || !Array.isArray(status.conditions)) return false;
     const condition = status.conditions
       .filter(isObject)
-      .find((given) => String(given.type).toLowerCase() === type);
+      .find((candidate) => String(candidate.type).toLowerCase() === type);
     const isStale =
       Number(condition?.observedGeneration ?? status.observedGeneration ?? generation) < generation;
     return !isStale && String(condition?.status).toLowerCase() === expected;

@@ -64,12 +64,12 @@ function metricToV1(metric: JsonObject, side: Side): JsonObject {
 function metricFromV1(v1Metric: JsonObject, side: Side): JsonObject {
   const metric: JsonObject = { type: v1Metric.type };
   for (const [source, v1FieldNames] of sources.filter(([name]) => isObject(v1Metric[name]))) {
-    const given = fieldsOf(v1Metric[source]);
+    const v1Fields = fieldsOf(v1Metric[source]);
     // Earlier kubelab releases wrote the annotation in v2 format, which needs no conversion.
-    if ('metric' in given || ('name' in given && side in given)) return v1Metric;
+    if ('metric' in v1Fields || ('name' in v1Fields && side in v1Fields)) return v1Metric;
     const fields: JsonObject = {};
     for (const name of v1FieldNames) {
-      const value = given[name.replace('*', side)];
+      const value = v1Fields[name.replace('*', side)];
       const [outer = '', inner] = paths[name].replace('*', side).split('.');
       if (value !== undefined)
         fields[outer] = inner === undefined ? value : { ...fieldsOf(fields[outer]), [inner]: value };

@@ -48,20 +48,20 @@ export function decodeObject(kind: KindInfo, value: unknown, cluster?: Versioned
   const label = `${kind.kind} in version "${kind.version}"`;
   if (!isObject(value))
     throw statusErrors.badRequest(`${label} cannot be handled as a ${kind.kind}: expected an object`);
-  const given = { apiVersion: value.apiVersion || version, kind: value.kind || kind.kind };
-  if (kind.custom !== undefined && typeof given.kind === 'string' && given.kind !== kind.kind) {
+  const typeMeta = { apiVersion: value.apiVersion || version, kind: value.kind || kind.kind };
+  if (kind.custom !== undefined && typeof typeMeta.kind === 'string' && typeMeta.kind !== kind.kind) {
     const name =
       isObject(value.metadata) && typeof value.metadata.name === 'string' ? value.metadata.name : '';
-    const error = fieldErrors.invalid('kind', given.kind, `must be ${kind.kind}`);
-    throw statusErrors.invalid({ group: kind.group, kind: given.kind }, name, [error]);
+    const error = fieldErrors.invalid('kind', typeMeta.kind, `must be ${kind.kind}`);
+    throw statusErrors.invalid({ group: kind.group, kind: typeMeta.kind }, name, [error]);
   }
-  if (given.apiVersion !== version || given.kind !== kind.kind)
-    throw statusErrors.badRequest(wrongKindMessage(kind, String(given.apiVersion), String(given.kind)));
-  if (kind.custom !== undefined) return decodeCustom(kind.custom, { ...value, ...given }, version, kind.kind);
+  if (typeMeta.apiVersion !== version || typeMeta.kind !== kind.kind)
+    throw statusErrors.badRequest(wrongKindMessage(kind, String(typeMeta.apiVersion), String(typeMeta.kind)));
+  if (kind.custom !== undefined) return decodeCustom(kind.custom, { ...value, ...typeMeta }, version, kind.kind);
   if (!hasType(kind.schema)) throw new Error(`no schema for ${kind.schema}`);
   const { object, unknownFields } = decodeAs(
     kind.schema,
-    { ...value, ...given },
+    { ...value, ...typeMeta },
     `${label} cannot be handled as a ${kind.kind}`,
     cluster,
   );
@@ -121,18 +121,18 @@ class Decoder {
     const fields = objectType(typeName);
     const result: JsonObject = {};
     for (const name in value) {
-      const given = value[name];
+      const rawValue = value[name];
       let field = fields.get(name);
       if (field && this.#cluster && !knowsField(this.#cluster, typeName, field)) field = undefined;
       // Fast path for strings, the most common fields: they cannot fail, so no error path is built.
-      if (typeof given === 'string' && field?.type.is === 'scalar' && field.type.scalar === 'string') {
-        result[name] = given;
+      if (typeof rawValue === 'string' && field?.type.is === 'scalar' && field.type.scalar === 'string') {
+        result[name] = rawValue;
         continue;
       }
       const fieldPath = path === '' ? name : `${path}.${name}`;
       if (field === undefined) this.unknownFields.push(fieldPath);
-      else if (given !== null && given !== undefined) {
-        const decoded = this.#field(typeName, field, given, fieldPath);
+      else if (rawValue !== null && rawValue !== undefined) {
+        const decoded = this.#field(typeName, field, rawValue, fieldPath);
         if (decoded !== undefined) result[name] = decoded;
       }
     }
@@ -199,9 +199,9 @@ class Decoder {
     return this.#value(type, value ?? zeroOf(type), path);
   }
 
-  #scalar(type: ScalarType, given: unknown): unknown {
+  #scalar(type: ScalarType, rawValue: unknown): unknown {
     // Only untyped fields keep bigints. For all other fields they are converted to numbers.
-    const value = typeof given === 'bigint' && type !== 'any' ? Number(given) : given;
+    const value = typeof rawValue === 'bigint' && type !== 'any' ? Number(rawValue) : rawValue;
     switch (type) {
       case 'any':
         return value;

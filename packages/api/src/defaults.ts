@@ -58,9 +58,9 @@ function defaultType(typeName: string, object: JsonObject): void {
     return;
   }
   for (const [name, value] of Object.entries(rulesOf(typeName).defaults)) {
-    const given = object[name];
+    const currentValue = object[name];
     // A default list also replaces an empty one, because Go checks the length.
-    if (Array.isArray(value) && Array.isArray(given) && given.length === 0) delete object[name];
+    if (Array.isArray(value) && Array.isArray(currentValue) && currentValue.length === 0) delete object[name];
     object[name] ??= typeof value === 'object' ? deepClone(value) : value;
   }
   for (const name of structFields(typeName)) object[name] ??= {};

@@ -109,8 +109,8 @@ t.test('schema fields that allow several types are decoded by the type of their 
       [],
     ],
   ];
-  for (const [given, kept, unknownFields] of rows)
-    t.strictSame(decoded(given), { kept, unknownFields }, JSON.stringify(given));
+  for (const [input, kept, unknownFields] of rows)
+    t.strictSame(decoded(input), { kept, unknownFields }, JSON.stringify(input));
   t.match(
     apiErrorOf(() => decodeObject(crd, body({ additionalProperties: 'a' }))),
     /boolean or JSON schema expected/,
@@ -262,8 +262,8 @@ t.test('the QoS class depends on requests and limits', async (t) => {
 });
 
 t.test('Deployments, ReplicaSets, Services, Namespaces, Secrets and Nodes get their defaults', async (t) => {
-  const spec = (kind: Parameters<typeof decodeWithDefaults>[0], given: object) =>
-    decodeWithDefaults(kind, { metadata: { name: 'x' }, spec: given }).spec;
+  const spec = (kind: Parameters<typeof decodeWithDefaults>[0], input: object) =>
+    decodeWithDefaults(kind, { metadata: { name: 'x' }, spec: input }).spec;
   t.match(spec(deploymentKind, {}), {
     replicas: 1,
     revisionHistoryLimit: 10,

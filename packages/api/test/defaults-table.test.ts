@@ -11,8 +11,8 @@ const webhook = { name: 'h', clientConfig: {}, rules: [{}] };
 const podWith = (spec: object, container: object = {}) => ({
   spec: { containers: [{ ...containers[0], ...container }], ...spec },
 });
-const podWithProbe = (given: object = {}) =>
-  podWith({}, { livenessProbe: { httpGet: { port: 80 }, ...given } });
+const podWithProbe = (overrides: object = {}) =>
+  podWith({}, { livenessProbe: { httpGet: { port: 80 }, ...overrides } });
 const podWithVolume = (source: object) => podWith({ volumes: [{ name: 'v', ...source }] });
 const jobWith = (spec: object) => ({ spec: { template, ...spec } });
 const serviceWith = (spec: object) => ({ spec: { ports: [{ port: 80 }], ...spec } });

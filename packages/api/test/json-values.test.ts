@@ -22,18 +22,18 @@ const { text } = fc.letrec<{ text: string }>((tie) => ({
 
 t.test('`parseTextStrictly` finds every duplicate key', async (t) => {
   let withRepeats = 0;
-  const findsAll = (given: string) => {
-    const expectedPaths = duplicateFields(given);
+  const findsAll = (json: string) => {
+    const expectedPaths = duplicateFields(json);
     if (expectedPaths.length > 0) withRepeats += 1;
-    return parseTextStrictly(given).duplicates.length === expectedPaths.length;
+    return parseTextStrictly(json).duplicates.length === expectedPaths.length;
   };
   t.doesNotThrow(() => fc.assert(fc.property(text, findsAll), settings));
   t.ok(withRepeats > 10);
 });
 
 t.test('`deepClone` preserves the JSON, even with a `__proto__` field', async (t) => {
-  const isCopied = (given: string) => {
-    const value: unknown = JSON.parse(given);
+  const isCopied = (json: string) => {
+    const value: unknown = JSON.parse(json);
     return JSON.stringify(deepClone(value)) === JSON.stringify(value);
   };
   t.doesNotThrow(() => fc.assert(fc.property(text, isCopied), settings));

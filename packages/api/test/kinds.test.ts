@@ -132,16 +132,16 @@ t.test('HPAs and Events convert between API versions without loss', async (t) =>
     { type: 'Pods', pods: { metricName: 'rps', targetAverageValue: '5' } },
   ]);
   t.strictSame(toStored(v1, seen), stored);
-  const given = decodeWithDefaults(v1, {
+  const minimalHpa = decodeWithDefaults(v1, {
     metadata: { name: 'x' },
     spec: { scaleTargetRef: { apiVersion: 'apps/v1', kind: 'D', name: 'd' }, maxReplicas: 3 },
   });
-  t.match(toStored(v1, given).spec, { metrics: [{ resource: { target: { averageUtilization: 80 } } }] });
+  t.match(toStored(v1, minimalHpa).spec, { metrics: [{ resource: { target: { averageUtilization: 80 } } }] });
   const withInvalidAnnotation = {
-    ...given,
-    metadata: { ...given.metadata, annotations: { 'autoscaling.alpha.kubernetes.io/metrics': '{' } },
+    ...minimalHpa,
+    metadata: { ...minimalHpa.metadata, annotations: { 'autoscaling.alpha.kubernetes.io/metrics': '{' } },
   };
-  t.strictSame(toStored(v1, withInvalidAnnotation), toStored(v1, given));
+  t.strictSame(toStored(v1, withInvalidAnnotation), toStored(v1, minimalHpa));
 
   const core = requireKind('', 'v1', 'Event');
   const eventsApiKind = requireKind('events.k8s.io', 'v1', 'Event');

@@ -152,12 +152,12 @@ export class FieldReader {
     if (number === undefined && text === undefined) return {};
     const ms =
       typeof number === 'number' ? number : typeof text === 'string' ? parseDuration(text) : undefined;
-    const given = number === undefined ? field : msField;
+    const givenField = number === undefined ? field : msField;
     const expectedText = number === undefined ? 'a duration such as 500ms, 30s or 5m' : 'a number of milliseconds';
     if (ms === undefined || !Number.isFinite(ms) || (number !== undefined && text !== undefined))
-      throw new FaultError(this.path(given), `must be ${expectedText}, not ${show(number ?? text)}`);
+      throw new FaultError(this.path(givenField), `must be ${expectedText}, not ${show(number ?? text)}`);
     if (ms < least || ms > most)
-      throw new FaultError(this.path(given), `must be at least ${least} ms and at most ${most} ms`);
+      throw new FaultError(this.path(givenField), `must be at least ${least} ms and at most ${most} ms`);
     const result: { [name in `${F}Ms`]?: number } = {};
     result[msField] = ms;
     return result;

@@ -3,12 +3,12 @@ import { FaultError, FieldReader, namespacePattern, podNamePattern, show } from 
 import type { PodSet } from './pod-fault.js';
 
 /** Reads a PodSet, or its short form: `db-0`, `app=db`, `shop/db-0`, `shop/app=db`, `shop/*`. */
-export function parsePodSet(given: unknown, path: string): PodSet {
-  const value = typeof given === 'string' && given !== '' ? expandPodSet(given) : given;
+export function parsePodSet(input: unknown, path: string): PodSet {
+  const value = typeof input === 'string' && input !== '' ? expandPodSet(input) : input;
   if (!isRecord(value))
     throw new FaultError(
       path,
-      `must be a pod (db-0), a selector (shop/app=db) or all pods of a namespace (shop/*), not ${show(given)}`,
+      `must be a pod (db-0), a selector (shop/app=db) or all pods of a namespace (shop/*), not ${show(input)}`,
     );
   const unknownField = Object.keys(value).find((field) => !['namespace', 'selector', 'name'].includes(field));
   if (unknownField !== undefined)

@@ -167,11 +167,11 @@ function parseDiskRequest(head: unknown): DiskFault | undefined {
 function parseDnsRequest(head: unknown): readonly DnsFault[] {
   const faults: readonly unknown[] = isRecord(head) && Array.isArray(head.faults) ? head.faults : [undefined];
   return faults.map((fault) => {
-    const { delayMs, answer: given, names } = isRecord(fault) ? fault : {};
-    const answer = dnsAnswers.find((candidate) => candidate === given);
+    const { delayMs, answer: rawAnswer, names } = isRecord(fault) ? fault : {};
+    const answer = dnsAnswers.find((candidate) => candidate === rawAnswer);
     const isDelay = delayMs === undefined || (typeof delayMs === 'number' && delayMs >= 0);
     const isList = names === undefined || (Array.isArray(names) && names.every(isString));
-    if (!isRecord(fault) || !isDelay || !isList || answer !== given)
+    if (!isRecord(fault) || !isDelay || !isList || answer !== rawAnswer)
       throw new WireError('invalidArgument', 'wanted: { faults: [{ delayMs?, answer?, names? }] }');
     return {
       ...(typeof delayMs === 'number' ? { delayMs } : {}),
@@ -192,14 +192,14 @@ function parseSkewRequest(head: unknown): number {
 }
 
 function parseLinkRequest(head: unknown): { to: string; faults: readonly LinkFault[] } {
-  const given = isRecord(head) ? (Array.isArray(head.faults) ? head.faults : [head.fault]) : [];
-  if (!isRecord(head) || typeof head.to !== 'string' || given.length === 0 || !given.every(isRecord)) {
+  const rawFaults = isRecord(head) ? (Array.isArray(head.faults) ? head.faults : [head.fault]) : [];
+  if (!isRecord(head) || typeof head.to !== 'string' || rawFaults.length === 0 || !rawFaults.every(isRecord)) {
     throw new WireError(
       'invalidArgument',
       'expected { to: NAME or *, fault: { blocked, delayMs, jitterMs, lossRate, ... } }, or faults: a list of these',
     );
   }
-  return { to: head.to, faults: given.map(parseLinkFault) };
+  return { to: head.to, faults: rawFaults.map(parseLinkFault) };
 }
 
 const linkNumbers = [

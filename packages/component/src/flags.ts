@@ -65,13 +65,13 @@ export function parseFlags<S extends Readonly<Record<string, FlagSpec>>>(
   args: readonly string[],
   fromFile?: Readonly<Record<string, string>>,
 ): Flags<S> {
-  const given = parseRawFlags(specs, args);
+  const commandLineValues = parseRawFlags(specs, args);
   const values: Record<string, unknown> = {};
   for (const [name, spec] of Object.entries(specs)) {
     const fallback = spec.default ?? (spec.kind === 'boolean' ? 'false' : undefined);
     // The command line may be older than the file, so a flag that the file leaves out has its default.
     const isStale = fromFile !== undefined && spec.changes === true && fallback !== undefined;
-    const text = fromFile?.[name] ?? (isStale ? fallback : (given[name] ?? fallback));
+    const text = fromFile?.[name] ?? (isStale ? fallback : (commandLineValues[name] ?? fallback));
     if (text === undefined) throw new FlagError(`--${name} is required: ${spec.description}`);
     const value = parseValue(name, spec.kind, text);
     values[name] = spec.changes === true ? new Changing(value) : value;

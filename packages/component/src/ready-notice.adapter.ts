@@ -30,8 +30,8 @@ export function announceReady(fd: number, running: Pick<RunningComponent, 'role'
 
 function isPipe(fd: number): boolean {
   try {
-    const given = fstatSync(fd);
-    return given.isFIFO() || given.isSocket();
+    const stats = fstatSync(fd);
+    return stats.isFIFO() || stats.isSocket();
   } catch {
     throw new FlagError(`--notification-fd ${fd}: this file descriptor is not open`);
   }

@@ -110,9 +110,9 @@ export async function runComponent<S extends Readonly<Record<string, FlagSpec>>>
 ): Promise<void> {
   setDefaultAutoSelectFamilyAttemptTimeout(addressAttemptMs);
   installContainerNameLookup();
-  const given = process.argv.slice(2);
+  const rawArgs = process.argv.slice(2);
   const uniqueName = () => `${definition.component}_${randomUUID()}`;
-  const args = 'program' in definition.flags ? withKubeconfigDefaults(given, uniqueName) : given;
+  const args = 'program' in definition.flags ? withKubeconfigDefaults(rawArgs, uniqueName) : rawArgs;
   const command = `node ${relative('', process.argv[1] ?? '')}`;
   const specs = { ...commonFlags, ...definition.flags };
   if (args.includes('--help')) {

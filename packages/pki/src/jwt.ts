@@ -77,9 +77,9 @@ export function verifyJwt(keys: readonly VerifyingKey[], token: string): JwtClai
   const { alg, kid } = header;
   const candidates = keys.filter((key) => key.algorithm === alg && (kid === undefined || kid === key.kid));
   const data = Buffer.from(`${head}.${body}`);
-  const given = Buffer.from(signature, 'base64url');
+  const signatureBytes = Buffer.from(signature, 'base64url');
   const isValid = candidates.some(({ publicKey }) =>
-    verify('sha256', data, { key: publicKey, dsaEncoding: 'ieee-p1363' }, given),
+    verify('sha256', data, { key: publicKey, dsaEncoding: 'ieee-p1363' }, signatureBytes),
   );
   return isValid ? decodePart(body) : undefined;
 }

@@ -40,14 +40,14 @@ export function subjectOf(namespace: string, name: string): string {
 export function signToken(key: SigningKey | 'unsigned', issuer: string, claims: TokenClaims): string {
   const { namespace, serviceAccount, pod, secret, node, warnAfter } = claims;
   const optional = { pod, secret, node, warnafter: warnAfter };
-  const given = Object.fromEntries(Object.entries(optional).filter(([, value]) => value !== undefined));
+  const presentClaims = Object.fromEntries(Object.entries(optional).filter(([, value]) => value !== undefined));
   return signJwt(key, {
     aud: claims.audiences,
     exp: claims.expires,
     iat: claims.issuedAt,
     iss: issuer,
     jti: claims.id,
-    'kubernetes.io': { namespace, serviceaccount: serviceAccount, ...given },
+    'kubernetes.io': { namespace, serviceaccount: serviceAccount, ...presentClaims },
     nbf: claims.issuedAt,
     sub: subjectOf(namespace, serviceAccount.name),
   });

@@ -38,11 +38,11 @@ export const userFolder = '~/.config/kubelab/certs.d';
 /** Returns the folders with hosts.toml files: those given, the user's, and the machine's. */
 export function registryFolders(
   { HOME, XDG_CONFIG_HOME }: Readonly<Record<string, string | undefined>>,
-  given: readonly string[],
+  extraFolders: readonly string[],
 ): string[] {
   const config = XDG_CONFIG_HOME || (HOME === undefined ? undefined : `${HOME}/.config`);
   const userFolders = config === undefined ? [] : [`${config}/kubelab/certs.d`];
-  return [...given, ...userFolders, '/etc/containerd/certs.d'];
+  return [...extraFolders, ...userFolders, '/etc/containerd/certs.d'];
 }
 
 /**
@@ -209,9 +209,9 @@ const capabilities = ['pull', 'resolve', 'push', 'referrers'];
 
 /** Like containerd, ignores case and treats an empty list as all capabilities. */
 function capabilitiesOf({ field, error }: Table): readonly string[] {
-  const given = field('capabilities') ?? [];
-  if (!Array.isArray(given)) throw error('capabilities', 'must be a list like ["pull", "resolve"]');
-  const capabilityNames = given.map((name) => String(name).toLowerCase());
+  const rawCapabilities = field('capabilities') ?? [];
+  if (!Array.isArray(rawCapabilities)) throw error('capabilities', 'must be a list like ["pull", "resolve"]');
+  const capabilityNames = rawCapabilities.map((name) => String(name).toLowerCase());
   const unknown = capabilityNames.find((name) => !capabilities.includes(name));
   if (unknown !== undefined) throw error('capabilities', `are ${capabilities.join(', ')}, not '${unknown}'`);
   return capabilityNames.length === 0 ? capabilities : capabilityNames;

@@ -60,10 +60,10 @@ export async function loadImages(options: LoadOptions): Promise<StoredImage[]> {
 
 /** Like loadImages(), for a file that may be on another machine. */
 export async function loadImageFile(
-  given: Omit<LoadOptions, 'path'>,
+  baseOptions: Omit<LoadOptions, 'path'>,
   file: ImageFile,
 ): Promise<StoredImage[]> {
-  const options = { ...given, path: file.path };
+  const options = { ...baseOptions, path: file.path };
   const { store, path } = options;
   const images = await store.during(basename(path), async () => {
     try {
@@ -119,7 +119,7 @@ function namesOf({ name, path }: LoadOptions, namesInFile: readonly string[]): s
       'invalid',
       `${path} has an image without a name; give it one with --name NAME:TAG, or save it by name`,
     );
-  return imageNames.map((given) => formatReference(parseReference(given)));
+  return imageNames.map((imageName) => formatReference(parseReference(imageName)));
 }
 
 async function loadOciLayout(options: LoadOptions, source: Source): Promise<StoredImage[]> {
@@ -161,10 +161,10 @@ async function loadOciLayout(options: LoadOptions, source: Source): Promise<Stor
  * `busybox:latest`.
  */
 function layoutName(options: LoadOptions, { annotations = {} }: Descriptor): string {
-  const given = nameAnnotations.map((key) => annotations[key]).find((value) => value !== undefined);
-  const isComplete = given !== undefined && /[/:]/.test(given);
+  const annotatedName = nameAnnotations.map((key) => annotations[key]).find((value) => value !== undefined);
+  const isComplete = annotatedName !== undefined && /[/:]/.test(annotatedName);
   const file = basename(options.path).replace(/(\.oci)?\.tar(\.\w+)?$|\.tgz$/, '');
-  const fullName = isComplete ? given : `${file}:${given ?? 'latest'}`;
+  const fullName = isComplete ? annotatedName : `${file}:${annotatedName ?? 'latest'}`;
   const isUnnamed = !isComplete && options.path === standardInput;
   return namesOf(options, isUnnamed ? [] : [fullName])[0] ?? fullName;
 }

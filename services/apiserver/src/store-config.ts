@@ -34,11 +34,11 @@ export async function readStoreFlags(
   if (type !== 'kubelab' && type !== 'etcd') throw new FlagError(`--store is kubelab or etcd, not '${type}'`);
   if ((certFile === '') !== (keyFile === ''))
     throw new FlagError('--etcd-certfile and --etcd-keyfile go together: one is missing');
-  const given = readServers(currentOf(flags.servers));
+  const parsedServers = readServers(currentOf(flags.servers));
   const servers = derived(flags.servers, (texts) => readServers(texts).map(({ address }) => address));
-  const plain = given.filter(({ scheme }) => scheme === 'http').length;
+  const plain = parsedServers.filter(({ scheme }) => scheme === 'http').length;
   if (plain === 0) return { type, servers, tls: await readTls(world, flags, componentTls) };
-  if (plain < given.length) throw new FlagError('--etcd-servers are all http:// or all https://');
+  if (plain < parsedServers.length) throw new FlagError('--etcd-servers are all http:// or all https://');
   if (type === 'etcd') return { type, servers, plain: true };
   throw new FlagError("kubelab's own store is never http://: it speaks mutual TLS only");
 }

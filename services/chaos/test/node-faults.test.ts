@@ -8,8 +8,8 @@ const instanceNames = ['apiserver-0', 'node-1', 'kube-proxy-1', 'node-2', 'kube-
 const powerOff = { kind: 'powerOff', target: 'node-1' };
 const fromCommand = { origin: 'command' } as const;
 
-function resolve(given: object, facts: Partial<NodeFacts> = {}) {
-  const fault = parseFault(given);
+function resolve(faultSpec: object, facts: Partial<NodeFacts> = {}) {
+  const fault = parseFault(faultSpec);
   const cluster = { instanceNames, active: new Map(), site: testSite(facts) };
   return { effects: effectsOf(fault, cluster), warnings: warningsOf(fault, cluster) };
 }

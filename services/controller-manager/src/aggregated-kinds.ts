@@ -67,8 +67,8 @@ function parseResourceList(
   list: unknown,
   { group, version }: Pick<KindInfo, 'group' | 'version'>,
 ): KindInfo[] {
-  const given = isObject(list) && Array.isArray(list.resources) ? list.resources.filter(isObject) : [];
-  const entries = given.map(({ name, kind, namespaced, verbs }) => ({
+  const resources = isObject(list) && Array.isArray(list.resources) ? list.resources.filter(isObject) : [];
+  const entries = resources.map(({ name, kind, namespaced, verbs }) => ({
     resource: String(name),
     kind: String(kind),
     namespaced: namespaced === true,

@@ -85,7 +85,7 @@ t.test('a Job fails or succeeds exactly when a limit or success criterion is rea
     [job({}, { conditions: [{ type: 'FailureTarget', status: 'False' }] }), []],
   ];
   t.strictSame(
-    cases.map(([given, pods]) => outcomeOf(given, pods, countPods(given, pods), startMs)?.reason),
+    cases.map(([testJob, pods]) => outcomeOf(testJob, pods, countPods(testJob, pods), startMs)?.reason),
     cases.map(([, , reason]) => reason),
   );
 });
@@ -158,12 +158,12 @@ t.test('each index has its own backoff, and a replacement pod inherits the failu
     makePod('Failed', 'z', withIndex(1)),
   ];
   const plan = (action: string, seconds: number) => {
-    const given = job({ ...indexed, completions: 2, backoffLimitPerIndex: 2, ...onUnready(action) });
+    const testJob = job({ ...indexed, completions: 2, backoffLimitPerIndex: 2, ...onUnready(action) });
     const times = { nowMs: startMs + seconds * 1000, backoffEndMs: Number.POSITIVE_INFINITY };
     const { create, againInMs } = planPods(
-      given,
+      testJob,
       { active: [], terminating: [] },
-      countPods(given, pods),
+      countPods(testJob, pods),
       times,
     );
     return againInMs ?? create?.map(({ metadata }) => Object.values(metadata.annotations ?? {}).join(' '));
@@ -244,9 +244,9 @@ t.test('an indexed pod does not repeat a finalizer or JOB_COMPLETION_INDEX from 
     containers: [{ name: 'a', env: [own, otherVariable] }],
     initContainers: [{ name: 'b', env: [otherVariable] }],
   };
-  const given = job({ template: { metadata: makePod('Pending').metadata, spec }, ...indexed });
+  const testJob = job({ template: { metadata: makePod('Pending').metadata, spec }, ...indexed });
   const [created] =
-    planPods(given, { active: [], terminating: [] }, countPods(given, []), { nowMs: 0, backoffEndMs: 0 })
+    planPods(testJob, { active: [], terminating: [] }, countPods(testJob, []), { nowMs: 0, backoffEndMs: 0 })
       .create ?? [];
   t.strictSame(
     [created?.metadata.finalizers, created?.spec?.containers],
@@ -266,9 +266,9 @@ t.test('the pods of a job without indexes have neither an index nor a hostname',
 });
 
 t.test("an index's failed pod keeps its finalizer until its successor exists", async (t) => {
-  const [given, failed] = [job({ backoffLimitPerIndex: 1, ...indexed }), makePod('Failed', 'x', withIndex(0))];
-  t.strictSame(countPods(given, [failed]).release, []);
-  t.strictSame(countPods(given, [failed, makePod('Running', 'y', withIndex(0))]).release, [failed]);
+  const [testJob, failed] = [job({ backoffLimitPerIndex: 1, ...indexed }), makePod('Failed', 'x', withIndex(0))];
+  t.strictSame(countPods(testJob, [failed]).release, []);
+  t.strictSame(countPods(testJob, [failed, makePod('Running', 'y', withIndex(0))]).release, [failed]);
 });
 
 t.test('a pod that appears after the deletion of its job loses its finalizer', async (t) => {

@@ -60,8 +60,8 @@ export function createSessions(
     },
     open: (sealed) => {
       const [encodedPayload = '', signed = ''] = sealed.split('.', 2);
-      const [given, expectedBytes] = [Buffer.from(signed), Buffer.from(signature(encodedPayload))];
-      if (given.length !== expectedBytes.length || !timingSafeEqual(given, expectedBytes) || revoked.has(signed))
+      const [givenBytes, expectedBytes] = [Buffer.from(signed), Buffer.from(signature(encodedPayload))];
+      if (givenBytes.length !== expectedBytes.length || !timingSafeEqual(givenBytes, expectedBytes) || revoked.has(signed))
         return undefined;
       const claim: unknown = JSON.parse(Buffer.from(encodedPayload, 'base64url').toString());
       return identityOf(claim, world.clock.nowMs());

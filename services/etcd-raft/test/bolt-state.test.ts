@@ -94,7 +94,7 @@ const values = fc.oneof(
   { weight: 20, arbitrary: fc.string({ maxLength: 300 }) },
   { weight: 1, arbitrary: fc.integer({ min: 3_900, max: 20_000 }).map((length) => 'x'.repeat(length)) },
 );
-const latin1 = (given: string): string => Buffer.from(given).toString('latin1');
+const latin1 = (input: string): string => Buffer.from(input).toString('latin1');
 
 type Step = (state: StoreState) => void;
 

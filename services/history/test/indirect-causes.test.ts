@@ -50,7 +50,7 @@ function sliceOf(
 }
 
 /** A policy denies all egress at `changedMs`, and the pod's last DNS query is denied at `queryMs`. */
-function withoutDns(given: { createdMs: number; queryMs: number; succeededMs?: number }): Evidence {
+function withoutDns(options: { createdMs: number; queryMs: number; succeededMs?: number }): Evidence {
   const dns = { ...service, metadata: { namespace: 'kube-system', name: 'kube-dns' } };
   const policy: NetworkPolicy = {
     apiVersion: 'networking.k8s.io/v1',
@@ -58,16 +58,16 @@ function withoutDns(given: { createdMs: number; queryMs: number; succeededMs?: n
     metadata,
     spec: { podSelector: {}, policyTypes: ['Egress'] },
   };
-  const objects = [readyPod(given.createdMs), policy, dns, sliceOf(dns, [{ port: 53, protocol: 'UDP' }])];
+  const objects = [readyPod(options.createdMs), policy, dns, sliceOf(dns, [{ port: 53, protocol: 'UDP' }])];
   return evidenceOf(objects, {
     nowMs,
     edits: historyOf(editsOf([changedMs, policy])),
-    traffic: async () => ({ succeededMs: given.succeededMs }),
+    traffic: async () => ({ succeededMs: options.succeededMs }),
     failedConnections: async () => [
       {
         clientPod: 'shop/web',
         service: 'kube-system/kube-dns',
-        timeMs: given.queryMs,
+        timeMs: options.queryMs,
         reason: 'denied',
         backend: { name: 'dns-0', result: 'denied' },
       },
@@ -77,9 +77,9 @@ function withoutDns(given: { createdMs: number; queryMs: number; succeededMs?: n
 
 async function podOutages(evidence: Evidence): Promise<{ title: string; sinceMs: number }[]> {
   const target = { ...metadata, kind: 'Pod' } as const;
-  const given = { target, nowMs, doubtedMs: nowMs, lostMs: undefined, traffic: {}, isRollingOut: false };
+  const options = { target, nowMs, doubtedMs: nowMs, lostMs: undefined, traffic: {}, isRollingOut: false };
   return (await diagnose(evidence, target))
-    .flatMap((finding) => outageOf(finding, given) ?? [])
+    .flatMap((finding) => outageOf(finding, options) ?? [])
     .map(({ title, sinceMs }) => ({ title, sinceMs }));
 }
 

@@ -20,14 +20,14 @@ import { leaseName, type SchedulerConfig } from './start.js';
 export async function startProgram(
   world: World,
   config: SchedulerConfig,
-  { program: given, configPath }: { readonly program: ProgramConfig; readonly configPath: string },
+  { program: configuredProgram, configPath }: { readonly program: ProgramConfig; readonly configPath: string },
 ): Promise<RunningComponent> {
   const { telemetry, links, tls, name } = config;
   const context = { world, telemetry, links };
   const transport = connectApiserver(context, { addresses: config.apiservers, tls });
-  const program = isKubernetesProgram(given, leaseName)
-    ? await withConfigCopy(world, given, configPath)
-    : given;
+  const program = isKubernetesProgram(configuredProgram, leaseName)
+    ? await withConfigCopy(world, configuredProgram, configPath)
+    : configuredProgram;
   let isActive = () => false;
   const services = [config.debug, whyService(new Client(transport), program, () => isActive())];
   const server = await serveWire(context, { address: config.listen, tls, services });

@@ -25,10 +25,10 @@ import { wrapParagraphs } from './lines.js';
 export async function openExercise(
   host: CommandHost,
   dataDirectory: string,
-  { given, backup }: { readonly given: string; readonly backup: ExerciseCaller['backup'] },
+  { nameOrPath, backup }: { readonly nameOrPath: string; readonly backup: ExerciseCaller['backup'] },
 ): Promise<void> {
   const { terminal } = host;
-  const source = await readSource(host, given);
+  const source = await readSource(host, nameOrPath);
   const { cluster, tls } = await clusterOf(host, dataDirectory);
   const api = connectApi(host.wireContext('kubelab'), { cluster, tls });
   const live = new LiveLine(terminal);
@@ -59,11 +59,11 @@ export async function openExercise(
 }
 
 /** A single word names a built-in exercise. An exercise from a file is named after that file. */
-async function readSource(host: CommandHost, given: string): Promise<ExerciseSource> {
-  if (!/[./\\]/.test(given)) return { name: given };
+async function readSource(host: CommandHost, nameOrPath: string): Promise<ExerciseSource> {
+  if (!/[./\\]/.test(nameOrPath)) return { name: nameOrPath };
   try {
-    const { text, files } = await readExerciseFile(host.world.disk, host.resolvePath(given));
-    const words = given
+    const { text, files } = await readExerciseFile(host.world.disk, host.resolvePath(nameOrPath));
+    const words = nameOrPath
       .replace(/^.*[/\\]/, '')
       .replace(/\.\w+$/, '')
       .toLowerCase()

@@ -43,13 +43,13 @@ export async function runScenario(
   const { step = false } = options;
   if (step && options.output === 'json')
     throw new UsageError('--step is interactive and cannot be combined with -o json', 2);
-  const given = await readScenario(host, options);
-  const head = { ...given.head, ...(step ? { step } : {}) };
+  const input = await readScenario(host, options);
+  const head = { ...input.head, ...(step ? { step } : {}) };
   return withEngine(host, dataDirectory, options, async (client) => {
-    const isLab = options.output === 'text' && given.about === undefined;
+    const isLab = options.output === 'text' && input.about === undefined;
     const lab = isLab ? (await fetchLabs(client)).find(({ name }) => name === options.scenario) : undefined;
     if (options.output === 'text') {
-      for (const line of introduction(host, given.about ?? lab)) host.terminal.print(line);
+      for (const line of introduction(host, input.about ?? lab)) host.terminal.print(line);
     }
     const stream = client.openStream(
       liveMethods.run,
@@ -171,18 +171,18 @@ interface ScenarioInput {
  * Returns whether the argument names a lab rather than a file. A lowercase word always does. Custom labs can
  * have other names, so anything that neither looks like a path nor exists on disk also counts.
  */
-export async function isLabName(host: CommandHost, given: string): Promise<boolean> {
-  if (/^[a-z0-9-]+$/.test(given)) return true;
-  return !/[/\\]|\.(ya?ml|json)$/i.test(given) && !(await host.world.disk.exists(host.resolvePath(given)));
+export async function isLabName(host: CommandHost, nameOrPath: string): Promise<boolean> {
+  if (/^[a-z0-9-]+$/.test(nameOrPath)) return true;
+  return !/[/\\]|\.(ya?ml|json)$/i.test(nameOrPath) && !(await host.world.disk.exists(host.resolvePath(nameOrPath)));
 }
 
 async function readScenario(host: CommandHost, options: ScenarioOptions): Promise<ScenarioInput> {
-  const given = options.scenario;
-  if (await isLabName(host, given)) return { head: { lab: given }, about: undefined };
+  const nameOrPath = options.scenario;
+  if (await isLabName(host, nameOrPath)) return { head: { lab: nameOrPath }, about: undefined };
   try {
     const { text, files, scenario } = await readScenarioFile(
       host.world.disk,
-      host.resolvePath(given),
+      host.resolvePath(nameOrPath),
       {},
       options.text,
     );

@@ -22,18 +22,18 @@ export interface TraceCommand extends Omit<TraceFilter, 'about'> {
 export async function trace(
   host: CommandHost,
   dataDirectory: string,
-  { object, namespace, ...given }: TraceCommand,
+  { object, namespace, ...flags }: TraceCommand,
 ): Promise<void> {
   if (object !== undefined) parseObjectName(object);
   const knownCluster = await clusterOf(host, dataDirectory);
   const specs = components(knownCluster.cluster);
-  for (const name of [given.from, given.to]) requireKnown(name, specs);
-  const follow = given.follow || given.bodies === true;
+  for (const name of [flags.from, flags.to]) requireKnown(name, specs);
+  const follow = flags.follow || flags.bodies === true;
   if (follow || object !== undefined) await requireRunning(host.world, knownCluster);
   const context = host.wireContext('kubelab-trace');
   const about =
     object === undefined ? undefined : await resolveNamedObject(context, knownCluster, { text: object, namespace });
-  const filter: TraceFilter = { ...given, about, follow };
+  const filter: TraceFilter = { ...flags, about, follow };
   const stop = new AbortController();
   const { signal } = stop;
   const merger = new TraceMerger(host, filter, () => stop.abort());

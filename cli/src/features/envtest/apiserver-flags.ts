@@ -81,8 +81,8 @@ export async function readApiserverFlags(world: World, flags: Flags, warn: Warn)
 
 function readServiceCidr(flags: Flags): string {
   const name = 'service-cluster-ip-range';
-  const given = `--${name}=${flags.getString(name, '10.0.0.0/24')}`;
-  return parseFlags({ [name]: { kind: 'cidrs', description: '' } }, [given])[name];
+  const argument = `--${name}=${flags.getString(name, '10.0.0.0/24')}`;
+  return parseFlags({ [name]: { kind: 'cidrs', description: '' } }, [argument])[name];
 }
 
 /**

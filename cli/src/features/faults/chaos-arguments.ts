@@ -25,8 +25,8 @@ export function parseFaultArguments(words: readonly string[], options: FaultOpti
   try {
     const type = typeNamed(faultName);
     const fields = { kind: type.kind, ...type.command.fields(rest, options), duration: options.duration };
-    const given = Object.entries(fields).filter(([, value]) => value !== undefined);
-    return parseFault(Object.fromEntries(given), type.kind === kind ? kind : 'fault');
+    const definedFields = Object.entries(fields).filter(([, value]) => value !== undefined);
+    return parseFault(Object.fromEntries(definedFields), type.kind === kind ? kind : 'fault');
   } catch (error) {
     if (!(error instanceof FaultError || error instanceof ArgumentError)) throw error;
     throw new UsageError(error.message, 2);

@@ -4,9 +4,9 @@ import type { CommandHost } from '../../host/command-host.js';
 export async function chosenNamespace(
   host: CommandHost,
   dataDirectory: string,
-  given: string | undefined,
+  namespaceFlag: string | undefined,
 ): Promise<string> {
-  if (given !== undefined) return given;
+  if (namespaceFlag !== undefined) return namespaceFlag;
   if (host.simulatedCluster !== undefined) return host.simulatedCluster.namespace ?? 'default';
   const { contextNamespace } = await import('./context-namespace.js');
   return contextNamespace(host, dataDirectory);
@@ -20,11 +20,11 @@ export async function chosenNamespace(
 export async function namespaceOfObject(
   host: CommandHost,
   dataDirectory: string,
-  given: string | undefined,
+  namespaceFlag: string | undefined,
   objects: readonly string[],
 ): Promise<string> {
-  const namespace = await chosenNamespace(host, dataDirectory, given);
-  if (given !== undefined || namespace === 'default' || objects.length === 0) return namespace;
+  const namespace = await chosenNamespace(host, dataDirectory, namespaceFlag);
+  if (namespaceFlag !== undefined || namespace === 'default' || objects.length === 0) return namespace;
   const { isOnlyInDefault } = await import('./default-fallback.js');
   if (!(await isOnlyInDefault(host, dataDirectory, { namespace, objects }))) return namespace;
   host.terminal.progress(`${objects.join(' or ')} is not in namespace ${namespace}; using namespace default`);

@@ -52,9 +52,9 @@ export function parseClusterConfig(text: string, folder: string): ClusterConfig 
 
 export function parseClusterNode(root: YamlNode, folder: string): ClusterConfig {
   for (const [name, expectedValue] of Object.entries(header)) {
-    const given = root.is === 'map' ? root.fields.get(name)?.node : undefined;
-    if (given !== undefined && textOf(given, name) !== expectedValue)
-      throw errorAt(given, `${name} must be ${expectedValue}; this file is for another program`);
+    const valueNode = root.is === 'map' ? root.fields.get(name)?.node : undefined;
+    if (valueNode !== undefined && textOf(valueNode, name) !== expectedValue)
+      throw errorAt(valueNode, `${name} must be ${expectedValue}; this file is for another program`);
   }
   const allowedFields = [...scalableKinds.map(({ field }) => field), 'without', ...optionFields];
   const fields = fieldsOf(root, 'the cluster', [...Object.keys(header), ...allowedFields]);

@@ -18,13 +18,13 @@ const kubernetesPrograms = [
 ] as const;
 
 /** Resolves the value of --program. In docker compose, the result is relative to the checkout. */
-export function programPath(host: Pick<CommandHost, 'resolvePath'>, given: string): string {
+export function programPath(host: Pick<CommandHost, 'resolvePath'>, flagValue: string): string {
   try {
-    return host.resolvePath(given);
+    return host.resolvePath(flagValue);
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     throw new UsageError(
-      `${given} cannot be mounted: copy it into the directory that contains docker-compose.yml`,
+      `${flagValue} cannot be mounted: copy it into the directory that contains docker-compose.yml`,
       2,
     );
   }

@@ -178,12 +178,12 @@ export class Recorder {
     this.#repeatsHighest = Math.max(this.#repeatsHighest, count);
   }
 
-  #targetOf(request: ObservedRequest, given: KubeObject | undefined): ObjectIdentity | undefined {
+  #targetOf(request: ObservedRequest, knownObject: KubeObject | undefined): ObjectIdentity | undefined {
     const { name } = request;
     const resource = resourceOf(request);
     const namespace = resource === 'namespaces' ? '' : request.namespace;
     const generateName = name === '' ? request.generateName : '';
-    const object = given ?? this.#objects.get(keyOf({ resource, namespace, name }));
+    const object = knownObject ?? this.#objects.get(keyOf({ resource, namespace, name }));
     // Creating a Lease may be leader election or the operator's real work. Only the response shows which.
     const isElection = resource === leaseResource && request.verb !== 'create';
     if (object === undefined ? isElection : isHeartbeat(resource, object)) return undefined;

@@ -20,9 +20,9 @@ export class TypeBindings {
   /**
    * Whether each actual type is assignable to its expected type. Type parameters are bound only on success.
    */
-  assign(given: readonly Type[], expected: readonly Type[]): boolean {
+  assign(actual: readonly Type[], expected: readonly Type[]): boolean {
     const savedBindings = new Map(this.#bindings);
-    const isAssignable = this.#areAssignable(given, expected);
+    const isAssignable = this.#areAssignable(actual, expected);
     if (!isAssignable) this.#bindings = savedBindings;
     return isAssignable;
   }
@@ -41,26 +41,26 @@ export class TypeBindings {
     return type.kind === 'param' ? this.#bindings.get(type.name) : undefined;
   }
 
-  #areAssignable(given: readonly Type[], expected: readonly Type[]): boolean {
+  #areAssignable(actual: readonly Type[], expected: readonly Type[]): boolean {
     return (
-      given.length === expected.length &&
-      given.every((type, at) => this.#isAssignable(type, expected[at] ?? types.error))
+      actual.length === expected.length &&
+      actual.every((type, at) => this.#isAssignable(type, expected[at] ?? types.error))
     );
   }
 
-  #isAssignable(given: Type, expected: Type): boolean {
+  #isAssignable(actual: Type, expected: Type): boolean {
     if (expected.kind === 'param') {
       const hadType = this.#find(expected) !== undefined;
-      if (this.#substitute(given, expected)) return true;
+      if (this.#substitute(actual, expected)) return true;
       if (hadType) return false;
     }
-    if (given.kind === 'param') return this.#substitute(expected, given);
-    if (wildcards.has(given.kind) || wildcards.has(expected.kind)) return true;
-    if (given.kind === 'null') return isNullable(expected);
-    if (expected.kind === 'null') return isNullable(given);
-    if (given.kind !== expected.kind) return false;
-    if (given.kind === 'type') return true;
-    return given.name === expected.name && this.#areAssignable(given.params, expected.params);
+    if (actual.kind === 'param') return this.#substitute(expected, actual);
+    if (wildcards.has(actual.kind) || wildcards.has(expected.kind)) return true;
+    if (actual.kind === 'null') return isNullable(expected);
+    if (expected.kind === 'null') return isNullable(actual);
+    if (actual.kind !== expected.kind) return false;
+    if (actual.kind === 'type') return true;
+    return actual.name === expected.name && this.#areAssignable(actual.params, expected.params);
   }
 
   /**

@@ -39,7 +39,7 @@ export function jsonTypeOf(value: unknown): string {
  */
 export class MismatchError extends Error {
   readonly #type: FieldType;
-  readonly #given: string;
+  readonly #actualType: string;
   readonly #path: string[] = [];
   #expectedType: string;
   #struct = '';
@@ -48,7 +48,7 @@ export class MismatchError extends Error {
     super('a value has the wrong type');
     this.#type = type;
     this.#expectedType = goTypeName(type).replace(/^v1\.(Micro)?Time$/, 'string');
-    this.#given =
+    this.#actualType =
       typeof value === 'number' && this.#expectedType.startsWith('int') ? `number ${value}` : jsonTypeOf(value);
   }
 
@@ -66,7 +66,7 @@ export class MismatchError extends Error {
 
   get text(): string {
     const place = this.#struct === '' ? 'value' : `struct field ${this.#struct}.${this.#path.join('.')}`;
-    return `json: cannot unmarshal ${this.#given} into Go ${place} of type ${this.#expectedType}`;
+    return `json: cannot unmarshal ${this.#actualType} into Go ${place} of type ${this.#expectedType}`;
   }
 }
 

@@ -103,8 +103,8 @@ class Document {
     this.root = root;
   }
 
-  apply({ op: given, path, from, value = null }: JsonObject): void {
-    const op = typeof given === 'string' ? given : 'unknown';
+  apply({ op: rawOp, path, from, value = null }: JsonObject): void {
+    const op = typeof rawOp === 'string' ? rawOp : 'unknown';
     const describe = getField(missingParentMessages, op);
     if (describe === undefined) throw new NotApplicable(`Unexpected kind: ${op}`);
     if (typeof path !== 'string')

@@ -41,8 +41,8 @@ function parseAnnotation(text: string | undefined): Record<string, unknown> | un
 export function updateLastApplied(result: KubeObject, intent: KubeObject): void {
   const { annotations } = result.metadata;
   if (annotations === undefined || lastApplied(result) === undefined) return;
-  const { managedFields: _fields, annotations: given, ...metadata } = intent.metadata;
-  const { [annotation]: _itself, ...otherAnnotations } = given ?? {};
+  const { managedFields: _fields, annotations: intentAnnotations, ...metadata } = intent.metadata;
+  const { [annotation]: _itself, ...otherAnnotations } = intentAnnotations ?? {};
   const retained = Object.keys(otherAnnotations).length === 0 ? undefined : otherAnnotations;
   const text = `${jsonText({ ...intent, metadata: { annotations: retained, ...metadata } })}\n`;
   if (text.length > annotationBytesMax) delete annotations[annotation];

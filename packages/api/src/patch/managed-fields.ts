@@ -66,9 +66,9 @@ function isWritersEntry(entry: Entry, context: WriteContext, operation: Entry['o
  */
 export function trackUpdate(context: WriteContext, before: KubeObject | undefined, after: KubeObject): void {
   const { kind } = context;
-  const given = after.metadata.managedFields;
+  const sentEntries = after.metadata.managedFields;
   // Clients reset the ownership by sending an empty list, or a list with one empty entry.
-  const cleared = context.subresource === '' && (deepEqual(given, []) || deepEqual(given, [{}]));
+  const cleared = context.subresource === '' && (deepEqual(sentEntries, []) || deepEqual(sentEntries, [{}]));
   const start = before ?? emptyObject(kind);
   const entries = cleared ? [] : readEntries(kind, managedFieldsSource(context, start, after));
   // An existing object without entries is not tracked until its first apply.
@@ -127,9 +127,9 @@ function managedFieldsSource(
   before: KubeObject,
   after: KubeObject,
 ): KubeObject {
-  const given = after.metadata.managedFields ?? [];
-  const areValid = managedFieldsError(given) === undefined;
-  return subresource === '' && areValid && given.length > 0 ? after : before;
+  const sentEntries = after.metadata.managedFields ?? [];
+  const areValid = managedFieldsError(sentEntries) === undefined;
+  return subresource === '' && areValid && sentEntries.length > 0 ? after : before;
 }
 
 function entryIdentity(context: WriteContext, operation: Entry['operation']) {

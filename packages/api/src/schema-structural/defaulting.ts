@@ -22,8 +22,8 @@ export function applySchemaDefaults(schema: Schema, value: unknown, options?: De
   if (!isObject(value)) return;
   for (const [name, property] of propertiesOf(schema)) {
     if (property.default === undefined) continue;
-    const given = Object.hasOwn(value, name) ? value[name] : undefined;
-    if (given === undefined || (given === null && property.nullable !== true))
+    const currentValue = Object.hasOwn(value, name) ? value[name] : undefined;
+    if (currentValue === undefined || (currentValue === null && property.nullable !== true))
       value[name] = deepClone(property.default);
   }
   const additional = additionalOf(schema);

@@ -12,17 +12,17 @@ const reference = 'see https://github.com/kubernetes/enhancements/pull/1111';
  */
 export function approvalCondition({ metadata, spec }: CustomResourceDefinition) {
   if (!/(^|\.)(k8s|kubernetes)\.io$/.test(spec.group)) return undefined;
-  const given = metadata.annotations?.[annotation] ?? '';
+  const approval = metadata.annotations?.[annotation] ?? '';
   const condition = (state: string, message: string) => ({
     type: 'KubernetesAPIApprovalPolicyConformant',
     status: state === 'Approved' ? 'True' : 'False',
     reason: `${state}Annotation`,
     message,
   });
-  if (given === '') return condition('Missing', `${requirement}, ${reference}`);
-  if (given.startsWith('unapproved'))
-    return condition('Unapproved', `not approved: ${JSON.stringify(given)}`);
-  if (/^[a-z][a-z\d+.-]*:\/\/[^/]+/i.test(given)) return condition('Approved', `approved in ${given}`);
+  if (approval === '') return condition('Missing', `${requirement}, ${reference}`);
+  if (approval.startsWith('unapproved'))
+    return condition('Unapproved', `not approved: ${JSON.stringify(approval)}`);
+  if (/^[a-z][a-z\d+.-]*:\/\/[^/]+/i.test(approval)) return condition('Approved', `approved in ${approval}`);
   return condition(
     'Invalid',
     `${requirement} with either a URL or a reason starting with "unapproved", ${reference}`,
@@ -33,6 +33,6 @@ export function approvalErrors(definition: CustomResourceDefinition): FieldError
   const { reason, message = '' } = approvalCondition(definition) ?? {};
   const field = `metadata.annotations[${annotation}]`;
   if (reason === 'MissingAnnotation') return [fieldErrors.required(field, message)];
-  const given = definition.metadata.annotations?.[annotation];
-  return reason === 'InvalidAnnotation' ? [fieldErrors.invalid(field, given, message)] : [];
+  const approval = definition.metadata.annotations?.[annotation];
+  return reason === 'InvalidAnnotation' ? [fieldErrors.invalid(field, approval, message)] : [];
 }

@@ -167,8 +167,8 @@ function* ruleErrors(schema: Schema, path: string): Iterable<FieldError> {
   const isBlank = (text: string) => text !== '' && text.trim() === '';
   const hasLines = (text: string) => /[\n\r]/.test(text.trim());
   const [blank, lines] = ['must be non-empty if specified', 'must not contain line breaks'];
-  for (const [at, given] of (schema['x-kubernetes-validations'] ?? []).entries()) {
-    const { rule = '', message = '', messageExpression = '', reason, fieldPath = '' } = given;
+  for (const [at, validationRule] of (schema['x-kubernetes-validations'] ?? []).entries()) {
+    const { rule = '', message = '', messageExpression = '', reason, fieldPath = '' } = validationRule;
     const field = `${path}.x-kubernetes-validations[${at}]`;
     if (rule.trim() === '') yield required(`${field}.rule`, 'rule is not specified');
     else if (isBlank(message) || hasLines(message))

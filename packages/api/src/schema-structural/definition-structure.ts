@@ -181,9 +181,9 @@ function nestedErrors(schema: Schema, path: string): FieldError[] {
   for (const [name, property] of propertiesOf(schema))
     errors.push(...nestedErrors(property, `${path}.properties[${name}]`));
   for (const [name, detail] of nestedForbidden) {
-    const given = schema[name];
+    const keywordValue = schema[name];
     const empty =
-      given === undefined || given === '' || given === false || (Array.isArray(given) && given.length === 0);
+      keywordValue === undefined || keywordValue === '' || keywordValue === false || (Array.isArray(keywordValue) && keywordValue.length === 0);
     if (!empty) errors.push(fieldErrors.forbidden(`${path}.${name}`, detail));
   }
   if (propertyOf(schema, 'metadata') !== undefined)

@@ -77,7 +77,7 @@ function* objectErrors(object: JsonObject, path: string): Iterable<FieldError> {
     );
   if (kind) yield* kindErrors(`${path}.kind`, String(kind));
   const metadata = new Cursor(metadataOf(object), metadataType).reportedAt(`${path}.metadata`);
-  metadata.given('namespace')?.format(dnsLabel);
+  metadata.ifSet('namespace')?.format(dnsLabel);
   checkMetadata(metadata, pathSegment);
   yield* metadata.errors;
 }

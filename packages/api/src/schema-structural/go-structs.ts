@@ -30,13 +30,13 @@ const isLayout = (name: string): name is Layout => Object.hasOwn(layouts, name);
 
 /** Returns a part of a CRD as Kubernetes prints it in an error. */
 export function toCrdGoStruct(layout: Layout, part: object): JsonObject {
-  const given = new Map(
+  const valuesByName = new Map(
     Object.entries(part).map(([name, value]) => [name.replace(/kubernetes|\W/g, '').toLowerCase(), value]),
   );
   return Object.fromEntries(
     layouts[layout].split(' ').map((field) => {
       const [name = '', inner = ''] = field.slice(1).split(':');
-      const value: unknown = given.get(name.toLowerCase());
+      const value: unknown = valuesByName.get(name.toLowerCase());
       if (value === undefined) return [name, zeros[field.charAt(0)]];
       return [name, isLayout(inner) ? nested(name, inner, value) : value];
     }),

@@ -64,13 +64,13 @@ export function jsonTypeOf(value: unknown): string {
 
 function checkType(schema: Schema, value: unknown, path: string, { errors }: Result): void {
   const types = typesOf(schema);
-  const given = jsonTypeOf(value);
+  const actual = jsonTypeOf(value);
   if (types.length === 0 || (value === null && schema.nullable === true)) return;
-  if (types.includes(given) || (given === 'integer' && types.includes('number'))) return;
+  if (types.includes(actual) || (actual === 'integer' && types.includes('number'))) return;
   const { format = '' } = schema;
-  const goFormat = isKnownFormat(format) ? goFormats[given] : undefined;
+  const goFormat = isKnownFormat(format) ? goFormats[actual] : undefined;
   errors.push(
-    goFormat === undefined ? typeInvalid(path, types.join(','), given) : typeInvalid(path, format, goFormat),
+    goFormat === undefined ? typeInvalid(path, types.join(','), actual) : typeInvalid(path, format, goFormat),
   );
 }
 
@@ -85,8 +85,8 @@ const goFormats: Readonly<Record<string, string>> = {
   object: '',
 };
 
-function typeInvalid(path: string, expected: string, given: string): FieldError {
-  const quoted = JSON.stringify(given);
+function typeInvalid(path: string, expected: string, actual: string): FieldError {
+  const quoted = JSON.stringify(actual);
   return {
     reason: 'FieldValueTypeInvalid',
     field: displayPath(path),

@@ -110,7 +110,7 @@ export class Cursor<T> {
   }
 
   /** Returns the cursor of a field, or undefined if it is not set. */
-  given<K extends keyof T & string>(name: K): Cursor<Present<T, K>> | undefined {
+  ifSet<K extends keyof T & string>(name: K): Cursor<Present<T, K>> | undefined {
     const value: T[K] | undefined = this.value?.[name];
     return value === undefined ? undefined : new Cursor<Present<T, K>>(value ?? undefined, name, this);
   }
@@ -129,7 +129,7 @@ export class Cursor<T> {
 
   /** Returns the items of the list in a field. */
   each<K extends keyof T & string>(name: K): readonly Cursor<Item<Present<T, K>>>[] {
-    return this.given(name)?.items() ?? none;
+    return this.ifSet(name)?.items() ?? none;
   }
 
   items(): readonly Cursor<Item<T>>[] {
@@ -260,7 +260,7 @@ export class Cursor<T> {
   }
 
   nonNegative(...fieldNames: readonly (keyof T & string)[]): void {
-    for (const name of fieldNames) this.given(name)?.atLeast(0);
+    for (const name of fieldNames) this.ifSet(name)?.atLeast(0);
   }
 
   immutable(old: unknown, detail = 'field is immutable'): void {

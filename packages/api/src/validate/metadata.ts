@@ -9,17 +9,17 @@ const annotationsBytesMax = 256 * 1024;
 const builtInFinalizers = ['kubernetes', 'orphan', 'foregroundDeletion'];
 
 export function checkMetadata(metadata: Cursor<ObjectMeta>, nameFormat: Format): void {
-  metadata.given('generateName')?.format(asPrefix(nameFormat));
+  metadata.ifSet('generateName')?.format(asPrefix(nameFormat));
   metadata.need('name', 'name or generateName is required')?.format(nameFormat);
   metadata.nonNegative('generation');
   checkLabelsAndAnnotations(metadata);
-  metadata.given('ownerReferences')?.check(checkOwners);
-  metadata.given('finalizers')?.check(checkFinalizers);
+  metadata.ifSet('ownerReferences')?.check(checkOwners);
+  metadata.ifSet('finalizers')?.check(checkFinalizers);
 }
 
 export function checkLabelsAndAnnotations(metadata: Cursor<ObjectMeta>): void {
-  metadata.given('labels')?.check(checkLabels);
-  metadata.given('annotations')?.check(checkAnnotations);
+  metadata.ifSet('labels')?.check(checkLabels);
+  metadata.ifSet('annotations')?.check(checkAnnotations);
 }
 
 export function checkLabels(labels: Cursor<StringMap>): void {

@@ -13,7 +13,7 @@ export const notAnOperator = 'not a valid selector operator';
 /** Returns whether the selector is valid. */
 export function checkSelector(selector: Cursor<LabelSelector>): boolean {
   return selector.passes(() => {
-    selector.given('matchLabels')?.check(checkLabels);
+    selector.ifSet('matchLabels')?.check(checkLabels);
     for (const requirement of selector.each('matchExpressions')) {
       checkOperator(requirement);
       requirement.at('key').format(qualifiedName);
@@ -28,7 +28,7 @@ export function checkOperator(requirement: Cursor<LabelSelectorRequirement>): vo
     requirement.need('values', "must be specified when `operator` is 'In' or 'NotIn'");
   else if (operator === 'Exists' || operator === 'DoesNotExist')
     requirement
-      .given('values')
+      .ifSet('values')
       ?.forbidden("may not be specified when `operator` is 'Exists' or 'DoesNotExist'");
   else requirement.at('operator').invalid(notAnOperator);
 }

@@ -18,7 +18,7 @@ export const nodeWarner: Warner<Node> = {
 
 export const serviceAccountWarner: Warner<ServiceAccount> = {
   *warnings(object, old) {
-    const annotation = object.at('metadata').at('annotations').given(mountableKey);
+    const annotation = object.at('metadata').at('annotations').ifSet(mountableKey);
     if (annotation && old?.metadata.annotations?.[mountableKey] === undefined)
       yield `${annotation.path}: deprecated in v1.32+; prefer separate namespaces to isolate access to mounted secrets`;
   },

@@ -47,7 +47,7 @@ export const serviceWarner: Warner<Service> = {
   *warnings(object) {
     const spec = object.at('spec');
     const { type, clusterIP, loadBalancerIP, externalIPs, externalName, sessionAffinity } = spec.fields;
-    if (object.at('metadata').at('annotations').given(topologyHintsKey))
+    if (object.at('metadata').at('annotations').ifSet(topologyHintsKey))
       yield `annotation ${topologyHintsKey} is deprecated, please use ${topologyModeKey} instead`;
     if (clusterIP === 'None') {
       if (loadBalancerIP) yield 'spec.loadBalancerIP is ignored for headless services';
@@ -74,8 +74,8 @@ export const ingressWarner: Warner<Ingress> = {
   *warnings(object, old) {
     if (
       old === undefined &&
-      object.at('metadata').at('annotations').given(ingressClassKey) &&
-      !object.at('spec').given('ingressClassName')
+      object.at('metadata').at('annotations').ifSet(ingressClassKey) &&
+      !object.at('spec').ifSet('ingressClassName')
     )
       yield `annotation "${ingressClassKey}" is deprecated, please use 'spec.ingressClassName' instead`;
   },

@@ -28,7 +28,7 @@ export function* podWarnings(pod: Cursor<PodTemplateSpec>): Iterable<string> {
   const { nodeSelector, affinity, topologySpreadConstraints, hostAliases, imagePullSecrets } = spec.fields;
   if (nodeSelector || affinity || topologySpreadConstraints) yield* placementWarnings(spec);
   for (const [key, text] of annotations.value === undefined ? [] : obsoleteAnnotations)
-    if (annotations.given(key)) yield `${annotations.at(key).path}: non-functional in ${text} instead`;
+    if (annotations.ifSet(key)) yield `${annotations.at(key).path}: non-functional in ${text} instead`;
   for (const volume of spec.each('volumes')) {
     yield* sourceWarnings(volume);
     if (volume.fields.ephemeral)
@@ -37,7 +37,7 @@ export function* podWarnings(pod: Cursor<PodTemplateSpec>): Iterable<string> {
   for (const volume of spec.fields.volumes ?? []) yield* overlapWarnings(volume);
   if (hostAliases || imagePullSecrets) yield* duplicateWarnings(spec);
   if (spec.fields.overhead) yield* fractionWarnings(spec.at('overhead'));
-  if (annotations.given(podSeccompKey) && !spec.fields.securityContext?.seccompProfile)
+  if (annotations.ifSet(podSeccompKey) && !spec.fields.securityContext?.seccompProfile)
     yield `${annotations.at(podSeccompKey).path}: ${seccompText}`;
   const containers = allContainers(spec);
   for (const container of containers) {
@@ -93,8 +93,8 @@ function* profileWarnings(
 ): Iterable<string> {
   const annotations = pod.at('metadata').at('annotations');
   const [seccomp, appArmor] = [
-    annotations.given(seccompPrefix + name),
-    annotations.given(appArmorPrefix + name),
+    annotations.ifSet(seccompPrefix + name),
+    annotations.ifSet(appArmorPrefix + name),
   ];
   if (seccomp && !securityContext?.seccompProfile) yield `${seccomp.path}: ${seccompText}`;
   // The apiserver copies a new pod's AppArmor annotation to the container's appArmorProfile, so that field is

@@ -36,8 +36,8 @@ const mistakes: readonly Mistake[] = [
  * Runs a parser, and replaces its UserFileError if the text has one of these mistakes. The parser gets the
  * text without the byte order marks that remain when files are joined.
  */
-export function parsePasted<T>(given: string, parse: (text: string) => T): T {
-  const text = given.replace(/^\ufeff/gm, '');
+export function parsePasted<T>(input: string, parse: (text: string) => T): T {
+  const text = input.replace(/^\ufeff/gm, '');
   const indentationError = oddSpace.test(text) ? firstMistake(text, [oddIndentation]) : undefined;
   if (indentationError !== undefined) throw indentationError;
   try {

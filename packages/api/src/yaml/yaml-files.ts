@@ -20,8 +20,8 @@ export function parseFirstDocument(text: string): unknown {
  * duplicate keys the last value wins. Documents and items that fail `isWanted` are skipped, and need not be
  * objects.
  */
-export function parseManifests(given: string, isWanted = (_value: unknown) => true): KubeObject[] {
-  return parsePasted(given, (text) => manifestsIn(withDocumentMarkers(text), isWanted));
+export function parseManifests(input: string, isWanted = (_value: unknown) => true): KubeObject[] {
+  return parsePasted(input, (text) => manifestsIn(withDocumentMarkers(text), isWanted));
 }
 
 function manifestsIn(text: string, isWanted: (value: unknown) => boolean): KubeObject[] {
@@ -68,9 +68,9 @@ function itemsOf(document: unknown): unknown[] | undefined {
 function toManifest(value: unknown, errorAt: (path: string, reason: string) => Error): KubeObject {
   if (!isKubeObject(value)) throw errorAt('', 'a manifest needs apiVersion, kind and metadata.name');
   for (const field of ['name', 'generateName', 'namespace'] as const) {
-    const given: unknown = value.metadata[field];
-    if (given === undefined || given === null || typeof given === 'string') continue;
-    const type = typeof given === 'boolean' ? 'bool' : Array.isArray(given) ? 'array' : typeof given;
+    const fieldValue: unknown = value.metadata[field];
+    if (fieldValue === undefined || fieldValue === null || typeof fieldValue === 'string') continue;
+    const type = typeof fieldValue === 'boolean' ? 'bool' : Array.isArray(fieldValue) ? 'array' : typeof fieldValue;
     throw errorAt(
       `metadata.${field}`,
       `${value.kind} in version "${value.apiVersion}" cannot be handled as a ${value.kind}: json: cannot unmarshal ${type} into Go struct field ObjectMeta.metadata.${field} of type string`,

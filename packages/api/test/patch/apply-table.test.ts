@@ -90,8 +90,8 @@ function run(t: Test, row: Row): void {
 
 function performStep(kind: KindInfo, live: KubeObject | undefined, step: Step, stepIndex: number): KubeObject {
   const body = { ...(step.apply ?? step.update) };
-  const given = propertiesOf(body).metadata;
-  const metadata = { name: 'x', ...(typeof given === 'object' ? given : {}) };
+  const bodyMetadata = propertiesOf(body).metadata;
+  const metadata = { name: 'x', ...(typeof bodyMetadata === 'object' ? bodyMetadata : {}) };
   const { object } = decodeObject(kind, { ...body, metadata });
   const nowMs = Date.parse('2026-01-01T00:00:00Z') + stepIndex * 1_000;
   const context = { kind, manager: step.by, subresource: step.subresource ?? '', nowMs };

@@ -29,8 +29,8 @@ const map = (additionalProperties: Schema, more: Schema = {}): Schema => ({
 });
 const intOrString: Schema = { 'x-kubernetes-int-or-string': true };
 const preserveUnknown: Schema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
-const wrongType = (expectedType: string, given: string) =>
-  `x: Invalid value: "${given}": x in body must be of type ${expectedType}: "${given}"`;
+const wrongType = (expectedType: string, actualType: string) =>
+  `x: Invalid value: "${actualType}": x in body must be of type ${expectedType}: "${actualType}"`;
 const shouldError = (value: unknown, what: string) =>
   `x: Invalid value: ${JSON.stringify(value)}: x in body should ${what}`;
 const compositeError = (what: string) => `<nil>: Invalid value: "": "x" must ${what}`;

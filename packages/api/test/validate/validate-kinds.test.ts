@@ -393,8 +393,8 @@ t.test("validation of a Service's ports, type, external name and cluster IPs", a
     [],
     'an ExternalName Service may keep the ipFamilies of an earlier release',
   );
-  const given = { ports: [{ port: 1 }], clusterIP: '10.96.0.9', clusterIPs: ['10.96.0.9'] };
-  t.strictSame(service({ ...given, clusterIP: '10.96.0.8', clusterIPs: ['10.96.0.8'] }, given), [
+  const specWithClusterIp = { ports: [{ port: 1 }], clusterIP: '10.96.0.9', clusterIPs: ['10.96.0.9'] };
+  t.strictSame(service({ ...specWithClusterIp, clusterIP: '10.96.0.8', clusterIPs: ['10.96.0.8'] }, specWithClusterIp), [
     'spec.clusterIPs[0]: Invalid value: ["10.96.0.8"]: may not change once set',
   ]);
 });

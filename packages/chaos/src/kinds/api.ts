@@ -190,13 +190,13 @@ function parseEffect(fields: FieldReader): EffectSettings {
 
 function parseVerbs(fields: FieldReader, effect: EffectSettings): Pick<ApiFault, 'verbs'> {
   const possible = possibleVerbs(effect);
-  const verbs = fields.readNames('verbs', apiVerbs.length, 'verbs: [update, patch]')?.map((given) => {
-    const verb = possible.find((candidate) => candidate === given);
+  const verbs = fields.readNames('verbs', apiVerbs.length, 'verbs: [update, patch]')?.map((givenVerb) => {
+    const verb = possible.find((candidate) => candidate === givenVerb);
     if (verb !== undefined) return verb;
     const cause = effect.code === undefined ? `the effect ${effect.effect}` : `the code ${effect.code}`;
     throw new FaultError(
       fields.path('verbs'),
-      `${cause} is possible for ${possible.join(', ')}, not for ${show(given)}`,
+      `${cause} is possible for ${possible.join(', ')}, not for ${show(givenVerb)}`,
     );
   });
   return verbs === undefined ? {} : { verbs };

@@ -32,12 +32,12 @@ export const dns: FaultType<DnsFault> = {
       );
     const delay = fields.duration('delay', { most: faultLimits.delayMsMax });
     const names = fields.readNames('names', faultLimits.namesMax, 'names: [db, api.example.com]');
-    const given = fields.readString('answer');
-    const answer = dnsAnswers.find((candidate) => candidate === given);
-    if (given !== undefined && answer === undefined)
+    const answerText = fields.readString('answer');
+    const answer = dnsAnswers.find((candidate) => candidate === answerText);
+    if (answerText !== undefined && answer === undefined)
       throw new FaultError(
         fields.path('answer'),
-        `must be one of ${dnsAnswers.join(', ')}, not ${show(given)}`,
+        `must be one of ${dnsAnswers.join(', ')}, not ${show(answerText)}`,
       );
     if (answer === undefined && delay.delayMs === undefined)
       throw new FaultError(

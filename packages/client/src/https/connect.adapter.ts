@@ -61,10 +61,10 @@ export async function connectKubeconfig(
       return new ApiError({ ...status, details: { retryAfterSeconds: 1 } });
     },
   });
-  const request: ApiTransport['request'] = async (given) => {
-    const response = await transport.request(given);
+  const request: ApiTransport['request'] = async (apiRequest) => {
+    const response = await transport.request(apiRequest);
     if (response.code === 401) warn('the apiserver does not accept the credentials of the kubeconfig');
-    if (response.code === 403 && given.path.includes('/namespaces/kube-system/leases'))
+    if (response.code === 403 && apiRequest.path.includes('/namespaces/kube-system/leases'))
       warn(
         "the user of the kubeconfig may not use the Lease, so this instance cannot lead; see 'kubelab roles --help'",
       );

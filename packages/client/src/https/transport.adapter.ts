@@ -30,25 +30,25 @@ const keepAliveMs = 30_000;
 export function httpsTransport(server: HttpsServer): ApiTransport {
   const toConnectionError = (error: unknown) => (error instanceof Error ? server.broken(error, true) : error);
   return {
-    request: async (given) => {
+    request: async (apiRequest) => {
       const controller = new AbortController();
       const abort = () => controller.abort();
-      const timer = setTimeout(abort, given.deadlineMs ?? requestTimeoutMs);
-      given.signal?.addEventListener('abort', abort);
-      if (given.signal?.aborted === true) abort();
+      const timer = setTimeout(abort, apiRequest.deadlineMs ?? requestTimeoutMs);
+      apiRequest.signal?.addEventListener('abort', abort);
+      if (apiRequest.signal?.aborted === true) abort();
       try {
-        const response = await send(server, { ...given, signal: controller.signal });
+        const response = await send(server, { ...apiRequest, signal: controller.signal });
         const body = await buffer(response).catch((error: unknown) =>
           Promise.reject(toConnectionError(error)),
         );
         return { ...headOf(response), body };
       } finally {
         clearTimeout(timer);
-        given.signal?.removeEventListener('abort', abort);
+        apiRequest.signal?.removeEventListener('abort', abort);
       }
     },
-    stream: async (given) => {
-      const response = await send(server, given);
+    stream: async (apiRequest) => {
+      const response = await send(server, apiRequest);
       response.socket.setKeepAlive(true, keepAliveMs);
       const chunks = async function* () {
         try {
@@ -64,7 +64,7 @@ export function httpsTransport(server: HttpsServer): ApiTransport {
   };
 }
 
-async function send(server: HttpsServer, { method, path, query = {}, body, signal, ...given }: ApiRequest) {
+async function send(server: HttpsServer, { method, path, query = {}, body, signal, ...apiRequest }: ApiRequest) {
   const url = new URL(`${server.url}${path}`);
   for (const [name, value] of Object.entries(query))
     if (value !== undefined) url.searchParams.set(name, value);
@@ -75,8 +75,8 @@ async function send(server: HttpsServer, { method, path, query = {}, body, signa
     'content-length': body?.byteLength ?? 0,
     accept: 'application/json, */*',
     ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
-    ...(given.trace === undefined ? {} : { traceparent: given.trace }),
-    ...given.headers,
+    ...(apiRequest.trace === undefined ? {} : { traceparent: apiRequest.trace }),
+    ...apiRequest.headers,
   };
   return new Promise<IncomingMessage>((resolve, reject) => {
     let wasSent = false;

@@ -105,8 +105,8 @@ async function readApiRequest(incoming: IncomingMessage, token: string): Promise
   };
 }
 
-function tokensEqual(given: string, token: string): boolean {
-  const [left, right] = [Buffer.from(given), Buffer.from(token)];
+function tokensEqual(presentedToken: string, token: string): boolean {
+  const [left, right] = [Buffer.from(presentedToken), Buffer.from(token)];
   return left.length === right.length && timingSafeEqual(left, right);
 }
 

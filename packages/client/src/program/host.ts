@@ -77,10 +77,10 @@ export function argumentsOf(options: Pick<HostOptions, 'program' | 'lease' | 'ku
   const kubeconfig = programKubeconfigPath(program);
   const programArgs = program.args.map((argument) => argument.replaceAll('$(KUBECONFIG)', () => kubeconfig));
   if (!isKubernetesProgram(program, lease)) return programArgs;
-  const given = new Set(programArgs.map((argument) => argument.split('=')[0]));
+  const userFlags = new Set(programArgs.map((argument) => argument.split('=')[0]));
   // By default Kubernetes' programs listen on a fixed port of all addresses, so instances would collide.
   const flags = { kubeconfig, 'secure-port': '0', 'bind-address': '127.0.0.1', ...kubernetesFlags };
-  const missing = Object.entries(flags).filter(([flag]) => !given.has(`--${flag}`));
+  const missing = Object.entries(flags).filter(([flag]) => !userFlags.has(`--${flag}`));
   return [...missing.map(([flag, value]) => `--${flag}=${value}`), ...programArgs];
 }
 

@@ -78,8 +78,8 @@ export function message(fields: Fields): MessageType<Record<string, unknown>> {
   };
   const write = (writer: ProtobufWriter, value: Record<string, unknown>): void => {
     for (const [name, field] of backwards) {
-      const given = value[name];
-      if (given !== undefined) field.write(writer, given);
+      const fieldValue = value[name];
+      if (fieldValue !== undefined) field.write(writer, fieldValue);
     }
   };
   return {
@@ -104,8 +104,8 @@ function single<Out, In>(id: number, kind: Kind<Out, In>): Omit<Field<Out, In>, 
     id,
     wire,
     initial: () => kind.zero,
-    read: (reader, given) => {
-      expectWire(id, given, wire);
+    read: (reader, actualWireType) => {
+      expectWire(id, actualWireType, wire);
       return kind.read(reader);
     },
     write: (writer, value) => {
@@ -116,8 +116,8 @@ function single<Out, In>(id: number, kind: Kind<Out, In>): Omit<Field<Out, In>, 
   };
 }
 
-function expectWire(id: number, given: number, expectedWireType: number): void {
-  if (given !== expectedWireType) throw new ProtobufError(`field ${id} has wire type ${given}, not ${expectedWireType}`);
+function expectWire(id: number, actualWireType: number, expectedWireType: number): void {
+  if (actualWireType !== expectedWireType) throw new ProtobufError(`field ${id} has wire type ${actualWireType}, not ${expectedWireType}`);
 }
 
 const bytesKind: Kind<Uint8Array> = {
@@ -247,9 +247,9 @@ function repeated<Out, In>(id: number, kind: Kind<Out, In>): Field<Out[], readon
     wire,
     initial: () => [],
     // Decoders must accept numbers packed or one by one, whatever the schema says.
-    read: (reader, given, before = []) => {
-      if (!(packed && given === lengthDelimited)) {
-        expectWire(id, given, wire);
+    read: (reader, actualWireType, before = []) => {
+      if (!(packed && actualWireType === lengthDelimited)) {
+        expectWire(id, actualWireType, wire);
         before.push(kind.read(reader));
       } else for (const inner = reader.inner(); !inner.done; ) before.push(kind.read(inner));
       return before;

@@ -115,8 +115,8 @@ export class SimulatedNetwork {
   view(host: string): Network {
     return {
       listen: (options) => this.#listen(host, options),
-      connect: async ({ address: given, tls, messageBytesMax, timeoutMs, signal }) => {
-        const address = { host: this.hostOf(given.host), port: given.port };
+      connect: async ({ address: requestedAddress, tls, messageBytesMax, timeoutMs, signal }) => {
+        const address = { host: this.hostOf(requestedAddress.host), port: requestedAddress.port };
         const kernel = this.#kernel;
         await kernel.delayOn(host, this.delayMs(host, address.host));
         const blocked =

@@ -48,7 +48,7 @@ export class Admission {
   async admit(attributes: Attributes): Promise<void> {
     const { tracer, trace } = attributes.scope;
     const span = tracer?.start('admission mutate', 'internal', trace);
-    const admit = (given: Attributes) => this.#run('admit', given, (plugin) => plugin.admit?.(given));
+    const admit = (passAttributes: Attributes) => this.#run('admit', passAttributes, (plugin) => plugin.admit?.(passAttributes));
     try {
       // Like in Kubernetes, all plugins run again after a policy or webhook has changed the object, to
       // default and check the added fields.

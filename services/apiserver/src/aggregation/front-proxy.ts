@@ -20,9 +20,9 @@ export async function readFrontProxyFlags(
   world: Pick<World, 'disk'>,
   flags: FrontProxyFlags,
 ): Promise<TlsMaterial | undefined> {
-  const given = Object.values(flags).filter((path) => path !== '').length;
-  if (given === 0) return undefined;
-  if (given === 3) return loadTls(world, flags);
+  const setFlagCount = Object.values(flags).filter((path) => path !== '').length;
+  if (setFlagCount === 0) return undefined;
+  if (setFlagCount === 3) return loadTls(world, flags);
   const flagNames = '--requestheader-client-ca-file, --proxy-client-cert-file and --proxy-client-key-file';
   throw new FlagError(`${flagNames} go together: one is missing`);
 }

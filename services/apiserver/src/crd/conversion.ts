@@ -153,11 +153,11 @@ function validateConverted(
   const { labels: _labels, annotations: _annotations, ...retained } = original.metadata;
   const restored: KubeObject = { ...object, apiVersion, kind: original.kind, metadata: { ...retained } };
   for (const field of ['labels', 'annotations'] as const) {
-    const given = metadata[field];
-    if (given === undefined || given === null) continue;
-    const why = metadataProblem(field, given, original);
+    const returnedMap = metadata[field];
+    if (returnedMap === undefined || returnedMap === null) continue;
+    const why = metadataProblem(field, returnedMap, original);
     if (why !== undefined) throw invalidError('metadata', why);
-    restored.metadata[field] = given as Record<string, string>;
+    restored.metadata[field] = returnedMap as Record<string, string>;
   }
   if (!isKubeObject(restored)) throw invalidError('object', 'it has no apiVersion, kind or metadata');
   return restored;
@@ -165,12 +165,12 @@ function validateConverted(
 
 function metadataProblem(
   field: 'labels' | 'annotations',
-  given: unknown,
+  returnedMap: unknown,
   { metadata }: KubeObject,
 ): string | undefined {
-  if (!isObject(given)) return `invalid metadata.${field} of type ${goType(given)} in converted object`;
+  if (!isObject(returnedMap)) return `invalid metadata.${field} of type ${goType(returnedMap)} in converted object`;
   const stringMap: Record<string, string> = {};
-  for (const [key, value] of Object.entries(given)) {
+  for (const [key, value] of Object.entries(returnedMap)) {
     if (typeof value !== 'string')
       return `metadata.${field}[${key}] must be a string, but is ${goType(value)} in converted object`;
     stringMap[key] = value;

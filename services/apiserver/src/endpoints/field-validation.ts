@@ -48,9 +48,9 @@ export function strategicPatchErrorText(decodingError: string): string {
   if (match === null) return decodingError;
   const [, type = '', goTypeName = ''] = match;
   const expectedKind = goKindOf(goTypeName);
-  const given = { array: 'slice', object: 'map', number: 'int64' }[type] ?? type;
-  if (expectedKind === 'slice' || expectedKind === 'map') return `cannot restore ${expectedKind} from ${given}`;
-  if (expectedKind === 'struct') return `cannot restore struct from: ${given}`;
+  const actualKind = { array: 'slice', object: 'map', number: 'int64' }[type] ?? type;
+  if (expectedKind === 'slice' || expectedKind === 'map') return `cannot restore ${expectedKind} from ${actualKind}`;
+  if (expectedKind === 'struct') return `cannot restore struct from: ${actualKind}`;
   return expectedKind === 'string' && type === 'number'
     ? 'cannot convert int64 to string'
     : `unrecognized type: ${expectedKind}`;

@@ -218,9 +218,9 @@ function sentDeleteOptions(call: ApiCall): Record<string, unknown> {
 }
 
 /** Translates `orphanDependents`, the predecessor of `propagationPolicy`. */
-function legacyPropagationPolicy({ orphanDependents: given }: Record<string, unknown>): string | undefined {
-  if (typeof given !== 'boolean') return undefined;
-  return given ? 'Orphan' : 'Background';
+function legacyPropagationPolicy({ orphanDependents: shouldOrphan }: Record<string, unknown>): string | undefined {
+  if (typeof shouldOrphan !== 'boolean') return undefined;
+  return shouldOrphan ? 'Orphan' : 'Background';
 }
 
 export function deleteOptionsOf(body: Record<string, unknown>): DeleteOptions {

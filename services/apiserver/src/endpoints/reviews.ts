@@ -246,8 +246,8 @@ function attributesOf(spec: Spec): Attributes {
 }
 
 /** Returns the nonResourceAttributes as Go prints them. */
-function shownPath({ nonResourceAttributes: given }: Spec): object | null {
-  return isObject(given) ? { Path: stringField(given, 'path'), Verb: stringField(given, 'verb') } : null;
+function shownPath({ nonResourceAttributes: attributes }: Spec): object | null {
+  return isObject(attributes) ? { Path: stringField(attributes, 'path'), Verb: stringField(attributes, 'verb') } : null;
 }
 
 function namespaceOf({ path }: ApiCall): string {

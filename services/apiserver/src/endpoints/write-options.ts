@@ -100,13 +100,13 @@ function unprintable(manager: string): FieldError[] {
 }
 
 function dryRunErrors({ query }: ApiCall): FieldError[] {
-  const given = query.dryRun ?? [];
-  if (given.every((value) => value === 'All')) return [];
+  const dryRunValues = query.dryRun ?? [];
+  if (dryRunValues.every((value) => value === 'All')) return [];
   return [
     {
       reason: 'FieldValueNotSupported',
       field: 'dryRun',
-      message: `Unsupported value: ${JSON.stringify(given)}: supported values: "All"`,
+      message: `Unsupported value: ${JSON.stringify(dryRunValues)}: supported values: "All"`,
     },
   ];
 }

@@ -47,8 +47,8 @@ interface Named {
 export function selectsObject({ namespace, name }: ApiFault, object: Named): boolean {
   if (namespace !== undefined && namespace !== object.namespace) return false;
   if (name === undefined) return true;
-  return [object.name ?? '', object.generateName ?? ''].some((given) =>
-    name.endsWith('*') ? given.startsWith(name.slice(0, -1)) : given === name,
+  return [object.name ?? '', object.generateName ?? ''].some((candidate) =>
+    name.endsWith('*') ? candidate.startsWith(name.slice(0, -1)) : candidate === name,
   );
 }
 

@@ -29,8 +29,8 @@ export async function withVersions<T>(kind: KindInfo, work: (convert: ConvertVer
   const keyOf = (objects: readonly KubeObject[], to: KindInfo) => jsonText([to.version, objects]);
   for (;;) {
     try {
-      return work((given, to) => {
-        const objects = given.map(withoutManagedFields);
+      return work((originals, to) => {
+        const objects = originals.map(withoutManagedFields);
         const convertedObjects = conversions.get(keyOf(objects, to));
         if (convertedObjects === undefined) throw new ConversionNeeded(objects, to);
         return convertedObjects;

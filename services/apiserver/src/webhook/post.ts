@@ -41,11 +41,11 @@ export function caBundleError({ caBundle }: ClientConfig): string | undefined {
  */
 export async function postReview(
   { callWebhook, lookup }: WebhookDependencies,
-  { url: given = '', service, caBundle }: ClientConfig,
+  { url: configuredUrl = '', service, caBundle }: ClientConfig,
   { timeoutSeconds, body }: { readonly timeoutSeconds: number; readonly body: string },
 ): Promise<string> {
   const { namespace, name, path = '', port = 443 } = service ?? {};
-  const address = service === undefined ? given : `https://${name}.${namespace}.svc:${port}${path}`;
+  const address = service === undefined ? configuredUrl : `https://${name}.${namespace}.svc:${port}${path}`;
   const url = `${address}${address.includes('/', 'https://'.length) ? '' : '/'}?timeout=${timeoutSeconds}s`;
   const rejectWithUrl = (error: Error) => Promise.reject(new Error(`Post "${url}": ${error.message}`));
   const target: WebhookTarget = {

@@ -286,7 +286,7 @@ t.test('authorization', async (t) => {
     const whoami = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
     const impersonate = (headers: Record<string, string | string[]>, who?: UserInfo) =>
       call('POST', whoami, { headers, body: {}, ...(who === undefined ? {} : { user: who }) });
-    for (const [given, groups] of [
+    for (const [groupHeader, groups] of [
       ['a', ['a']],
       [
         ['a', 'b'],
@@ -299,7 +299,7 @@ t.test('authorization', async (t) => {
       ],
     ] as const)
       t.strictSame(
-        (await impersonate({ 'impersonate-user': 'ann', 'impersonate-group': [given].flat() })).at(
+        (await impersonate({ 'impersonate-user': 'ann', 'impersonate-group': [groupHeader].flat() })).at(
           'status.userInfo',
         ),
         { username: 'ann', groups: [...groups, 'system:authenticated'] },

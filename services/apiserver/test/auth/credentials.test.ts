@@ -126,9 +126,9 @@ t.test('certificates are tried first, then tokens, then the anonymous user', asy
     [{ certificate: 'invalid' }, undefined],
     [{ certificate: 'invalid', authorization: 'Bearer good' }, bob],
   ];
-  for (const [given, expected] of table) {
-    const credentials = { certificate: undefined, authorization: '', ...given };
-    t.strictSame(await authenticate(tokens, credentials), expected, JSON.stringify(given));
+  for (const [partialCredentials, expected] of table) {
+    const credentials = { certificate: undefined, authorization: '', ...partialCredentials };
+    t.strictSame(await authenticate(tokens, credentials), expected, JSON.stringify(partialCredentials));
   }
   const protocols = `v4.channel.k8s.io, base64url.bearer.authorization.k8s.io.${Buffer.from('good').toString('base64url')}`;
   t.equal(

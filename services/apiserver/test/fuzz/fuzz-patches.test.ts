@@ -155,16 +155,16 @@ for (const { kind, path, body } of targets) {
         async (drawn, parameters, sub) => {
           // An apply without apiVersion and kind is rejected before its fields are read.
           const head = { apiVersion: groupVersionOf(kind), kind: kind.kind };
-          const given = type.includes('apply') && isObject(drawn) ? { ...head, ...drawn } : drawn;
+          const patchBody = type.includes('apply') && isObject(drawn) ? { ...head, ...drawn } : drawn;
           await ensureObjectExists();
-          if (sub === '') await patchAndVerify(samplePath, type, given, parameters);
+          if (sub === '') await patchAndVerify(samplePath, type, patchBody, parameters);
           else
             await send(server, {
               method: 'PATCH',
               path: `${samplePath}${sub}`,
               headers: { 'content-type': type },
               query: parameters,
-              body: new TextEncoder().encode(JSON.stringify(given)),
+              body: new TextEncoder().encode(JSON.stringify(patchBody)),
             });
         },
       );
@@ -184,14 +184,14 @@ for (const { kind, path, body } of targets) {
           metadata: { name: 'x' },
           ...part,
         };
-        const given = type.includes('json-patch')
+        const patchBody = type.includes('json-patch')
           ? Object.entries(part).map(([name, value]) => ({ op: 'add', path: `/${name}`, value }))
           : whole;
         const fieldManager = draw(fc.constantFrom, 'm', 'n', 'o');
         await patchAndVerify(
           samplePath,
           type,
-          given,
+          patchBody,
           draw(fc.boolean) ? { fieldManager, force: 'true' } : { fieldManager },
         );
       },

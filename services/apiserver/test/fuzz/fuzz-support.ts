@@ -8,7 +8,7 @@ import { admin, pick, type TestServer } from '../harness.js';
  * repeats a failed run.
  */
 const factor = Number(process.env.KUBELAB_FUZZ_RUNS ?? '1');
-const givenSeed = process.env.KUBELAB_FUZZ_SEED ?? (factor === 1 ? '1' : undefined);
+const fixedSeed = process.env.KUBELAB_FUZZ_SEED ?? (factor === 1 ? '1' : undefined);
 /**
  * Limit for the CPU time of one request, because all other requests have to wait meanwhile. The largest
  * bodies take over a second on a slow machine, and a quadratic algorithm would take far longer.
@@ -87,7 +87,7 @@ export async function checkProperty<T extends unknown[]>(
   property: fc.IAsyncProperty<T>,
   runs: number,
 ): Promise<void> {
-  const seed = givenSeed === undefined ? {} : { seed: Number(givenSeed) };
+  const seed = fixedSeed === undefined ? {} : { seed: Number(fixedSeed) };
   const result = await fc.check(property, { numRuns: runs * factor, ...seed, endOnFailure: false });
   const error = result.errorInstance instanceof Error ? result.errorInstance.stack : result.errorInstance;
   const why = result.failed

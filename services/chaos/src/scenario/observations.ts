@@ -14,8 +14,8 @@ export function parseObservations(head: unknown): Observation[] {
   throw new WireError('invalidArgument', `expected a list of at most ${observationsPerCallMax} observations`);
 }
 
-function parseObservation(given: unknown): Observation {
-  const fields = propertiesOf(given);
+function parseObservation(input: unknown): Observation {
+  const fields = propertiesOf(input);
   const invalid = (name: string) => new WireError('invalidArgument', `an observation has an invalid ${name}`);
   const readString = (name: string, pattern: RegExp) => {
     const value = fields[name];

@@ -131,8 +131,8 @@ export function parseScenario(text: string, files: ScenarioFiles = {}, options: 
 export function filesOf(text: string): string[] {
   const steps = fieldOf(parseRootMap(text), 'steps');
   return (steps?.is === 'list' ? steps.items : []).flatMap((step) => {
-    const given = fieldOf(step, 'apply');
-    return given?.is === 'scalar' && isFileName(given.value) ? [given.value] : [];
+    const applyNode = fieldOf(step, 'apply');
+    return applyNode?.is === 'scalar' && isFileName(applyNode.value) ? [applyNode.value] : [];
   });
 }
 
@@ -178,13 +178,13 @@ export class StepParser {
 
   step(node: YamlNode): Step {
     if (node.is !== 'map') throw errorAt(node, `a step is one of ${stepKinds.join(', ')}`);
-    const given = stepKinds.filter((kind) => node.fields.has(kind));
-    const [kind] = given;
+    const actionKinds = stepKinds.filter((kind) => node.fields.has(kind));
+    const [kind] = actionKinds;
     if (kind === undefined) {
       const fieldNames = [...node.fields.keys()].join(', ');
       throw errorAt(node, `a step is one of ${stepKinds.join(', ')}; this step has ${fieldNames || 'nothing'}`);
     }
-    if (given.length > 1) throw errorAt(node, `a step must have only one action, not ${given.join(' and ')}`);
+    if (actionKinds.length > 1) throw errorAt(node, `a step must have only one action, not ${actionKinds.join(' and ')}`);
     rejectUnknownFields(
       node,
       [kind, ...(furtherFields[kind] ?? []), 'lesson', ...incidentRoles],
@@ -276,9 +276,9 @@ export class StepParser {
       throw errorAt(valueNode, 'rewrite must be a map like { configMap: report, kibibytes: 300, times: 5 }');
     rejectUnknownFields(valueNode, ['configMap', 'namespace', 'kibibytes', 'times', 'untilFull'], 'rewrite');
     const amount = (field: keyof typeof rewriteLimits) => {
-      const given = value[field];
-      if (typeof given === 'number' && Number.isInteger(given) && given >= 1 && given <= rewriteLimits[field])
-        return given;
+      const fieldValue = value[field];
+      if (typeof fieldValue === 'number' && Number.isInteger(fieldValue) && fieldValue >= 1 && fieldValue <= rewriteLimits[field])
+        return fieldValue;
       throw errorAt(valueNode, `${field} must be a whole number from 1 to ${rewriteLimits[field]}`);
     };
     return {
@@ -351,9 +351,9 @@ export class StepParser {
     const path = String(value.path ?? '').replace(/^\{(.*)\}$/, '$1');
     if (path === '' || parseJsonPath(path) === undefined)
       throw errorAt(valueNode, `path must be a JSONPath like .status.readyReplicas, not '${path}'`);
-    const given = tests.filter((key) => value[key] !== undefined);
-    const [testName] = given;
-    if (testName === undefined || given.length > 1)
+    const presentTests = tests.filter((key) => value[key] !== undefined);
+    const [testName] = presentTests;
+    if (testName === undefined || presentTests.length > 1)
       throw errorAt(valueNode, `the condition needs exactly one of ${tests.join(', ')}`);
     const test = this.#fieldTest(testName, value[testName], valueNode);
     const condition = { is: 'object' as const, name, path, test };

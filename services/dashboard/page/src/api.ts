@@ -113,10 +113,10 @@ async function errorOf(response: Response): Promise<ApiError> {
 }
 
 function urlOf(path: string, query: RequestOptions['query'] = {}): string {
-  const given = Object.entries(query).flatMap(([name, value]) =>
+  const parameters = Object.entries(query).flatMap(([name, value]) =>
     value === undefined ? [] : [[name, String(value)]],
   );
-  const text = new URLSearchParams(given).toString();
+  const text = new URLSearchParams(parameters).toString();
   return text === '' ? path : `${path}?${text}`;
 }
 

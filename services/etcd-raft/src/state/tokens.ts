@@ -61,9 +61,9 @@ export class Tokens {
     const [user, passwordRevision, expiresAtMs, signature, ...more] = token.split('.');
     if (user === undefined || signature === undefined || more.length > 0) return undefined;
     const signed = `${user}.${passwordRevision}.${expiresAtMs}`;
-    const given = Buffer.from(signature, 'base64url');
+    const actualSignature = Buffer.from(signature, 'base64url');
     const expectedSignature = this.#sign(signed);
-    if (given.byteLength !== expectedSignature.byteLength || !timingSafeEqual(given, expectedSignature)) return undefined;
+    if (actualSignature.byteLength !== expectedSignature.byteLength || !timingSafeEqual(actualSignature, expectedSignature)) return undefined;
     return {
       user: Buffer.from(user, 'base64url').toString(),
       passwordRevision: Number(passwordRevision),

@@ -108,8 +108,8 @@ export function parsePodRules(text: string): ParsedRule[] {
       );
     if (!isObject(rule)) throw ruleError('', 'a rule must be a map');
     checkFields(rule, ruleFields, ruleError);
-    const { match: given, ...fields } = rule;
-    const match = isObject(given) ? given : {};
+    const { match: rawMatch, ...fields } = rule;
+    const match = isObject(rawMatch) ? rawMatch : {};
     checkFields(match, matchFields, (field, reason) => ruleError(`match.${field}`, `match: ${reason}`));
     const settings = Object.entries(fields).map(([field, value]) => [
       field.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`),
@@ -121,11 +121,11 @@ export function parsePodRules(text: string): ParsedRule[] {
 }
 
 function checkFields(
-  given: object,
+  values: object,
   types: Readonly<Record<string, FieldType>>,
   ruleError: (field: string, reason: string) => Error,
 ): void {
-  for (const [field, value] of Object.entries(given)) {
+  for (const [field, value] of Object.entries(values)) {
     const type = Object.hasOwn(types, field) ? types[field] : undefined;
     if (type === undefined)
       throw ruleError(

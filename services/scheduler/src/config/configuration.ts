@@ -73,8 +73,8 @@ export function parseConfiguration(text: string): Configuration {
   if (backoffMaxMs < backoffInitialMs)
     root.field('podMaxBackoffSeconds').fail('must not be less than podInitialBackoffSeconds');
   const percentage = parsePercentage(root);
-  const given = root.field('profiles').list();
-  const profiles = given.map((reader) => parseProfile(reader, percentage));
+  const profileReaders = root.field('profiles').list();
+  const profiles = profileReaders.map((reader) => parseProfile(reader, percentage));
   const schedulerNames = profiles.map(({ schedulerName }) => schedulerName);
   if (new Set(schedulerNames).size !== schedulerNames.length) root.field('profiles').fail('schedulerName must be unique');
   const defaults = defaultConfiguration.profiles.map((profile) => ({

@@ -40,7 +40,7 @@ function requireEntry(config: Kubeconfig, section: Section, name: string) {
 }
 
 function merge(config: Kubeconfig, section: Section, name: string, { args }: KubectlSession): void {
-  const keys = args.given.map((flag) => flag.slice(2, flag.indexOf('='))).filter((key) => key !== 'current');
+  const keys = args.givenFlags.map((flag) => flag.slice(2, flag.indexOf('='))).filter((key) => key !== 'current');
   config.set(section, name, {
     ...config.entries(section).get(name),
     ...Object.fromEntries(keys.map((key) => [key, args.text(key)])),

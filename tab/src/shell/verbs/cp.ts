@@ -11,7 +11,7 @@ import type { TabVerb } from '../session.js';
 function parseLocation({ args, namespace: current }: KubectlSession, task: Task, word: string) {
   const [, namespace = current, pod, path = word] = /^(?:([\w-]+)\/)?([\w.-]+):(.*)$/.exec(word) ?? [];
   const prefix =
-    pod === undefined ? [] : ['kubectl', 'exec', '-i', pod, ...args.given, `--namespace=${namespace}`, '--'];
+    pod === undefined ? [] : ['kubectl', 'exec', '-i', pod, ...args.givenFlags, `--namespace=${namespace}`, '--'];
   const run = async (command: readonly string[], input = '') => {
     const output = { stdout: '', stderr: '' };
     const writer = (name: keyof typeof output) => (text: string) => {

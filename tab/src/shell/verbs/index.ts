@@ -24,7 +24,7 @@ const dump: TabVerb = {
       'get',
       kinds,
       '--output=json',
-      ...kubectl.args.given,
+      ...kubectl.args.givenFlags,
     ]);
     kubectl.warn('In a browser tab, the dump is one list of objects, without logs.');
     if (exitCode !== 0) throw new KubectlError('', { prefix: '', exitCode });

@@ -96,7 +96,7 @@ function allowsErrors({ errorRate, outage, recovery }: Limits): boolean {
 export function stepsCase(root: YamlMap, file: ScenarioFile, subject: TestSettings): StepsCase {
   const { client, isStrict } = subject;
   if (root.fields.has('suite')) throw fieldError(root, 'suite', 'a test has either steps or a suite');
-  const given = commonLimits(root, mapOf(root, 'expect', limitsFormat.names), subject);
+  const explicitLimits = commonLimits(root, mapOf(root, 'expect', limitsFormat.names), subject);
   const { steps } = file.scenario;
   if (client !== undefined) {
     if (!steps.some(isDisruptive))
@@ -122,8 +122,8 @@ export function stepsCase(root: YamlMap, file: ScenarioFile, subject: TestSettin
     ...file,
     name: 'steps',
     id: 'steps',
-    limits: { ...(client?.printsOperations && !isStrict && defaultLimits), ...given },
-    allowsErrors: allowsErrors(given),
+    limits: { ...(client?.printsOperations && !isStrict && defaultLimits), ...explicitLimits },
+    allowsErrors: allowsErrors(explicitLimits),
     observationMs: isStrict ? observationsMs.afterFailure : 0,
   };
 }

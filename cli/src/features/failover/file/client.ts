@@ -62,10 +62,10 @@ function isServiceHost(objects: readonly KubeObject[], { hostname }: URL): boole
 }
 
 function probeUrl(map: YamlMap, kind: 'http' | 'tcp'): URL {
-  const given = clientFormat.read(map, kind);
-  const text = kind === 'tcp' ? `tcp://${given}` : given;
+  const address = clientFormat.read(map, kind);
+  const text = kind === 'tcp' ? `tcp://${address}` : address;
   const form = kind === 'tcp' ? /^[^/]+:[1-9]\d*$/ : /^https?:\/\//;
-  if (form.test(given) && URL.canParse(text)) return new URL(text);
+  if (form.test(address) && URL.canParse(text)) return new URL(text);
   throw fieldError(
     map,
     kind,

@@ -210,9 +210,9 @@ function nonEmptyText(description: string): Field<string> {
 }
 
 function parsePercentage(node: YamlNode, name: string): number {
-  const given = node.is === 'scalar' ? String(node.value) : '';
+  const rawValue = node.is === 'scalar' ? String(node.value) : '';
   // Requires a percent sign except for 0, because a bare 1 could mean 1% or 100%.
-  const rate = given === '0' || given.endsWith('%') ? parseRate(given) : undefined;
+  const rate = rawValue === '0' || rawValue.endsWith('%') ? parseRate(rawValue) : undefined;
   if (rate === undefined) throw errorAt(node, `${name} must be a percentage such as 0.5%`);
   return rate;
 }

@@ -56,10 +56,10 @@ export function readHttpRequest(map: YamlMap): HttpRequest {
   const method = requestFormat.read(map, 'method')?.toUpperCase() ?? (body === undefined ? 'GET' : 'POST');
   if (!/^[A-Z]+$/.test(method) || method === 'CONNECT')
     throw fieldError(map, 'method', 'method must be an HTTP method, such as GET or POST');
-  const given = requestFormat
+  const userHeaders = requestFormat
     .read(map, 'headers')
     .map(([name, value]) => [name.toLowerCase(), value] as const);
-  const headers = { ...(isJson && { 'content-type': 'application/json' }), ...Object.fromEntries(given) };
+  const headers = { ...(isJson && { 'content-type': 'application/json' }), ...Object.fromEntries(userHeaders) };
   if (Buffer.byteLength(JSON.stringify([headers, body])) > requestBytesMax)
     throw fieldError(map, 'body', 'headers and body may have 64 KiB in total');
   return { method, headers, body, statuses: requestFormat.read(map, 'status') };

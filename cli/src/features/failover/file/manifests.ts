@@ -97,11 +97,11 @@ async function chartObjects(folder: TestFolder & ManifestContext, map: YamlMap):
 /** Reads a file, a folder without its subfolders, a kustomization, a chart, or standard input (`-`). */
 export async function readObjects(
   context: ManifestContext,
-  given: string,
+  sourcePath: string,
   chart: ChartSettings = {},
 ): Promise<KubeObject[]> {
   const { disk, renderer, namespace = 'default', kubernetesVersion } = context;
-  const { type, path } = await detectSource(disk, given);
+  const { type, path } = await detectSource(disk, sourcePath);
   if (type === 'file' || type === 'folder') {
     const objects: KubeObject[] = [];
     let count = 0;
@@ -163,10 +163,10 @@ export function installedObjects(
     .filter(
       (object) => hooksOf(object).length === 0 || hooksOf(object).some((name) => name.endsWith('-install')),
     )
-    .map((given) => {
-      const object = withName(given);
+    .map((original) => {
+      const object = withName(original);
       requireValid(object, (path, reason) => {
-        const node = findNode?.(given);
+        const node = findNode?.(original);
         return new UserFileError({ file, line: node && lineOfField(node, path) }, reason);
       });
       return object;

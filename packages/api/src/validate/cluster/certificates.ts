@@ -22,7 +22,7 @@ export const certificateValidator: Validator<CertificateSigningRequest> = {
       spec.at('signerName').invalid('the legacy signerName is not allowed via this API version');
     spec.need('signerName')?.check(checkSigner);
     spec
-      .given('expirationSeconds')
+      .ifSet('expirationSeconds')
       ?.atLeast(600, 'may not specify a duration less than 600 seconds (10 minutes)');
   },
   status(request, old) {

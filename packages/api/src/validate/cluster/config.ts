@@ -48,7 +48,7 @@ function bytesOf(data: StringMap | undefined, encoding: 'utf8' | 'base64'): numb
 function checkSecretType(secret: Cursor<Secret>): void {
   const data = secret.at('data');
   // The key must be present, but its value may be empty.
-  const needKey = (key: string) => data.given(key) ?? data.need(key);
+  const needKey = (key: string) => data.ifSet(key) ?? data.need(key);
   switch (secret.fields.type) {
     case 'kubernetes.io/service-account-token':
       secret.at('metadata').at('annotations').need('kubernetes.io/service-account.name');
@@ -60,7 +60,7 @@ function checkSecretType(secret: Cursor<Secret>): void {
       needKey('.dockerconfigjson')?.check(checkJsonObject);
       break;
     case 'kubernetes.io/basic-auth':
-      if (!data.given('username') && !data.given('password')) ['username', 'password'].forEach(needKey);
+      if (!data.ifSet('username') && !data.ifSet('password')) ['username', 'password'].forEach(needKey);
       break;
     case 'kubernetes.io/ssh-auth':
       data.need('ssh-privatekey');

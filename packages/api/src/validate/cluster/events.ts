@@ -27,7 +27,7 @@ export const eventValidator: Validator<Event> = {
   strictFinalizers: true,
   check(event, old) {
     checkEvent(event, 'reportingController');
-    const series = event.given('series');
+    const series = event.ifSet('series');
     if (series !== undefined && series.at('count').number < 2)
       series.at('count').invalid('should be at least 2', '');
     series?.need('lastObservedTime');
@@ -42,7 +42,7 @@ export const eventValidator: Validator<Event> = {
     if (type.text !== 'Normal' && type.text !== 'Warning')
       type.invalid(`has invalid value: ${type.text}`, '');
     for (const name of ['firstTimestamp', 'lastTimestamp', 'count'] as const)
-      event.given(name)?.invalid('needs to be unset', '');
+      event.ifSet(name)?.invalid('needs to be unset', '');
     if (Object.keys(event.at('source').fields).length > 0)
       event.at('source').invalid('needs to be unset', '');
   },
@@ -64,7 +64,7 @@ function checkEvent(event: Cursor<Event>, reporterField: string): void {
   if (reporter.text === '') reporter.required();
   reporter.format(qualifiedName);
   for (const name of ['reportingInstance', 'action', 'reason'] as const) checkLength(event.need(name), 128);
-  checkLength(event.given('message'), 1024);
+  checkLength(event.ifSet('message'), 1024);
 }
 
 function checkLength(field: Cursor<string> | undefined, max: number): void {

@@ -20,7 +20,7 @@ export const limitRangeValidator: Validator<LimitRange> = {
       if (type.text !== 'Pod') checkItem(item);
       else {
         for (const list of ['default', 'defaultRequest'] as const)
-          item.given(list)?.forbidden("may not be specified when `type` is 'Pod'");
+          item.ifSet(list)?.forbidden("may not be specified when `type` is 'Pod'");
         checkItem(
           item.holding({ ...item.value, type: 'Pod', default: undefined, defaultRequest: undefined }),
         );

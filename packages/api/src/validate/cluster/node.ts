@@ -72,7 +72,7 @@ function checkPodCidrs(list: Cursor<string[]>): void {
 
 export const leaseValidator: Validator<Lease> = {
   check(lease) {
-    lease.at('spec').given('leaseDurationSeconds')?.atLeast(1, 'must be greater than 0');
+    lease.at('spec').ifSet('leaseDurationSeconds')?.atLeast(1, 'must be greater than 0');
     lease.at('spec').nonNegative('leaseTransitions');
   },
 };

@@ -40,20 +40,20 @@ export const trustBundleValidator: Validator<ClusterTrustBundle> = {
   nameFormatOf: (bundle) => bundleName(bundle.fields.spec?.signerName),
   check(bundle, old) {
     const spec = bundle.at('spec');
-    spec.given('signerName')?.check(checkSigner);
+    spec.ifSet('signerName')?.check(checkSigner);
     spec.at('trustBundle').maxBytes(2 ** 20);
     if (old !== undefined) spec.at('signerName').immutable(old.spec.signerName);
   },
 };
 
 export function checkBundleSource(source: Cursor<ClusterTrustBundleProjection>): void {
-  const [name, signer] = [source.given('name'), source.given('signerName')];
+  const [name, signer] = [source.ifSet('name'), source.ifSet('signerName')];
   if (name && signer) source.invalid('only one of name and signerName may be used');
   else if (name) {
     source.need('name', 'must be a valid object name');
     for (const detail of bundleName(name.text.split(':').slice(0, -1).join('/'))(name.text))
       name.invalid(`not a valid clustertrustbundlename: ${detail}`);
-    source.given('labelSelector')?.invalid('labelSelector must be unset if name is specified');
+    source.ifSet('labelSelector')?.invalid('labelSelector must be unset if name is specified');
   } else if (signer) {
     source.need('signerName', 'must be a valid signer name');
     // Kubernetes reports an empty name twice.
@@ -64,9 +64,9 @@ export function checkBundleSource(source: Cursor<ClusterTrustBundleProjection>):
 
 export function checkCertificateSource(source: Cursor<PodCertificateProjection>): void {
   source.need('signerName')?.check(checkSigner);
-  source.given('userAnnotations')?.check(checkUserAnnotations);
+  source.ifSet('userAnnotations')?.check(checkUserAnnotations);
   source.at('keyType').oneOf(keyTypes);
-  const [seconds, max] = [source.given('maxExpirationSeconds'), lifetimeSecondsMax(source.fields.signerName)];
+  const [seconds, max] = [source.ifSet('maxExpirationSeconds'), lifetimeSecondsMax(source.fields.signerName)];
   seconds?.atLeast(lifetimeSecondsMin, `if provided, maxExpirationSeconds must be >= ${lifetimeSecondsMin}`);
   seconds?.atMost(max, `if provided, maxExpirationSeconds must be <= ${max}`);
 }
@@ -83,7 +83,7 @@ export const podCertificateValidator: Validator<PodCertificateRequest> = {
     const spec = request.at('spec');
     if (old !== undefined) return spec.immutable(old.spec);
     spec.need('signerName')?.check(checkSigner);
-    spec.given('unverifiedUserAnnotations')?.check(checkUserAnnotations);
+    spec.ifSet('unverifiedUserAnnotations')?.check(checkUserAnnotations);
     for (const subject of ['pod', 'serviceAccount', 'node'] as const) {
       spec.at(`${subject}Name`).format(dnsSubdomain);
       const uid = spec.at(`${subject}UID`);

@@ -91,7 +91,7 @@ function checkScopeOperator(expression: Cursor<ScopedResourceSelectorRequirement
     );
   else if (operator === 'Exists' || operator === 'DoesNotExist')
     expression
-      .given('values')
+      .ifSet('values')
       ?.invalid("must be no value when `operator` is 'Exist' or 'DoesNotExist' for scope selector");
   else expression.at('operator').invalid(notAnOperator);
 }

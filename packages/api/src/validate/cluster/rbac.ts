@@ -12,7 +12,7 @@ export const roleValidator: Validator<ClusterRole> = {
   check(role) {
     for (const rule of role.each('rules')) {
       const { apiGroups, resources, resourceNames } = rule.fields;
-      const urls = rule.given('nonResourceURLs');
+      const urls = rule.ifSet('nonResourceURLs');
       rule.need('verbs', 'verbs must contain at least one value');
       if (role.fields.kind === 'Role') urls?.invalid('namespaced rules cannot apply to non-resource URLs');
       if (apiGroups || resources || resourceNames)
@@ -22,7 +22,7 @@ export const roleValidator: Validator<ClusterRole> = {
       rule.need('resources', 'resource rules must supply at least one resource');
     }
     const selectors = role
-      .given('aggregationRule')
+      .ifSet('aggregationRule')
       ?.need(
         'clusterRoleSelectors',
         'at least one clusterRoleSelector required if aggregationRule is non-nil',

@@ -15,10 +15,10 @@ export function reviewSelectorErrors(attributes: ResourceAttributes): FieldError
     'spec.resourceAttributes',
   );
   for (const name of ['fieldSelector', 'labelSelector'] as const) {
-    const selector = root.given(name);
+    const selector = root.ifSet(name);
     if (selector === undefined) continue;
     if (selector.fields.requirements)
-      selector.given('rawSelector')?.invalid('may not specified at the same time as requirements');
+      selector.ifSet('rawSelector')?.invalid('may not specified at the same time as requirements');
     else if (!selector.fields.rawSelector)
       selector.need(
         'requirements',

@@ -41,7 +41,7 @@ export const resourceClaimValidator: Validator<ResourceResourceClaim> = {
   },
   status(claim, old) {
     const status = claim.at('status');
-    const [allocation, consumers] = [status.given('allocation'), status.at('reservedFor')];
+    const [allocation, consumers] = [status.ifSet('allocation'), status.at('reservedFor')];
     checkList(consumers, requireFields('resource', 'name', 'uid'), {
       max: 256,
       key: (consumer) => consumer.at('uid'),
@@ -49,7 +49,7 @@ export const resourceClaimValidator: Validator<ResourceResourceClaim> = {
     checkDeviceStatuses(status);
     const oldConsumerUids = new Set(old.status?.reservedFor?.map(({ uid }) => uid));
     if (allocation === undefined)
-      status.given('reservedFor')?.forbidden('may not be specified when `allocated` is not set');
+      status.ifSet('reservedFor')?.forbidden('may not be specified when `allocated` is not set');
     else if (
       old.metadata.deletionTimestamp !== undefined &&
       consumers.value?.some(({ uid }) => !oldConsumerUids.has(uid))
@@ -97,7 +97,7 @@ function checkDeviceClaim(claim: Cursor<DeviceClaim>): void {
   checkList(claim.at('requests'), checkDeviceRequest, { key: (request) => request.at('name') });
   checkList(claim.at('constraints'), (constraint) => {
     checkRequestNames(constraint.at('requests'), declaredNames);
-    const attribute = constraint.given('matchAttribute') ?? constraint.need('matchAttribute');
+    const attribute = constraint.ifSet('matchAttribute') ?? constraint.need('matchAttribute');
     attribute?.check(checkAttributeName);
     if (attribute?.text && !attribute.text.includes('/')) attribute.invalid('must include a domain');
   });
@@ -108,7 +108,7 @@ function checkDeviceClaim(claim: Cursor<DeviceClaim>): void {
 }
 
 function checkDeviceRequest(request: Cursor<DeviceRequest>): void {
-  const [exactly, subRequests] = [request.given('exactly'), request.given('firstAvailable')];
+  const [exactly, subRequests] = [request.ifSet('exactly'), request.ifSet('firstAvailable')];
   const exactlyOneText = 'exactly one of `exactly` or `firstAvailable` is required';
   const checkSubRequest = (subRequest: Cursor<DeviceSubRequest>) => {
     subRequest.at('name').format(dnsLabel);
@@ -126,7 +126,7 @@ function checkExactRequest(request: Cursor<ExactDeviceRequest>): void {
   request.need('deviceClassName')?.format(dnsSubdomain);
   checkList(request.at('selectors'), checkDeviceSelector);
   if (request.fields.allocationMode === 'All')
-    request.given('count')?.invalid("must not be specified when allocationMode is 'All'");
+    request.ifSet('count')?.invalid("must not be specified when allocationMode is 'All'");
   else if (request.at('allocationMode').oneOf()) request.at('count').atLeast(1, 'must be greater than zero');
 }
 
@@ -149,7 +149,7 @@ function checkAllocation(allocation: Cursor<AllocationResult>, declaredNames: Re
     checkConfiguration(configuration);
   };
   checkList(allocation.at('devices').at('config'), checkConfig, { max: 2 * deviceListMax });
-  allocation.given('nodeSelector')?.check(checkNodeSelector);
+  allocation.ifSet('nodeSelector')?.check(checkNodeSelector);
 }
 
 function checkDeviceStatuses(status: Cursor<ResourceClaimStatus>): void {
@@ -166,7 +166,7 @@ function checkDeviceStatuses(status: Cursor<ResourceClaimStatus>): void {
       device.invalid('must be an allocated device in the claim', shown);
     device.at('conditions').maxItems(8);
     checkConditions(device.at('conditions'));
-    device.given('data')?.check(checkRawObject);
+    device.ifSet('data')?.check(checkRawObject);
     const network = device.at('networkData');
     network.at('interfaceName').maxBytes(256);
     network.at('hardwareAddress').maxBytes(128);

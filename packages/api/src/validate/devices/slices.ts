@@ -37,7 +37,7 @@ export const deviceClassValidator: Validator<DeviceClass> = {
   check(deviceClass) {
     checkList(deviceClass.at('spec').at('selectors'), checkDeviceSelector);
     checkList(deviceClass.at('spec').at('config'), checkConfiguration);
-    const resource = deviceClass.at('spec').given('extendedResourceName');
+    const resource = deviceClass.at('spec').ifSet('extendedResourceName');
     if (
       resource &&
       (!resource.text.includes('/') ||
@@ -71,9 +71,9 @@ export const taintRuleValidator: Validator<DeviceTaintRule> = {
   strictFinalizers: true,
   check(rule) {
     const selector = rule.at('spec').at('deviceSelector');
-    selector.given('driver')?.check(checkDriverName);
-    selector.given('pool')?.check(checkPoolName);
-    selector.given('device')?.format(dnsLabel);
+    selector.ifSet('driver')?.check(checkDriverName);
+    selector.ifSet('pool')?.check(checkPoolName);
+    selector.ifSet('device')?.format(dnsLabel);
     checkTaint(rule.at('spec').at('taint'));
   },
   status(rule) {
@@ -84,16 +84,16 @@ export const taintRuleValidator: Validator<DeviceTaintRule> = {
 
 function checkTaint(taint: Cursor<DeviceTaint>): void {
   taint.at('key').format(qualifiedName);
-  taint.given('value')?.format(labelValue);
+  taint.ifSet('value')?.format(labelValue);
   taint.need('effect')?.oneOf();
 }
 
 function checkPlacement(spec: Cursor<ResourceSliceSpec>): void {
   if (spec.fields.nodeName === '')
     spec.at('nodeName').invalid('must be either unset or set to a non-empty string');
-  else spec.given('nodeName')?.format(dnsSubdomain);
-  spec.given('nodeSelector')?.check(checkNodeSelector);
-  const terms = spec.given('nodeSelector')?.at('nodeSelectorTerms');
+  else spec.ifSet('nodeName')?.format(dnsSubdomain);
+  spec.ifSet('nodeSelector')?.check(checkNodeSelector);
+  const terms = spec.ifSet('nodeSelector')?.at('nodeSelectorTerms');
   if (terms?.length !== 1) terms?.invalid('must have exactly one node selector term');
   if (spec.fields.allNodes === false) spec.at('allNodes').invalid('must be either unset or set to true');
   const chosen = placements.filter((name) => spec.fields[name]).map((name) => `\`${name}\``);
@@ -111,8 +111,8 @@ function checkDevice(device: Cursor<Device>): void {
     device.invalid(`the total number of attributes and capacities must not exceed ${deviceListMax}`, count);
   for (const [name, attribute] of attributes.entries()) {
     checkAttributeName(name.reportedAt(attributes, `[${shortened(name.text)}]`));
-    attribute.given('string')?.maxBytes(64);
-    const version = attribute.given('version');
+    attribute.ifSet('string')?.maxBytes(64);
+    const version = attribute.ifSet('version');
     if (version !== undefined && !semanticVersion.test(version.text))
       version.invalid('must be a string compatible with semver.org spec 2.0.0');
     version?.maxBytes(64);

@@ -14,11 +14,11 @@ export const apiServiceValidator: Validator<APIService> = {
           `must be \`spec.version+"."+spec.group\`: "${version}.${group}"`,
         );
     if (version !== 'v1') spec.need('group', 'only v1 may have an empty group and it better be legacy kube');
-    spec.given('group')?.format(dnsSubdomain);
+    spec.ifSet('group')?.format(dnsSubdomain);
     spec.at('version').format(dns1035Label);
     spec.at('groupPriorityMinimum').between(1, 20_000, 'must be positive and less than 20000');
     spec.at('versionPriority').between(1, 1000, 'must be positive and less than 1000');
-    const service = spec.given('service');
+    const service = spec.ifSet('service');
     if (service === undefined) {
       if (caBundle)
         spec
@@ -27,7 +27,7 @@ export const apiServiceValidator: Validator<APIService> = {
             'local APIServices may not have a caBundle',
             `${Buffer.byteLength(caBundle, 'base64')} bytes`,
           );
-      spec.given('insecureSkipTLSVerify')?.invalid('local APIServices may not have insecureSkipTLSVerify');
+      spec.ifSet('insecureSkipTLSVerify')?.invalid('local APIServices may not have insecureSkipTLSVerify');
       return;
     }
     service.need('namespace');

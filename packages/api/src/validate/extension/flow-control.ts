@@ -32,7 +32,7 @@ export const flowSchemaValidator: Validator<FlowSchema> = {
     precedence.atMost(10_000, 'must not be greater than 10000');
     if (precedence.value === 1 && schema.fields.metadata?.name !== 'exempt')
       precedence.invalid("only the schema named 'exempt' may have matchingPrecedence 1");
-    const [method, methods] = [spec.given('distinguisherMethod'), ['ByNamespace', 'ByUser']];
+    const [method, methods] = [spec.ifSet('distinguisherMethod'), ['ByNamespace', 'ByUser']];
     if (method !== undefined && !methods.includes(method.at('type').text))
       method.reportedAt(method, '.type').unsupported(methods);
     spec
@@ -65,11 +65,11 @@ function checkSubject(subject: Cursor<FlowcontrolSubject>): void {
   const name = subject.need(field, `${field} is required when subject kind is '${kind}'`)?.need('name');
   if (field === 'serviceAccount') {
     if (name?.text !== '*') name?.format(dnsSubdomain);
-    subject.given(field)?.need('namespace', 'must specify namespace for service account')?.format(dnsLabel);
+    subject.ifSet(field)?.need('namespace', 'must specify namespace for service account')?.format(dnsLabel);
   }
   for (const [otherKind, otherField] of subjectFields)
     if (otherField !== field)
-      subject.given(otherField)?.forbidden(`${otherField} is forbidden when subject kind is not '${otherKind}'`);
+      subject.ifSet(otherField)?.forbidden(`${otherField} is forbidden when subject kind is not '${otherKind}'`);
 }
 
 function checkVerbs(list: Cursor<string[]>): void {
@@ -118,10 +118,10 @@ export const priorityLevelValidator: Validator<PriorityLevelConfiguration> = {
     if ((type.text === 'Exempt') !== (level.fields.metadata?.name === 'exempt'))
       type.invalid("must be 'Exempt' if and only if `name` is 'exempt'");
     if (type.text === 'Exempt') {
-      spec.given('limited')?.forbidden('must be nil if the type is not Limited');
+      spec.ifSet('limited')?.forbidden('must be nil if the type is not Limited');
       checkShares(spec.at('exempt'));
     } else if (type.oneOf()) {
-      spec.given('exempt')?.forbidden('must be nil if the type is Limited');
+      spec.ifSet('exempt')?.forbidden('must be nil if the type is Limited');
       spec.need('limited', 'must not be empty when type is Limited')?.check(checkLimited);
     }
   },
@@ -137,7 +137,7 @@ function checkLimited(level: Cursor<LimitedPriorityLevelConfiguration>): void {
   checkShares(level);
   const response = level.at('limitResponse');
   if (response.fields.type === 'Reject')
-    response.given('queuing')?.forbidden('must be nil if limited.limitResponse.type is not Limited');
+    response.ifSet('queuing')?.forbidden('must be nil if limited.limitResponse.type is not Limited');
   else if (response.at('type').oneOf())
     response
       .need('queuing', 'must not be empty if limited.limitResponse.type is Limited')

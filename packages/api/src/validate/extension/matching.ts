@@ -21,7 +21,7 @@ export function checkRule(rule: Cursor<NamedRuleWithOperations>): void {
   checkWildcard(rule.at('apiVersions'), 'API versions');
   for (const version of rule.each('apiVersions')) if (version.text === '') version.required();
   rule.need('resources')?.check(checkRuleResources);
-  rule.given('scope')?.oneOf();
+  rule.ifSet('scope')?.oneOf();
 }
 
 function checkRuleResources(list: Cursor<string[]>): void {

@@ -69,7 +69,7 @@ export const mutatingPolicyValidator: Validator<MutatingAdmissionPolicy> = {
 
 function checkPolicy(spec: Cursor<ValidatingAdmissionPolicySpec>): void {
   spec.at('failurePolicy').oneOf();
-  spec.given('paramKind')?.check(checkParamKind);
+  spec.ifSet('paramKind')?.check(checkParamKind);
   const constraints = spec.need('matchConstraints');
   constraints?.check(checkMatchResources);
   constraints?.need('resourceRules');
@@ -99,11 +99,11 @@ function checkParamKind(param: Cursor<ParamKind>): void {
 
 function checkValidation(validation: Cursor<Validation>): void {
   needExpression(validation.at('expression'), noExpressionText);
-  const message = validation.given('message');
-  for (const field of [validation.given('messageExpression'), message])
+  const message = validation.ifSet('message');
+  for (const field of [validation.ifSet('messageExpression'), message])
     if (field?.text.trim() === '') field.invalid('must be non-empty if specified');
   if (message?.text.trim().includes('\n')) message.invalid('must not contain line breaks');
-  validation.given('reason')?.oneOf();
+  validation.ifSet('reason')?.oneOf();
 }
 
 function checkAuditAnnotations(annotations: Cursor<AuditAnnotation[]>, policyName: string | undefined): void {
@@ -142,12 +142,12 @@ export const validatingBindingValidator: Validator<ValidatingAdmissionPolicyBind
 
 function checkPolicyBinding(spec: Cursor<MutatingAdmissionPolicyBindingSpec>): void {
   spec.need('policyName')?.format(dnsSubdomain);
-  spec.given('paramRef')?.check(checkParamRef);
-  spec.given('matchResources')?.check(checkMatchResources);
+  spec.ifSet('paramRef')?.check(checkParamRef);
+  spec.ifSet('matchResources')?.check(checkMatchResources);
 }
 
 function checkParamRef(param: Cursor<ParamRef>): void {
-  const [name, selector] = [param.given('name'), param.given('selector')];
+  const [name, selector] = [param.ifSet('name'), param.ifSet('selector')];
   name?.format(pathSegment);
   selector?.check(checkSelector);
   if (name && selector)

@@ -26,15 +26,15 @@ function checkWebhook(webhook: Cursor<MutatingWebhook>): void {
   if (name?.format(withJoinedErrors(dnsSubdomain)) && name.text.split('.').length < 3)
     name.invalid('should be a domain with at least three segments separated by dots');
   webhook.each('rules').forEach(checkRule);
-  webhook.given('failurePolicy')?.oneOf();
-  webhook.given('matchPolicy')?.oneOf();
+  webhook.ifSet('failurePolicy')?.oneOf();
+  webhook.ifSet('matchPolicy')?.oneOf();
   (
-    webhook.given('sideEffects') ?? webhook.need('sideEffects', 'must specify one of None, NoneOnDryRun')
+    webhook.ifSet('sideEffects') ?? webhook.need('sideEffects', 'must specify one of None, NoneOnDryRun')
   )?.oneOf();
-  webhook.given('timeoutSeconds')?.between(1, 30, 'the timeout value must be between 1 and 30 seconds');
+  webhook.ifSet('timeoutSeconds')?.between(1, 30, 'the timeout value must be between 1 and 30 seconds');
   checkSelector(webhook.at('namespaceSelector'));
   checkSelector(webhook.at('objectSelector'));
-  webhook.given('reinvocationPolicy')?.oneOf();
+  webhook.ifSet('reinvocationPolicy')?.oneOf();
   const client = webhook.at('clientConfig');
   webhook.errors.push(...clientConfigErrors(client.fields, client.path));
   checkMatchConditions(webhook.at('matchConditions'));

@@ -28,16 +28,16 @@ function checkSubset(subset: Cursor<EndpointSubset>): void {
   if (addresses.length === 0) subset.required('must specify `addresses` or `notReadyAddresses`');
   for (const address of addresses) {
     address.at('ip').check(checkIp);
-    address.given('hostname')?.format(dnsLabel);
-    address.given('nodeName')?.format(dnsSubdomain);
+    address.ifSet('hostname')?.format(dnsLabel);
+    address.ifSet('nodeName')?.format(dnsSubdomain);
     address.at('ip').format(endpointIp);
   }
   const ports = subset.each('ports');
   for (const port of ports) {
-    (ports.length > 1 ? port.need('name') : port.given('name'))?.format(dnsLabel);
+    (ports.length > 1 ? port.need('name') : port.ifSet('name'))?.format(dnsLabel);
     checkPort(port.at('port'));
     port.need('protocol')?.oneOf(protocols);
-    port.given('appProtocol')?.format(qualifiedName);
+    port.ifSet('appProtocol')?.format(qualifiedName);
   }
 }
 
@@ -54,7 +54,7 @@ export const sliceValidator: Validator<EndpointSlice> = {
       if (port.fields.name) port.at('name').format(dnsLabel);
       port.at('name').unique(seenNames);
       port.at('protocol').oneOf(protocols);
-      port.given('appProtocol')?.format(qualifiedName);
+      port.ifSet('appProtocol')?.format(qualifiedName);
     }
     if (old !== undefined) type.immutable(old.addressType);
   },
@@ -73,9 +73,9 @@ function checkEndpoint(endpoint: Cursor<Endpoint>, type: string): void {
       address.format(endpointIp);
     }
   }
-  endpoint.given('nodeName')?.format(dnsSubdomain);
-  endpoint.given('hostname')?.format(dnsLabel);
-  const hints = endpoint.given('hints');
+  endpoint.ifSet('nodeName')?.format(dnsSubdomain);
+  endpoint.ifSet('hostname')?.format(dnsLabel);
+  const hints = endpoint.ifSet('hints');
   if (hints === undefined) return;
   checkHints(hints.at('forZones'), labelValue);
   checkHints(hints.at('forNodes'), dnsSubdomain);

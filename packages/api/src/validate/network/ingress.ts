@@ -30,19 +30,19 @@ export const ingressValidator: Validator<Ingress> = {
     const spec = ingress.at('spec');
     const { rules, defaultBackend, ingressClassName } = spec.fields;
     if (!rules && !defaultBackend) spec.invalid('either `defaultBackend` or `rules` must be specified', null);
-    spec.given('defaultBackend')?.check(checkBackend);
+    spec.ifSet('defaultBackend')?.check(checkBackend);
     for (const rule of spec.each('rules')) {
-      rule.given('host')?.format(notAnIp);
-      rule.given('host')?.format(hostPattern);
-      rule.given('http')?.need('paths')?.items().forEach(checkRoute);
+      rule.ifSet('host')?.format(notAnIp);
+      rule.ifSet('host')?.format(hostPattern);
+      rule.ifSet('http')?.need('paths')?.items().forEach(checkRoute);
     }
     for (const tls of spec.each('tls')) {
       for (const host of tls.each('hosts')) host.format(hostPattern);
-      tls.given('secretName')?.format(dnsSubdomain);
+      tls.ifSet('secretName')?.format(dnsSubdomain);
     }
-    spec.given('ingressClassName')?.format(dnsSubdomain);
+    spec.ifSet('ingressClassName')?.format(dnsSubdomain);
     if (old !== undefined || ingressClassName === undefined) return;
-    const annotation = ingress.at('metadata').at('annotations').given(ingressClassKey);
+    const annotation = ingress.at('metadata').at('annotations').ifSet(ingressClassKey);
     annotation
       ?.reportedAt(`annotations.${ingressClassKey}`)
       .immutable(ingressClassName, 'must match `ingressClassName` when both are specified');
@@ -66,13 +66,13 @@ function checkRoute(route: Cursor<HTTPIngressPath>): void {
 }
 
 function checkBackend(backend: Cursor<IngressBackend>): void {
-  const [service, resource] = [backend.given('service'), backend.given('resource')];
+  const [service, resource] = [backend.ifSet('service'), backend.ifSet('resource')];
   if (service && resource) backend.invalid('cannot set both resource and service backends', '');
   else if (resource) checkTypedReference(resource);
   else if (service === undefined) backend.invalid('resource or service backend is required', '');
   else {
     service.need('name')?.format(serviceName(service));
-    const [portName, number] = [service.at('port').given('name'), service.at('port').given('number')];
+    const [portName, number] = [service.at('port').ifSet('name'), service.at('port').ifSet('number')];
     const port = portName ?? number;
     if (portName && number) backend.invalid('cannot set both port name & port number', '');
     else if (port === undefined) backend.required('port name or number is required');
@@ -81,7 +81,7 @@ function checkBackend(backend: Cursor<IngressBackend>): void {
 }
 
 function checkTypedReference(reference: Cursor<TypedLocalObjectReference>): void {
-  reference.given('apiGroup')?.format(dnsSubdomain);
+  reference.ifSet('apiGroup')?.format(dnsSubdomain);
   reference.need('kind')?.format(pathSegment);
   reference.need('name')?.format(pathSegment);
 }
@@ -93,10 +93,10 @@ export const ingressClassValidator: Validator<IngressClass> = {
     if (old !== undefined) controller.immutable(old.spec?.controller);
     controller.maxBytes(250);
     checkDomainPath(controller);
-    const parameters = ingressClass.at('spec').given('parameters');
+    const parameters = ingressClass.at('spec').ifSet('parameters');
     if (parameters === undefined) return;
     checkTypedReference(parameters);
-    const [scope, namespace] = [parameters.at('scope'), parameters.given('namespace')];
+    const [scope, namespace] = [parameters.at('scope'), parameters.ifSet('namespace')];
     const scopeDetail = `\`parameters.scope\` is set to '${scope.text}'`;
     if (!scope.oneOf()) return;
     if (scope.text === 'Cluster') namespace?.forbidden(scopeDetail);

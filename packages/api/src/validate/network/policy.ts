@@ -25,8 +25,8 @@ export const networkPolicyValidator: Validator<NetworkPolicy> = {
 };
 
 function checkPolicyPort(range: Cursor<NetworkPolicyPort>): void {
-  const [port, end] = [range.given('port'), range.given('endPort')];
-  range.given('protocol')?.oneOf(['TCP', 'UDP', 'SCTP']);
+  const [port, end] = [range.ifSet('port'), range.ifSet('endPort')];
+  range.ifSet('protocol')?.oneOf(['TCP', 'UDP', 'SCTP']);
   if (typeof port?.value !== 'number')
     end?.invalid(`may not be specified when \`port\` is ${port ? 'non-numeric' : 'not specified'}`);
   port?.check(checkPort);
@@ -39,7 +39,7 @@ function checkPeer(peer: Cursor<NetworkPolicyPeer>): void {
   const { podSelector, namespaceSelector, ipBlock } = peer.fields;
   checkSelector(peer.at('podSelector'));
   checkSelector(peer.at('namespaceSelector'));
-  peer.given('ipBlock')?.check(checkBlock);
+  peer.ifSet('ipBlock')?.check(checkBlock);
   if (!podSelector && !namespaceSelector && !ipBlock) peer.required('must specify a peer');
   if (ipBlock && (podSelector || namespaceSelector))
     peer.forbidden('may not specify both ipBlock and another peer');

@@ -8,10 +8,10 @@ export const ipAddressValidator: Validator<IPAddress> = {
   strictFinalizers: true,
   check(address, old) {
     const parent = address.at('spec').need('parentRef');
-    parent?.given('group')?.format(dnsSubdomain);
+    parent?.ifSet('group')?.format(dnsSubdomain);
     parent?.need('resource')?.format(pathSegment);
     parent?.need('name')?.format(pathSegment);
-    parent?.given('namespace')?.format(pathSegment);
+    parent?.ifSet('namespace')?.format(pathSegment);
     if (old !== undefined) address.at('spec').at('parentRef').immutable(old.spec?.parentRef);
   },
 };

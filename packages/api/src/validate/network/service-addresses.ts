@@ -41,7 +41,7 @@ export function checkFamilies(spec: Cursor<ServiceSpec>): void {
     family.oneOf(['IPv4', 'IPv6']);
     family.unique(seen);
   }
-  spec.given('ipFamilyPolicy')?.oneOf(['PreferDualStack', 'RequireDualStack', 'SingleStack']);
+  spec.ifSet('ipFamilyPolicy')?.oneOf(['PreferDualStack', 'RequireDualStack', 'SingleStack']);
   const isHeadless = addresses[0] === 'None';
   if (isHeadless && addresses.length > 1) list.invalid("'None' must be the first and only value");
   const malformed = list

@@ -24,7 +24,7 @@ export const serviceValidator: Validator<Service> = {
     const hints = annotations.fields[topologyHintsKey];
     if (hints !== undefined)
       annotations
-        .given(topologyModeKey)
+        .ifSet(topologyModeKey)
         ?.immutable(hints, `must match annotations[${topologyHintsKey}] when both are specified`);
     checkType(spec);
     checkServicePorts(spec.at('ports'));
@@ -44,25 +44,25 @@ export const serviceValidator: Validator<Service> = {
     checkTraffic(spec);
   },
   status(service) {
-    const ingress = service.at('status').at('loadBalancer').given('ingress');
+    const ingress = service.at('status').at('loadBalancer').ifSet('ingress');
     if (service.fields.spec?.type === 'LoadBalancer') ingress?.items().forEach(checkBalancerAddress);
     else ingress?.forbidden("may only be used when `spec.type` is 'LoadBalancer'");
   },
 };
 
 export function checkBalancerAddress(address: Cursor<LoadBalancerIngress>): void {
-  address.given('ip')?.check(checkIp);
-  if (address.fields.ip) address.given('ipMode')?.oneOf(['Proxy', 'VIP']);
-  else address.given('ipMode')?.forbidden('may not be specified when `ip` is not set');
-  address.given('hostname')?.format(dnsSubdomain);
-  address.given('hostname')?.format(notAnIp);
+  address.ifSet('ip')?.check(checkIp);
+  if (address.fields.ip) address.ifSet('ipMode')?.oneOf(['Proxy', 'VIP']);
+  else address.ifSet('ipMode')?.forbidden('may not be specified when `ip` is not set');
+  address.ifSet('hostname')?.format(dnsSubdomain);
+  address.ifSet('hostname')?.format(notAnIp);
 }
 
 function checkServiceChanges(spec: Cursor<ServiceSpec>, old: ServiceSpec): void {
   checkFamilyChanges(spec, old);
   if (spec.fields.type === 'LoadBalancer' && old.type === 'LoadBalancer')
     spec.at('loadBalancerClass').immutable(old.loadBalancerClass, 'may not change once set');
-  const port = spec.given('healthCheckNodePort');
+  const port = spec.ifSet('healthCheckNodePort');
   if (hasHealthCheck(spec.fields) && old.healthCheckNodePort && port?.value !== old.healthCheckNodePort)
     port?.forbidden('field is immutable');
 }
@@ -73,8 +73,8 @@ function checkType(spec: Cursor<ServiceSpec>): void {
   if (type === 'ExternalName') {
     const text = 'may not be set for ExternalName services';
     if (addresses.length > 0) spec.at('clusterIPs').forbidden(text);
-    spec.given('ipFamilies')?.forbidden(text);
-    spec.given('ipFamilyPolicy')?.forbidden(text);
+    spec.ifSet('ipFamilies')?.forbidden(text);
+    spec.ifSet('ipFamilyPolicy')?.forbidden(text);
     // A trailing dot is allowed: it marks a fully qualified name.
     spec
       .holding({ externalName: externalName.replace(/\.$/, '') })
@@ -88,13 +88,13 @@ function checkType(spec: Cursor<ServiceSpec>): void {
 function checkServicePorts(ports: Cursor<ServicePort[]>): void {
   const seenNames = new Set();
   for (const port of ports.items()) {
-    const name = ports.length > 1 ? port.need('name') : port.given('name');
+    const name = ports.length > 1 ? port.need('name') : port.ifSet('name');
     name?.format(dnsLabel);
     name?.unique(seenNames);
     checkPort(port.at('port'));
     port.need('protocol')?.oneOf(protocols);
     checkPort(port.at('targetPort'));
-    port.given('appProtocol')?.format(qualifiedName);
+    port.ifSet('appProtocol')?.format(qualifiedName);
   }
 }
 
@@ -102,9 +102,9 @@ function checkPortNumbers(spec: Cursor<ServiceSpec>): void {
   const ports = spec.each('ports');
   const [nodePorts, numbers] = [new Set(), new Set()];
   if (spec.fields.type === 'ClusterIP')
-    for (const port of ports) port.given('nodePort')?.forbidden("may not be used when `type` is 'ClusterIP'");
+    for (const port of ports) port.ifSet('nodePort')?.forbidden("may not be used when `type` is 'ClusterIP'");
   for (const port of ports)
-    port.given('nodePort')?.unique(nodePorts, `${port.fields.nodePort}/${port.fields.protocol}`);
+    port.ifSet('nodePort')?.unique(nodePorts, `${port.fields.nodePort}/${port.fields.protocol}`);
   for (const item of ports) {
     const { port, protocol } = item.fields;
     item.holding({ port, protocol }).unique(numbers, `${port}/${protocol}`);
@@ -113,31 +113,31 @@ function checkPortNumbers(spec: Cursor<ServiceSpec>): void {
 
 function checkBalancer(spec: Cursor<ServiceSpec>, annotations: Cursor<StringMap>): void {
   const isBalancer = spec.fields.type === 'LoadBalancer';
-  const ranges = spec.given('loadBalancerSourceRanges')?.reportedAt('spec.LoadBalancerSourceRanges');
-  const annotation = annotations.given(sourceRangesKey);
+  const ranges = spec.ifSet('loadBalancerSourceRanges')?.reportedAt('spec.LoadBalancerSourceRanges');
+  const annotation = annotations.ifSet(sourceRangesKey);
   if (!isBalancer) (ranges ?? annotation)?.forbidden(onlyBalancerText);
   const annotated = annotation?.text.trim()
     ? annotation.text.split(',').map((text) => annotation.holding(text))
     : [];
   for (const range of ranges?.items() ?? annotated) range.holding(range.text.trim()).check(checkCidr);
-  if (isBalancer) spec.given('loadBalancerClass')?.format(qualifiedName);
+  if (isBalancer) spec.ifSet('loadBalancerClass')?.format(qualifiedName);
   else {
-    spec.given('allocateLoadBalancerNodePorts')?.forbidden(onlyBalancerText);
-    spec.given('loadBalancerClass')?.forbidden(onlyBalancerText);
+    spec.ifSet('allocateLoadBalancerNodePorts')?.forbidden(onlyBalancerText);
+    spec.ifSet('loadBalancerClass')?.forbidden(onlyBalancerText);
   }
 }
 
 function checkTraffic(spec: Cursor<ServiceSpec>): void {
   const { type, externalIPs } = spec.fields;
-  const policy = spec.given('externalTrafficPolicy');
+  const policy = spec.ifSet('externalTrafficPolicy');
   if (type === 'LoadBalancer' || type === 'NodePort' || (type === 'ClusterIP' && externalIPs !== undefined))
     policy?.oneOf(trafficPolicies);
   else policy?.invalid('may only be set for externally-accessible services');
-  if (hasHealthCheck(spec.fields)) spec.given('healthCheckNodePort')?.check(checkPort);
+  if (hasHealthCheck(spec.fields)) spec.ifSet('healthCheckNodePort')?.check(checkPort);
   else
     spec
-      .given('healthCheckNodePort')
+      .ifSet('healthCheckNodePort')
       ?.invalid("may only be set when `type` is 'LoadBalancer' and `externalTrafficPolicy` is 'Local'");
-  spec.given('internalTrafficPolicy')?.oneOf(trafficPolicies);
-  spec.given('trafficDistribution')?.oneOf(['PreferClose', 'PreferSameZone', 'PreferSameNode']);
+  spec.ifSet('internalTrafficPolicy')?.oneOf(trafficPolicies);
+  spec.ifSet('trafficDistribution')?.oneOf(['PreferClose', 'PreferSameZone', 'PreferSameNode']);
 }

@@ -25,11 +25,11 @@ const seccompProfileOf = (text: string) =>
   annotatedProfile(text === 'docker/default' ? 'runtime/default' : text);
 
 export function checkPodAnnotations(metadata: Cursor<ObjectMeta>, spec: Cursor<PodSpec>): void {
-  const annotations = metadata.given('annotations');
+  const annotations = metadata.ifSet('annotations');
   if (annotations === undefined) return;
   if (!spec.fields.nodeName)
-    annotations.given(mirrorKey)?.invalid('must set spec.nodeName if mirror pod annotation is set');
-  const cost = annotations.given(deletionCostKey);
+    annotations.ifSet(mirrorKey)?.invalid('must set spec.nodeName if mirror pod annotation is set');
+  const cost = annotations.ifSet(deletionCostKey);
   if (
     cost !== undefined &&
     !(/^(0|[1-9]\d*|-\d+)$/.test(cost.text) && Number(cost.text) === (Number(cost.text) | 0))

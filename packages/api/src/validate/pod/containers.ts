@@ -59,7 +59,7 @@ export function checkContainers(spec: Cursor<PodSpec>, volumes: Volumes): void {
     if (container.fields.restartPolicy === 'Always') checkHandlers(container, graceSeconds);
     else
       for (const name of ['lifecycle', ...probeFields] as const)
-        container.given(name)?.forbidden('may not be set for init containers without restartPolicy=Always');
+        container.ifSet(name)?.forbidden('may not be set for init containers without restartPolicy=Always');
   }
   if (spec.fields.ephemeralContainers !== undefined)
     checkEphemeral(spec.at('ephemeralContainers'), pod, seenNames);
@@ -76,14 +76,14 @@ function checkEphemeral(
     checkContainer(container, pod);
     container.at('image').format(trimmedImage);
     container.at('name').unique(seenNames);
-    const target = container.given('targetContainerName');
+    const target = container.ifSet('targetContainerName');
     if (target !== undefined && !targets.has(target.text)) target.notFound();
     for (const name of forbiddenInEphemeral)
       if (name !== 'resources' || Object.keys(container.at(name).fields).length > 0)
-        container.given(name)?.forbidden(forbiddenText);
+        container.ifSet(name)?.forbidden(forbiddenText);
     for (const mount of container.each('volumeMounts')) {
-      mount.given('subPath')?.forbidden(forbiddenText);
-      mount.given('subPathExpr')?.forbidden(forbiddenText);
+      mount.ifSet('subPath')?.forbidden(forbiddenText);
+      mount.ifSet('subPathExpr')?.forbidden(forbiddenText);
     }
   }
 }
@@ -95,16 +95,16 @@ function checkContainer(container: Cursor<Container>, pod: PodContext): void {
   container.need('name')?.format(dnsLabel);
   container.need('image');
   container.need('terminationMessagePolicy')?.oneOf(['File', 'FallbackToLogsOnError']);
-  container.given('ports')?.check(checkContainerPorts);
+  container.ifSet('ports')?.check(checkContainerPorts);
   checkEnvironment(container);
   checkMounts(container, pod.volumes);
   checkBlockDevices(container, pod.volumes);
   container.need('imagePullPolicy')?.oneOf(['Always', 'IfNotPresent', 'Never']);
   const resources = container.at('resources');
   checkRequirements(resources);
-  resources.given('claims')?.check((claims) => checkUsedClaims(claims, pod.claims));
-  container.given('resizePolicy')?.check((policies) => checkResizePolicies(policies, pod));
-  container.given('securityContext')?.check((context) => checkContainerSecurity(context, pod.spec));
+  resources.ifSet('claims')?.check((claims) => checkUsedClaims(claims, pod.claims));
+  container.ifSet('resizePolicy')?.check((policies) => checkResizePolicies(policies, pod));
+  container.ifSet('securityContext')?.check((context) => checkContainerSecurity(context, pod.spec));
   checkRestartRules(container);
   checkVariableVolumes(container, pod.volumes);
 }
@@ -112,11 +112,11 @@ function checkContainer(container: Cursor<Container>, pod: PodContext): void {
 function checkContainerPorts(ports: Cursor<ContainerPort[]>): void {
   const seenNames = new Set();
   for (const port of ports.items()) {
-    const [name, number] = [port.given('name'), port.at('containerPort')];
+    const [name, number] = [port.ifSet('name'), port.at('containerPort')];
     if (name?.format(portName)) name.unique(seenNames);
     if (number.number === 0) number.required();
     else checkPort(number);
-    port.given('hostPort')?.check(checkPort);
+    port.ifSet('hostPort')?.check(checkPort);
     port.need('protocol')?.oneOf(protocols);
   }
 }
@@ -126,7 +126,7 @@ function checkHostPorts(containers: readonly Cursor<Container>[]): void {
   for (const container of containers)
     for (const port of container.each('ports')) {
       const { hostPort, hostIP = '', protocol } = port.fields;
-      port.given('hostPort')?.holding(`${protocol}/${hostIP}/${hostPort}`).unique(seen);
+      port.ifSet('hostPort')?.holding(`${protocol}/${hostIP}/${hostPort}`).unique(seen);
     }
 }
 
@@ -142,7 +142,7 @@ export function checkUsedClaims(claims: Cursor<ResourceClaim[]>, podClaims: Read
     const isRepeated = repeats(seenNames, name);
     if (uses.has(name) || (isRepeated && request === undefined)) claim.duplicate(name);
     else {
-      claim.given('request')?.format(dnsLabel);
+      claim.ifSet('request')?.format(dnsLabel);
       claim.holding(request === undefined ? name : `${name}/${request}`).unique(uses);
     }
     if (podClaims.has(name)) continue;
@@ -170,8 +170,8 @@ function checkResizePolicies(policies: Cursor<ContainerResizePolicy[]>, { spec }
 
 /** Checks a container's restartPolicy and restartPolicyRules (KEP-5307, KEP-5532). */
 function checkRestartRules(container: Cursor<Container>): void {
-  container.given('restartPolicy')?.oneOf(['Always', 'Never', 'OnFailure']);
-  const rules = container.given('restartPolicyRules');
+  container.ifSet('restartPolicy')?.oneOf(['Always', 'Never', 'OnFailure']);
+  const rules = container.ifSet('restartPolicyRules');
   if (rules === undefined) return;
   container.need('restartPolicy', 'must specify restartPolicy when restart rules are used');
   const mayRestartAll = hasFeature(container, 'RestartAllContainersOnContainerExits');

@@ -67,8 +67,8 @@ export function checkEnvironment(container: Cursor<Container>): void {
     if (variable.fields.valueFrom !== undefined) checkVariableSource(variable);
   }
   for (const source of container.each('envFrom')) {
-    source.given('prefix')?.format(variableName);
-    const references = [source.given('configMapRef'), source.given('secretRef')].filter(
+    source.ifSet('prefix')?.format(variableName);
+    const references = [source.ifSet('configMapRef'), source.ifSet('secretRef')].filter(
       (reference) => reference !== undefined,
     );
     for (const reference of references) reference.need('name')?.format(asPrefix(dnsSubdomain));
@@ -80,13 +80,13 @@ export function checkEnvironment(container: Cursor<Container>): void {
 
 function checkVariableSource(variable: Cursor<EnvVar>): void {
   const source = variable.at('valueFrom');
-  source.given('fieldRef')?.check((reference) => checkFieldReference(reference, 'variable'));
-  source.given('resourceFieldRef')?.check(checkResourceReference);
-  for (const reference of [source.given('configMapKeyRef'), source.given('secretKeyRef')]) {
+  source.ifSet('fieldRef')?.check((reference) => checkFieldReference(reference, 'variable'));
+  source.ifSet('resourceFieldRef')?.check(checkResourceReference);
+  for (const reference of [source.ifSet('configMapKeyRef'), source.ifSet('secretKeyRef')]) {
     reference?.at('name').format(dnsSubdomain);
     reference?.need('key')?.format(configKey);
   }
-  source.given('fileKeyRef')?.check(checkFileReference);
+  source.ifSet('fileKeyRef')?.check(checkFileReference);
   const last = hasFeature(source, 'EnvFiles') ? ', `secretKeyRef` or `fileKeyRef`' : ' or `secretKeyRef`';
   const count = variableSources.filter((name) => source.fields[name] !== undefined).length;
   if (count === 0)
@@ -104,7 +104,7 @@ function checkFileReference(reference: Cursor<FileKeySelector>): void {
 /** The file that a `fileKeyRef` names must be in an emptyDir volume (KEP-3721). */
 export function checkVariableVolumes(container: Cursor<Container>, volumes: Volumes): void {
   for (const variable of container.each('env')) {
-    const name = variable.given('valueFrom')?.given('fileKeyRef')?.at('volumeName');
+    const name = variable.ifSet('valueFrom')?.ifSet('fileKeyRef')?.at('volumeName');
     if (name === undefined) continue;
     const volume = volumes.get(name.text);
     if (volume === undefined) name.notFound();

@@ -22,11 +22,11 @@ export function checkMounts(container: Cursor<Container>, volumes: Volumes): voi
     if (devicePaths.has(path.text)) path.invalid('must not already exist as a path in volumeDevices');
     // Kubernetes omits the mount's index from the error paths of the following options.
     const options = mount.reportedAt(list);
-    options.given('subPath')?.format(descendingPath);
+    options.ifSet('subPath')?.format(descendingPath);
     if (mount.fields.subPath)
-      mount.given('subPathExpr')?.invalid('subPathExpr and subPath are mutually exclusive');
-    options.given('subPathExpr')?.format(descendingPath);
-    const propagation = options.given('mountPropagation');
+      mount.ifSet('subPathExpr')?.invalid('subPathExpr and subPath are mutually exclusive');
+    options.ifSet('subPathExpr')?.format(descendingPath);
+    const propagation = options.ifSet('mountPropagation');
     propagation?.oneOf(['Bidirectional', 'HostToContainer', 'None']);
     if (propagation?.text === 'Bidirectional' && securityContext?.privileged !== true)
       propagation.forbidden('Bidirectional mount propagation is available only to privileged containers');
@@ -35,7 +35,7 @@ export function checkMounts(container: Cursor<Container>, volumes: Volumes): voi
 }
 
 function checkRecursiveReadOnly(mount: Cursor<VolumeMount>): void {
-  const mode = mount.given('recursiveReadOnly');
+  const mode = mount.ifSet('recursiveReadOnly');
   if (!mode?.oneOf(['Disabled', 'Enabled', 'IfPossible']) || mode.text === 'Disabled') return;
   const { readOnly, mountPropagation = 'None' } = mount.fields;
   if (readOnly !== true) mode.forbidden('may only be specified when readOnly is true');

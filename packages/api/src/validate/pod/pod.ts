@@ -21,7 +21,7 @@ export const podValidator: Validator<Pod> = {
     const [metadata, spec] = [pod.at('metadata'), pod.at('spec')];
     checkPodAnnotations(metadata, spec);
     if (metadata.fields.annotations?.[mirrorKey] !== undefined)
-      spec.given('resourceClaims')?.reportedAt('[]').forbidden('static pods do not support resource claims');
+      spec.ifSet('resourceClaims')?.reportedAt('[]').forbidden('static pods do not support resource claims');
     // An unchanged spec is not validated again. Most updates change only the metadata.
     const isNewSpec = !deepEqual(spec.value, old?.spec);
     if (isNewSpec) checkActualPodSpec(pod);
@@ -30,9 +30,9 @@ export const podValidator: Validator<Pod> = {
       if (isNewSpec) checkSpecChanges(spec, spec.holding(old.spec));
       return;
     }
-    spec.given('ephemeralContainers')?.forbidden('cannot be set on create');
+    spec.ifSet('ephemeralContainers')?.forbidden('cannot be set on create');
     if (spec.fields.schedulingGates !== undefined)
-      spec.given('nodeName')?.forbidden('cannot be set until all schedulingGates have been cleared');
+      spec.ifSet('nodeName')?.forbidden('cannot be set until all schedulingGates have been cleared');
     checkAnnotatedProfiles(metadata.fields, spec);
   },
   status(pod, old) {
@@ -42,7 +42,7 @@ export const podValidator: Validator<Pod> = {
   subresource(pod, old, subresource) {
     const spec = pod.at('spec');
     if (subresource !== 'resize' && subresource !== 'ephemeralcontainers') {
-      spec.given('nodeName')?.format(dnsSubdomain);
+      spec.ifSet('nodeName')?.format(dnsSubdomain);
       return;
     }
     // validate() also checks the old pod against itself, and ignores the errors that it finds there. This
@@ -75,12 +75,12 @@ function unsupportedReason(
 function checkActualPodSpec(pod: Cursor<Pod>): void {
   const spec = pod.at('spec');
   checkPodSpec(spec, pod.fields.metadata?.name);
-  for (const volume of spec.each('volumes')) volume.given('image')?.need('reference');
+  for (const volume of spec.each('volumes')) volume.ifSet('image')?.need('reference');
   if (!spec.fields.serviceAccountName)
     for (const volume of spec.each('volumes'))
       for (const source of volume.at('projected').each('sources'))
         source
-          .given('serviceAccountToken')
+          .ifSet('serviceAccountToken')
           ?.forbidden('must not be specified when serviceAccountName is not set');
   for (const list of ['containers', 'initContainers'] as const)
     for (const container of spec.each(list)) container.at('image').format(trimmedImage);

@@ -15,11 +15,11 @@ const headerName = regexFormat(
 
 /** Checks the lifecycle hooks and probes of an app container or sidecar. */
 export function checkHandlers(container: Cursor<Container>, graceSeconds = 30): void {
-  const lifecycle = container.given('lifecycle');
-  for (const hook of [lifecycle?.given('postStart'), lifecycle?.given('preStop')])
+  const lifecycle = container.ifSet('lifecycle');
+  for (const hook of [lifecycle?.ifSet('postStart'), lifecycle?.ifSet('preStop')])
     if (hook !== undefined) checkHandler(hook, graceSeconds);
   for (const name of probeFields) {
-    const probe = container.given(name);
+    const probe = container.ifSet(name);
     if (probe === undefined) continue;
     checkHandler(probe, graceSeconds);
     probe.nonNegative(
@@ -29,7 +29,7 @@ export function checkHandlers(container: Cursor<Container>, graceSeconds = 30): 
       'successThreshold',
       'failureThreshold',
     );
-    const grace = probe.given('terminationGracePeriodSeconds');
+    const grace = probe.ifSet('terminationGracePeriodSeconds');
     grace?.atLeast(1, 'must be greater than 0');
     if (name === 'readinessProbe') grace?.invalid('must not be set for readinessProbes');
     else probe.at('successThreshold').between(1, 1, 'must be 1');

@@ -16,7 +16,7 @@ const weightText = 'must be in the range 1-100';
 
 export function checkAffinity(affinity: Cursor<Affinity>): void {
   const nodeAffinity = affinity.at('nodeAffinity');
-  nodeAffinity.given(requiredTerms)?.check(checkNodeSelector);
+  nodeAffinity.ifSet(requiredTerms)?.check(checkNodeSelector);
   for (const term of nodeAffinity.each(preferredTerms)) {
     term.at('weight').between(1, 100, weightText);
     checkNodeTerm(term.at('preference'), anyText);
@@ -47,7 +47,7 @@ function checkLabelKeys(term: Cursor<PodAffinityTerm>): void {
   const { labelSelector, matchLabelKeys = [], mismatchLabelKeys } = term.fields;
   for (const name of ['matchLabelKeys', 'mismatchLabelKeys'] as const)
     if (labelSelector === undefined)
-      term.given(name)?.forbidden('must not be specified when labelSelector is not set');
+      term.ifSet(name)?.forbidden('must not be specified when labelSelector is not set');
     else for (const key of term.each(name)) key.format(qualifiedName);
   const positions = new Map(matchLabelKeys.map((key, at) => [key, at]));
   const selected = new Set(Object.keys(labelSelector?.matchLabels ?? {}));
@@ -67,7 +67,7 @@ export function checkSpread(list: Cursor<TopologySpreadConstraint[]>): void {
   const constraints = list.items();
   const lastOfPair = new Map(constraints.map((constraint) => [pairOf(constraint), constraint]));
   for (const constraint of constraints) {
-    const [action, domains] = [constraint.at('whenUnsatisfiable'), constraint.given('minDomains')];
+    const [action, domains] = [constraint.at('whenUnsatisfiable'), constraint.ifSet('minDomains')];
     constraint.at('maxSkew').atLeast(1, 'must be greater than zero');
     constraint.need('topologyKey', 'can not be empty');
     action.oneOf(['DoNotSchedule', 'ScheduleAnyway']);
@@ -76,8 +76,8 @@ export function checkSpread(list: Cursor<TopologySpreadConstraint[]>): void {
     domains?.atLeast(1, 'must be greater than zero');
     if (action.text !== 'DoNotSchedule')
       domains?.invalid(`can only use minDomains if whenUnsatisfiable=DoNotSchedule, not ${action.text}`);
-    constraint.given('nodeAffinityPolicy')?.oneOf(['Honor', 'Ignore']);
-    constraint.given('nodeTaintsPolicy')?.oneOf(['Honor', 'Ignore']);
+    constraint.ifSet('nodeAffinityPolicy')?.oneOf(['Honor', 'Ignore']);
+    constraint.ifSet('nodeTaintsPolicy')?.oneOf(['Honor', 'Ignore']);
     checkLabelKeys(constraint);
     checkSelector(constraint.at('labelSelector'));
   }
@@ -86,7 +86,7 @@ export function checkSpread(list: Cursor<TopologySpreadConstraint[]>): void {
 export function checkToleration(toleration: Cursor<Toleration>): void {
   const { key, value, effect, tolerationSeconds } = toleration.fields;
   const operator = toleration.at('operator');
-  toleration.given('key')?.format(qualifiedName);
+  toleration.ifSet('key')?.format(qualifiedName);
   if (key === undefined && operator.text !== 'Exists')
     operator.invalid(
       'operator must be Exists when `key` is empty, which means "match all values and all keys"',
@@ -96,5 +96,5 @@ export function checkToleration(toleration: Cursor<Toleration>): void {
   if (operator.text === 'Equal' || operator.text === '') operator.holding(value).format(taintValue);
   else if (operator.oneOf(['Equal', 'Exists']) && value !== undefined)
     operator.invalid("value must be empty when `operator` is 'Exists'", value);
-  toleration.given('effect')?.oneOf(taintEffects);
+  toleration.ifSet('effect')?.oneOf(taintEffects);
 }

@@ -21,19 +21,19 @@ export function checkId(id: Cursor<number>): void {
 
 export function checkPodSecurity(spec: Cursor<PodSpec>): void {
   const context = spec.at('securityContext');
-  for (const name of ['fsGroup', 'runAsUser', 'runAsGroup'] as const) context.given(name)?.check(checkId);
+  for (const name of ['fsGroup', 'runAsUser', 'runAsGroup'] as const) context.ifSet(name)?.check(checkId);
   context.each('supplementalGroups').forEach(checkId);
   if (spec.fields.shareProcessNamespace === true && spec.fields.hostPID === true)
     context
       .reportedAt(context, '.shareProcessNamespace')
       .invalid('ShareProcessNamespace and HostPID cannot both be enabled', true);
-  context.given('sysctls')?.check((sysctls) => checkSysctls(sysctls, spec.fields));
-  context.given('fsGroupChangePolicy')?.oneOf(['Always', 'OnRootMismatch']);
-  context.given('seccompProfile')?.check(checkSeccomp);
-  context.given('windowsOptions')?.check(checkWindowsOptions);
-  context.given('appArmorProfile')?.check(checkAppArmor);
-  context.given('supplementalGroupsPolicy')?.oneOf(['Merge', 'Strict']);
-  context.given('seLinuxChangePolicy')?.oneOf(['Recursive']);
+  context.ifSet('sysctls')?.check((sysctls) => checkSysctls(sysctls, spec.fields));
+  context.ifSet('fsGroupChangePolicy')?.oneOf(['Always', 'OnRootMismatch']);
+  context.ifSet('seccompProfile')?.check(checkSeccomp);
+  context.ifSet('windowsOptions')?.check(checkWindowsOptions);
+  context.ifSet('appArmorProfile')?.check(checkAppArmor);
+  context.ifSet('supplementalGroupsPolicy')?.oneOf(['Merge', 'Strict']);
+  context.ifSet('seLinuxChangePolicy')?.oneOf(['Recursive']);
 }
 
 function checkSysctls(sysctls: Cursor<Sysctl[]>, { hostNetwork, hostIPC }: Partial<PodSpec>): void {
@@ -51,7 +51,7 @@ function checkSysctls(sysctls: Cursor<Sysctl[]>, { hostNetwork, hostIPC }: Parti
 
 function checkSeccomp(profile: Cursor<SeccompProfile>): void {
   profile.need('type', 'type is required when seccompProfile is set')?.oneOf(profileTypes);
-  const path = profile.given('localhostProfile');
+  const path = profile.ifSet('localhostProfile');
   if (profile.fields.type !== 'Localhost')
     path?.invalid('can only be set when seccomp type is Localhost', profile.shown);
   else if (path === undefined) profile.need('localhostProfile', 'must be set when seccomp type is Localhost');
@@ -61,7 +61,7 @@ function checkSeccomp(profile: Cursor<SeccompProfile>): void {
 function checkAppArmor(profile: Cursor<AppArmorProfile>): void {
   if (!profile.need('type', 'type is required when appArmorProfile is set')?.oneOf(profileTypes)) return;
   if (profile.fields.type !== 'Localhost') {
-    profile.given('localhostProfile')?.invalid('can only be set when AppArmor type is Localhost');
+    profile.ifSet('localhostProfile')?.invalid('can only be set when AppArmor type is Localhost');
     return;
   }
   const name = profile.need('localhostProfile', 'must be set when AppArmor type is Localhost');
@@ -74,18 +74,18 @@ export function checkContainerSecurity(
   { hostUsers }: Partial<PodSpec>,
 ): void {
   const { procMount, allowPrivilegeEscalation, privileged, capabilities } = context.fields;
-  context.given('runAsUser')?.check(checkId);
-  context.given('runAsGroup')?.check(checkId);
-  context.given('procMount')?.oneOf(['Default', 'Unmasked']);
+  context.ifSet('runAsUser')?.check(checkId);
+  context.ifSet('runAsGroup')?.check(checkId);
+  context.ifSet('procMount')?.oneOf(['Default', 'Unmasked']);
   if (procMount === 'Unmasked' && hostUsers !== false)
     context.at('procMount').invalid('`hostUsers` must be false to use `Unmasked`');
-  context.given('seccompProfile')?.check(checkSeccomp);
+  context.ifSet('seccompProfile')?.check(checkSeccomp);
   if (allowPrivilegeEscalation === false) {
     const text = 'cannot set `allowPrivilegeEscalation` to false and';
     if (privileged) context.invalid(`${text} \`privileged\` to true`);
     if (capabilities?.add?.includes('CAP_SYS_ADMIN'))
       context.invalid(`${text} \`capabilities.Add\` CAP_SYS_ADMIN`);
   }
-  context.given('windowsOptions')?.check(checkWindowsOptions);
-  context.given('appArmorProfile')?.check(checkAppArmor);
+  context.ifSet('windowsOptions')?.check(checkWindowsOptions);
+  context.ifSet('appArmorProfile')?.check(checkAppArmor);
 }

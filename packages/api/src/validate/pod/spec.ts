@@ -28,44 +28,44 @@ export function checkPodTemplate(template: Cursor<PodTemplateSpec>): void {
   checkPodAnnotations(metadata, spec);
   checkPodSpec(spec);
   checkAnnotatedProfiles(metadata.fields, spec);
-  spec.given('ephemeralContainers')?.forbidden('ephemeral containers not allowed in pod template');
+  spec.ifSet('ephemeralContainers')?.forbidden('ephemeral containers not allowed in pod template');
 }
 
 /** Validates the spec of a pod or pod template. `podName` is undefined for a template. */
 export function checkPodSpec(spec: Cursor<PodSpec>, podName?: string): void {
   const volumes = checkVolumes(spec.at('volumes'), podName);
   const containers = allContainers(spec);
-  spec.given('resourceClaims')?.check(checkPodClaims);
+  spec.ifSet('resourceClaims')?.check(checkPodClaims);
   checkContainers(spec, volumes);
   if (spec.fields.resources !== undefined) checkPodResources(spec);
   if (spec.fields.hostNetwork) checkHostNetwork(spec);
   spec.need('restartPolicy')?.oneOf(['Always', 'OnFailure', 'Never']);
   spec.need('dnsPolicy')?.oneOf(['ClusterFirstWithHostNet', 'ClusterFirst', 'Default', 'None']);
-  spec.given('nodeSelector')?.check(checkLabels);
+  spec.ifSet('nodeSelector')?.check(checkLabels);
   checkPodSecurity(spec);
-  spec.given('affinity')?.check(checkAffinity);
+  spec.ifSet('affinity')?.check(checkAffinity);
   checkDns(spec);
   for (const gate of spec.each('readinessGates')) gate.at('conditionType').format(qualifiedName);
-  spec.given('schedulingGates')?.check(checkGates);
-  spec.given('topologySpreadConstraints')?.check(checkSpread);
+  spec.ifSet('schedulingGates')?.check(checkGates);
+  spec.ifSet('topologySpreadConstraints')?.check(checkSpread);
   checkHostProcesses(spec, containers);
   if (spec.fields.hostUsers === false) checkUserNamespace(spec, containers);
-  spec.given('hostnameOverride')?.maxBytes(64);
-  spec.given('hostnameOverride')?.format(dnsSubdomain);
-  spec.given('serviceAccountName')?.format(dnsSubdomain);
-  spec.given('nodeName')?.format(dnsSubdomain);
-  spec.given('activeDeadlineSeconds')?.between(1, 2 ** 31 - 1);
-  spec.given('hostname')?.format(dnsLabel);
-  spec.given('subdomain')?.format(dnsLabel);
+  spec.ifSet('hostnameOverride')?.maxBytes(64);
+  spec.ifSet('hostnameOverride')?.format(dnsSubdomain);
+  spec.ifSet('serviceAccountName')?.format(dnsSubdomain);
+  spec.ifSet('nodeName')?.format(dnsSubdomain);
+  spec.ifSet('activeDeadlineSeconds')?.between(1, 2 ** 31 - 1);
+  spec.ifSet('hostname')?.format(dnsLabel);
+  spec.ifSet('subdomain')?.format(dnsLabel);
   spec.each('tolerations').forEach(checkToleration);
   for (const alias of spec.each('hostAliases')) {
     alias.at('ip').check(checkIp);
     for (const name of alias.each('hostnames')) name.format(dnsSubdomain);
   }
-  spec.given('priorityClassName')?.format(dnsSubdomain);
-  spec.given('runtimeClassName')?.format(dnsSubdomain);
+  spec.ifSet('priorityClassName')?.format(dnsSubdomain);
+  spec.ifSet('runtimeClassName')?.format(dnsSubdomain);
   if (spec.fields.preemptionPolicy !== undefined) spec.need('preemptionPolicy')?.oneOf(preemptionPolicies);
-  spec.given('overhead')?.check(checkOverhead);
+  spec.ifSet('overhead')?.check(checkOverhead);
   if (spec.fields.os !== undefined) checkOperatingSystem(spec, containers);
 }
 
@@ -74,8 +74,8 @@ function checkPodClaims(claims: Cursor<PodResourceClaim[]>): void {
   for (const claim of claims.items()) {
     if (claim.need('name')?.unique(seenNames)) claim.at('name').format(dnsLabel);
     const [claimName, template] = [
-      claim.given('resourceClaimName'),
-      claim.given('resourceClaimTemplateName'),
+      claim.ifSet('resourceClaimName'),
+      claim.ifSet('resourceClaimTemplateName'),
     ];
     if (claimName && template)
       claim.invalid('at most one of `resourceClaimName` or `resourceClaimTemplateName` may be specified');
@@ -96,7 +96,7 @@ function checkPodResources(spec: Cursor<PodSpec>): void {
     resources.forbidden('may not be set for a windows pod');
     return;
   }
-  resources.given('claims')?.forbidden('claims may not be set for Resources at pod-level');
+  resources.ifSet('claims')?.forbidden('claims may not be set for Resources at pod-level');
   checkRequirements(resources, (name) => {
     if (name.format(resourceName) && !isPodLevelResource(name.text))
       name.unsupported(['cpu', 'hugepages-', 'memory']);
@@ -123,7 +123,7 @@ function checkPodResources(spec: Cursor<PodSpec>): void {
 function checkHostNetwork(spec: Cursor<PodSpec>): void {
   for (const port of spec.each('containers').flatMap((container) => container.each('ports')))
     port
-      .given('hostPort')
+      .ifSet('hostPort')
       ?.immutable(port.fields.containerPort, 'must match `containerPort` when `hostNetwork` is true');
 }
 
@@ -134,7 +134,7 @@ function checkDns(spec: Cursor<PodSpec>): void {
       ?.need('nameservers', 'must provide at least one DNS nameserver when `dnsPolicy` is None');
     if (servers === undefined) return;
   }
-  const config = spec.given('dnsConfig');
+  const config = spec.ifSet('dnsConfig');
   if (config === undefined) return;
   const [servers, searches] = [config.at('nameservers'), config.at('searches')];
   if (servers.length > 3) servers.invalid('must not have more than 3 nameservers');
@@ -159,10 +159,10 @@ function checkGates(gates: Cursor<PodSchedulingGate[]>): void {
 /** A pod with a user namespace shares no other namespace with its node. */
 function checkUserNamespace(spec: Cursor<PodSpec>, containers: readonly Cursor<Container>[]): void {
   const fields = [
-    spec.given('hostNetwork'),
-    spec.given('hostPID')?.reportedAt(spec, '.HostPID'),
-    spec.given('hostIPC')?.reportedAt(spec, '.HostIPC'),
-    ...containers.map((container) => container.given('volumeDevices')),
+    spec.ifSet('hostNetwork'),
+    spec.ifSet('hostPID')?.reportedAt(spec, '.HostPID'),
+    spec.ifSet('hostIPC')?.reportedAt(spec, '.HostIPC'),
+    ...containers.map((container) => container.ifSet('volumeDevices')),
   ];
   for (const field of fields) field?.forbidden('when `hostUsers` is false');
 }

@@ -11,22 +11,22 @@ const statusLists = ['containerStatuses', 'initContainerStatuses', 'ephemeralCon
 export function checkPodStatus(status: Cursor<PodStatus>, old: Pod): void {
   for (const condition of status.each('conditions')) {
     condition.at('type').reportedAt(condition, '.Type').format(qualifiedName);
-    condition.given('observedGeneration')?.atLeast(0, 'must be a non-negative integer');
+    condition.ifSet('observedGeneration')?.atLeast(0, 'must be a non-negative integer');
   }
-  status.given('nominatedNodeName')?.format(dnsSubdomain);
-  status.given('observedGeneration')?.atLeast(0, 'must be a non-negative integer');
+  status.ifSet('nominatedNodeName')?.format(dnsSubdomain);
+  status.ifSet('observedGeneration')?.atLeast(0, 'must be a non-negative integer');
   const qos = status.at('qosClass');
   // An earlier kubelab release may have stored a QoS class that differs from the one kubelets compute.
   if (qos.value !== old.status?.qosClass && qos.value !== qosClass({ containers: [], ...old.spec }))
     qos.invalid('field is immutable');
   checkRestarts(status, old);
-  status.given('resourceClaimStatuses')?.check((claims) => checkClaimStatuses(claims, old));
-  status.given('podIPs')?.check(checkPodAddresses);
+  status.ifSet('resourceClaimStatuses')?.check((claims) => checkClaimStatuses(claims, old));
+  status.ifSet('podIPs')?.check(checkPodAddresses);
   status.each('hostIPs')[0]?.at('ip').immutable(status.at('hostIP').text, 'must be equal to `hostIP`');
-  status.given('hostIPs')?.check(checkPodAddresses);
+  status.ifSet('hostIPs')?.check(checkPodAddresses);
   for (const list of statusLists)
     for (const container of status.each(list)) {
-      const user = container.given('user')?.given('linux');
+      const user = container.ifSet('user')?.ifSet('linux');
       if (user !== undefined)
         [user.at('uid'), user.at('gid'), ...user.each('supplementalGroups')].forEach(checkId);
     }
@@ -65,7 +65,7 @@ function checkClaimStatuses(claims: Cursor<PodResourceClaimStatus[]>, { spec }: 
     const name = claim.at('name');
     if (!claimNames.has(name.text)) name.invalid('must match the name of an entry in `spec.resourceClaims`');
     name.unique(seen);
-    claim.given('resourceClaimName')?.reportedAt(name).format(dnsSubdomain);
+    claim.ifSet('resourceClaimName')?.reportedAt(name).format(dnsSubdomain);
   }
 }
 

@@ -55,12 +55,12 @@ const sourceChecks: SourceChecks<Volume> = {
   rbd: requireFields('monitors', 'image'),
   cinder: (source) => {
     source.need('volumeID');
-    source.given('secretRef')?.need('name');
+    source.ifSet('secretRef')?.need('name');
   },
   cephfs: requireFields('monitors'),
   quobyte: sharedSources.quobyte,
   downwardAPI: (source) => {
-    source.given('defaultMode')?.check(checkMode);
+    source.ifSet('defaultMode')?.check(checkMode);
     for (const item of source.each('items')) checkDownwardFile(item.reportedAt(source));
   },
   fc: sharedSources.fc,
@@ -79,10 +79,10 @@ const sourceChecks: SourceChecks<Volume> = {
   scaleIO: requireFields('gateway', 'system', 'volumeName'),
   csi: (source) => {
     checkDriverName(source.at('driver'));
-    source.given('nodePublishSecretRef')?.need('name')?.reportedAt(source, '.name').format(dnsSubdomain);
+    source.ifSet('nodePublishSecretRef')?.need('name')?.reportedAt(source, '.name').format(dnsSubdomain);
   },
   ephemeral: (source) => source.need('volumeClaimTemplate')?.check(checkClaimTemplate),
-  image: (source) => source.given('pullPolicy')?.oneOf(['Always', 'IfNotPresent', 'Never']),
+  image: (source) => source.ifSet('pullPolicy')?.oneOf(['Always', 'IfNotPresent', 'Never']),
 };
 const checkSource = sourceUnion(sourceChecks);
 
@@ -107,7 +107,7 @@ export function checkVolumes(list: Cursor<Volume[]>, podName: string | undefined
       if (valid.has(name.text)) name.duplicate();
     });
     if (isValid && volume.value !== undefined) valid.set(name.text, volume.value);
-    const claim = volume.given('persistentVolumeClaim')?.at('claimName');
+    const claim = volume.ifSet('persistentVolumeClaim')?.at('claimName');
     if (claim !== undefined && ephemeralClaims.has(claim.text))
       claim.invalid('must not reference a PVC that gets created for an ephemeral volume');
   }
@@ -124,55 +124,55 @@ function checkFilePath(path: Cursor<string>): void {
 }
 
 function checkKeys(source: Cursor<Pick<ConfigMapVolumeSource, 'defaultMode' | 'items'>>): void {
-  source.given('defaultMode')?.check(checkMode);
+  source.ifSet('defaultMode')?.check(checkMode);
   source.each('items').forEach(checkKeyFile);
 }
 
 function checkKeyFile(file: Cursor<KeyToPath>): void {
   file.need('key');
   checkFilePath(file.at('path'));
-  file.given('mode')?.check(checkMode);
+  file.ifSet('mode')?.check(checkMode);
 }
 
 function checkDownwardFile(file: Cursor<DownwardAPIVolumeFile>): void {
   checkFilePath(file.at('path'));
-  const [field, resource] = [file.given('fieldRef'), file.given('resourceFieldRef')];
+  const [field, resource] = [file.ifSet('fieldRef'), file.ifSet('resourceFieldRef')];
   if (field !== undefined) {
     checkFieldReference(field, 'file');
     if (resource !== undefined)
       file.invalid('fieldRef and resourceFieldRef can not be specified simultaneously', 'resource');
   } else if (resource === undefined) file.required('one of fieldRef and resourceFieldRef is required');
   else if (resource.need('containerName')) checkResourceReference(resource);
-  file.given('mode')?.check(checkMode);
+  file.ifSet('mode')?.check(checkMode);
 }
 
 const certificateFiles = ['credentialBundlePath', 'keyPath', 'certificateChainPath'] as const;
 
 function checkProjected(projected: Cursor<ProjectedVolumeSource>): void {
-  projected.given('defaultMode')?.check(checkMode);
+  projected.ifSet('defaultMode')?.check(checkMode);
   const paths = new Set<string>();
   const checkUniquePath = ({ path = '' }, shown = path) => {
     if (path !== '' && repeats(paths, path)) projected.invalid('conflicting duplicate paths', shown);
   };
   for (const source of projected.each('sources')) {
-    for (const keys of [source.given('secret'), source.given('configMap')]) {
+    for (const keys of [source.ifSet('secret'), source.ifSet('configMap')]) {
       keys?.need('name');
       for (const file of keys?.each('items') ?? []) {
         checkKeyFile(file);
         checkUniquePath(file.fields, keys?.fields.name ?? '');
       }
     }
-    for (const file of source.given('downwardAPI')?.each('items') ?? []) {
+    for (const file of source.ifSet('downwardAPI')?.each('items') ?? []) {
       checkDownwardFile(file.reportedAt(source, '.downwardAPI'));
       checkUniquePath(file.fields);
     }
-    const token = source.given('serviceAccountToken');
+    const token = source.ifSet('serviceAccountToken');
     token?.at('expirationSeconds').check(checkTokenLifetime);
     token?.reportedAt(projected).at('path').check(checkFilePath);
-    const [bundle, certificate] = [source.given('clusterTrustBundle'), source.given('podCertificate')];
+    const [bundle, certificate] = [source.ifSet('clusterTrustBundle'), source.ifSet('podCertificate')];
     bundle?.check(checkBundleSource);
     certificate?.check(checkCertificateSource);
-    const files = certificate ? certificateFiles.flatMap((name) => certificate.given(name) ?? []) : [];
+    const files = certificate ? certificateFiles.flatMap((name) => certificate.ifSet(name) ?? []) : [];
     if (files.length === 0)
       certificate?.required(
         'specify at least one of credentialBundlePath, keyPath, and certificateChainPath',

@@ -30,19 +30,19 @@ const windowsUser: Format = (name) => {
 };
 
 export function checkWindowsOptions(options: Cursor<WindowsSecurityContextOptions>): void {
-  options.given('gmsaCredentialSpecName')?.format(dnsSubdomain);
+  options.ifSet('gmsaCredentialSpecName')?.format(dnsSubdomain);
   const credentials = options.at('gmsaCredentialSpec');
   if (credentials.value === '') credentials.invalid('gmsaCredentialSpec cannot be an empty string');
   if (credentials.text.length > 64 * 1024)
     credentials.invalid('gmsaCredentialSpec size must be under 64 KiB');
-  options.given('runAsUserName')?.format(windowsUser);
+  options.ifSet('runAsUserName')?.format(windowsUser);
 }
 
 export function checkHostProcesses(spec: Cursor<PodSpec>, containers: readonly Cursor<Container>[]): void {
   const podHostProcess = spec.fields.securityContext?.windowsOptions?.hostProcess;
   let count = 0;
   for (const container of containers) {
-    const hostProcess = container.given('securityContext')?.given('windowsOptions')?.given('hostProcess');
+    const hostProcess = container.ifSet('securityContext')?.ifSet('windowsOptions')?.ifSet('hostProcess');
     if (podHostProcess !== undefined)
       hostProcess?.immutable(
         podHostProcess,
@@ -80,20 +80,20 @@ export function checkOperatingSystem(spec: Cursor<PodSpec>, containers: readonly
   os.need('name')?.reportedAt(os).oneOf(['linux', 'windows']);
   if (os.fields.name === 'linux')
     for (const options of [
-      context.given('windowsOptions'),
-      ...contexts.map((containerContext) => containerContext.given('windowsOptions')),
+      context.ifSet('windowsOptions'),
+      ...contexts.map((containerContext) => containerContext.ifSet('windowsOptions')),
     ])
       options?.forbidden('windows options cannot be set for a linux pod');
   if (os.fields.name !== 'windows') return;
   const podContextFields = (...names: (keyof PodSecurityContext)[]) =>
-    names.map((name) => context.given(name));
+    names.map((name) => context.ifSet(name));
   const fields = [
     ...podContextFields('appArmorProfile', 'seLinuxOptions'),
-    spec.given('hostUsers'),
-    spec.given('hostPID'),
-    spec.given('hostIPC'),
+    spec.ifSet('hostUsers'),
+    spec.ifSet('hostPID'),
+    spec.ifSet('hostIPC'),
     ...podContextFields('seccompProfile', 'fsGroup', 'fsGroupChangePolicy', 'sysctls'),
-    spec.given('shareProcessNamespace'),
+    spec.ifSet('shareProcessNamespace'),
     ...podContextFields(
       'runAsUser',
       'runAsGroup',
@@ -101,7 +101,7 @@ export function checkOperatingSystem(spec: Cursor<PodSpec>, containers: readonly
       'supplementalGroupsPolicy',
       'seLinuxChangePolicy',
     ),
-    ...contexts.flatMap((containerContext) => linuxFields.map((name) => containerContext.given(name))),
+    ...contexts.flatMap((containerContext) => linuxFields.map((name) => containerContext.ifSet(name))),
   ];
   for (const field of fields) field?.forbidden('cannot be set for a windows pod');
 }

@@ -68,9 +68,9 @@ export function checkClaimSpec(spec: Cursor<PersistentVolumeClaimSpec>): void {
   checkAccessModes(spec.at('accessModes'));
   spec.at('resources').at('requests').reportedAt(spec, '.resources').need('storage')?.format(positiveAmount);
   if (storageClassName) spec.at('storageClassName').format(dnsSubdomain);
-  spec.given('volumeMode')?.oneOf();
-  spec.given('dataSource')?.check(checkDataSource);
-  spec.given('dataSourceRef')?.check(checkDataSource);
+  spec.ifSet('volumeMode')?.oneOf();
+  spec.ifSet('dataSource')?.check(checkDataSource);
+  spec.ifSet('dataSourceRef')?.check(checkDataSource);
   // Kubernetes passes a field path as the invalid value here, and it prints as an empty struct.
   if (dataSource && dataSourceRef?.namespace)
     spec.invalid('may not be specified when dataSourceRef.namespace is specified', {});

@@ -89,14 +89,14 @@ export const driverValidator: Validator<CSIDriver> = {
   strictFinalizers: true,
   check(driver, old) {
     const spec = driver.at('spec');
-    spec.given('fsGroupPolicy')?.oneOf();
+    spec.ifSet('fsGroupPolicy')?.oneOf();
     spec
-      .given('nodeAllocatableUpdatePeriodSeconds')
+      .ifSet('nodeAllocatableUpdatePeriodSeconds')
       ?.atLeast(10, 'must be greater than or equal to 10 seconds');
     const audiences = new Set();
     for (const request of spec.each('tokenRequests'))
       if (request.at('audience').unique(audiences))
-        request.given('expirationSeconds')?.check(checkTokenLifetime);
+        request.ifSet('expirationSeconds')?.check(checkTokenLifetime);
     const modes = spec.at('volumeLifecycleModes');
     for (const mode of modes.items()) mode.reportedAt(modes).oneOf(['Persistent', 'Ephemeral']);
     if (old === undefined) return;
@@ -139,7 +139,7 @@ export const capacityValidator: Validator<CSIStorageCapacity> = {
   check(capacity, old) {
     checkSelector(capacity.at('nodeTopology'));
     capacity.at('storageClassName').format(dnsSubdomain);
-    capacity.given('capacity')?.format(nonNegativeAmount);
+    capacity.ifSet('capacity')?.format(nonNegativeAmount);
     if (old === undefined) return;
     capacity.at('nodeTopology').immutable(old.nodeTopology);
     capacity.at('storageClassName').immutable(old.storageClassName);
@@ -151,7 +151,7 @@ export const attachmentValidator: Validator<VolumeAttachment> = {
   check(attachment, old) {
     const spec = attachment.at('spec');
     const source = spec.at('source');
-    const [name, inline] = [source.given('persistentVolumeName'), source.given('inlineVolumeSpec')];
+    const [name, inline] = [source.ifSet('persistentVolumeName'), source.ifSet('inlineVolumeSpec')];
     const text = 'must specify exactly one of inlineVolumeSpec and persistentVolumeName';
     spec.need('attacher');
     if (name && inline) source.forbidden(text);

@@ -59,7 +59,7 @@ export const sharedSources = {
   hostPath: (source) => {
     if (source.need('path') === undefined) return;
     source.at('path').format(withoutBacksteps);
-    source.given('type')?.oneOf();
+    source.ifSet('type')?.oneOf();
   },
   gcePersistentDisk: (source) => {
     source.need('pdName');
@@ -93,7 +93,7 @@ export const sharedSources = {
   fc: (source) => {
     if (source.fields.wwids === undefined)
       source.need('targetWWNs', 'must specify either targetWWNs or wwids, but not both');
-    else source.given('targetWWNs')?.invalid('targetWWNs and wwids can not be specified simultaneously');
+    else source.ifSet('targetWWNs')?.invalid('targetWWNs and wwids can not be specified simultaneously');
     if (source.fields.targetWWNs !== undefined)
       source.need('lun', 'lun is required if targetWWNs is specified')?.between(0, 255);
   },
@@ -106,15 +106,15 @@ export const sharedSources = {
   azureDisk: (source) => {
     source.need('diskName');
     source.need('diskURI');
-    source.given('cachingMode')?.oneOf();
-    source.given('kind')?.oneOf();
+    source.ifSet('cachingMode')?.oneOf();
+    source.ifSet('kind')?.oneOf();
     const [prefix, rest] = azureDisks[source.fields.kind === 'Managed' ? 'managed' : 'blob'];
     if (!source.fields.diskURI?.startsWith(prefix)) source.at('diskURI').unsupported([prefix + rest]);
   },
   storageos: (source) => {
     source.need('volumeName')?.format(dnsLabel);
-    source.given('volumeNamespace')?.format(dnsLabel);
-    source.given('secretRef')?.need('name');
+    source.ifSet('volumeNamespace')?.format(dnsLabel);
+    source.ifSet('secretRef')?.need('name');
   },
 } satisfies SourceChecks<Volume>;
 
@@ -130,7 +130,7 @@ export function checkIscsi(source: Cursor<ISCSIVolumeSource>, prefixText: string
   source.need('iqn')?.format(format);
   source.at('lun').between(0, 255);
   if (source.fields.chapAuthDiscovery || source.fields.chapAuthSession) source.need('secretRef');
-  source.given('initiatorName')?.reportedAt(source, '.initiatorname').format(format);
+  source.ifSet('initiatorName')?.reportedAt(source, '.initiatorname').format(format);
 }
 
 /** The volume name and the target portal together form the iSCSI interface name, whose length is limited. */

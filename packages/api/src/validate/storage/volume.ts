@@ -33,7 +33,7 @@ const sourceChecks: SourceChecks<PersistentVolumeSpec> = {
   glusterfs: (source) => {
     source.need('endpoints');
     source.need('path');
-    const namespace = source.given('endpointsNamespace');
+    const namespace = source.ifSet('endpointsNamespace');
     if (namespace?.text === '')
       namespace.invalid('if the endpointnamespace is set, it must be a valid namespace name');
     else namespace?.format(dnsLabel);
@@ -45,11 +45,11 @@ const sourceChecks: SourceChecks<PersistentVolumeSpec> = {
   cephfs: requireFields('monitors'),
   iscsi: (source) => {
     checkIscsi(source, 'must be valid format');
-    source.given('secretRef')?.need('name');
+    source.ifSet('secretRef')?.need('name');
   },
   cinder: (source) => {
     source.need('volumeID');
-    source.given('secretRef')?.check(requireFields('name', 'namespace'));
+    source.ifSet('secretRef')?.check(requireFields('name', 'namespace'));
   },
   fc: sharedSources.fc,
   flexVolume: sharedSources.flexVolume,
@@ -68,13 +68,13 @@ const sourceChecks: SourceChecks<PersistentVolumeSpec> = {
   },
   storageos: (source) => {
     sharedSources.storageos(source);
-    source.given('secretRef')?.need('namespace');
+    source.ifSet('secretRef')?.need('namespace');
   },
   csi: (source) => {
     checkDriverName(source.at('driver'));
     source.need('volumeHandle');
     for (const step of ['controllerPublish', 'controllerExpand', 'nodePublish', 'nodeExpand'] as const) {
-      const secret = source.given(`${step}SecretRef`);
+      const secret = source.ifSet(`${step}SecretRef`);
       secret?.need('name')?.format(dnsSubdomain);
       secret?.need('namespace')?.format(dnsLabel);
     }
@@ -88,9 +88,9 @@ export const volumeValidator: Validator<PersistentVolume> = {
     const spec = volume.at('spec');
     spec.need('accessModes')?.check(checkAccessModes);
     checkCapacity(spec.at('capacity'));
-    spec.given('persistentVolumeReclaimPolicy')?.oneOf();
+    spec.ifSet('persistentVolumeReclaimPolicy')?.oneOf();
     spec
-      .given('nodeAffinity')
+      .ifSet('nodeAffinity')
       ?.need('required', 'must specify required node constraints')
       ?.check(checkNodeSelector);
     checkInitiator(
@@ -104,8 +104,8 @@ export const volumeValidator: Validator<PersistentVolume> = {
       spec.fields.persistentVolumeReclaimPolicy === 'Recycle'
     )
       spec.at('persistentVolumeReclaimPolicy').forbidden("may not be 'recycle' for a hostPath mount of '/'");
-    spec.given('storageClassName')?.format(dnsSubdomain);
-    spec.given('volumeMode')?.oneOf();
+    spec.ifSet('storageClassName')?.format(dnsSubdomain);
+    spec.ifSet('volumeMode')?.oneOf();
     checkAttributesClass(spec);
     if (old !== undefined) checkVolumeChanges(spec, old.spec ?? {});
   },
@@ -118,7 +118,7 @@ function checkSources(spec: Cursor<PersistentVolumeSpec>): void {
   const { flexVolume: _flexVolume, ...otherFields } = spec.fields;
 
   checkSource(hasEarlierSource ? spec.holding(otherFields) : spec);
-  if (hasEarlierSource) spec.given('flexVolume')?.check(sharedSources.flexVolume);
+  if (hasEarlierSource) spec.ifSet('flexVolume')?.check(sharedSources.flexVolume);
 }
 
 function checkCapacity(capacity: Cursor<StringMap>): void {
@@ -181,15 +181,15 @@ function withStableLabels(
 /** Checks the volume in a VolumeAttachment. */
 export function checkInlineVolume(spec: Cursor<PersistentVolumeSpec>): void {
   const text = `may not be specified ${inlineText}`;
-  spec.given('claimRef')?.forbidden(text);
-  spec.given('capacity')?.forbidden(text);
+  spec.ifSet('claimRef')?.forbidden(text);
+  spec.ifSet('capacity')?.forbidden(text);
   spec.need('csi', `has to be specified ${inlineText}`);
   spec.need('accessModes')?.check(checkAccessModes);
   if (spec.fields.persistentVolumeReclaimPolicy !== 'Retain')
-    spec.given('persistentVolumeReclaimPolicy')?.forbidden(`may only be Retain ${inlineText}`);
-  spec.given('nodeAffinity')?.forbidden(text);
+    spec.ifSet('persistentVolumeReclaimPolicy')?.forbidden(`may only be Retain ${inlineText}`);
+  spec.ifSet('nodeAffinity')?.forbidden(text);
   checkSources(spec);
-  spec.given('storageClassName')?.forbidden(text);
+  spec.ifSet('storageClassName')?.forbidden(text);
   if (spec.fields.volumeMode !== 'Filesystem')
-    spec.given('volumeMode')?.forbidden(`may not specify volumeMode other than Filesystem ${inlineText}`);
+    spec.ifSet('volumeMode')?.forbidden(`may not specify volumeMode other than Filesystem ${inlineText}`);
 }

@@ -18,7 +18,7 @@ export const autoscalerValidator: Validator<HorizontalPodAutoscaler> = {
   check(autoscaler) {
     const spec = autoscaler.at('spec');
     const { minReplicas = 1, metrics = [] } = spec.fields;
-    spec.given('minReplicas')?.atLeast(hasFeature(spec, 'HPAScaleToZero') ? 0 : 1);
+    spec.ifSet('minReplicas')?.atLeast(hasFeature(spec, 'HPAScaleToZero') ? 0 : 1);
     spec.at('maxReplicas').atLeast(1, 'must be greater than 0');
     spec.at('maxReplicas').atLeast(minReplicas, 'must be greater than or equal to `minReplicas`');
     const target = spec.at('scaleTargetRef');
@@ -30,8 +30,8 @@ export const autoscalerValidator: Validator<HorizontalPodAutoscaler> = {
       spec
         .at('metrics')
         .forbidden('must specify at least one Object or External metric to support scaling to zero replicas');
-    spec.at('behavior').given('scaleUp')?.check(checkScalingRules);
-    spec.at('behavior').given('scaleDown')?.check(checkScalingRules);
+    spec.at('behavior').ifSet('scaleUp')?.check(checkScalingRules);
+    spec.at('behavior').ifSet('scaleDown')?.check(checkScalingRules);
   },
   status: (autoscaler) => autoscaler.at('status').nonNegative('currentReplicas', 'desiredReplicas'),
 };
@@ -89,27 +89,27 @@ function checkCustomMetric(metric: Cursor<MetricSpec>, sourceName: keyof typeof 
   checkTarget(target);
   if (sourceName === 'pods' || target.fields.value === undefined) target.need('averageValue', missingTargetMessages[sourceName]);
   if (sourceName === 'external' && target.fields.averageValue !== undefined)
-    target.given('value')?.forbidden('may not set both a target value for metric and a per-pod target');
+    target.ifSet('value')?.forbidden('may not set both a target value for metric and a per-pod target');
 }
 
 function checkTarget(target: Cursor<MetricTarget>): void {
   target.need('type', 'must specify a metric target type');
   if (!['Utilization', 'Value', 'AverageValue'].includes(target.at('type').text))
     target.at('type').invalid('must be either Utilization, Value, or AverageValue');
-  for (const amount of [target.given('value'), target.given('averageValue')])
+  for (const amount of [target.ifSet('value'), target.ifSet('averageValue')])
     if (quantityValue(amount?.text) <= 0) amount?.invalid('must be positive');
-  target.given('averageUtilization')?.atLeast(1, 'must be greater than 0');
+  target.ifSet('averageUtilization')?.atLeast(1, 'must be greater than 0');
 }
 
 function checkScalingRules(rules: Cursor<HPAScalingRules>): void {
   rules.at('stabilizationWindowSeconds').atLeast(0, 'must be greater than or equal to zero');
   rules.at('stabilizationWindowSeconds').atMost(3_600);
-  rules.given('selectPolicy')?.oneOf();
+  rules.ifSet('selectPolicy')?.oneOf();
   for (const policy of rules.need('policies', 'must specify at least one Policy')?.items() ?? []) {
     policy.at('type').oneOf();
     policy.at('value').atLeast(1, 'must be greater than zero');
     policy.at('periodSeconds').atLeast(1, 'must be greater than zero');
     policy.at('periodSeconds').atMost(1_800);
   }
-  rules.given('tolerance')?.format(nonNegativeAmount);
+  rules.ifSet('tolerance')?.format(nonNegativeAmount);
 }

@@ -41,7 +41,7 @@ export function checkSelectorMatchesTemplate(
 export function checkLongRunningTemplate(template: Cursor<PodTemplateSpec>, kind: string): void {
   const spec = template.at('spec');
   spec.at('restartPolicy').oneOf(['Always']);
-  spec.given('activeDeadlineSeconds')?.forbidden(`activeDeadlineSeconds in ${kind} is not Supported`);
+  spec.ifSet('activeDeadlineSeconds')?.forbidden(`activeDeadlineSeconds in ${kind} is not Supported`);
 }
 
 export function checkNotEmpty(selector: Cursor<LabelSelector>, kind: string): void {

@@ -34,7 +34,7 @@ function checkExitCodes(codes: Cursor<PodFailurePolicyOnExitCodesRequirement>, p
   codes.need('operator', 'valid values: ["In" "NotIn"]')?.oneOf();
   if (!allContainers(pod).some(({ fields }) => fields.name === containerName))
     codes
-      .given('containerName')
+      .ifSet('containerName')
       ?.invalid('must be one of the container or initContainer names in the pod template');
   const [list, seen] = [codes.at('values'), new Set()];
   if (list.length === 0) list.invalid('at least one value is required');
@@ -50,11 +50,11 @@ function checkExitCodes(codes: Cursor<PodFailurePolicyOnExitCodesRequirement>, p
 export function checkSuccessPolicy(spec: Cursor<JobSpec>): void {
   const { completions = 0 } = spec.fields;
   const rules = spec
-    .given('successPolicy')
+    .ifSet('successPolicy')
     ?.need('rules', 'at least one rules must be specified when the successPolicy is specified');
   rules?.maxItems(rulesMax);
   for (const rule of rules?.items() ?? []) {
-    const [indexes, count] = [rule.given('succeededIndexes'), rule.given('succeededCount')];
+    const [indexes, count] = [rule.ifSet('succeededIndexes'), rule.ifSet('succeededCount')];
     if (!indexes && !count)
       rule.required('at least one of succeededCount or succeededIndexes must be specified');
     indexes?.maxBytes(64 * 1024);

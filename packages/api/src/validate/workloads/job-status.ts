@@ -31,7 +31,7 @@ export function checkJobStatus(job: Cursor<Job>, old: Job): void {
   }
   checkFinishedIndexes(status, spec);
   if (isFinished) status.at('terminating').atMost(0, 'terminating>0 is invalid for finished job');
-  status.given('ready')?.atMost(status.at('active').number, 'cannot set more ready pods than active');
+  status.ifSet('ready')?.atMost(status.at('active').number, 'cannot set more ready pods than active');
   if (hasCondition(status.value, 'SuccessCriteriaMet')) {
     for (const type of ['Failed', 'FailureTarget'])
       if (hasCondition(status.value, type))
@@ -47,7 +47,7 @@ export function checkJobStatus(job: Cursor<Job>, old: Job): void {
 /** A Job ends with SuccessCriteriaMet and Complete, or with FailureTarget and Failed. */
 function checkOutcome(status: Cursor<JobStatus>): void {
   const isTrue = (type: string) => hasCondition(status.value, type);
-  const completionTime = status.given('completionTime');
+  const completionTime = status.ifSet('completionTime');
   if (isTrue('Complete')) {
     for (const type of ['Failed', 'FailureTarget'].filter(isTrue))
       reportConditionError(status, `set Complete=True and ${type}=true conditions`);
@@ -68,11 +68,11 @@ function checkFinishedIndexes(status: Cursor<JobStatus>, spec: Partial<JobSpec>)
   );
   if (completionMode !== 'Indexed')
     status
-      .given('completedIndexes')
+      .ifSet('completedIndexes')
       ?.invalid('cannot set non-empty completedIndexes when non-indexed completion mode');
   if (backoffLimitPerIndex === undefined)
     status
-      .given('failedIndexes')
+      .ifSet('failedIndexes')
       ?.invalid('cannot set non-null failedIndexes when backoffLimitPerIndex is null');
   // Intervals within one list do not overlap, so any overlap after sorting is between the two lists.
   const sorted = intervals.sort(([a], [b]) => a - b);
@@ -89,7 +89,7 @@ function checkTransitions(status: Cursor<JobStatus>, { spec, status: oldStatus =
   const canShrink = spec?.completionMode === 'Indexed' && spec.completions === spec.parallelism;
   if (!canShrink)
     status.at('succeeded').atLeast(oldStatus.succeeded ?? 0, 'cannot decrease the succeeded counter');
-  if (oldStatus.completionTime !== undefined) status.given('completionTime')?.immutable(oldStatus.completionTime);
+  if (oldStatus.completionTime !== undefined) status.ifSet('completionTime')?.immutable(oldStatus.completionTime);
   const canRestart =
     spec?.suspend === true ||
     (hasCondition(oldStatus, 'Suspended') && hasCondition(status.value, 'Suspended', 'False'));

@@ -91,18 +91,18 @@ function checkJobSpec(spec: Cursor<JobSpec>): void {
     'maxFailedIndexes',
   );
   if (maxFailedIndexes !== undefined) spec.need('backoffLimitPerIndex', 'when maxFailedIndexes is specified');
-  spec.given('managedBy')?.check(checkDomainPath);
-  spec.given('managedBy')?.maxBytes(63);
-  spec.given('completionMode')?.oneOf(['NonIndexed', 'Indexed']);
+  spec.ifSet('managedBy')?.check(checkDomainPath);
+  spec.ifSet('managedBy')?.maxBytes(63);
+  spec.ifSet('completionMode')?.oneOf(['NonIndexed', 'Indexed']);
   if (completionMode === 'Indexed') checkIndexed(spec);
   else if ((completionMode ?? 'NonIndexed') === 'NonIndexed') {
-    spec.given('backoffLimitPerIndex')?.invalid(indexedText);
-    spec.given('maxFailedIndexes')?.invalid(indexedText);
+    spec.ifSet('backoffLimitPerIndex')?.invalid(indexedText);
+    spec.ifSet('maxFailedIndexes')?.invalid(indexedText);
   }
   checkFailurePolicy(spec);
   if (completionMode === 'Indexed') checkSuccessPolicy(spec);
-  else spec.given('successPolicy')?.invalid(indexedText);
-  spec.given('podReplacementPolicy')?.oneOf(podFailurePolicy === undefined ? undefined : ['Failed']);
+  else spec.ifSet('successPolicy')?.invalid(indexedText);
+  spec.ifSet('podReplacementPolicy')?.oneOf(podFailurePolicy === undefined ? undefined : ['Failed']);
   checkPodTemplate(spec.at('template'));
   const restart = spec.at('template').at('spec').at('restartPolicy');
   // `Always` is reported as missing, because it usually means that the user omitted the field and got the pod
@@ -121,8 +121,8 @@ function checkIndexed(spec: Cursor<JobSpec>): void {
       `must be less than or equal to ${indexedParallelismMax} when completion mode is Indexed`,
     );
   if (completions === undefined) return;
-  spec.given('maxFailedIndexes')?.atMost(completions.number, 'must be less than or equal to completions');
-  spec.given('maxFailedIndexes')?.atMost(manyCompletions);
+  spec.ifSet('maxFailedIndexes')?.atMost(completions.number, 'must be less than or equal to completions');
+  spec.ifSet('maxFailedIndexes')?.atMost(manyCompletions);
   if (completions.number <= manyCompletions || spec.fields.backoffLimitPerIndex === undefined) return;
   spec.need('maxFailedIndexes', `must be specified when completions is above ${manyCompletions}`);
   const text = `must be less than or equal to ${manyFailuresMax} when completions are above ${manyCompletions}`;
@@ -183,11 +183,11 @@ export const cronJobValidator: Validator<CronJob> = {
     const [spec, name] = [cronJob.at('spec'), cronJob.at('metadata').at('name')];
     spec.need('schedule')?.format(cronSchedule);
     spec.nonNegative('startingDeadlineSeconds');
-    spec.given('timeZone')?.format((zone) => [timeZoneError(zone) ?? []].flat());
+    spec.ifSet('timeZone')?.format((zone) => [timeZoneError(zone) ?? []].flat());
     spec.at('concurrencyPolicy').oneOf();
     const job = spec.at('jobTemplate').at('spec');
     checkJobSpec(job);
-    job.given('selector')?.invalid('`selector` will be auto-generated');
+    job.ifSet('selector')?.invalid('`selector` will be auto-generated');
     if (job.fields.manualSelector) job.at('manualSelector').unsupported(['nil', 'false']);
     spec.nonNegative('successfulJobsHistoryLimit', 'failedJobsHistoryLimit');
     if (name.text.length > cronJobNameMax) name.invalid(`must be no more than ${cronJobNameMax} characters`);

@@ -30,7 +30,7 @@ export const deploymentValidator: Validator<Deployment> = {
     checkStrategy(spec.at('strategy'));
     spec.nonNegative('minReadySeconds', 'revisionHistoryLimit', 'progressDeadlineSeconds');
     spec
-      .given('progressDeadlineSeconds')
+      .ifSet('progressDeadlineSeconds')
       ?.atLeast(spec.at('minReadySeconds').number + 1, 'must be greater than minReadySeconds');
     if (old !== undefined) spec.at('selector').immutable(old.spec?.selector);
   },
@@ -59,7 +59,7 @@ function checkSelectorAndTemplate(spec: Cursor<ReplicaSetSpec>): void {
 function checkStrategy(strategy: Cursor<DeploymentStrategy>): void {
   const { type } = strategy.fields;
   if (type === 'Recreate')
-    strategy.given('rollingUpdate')?.forbidden("may not be specified when strategy `type` is 'Recreate'");
+    strategy.ifSet('rollingUpdate')?.forbidden("may not be specified when strategy `type` is 'Recreate'");
   else if (type !== 'RollingUpdate') strategy.unsupported(['Recreate', 'RollingUpdate']);
   else {
     const rolling = strategy.at('rollingUpdate');

@@ -107,13 +107,13 @@ export const statefulSetValidator: Validator<StatefulSet> = {
 };
 
 function checkStatefulRollout(strategy: Cursor<StatefulSetUpdateStrategy>): void {
-  const rolling = strategy.given('rollingUpdate');
+  const rolling = strategy.ifSet('rollingUpdate');
   if (strategy.fields.type === 'OnDelete')
     rolling?.invalid("only allowed for updateStrategy 'RollingUpdate'");
   else if (strategy.fields.type !== 'RollingUpdate')
     strategy.invalid("must be 'RollingUpdate' or 'OnDelete'");
   else rolling?.nonNegative('partition');
-  const unavailable = rolling?.given('maxUnavailable');
+  const unavailable = rolling?.ifSet('maxUnavailable');
   if (unavailable === undefined) return;
   checkIntOrPercent(unavailable);
   if (amountOf(unavailable) === 0) unavailable.invalid('cannot be 0');
@@ -161,7 +161,7 @@ export const budgetValidator: Validator<PodDisruptionBudget> = {
   nameFormat: pathSegment,
   check(budget) {
     const spec = budget.at('spec');
-    const amounts = [spec.given('minAvailable'), spec.given('maxUnavailable')].filter(
+    const amounts = [spec.ifSet('minAvailable'), spec.ifSet('maxUnavailable')].filter(
       (amount) => amount !== undefined,
     );
     if (amounts.length > 1) spec.invalid('minAvailable and maxUnavailable cannot be both set');
@@ -170,7 +170,7 @@ export const budgetValidator: Validator<PodDisruptionBudget> = {
       checkAtMost100Percent(amount);
     }
     checkSelector(spec.at('selector'));
-    spec.given('unhealthyPodEvictionPolicy')?.oneOf();
+    spec.ifSet('unhealthyPodEvictionPolicy')?.oneOf();
   },
   status(budget) {
     checkConditions(budget.at('status').at('conditions'));

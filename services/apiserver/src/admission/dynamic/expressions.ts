@@ -105,13 +105,13 @@ export class Expressions {
 
   /** Throws ExpressionError if the text does not compile or has another result type than `expectedType`. */
   check(expression: string, expectedType: ResultType): void {
-    const given = formatType(this.#compile(expression).type);
+    const actualType = formatType(this.#compile(expression).type);
     // Fields and variables have the type dyn, and may contain strings and booleans, but no patches.
-    const mayFit = given === 'dyn' && (expectedType === 'bool' || expectedType === 'string');
-    if (expectedType === 'one of [string null_type]' && ['string', 'null_type', 'null', 'dyn'].includes(given))
+    const mayFit = actualType === 'dyn' && (expectedType === 'bool' || expectedType === 'string');
+    if (expectedType === 'one of [string null_type]' && ['string', 'null_type', 'null', 'dyn'].includes(actualType))
       return;
-    if (expectedType === 'dyn' || given === expectedType || mayFit) return;
-    throw new ExpressionError(`must evaluate to ${expectedType} but got ${given}`);
+    if (expectedType === 'dyn' || actualType === expectedType || mayFit) return;
+    throw new ExpressionError(`must evaluate to ${expectedType} but got ${actualType}`);
   }
 
   /**

@@ -73,8 +73,8 @@ function decoded(kind: KindInfo, value: unknown, errorOf: (message: string) => E
 function mergeApplyConfiguration(kind: KindInfo, object: KubeObject, result: Value): unknown {
   const failed = (why: string) => new ExpressionError(`error applying patch: ${why}`);
   const untyped = (why: string) => failed(`failed to convert patch object to typed object: ${why}`);
-  const given = jsonOf(result);
-  const intent = { ...(isObject(given) ? given : {}), apiVersion: groupVersionOf(kind), kind: kind.kind };
+  const json = jsonOf(result);
+  const intent = { ...(isObject(json) ? json : {}), apiVersion: groupVersionOf(kind), kind: kind.kind };
   const { object: typed } = decoded(kind, intent, untyped);
   const problem = undeclaredFieldsMessage(kind, intent) ?? repeatedItem(kind.schema, typed);
   if (problem !== undefined) throw untyped(problem);
@@ -104,8 +104,8 @@ class TestFailed extends Error {
 }
 
 function applyJsonPatch(object: KubeObject, result: Value): unknown {
-  const given = jsonOf(result);
-  const patch = (Array.isArray(given) ? given : []).map((operation) => ({ op: '', path: '', ...operation }));
+  const json = jsonOf(result);
+  const patch = (Array.isArray(json) ? json : []).map((operation) => ({ op: '', path: '', ...operation }));
   try {
     return jsonPatch(object, patch, ({ why, isFailedTest }) =>
       isFailedTest ? new TestFailed() : new ExpressionError(`JSON Patch: ${why}`),

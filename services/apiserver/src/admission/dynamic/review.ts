@@ -53,11 +53,11 @@ function optionsOf(attributes: ReviewedAttributes): object | null {
   const { uid, resourceVersion } = options?.preconditions ?? {};
   const preconditions =
     uid === undefined && resourceVersion === undefined ? undefined : { uid, resourceVersion };
-  const given = { ...(operation === 'DELETE' ? { ...options, preconditions } : scope.sentOptions) };
+  const requestOptions = { ...(operation === 'DELETE' ? { ...options, preconditions } : scope.sentOptions) };
   return {
     kind: optionKinds[operation],
     apiVersion: 'meta.k8s.io/v1',
-    ...Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined)),
+    ...Object.fromEntries(Object.entries(requestOptions).filter(([, value]) => value !== undefined)),
     ...(scope.dryRun ? { dryRun: ['All'] } : {}),
   };
 }

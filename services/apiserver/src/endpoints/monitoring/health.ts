@@ -23,14 +23,14 @@ const alwaysPassing = (name: string): HealthCheck => ({ name, holds: () => true 
 
 /** `ready` are the checks of /readyz besides `ping`. As in Kubernetes, `etcd` also counts for /livez. */
 export function healthChecks(ready: Readonly<Record<string, () => boolean>>): HealthChecks {
-  const given = Object.entries(ready).map(([name, holds]) => ({ name, holds }));
+  const readinessChecks = Object.entries(ready).map(([name, holds]) => ({ name, holds }));
   const results = new Metrics();
   const labels = ['name', 'type'];
   const latest = results.gauge('kubernetes_healthcheck', '1 if the last run of a check passed.', labels);
   const runs = results.counter('kubernetes_healthchecks_total', 'Runs of checks.', [...labels, 'status']);
   return {
-    live: [alwaysPassing('ping'), alwaysPassing('log'), ...given.filter(({ name }) => name === 'etcd')],
-    ready: [alwaysPassing('ping'), ...given],
+    live: [alwaysPassing('ping'), alwaysPassing('log'), ...readinessChecks.filter(({ name }) => name === 'etcd')],
+    ready: [alwaysPassing('ping'), ...readinessChecks],
     results,
     run: ({ name, holds }, type) => {
       const passed = holds();

@@ -119,10 +119,10 @@ function checkLogOptions({ call, name }: ObjectCall): void {
   const findings: FieldError[] = [];
   const value = (field: string): string => call.query[field]?.[0] ?? '';
   const atLeast = (field: string, least: number, text: string) => {
-    const given = value(field);
-    if (given === '') return;
-    if (!/^-?\d+$/.test(given)) throw statusErrors.badRequest(`${field}: "${given}" is not a whole number`);
-    if (Number(given) < least) findings.push(fieldErrors.invalid(field, Number(given), text));
+    const rawValue = value(field);
+    if (rawValue === '') return;
+    if (!/^-?\d+$/.test(rawValue)) throw statusErrors.badRequest(`${field}: "${rawValue}" is not a whole number`);
+    if (Number(rawValue) < least) findings.push(fieldErrors.invalid(field, Number(rawValue), text));
   };
   atLeast('tailLines', 0, 'must be greater than or equal to 0');
   atLeast('limitBytes', 1, 'must be greater than 0');

@@ -81,8 +81,8 @@ function nodeRejectionReason(
   if (!commonName.startsWith('system:node:')) return 'subject common name does not begin with system:node:';
   const allowed = ['digital signature', 'key encipherment', isServer ? 'server auth' : 'client auth'].sort();
   // `key encipherment` is optional, because only RSA keys need it. So add it before the comparison.
-  const given = [...new Set([...usages, 'key encipherment'])].sort();
-  return given.join() === allowed.join() ? undefined : `usages did not match [${allowed.join(' ')}]`;
+  const requestedUsages = [...new Set([...usages, 'key encipherment'])].sort();
+  return requestedUsages.join() === allowed.join() ? undefined : `usages did not match [${allowed.join(' ')}]`;
 }
 
 /** Approves the client certificates of kubelets if the requesting user is authorized (csrapproving). */

@@ -73,7 +73,7 @@ export class NodeSteps {
       tolerates(toleration, unreachable),
     );
     const stays =
-      tolerations.length > 0 && tolerations.every((given) => given.tolerationSeconds === undefined);
+      tolerations.length > 0 && tolerations.every((toleration) => toleration.tolerationSeconds === undefined);
     this.#tracer?.step({
       kind: 'pod.notReady',
       subject: podSubject(pod),

@@ -217,9 +217,9 @@ async function readMetric(
     external: `the server could not find the requested resource (get ${path.split('/').at(-1)}.${group})`,
   };
   if (version === undefined) throw notFound(errorPrefix + absent[api]);
-  const given = Object.fromEntries(Object.entries(query).filter(([, value]) => value !== ''));
+  const nonEmptyQuery = Object.fromEntries(Object.entries(query).filter(([, value]) => value !== ''));
   const list = await context.client
-    .read(`/apis/${group}/${version}/${path}`, given, callContext)
+    .read(`/apis/${group}/${version}/${path}`, nonEmptyQuery, callContext)
     .catch((error: unknown) => {
       throw error instanceof ApiError ? notFound(`${errorPrefix}${error.message}`) : error;
     });

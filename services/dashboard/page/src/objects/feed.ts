@@ -220,8 +220,8 @@ export class Feed<Item extends { readonly key: string }> {
       allowWatchBookmarks: 'true',
       resourceVersion: this.#revision,
     };
-    const given = Object.entries(query).filter((entry): entry is [string, string] => entry[1] !== undefined);
-    const searchParams = new URLSearchParams([...given, ['kubelab.accept', tableMediaType]]);
+    const parameters = Object.entries(query).filter((entry): entry is [string, string] => entry[1] !== undefined);
+    const searchParams = new URLSearchParams([...parameters, ['kubelab.accept', tableMediaType]]);
     const socket = transport.openSocket(`${this.#options.path}?${searchParams}`);
     let opened = false;
     let expired = false;
@@ -287,11 +287,11 @@ export class Feed<Item extends { readonly key: string }> {
 
   #query(): Record<string, string | undefined> {
     const { include, labelSelector, fieldSelector } = this.#options;
-    const given = (text: string | undefined) => (text === '' ? undefined : text);
+    const omitIfEmpty = (text: string | undefined) => (text === '' ? undefined : text);
     return {
       includeObject: include,
-      labelSelector: given(labelSelector),
-      fieldSelector: given(fieldSelector),
+      labelSelector: omitIfEmpty(labelSelector),
+      fieldSelector: omitIfEmpty(fieldSelector),
     };
   }
 }

@@ -19,8 +19,8 @@ export function listLink(
   kind: Pick<Kind, 'group' | 'resource'>,
   query: Readonly<Record<string, string>> = {},
 ): string {
-  const given = Object.entries(query).filter(([, value]) => value !== '');
-  const queryString = new URLSearchParams(given).toString();
+  const parameters = Object.entries(query).filter(([, value]) => value !== '');
+  const queryString = new URLSearchParams(parameters).toString();
   return `${link('/objects', kindKey(kind))}${queryString === '' ? '' : `?${queryString}`}`;
 }
 

@@ -133,7 +133,7 @@ export function missingCapabilities(
     .map((name) => name.replace('CAP_', ''));
 }
 
-const normalizeCapability = (given: string) => given.toUpperCase().replace(/^(CAP_)?/, 'CAP_');
+const normalizeCapability = (name: string) => name.toUpperCase().replace(/^(CAP_)?/, 'CAP_');
 
 /**
  * Whether the container needs a nested user namespace. With a single id, that is the only way to run as a

@@ -31,7 +31,7 @@ const fg: Builtin = (task, [word = '%%'], { state }) => {
 const kill: Builtin = async (task, args, { state }) => {
   // PID 1 is the container's main process, not a job.
   if (args.at(-1) === '1' && task.system.container) return runProgram(task, ['kill', ...args]);
-  for (const word of args.filter((given) => !/^-(SIG)?(2|9|15|TERM|KILL|INT)$/.test(given))) {
+  for (const word of args.filter((arg) => !/^-(SIG)?(2|9|15|TERM|KILL|INT)$/.test(arg))) {
     if (word.startsWith('-')) throw new UnsupportedError(`kill ${word}`);
     const job = state.jobs.find(word);
     if (job === undefined) throw new ProgramError(`kill: ${word}: no such job`);

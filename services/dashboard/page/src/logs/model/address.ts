@@ -15,20 +15,20 @@ export interface LogViewState extends LogFilter {
 
 /** Ignores invalid values, such as a time that is not a number. */
 export function parseLogViewState(query: URLSearchParams): LogViewState {
-  const given = (name: string) => query.get(name) || undefined;
+  const getParameter = (name: string) => query.get(name) || undefined;
   const time = (name: string) =>
-    /^\d{1,15}(\.\d+)?$/.test(given(name) ?? '') ? Number(given(name)) : undefined;
+    /^\d{1,15}(\.\d+)?$/.test(getParameter(name) ?? '') ? Number(getParameter(name)) : undefined;
   return {
-    of: (['pods', 'components'] as const).find((name) => name === given('of')),
-    ...Object.fromEntries(textFields.map((name) => [name, given(name)])),
+    of: (['pods', 'components'] as const).find((name) => name === getParameter('of')),
+    ...Object.fromEntries(textFields.map((name) => [name, getParameter(name)])),
     ...Object.fromEntries(timeFields.map((name) => [name, time(name)])),
-    paused: given('paused') === 'true' ? true : undefined,
+    paused: getParameter('paused') === 'true' ? true : undefined,
   };
 }
 
 export function logsLink(address: LogViewState): string {
-  const given = Object.entries(address).filter(([, value]) => value !== undefined && value !== '');
-  const text = new URLSearchParams(given.map(([name, value]) => [name, String(value)])).toString();
+  const definedEntries = Object.entries(address).filter(([, value]) => value !== undefined && value !== '');
+  const text = new URLSearchParams(definedEntries.map(([name, value]) => [name, String(value)])).toString();
   return text === '' ? '#/logs' : `#/logs?${text}`;
 }
 

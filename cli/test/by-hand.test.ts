@@ -51,14 +51,14 @@ t.test('the steps are the numbered sections of the guide', async (t) => {
 });
 
 t.test('the next step follows the last finished step; only required steps count as skipped', async (t) => {
-  t.match(progressOf(facts({})).next, { number: 2 });
+  t.match(progressOf(facts({})).nextStep, { number: 2 });
   const objects = { hasDeployment: true, hasNode: true, hasBoundPod: false };
   t.match(
-    progressOf({ ...facts({ ...base, 'controller-manager-0': up }), objects }).next?.command,
+    progressOf({ ...facts({ ...base, 'controller-manager-0': up }), objects }).nextStep?.command,
     /binding \|/,
   );
   const clusterFacts = facts({ ...base, 'controller-manager-0': up, 'node-1': up });
-  t.match(progressOf(clusterFacts).next, { number: 10, command: 'kubelab by-hand start kube-proxy-1' });
+  t.match(progressOf(clusterFacts).nextStep, { number: 10, command: 'kubelab by-hand start kube-proxy-1' });
   t.strictSame(problemsOf(clusterFacts), [
     "step 8 (The scheduler) was skipped, so pods are not scheduled: 'kubelab by-hand start scheduler-0'",
   ]);

@@ -13,7 +13,7 @@ const steps = 'steps: [{ fault: { kind: kill, target: pod/any } }]';
 t.test('a fault targets a pod that the workload owns, not one that only matches its selector', (t) =>
   inSession({ objects: shop() }, async (session) => {
     const [firstCase] = session.test.cases.filter((testCase) => testCase.name !== 'steps');
-    t.equal(firstCase && (await new Targets(session, firstCase).next())?.metadata.name, 'web-0');
+    t.equal(firstCase && (await new Targets(session, firstCase).chooseNext())?.metadata.name, 'web-0');
   }),
 );
 

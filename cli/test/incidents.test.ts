@@ -14,7 +14,7 @@ import {
   timelineLines,
 } from '../src/actions/incidents/timeline-lines.js';
 import { NoHistoryError } from '../src/cluster/history-client.js';
-import { followIncident, nextIncident } from '../src/features/incidents/follow.js';
+import { followIncident, waitForIncident } from '../src/features/incidents/follow.js';
 import { latestKillReport } from '../src/features/incidents/kill-report.js';
 import { incidentEntries } from '../src/features/incidents/recorded-incidents.js';
 import { lastExitMs, recoveryFromIncident, recoveryFromStatus } from '../src/features/incidents/recovery.js';
@@ -124,7 +124,7 @@ t.test('--follow shows each step once, even a late step, and survives a history-
   });
   const shown: string[] = [];
   const host = { world, terminal };
-  const following = nextIncident(host, { query }).then(async (id) =>
+  const following = waitForIncident(host, { query }).then(async (id) =>
     followIncident(host, { query }, await query('incident', { id }), ({ step }) => {
       shown.push(`${step.number} ${step.text} ${step.causes.map((cause) => cause.step)}`.trim());
     }),

@@ -46,10 +46,10 @@ export async function runBehaviours(
   const waiting = [...behaviours].sort((a, b) => b.limitMs - a.limitMs);
   const toRetry: Behaviour[] = [];
   const work = async () => {
-    for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
-      const outcome = await run(next);
+    for (let nextCheck = waiting.shift(); nextCheck !== undefined; nextCheck = waiting.shift()) {
+      const outcome = await run(nextCheck);
       if (outcome.state === 'fails' && !isKnownFailure(outcome)) {
-        toRetry.push(next);
+        toRetry.push(nextCheck);
         reportFirst?.(outcome);
       } else report(outcome);
     }

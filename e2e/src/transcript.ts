@@ -109,8 +109,8 @@ function matches(
   if (expected === undefined) return from === printed.length;
   if (expected !== '...')
     return lineMatches(expected, printed[from]) && matches(pattern, printed, patternIndex + 1, from + 1);
-  for (let next = from; next <= printed.length; next += 1)
-    if (matches(pattern, printed, patternIndex + 1, next)) return true;
+  for (let nextIndex = from; nextIndex <= printed.length; nextIndex += 1)
+    if (matches(pattern, printed, patternIndex + 1, nextIndex)) return true;
   return false;
 }
 

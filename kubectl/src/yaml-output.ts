@@ -92,9 +92,9 @@ function foldLines([firstWord = '', ...words]: readonly string[], indent: string
   for (const word of words) {
     const breaks = column > columnMax;
     // Only in double quotes can a word begin with a space.
-    const next = breaks ? indent + word.replace(/^ /, '\\ ') : ` ${word}`;
-    text += breaks ? `\n${next}` : next;
-    column = (breaks ? 0 : column) + next.length;
+    const segment = breaks ? indent + word.replace(/^ /, '\\ ') : ` ${word}`;
+    text += breaks ? `\n${segment}` : segment;
+    column = (breaks ? 0 : column) + segment.length;
   }
   return text;
 }

@@ -14,9 +14,9 @@ for (let file = waiting.pop(); file !== undefined; file = waiting.pop()) {
   for (const [, imported] of text.matchAll(/^(?:import|export) .*from '([^']+)';$/gm)) {
     if (!imported.startsWith('.'))
       throw new Error(`the types of the library may name no other package: ${file} imports ${imported}`);
-    const next = join(dirname(file), imported.replace(/\.js$/, '.d.ts'));
-    if (!seen.has(next)) waiting.push(next);
-    seen.add(next);
+    const importedFile = join(dirname(file), imported.replace(/\.js$/, '.d.ts'));
+    if (!seen.has(importedFile)) waiting.push(importedFile);
+    seen.add(importedFile);
   }
   mkdirSync(dirname(join(output, file)), { recursive: true });
   // Defines Symbol.asyncDispose, which the `lib` of the user's tsconfig.json may lack.

@@ -20,9 +20,9 @@ export function findCycles(imports) {
     order.set(path, order.size);
     lowLink.set(path, order.get(path));
     stack.push(path);
-    for (const next of imports.get(path)) {
-      if (!order.has(next)) visit(next);
-      if (stack.includes(next)) lowLink.set(path, Math.min(lowLink.get(path), lowLink.get(next)));
+    for (const importedPath of imports.get(path)) {
+      if (!order.has(importedPath)) visit(importedPath);
+      if (stack.includes(importedPath)) lowLink.set(path, Math.min(lowLink.get(path), lowLink.get(importedPath)));
     }
     if (lowLink.get(path) !== order.get(path)) return;
     const group = stack.splice(stack.indexOf(path));

@@ -158,8 +158,8 @@ const tabViews = {
     await page.locator('.pod-ready').nth(2).waitFor();
     await page.goto(`${site.url}#/start/10`);
     await press(page, 'Kill the leader, and stop time');
-    const next = page.locator('.stepper[aria-busy=false] .stepper-words');
-    while (!(await next.textContent()).includes('RequestVote')) await press(page, 'Deliver it');
+    const nextStepLabel = page.locator('.stepper[aria-busy=false] .stepper-words');
+    while (!(await nextStepLabel.textContent()).includes('RequestVote')) await press(page, 'Deliver it');
   },
 };
 /** Views whose state lasts only for seconds, so they are prepared again for the dark picture. */

@@ -87,7 +87,7 @@ t.test('a component reports that it is ready, and waiting callers get a response
       ports: [],
     },
   );
-  const waiting = progress.next(0);
+  const waiting = progress.nextStatus(0);
   await component.start();
   t.match(
     await waiting,
@@ -95,8 +95,8 @@ t.test('a component reports that it is ready, and waiting callers get a response
     'a component that fails its status check is not ready',
   );
   responds = true;
-  t.match(await progress.next(0), { ready: true, components: [{ role: 'leader' }] });
-  const afterExit = progress.next(1);
+  t.match(await progress.nextStatus(0), { ready: true, components: [{ role: 'leader' }] });
+  const afterExit = progress.nextStatus(1);
   await component.stop(10_000);
   t.match(await afterExit, { ready: false, components: [{ state: 'stopped', role: '' }] });
 });

@@ -168,9 +168,9 @@ t.test(
   async (t) => {
     await sh('kubectl run target --image=nginx --port=80; kubectl expose pod target');
     await createPod('caller', script('while true; do wget -qO- target; sleep 1; done'));
-    const nextTrace = () => sh('sleep 5; kubelab trace --follow --about service/target --limit 2');
+    const captureTrace = () => sh('sleep 5; kubelab trace --follow --about service/target --limit 2');
     t.match(
-      await nextTrace(),
+      await captureTrace(),
       /caller > kube-proxy-\d > target {2}tcp service\/target {2}ok .*dns-\d resolved target\.default/,
     );
     const spec = { podSelector: { matchLabels: { run: 'target' } } };
@@ -180,6 +180,6 @@ t.test(
       metadata: { name: 'shut' },
       spec,
     });
-    t.match(await nextTrace(), /denied .*no ingress rule of NetworkPolicy .*default\/shut/);
+    t.match(await captureTrace(), /denied .*no ingress rule of NetworkPolicy .*default\/shut/);
   },
 );

@@ -9,9 +9,9 @@ const leaders = () => run.cluster.processes.filter((member) => member.status().r
 
 async function stepTo(kind: string): Promise<PendingMessage> {
   for (;;) {
-    const [next] = (await run.step('election')).pending;
-    if (next === undefined) throw new Error(`no ${kind} was sent`);
-    if (next.kind === kind) return next;
+    const [nextMessage] = (await run.step('election')).pending;
+    if (nextMessage === undefined) throw new Error(`no ${kind} was sent`);
+    if (nextMessage.kind === kind) return nextMessage;
   }
 }
 
@@ -24,14 +24,14 @@ t.test('an election advances message by message, and a dropped vote forces anoth
   t.equal(leaders().length, 0);
   const momentBefore = run.moment();
   await run.apply({ type: 'drop', message: vote.id });
-  const next = await stepTo('RequestVoteReply');
-  t.equal(next.raft?.term, Number(vote.raft?.term) + 1);
+  const nextVote = await stepTo('RequestVoteReply');
+  t.equal(nextVote.raft?.term, Number(vote.raft?.term) + 1);
   const { delivered, pending } = await run.step('election');
-  t.match(delivered, [{ id: next.id }]);
-  t.match(pending[0], { from: next.to, kind: 'AppendEntries' });
+  t.match(delivered, [{ id: nextVote.id }]);
+  t.match(pending[0], { from: nextVote.to, kind: 'AppendEntries' });
   t.strictSame(
     leaders().map(({ definition }) => definition.name),
-    [next.to],
+    [nextVote.to],
   );
   await run.apply({ type: 'call', component: 'chaos-0', method: 'chaos.heal', head: {} });
   await pass(run, 3_000);

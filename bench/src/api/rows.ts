@@ -80,11 +80,11 @@ export async function load(
   const latencies: number[] = [];
   const startedMs = performance.now();
   const endMs = startedMs + (limit.seconds ?? 3_600) * 1000;
-  let next = 0;
+  let nextIndex = 0;
   const client = async () => {
-    while (performance.now() < endMs && next < (limit.count ?? Number.POSITIVE_INFINITY)) {
-      const callIndex = next;
-      next += 1;
+    while (performance.now() < endMs && nextIndex < (limit.count ?? Number.POSITIVE_INFINITY)) {
+      const callIndex = nextIndex;
+      nextIndex += 1;
       await sendRequest(callIndex, latencies);
     }
   };
@@ -186,9 +186,9 @@ export const apiRows: readonly ApiRow[] = [
       for (let token = ''; ; ) {
         const path = `${podsPath}?limit=500${token === '' ? '' : `&continue=${token}`}`;
         const { body } = await timed(cluster.call('GET', path), latencies);
-        const next = /"continue":"([^"]+)"/.exec(body.subarray(0, 1_000).toString())?.[1];
-        if (next === undefined) break;
-        token = next;
+        const nextToken = /"continue":"([^"]+)"/.exec(body.subarray(0, 1_000).toString())?.[1];
+        if (nextToken === undefined) break;
+        token = nextToken;
       }
       return summarizeLatencies(latencies, performance.now() - startedMs, 'a page each');
     },

@@ -26,7 +26,7 @@ class Driver {
   readonly #task: DriverTask;
   readonly #stores: readonly Store[];
   readonly #value: Uint8Array;
-  #next = 0;
+  #nextKeyIndex = 0;
 
   constructor(world: World, task: DriverTask, stores: readonly Store[]) {
     this.#world = world;
@@ -65,8 +65,8 @@ class Driver {
   }
 
   async #operate(store: Store, lease: bigint): Promise<void> {
-    const key = this.#key(this.#next);
-    this.#next += 1;
+    const key = this.#key(this.#nextKeyIndex);
+    this.#nextKeyIndex += 1;
     switch (this.#task.operation) {
       case 'put':
         await store.txn(this.#put(key));
@@ -159,8 +159,8 @@ class Driver {
     const { clock } = this.#world;
     const startedMs = clock.monotonicMs();
     const loop = async (store: Store) => {
-      for (let firstIndex = this.#next; firstIndex < keys; firstIndex = this.#next) {
-        this.#next += fillBatch;
+      for (let firstIndex = this.#nextKeyIndex; firstIndex < keys; firstIndex = this.#nextKeyIndex) {
+        this.#nextKeyIndex += fillBatch;
         const count = Math.min(fillBatch, keys - firstIndex);
         const success = Array.from({ length: count }, (_, n) => ({
           type: 'put' as const,

@@ -144,7 +144,7 @@ export function randomOperations(pick: RandomChoice, length: number): Operation[
   const changePod = () => podOperation(pick('delete', 'unready', 'ready', 'succeeded', 'failed'));
   const operations = [create(main.object(pick)), create(companion.object(pick))];
   while (operations.length < length) {
-    const next = pick<() => Operation | Operation[]>(
+    const makeNextOperation = pick<() => Operation | Operation[]>(
       change(main),
       change(main),
       change(main),
@@ -154,7 +154,7 @@ export function randomOperations(pick: RandomChoice, length: number): Operation[
       label,
       replace,
     );
-    operations.push(...[next()].flat());
+    operations.push(...[makeNextOperation()].flat());
   }
   return operations;
 }

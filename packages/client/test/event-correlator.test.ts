@@ -2,10 +2,10 @@ import t from 'tap';
 import { EventCorrelator } from '../src/event-correlator.js';
 
 const nameGenerator = () => {
-  let next = 0;
+  let counter = 0;
   return () => {
-    next += 1;
-    return `event-${next}`;
+    counter += 1;
+    return `event-${counter}`;
   };
 };
 const event = (message: string, subject = 'web', reason = 'Failed') => ({ subject, reason, message });

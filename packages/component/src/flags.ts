@@ -89,10 +89,10 @@ export function updateFlags<S extends Readonly<Record<string, FlagSpec>>>(
   updated: Flags<S>,
 ): string[] {
   return Object.entries(flags).flatMap(([name, value]) => {
-    const next: unknown = updated[name];
-    if (!(value instanceof Changing && next instanceof Changing)) return [];
+    const updatedValue: unknown = updated[name];
+    if (!(value instanceof Changing && updatedValue instanceof Changing)) return [];
     const previousValue: unknown = value.current;
-    value.set(next.current);
+    value.set(updatedValue.current);
     return value.current === previousValue ? [] : [name];
   });
 }

@@ -16,11 +16,11 @@ export function gapText({ count, source }: Gap): string {
 /** Merges log lines and gaps in time order. Both inputs must be sorted oldest first. */
 export function withGaps(lines: readonly LogLine[], gaps: readonly Gap[]): LogEntry[] {
   const entries: LogEntry[] = [];
-  let next = 0;
+  let nextGapIndex = 0;
   const addGapsUntil = (timeMs: number) => {
-    for (let gap = gaps[next]; gap !== undefined && gap.timeMs <= timeMs; gap = gaps[next]) {
+    for (let gap = gaps[nextGapIndex]; gap !== undefined && gap.timeMs <= timeMs; gap = gaps[nextGapIndex]) {
       entries.push({ gap });
-      next += 1;
+      nextGapIndex += 1;
     }
   };
   for (const line of lines) {

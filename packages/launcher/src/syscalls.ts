@@ -133,12 +133,12 @@ set_mempolicy_home_node ${recent}`;
 
 function parse(list: string): ReadonlyMap<string, number> {
   const numbers = new Map<string, number>();
-  let next = 0;
+  let nextNumber = 0;
   for (const word of list.trim().split(/\s+/)) {
-    if (/^\d+$/.test(word)) next = Number(word);
+    if (/^\d+$/.test(word)) nextNumber = Number(word);
     else {
-      numbers.set(word, next);
-      next += 1;
+      numbers.set(word, nextNumber);
+      nextNumber += 1;
     }
   }
   return numbers;

@@ -11,10 +11,10 @@ export class ByteReader {
   async peek(bytes: number): Promise<Buffer> {
     const parts = [this.#rest];
     for (let have = this.#rest.length; have < bytes; ) {
-      const next = await this.#next();
-      if (next === undefined) break;
-      parts.push(next);
-      have += next.length;
+      const chunk = await this.#nextChunk();
+      if (chunk === undefined) break;
+      parts.push(chunk);
+      have += chunk.length;
     }
     if (parts.length > 1) this.#rest = Buffer.concat(parts);
     return this.#rest.subarray(0, bytes);
@@ -31,7 +31,7 @@ export class ByteReader {
   async *pieces(bytes = Number.POSITIVE_INFINITY): AsyncGenerator<Buffer, number> {
     let left = bytes;
     while (left > 0) {
-      const chunk = this.#rest.length > 0 ? this.#rest : await this.#next();
+      const chunk = this.#rest.length > 0 ? this.#rest : await this.#nextChunk();
       if (chunk === undefined) break;
       const piece = chunk.subarray(0, left);
       this.#rest = chunk.subarray(piece.length);
@@ -52,7 +52,7 @@ export class ByteReader {
     await this.#chunks.return?.();
   }
 
-  async #next(): Promise<Buffer | undefined> {
+  async #nextChunk(): Promise<Buffer | undefined> {
     const { value, done } = await this.#chunks.next();
     return done === true ? undefined : Buffer.from(value.buffer, value.byteOffset, value.byteLength);
   }

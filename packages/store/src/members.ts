@@ -275,9 +275,9 @@ export class Members {
     const fallback = rotation.find((member) => isUsable(member));
     if (fallback !== undefined) return this.#setHome(fallback, nowMs);
     if (rotation.some((member) => member.dialed && this.#keepConnecting(member, nowMs))) return undefined;
-    const next = rotation.find((member) => !member.dialed);
-    if (next === undefined) return rotation.find((member) => member.connected);
-    this.#keepConnecting(next, nowMs);
+    const undialedMember = rotation.find((member) => !member.dialed);
+    if (undialedMember === undefined) return rotation.find((member) => member.connected);
+    this.#keepConnecting(undialedMember, nowMs);
     return undefined;
   }
 

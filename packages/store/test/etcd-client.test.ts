@@ -32,7 +32,7 @@ async function put(key: string, value: string, lease = 0n) {
   return store.txn({ compare: [], success: [operation], failure: [] });
 }
 
-async function next(responses: AsyncIterator<WatchResponse>): Promise<WatchResponse> {
+async function nextResponse(responses: AsyncIterator<WatchResponse>): Promise<WatchResponse> {
   const result = await responses.next();
   if (result.done === true) throw new Error('the watch ended');
   return result.value;
@@ -40,7 +40,7 @@ async function next(responses: AsyncIterator<WatchResponse>): Promise<WatchRespo
 
 async function nextEvents(responses: AsyncIterator<WatchResponse>): Promise<WatchResponse> {
   for (;;) {
-    const response = await next(responses);
+    const response = await nextResponse(responses);
     if (response.events.length > 0) return response;
   }
 }
@@ -143,7 +143,7 @@ t.test('a watch delivers events from a revision, or new ones only', async (t) =>
   const responses = watch[Symbol.asyncIterator]();
   t.strictSame(describeEvents(await nextEvents(responses)), [`put /w/1=a@${header.revision}`]);
   const live = watchPrefix('/w/')[Symbol.asyncIterator]();
-  t.equal((await next(live)).header.revision, header.revision, 'the first response has the current revision');
+  t.equal((await nextResponse(live)).header.revision, header.revision, 'the first response has the current revision');
   await store.txn({
     compare: [],
     success: [
@@ -161,7 +161,7 @@ t.test('a watch delivers events from a revision, or new ones only', async (t) =>
   }
   await put('/other', 'x');
   watch.requestProgress();
-  const progress = await next(responses);
+  const progress = await nextResponse(responses);
   t.strictSame([progress.events, progress.header.revision], [[], revision + 1]);
   await responses.return?.();
   await live.return?.();
@@ -181,7 +181,7 @@ t.test(
   'a watch continues without missing or repeated events when etcd is killed and restarted',
   async (t) => {
     const responses = watchPrefix('/r/')[Symbol.asyncIterator]();
-    const { header } = await next(responses);
+    const { header } = await nextResponse(responses);
     await put('/r/1', 'a');
     t.strictSame(describeEvents(await nextEvents(responses)), [`put /r/1=a@${header.revision + 1}`]);
     await put('/r/2', 'b');
@@ -200,7 +200,7 @@ t.test(
 t.test('a revision that is too large for one response is split into fragments, as in etcd', async (t) => {
   const watch = store.watch({ key: bytes('/f/'), rangeEnd: prefixEnd(bytes('/f/')), fragment: true });
   const responses = watch[Symbol.asyncIterator]();
-  const { header } = await next(responses);
+  const { header } = await nextResponse(responses);
   const put3 = [1, 2, 3].map(
     (n) => ({ type: 'put', key: bytes(`/f/${n}`), value: Buffer.alloc(450_000, n) }) as const,
   );
@@ -237,7 +237,7 @@ t.test('a large range read returns all keys at a single revision despite concurr
 t.test('a progress notification arrives after all earlier events, even with a slow reader', async (t) => {
   const watch = watchPrefix('/p/');
   const responses = watch[Symbol.asyncIterator]();
-  const { header } = await next(responses);
+  const { header } = await nextResponse(responses);
   for (let n = 0; n < 10; n += 1) {
     await Promise.all(Array.from({ length: 50 }, (_, index) => put(`/p/${n}-${index}`, 'x'.repeat(1_000))));
     const until = (await put('/not/watched', String(n))).header.revision;
@@ -245,7 +245,7 @@ t.test('a progress notification arrives after all earlier events, even with a sl
     watch.requestProgress();
     const progressTimer = setInterval(() => watch.requestProgress(), 20);
     for (;;) {
-      const response = await next(responses);
+      const response = await nextResponse(responses);
       for (const { kv } of response.events) seen.add(kv.modRevision);
       if (response.header.revision >= until) break;
     }

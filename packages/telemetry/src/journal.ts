@@ -105,10 +105,10 @@ export function createJournal(clock: Pick<Clock, 'nowMs'>, isKept: boolean): Jou
 
 class LaneQueue {
   readonly #bytesMax: number;
-  /** By number, from `#firstNumber` to `#next - 1`. */
+  /** By number, from `#firstNumber` to `#nextNumber - 1`. */
   readonly #entries = new Map<number, Entry>();
   #firstNumber = 1;
-  #next = 1;
+  #nextNumber = 1;
   #acknowledged = 0;
   #bytes = 0;
 
@@ -117,8 +117,8 @@ class LaneQueue {
   }
 
   add(entry: Entry): void {
-    this.#entries.set(this.#next, entry);
-    this.#next += 1;
+    this.#entries.set(this.#nextNumber, entry);
+    this.#nextNumber += 1;
     this.#bytes += entry.bytes;
     while (this.#bytes > this.#bytesMax && this.#entries.size > 1) this.#dropOldest();
   }
@@ -143,7 +143,7 @@ class LaneQueue {
   }
 
   acknowledge(last: number): void {
-    this.#acknowledged = Math.max(this.#acknowledged, Math.min(last, this.#next - 1));
+    this.#acknowledged = Math.max(this.#acknowledged, Math.min(last, this.#nextNumber - 1));
     while (this.#firstNumber <= this.#acknowledged) this.#dropOldest();
   }
 

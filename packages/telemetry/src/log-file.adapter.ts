@@ -39,9 +39,9 @@ export class LogFile {
 
   #rotate(): void {
     renameSync(this.#path, `${this.#path}.1`);
-    const next = openSync(this.#path, 'a', 0o600);
+    const newFd = openSync(this.#path, 'a', 0o600);
     closeSync(this.#file);
-    this.#file = next;
+    this.#file = newFd;
     this.#bytes = 0;
   }
 }

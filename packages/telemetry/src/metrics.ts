@@ -204,7 +204,7 @@ export class Metrics {
 
 /** Series by the values of their labels, one level for each label. */
 class LabelTrie<T> {
-  readonly next = new Map<string, LabelTrie<T>>();
+  readonly children = new Map<string, LabelTrie<T>>();
   series: T | undefined;
 }
 
@@ -225,7 +225,7 @@ class SeriesMap<T> {
   of(labels: Labels): T {
     let level: LabelTrie<T> | undefined = this.#trie;
     for (const name of this.#labelNames) {
-      level = level.next.get(labels[name] ?? '');
+      level = level.children.get(labels[name] ?? '');
       if (level === undefined) return this.#add(labels);
     }
     return level.series ?? this.#add(labels);
@@ -237,9 +237,9 @@ class SeriesMap<T> {
     let level = this.#trie;
     for (const name of this.#labelNames) {
       const value = labels[name] ?? '';
-      const next = level.next.get(value) ?? new LabelTrie<T>();
-      level.next.set(value, next);
-      level = next;
+      const childLevel = level.children.get(value) ?? new LabelTrie<T>();
+      level.children.set(value, childLevel);
+      level = childLevel;
     }
     level.series = series;
     return series;

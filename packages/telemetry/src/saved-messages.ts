@@ -80,19 +80,19 @@ export class SavedMessages {
 class Ring {
   readonly #records: MessageRecord[] = [];
   readonly #size: number;
-  #next = 0;
+  #nextIndex = 0;
 
   constructor(size: number) {
     this.#size = size;
   }
 
   add(record: MessageRecord): void {
-    this.#records[this.#next] = record;
-    this.#next = (this.#next + 1) % this.#size;
+    this.#records[this.#nextIndex] = record;
+    this.#nextIndex = (this.#nextIndex + 1) % this.#size;
   }
 
   /** Oldest first. */
   all(): MessageRecord[] {
-    return [...this.#records.slice(this.#next), ...this.#records.slice(0, this.#next)];
+    return [...this.#records.slice(this.#nextIndex), ...this.#records.slice(0, this.#nextIndex)];
   }
 }

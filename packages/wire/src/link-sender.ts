@@ -141,8 +141,8 @@ export class LinkSender {
       this.#connection.send(parts);
     }
     this.#delayed.splice(0, due);
-    const next = this.#delayed[0];
-    if (next !== undefined) this.#scheduleRelease(next.atMs);
+    const nextFrame = this.#delayed[0];
+    if (nextFrame !== undefined) this.#scheduleRelease(nextFrame.atMs);
   }
 
   #sendDatagram(parts: readonly Uint8Array[], fault: LinkFault | undefined): void {

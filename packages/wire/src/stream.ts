@@ -143,7 +143,7 @@ export class StreamEnd implements WireStream {
 
   [Symbol.asyncIterator](): AsyncIterator<StreamMessage> {
     return {
-      next: () => this.#next(),
+      next: () => this.#readNext(),
       return: () => {
         this.fail(new WireError('canceled', 'the reader stopped reading'));
         return Promise.resolve({ value: undefined, done: true });
@@ -151,7 +151,7 @@ export class StreamEnd implements WireStream {
     };
   }
 
-  #next(): Promise<IteratorResult<StreamMessage>> {
+  #readNext(): Promise<IteratorResult<StreamMessage>> {
     const message = this.#inbox.shift();
     if (message !== undefined) {
       this.#unreadBytes -= costOf(message);
@@ -175,13 +175,13 @@ export class StreamEnd implements WireStream {
     if (port === undefined || this.over) return;
     let sent = 0;
     for (; sent < this.#queue.length && this.#creditBytes > 0; sent += 1) {
-      const next = this.#queue[sent];
-      if (next === undefined) break;
-      const cost = costOf(next.message);
+      const queuedItem = this.#queue[sent];
+      if (queuedItem === undefined) break;
+      const cost = costOf(queuedItem.message);
       this.#creditBytes -= cost;
       this.#queuedBytes -= cost;
       try {
-        port.sendMessage(next.message, next.trace);
+        port.sendMessage(queuedItem.message, queuedItem.trace);
       } catch (error) {
         if (!(error instanceof WireError)) throw error;
         this.fail(error);

@@ -42,8 +42,8 @@ export async function startTemporaryEngine(
     processes,
     file: {
       read: async () => state,
-      write: async (next) => {
-        state = next;
+      write: async (newState) => {
+        state = newState;
       },
     },
     lookUp: rejectPods,

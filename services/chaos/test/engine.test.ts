@@ -173,8 +173,8 @@ t.test('a restarted engine continues active faults, and ends those that expired 
       await cluster.startEngine();
       await cluster.until(() => cluster.states.get('node-1') === 'running');
       await cluster.until(() => cluster.of('etcd-raft-0').links.isFaulty('etcd-raft-1'));
-      const next = await cluster.engine.inject({ kind: 'clock', target: 'node-1', skew: '1s' }, fromCommand);
-      t.equal(next.id, 'f3', 'fault IDs continue after the restart');
+      const nextRecord = await cluster.engine.inject({ kind: 'clock', target: 'node-1', skew: '1s' }, fromCommand);
+      t.equal(nextRecord.id, 'f3', 'fault IDs continue after the restart');
       t.strictSame((await cluster.engine.heal()).notHealed, []);
       t.ok(isHealthy(cluster));
     }, seed);

@@ -37,11 +37,11 @@ t.test('a leader failure is listed before the election, even if it is reported l
       atMs,
     );
   }
-  const next = snapshot('etcd-raft-1', 'running', 'leader');
-  activity.look([snapshot('etcd-raft-0', 'silent', '', 1_000), next], 2_000);
-  activity.look([snapshot('etcd-raft-0', 'down', '', 1_000), next], 3_000);
-  activity.look([snapshot('etcd-raft-0', 'starting', '', 3_500), next], 4_000);
-  activity.look([snapshot('etcd-raft-0', 'running', 'follower', 3_500), next], 5_000);
+  const newLeader = snapshot('etcd-raft-1', 'running', 'leader');
+  activity.look([snapshot('etcd-raft-0', 'silent', '', 1_000), newLeader], 2_000);
+  activity.look([snapshot('etcd-raft-0', 'down', '', 1_000), newLeader], 3_000);
+  activity.look([snapshot('etcd-raft-0', 'starting', '', 3_500), newLeader], 4_000);
+  activity.look([snapshot('etcd-raft-0', 'running', 'follower', 3_500), newLeader], 5_000);
   t.strictSame(linesOf(activity), [
     '1000 etcd-raft-0 is down',
     '1200 etcd-raft-1 is the new leader in term 3',

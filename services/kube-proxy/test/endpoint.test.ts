@@ -72,13 +72,13 @@ t.test(
       await once(backend, 'data');
       return { client, backend };
     };
-    const [abandoned, waiting, next] = [await open(), await open(), await open()];
+    const [abandoned, waiting, laterConnection] = [await open(), await open(), await open()];
     abandoned.client.end();
     await once(abandoned.backend, 'end');
     for (const [{ client, backend }, afterMs] of [
       [abandoned, 2_000],
       [waiting, 1_000],
-      [next, 100],
+      [laterConnection, 100],
     ] as const) {
       simulation.schedule(afterMs, () => void backend.end('hello'));
       await simulation.run({ untilMs: simulation.nowMs + afterMs });

@@ -46,11 +46,11 @@ function rules(
 t.test('a new pod changes elements of sets, but no rules', async (t) => {
   const initialPods = [createPod('db-0', 2), createPod('web-0', 3), createPod('web-1', 104)];
   const old = rules([fromWeb], initialPods);
-  const next = rules([fromWeb], [...initialPods, createPod('db-1', 4), createPod('web-2', 105)]);
+  const newTable = rules([fromWeb], [...initialPods, createPod('db-1', 4), createPod('web-2', 105)]);
   const [chain = ''] = [...old.chains.keys()].filter((name) => name !== 'forward');
   const [set = ''] = [...old.sets.keys()].filter((name) => name.startsWith('p') && name !== 'pods');
   t.strictSame(old.chains.get(chain), [`ip saddr @${set} tcp dport 5432 return`, 'drop']);
-  t.strictSame(tableChange(table, old, next), {
+  t.strictSame(tableChange(table, old, newTable), {
     apply: [
       `add element ${table} ${set} { 10.244.1.105 }`,
       `add element ${table} pods { 10.244.1.4 }`,
@@ -59,14 +59,14 @@ t.test('a new pod changes elements of sets, but no rules', async (t) => {
     ].join('\n'),
     cleanUp: '',
   });
-  t.strictSame(tableChange(table, next, next), { apply: '', cleanUp: '' });
+  t.strictSame(tableChange(table, newTable, newTable), { apply: '', cleanUp: '' });
 });
 
 t.test('a changed policy gets a new chain, and the old one is deleted afterwards', async (t) => {
   const pods = [createPod('db-0', 2), createPod('web-0', 3)];
   const old = rules([fromWeb], pods);
-  const next = rules([policy('db', { podSelector: {}, ingress: [] })], pods);
-  const { apply, cleanUp } = tableChange(table, old, next);
+  const newTable = rules([policy('db', { podSelector: {}, ingress: [] })], pods);
+  const { apply, cleanUp } = tableChange(table, old, newTable);
   t.match(apply, /^add chain ip kubelab_test (c\w+)\nadd rule ip kubelab_test \1 drop\n/);
   t.match(
     apply,

@@ -62,13 +62,13 @@ function readerOf(stream: WireStream): ImageFile['read'] {
   return async function* read(relativePath) {
     stream.send({ head: { read: relativePath }, payload: noBytes });
     for (;;) {
-      const next = await messages.next();
-      if (next.done === true) throw new WireError('canceled', 'the caller has not sent the whole file');
-      const { end, absent } = propertiesOf(next.value.head);
+      const nextMessage = await messages.next();
+      if (nextMessage.done === true) throw new WireError('canceled', 'the caller has not sent the whole file');
+      const { end, absent } = propertiesOf(nextMessage.value.head);
       if (absent === true)
         throw Object.assign(new Error(`there is no file ${relativePath}`), { code: 'ENOENT' });
       if (end === true) return;
-      yield next.value.payload;
+      yield nextMessage.value.payload;
     }
   };
 }

@@ -134,6 +134,6 @@ t.test('a new pause process increments the attempt of its sandbox', async (t) =>
   const sandbox = { ...podIdentity, hostNetwork: false, ip: '10.0.0.2', directory: dataDirectory, createdAtMs: 0 };
   const initialSandbox = await inventory.saveSandbox({ ...sandbox, pause: { pid: 7, startToken: 'a' } });
   const same = await inventory.saveSandbox(initialSandbox);
-  const next = await inventory.saveSandbox({ ...same, pause: { pid: 7, startToken: 'b' } });
-  t.strictSame([initialSandbox.attempt, same.attempt, next.attempt], [1, 1, 2]);
+  const restartedSandbox = await inventory.saveSandbox({ ...same, pause: { pid: 7, startToken: 'b' } });
+  t.strictSame([initialSandbox.attempt, same.attempt, restartedSandbox.attempt], [1, 1, 2]);
 });

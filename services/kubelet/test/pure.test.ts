@@ -21,7 +21,7 @@ t.test('the back-off doubles up to 300 s', async (t) => {
   const backoff = new Backoff(10_000);
   t.equal(backoff.remainingMs('p', 0, 0), 0);
   for (const delayMs of [10_000, 20_000, 40_000, 80_000, 160_000, 300_000, 300_000]) {
-    backoff.next('p', 0);
+    backoff.recordAttempt('p', 0);
     t.equal(backoff.delayMs('p'), delayMs);
   }
 });

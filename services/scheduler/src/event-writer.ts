@@ -137,14 +137,14 @@ export class EventWriter {
 
   async #writeWaiting(): Promise<void> {
     const { log, world } = this.#dependencies;
-    const tryWrite = async (next: EventSeries) => {
-      this.#waiting.delete(next);
+    const tryWrite = async (series: EventSeries) => {
+      this.#waiting.delete(series);
       try {
-        await this.#write(next);
-        next.writtenMs = world.clock.nowMs();
+        await this.#write(series);
+        series.writtenMs = world.clock.nowMs();
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
-        log.debug({ reason: next.event.reason, error: error.message }, 'an Event could not be written');
+        log.debug({ reason: series.event.reason, error: error.message }, 'an Event could not be written');
       }
     };
     this.#isWriting = true;

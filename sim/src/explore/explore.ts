@@ -46,7 +46,7 @@ export function explore(bounds: Bounds, options: ExploreOptions): Exploration {
     return { states: visited.size, transitions, depth, complete, violation };
   };
   while (level.length > 0) {
-    const next: SearchNode[] = [];
+    const nextFrontier: SearchNode[] = [];
     for (const node of level) {
       const steps = stepsTo(node);
       const current = replay(bounds, options, steps);
@@ -61,13 +61,13 @@ export function explore(bounds: Bounds, options: ExploreOptions): Exploration {
         const key = digest(group);
         if (visited.has(key)) continue;
         visited.add(key);
-        next.push({ parent: node, action });
+        nextFrontier.push({ parent: node, action });
         if (visited.size >= statesMax) return result(undefined, false);
       }
     }
-    if (next.length > 0) depth += 1;
+    if (nextFrontier.length > 0) depth += 1;
     progress?.(visited.size, depth);
-    level = next;
+    level = nextFrontier;
   }
   return result(undefined, true);
 }

@@ -13,7 +13,7 @@ export interface Progress {
   /** Call it when a component has become ready or has exited. */
   changed(): void;
   /** If exactly `ready` components are ready, first waits for a change or the timeout. */
-  next(ready: number): Promise<ClusterStatus>;
+  nextStatus(ready: number): Promise<ClusterStatus>;
 }
 
 export function createProgress(
@@ -38,7 +38,7 @@ export function createProgress(
     changed: () => {
       for (const wake of [...waiting]) wake();
     },
-    next: async (ready) => {
+    nextStatus: async (ready) => {
       if (readyCount() === ready) await waitForChange();
       const components = reported();
       return components.every((component) => component.ready) ? status() : { ready: false, api, components };

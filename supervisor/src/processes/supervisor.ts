@@ -99,7 +99,7 @@ export async function startSupervisor(options: SupervisorOptions): Promise<Super
     reconfigurer,
     status,
     isDown: async (name) => (processes.named(name)?.state ?? 'running') !== 'running',
-    progress: progress.next,
+    progress: progress.nextStatus,
     control: async (names, action, wholeNode) => {
       const targets = names.flatMap((name) => processes.named(name) ?? []);
       const states = targets.map((managed) => managed.state);
@@ -119,8 +119,8 @@ export async function startSupervisor(options: SupervisorOptions): Promise<Super
     services: [service],
   });
   await processes.startAll();
-  const next = async (ready: number) => reconfigurer.describe(await progress.next(ready));
-  return { address: server.address, progress: next, shutdown, done };
+  const nextStatus = async (ready: number) => reconfigurer.describe(await progress.nextStatus(ready));
+  return { address: server.address, progress: nextStatus, shutdown, done };
 }
 
 /**
@@ -135,11 +135,11 @@ async function stopInOrder({ timers }: World, processes: readonly ManagedProcess
       .filter((component) => stageOf(component) === stage)
       .map((component) => component.stop(stopGraceMs));
     stops.push(...stopping);
-    await new Promise<void>((next) => {
-      const timeout = timers.setTimeout(next, stageMsMax);
+    await new Promise<void>((resolve) => {
+      const timeout = timers.setTimeout(resolve, stageMsMax);
       void Promise.allSettled(stopping).then(() => {
         timeout.cancel();
-        next();
+        resolve();
       });
     });
   }

@@ -32,14 +32,14 @@ export function withNumbers<T extends TopologyOptions>(
   kind: string,
   numbers: readonly number[],
 ): T {
-  const next = {
+  const nextCluster = {
     ...cluster,
     ...(kind === 'kubelet' ? { nodes: numbers.length } : {}),
     ...(kind === 'etcd-raft' ? { members: numbers.length } : {}),
     numbers: { ...cluster.numbers, [kind]: [...numbers].sort((a, b) => a - b) },
   };
-  const names = new Set(instancesOf(topologyOf(next)).map(({ name }) => name));
-  return { ...next, own: recordIfAny(Object.entries(cluster.own ?? {}).filter(([name]) => names.has(name))) };
+  const names = new Set(instancesOf(topologyOf(nextCluster)).map(({ name }) => name));
+  return { ...nextCluster, own: recordIfAny(Object.entries(cluster.own ?? {}).filter(([name]) => names.has(name))) };
 }
 
 /** Replaces the settings of an instance. */
@@ -70,7 +70,7 @@ export function withoutKinds<T extends TopologyOptions>(cluster: T, kinds: reado
   const wrong = kinds.find((kind) => !optionalKinds.some((optional) => optional === kind));
   if (wrong !== undefined)
     throw new UsageError(`only ${optionalKinds.join(', ')} can be omitted, not '${wrong}'`, 2);
-  return kinds.reduce((next, kind) => withNumbers(next, kind, []), cluster);
+  return kinds.reduce((nextCluster, kind) => withNumbers(nextCluster, kind, []), cluster);
 }
 
 /** Undoes withoutKinds() for one kind. */
@@ -100,7 +100,7 @@ export function resizedNumbers(cluster: TopologyOptions, kind: string, count: nu
  */
 export function withRunningStore<T extends TopologyOptions>(cluster: T): T {
   return namesIn(cluster, 'etcd-raft').reduce(
-    (next, name) => withSettings(next, name, { ...next.own?.[name], joins: true }),
+    (nextCluster, name) => withSettings(nextCluster, name, { ...nextCluster.own?.[name], joins: true }),
     cluster,
   );
 }
@@ -148,11 +148,11 @@ function add(cluster: ClusterOptions, kind: string, settings: InstanceSettings):
 }
 
 function addOmittedKind(cluster: ClusterOptions, kind: string): StartedChange {
-  const next = withKind(cluster, kind);
-  const names = namesIn(next, kind);
+  const nextCluster = withKind(cluster, kind);
+  const names = namesIn(nextCluster, kind);
   if (instanceNumbers(cluster, kind).length > 0 || names.length === 0)
     throw new UsageError(`${kind} can only be added to a cluster that was started with '--without ${kind}'`);
-  return { cluster: names.reduce((joined, name) => withPhase(joined, name, 'joining'), next), names };
+  return { cluster: names.reduce((joined, name) => withPhase(joined, name, 'joining'), nextCluster), names };
 }
 
 function remove(

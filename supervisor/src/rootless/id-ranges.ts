@@ -39,13 +39,13 @@ export function freeRange(...files: readonly string[]): string {
  */
 export function mappingsOf(subordinate: string, user: User): IdMapping[] {
   const mappings: IdMapping[] = [{ inside: 0, outside: user.id, count: 1 }];
-  let next = 1;
+  let nextInsideId = 1;
   for (const line of subordinate.split('\n')) {
     const [, owner = '', start = '', length = ''] = rangeLine.exec(line) ?? [];
     const count = Number(length);
     if ((owner !== user.name && owner !== String(user.id)) || count === 0) continue;
-    mappings.push({ inside: next, outside: Number(start), count });
-    next += count;
+    mappings.push({ inside: nextInsideId, outside: Number(start), count });
+    nextInsideId += count;
   }
   return mappings;
 }

@@ -44,9 +44,9 @@ export async function runInside(host: SupervisorHost, dataDirectory: string): Pr
     tls,
     context,
     pidNamespace: await ownPidNamespace(),
-    reconfigured: (next) => {
-      componentPorts.follow(next);
-      apiservers.set(addressesOf(next, 'apiserver'));
+    reconfigured: (nextCluster) => {
+      componentPorts.follow(nextCluster);
+      apiservers.set(addressesOf(nextCluster, 'apiserver'));
     },
     host: { world, node, root, env, logDirectory: paths.logs, log },
   });

@@ -131,12 +131,12 @@ export class Run {
    * if that cancels the replay.
    */
   async replay({ inputs, atUs }: Moment, shouldContinue: () => boolean = () => true): Promise<boolean> {
-    for (const next of [...inputs.slice(this.#inputs.length), { atUs, input: undefined }]) {
+    for (const nextInput of [...inputs.slice(this.#inputs.length), { atUs, input: undefined }]) {
       do {
         if (!shouldContinue()) return false;
-        await this.advanceTo(Math.min(next.atUs, this.#nowUs + replayPieceUs));
-      } while (this.#nowUs < next.atUs);
-      if (next.input !== undefined) await this.apply(next.input);
+        await this.advanceTo(Math.min(nextInput.atUs, this.#nowUs + replayPieceUs));
+      } while (this.#nowUs < nextInput.atUs);
+      if (nextInput.input !== undefined) await this.apply(nextInput.input);
     }
     return true;
   }

@@ -90,11 +90,11 @@ async function kubectlCandidates(
   const verb = verbs.findLast((candidate) => typedWords.startsWith(`${titleOf(candidate)} `));
   if (typed.startsWith('-'))
     return [...(verb?.flags ?? []), ...commonFlags].flatMap((flag) => /--[\w-]+/.exec(flag) ?? []);
-  const next = verbs
+  const nextVerbWords = verbs
     .map(titleOf)
     .filter((title) => title.startsWith(typedWords))
     .flatMap((title) => title.split(' ')[words.length] ?? []);
-  if (verb === undefined || next.length > 0) return next;
+  if (verb === undefined || nextVerbWords.length > 0) return nextVerbWords;
   const [prefix = '', name] = typed.split('/');
   if (name !== undefined) return (await listNames(sources, prefix)).map((objectName) => `${prefix}/${objectName}`);
   const type = impliedTypes.get(titleOf(verb)) ?? words[verb.name.split(' ').length];

@@ -24,8 +24,8 @@ export async function check(host: CommandHost, directory: string): Promise<numbe
   for (const problem of problems)
     printHint(host, cluster, `${styled(terminal, 'red', 'problem:')} ${problem}`);
   if (problems.length > 0) return 1;
-  const { next } = progressOf(facts);
-  const advice = next === undefined ? '' : ` Next is step ${next.number} (${next.title}): '${next.command}'`;
+  const { nextStep } = progressOf(facts);
+  const advice = nextStep === undefined ? '' : ` Next is step ${nextStep.number} (${nextStep.title}): '${nextStep.command}'`;
   printHint(host, cluster, `${styled(terminal, 'green', 'All is well.')}${advice}`);
   return 0;
 }

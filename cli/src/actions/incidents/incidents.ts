@@ -6,7 +6,7 @@ import { withoutRuleNames } from '@kubelab/history/timeline';
 import { styled, type Terminal, UsageError } from '@kubelab/terminal';
 import { adaptQuotedCommands } from '../../cluster/data-directory.js';
 import { type HistoryClient, waitWhileBusy, withHistory } from '../../cluster/history-client.js';
-import { followIncident, nextIncident } from '../../features/incidents/follow.js';
+import { followIncident, waitForIncident } from '../../features/incidents/follow.js';
 import type { CommandHost } from '../../host/command-host.js';
 import {
   closingLines,
@@ -44,7 +44,7 @@ export async function incidents(
   const print = async (history: HistoryClient): Promise<void> => {
     if (id === undefined && !follow) return list(host, history, output);
     const initialIncident = await history.query<Incident>('incident', {
-      id: id ?? (await nextIncident(host, history)),
+      id: id ?? (await waitForIncident(host, history)),
     });
     const incident = follow ? await printLive(host, history, initialIncident, options) : initialIncident;
     const requestedId = initialIncident.requestedId ?? incident.requestedId;

@@ -62,12 +62,12 @@ export async function withTab<T>(
   }
 }
 
-async function waitForCommandResult(next: () => Promise<FromWorker>): ReturnType<RunInShell> {
+async function waitForCommandResult(nextMessage: () => Promise<FromWorker>): ReturnType<RunInShell> {
   let output = '';
   let untilMs: number | undefined;
   const failed = (reason: string) => ({ code: 1, output: `${output}${reason}` });
   for (;;) {
-    const message = await next();
+    const message = await nextMessage();
     if (message.type === 'phase' && message.phase.type === 'failed')
       throw new UsageError(message.phase.message);
     if (message.type === 'reply' && message.reply.type === 'end' && message.reply.error)

@@ -54,15 +54,15 @@ export function adaptServices(keys: BackupKeys, { network }: RestoreTarget): str
     const serviceKey = `${metadata.namespace}/${metadata.name}`;
     const oldIps = spec.clusterIPs ?? [spec.clusterIP ?? ''];
     const after = oldIps.map((address) => {
-      const next = isStillValid(address) ? address : remapAddress(ranges, address);
-      if (next === undefined)
+      const newIp = isStillValid(address) ? address : remapAddress(ranges, address);
+      if (newIp === undefined)
         throw new UsageError(
           `the Service ${serviceKey} has the address ${address}, but this cluster lacks that IP family. Restore into a cluster started with 'kubelab up --runtime namespace --ip-families ipv4,ipv6'`,
         );
-      if (taken.has(next))
+      if (taken.has(newIp))
         throw new UsageError(`the addresses of the backup's Services do not fit into ${network.serviceCidr}`);
-      taken.add(next);
-      return next;
+      taken.add(newIp);
+      return newIp;
     });
     if (oldIps.every(isStillValid)) return undefined;
     count += 1;
@@ -81,9 +81,9 @@ export function adaptServices(keys: BackupKeys, { network }: RestoreTarget): str
 
 function moveLoadBalancer({ spec, status }: Service, ranges: readonly Cidr[]): void {
   for (const ingress of status?.loadBalancer?.ingress ?? []) {
-    const next = remapAddress(ranges, ingress.ip ?? '');
-    if (next === undefined) continue;
-    if (spec !== undefined && spec.loadBalancerIP === ingress.ip) spec.loadBalancerIP = next;
-    ingress.ip = next;
+    const newIp = remapAddress(ranges, ingress.ip ?? '');
+    if (newIp === undefined) continue;
+    if (spec !== undefined && spec.loadBalancerIP === ingress.ip) spec.loadBalancerIP = newIp;
+    ingress.ip = newIp;
   }
 }

@@ -88,14 +88,14 @@ function adaptVolumes(
   const untainted = target.nodes.filter((name) => target.own?.[name]?.taints === undefined);
   const candidates = untainted.length > 0 ? untainted : target.nodes;
   const replacementNode = (name: string) => {
-    const next = candidates[((nodeNumberOf(name) ?? 1) - 1) % candidates.length];
-    if (next === undefined)
+    const newNode = candidates[((nodeNumberOf(name) ?? 1) - 1) % candidates.length];
+    if (newNode === undefined)
       throw new UsageError(
         `the backup has a volume on ${name}, but this cluster has no node; add one with 'kubelab add node'`,
       );
-    const move = `of ${name} on ${next}`;
+    const move = `of ${name} on ${newNode}`;
     moves.set(move, (moves.get(move) ?? 0) + 1);
-    return next;
+    return newNode;
   };
   editObjects<PersistentVolume>(keys, 'core/persistentvolumes/', (volume) => {
     const { spec, metadata } = volume;

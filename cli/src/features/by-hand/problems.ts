@@ -19,8 +19,8 @@ export function factsOf({ components }: Facts, name: string): ComponentFacts {
 /** Returns all problems, causes before their consequences. Each sentence ends with the remedy. */
 export function problemsOf(facts: Facts): string[] {
   if (facts.operatorDefect !== undefined) return [certificateProblem(facts.operatorDefect)];
-  const { next, skipped } = progressOf(facts);
-  const isInNextStep = ({ name }: ComponentFacts) => next?.command.split(' ').includes(name) === true;
+  const { nextStep, skipped } = progressOf(facts);
+  const isInNextStep = ({ name }: ComponentFacts) => nextStep?.command.split(' ').includes(name) === true;
   const added = facts.components.filter(({ isAdded }) => isAdded);
   const problems = [
     ...facts.components.map(

@@ -91,7 +91,7 @@ export interface PendingStep extends Step {
 
 /** Returns the step after the last completed one, and any required earlier steps that were skipped. */
 export function progressOf(facts: Facts): {
-  readonly next: PendingStep | undefined;
+  readonly nextStep: PendingStep | undefined;
   readonly skipped: PendingStep[];
 } {
   const commands = steps.map(({ due }) => due(facts));
@@ -101,7 +101,7 @@ export function progressOf(facts: Facts): {
     return command === undefined ? [] : [{ ...step, number: index + 1, command }];
   });
   return {
-    next: pending.find(({ number }) => number > lastDone),
+    nextStep: pending.find(({ number }) => number > lastDone),
     skipped: pending.filter(({ number, without }) => number < lastDone && without !== undefined),
   };
 }

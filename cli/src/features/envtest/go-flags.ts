@@ -19,8 +19,8 @@ export class GoFlags<Name extends string> {
       if (spelled === undefined) throw new UsageError(`'${word}' is not a flag`, 2);
       const name = spelled.replaceAll('_', '-');
       const flag = flags.get(name);
-      const next = () => (rest[0]?.startsWith('-') === false ? rest.shift() : undefined);
-      const value = attached ?? (flag?.isBoolean === true ? 'true' : next());
+      const takeNextValue = () => (rest[0]?.startsWith('-') === false ? rest.shift() : undefined);
+      const value = attached ?? (flag?.isBoolean === true ? 'true' : takeNextValue());
       if (flag === undefined) warn(`--${name} has no effect in kubelab`);
       else if (value === undefined) throw new UsageError(`--${name} needs a value`, 2);
       else this.#values.set(name, [...(this.#values.get(name) ?? []), value]);

@@ -13,7 +13,7 @@ const correctionMaxMs = 2_500;
 type Host = Pick<CommandHost, 'terminal'> & { readonly world: Pick<CommandHost['world'], 'timers'> };
 
 /** Returns the id of the latest ongoing incident. If there is none, waits for the next failure. */
-export async function nextIncident(host: Host, history: HistoryClient): Promise<number> {
+export async function waitForIncident(host: Host, history: HistoryClient): Promise<number> {
   const { incidents: existingIncidents } = await history.query<IncidentList>('incidents');
   const ongoing = existingIncidents.findLast(({ state }) => state === 'ongoing');
   if (ongoing !== undefined) return ongoing.id;

@@ -22,14 +22,14 @@ const defaults: TopologyOptions = { nodes: defaultNodes, members: defaultMembers
  * so that the supervisor adds and removes them safely.
  */
 export function withConfig<T extends TopologyOptions>(cluster: T, config: ClusterConfig, hasRun: boolean): T {
-  let next = optionalKinds
+  let updatedCluster = optionalKinds
     .filter((kind) => !scalableKinds.some((scaling) => scaling.kind === kind))
     .reduce(withKind, cluster);
   for (const { kind } of scalableKinds) {
     const desiredInstances = config.instances[kind] ?? instanceNumbers(defaults, kind).map(() => ({}));
-    next = withInstances(next, kind, { desiredInstances, hasRun });
+    updatedCluster = withInstances(updatedCluster, kind, { desiredInstances, hasRun });
   }
-  return withoutKinds(next, config.without);
+  return withoutKinds(updatedCluster, config.without);
 }
 
 function withInstances<T extends TopologyOptions>(
@@ -42,8 +42,8 @@ function withInstances<T extends TopologyOptions>(
   const hasState = kind === 'etcd-raft' || kind === 'kubelet';
   const leaving = hasState ? existingNumbers.filter((number) => !numbers.includes(number)) : [];
   const instanceName = (number: number) => nameOf(descriptionOf(kind), number);
-  let next = withNumbers(cluster, kind, [...numbers, ...leaving]);
-  for (const number of leaving) next = withPhase(next, instanceName(number), 'leaving');
+  let updatedCluster = withNumbers(cluster, kind, [...numbers, ...leaving]);
+  for (const number of leaving) updatedCluster = withPhase(updatedCluster, instanceName(number), 'leaving');
   for (const [index, number] of numbers.entries()) {
     const [old = {}, settings = {}] = [cluster.own?.[instanceName(number)], desiredInstances[index]];
     const joins =
@@ -51,11 +51,11 @@ function withInstances<T extends TopologyOptions>(
         ? [old, settings].some(({ labels, taints }) => labels !== undefined || taints !== undefined)
         : kind === 'etcd-raft' && hasRun && !existingNumbers.includes(number);
     const phase = old.phase ?? (joins ? 'joining' : undefined);
-    next = withPhase(
-      withSettings(next, instanceName(number), old.joins ? { ...settings, joins: true } : settings),
+    updatedCluster = withPhase(
+      withSettings(updatedCluster, instanceName(number), old.joins ? { ...settings, joins: true } : settings),
       instanceName(number),
       phase,
     );
   }
-  return kind === 'etcd-raft' && hasRun && numbers.length !== existingNumbers.length ? withRunningStore(next) : next;
+  return kind === 'etcd-raft' && hasRun && numbers.length !== existingNumbers.length ? withRunningStore(updatedCluster) : updatedCluster;
 }

@@ -49,11 +49,11 @@ export function causalPathTo(spans: readonly SpanRecord[], effect: SpanRecord): 
   const startMs = causes[0]?.startMs ?? 0;
   const stepMsMin = (effect.endMs - startMs) * stepShareMin;
   const steps = causes.flatMap((span, index) => {
-    const next = causes[index + 1];
-    if (next === undefined) return [span];
-    return isContinued(next)
-      ? [span, untracedClientStep(span, next)]
-      : [span, ...stepsBetween(spans, span, next, stepMsMin)];
+    const nextSpan = causes[index + 1];
+    if (nextSpan === undefined) return [span];
+    return isContinued(nextSpan)
+      ? [span, untracedClientStep(span, nextSpan)]
+      : [span, ...stepsBetween(spans, span, nextSpan, stepMsMin)];
   });
   return steps.map((span, index) => {
     const untilMs = steps[index + 1]?.startMs ?? span.endMs;
@@ -80,20 +80,20 @@ function untracedClientStep(cause: SpanRecord, request: SpanRecord): SpanRecord 
 const isOffPath = ({ name }: SpanRecord) => name.startsWith('raft ') || /^(POST|PATCH) events$/.test(name);
 
 /**
- * Returns the child spans of `cause` that ran one after another before `next` began. Searches from the end,
+ * Returns the child spans of `cause` that ran one after another before `nextSpan` began. Searches from the end,
  * so that the spans do not overlap.
  */
 function stepsBetween(
   spans: readonly SpanRecord[],
   cause: SpanRecord,
-  next: SpanRecord,
+  nextSpan: SpanRecord,
   stepMsMin: number,
 ): SpanRecord[] {
   const extraSteps: SpanRecord[] = [];
   const done = spans
-    .filter((span) => span.parentSpanId === cause.spanId && span.endMs <= next.startMs && !isOffPath(span))
+    .filter((span) => span.parentSpanId === cause.spanId && span.endMs <= nextSpan.startMs && !isOffPath(span))
     .toSorted((a, b) => b.endMs - a.endMs);
-  let untilMs = next.startMs;
+  let untilMs = nextSpan.startMs;
   for (const span of done) {
     if (span.endMs > untilMs || span.endMs - span.startMs < stepMsMin) continue;
     extraSteps.unshift(span);

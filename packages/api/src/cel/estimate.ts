@@ -72,9 +72,9 @@ class Estimator {
    * as `(has(self.a) ? self.a : [])`, therefore gets the type of `self`. Some real rules, for example in
    * Istio's CRDs, only stay within the cost limit because of this quirk.
    */
-  #step(from: Source | undefined, next: (type: Type) => Type | undefined): Source {
+  #step(from: Source | undefined, selectChild: (type: Type) => Type | undefined): Source {
     if (from === undefined) return this.#self;
-    return from === 'undeclared' ? from : (next(from) ?? 'undeclared');
+    return from === 'undeclared' ? from : (selectChild(from) ?? 'undeclared');
   }
 
   #estimate(expr: Expr): Estimate {

@@ -236,7 +236,7 @@ class Planner {
     this.#locals.push(variable);
     if (variable2 !== undefined) this.#locals.push(variable2);
     const condition = this.step(fold.condition);
-    const next = this.step(fold.step);
+    const loopStep = this.step(fold.step);
     this.#locals.length = slot + 1;
     const result = this.step(fold.result);
     this.#locals.length = slot;
@@ -250,7 +250,7 @@ class Planner {
         locals[slot + 1] = element;
         if (variable2 !== undefined) locals[slot + 2] = element2;
         if (condition(run) !== true) break;
-        locals[slot] = valueOrFailure(() => next(run));
+        locals[slot] = valueOrFailure(() => loopStep(run));
       }
       const value = locals[slot];
       if (value instanceof Failure) throw value.error;

@@ -40,7 +40,7 @@ export function parse(source: string): Expr {
 
 class Parser {
   readonly #tokens: readonly Token[];
-  #next = 0;
+  #tokenIndex = 0;
   #depth = 0;
 
   constructor(tokens: readonly Token[]) {
@@ -51,17 +51,17 @@ class Parser {
     const expr = this.#expr();
     const { type, text, at } = this.#token;
     if (type === 'end') return expr;
-    const sort = (this.#tokens[this.#next + 1]?.type ?? 'end') === 'end' ? 'extraneous' : 'mismatched';
+    const sort = (this.#tokens[this.#tokenIndex + 1]?.type ?? 'end') === 'end' ? 'extraneous' : 'mismatched';
     throw new SyntaxProblem(at, `Syntax error: ${sort} input '${text}' expecting <EOF>`);
   }
 
   get #token(): Token {
-    return this.#tokens[this.#next] ?? { type: 'end', text: '<EOF>', at: 0 };
+    return this.#tokens[this.#tokenIndex] ?? { type: 'end', text: '<EOF>', at: 0 };
   }
 
   #take(): Token {
     const token = this.#token;
-    this.#next += 1;
+    this.#tokenIndex += 1;
     return token;
   }
 
@@ -139,7 +139,7 @@ class Parser {
   #unary(): Expr {
     const firstToken = this.#token;
     if (!this.#is('!') && !this.#is('-')) return this.#member(this.#primary());
-    const after = this.#tokens[this.#next + 1];
+    const after = this.#tokens[this.#tokenIndex + 1];
     if (firstToken.text === '-' && after?.type === 'literal' && isNumber(after.value)) {
       this.#take();
       this.#take();

@@ -25,11 +25,11 @@ function strip(typeName: string, object: JsonObject, skipped = none): JsonObject
     if (field === undefined) continue;
     const isValue = field.omitsZero || (field.unset === 'zero' && !field.required);
     if (!isContainer && !isValue) continue;
-    const next = isContainer ? stripValue(field.type, value) : undefined;
-    if (next === value) continue;
+    const strippedValue = isContainer ? stripValue(field.type, value) : undefined;
+    if (strippedValue === value) continue;
     if (result === object) result = { ...object };
-    if (next === undefined) delete result[name];
-    else result[name] = next;
+    if (strippedValue === undefined) delete result[name];
+    else result[name] = strippedValue;
   }
   return result;
 }

@@ -198,15 +198,15 @@ function sortMergedList(
   const named = placed.filter(({ at }) => at >= 0).sort((a, b) => a.at - b.at);
   const unlistedItems = placed.filter(({ at }) => at < 0);
   const result: unknown[] = [];
-  let next = 0;
+  let unlistedIndex = 0;
   for (const { item, liveAt } of named) {
-    for (let other = unlistedItems[next]; other !== undefined && other.liveAt < liveAt; other = unlistedItems[next]) {
+    for (let other = unlistedItems[unlistedIndex]; other !== undefined && other.liveAt < liveAt; other = unlistedItems[unlistedIndex]) {
       result.push(other.item);
-      next += 1;
+      unlistedIndex += 1;
     }
     result.push(item);
   }
-  return [...result, ...unlistedItems.slice(next).map(({ item }) => item)];
+  return [...result, ...unlistedItems.slice(unlistedIndex).map(({ item }) => item)];
 }
 
 function removeFromList(result: JsonObject, name: string, values: unknown): void {

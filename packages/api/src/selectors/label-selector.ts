@@ -44,10 +44,10 @@ export function parseLabelSelector(text: string): Requirement[] {
   const parser = new Parser(text);
   const requirements: Requirement[] = [];
   for (;;) {
-    const next = parser.peek();
-    if (next.type === 'end') return requirements;
-    if (next.type !== 'identifier' && next.type !== '!')
-      throw statusErrors.badRequest(`${foundText(next)}, expected: !, identifier, or 'end of string'`);
+    const nextToken = parser.peek();
+    if (nextToken.type === 'end') return requirements;
+    if (nextToken.type !== 'identifier' && nextToken.type !== '!')
+      throw statusErrors.badRequest(`${foundText(nextToken)}, expected: !, identifier, or 'end of string'`);
     requirements.push(parser.requirement());
     const after = parser.take();
     if (after.type === 'end') return requirements;
@@ -89,11 +89,11 @@ class Parser {
   }
 
   requirement(): Requirement {
-    let next = this.take();
-    const negated = next.type === '!';
-    if (negated) next = this.take();
-    if (next.type !== 'identifier') throw parseError(`${foundText(next)}, expected: identifier`);
-    const key = next.text;
+    let nextToken = this.take();
+    const negated = nextToken.type === '!';
+    if (negated) nextToken = this.take();
+    if (nextToken.type !== 'identifier') throw parseError(`${foundText(nextToken)}, expected: identifier`);
+    const key = nextToken.text;
     assertKey(key);
     const end = this.peek();
     if (negated) return { key, operator: 'DoesNotExist', values: [] };
@@ -108,11 +108,11 @@ class Parser {
   }
 
   #value(): string {
-    const next = this.peek();
-    if (next.type === 'end' || next.type === ',') return '';
+    const nextToken = this.peek();
+    if (nextToken.type === 'end' || nextToken.type === ',') return '';
     this.#tokenIndex += 1;
-    if (next.type !== 'identifier') throw parseError(`${foundText(next)}, expected: identifier`);
-    return next.text;
+    if (nextToken.type !== 'identifier') throw parseError(`${foundText(nextToken)}, expected: identifier`);
+    return nextToken.text;
   }
 
   #values(): string[] {
@@ -124,14 +124,14 @@ class Parser {
     const values = new Set<string>();
     // Empty strings between commas or next to a parenthesis count as values.
     for (let commas = 0; ; commas += 1) {
-      const next = this.peek();
+      const nextToken = this.peek();
       // Kubernetes' parser rejects `)` after an even number of consecutive commas: `(a,)` is valid, but
       // `(a,,)` is not.
       const mayClose = commas === 0 || commas % 2 === 1;
-      if (next.type === 'identifier') commas = 0;
-      else if (next.type !== ',' && !(next.type === ')' && mayClose))
-        throw parseError(`${foundText(next)}, expected: ',', or identifier`);
-      values.add(next.type === 'identifier' ? this.take().text : '');
+      if (nextToken.type === 'identifier') commas = 0;
+      else if (nextToken.type !== ',' && !(nextToken.type === ')' && mayClose))
+        throw parseError(`${foundText(nextToken)}, expected: ',', or identifier`);
+      values.add(nextToken.type === 'identifier' ? this.take().text : '');
       const after = this.take();
       if (after.type === ')') return [...values];
       if (after.type !== ',') throw parseError(`${foundText(after)}, expected: ',' or ')'`);

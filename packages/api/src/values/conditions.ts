@@ -22,10 +22,10 @@ export function withCondition<T extends ConditionLike>(
     existing?.status === newCondition.status
       ? (existing?.lastTransitionTime ?? timestamp(nowMs))
       : timestamp(nowMs);
-  const next = { ...existing, ...newCondition, lastTransitionTime };
+  const mergedCondition = { ...existing, ...newCondition, lastTransitionTime };
   return existing === undefined
-    ? [...(conditions ?? []), next]
-    : (conditions ?? []).map((condition) => (condition.type === newCondition.type ? next : condition));
+    ? [...(conditions ?? []), mergedCondition]
+    : (conditions ?? []).map((condition) => (condition.type === newCondition.type ? mergedCondition : condition));
 }
 
 /**

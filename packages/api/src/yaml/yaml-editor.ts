@@ -134,8 +134,8 @@ function withoutLines(outline: YamlOutline, { start, end }: Span): string {
 function withoutFlowItem({ source, syntax }: YamlOutline, { start, end }: Span): string {
   const text = source.slice(0, start) + source.slice(end);
   const previous = syntax.slice(0, start).trimEnd().length - 1;
-  const next = start + syntax.slice(end).search(/\S/);
-  const comma = [previous, next].find((position) => text[position] === ',');
+  const nextPosition = start + syntax.slice(end).search(/\S/);
+  const comma = [previous, nextPosition].find((position) => text[position] === ',');
   return comma === undefined ? text : text.slice(0, comma) + text.slice(comma + 1);
 }
 

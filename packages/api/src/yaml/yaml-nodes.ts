@@ -70,8 +70,8 @@ class NodeReader {
   readonly #parsed: ReturnType<typeof checkedEvents>;
   readonly #anchors = new Map<string, YamlNode>();
   readonly #lineEnds: readonly number[];
-  #next = 0;
-  #nextScalar = 0;
+  #eventIndex = 0;
+  #scalarIndex = 0;
   #line = 1;
 
   constructor(text: string) {
@@ -87,8 +87,8 @@ class NodeReader {
   }
 
   #take(): Event | undefined {
-    this.#next += 1;
-    return this.#parsed.events[this.#next - 1];
+    this.#eventIndex += 1;
+    return this.#parsed.events[this.#eventIndex - 1];
   }
 
   /** Reads nodes up to the end of the open document, list or map. */
@@ -119,8 +119,8 @@ class NodeReader {
     const isBlock = style === SCALAR_STYLE_LITERAL_BLOCK || style === SCALAR_STYLE_FOLDED_BLOCK;
     // The line of a block is that of its `|` or `>`.
     const line = this.#advanceTo(isBlock ? valueStart - 1 : valueStart);
-    const value = this.#parsed.scalarValues[this.#nextScalar];
-    this.#nextScalar += 1;
+    const value = this.#parsed.scalarValues[this.#scalarIndex];
+    this.#scalarIndex += 1;
     const spelling = typeof value === 'string' ? '' : getScalarValue(this.#text, event);
     const isWord = /^(y|yes|n|no|on|off)$/i.test(spelling) || /_|^[-+]?0[bBOX]|^[-+]0[ox]/.test(spelling);
     const afterValue = /[ \t]+#(.*)/y;

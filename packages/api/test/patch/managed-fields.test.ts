@@ -39,11 +39,11 @@ t.test('the name, the namespace and server-set metadata have no manager', async 
 
 t.test('each subresource has a separate managedFields entry', async (t) => {
   const afterFirst = update(deploymentKind, 'm', undefined, deployment({ replicas: 1 }));
-  const next = structuredClone(afterFirst);
-  next.status = { replicas: 1 };
-  trackUpdate(contextOf(deploymentKind, 'm', 1, 'status'), { ...afterFirst, status: {} }, next);
+  const updatedObject = structuredClone(afterFirst);
+  updatedObject.status = { replicas: 1 };
+  trackUpdate(contextOf(deploymentKind, 'm', 1, 'status'), { ...afterFirst, status: {} }, updatedObject);
   t.strictSame(
-    next.metadata.managedFields?.map((entry) => [entry.subresource, entry.fieldsV1]),
+    updatedObject.metadata.managedFields?.map((entry) => [entry.subresource, entry.fieldsV1]),
     [
       [undefined, { 'f:spec': { 'f:replicas': {} } }],
       ['status', { 'f:status': { 'f:replicas': {} } }],
@@ -88,10 +88,10 @@ t.test('a client may overwrite managedFields, but only with valid entries', asyn
   const live = update(configMapKind, 'kubectl-client-side-apply', undefined, config({ a: '1' }));
   const entry = { ...live.metadata.managedFields?.[0], manager: 'kubectl', operation: 'Apply' as const };
   const rewrite = (managedFields: object[]) => {
-    const next = structuredClone(live);
-    next.metadata.managedFields = managedFields;
-    trackUpdate(contextOf(configMapKind, 'kubectl', 1), live, next);
-    return managers(next);
+    const updatedObject = structuredClone(live);
+    updatedObject.metadata.managedFields = managedFields;
+    trackUpdate(contextOf(configMapKind, 'kubectl', 1), live, updatedObject);
+    return managers(updatedObject);
   };
   t.strictSame(rewrite([entry]), ['kubectl Apply']);
   t.strictSame(

@@ -132,7 +132,7 @@ class Search<State, Operation> {
    * The linked list. Node 0 is its head, node 1 + i the call of entry i, and node 1 + n + i its return. The
    * returns of entries of unknown outcome are not linked. -1 marks the end.
    */
-  readonly #next: Int32Array;
+  readonly #nextNode: Int32Array;
   readonly #previous: Int32Array;
   readonly #placedBits: Uint32Array;
   /** Every completed entry below `#lowest` is placed, and no completed entry above `#highest` is. */
@@ -166,7 +166,7 @@ class Search<State, Operation> {
     this.#remaining = completed.length;
     this.#placedBits = new Uint32Array(Math.ceil(this.#entries.length / 32) + 1);
     const count = this.#entries.length;
-    this.#next = new Int32Array(1 + 2 * count).fill(-1);
+    this.#nextNode = new Int32Array(1 + 2 * count).fill(-1);
     this.#previous = new Int32Array(1 + 2 * count).fill(-1);
     this.#link();
   }
@@ -183,7 +183,7 @@ class Search<State, Operation> {
     events.sort((a, b) => a.atMs - b.atMs || Number(a.isReturn) - Number(b.isReturn));
     let last = 0;
     for (const { node } of events) {
-      this.#next[last] = node;
+      this.#nextNode[last] = node;
       this.#previous[node] = last;
       last = node;
     }
@@ -203,7 +203,7 @@ class Search<State, Operation> {
       }
       const placed = this.#place(cursor - 1);
       if (placed === 'yes') cursor = this.#firstNode();
-      else if (placed === 'no') cursor = this.#next[cursor] ?? -1;
+      else if (placed === 'no') cursor = this.#nextNode[cursor] ?? -1;
       else {
         const back = this.#backtrack();
         if (back === undefined) return this.#result('violation');
@@ -214,7 +214,7 @@ class Search<State, Operation> {
   }
 
   #firstNode(): number {
-    return this.#next[0] ?? -1;
+    return this.#nextNode[0] ?? -1;
   }
 
   /**
@@ -253,7 +253,7 @@ class Search<State, Operation> {
     for (let frame = this.#frames.pop(); frame !== undefined; frame = this.#frames.pop()) {
       this.#unlift(frame);
       this.#state = frame.state;
-      if (!frame.forced) return this.#next[1 + frame.entryIndex] ?? -1;
+      if (!frame.forced) return this.#nextNode[1 + frame.entryIndex] ?? -1;
     }
     return undefined;
   }
@@ -295,15 +295,15 @@ class Search<State, Operation> {
 
   #unlink(node: number): void {
     const previous = this.#previous[node] ?? 0;
-    const next = this.#next[node] ?? -1;
-    this.#next[previous] = next;
+    const next = this.#nextNode[node] ?? -1;
+    this.#nextNode[previous] = next;
     if (next !== -1) this.#previous[next] = previous;
   }
 
   #relink(node: number): void {
     const previous = this.#previous[node] ?? 0;
-    const next = this.#next[node] ?? -1;
-    this.#next[previous] = node;
+    const next = this.#nextNode[node] ?? -1;
+    this.#nextNode[previous] = node;
     if (next !== -1) this.#previous[next] = node;
   }
 

@@ -30,11 +30,11 @@ export function checkRevisions(entries: readonly RevisionEntry[]): string | unde
   let highest: RevisionEntry | undefined;
   for (const entry of byCall) {
     for (
-      let next = byReturn[returned];
-      next !== undefined && next.returnedAtMs < entry.calledAtMs;
-      next = byReturn[returned]
+      let nextCompleted = byReturn[returned];
+      nextCompleted !== undefined && nextCompleted.returnedAtMs < entry.calledAtMs;
+      nextCompleted = byReturn[returned]
     ) {
-      if (highest === undefined || next.revision > highest.revision) highest = next;
+      if (highest === undefined || nextCompleted.revision > highest.revision) highest = nextCompleted;
       returned += 1;
     }
     if (highest === undefined) continue;

@@ -43,11 +43,11 @@ export async function runWatcher(dependencies: WatcherDependencies): Promise<voi
     if (outcome === 'stopped') return;
     // The history that the watch needs was compacted. That is only correct if
     // a client requested that compaction.
-    const next = record.complete + 1;
-    if (outcome.compactRevision > recorder.compactedTo || outcome.compactRevision <= next - 1) {
+    const nextRevision = record.complete + 1;
+    if (outcome.compactRevision > recorder.compactedTo || outcome.compactRevision <= nextRevision - 1) {
       recorder.fail(
         'watch',
-        `${name} wanted revision ${next} and was told that all before ${outcome.compactRevision} is compacted; the highest requested compaction was ${recorder.compactedTo}`,
+        `${name} wanted revision ${nextRevision} and was told that all before ${outcome.compactRevision} is compacted; the highest requested compaction was ${recorder.compactedTo}`,
       );
       return;
     }

@@ -61,7 +61,7 @@ function canPage(request: RangeRequest): boolean {
 
 /** The smallest key greater than `key`. */
 function keyAfter(key: Uint8Array): Uint8Array {
-  const next = new Uint8Array(key.byteLength + 1);
-  next.set(key);
-  return next;
+  const nextKey = new Uint8Array(key.byteLength + 1);
+  nextKey.set(key);
+  return nextKey;
 }

@@ -79,16 +79,16 @@ export function layersOf(text: string): Layer[] {
 function decodeLayer(outer: Layer, notation: RegExp): Layer {
   const positions: number[] = [];
   let text = '';
-  let next = 0;
+  let readPosition = 0;
   const copyUntil = (end: number): void => {
-    text += outer.text.slice(next, end);
-    for (; next < end; next += 1) positions.push(next);
+    text += outer.text.slice(readPosition, end);
+    for (; readPosition < end; readPosition += 1) positions.push(readPosition);
   };
   for (const match of outer.text.matchAll(notation)) {
     copyUntil(match.index);
     text += decode(match);
-    while (positions.length < text.length) positions.push(next);
-    next += match[0].length;
+    while (positions.length < text.length) positions.push(readPosition);
+    readPosition += match[0].length;
   }
   copyUntil(outer.text.length);
   return { text, origin: (position) => outer.origin(positions[position] ?? outer.text.length) };

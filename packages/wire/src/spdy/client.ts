@@ -133,11 +133,11 @@ class Inbox implements AsyncIterable<Uint8Array> {
   async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array> {
     try {
       for (;;) {
-        const next = this.#unread.shift();
-        if (next !== undefined) {
-          this.#bytes -= next.length;
+        const chunk = this.#unread.shift();
+        if (chunk !== undefined) {
+          this.#bytes -= chunk.length;
           if (this.#bytes <= unreadBytesMax) this.#wakeWriter();
-          yield next;
+          yield chunk;
         } else if (this.#closed) return;
         else
           await new Promise<void>((resolve) => {

@@ -16,8 +16,8 @@ const longestDelayMs = 2 ** 31 - 1;
 function startTimeout(callback: () => void, delayMs: number): Timer {
   let handle: NodeJS.Timeout;
   const wait = (leftMs: number) => {
-    const next = leftMs > longestDelayMs ? () => wait(leftMs - longestDelayMs) : callback;
-    handle = setTimeout(next, Math.min(leftMs, longestDelayMs));
+    const onTimeout = leftMs > longestDelayMs ? () => wait(leftMs - longestDelayMs) : callback;
+    handle = setTimeout(onTimeout, Math.min(leftMs, longestDelayMs));
   };
   wait(delayMs);
   return timer(() => clearTimeout(handle));

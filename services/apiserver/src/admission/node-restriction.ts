@@ -190,35 +190,35 @@ export async function assertOwnRequest(user: UserInfo, kind: KindInfo, object: K
 }
 
 function restrictOwnNode(node: string, write: NodeWrite, refuse: Refuse): void {
-  const next = write.object as Node;
-  const { name, labels } = next.metadata;
+  const newNode = write.object as Node;
+  const { name, labels } = newNode.metadata;
   if (name !== node) throw refuse(`node "${node}" is not allowed to modify node "${name}"`);
   const old = write.operation === 'UPDATE' ? (write.old as Node | undefined) : undefined;
   if (write.operation === 'CREATE') {
-    if (next.spec?.configSource !== undefined)
+    if (newNode.spec?.configSource !== undefined)
       throw refuse(`node "${node}" is not allowed to create pods with a non-nil configSource`);
     const forbidden = forbiddenLabels(labels, undefined);
     if (forbidden.length > 0)
       throw refuse(`node "${node}" is not allowed to set the following labels: ${forbidden.join(', ')}`);
   }
   if (old === undefined) return;
-  const source = next.spec?.configSource;
+  const source = newNode.spec?.configSource;
   if (source !== undefined && !deepEqual(source, old.spec?.configSource))
     throw refuse(`node "${node}" is not allowed to update configSource to a new non-nil configSource`);
-  if (!deepEqual(next.spec?.taints ?? [], old.spec?.taints ?? []))
+  if (!deepEqual(newNode.spec?.taints ?? [], old.spec?.taints ?? []))
     throw refuse(`node "${node}" is not allowed to modify taints`);
   const forbidden = forbiddenLabels(labels, old.metadata.labels);
   if (forbidden.length > 0) throw refuse(`is not allowed to modify labels: ${forbidden.join(', ')}`);
   const owners = (version: Node) => version.metadata.ownerReferences ?? [];
-  if (!deepEqual(owners(next), owners(old)))
+  if (!deepEqual(owners(newNode), owners(old)))
     throw refuse(`node "${node}" is not allowed to modify ownerReferences`);
 }
 
 type Labels = Readonly<Record<string, string>> | undefined;
 
-function forbiddenLabels(next: Labels, old: Labels): string[] {
-  const keys = [...new Set([...Object.keys(next ?? {}), ...Object.keys(old ?? {})])];
-  return keys.filter((key) => next?.[key] !== old?.[key] && isForbiddenLabel(key)).sort();
+function forbiddenLabels(newLabels: Labels, old: Labels): string[] {
+  const keys = [...new Set([...Object.keys(newLabels ?? {}), ...Object.keys(old ?? {})])];
+  return keys.filter((key) => newLabels?.[key] !== old?.[key] && isForbiddenLabel(key)).sort();
 }
 
 function isForbiddenLabel(key: string): boolean {

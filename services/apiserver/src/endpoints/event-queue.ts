@@ -62,10 +62,10 @@ export class EventQueue {
     for (;;) {
       const batch = this.#items;
       this.#items = [];
-      for (const next of batch) {
-        this.#bytes -= next.bytes.byteLength;
-        next.span?.end();
-        yield next;
+      for (const event of batch) {
+        this.#bytes -= event.bytes.byteLength;
+        event.span?.end();
+        yield event;
       }
       if (this.#items.length > 0) continue;
       if (this.#finished) return;

@@ -118,9 +118,9 @@ const latestRevision = -1;
  * Encodes a continue token, which is opaque to clients. It contains the key relative to the list's prefix, so
  * that a token cannot refer to other collections.
  */
-export function encodeContinue(kind: KindInfo, namespace: string, next: Continuation): string {
-  const start = next.after.slice(prefixOf(kind, namespace).length);
-  const token = { v: tokenVersion, rv: next.revision ?? latestRevision, start };
+export function encodeContinue(kind: KindInfo, namespace: string, continuation: Continuation): string {
+  const start = continuation.after.slice(prefixOf(kind, namespace).length);
+  const token = { v: tokenVersion, rv: continuation.revision ?? latestRevision, start };
   return Buffer.from(JSON.stringify(token)).toString('base64url');
 }
 

@@ -66,7 +66,7 @@ export class ActiveFault {
     const isSettled = this.#matches >= skip + (count ?? 0);
     return this.shared === undefined || isSettled
       ? decide(this.#matches + 1)
-      : this.shared.next().then(decide);
+      : this.shared.increment().then(decide);
   }
 
   /**

@@ -26,7 +26,7 @@ export class SharedCount {
   /**
    * Increments the counter and returns its new value, starting at 1. Undefined if the store does not respond.
    */
-  async next(): Promise<number | undefined> {
+  async increment(): Promise<number | undefined> {
     const written = await this.#write({
       type: 'put',
       key: bytesOf(this.#key),

@@ -190,16 +190,16 @@ export class PriorityLevel {
    */
   dispatch(): void {
     for (;;) {
-      let next: Queue | undefined;
+      let nextQueue: Queue | undefined;
       for (const [index, queue] of this.#queues) {
         if (queue.waiting.length + queue.executing === 0) this.#queues.delete(index);
-        else if (queue.waiting.length > 0 && (next === undefined || queue.used < next.used)) next = queue;
+        else if (queue.waiting.length > 0 && (nextQueue === undefined || queue.used < nextQueue.used)) nextQueue = queue;
       }
-      const [nextRequest] = next?.waiting ?? [];
-      if (next === undefined || nextRequest === undefined || !this.#fits(nextRequest.seats)) return;
-      next.waiting.shift();
-      next.used = Math.max(next.used, this.#virtualTime);
-      this.#virtualTime = next.used;
+      const [nextRequest] = nextQueue?.waiting ?? [];
+      if (nextQueue === undefined || nextRequest === undefined || !this.#fits(nextRequest.seats)) return;
+      nextQueue.waiting.shift();
+      nextQueue.used = Math.max(nextQueue.used, this.#virtualTime);
+      this.#virtualTime = nextQueue.used;
       nextRequest.start();
     }
   }

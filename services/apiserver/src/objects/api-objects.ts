@@ -135,9 +135,9 @@ export class ApiObjects {
       const object = await this.#change(scope, ref, aspect, (old) => {
         checkConditional(ref, sent);
         checkPreconditions(ref, old, { uid: sent.metadata.uid, resourceVersion: expectedVersion });
-        const next = deepClone(sent);
-        dropRepeatedOwners(scope, next);
-        return next;
+        const newObject = deepClone(sent);
+        dropRepeatedOwners(scope, newObject);
+        return newObject;
       });
       return { object, created: false };
     } catch (error) {
@@ -166,12 +166,12 @@ export class ApiObjects {
     }
     const object = await this.#change(scope, ref, aspect, (old) => {
       const changed = patched(ref.kind, old, patch);
-      const { object: next, unknownFields } = decodePatched(ref.kind, changed, patch, scope.world);
+      const { object: newObject, unknownFields } = decodePatched(ref.kind, changed, patch, scope.world);
       patch.unknownFields(unknownFields, changed);
-      checkNamed(ref, next);
-      checkConditional(ref, next);
-      checkPreconditions(ref, old, { resourceVersion: next.metadata.resourceVersion });
-      return next;
+      checkNamed(ref, newObject);
+      checkConditional(ref, newObject);
+      checkPreconditions(ref, old, { resourceVersion: newObject.metadata.resourceVersion });
+      return newObject;
     });
     return { object, created: false };
   }
@@ -255,22 +255,22 @@ export class ApiObjects {
         cached = undefined;
         continue;
       }
-      const next = attributes.object;
-      const isSame = deepEqual(next, old);
+      const newObject = attributes.object;
+      const isSame = deepEqual(newObject, old);
       const isPlain = isReadAsStored(kind);
       if (isSame && ((isPlain && cached === undefined) || (await this.storage.holds(kind, old)))) return old;
       cached = undefined;
       // The cached object was outdated, so try again with the object from the store.
       if (isSame && isPlain) continue;
       const companions =
-        aspect.subresource === '' ? await this.#strategyOf(kind).companions?.(old, next, scope) : undefined;
+        aspect.subresource === '' ? await this.#strategyOf(kind).companions?.(old, newObject, scope) : undefined;
       try {
         return await this.#admission.reserved(attributes, async (reserved) => {
-          if (scope.dryRun) return asIfStored(kind, next);
+          if (scope.dryRun) return asIfStored(kind, newObject);
           const allCompanions = mergeCompanions(companions ?? noCompanions, reserved);
           const write: WriteOptions = { scope, companions: allCompanions };
-          if (canBeRemoved(next)) return this.#finishDelete(kind, old, next, write);
-          return writeWithSizeFallback(scope, annotateTrace(scope, next), (toStore) =>
+          if (canBeRemoved(newObject)) return this.#finishDelete(kind, old, newObject, write);
+          return writeWithSizeFallback(scope, annotateTrace(scope, newObject), (toStore) =>
             this.storage.replace(kind, old, toStore, write),
           );
         });
@@ -287,12 +287,12 @@ export class ApiObjects {
   async #finishDelete(
     kind: KindInfo,
     old: KubeObject,
-    next: KubeObject,
+    newObject: KubeObject,
     write: WriteOptions,
   ): Promise<KubeObject> {
     const companions = (await this.#strategyOf(kind).companions?.(old, undefined)) ?? noCompanions;
     await this.storage.remove(kind, old, { ...write, companions });
-    return next;
+    return newObject;
   }
 
   /** Returns the last state of the object, and whether it has been removed from the store. */
@@ -313,13 +313,13 @@ export class ApiObjects {
       if (isAlreadyTerminating(old, options)) return { object: old, gone: false };
       const operation = 'DELETE';
       await this.#admission.validate({ scope, operation, kind, subresource: '', object: old, old, options });
-      const { next, stays } = planDeletion(scope, strategy, old, options);
-      if (scope.dryRun || (stays && deepEqual(next, old))) return { object: next, gone: !stays };
+      const { next: newObject, stays } = planDeletion(scope, strategy, old, options);
+      if (scope.dryRun || (stays && deepEqual(newObject, old))) return { object: newObject, gone: !stays };
       try {
-        if (stays) return { object: await this.storage.replace(kind, old, next, { scope }), gone: false };
+        if (stays) return { object: await this.storage.replace(kind, old, newObject, { scope }), gone: false };
         const companions = (await strategy.companions?.(old, undefined)) ?? noCompanions;
         const revision = await this.storage.remove(kind, old, { scope, companions });
-        const last = strategy.decideDelete === undefined ? old : next;
+        const last = strategy.decideDelete === undefined ? old : newObject;
         return {
           object: { ...last, metadata: { ...last.metadata, resourceVersion: String(revision) } },
           gone: true,
@@ -378,9 +378,9 @@ export class ApiObjects {
   ): Promise<KubeObject> {
     const aspect: Aspect = { subresource, merge: (_kind, _old, sent) => sent, byServer: true };
     const changed = async (old: KubeObject) => {
-      const next = deepClone(old);
-      await change(next);
-      return next;
+      const newObject = deepClone(old);
+      await change(newObject);
+      return newObject;
     };
     return this.#change(scope, ref, aspect, changed, tracking);
   }

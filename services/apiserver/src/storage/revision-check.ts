@@ -6,7 +6,7 @@
 export class RevisionCheck {
   readonly #fetchRevision: () => Promise<number>;
   #running: Promise<number> | undefined;
-  #next: Promise<number> | undefined;
+  #queuedFetch: Promise<number> | undefined;
 
   constructor(fetchRevision: () => Promise<number>) {
     this.#fetchRevision = fetchRevision;
@@ -14,13 +14,13 @@ export class RevisionCheck {
 
   current(): Promise<number> {
     if (this.#running === undefined) return this.#startFetch();
-    this.#next ??= this.#fetchAfter(this.#running);
-    return this.#next;
+    this.#queuedFetch ??= this.#fetchAfter(this.#running);
+    return this.#queuedFetch;
   }
 
   async #fetchAfter(running: Promise<number>): Promise<number> {
     await running.catch(() => undefined); // The callers of the earlier request handle its error.
-    this.#next = undefined;
+    this.#queuedFetch = undefined;
     return this.#startFetch();
   }
 

@@ -36,9 +36,9 @@ export class TurnQueue {
     this.#isScheduled = true;
     this.#timers.setImmediate(() => {
       this.#isScheduled = false;
-      const next = this.#waiting.reduce((first, waiter) => (waiter.order < first.order ? waiter : first));
-      this.#waiting = this.#waiting.filter((waiter) => waiter !== next);
-      next.proceed();
+      const oldestWaiter = this.#waiting.reduce((first, waiter) => (waiter.order < first.order ? waiter : first));
+      this.#waiting = this.#waiting.filter((waiter) => waiter !== oldestWaiter);
+      oldestWaiter.proceed();
       this.#schedule();
     });
   }

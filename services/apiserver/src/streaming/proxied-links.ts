@@ -80,12 +80,12 @@ export class HtmlLinkRewriter {
     const done: string[] = [];
     let offset = 0;
     for (
-      let next = this.#nextToken(page, lower, offset);
-      next !== undefined;
-      next = this.#nextToken(page, lower, offset)
+      let token = this.#nextToken(page, lower, offset);
+      token !== undefined;
+      token = this.#nextToken(page, lower, offset)
     ) {
-      done.push(next.text);
-      offset = next.end;
+      done.push(token.text);
+      offset = token.end;
     }
     this.#rest = page.slice(offset);
     return done.join('');

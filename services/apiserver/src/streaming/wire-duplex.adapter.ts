@@ -18,12 +18,12 @@ export class WireDuplex extends Duplex {
   }
 
   override _read(): void {
-    this.#next().catch((error: unknown) => {
+    this.#readNextChunk().catch((error: unknown) => {
       this.destroy(error instanceof WireError ? new Error(error.message) : Error(String(error)));
     });
   }
 
-  async #next(): Promise<void> {
+  async #readNextChunk(): Promise<void> {
     for (;;) {
       const next = await this.#iterator.next();
       if (next.done === true) return void this.push(null);

@@ -56,10 +56,10 @@ export async function postReview(
     ...(service && (await resolveService(lookup, service).catch(rejectWithUrl))),
   };
   let reply = await callWebhook(target, body).catch(rejectWithUrl);
-  for (let count = 1, next = redirectOf(reply, url); next !== undefined; count += 1) {
+  for (let count = 1, redirectUrl = redirectOf(reply, url); redirectUrl !== undefined; count += 1) {
     if (count === redirectsMax) throw new Error(`Post "${reply.location}": stopped after ${count} redirects`);
-    reply = await callWebhook({ ...target, url: next }, body).catch(rejectWithUrl);
-    next = redirectOf(reply, next);
+    reply = await callWebhook({ ...target, url: redirectUrl }, body).catch(rejectWithUrl);
+    redirectUrl = redirectOf(reply, redirectUrl);
   }
   const { code, text, contentType = 'application/json' } = reply;
   if (code < 200 || code > 206) throw new Error(failureOf(reply));

@@ -3,7 +3,7 @@ import { type CallOptions, eventually, readyServer } from '../harness.js';
 
 /** Above 2^53, so a JavaScript number cannot distinguish this integer from the next integer. */
 const large = '1234567890123456789';
-const next = '1234567890123456790';
+const largeIntPlusOne = '1234567890123456790';
 
 t.test('custom resources keep 64-bit integers', async (t) => {
   const server = await readyServer();
@@ -39,7 +39,7 @@ t.test('custom resources keep 64-bit integers', async (t) => {
   t.equal(made.code, 201, made.text);
   await eventually('served', async () => (await server.call('GET', path)).code === 200);
 
-  const text = `{"apiVersion":"e.com/v1","kind":"Thing","metadata":{"name":"a"},"spec":{"id":${large},"set":[${large},${next}]}}`;
+  const text = `{"apiVersion":"e.com/v1","kind":"Thing","metadata":{"name":"a"},"spec":{"id":${large},"set":[${large},${largeIntPlusOne}]}}`;
   const created = await send('POST', path, 'application/json', text);
   t.equal(created.code, 201, created.text);
   t.match(created.text, `"byDefault":${large}`);
@@ -66,11 +66,11 @@ t.test('custom resources keep 64-bit integers', async (t) => {
   const [merge, json] = ['application/merge-patch+json', 'application/json-patch+json'];
   for (const [type, patch, code, expected] of [
     [merge, '{"metadata":{"labels":{"a":"b"}}}', 200, large],
-    [merge, `{"spec":{"id":${next}}}`, 200, next],
-    [json, `[{"op":"test","path":"/spec/id","value":${large}}]`, 422, next],
+    [merge, `{"spec":{"id":${largeIntPlusOne}}}`, 200, largeIntPlusOne],
+    [json, `[{"op":"test","path":"/spec/id","value":${large}}]`, 422, largeIntPlusOne],
     [
       json,
-      `[{"op":"test","path":"/spec/id","value":${next}},{"op":"replace","path":"/spec/id","value":${large}}]`,
+      `[{"op":"test","path":"/spec/id","value":${largeIntPlusOne}},{"op":"replace","path":"/spec/id","value":${large}}]`,
       200,
       large,
     ],
@@ -87,16 +87,16 @@ t.test('custom resources keep 64-bit integers', async (t) => {
     'PATCH',
     `${path}/b`,
     'application/apply-patch+yaml',
-    yaml.replace(large, next),
+    yaml.replace(large, largeIntPlusOne),
     apply,
   );
-  t.match(applied.text, `"id":${next}`);
+  t.match(applied.text, `"id":${largeIntPlusOne}`);
   const revision = applied.at('metadata.resourceVersion');
   const again = await send(
     'PATCH',
     `${path}/b`,
     'application/apply-patch+yaml',
-    yaml.replace(large, next),
+    yaml.replace(large, largeIntPlusOne),
     apply,
   );
   t.equal(again.at('metadata.resourceVersion'), revision, 'an equal write changes nothing');

@@ -248,12 +248,12 @@ t.test('the API surface', async (t) => {
       status: { storedVersions: ['v1'] },
     });
     const versions = [version('v1', false), version('v2', true)];
-    const next = await call('PATCH', `${path}/things.example.com`, {
+    const updatedCrd = await call('PATCH', `${path}/things.example.com`, {
       body: { spec: { versions } },
       headers: merge,
     });
-    t.strictSame(next.at('status.storedVersions'), ['v1', 'v2']);
-    t.equal(next.at('metadata.generation'), 2);
+    t.strictSame(updatedCrd.at('status.storedVersions'), ['v1', 'v2']);
+    t.equal(updatedCrd.at('metadata.generation'), 2);
   });
 
   t.test('SubjectAccessReview and LocalSubjectAccessReview check other users', async (t) => {

@@ -219,8 +219,8 @@ t.test('a write whose response is lost is applied exactly once, even with concur
   const old = await storage.get(configMapKind, 'default', 'a');
   if (old === undefined) throw new Error('the object is missing');
   store.loses = { executed: true, meanwhile: () => writeTwice('a') };
-  const next = await storage.replace(configMapKind, old, { ...old, data: { key: 'value' } }, write);
-  t.equal(next.metadata.resourceVersion, String(startRevision + 4));
+  const replacedObject = await storage.replace(configMapKind, old, { ...old, data: { key: 'value' } }, write);
+  t.equal(replacedObject.metadata.resourceVersion, String(startRevision + 4));
 
   const last = await storage.get(configMapKind, 'default', 'a');
   store.loses = { executed: true, meanwhile: () => store.put('ConfigMap', 'a') };

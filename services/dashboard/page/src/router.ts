@@ -39,12 +39,12 @@ export function go(target: string, options: { readonly replace?: boolean } = {})
 /** Changes the query of the current location, such as a filter, a tab or a point in time. */
 export function setQuery(changes: Readonly<Record<string, string | undefined>>): void {
   const { path, query } = route.peek();
-  const next = new URLSearchParams(query);
+  const newQuery = new URLSearchParams(query);
   for (const [name, value] of Object.entries(changes)) {
-    if (value === undefined || value === '') next.delete(name);
-    else next.set(name, value);
+    if (value === undefined || value === '') newQuery.delete(name);
+    else newQuery.set(name, value);
   }
-  const queryString = next.toString();
+  const queryString = newQuery.toString();
   history.replaceState(null, '', `#${path}${queryString === '' ? '' : `?${queryString}`}`);
   hash.value = location.hash;
 }

@@ -24,8 +24,8 @@ export function startTheme(): void {
   theme.subscribe(apply);
 }
 
-export function setTheme(next: Theme): void {
-  if (next === 'system') localStorage.removeItem(key);
-  else localStorage.setItem(key, next);
-  theme.value = next;
+export function setTheme(newTheme: Theme): void {
+  if (newTheme === 'system') localStorage.removeItem(key);
+  else localStorage.setItem(key, newTheme);
+  theme.value = newTheme;
 }

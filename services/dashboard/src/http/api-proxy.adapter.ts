@@ -164,7 +164,7 @@ class UpstreamPool {
   }
 
   leave(address: Address): void {
-    if (isSameAddress(address, this.preferred)) this.#lastResponsive = this.#next(address);
+    if (isSameAddress(address, this.preferred)) this.#lastResponsive = this.#nextAddress(address);
     for (const [socket, to] of this.#sockets) if (isSameAddress(address, to)) socket.destroy();
   }
 
@@ -246,13 +246,13 @@ class UpstreamPool {
     return upstream;
   }
 
-  #next(after: Address): Address {
+  #nextAddress(after: Address): Address {
     const addresses = this.#apiservers;
     return addresses[addresses.findIndex((address) => isSameAddress(address, after)) + 1] ?? addresses[0] ?? after;
   }
 
   #nextAttempt(target: Target): Target {
-    return { ...target, address: this.#next(target.address), attempt: target.attempt + 1 };
+    return { ...target, address: this.#nextAddress(target.address), attempt: target.attempt + 1 };
   }
 
   /** Tracks the socket until it closes. A kept-alive socket is passed in again for each of its requests. */

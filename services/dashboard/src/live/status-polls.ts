@@ -118,17 +118,17 @@ export function pollStatus(
   });
   let usedAtMs = clock.monotonicMs();
   let isIdle = false;
-  let next: Timer;
+  let nextPollTimer: Timer;
   const pollAll = () => {
     isIdle = clock.monotonicMs() - usedAtMs > idleAfterMs;
-    next = timers.setTimeout(pollAll, isIdle ? idlePollMs : pollMs);
+    nextPollTimer = timers.setTimeout(pollAll, isIdle ? idlePollMs : pollMs);
     return Promise.all(clients.names.filter((name) => !pending.has(name)).map(poll));
   };
   void pollAll();
   const used = async () => {
     usedAtMs = clock.monotonicMs();
     if (!isIdle) return;
-    next.cancel();
+    nextPollTimer.cancel();
     await pollAll();
   };
   return {
@@ -143,7 +143,7 @@ export function pollStatus(
     used: () => void used(),
     stop: () => {
       stopListening();
-      next.cancel();
+      nextPollTimer.cancel();
     },
   };
 }

@@ -94,9 +94,9 @@ function answerAlias(
 ): Answer {
   const cname: ResourceRecord = { type: 'CNAME', name, ttl: ttlSeconds, data: alias };
   if (type === 'CNAME') return records([cname]);
-  const next = ['A', 'AAAA', 'TXT'].includes(type) ? query(type) : noData;
-  if (next.kind === 'outside') return { kind: 'alias', answers: [cname], target: alias };
-  return 'answers' in next ? { ...next, answers: [cname, ...next.answers] } : noData;
+  const targetAnswer = ['A', 'AAAA', 'TXT'].includes(type) ? query(type) : noData;
+  if (targetAnswer.kind === 'outside') return { kind: 'alias', answers: [cname], target: alias };
+  return 'answers' in targetAnswer ? { ...targetAnswer, answers: [cname, ...targetAnswer.answers] } : noData;
 }
 
 /** Returns the labels in front of the zone, or undefined if the name is not in the zone. */

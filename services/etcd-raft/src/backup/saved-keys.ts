@@ -61,9 +61,9 @@ export class SavedKeys {
 
   /** Yields a file like that of `etcdctl snapshot save`. */
   async *snapshot(): AsyncGenerator<Uint8Array> {
-    const nextTurn = () => new Promise<void>((resolve) => void this.#world.timers.setImmediate(resolve));
+    const yieldToEventLoop = () => new Promise<void>((resolve) => void this.#world.timers.setImmediate(resolve));
     this.#state.finishBatch(0);
-    yield* withHash((await saveState(this.#state, nextTurn)).chunks);
+    yield* withHash((await saveState(this.#state, yieldToEventLoop)).chunks);
   }
 
   #apply(operation: Operation): void {

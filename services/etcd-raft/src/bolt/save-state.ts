@@ -30,11 +30,11 @@ export interface SavedState {
  * Encodes the current state as an etcd database, without the hash at its end. Later changes of the state do
  * not affect the result. It needs memory for one chunk, and about 40 bytes per page.
  */
-export async function saveState(state: StoreState, nextTurn: () => Promise<void>): Promise<SavedState> {
+export async function saveState(state: StoreState, yieldToEventLoop: () => Promise<void>): Promise<SavedState> {
   const view = state.store.view();
   try {
-    const plan = await planBolt(bucketsOf(state, view), nextTurn);
-    return { bytes: plan.bytes, chunks: releasingIterator(writeBolt(plan), view.release, nextTurn) };
+    const plan = await planBolt(bucketsOf(state, view), yieldToEventLoop);
+    return { bytes: plan.bytes, chunks: releasingIterator(writeBolt(plan), view.release, yieldToEventLoop) };
   } catch (error) {
     view.release();
     throw error;
@@ -48,7 +48,7 @@ export async function saveState(state: StoreState, nextTurn: () => Promise<void>
 function releasingIterator(
   steps: Generator<Uint8Array, void, undefined>,
   release: () => void,
-  nextTurn: () => Promise<void>,
+  yieldToEventLoop: () => Promise<void>,
 ): AsyncIterableIterator<Uint8Array> {
   const end = () => {
     release();
@@ -59,7 +59,7 @@ function releasingIterator(
       return this;
     },
     next: async () => {
-      await nextTurn();
+      await yieldToEventLoop();
       try {
         const step = steps.next();
         return step.done === true ? end() : step;

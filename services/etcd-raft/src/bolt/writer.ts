@@ -39,10 +39,10 @@ export interface BoltPlan {
   readonly buckets: readonly PlannedBucket[];
 }
 
-/** Plans the layout of the file without reading any values. Calls `nextTurn` after each batch of entries. */
+/** Plans the layout of the file without reading any values. Calls `yieldToEventLoop` after each batch of entries. */
 export async function planBolt(
   buckets: readonly BoltBucket[],
-  nextTurn: () => Promise<void>,
+  yieldToEventLoop: () => Promise<void>,
 ): Promise<BoltPlan> {
   let page = reservedPages;
   const planned: PlannedBucket[] = [];
@@ -50,7 +50,7 @@ export async function planBolt(
     const planner = new BucketPlanner();
     for (const piece of pieces) {
       planner.add(piece);
-      await nextTurn();
+      await yieldToEventLoop();
     }
     const layout = planner.finish();
     const firstPage = page;

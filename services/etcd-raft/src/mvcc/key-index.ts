@@ -200,8 +200,8 @@ export class KeyIndex {
    */
   #endIndexIn(leafIndex: number, leaf: Leaf, high: KeyName | undefined): number {
     if (high === undefined) return leaf.names.length;
-    const next = this.#firstNames[leafIndex + 1];
-    return next !== undefined && next <= high ? leaf.names.length : lowerBound(leaf.names, high);
+    const nextLeafStart = this.#firstNames[leafIndex + 1];
+    return nextLeafStart !== undefined && nextLeafStart <= high ? leaf.names.length : lowerBound(leaf.names, high);
   }
 
   /**

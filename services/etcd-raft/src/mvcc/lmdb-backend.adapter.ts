@@ -265,9 +265,9 @@ export class LmdbBackend implements Backend {
   }
 
   #writeSoon(): void {
-    const [next] = this.#queue;
-    if (this.#writing !== undefined || next === undefined || this.#failure !== undefined) return;
-    if (next.bytes >= batchBytesMax) this.#write();
+    const [nextBatch] = this.#queue;
+    if (this.#writing !== undefined || nextBatch === undefined || this.#failure !== undefined) return;
+    if (nextBatch.bytes >= batchBytesMax) this.#write();
     else if (this.#writeTimer === undefined) {
       const delayMs = this.#lastWriteMs + this.#writeIntervalMs - performance.now();
       this.#writeTimer = setTimeout(() => this.#write(), Math.max(0, delayMs));

@@ -51,9 +51,9 @@ export function createPasswordHasher(): PasswordHasher {
         );
       });
     } finally {
-      const next = waiting.shift();
-      if (next === undefined) running -= 1;
-      else next();
+      const wakeNext = waiting.shift();
+      if (wakeNext === undefined) running -= 1;
+      else wakeNext();
     }
   });
 }

@@ -271,7 +271,7 @@ class SnapshotReader {
   /** Yields the state machine's chunks up to the first invalid frame. */
   async *chunks(): AsyncGenerator<Uint8Array, void, undefined> {
     for (;;) {
-      const payload = await this.#next();
+      const payload = await this.#readFrame();
       if (payload === undefined) return;
       if (this.#metadata !== undefined) yield payload;
       else {
@@ -287,7 +287,7 @@ class SnapshotReader {
   }
 
   /** Undefined at the end, and at an invalid frame. */
-  async #next(): Promise<Uint8Array | undefined> {
+  async #readFrame(): Promise<Uint8Array | undefined> {
     const start = this.wholeBytes + frameHeadBytes;
     if (start > this.#bytes) return undefined;
     const head = await this.#file.read(this.wholeBytes, frameHeadBytes);

@@ -172,13 +172,13 @@ function checkWatch(testWatch: TestWatch, model: Model): void {
   const expected = reason === undefined ? allLines : allLines.slice(0, received.length);
   if (JSON.stringify(received) !== JSON.stringify(expected))
     throw new Error(`received ${received.join(', ')}\nwanted ${expected.join(', ')}`);
-  const next = expectedEvents[received.length];
+  const nextEvent = expectedEvents[received.length];
   if (reason !== undefined && reason.compactRevision > model.compactRevision)
     throw new Error(`canceled by a compaction that never happened: ${reason.compactRevision}`);
   if (
     reason !== undefined &&
-    next !== undefined &&
-    next.revision > reason.compactRevision &&
+    nextEvent !== undefined &&
+    nextEvent.revision > reason.compactRevision &&
     received.length > 0
   )
     for (const event of expectedEvents.slice(0, received.length))

@@ -169,11 +169,11 @@ async function mistakesAfterRestore(revision: number): Promise<string[]> {
     for (const name of memberNames) await folderOf(cluster, name).install('x', { members, revision });
     await cluster.startAll(memberNames);
     const [kept] = (await client.range({ key: bytes('kept') })).kvs;
-    const next = (await write(cluster, 'new')).header.revision;
+    const nextRevision = (await write(cluster, 'new')).header.revision;
     const mistakes = {
       'the state is not that of the snapshot':
         kept === undefined || (await get(cluster.leader(), 'lost')) === 'yes',
-      'a revision repeats': next <= seen,
+      'a revision repeats': nextRevision <= seen,
       'the revision of a key goes back': (kept?.modRevision ?? 0) <= seen,
       'the watcher keeps a key that is gone':
         (await Promise.race([watchError, cluster.wait(5_000)])) !== 'compacted',

@@ -105,9 +105,9 @@ t.test('two stores are independent; closing a store fails its watches and later 
   const [firstStore, second] = [openStore(t), openStore(t)];
   await write(firstStore, put('b'));
   t.strictSame((await second.range(lettersRange)).kvs, []);
-  const next = firstStore.watch(lettersRange)[Symbol.asyncIterator]();
-  await next.next();
-  const finished = errorCodeOf(next.next());
+  const responses = firstStore.watch(lettersRange)[Symbol.asyncIterator]();
+  await responses.next();
+  const finished = errorCodeOf(responses.next());
   await firstStore.close();
   await firstStore.close();
   t.equal(await finished, 'unavailable');

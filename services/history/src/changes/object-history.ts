@@ -39,12 +39,12 @@ export async function objectAtRevision(log: ChangeLog, query: Query): Promise<Ob
   const record = records.findLast(({ heartbeats }) => heartbeats === undefined);
   if (record === undefined) return {};
   const { object, ...change } = record;
-  const next = records.find(({ previous }) => previous === change.revision);
+  const followingHeartbeats = records.find(({ previous }) => previous === change.revision);
   const metadata = { ...propertiesOf(object?.metadata), resourceVersion: String(change.revision) };
   return {
     change,
     object: change.type === 'deleted' ? undefined : { ...object, metadata },
-    modRevision: (next ?? change).revision,
+    modRevision: (followingHeartbeats ?? change).revision,
   };
 }
 

@@ -83,9 +83,9 @@ export class Archive implements Part {
   resolve(id: number): number {
     const visited = new Set([id]);
     for (const current of visited) {
-      const next = this.#entries.get(current)?.mergedInto;
-      if (next === undefined || !this.#entries.has(next)) return current;
-      visited.add(next);
+      const nextId = this.#entries.get(current)?.mergedInto;
+      if (nextId === undefined || !this.#entries.has(nextId)) return current;
+      visited.add(nextId);
     }
     return id;
   }

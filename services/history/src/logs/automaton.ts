@@ -69,16 +69,16 @@ export class Automaton {
         ? dfa.step(state, dfa.numClasses, endOfText, unanchored)
         : dfa.step(state, dfa.runeClass(rune), rune, unanchored);
     const current = this.#states.get(scan.state);
-    let next = this.#states.size < statesMax - 1 ? follow(current) : null;
-    if (next === null) {
+    let nextState = this.#states.size < statesMax - 1 ? follow(current) : null;
+    if (nextState === null) {
       // This table or re2js's cache is full, so reset the cache.
       const restored: State = dfa.resetCache(current);
       this.#reset();
       scan.state = this.#numberOf(restored);
-      next = follow(restored);
-      if (next === null) throw new Error('an empty cache has room for a state');
+      nextState = follow(restored);
+      if (nextState === null) throw new Error('an empty cache has room for a state');
     }
-    const entry = next.isMatch ? matches : byte === newline ? endsWithoutMatch : this.#numberOf(next);
+    const entry = nextState.isMatch ? matches : byte === newline ? endsWithoutMatch : this.#numberOf(nextState);
     if (byte < 0x80) this.#table[scan.state * 256 + byte] = entry;
     else if (entry === matches) endLine(scan, true);
     else {

@@ -37,15 +37,15 @@ export async function follow(
   for (;;) {
     const orders = heads.map((head) => head?.block.head.order ?? Number.POSITIVE_INFINITY);
     const index = orders.indexOf(Math.min(...orders));
-    const next = heads[index];
-    if (next === undefined) return { lines, places: places() };
-    const hits = await scanner.hits(next.block, next.place.line);
+    const earliestBlock = heads[index];
+    if (earliestBlock === undefined) return { lines, places: places() };
+    const hits = await scanner.hits(earliestBlock.block, earliestBlock.place.line);
     if (hits !== undefined)
       for (const start of hits.starts) {
-        const line = lineAt(hits.origin, next.block.body, start);
+        const line = lineAt(hits.origin, earliestBlock.block.body, start);
         bytes += jsonBytes(line);
         if (lines.length >= linesMax || bytes > bytesMax)
-          return { lines, places: places().with(index, { ...next.place, line: start }) };
+          return { lines, places: places().with(index, { ...earliestBlock.place, line: start }) };
         lines.push({ origin: hits.origin, line });
       }
     heads[index] = (await readers[index]?.next())?.value;

@@ -76,17 +76,17 @@ export class KernelServices {
   }
 
   async #writeAll(): Promise<void> {
-    for (let next = this.#pending; next !== undefined && !this.#stopped; next = this.#pending) {
+    for (let nextInput = this.#pending; nextInput !== undefined && !this.#stopped; nextInput = this.#pending) {
       try {
-        await this.#table.write(serviceTable(next));
+        await this.#table.write(serviceTable(nextInput));
         this.#lastError = '';
       } catch (error) {
         this.#logAndRetry(error);
         return;
       }
-      if (this.#pending === next) this.#pending = undefined;
-      this.#reportChanges(next);
-      await this.#clearFlows(next);
+      if (this.#pending === nextInput) this.#pending = undefined;
+      this.#reportChanges(nextInput);
+      await this.#clearFlows(nextInput);
     }
   }
 

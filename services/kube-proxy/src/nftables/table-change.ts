@@ -18,24 +18,24 @@ export interface TableChange {
 }
 
 /** Returns the commands that change a table. If `old` is undefined, the whole table is replaced. Pure. */
-export function tableChange(table: string, old: NftTable | undefined, next: NftTable): TableChange {
+export function tableChange(table: string, old: NftTable | undefined, newTable: NftTable): TableChange {
   const baseTable = old ?? emptyTable;
   const commands: string[] =
     old === undefined ? [`add table ${table}`, `delete table ${table}`, `add table ${table}`] : [];
-  for (const [name, { type, isTypeof, more = '' }] of next.sets) {
+  for (const [name, { type, isTypeof, more = '' }] of newTable.sets) {
     if (baseTable.sets.has(name)) continue;
     const kind = type.includes(':') ? 'map' : 'set';
     const declaration = `${isTypeof ? 'typeof' : 'type'} ${type}`;
     commands.push(`add ${kind} ${table} ${name} { ${declaration};${more === '' ? '' : ` ${more}`} }`);
   }
-  const added = [...next.chains].filter(([name]) => !baseTable.chains.has(name));
+  const added = [...newTable.chains].filter(([name]) => !baseTable.chains.has(name));
   for (const [name] of added) {
-    const hook = next.hooks.get(name);
+    const hook = newTable.hooks.get(name);
     commands.push(`add chain ${table} ${name}${hook === undefined ? '' : ` { ${hook} }`}`);
   }
   for (const [name, rules] of added)
     commands.push(...rules.map((rule) => `add rule ${table} ${name} ${rule}`));
-  for (const [name, { elements }] of next.sets) {
+  for (const [name, { elements }] of newTable.sets) {
     const oldElements = baseTable.sets.get(name)?.elements ?? new Map<string, string>();
     const toDelete = [...oldElements]
       .filter(([key, value]) => elements.get(key) !== value)
@@ -46,8 +46,8 @@ export function tableChange(table: string, old: NftTable | undefined, next: NftT
     commands.push(...elementCommands(`delete element ${table} ${name}`, toDelete));
     commands.push(...elementCommands(`add element ${table} ${name}`, toAdd));
   }
-  const unusedChains = [...baseTable.chains.keys()].filter((name) => !next.chains.has(name));
-  const unusedSets = [...baseTable.sets.keys()].filter((name) => !next.sets.has(name));
+  const unusedChains = [...baseTable.chains.keys()].filter((name) => !newTable.chains.has(name));
+  const unusedSets = [...baseTable.sets.keys()].filter((name) => !newTable.sets.has(name));
   // Chains may refer to each other. Flushing them first removes those references, so that `cleanUp` can
   // delete them in any order.
   commands.push(...unusedChains.map((name) => `flush chain ${table} ${name}`));

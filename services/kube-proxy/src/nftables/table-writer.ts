@@ -35,10 +35,10 @@ export class TableWriter {
    * Replaces the contents in one transaction; undefined removes the table. Rejects with the error message of
    * `nft`. After a failure, the next call rewrites the whole table.
    */
-  async write(next: NftTable | undefined): Promise<void> {
+  async write(desiredTable: NftTable | undefined): Promise<void> {
     try {
-      if (next === undefined) await this.#remove();
-      else await this.#change(next);
+      if (desiredTable === undefined) await this.#remove();
+      else await this.#change(desiredTable);
     } catch (error) {
       this.#applied = undefined;
       this.#isAbsent = false;
@@ -54,14 +54,14 @@ export class TableWriter {
     this.#isAbsent = true;
   }
 
-  async #change(next: NftTable): Promise<void> {
+  async #change(desiredTable: NftTable): Promise<void> {
     if (this.#wasRemoved) this.#applied = undefined;
     this.#wasRemoved = false;
-    const { apply, cleanUp } = tableChange(this.#table, this.#applied, next);
+    const { apply, cleanUp } = tableChange(this.#table, this.#applied, desiredTable);
     if (apply !== '') await this.#nft(apply);
     this.#isAbsent = false;
     if (cleanUp !== '') await this.#nft(cleanUp);
-    this.#applied = next;
+    this.#applied = desiredTable;
     this.#watcher?.watch?.follow(this.#table, () => {
       this.#wasRemoved = true;
       this.#watcher?.lost();

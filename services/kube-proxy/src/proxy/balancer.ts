@@ -17,7 +17,7 @@ const downMs = 1_000;
 export class Balancer {
   /** Set only in strict mode. */
   readonly #random: World['random'] | undefined;
-  #next = 0;
+  #nextIndex = 0;
   #plainRoundRobinIndex = 0;
   readonly #downUntilMs = new Map<string, number>();
   readonly #affinity = new Map<string, { readonly backend: string; readonly untilMs: number }>();
@@ -44,14 +44,14 @@ export class Balancer {
       return backend;
     }
     let fallback: Backend | undefined;
-    const startIndex = this.#next;
+    const startIndex = this.#nextIndex;
     for (let step = 0; step < backends.length; step += 1) {
       const index = (startIndex + step) % backends.length;
       const backend = backends[index];
       if (backend === undefined || (refused.length > 0 && isRefused(backend))) continue;
       fallback ??= backend;
       if (this.#isDown(backend, nowMs)) continue;
-      this.#next = index + 1;
+      this.#nextIndex = index + 1;
       return backend;
     }
     return fallback;

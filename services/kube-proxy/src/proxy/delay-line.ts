@@ -79,24 +79,24 @@ export class DelayLine implements StreamReader {
     this.#wait?.cancel();
     while (!this.#isClosed) {
       // A reset does not wait for a receiver that has stopped reading.
-      const next = this.#isWriting ? undefined : this.#queue[0];
-      const arrivedMs = next?.arrivedMs ?? this.#brokenAtMs;
+      const nextChunk = this.#isWriting ? undefined : this.#queue[0];
+      const arrivedMs = nextChunk?.arrivedMs ?? this.#brokenAtMs;
       if (arrivedMs === undefined) break;
-      const holdMs = next?.holdMs?.() ?? 0;
+      const holdMs = nextChunk?.holdMs?.() ?? 0;
       const leftMs = arrivedMs + holdMs + link.delayMs(way) - link.monotonicMs();
       if (leftMs > 0) {
         this.#wait = link.wait(leftMs, () => this.#flush());
         break;
       }
       // Check again, because reset faults do not apply during a partition, which may have just ended.
-      if (next?.bytes !== undefined && this.#applyResetFault()) return;
+      if (nextChunk?.bytes !== undefined && this.#applyResetFault()) return;
       this.#queue.shift();
-      this.#queuedBytes -= next?.bytes?.byteLength ?? 0;
-      if (next === undefined) {
+      this.#queuedBytes -= nextChunk?.bytes?.byteLength ?? 0;
+      if (nextChunk === undefined) {
         this.close();
         broken();
-      } else if (next.bytes === undefined) ended();
-      else this.#isWriting = !to.write(next.bytes, this.#onWritten);
+      } else if (nextChunk.bytes === undefined) ended();
+      else this.#isWriting = !to.write(nextChunk.bytes, this.#onWritten);
     }
     const isFull = this.#queuedBytes >= queuedBytesMax || this.#queue.length >= queuedChunksMax;
     if (isFull === this.#isPaused || this.#isReadClosed) return;

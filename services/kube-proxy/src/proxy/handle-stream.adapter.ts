@@ -170,8 +170,8 @@ export class HandleStream implements TcpStream {
     const { bytes } = buffer;
     this.#reader.data(count === bytes.length ? bytes : bytes.subarray(0, count));
     if (this.#isPaused || this.#isClosed) return undefined;
-    const next = buffer.next(count);
-    return next === bytes ? undefined : next;
+    const nextBuffer = buffer.next(count);
+    return nextBuffer === bytes ? undefined : nextBuffer;
   }
 }
 

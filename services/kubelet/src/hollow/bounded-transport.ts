@@ -16,9 +16,9 @@ export function boundedTransport(transport: ApiTransport, requestsMax: number): 
         return await transport.request(request);
       } finally {
         // Hand the slot to the next waiting request, or free it.
-        const next = waiting.shift();
-        if (next === undefined) running -= 1;
-        else next();
+        const nextWaiter = waiting.shift();
+        if (nextWaiter === undefined) running -= 1;
+        else nextWaiter();
       }
     },
     stream: (request) => transport.stream(request),

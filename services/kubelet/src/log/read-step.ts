@@ -24,17 +24,17 @@ export async function readStep(
   const { disk, clock } = world;
   const { part, offset } = joiner.place;
   const parts = await partsOf(world, logPath);
-  const [next, afterNext] = parts.filter((number) => number > part);
+  const [nextPart, afterNext] = parts.filter((number) => number > part);
   if (!parts.includes(part)) {
     const removed = await readRemovedParts(world, logPath);
     if (removed.part > part) return { isAtEnd: false, dropped: joiner.skipTo(removed.part, removed.lines) };
-    return { isAtEnd: next === undefined, dropped: next === undefined ? 0 : joiner.skipTo(next, undefined) };
+    return { isAtEnd: nextPart === undefined, dropped: nextPart === undefined ? 0 : joiner.skipTo(nextPart, undefined) };
   }
   // A runtime may append to a file after the next file was created. So a file counts as complete only when
   // the next file has data or has itself been rotated.
   const isComplete =
-    next !== undefined &&
-    (afterNext !== undefined || (await unlessAbsent(disk.fileSize(`${logPath}/${next}`))) !== 0);
+    nextPart !== undefined &&
+    (afterNext !== undefined || (await unlessAbsent(disk.fileSize(`${logPath}/${nextPart}`))) !== 0);
   const file = await unlessAbsent(disk.open(`${logPath}/${part}`));
   if (file === undefined) return { isAtEnd: false, dropped: 0 };
   try {
@@ -44,7 +44,7 @@ export async function readStep(
     // Include an unterminated entry only if it ends a complete file, or fills the whole chunk and would stall
     // the reader.
     joiner.read(data, Math.floor(clock.nowMs()), isLast ? isComplete : !data.includes(newline));
-    if (isLast && isComplete) joiner.place = { part: next, offset: 0 };
+    if (isLast && isComplete) joiner.place = { part: nextPart, offset: 0 };
     return { isAtEnd: isLast && !isComplete, dropped: 0 };
   } finally {
     await file.close();

@@ -152,9 +152,9 @@ export class PodManager {
     if (memory.failed?.graceMs !== undefined)
       return this.#fail(pod, memory, sandbox, Math.min(memory.failed.graceMs, graceMsOf(pod)));
     if (leftMs <= 0 && sandbox !== undefined) return this.#expire(pod, memory, sandbox);
-    const next = await this.#syncPod(this.#allocations.take(pod), memory, sandbox);
-    if (leftMs === Number.POSITIVE_INFINITY) return next;
-    return { requeueAfterMs: Math.max(1, Math.min(leftMs, next?.requeueAfterMs ?? leftMs)) };
+    const syncResult = await this.#syncPod(this.#allocations.take(pod), memory, sandbox);
+    if (leftMs === Number.POSITIVE_INFINITY) return syncResult;
+    return { requeueAfterMs: Math.max(1, Math.min(leftMs, syncResult?.requeueAfterMs ?? leftMs)) };
   }
 
   /** Whether a change of the pod needs a reconciliation. */

@@ -56,10 +56,10 @@ export function planPod(
   // A new sandbox runs all init containers again, unless no regular container will start in it.
   const skipsReinit = isComplete || pod.spec?.restartPolicy === 'Never';
   const current = skipsReinit ? viewsInRound : withoutEarlierSandboxes(viewsInRound, sandboxAttempt);
-  const next = unfinishedInitContainer(pod, current);
-  if (next !== undefined) {
-    const earlier = initContainers.slice(0, initContainers.indexOf(next));
-    return [...ephemeral, ...plan(earlier.filter(isSidecar)), ...plan([next], current)];
+  const nextInitContainer = unfinishedInitContainer(pod, current);
+  if (nextInitContainer !== undefined) {
+    const earlier = initContainers.slice(0, initContainers.indexOf(nextInitContainer));
+    return [...ephemeral, ...plan(earlier.filter(isSidecar)), ...plan([nextInitContainer], current)];
   }
   // A completed pod stops its sidecars before it reports its completion.
   if (isComplete) return [...ephemeral, ...plan(containers), { do: 'complete' }];

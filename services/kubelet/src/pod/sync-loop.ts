@@ -157,10 +157,10 @@ export class PodSyncLoop {
     const reconcile: Reconcile = async (key, context) => {
       if (!this.synced && !this.#staticPods.has(key)) return { requeueAfterMs: unsyncedRetryMs };
       const startedMs = world.clock.monotonicMs();
-      const next = await this.manager.reconcile(key, context);
+      const result = await this.manager.reconcile(key, context);
       const seconds = (world.clock.monotonicMs() - startedMs) / 1000;
       this.#options.metrics?.podWorker.observe({ operation_type: 'sync' }, seconds);
-      return next;
+      return result;
     };
     void runWorkers(this.#queue, reconcile, { workers, log, name: 'kubelet', ...traced });
     if (!world.isStrict)
@@ -191,18 +191,18 @@ export class PodSyncLoop {
       const sandboxes = await runtime.ListPodSandbox();
       const podKeysBySandbox = new Map(sandboxes.map(({ id, namespace, name }) => [id, `${namespace}/${name}`]));
       const containers = await runtime.ListContainers();
-      const next = new Map<string, string>();
+      const currentStates = new Map<string, string>();
       for (const { id, state, podSandboxId } of containers) {
-        next.set(id, state);
+        currentStates.set(id, state);
         const key = podKeysBySandbox.get(podSandboxId);
         if (this.#states.get(id) !== state && key !== undefined) this.#queue.add(key);
       }
       this.#countStarts(containers);
-      const newlyRunning = [...next].filter(
+      const newlyRunning = [...currentStates].filter(
         ([id, state]) => state === 'CONTAINER_RUNNING' && this.#states.get(id) !== state,
       );
       if (newlyRunning.length > 0) this.#options.started?.(newlyRunning.map(([id]) => id));
-      this.#states = next;
+      this.#states = currentStates;
       this.#listed = true;
       metrics?.relist.observe({}, (world.clock.monotonicMs() - startedMs) / 1000);
       await this.#nodeLogs?.update(this.pods(), sandboxes, containers);

@@ -74,14 +74,14 @@ async function getAndFollow(target: HttpTarget, signal: AbortSignal): Promise<Pr
         signal,
       });
       const isRedirect = code >= 300 && code < 400 && location !== undefined;
-      const next =
+      const redirectUrl =
         isRedirect && URL.canParse(location, requestUrl) ? new URL(location, requestUrl) : undefined;
-      if (next?.hostname !== initialUrl.hostname || !/^https?:$/.test(next.protocol)) {
+      if (redirectUrl?.hostname !== initialUrl.hostname || !/^https?:$/.test(redirectUrl.protocol)) {
         const ok = code >= 200 && code < 400;
         return { ok, answered: true, output: ok ? '' : `HTTP probe failed with statuscode: ${code}` };
       }
       if (redirects + 1 === redirectsMax) return fail(requestUrl, `stopped after ${redirectsMax} redirects`);
-      [url, path] = [next, `${next.pathname}${next.search}`];
+      [url, path] = [redirectUrl, `${redirectUrl.pathname}${redirectUrl.search}`];
     } catch (thrown) {
       const error = thrown instanceof Error ? thrown : new Error(String(thrown));
       const why = signal.aborted

@@ -195,11 +195,11 @@ t.test('nftables rules enforce NetworkPolicies between pods', async (t) => {
     for (const { name, table, network } of nodes) {
       const isLocal = (pod: Pod) => pod.spec?.nodeName === name && isKnown(pod);
       const { podCidr } = network;
-      const next = filterTable({ index, podCidr, nodes: nodes.map(({ ip }) => ip), isLocal });
-      const { apply: change, cleanUp } = tableChange(table, applied.get(name), next);
+      const desiredTable = filterTable({ index, podCidr, nodes: nodes.map(({ ip }) => ip), isLocal });
+      const { apply: change, cleanUp } = tableChange(table, applied.get(name), desiredTable);
       if (change !== '') await nft(change);
       if (cleanUp !== '') await nft(cleanUp);
-      applied.set(name, next);
+      applied.set(name, desiredTable);
     }
   };
 

@@ -285,14 +285,14 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
       },
     };
     const index = new PolicyIndex({ policies: [onlyFromC], pods, namespaces: [] });
-    const next = filterTable({
+    const desiredTable = filterTable({
       index,
       podCidr: family === 'IPv6' ? 'fd00:0:0:1::/64' : '10.94.1.0/24',
       nodes: [of('10.94.1.1'), of('10.94.2.1')],
       isLocal: ({ spec }) => spec?.nodeName === 'node-1',
     });
     const table = `${family === 'IPv6' ? 'ip6' : 'ip'} ${filterTableName('10.94.1.0')}`;
-    const { apply: commands } = tableChange(table, undefined, next);
+    const { apply: commands } = tableChange(table, undefined, desiredTable);
     await runScript(machine.world, 'printf "%s\\n" "$1" | nft -f -', [commands]);
     t.equal(await c.request(serviceAddress), `${ipA} ${of(ipC)}`);
     t.equal(await b.request(serviceAddress, shortWait), 'no answer');
@@ -373,14 +373,14 @@ async function testConnectionsFromNode(t: Test, host: Host): Promise<void> {
       metadata: { name: 'only-from', namespace: 'default' },
       spec: { podSelector: {}, ingress: [{ from: [{ ipBlock: { cidr } }] }] },
     };
-    const next = filterTable({
+    const desiredTable = filterTable({
       index: new PolicyIndex({ policies: [policy], pods: [c], namespaces: [] }),
       podCidr: '10.94.1.0/24',
       nodes: ['198.18.0.1', '198.18.0.2'],
       checksOtherNodes: true,
       isLocal: () => false,
     });
-    const { apply: commands } = tableChange('ip kubelab_10.94.1.0', undefined, next);
+    const { apply: commands } = tableChange('ip kubelab_10.94.1.0', undefined, desiredTable);
     await runScript(host.world, 'printf "%s\\n" "$1" | nft -f -', [commands]);
   };
   t.equal(await host.request('10.95.0.1:80'), `${ipC} 198.18.0.1`);

@@ -59,14 +59,14 @@ export async function runSuite(
   );
   const waiting = [...supported];
   const runWorker = async () => {
-    for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
+    for (let testCase = waiting.shift(); testCase !== undefined; testCase = waiting.shift()) {
       const caseNode = node.forOneCase();
       try {
-        await verify(next, caseNode);
+        await verify(testCase, caseNode);
         await caseNode.dropPods();
-        t.pass(next.name);
+        t.pass(testCase.name);
       } catch (error) {
-        t.fail(next.name, { found: messageOf(error) });
+        t.fail(testCase.name, { found: messageOf(error) });
       }
     }
   };

@@ -19,16 +19,16 @@ t.test('messages arrive in order, and the pipe is closed after the final message
   const notices = new Notices(world, 'ready');
   const script = 'echo first >&3; sleep 0.05; echo ready >&3; sleep 0.2; echo late >&3 || exit 7';
   const child = await shell(`trap '' PIPE; ${script}`, notices);
-  while (!notices.has('first')) await notices.next('first', child);
+  while (!notices.has('first')) await notices.waitFor('first', child);
   assert.equal(notices.has('ready'), false);
-  while (!notices.has('ready')) await notices.next('ready', child);
+  while (!notices.has('ready')) await notices.waitFor('ready', child);
   assert.equal((await child.exited).exitCode, 7, 'a write to the closed pipe fails');
 });
 
-t.test('next() resolves if the process exits without sending the message', async () => {
+t.test('waitFor() resolves if the process exits without sending the message', async () => {
   const notices = new Notices(world, 'ready');
   const child = await shell('exit 3', notices);
-  await notices.next('ready', child);
+  await notices.waitFor('ready', child);
   assert.equal(notices.has('ready'), false);
   assert.equal((await child.exited).exitCode, 3);
 });

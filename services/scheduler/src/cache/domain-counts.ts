@@ -31,7 +31,7 @@ export class DomainCounts {
   readonly #domains = new Map<string, Domain>();
   #totalPods = 0;
   /** Caches the domain with the fewest pods, its count, and the second-lowest count. */
-  #minima: { readonly value: string; readonly lowest: number; readonly next: number } | undefined;
+  #minima: { readonly value: string; readonly lowest: number; readonly secondLowest: number } | undefined;
 
   constructor(query: DomainQuery) {
     this.#query = query;
@@ -81,23 +81,23 @@ export class DomainCounts {
    */
   lowest(value?: string, pods?: number): number {
     this.#minima ??= this.#findMinima();
-    const { value: lowestDomain, lowest, next } = this.#minima;
+    const { value: lowestDomain, lowest, secondLowest } = this.#minima;
     if (value === undefined || pods === undefined || !this.#domains.has(value)) return lowest;
-    return Math.min(pods, value === lowestDomain ? next : lowest);
+    return Math.min(pods, value === lowestDomain ? secondLowest : lowest);
   }
 
   #findMinima() {
     let value = '';
     let lowest = Number.POSITIVE_INFINITY;
-    let next = Number.POSITIVE_INFINITY;
+    let secondLowest = Number.POSITIVE_INFINITY;
     for (const [domain, { totalPods }] of this.#domains) {
       if (totalPods < lowest) {
-        next = lowest;
+        secondLowest = lowest;
         lowest = totalPods;
         value = domain;
-      } else if (totalPods < next) next = totalPods;
+      } else if (totalPods < secondLowest) secondLowest = totalPods;
     }
-    return { value, lowest: lowest === Number.POSITIVE_INFINITY ? 0 : lowest, next };
+    return { value, lowest: lowest === Number.POSITIVE_INFINITY ? 0 : lowest, secondLowest };
   }
 
   #add(value: string, totalPods: number, nodes: number): void {

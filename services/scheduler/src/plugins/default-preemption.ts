@@ -194,11 +194,11 @@ async function evict({ node, victims }: Candidate, preemptor: PodInfo, handle: H
       .filter(({ priority }) => priority < preemptor.priority);
     for (const other of displaced) await handle.actions.clearNomination(other);
     const waiting = [...victims];
-    const deleteNext = async (): Promise<void> => {
+    const deleteRemaining = async (): Promise<void> => {
       for (let victim = waiting.shift(); victim !== undefined; victim = waiting.shift())
         await handle.actions.preempt(victim, preemptor, node.name);
     };
-    await Promise.all(Array.from({ length: Math.min(deletionsMax, waiting.length) }, deleteNext));
+    await Promise.all(Array.from({ length: Math.min(deletionsMax, waiting.length) }, deleteRemaining));
     return true;
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;

@@ -185,18 +185,18 @@ export class SchedulingQueue {
       if (early === undefined) break;
       this.activate(early.info.key);
     }
-    const next = this.#closed ? undefined : this.#active.take();
-    if (next === undefined) return undefined;
-    const queued = { info: next.info, addedMs: next.addedMs, attempts: next.attempts + 1 };
-    this.#inFlight.set(next.info.key, { queued, from: this.#eventsStart + this.#events.length });
+    const nextPod = this.#closed ? undefined : this.#active.take();
+    if (nextPod === undefined) return undefined;
+    const queued = { info: nextPod.info, addedMs: nextPod.addedMs, attempts: nextPod.attempts + 1 };
+    this.#inFlight.set(nextPod.info.key, { queued, from: this.#eventsStart + this.#events.length });
     return queued;
   }
 
   /** Waits for the next pod. Returns undefined once the queue is closed. */
   async take(): Promise<QueuedPod | undefined> {
     for (;;) {
-      const next = this.tryTake();
-      if (next !== undefined || this.#closed) return next;
+      const nextPod = this.tryTake();
+      if (nextPod !== undefined || this.#closed) return nextPod;
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
       });
@@ -309,17 +309,17 @@ export class SchedulingQueue {
 
   #setBackoffTimer(): void {
     this.#backoffTimer?.cancel();
-    const next = this.#backoff.peek();
-    if (next === undefined || this.#closed) return;
-    const delayMs = Math.max(0, this.#backoffEndMs(next) - this.#nowMs);
+    const nextPod = this.#backoff.peek();
+    if (nextPod === undefined || this.#closed) return;
+    const delayMs = Math.max(0, this.#backoffEndMs(nextPod) - this.#nowMs);
     this.#backoffTimer = this.#options.world.timers.setTimeout(() => this.#flushBackoff(), delayMs);
   }
 
   #flushBackoff(): void {
-    for (let next = this.#backoff.peek(); next !== undefined; next = this.#backoff.peek()) {
-      if (this.#backoffEndMs(next) > this.#nowMs) break;
-      this.#endBackoff(next.info.key);
-      this.#enqueue(next);
+    for (let nextPod = this.#backoff.peek(); nextPod !== undefined; nextPod = this.#backoff.peek()) {
+      if (this.#backoffEndMs(nextPod) > this.#nowMs) break;
+      this.#endBackoff(nextPod.info.key);
+      this.#enqueue(nextPod);
     }
     this.#setBackoffTimer();
   }

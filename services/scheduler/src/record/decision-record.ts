@@ -176,11 +176,11 @@ function bestScores(nodes: readonly NodeInfo[], scored: NodeScores | undefined):
 /** Stores the latest decisions about all pods in a ring buffer. */
 export class DecisionLog {
   readonly #records: DecisionRecord[] = [];
-  #next = 0;
+  #nextIndex = 0;
 
   add(record: DecisionRecord): void {
-    this.#records[this.#next] = record;
-    this.#next = (this.#next + 1) % decisionsMax;
+    this.#records[this.#nextIndex] = record;
+    this.#nextIndex = (this.#nextIndex + 1) % decisionsMax;
   }
 
   /** Returns the decisions about one pod, latest first. */

@@ -37,9 +37,9 @@ function redisReply(
     case 'DEL':
       return values.delete(key) ? '1' : '0';
     case 'INCR': {
-      const next = Number(values.get(key) ?? 0) + 1;
-      return Number.isSafeInteger(next)
-        ? set(String(next), String(next))
+      const nextValue = Number(values.get(key) ?? 0) + 1;
+      return Number.isSafeInteger(nextValue)
+        ? set(String(nextValue), String(nextValue))
         : 'ERR value is not an integer or out of range';
     }
     default:

@@ -22,9 +22,9 @@ export function expandBraces(word: Word): Word[] {
   if (parts.length > bracedWordLengthMax) throw new UnsupportedError('brace expansion in such a long word');
   const pending: Word[] = [parts];
   const words: Word[] = [];
-  for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
-    const variants = expandFirstGroup(next);
-    if (variants === undefined) words.push(finish(next));
+  for (let nextWord = pending.pop(); nextWord !== undefined; nextWord = pending.pop()) {
+    const variants = expandFirstGroup(nextWord);
+    if (variants === undefined) words.push(finish(nextWord));
     else pending.push(...variants.reverse());
     checkArgumentCount(words.length + pending.length);
   }

@@ -27,9 +27,9 @@ export async function readContinuationLines({ stdin, stdout, signal }: Task, lin
   let script = line;
   while (stdin instanceof Tty && isIncomplete(`${script}\n`)) {
     if (!stdin.hasUnread) stdout('> ');
-    const next = await unlessKilled(signal, linesOf(stdin).next());
-    if (next.done) break;
-    script = checkLength(`${script}\n${next.value}`);
+    const nextLine = await unlessKilled(signal, linesOf(stdin).next());
+    if (nextLine.done) break;
+    script = checkLength(`${script}\n${nextLine.value}`);
   }
   return script;
 }

@@ -226,10 +226,10 @@ class Parser {
     const source = this.#source;
     const condition = this.#bodyUntil('then');
     const body = this.#body();
-    const next = source.token(keyword('elif|else|fi'));
-    if (next === undefined) throw source.unexpected('fi');
-    if (next === 'fi') return { kind: 'if', condition, body, otherwise: emptyList };
-    const otherwise = next === 'elif' ? source.nested(() => this.#if()) : this.#bodyUntil('fi');
+    const nextKeyword = source.token(keyword('elif|else|fi'));
+    if (nextKeyword === undefined) throw source.unexpected('fi');
+    if (nextKeyword === 'fi') return { kind: 'if', condition, body, otherwise: emptyList };
+    const otherwise = nextKeyword === 'elif' ? source.nested(() => this.#if()) : this.#bodyUntil('fi');
     return { kind: 'if', condition, body, otherwise };
   }
 

@@ -55,9 +55,9 @@ export class ClientLog {
     }
     const [firstPart = '', ...laterLines] = this.#decoder.decode(bytes, { stream: true }).split('\n');
     this.#partialLine += firstPart;
-    for (const next of laterLines) {
+    for (const nextLine of laterLines) {
       this.#endLine();
-      this.#partialLine = next;
+      this.#partialLine = nextLine;
     }
   }
 

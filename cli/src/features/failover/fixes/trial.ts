@@ -45,13 +45,13 @@ export async function tryFixes(
     await cluster.install(applyPatches(test, patches));
     for (const id of queue) {
       const result = await cluster.run(id);
-      const next = suggestFixes(test, [...results, ...masked, result]).patches;
-      if (!isLast && JSON.stringify(next) !== JSON.stringify(patches)) {
+      const nextPatches = suggestFixes(test, [...results, ...masked, result]).patches;
+      if (!isLast && JSON.stringify(nextPatches) !== JSON.stringify(patches)) {
         masked.push(result);
         // Move the cases that have already been rerun to the end, because they are the least likely to reveal
         // another problem.
         queue = [...queue.slice(reruns.length), ...queue.slice(0, reruns.length)];
-        return next;
+        return nextPatches;
       }
       reruns.push(result);
     }
@@ -59,9 +59,9 @@ export async function tryFixes(
   };
   try {
     for (let count = 1; patches.length > 0; count += 1) {
-      const next = await attempt(count === attemptsMax);
-      if (next === undefined) break;
-      patches = next;
+      const nextPatches = await attempt(count === attemptsMax);
+      if (nextPatches === undefined) break;
+      patches = nextPatches;
     }
     return { patches, reruns, masked };
   } catch (error) {

@@ -99,7 +99,7 @@ export class CaseRun {
 
   async #runWithClient(spec: ClientSpec): Promise<void> {
     const testCase = this.#case;
-    const victim = testCase.name === 'steps' ? undefined : await new Targets(this.#session, testCase).next();
+    const victim = testCase.name === 'steps' ? undefined : await new Targets(this.#session, testCase).chooseNext();
     const atRisk = (node: string) =>
       testCase.name === 'steps'
         ? testCase.scenario.steps.some((step) => step.do === 'fault' && step.text.includes(node))

@@ -58,7 +58,7 @@ export class FaultPhase {
     const targets = new Targets(session, suiteCase);
     const sparedNode = faultKinds[name] === 'node' ? this.#client.pod.spec?.nodeName : undefined;
     const rollouts = name === 'rolling-restart' && session.test.isStrict ? rolloutCount(operations) : 0;
-    let victim = await targets.next(sparedNode);
+    let victim = await targets.chooseNext(sparedNode);
     while (victim !== undefined) {
       this.isIntact = false;
       const period = await runSuiteFault({ ...suiteCase, session, findings, operations, victim });
@@ -78,7 +78,7 @@ export class FaultPhase {
       // A stateful replica may still be catching up after it becomes Ready, so wait before the next fault.
       if (isFailure(period) && isStateful(victim)) await this.#observe();
       if (this.#hasFailed()) return;
-      victim = await targets.next(sparedNode);
+      victim = await targets.chooseNext(sparedNode);
     }
     if (victim !== undefined && isStateful(victim)) this.#noteUnknownLeader(suiteCase);
   }

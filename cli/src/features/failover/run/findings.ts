@@ -199,9 +199,9 @@ export function healingNotes(
       const last = disturbed.findLast((gap) => onsetMs(gap) < toMs);
       if (last !== undefined && !last.isOpen && last.toMs > toMs - stallMs)
         return 'The client recovered only after the fault was healed. A longer fault may give a worse result.';
-      const next = disturbed.find((gap) => onsetMs(gap) >= toMs);
-      if (next === undefined || (last !== undefined && last.toMs > toMs - halfMs)) return [];
-      if (faults.some((later) => later.fromMs >= toMs && later.fromMs <= onsetMs(next))) return [];
+      const gapAfterHealing = disturbed.find((gap) => onsetMs(gap) >= toMs);
+      if (gapAfterHealing === undefined || (last !== undefined && last.toMs > toMs - halfMs)) return [];
+      if (faults.some((later) => later.fromMs >= toMs && later.fromMs <= onsetMs(gapAfterHealing))) return [];
       return 'The client worked at the end of the fault. Errors or stalls began after the target of the fault returned.';
     });
   return [...new Set(notes)];

@@ -59,7 +59,7 @@ export class Targets {
    * selected again each time, because the leader can change. Prefers Lease holders, then pods on the node
    * with the most untested candidates.
    */
-  async next(sparedNode?: string): Promise<Pod | undefined> {
+  async chooseNext(sparedNode?: string): Promise<Pod | undefined> {
     for (const current of await this.#select()) {
       const remaining = Math.min(this.#case.replicasMax, current.candidates.length);
       const previousCoverage = this.#coverage.get(current.workload) ?? {

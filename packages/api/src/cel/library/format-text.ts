@@ -19,7 +19,7 @@ const precisionMax = 1_000;
 
 /** `'%s has %d'.format([...])`, like cel-go's strings extension in version 2. */
 export function formatText(text: string, values: readonly Value[]): string {
-  let next = 0;
+  let argumentIndex = 0;
   const clause = /%(?:%|(?:\.(\d+))?(.?))/gs;
   return text.replace(clause, (whole: string, digits: string | undefined, verb: string | undefined) => {
     if (whole === '%%') return '%';
@@ -28,9 +28,9 @@ export function formatText(text: string, values: readonly Value[]): string {
       throw parseError(`precision ${precision} exceeds maximum allowed precision ${precisionMax}`);
     const format = Object.hasOwn(verbs, verb ?? '') ? verbs[verb ?? ''] : undefined;
     if (format === undefined) throw parseError(`unrecognized formatting clause "${verb ?? ''}"`);
-    const value = values[next];
-    if (value === undefined) throw new EvaluationError(`index ${next} out of range`);
-    next += 1;
+    const value = values[argumentIndex];
+    if (value === undefined) throw new EvaluationError(`index ${argumentIndex} out of range`);
+    argumentIndex += 1;
     return format(value, precision ?? precisionDefault);
   });
 }

@@ -33,7 +33,7 @@ export function applyMutation(
   object: KubeObject,
   createVariables: VariablesFactory,
 ): KubeObject {
-  const next =
+  const mutatedObject =
     patchType === 'JSONPatch'
       ? applyJsonPatch(object, evaluateMutation(patch?.expression, 'list(JSONPatch)', createVariables))
       : mergeApplyConfiguration(
@@ -41,7 +41,7 @@ export function applyMutation(
           object,
           evaluateMutation(applyConfiguration?.expression, 'Object', createVariables),
         );
-  return decodeResult(kind, next);
+  return decodeResult(kind, mutatedObject);
 }
 
 function evaluateMutation(expression = '', resultType: ResultType, createVariables: VariablesFactory): Value {

@@ -4,12 +4,12 @@ import { applyDefaults, fieldErrors, type KindInfo, type KubeObject, statusError
 const identity = ['namespace', 'creationTimestamp', 'resourceVersion'] as const;
 
 /**
- * Overwrites `object` in place with `next`, the result of a mutating webhook or policy, and applies defaults.
+ * Overwrites `object` in place with `mutatedObject`, the result of a mutating webhook or policy, and applies defaults.
  * Only a new object can be renamed.
  */
-export function replaceContent(kind: KindInfo, object: KubeObject, next: KubeObject): void {
+export function replaceContent(kind: KindInfo, object: KubeObject, mutatedObject: KubeObject): void {
   const { metadata } = object;
-  const { name, namespace } = next.metadata;
+  const { name, namespace } = mutatedObject.metadata;
   if (kind.namespaced && namespace && namespace !== metadata.namespace)
     throw statusErrors.badRequest(
       'the namespace of the provided object does not match the namespace sent on the request',
@@ -19,11 +19,11 @@ export function replaceContent(kind: KindInfo, object: KubeObject, next: KubeObj
     // Kubernetes validates an update's metadata twice, so it reports this error twice.
     throw statusErrors.invalid(kind, name, [error, error]);
   }
-  applyDefaults(kind, next);
-  if (metadata.uid !== undefined) next.metadata.uid ||= metadata.uid;
+  applyDefaults(kind, mutatedObject);
+  if (metadata.uid !== undefined) mutatedObject.metadata.uid ||= metadata.uid;
   for (const key of identity)
-    if (metadata[key] === undefined) Reflect.deleteProperty(next.metadata, key);
-    else Reflect.set(next.metadata, key, metadata[key]);
-  for (const key of Object.keys(object)) if (!Object.hasOwn(next, key)) Reflect.deleteProperty(object, key);
-  Object.assign(object, next);
+    if (metadata[key] === undefined) Reflect.deleteProperty(mutatedObject.metadata, key);
+    else Reflect.set(mutatedObject.metadata, key, metadata[key]);
+  for (const key of Object.keys(object)) if (!Object.hasOwn(mutatedObject, key)) Reflect.deleteProperty(object, key);
+  Object.assign(object, mutatedObject);
 }

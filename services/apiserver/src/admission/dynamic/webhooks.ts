@@ -282,15 +282,15 @@ async function patchInPlace(
   patch: unknown,
 ): Promise<boolean> {
   const originalObject = { ...object };
-  let next: KubeObject;
+  let mutatedObject: KubeObject;
   try {
     const shown = await convertObject(kind === as ? object : deepClone(object), kind, as);
     const patched = jsonPatch(shown, patch, ({ why }) => new Error(why));
-    next = await convertObject(decodeObject(as, patched).object, as, kind);
+    mutatedObject = await convertObject(decodeObject(as, patched).object, as, kind);
   } catch (error) {
     throw statusErrors.internal(messageOf(error).replace(/^.*? cannot be handled[^:]*: /, ''));
   }
-  replaceContent(kind, object, next);
+  replaceContent(kind, object, mutatedObject);
   return !deepEqual(object, originalObject);
 }
 

@@ -70,14 +70,14 @@ export function resourceQuota({ storage }: PluginDependencies): AdmissionPlugin 
         if (used === undefined) continue;
         const key = objectKey(resourceQuotaKind, namespace, name);
         compare.push({ key, target: 'modRevision', result: 'equal', number: revisionOf(quota) });
-        const next = { ...quota, metadata: { ...quota.metadata }, status: { ...quota.status, used } };
+        const updatedQuota = { ...quota, metadata: { ...quota.metadata }, status: { ...quota.status, used } };
         const nowMs = attributes.scope.world.clock.nowMs();
         trackUpdate(
           { kind: resourceQuotaKind, manager: 'kube-apiserver', subresource: 'status', nowMs },
           quota,
-          next,
+          updatedQuota,
         );
-        operations.push({ type: 'put', key, value: encodeStored(resourceQuotaKind, next) });
+        operations.push({ type: 'put', key, value: encodeStored(resourceQuotaKind, updatedQuota) });
       }
       return operations.length === 0 ? undefined : { compare, operations };
     },
@@ -120,9 +120,9 @@ function charge(quota: ResourceQuota, { kind, object, old }: Attributes): Resour
     .sort();
   if (unknown.length > 0)
     throw refuse(`status unknown for quota: ${quota.metadata.name}, resources: ${unknown.join(',')}`);
-  const next = addResources(used, increase);
+  const newUsage = addResources(used, increase);
   const exceeded = Object.keys(increase).filter(
-    (resource) => compareQuantities(next[resource] ?? '0', hard[resource] ?? '0') > 0,
+    (resource) => compareQuantities(newUsage[resource] ?? '0', hard[resource] ?? '0') > 0,
   );
   if (exceeded.length > 0) {
     const [requested, usedText, limited] = [increase, used, hard].map((list) =>
@@ -132,7 +132,7 @@ function charge(quota: ResourceQuota, { kind, object, old }: Attributes): Resour
       `exceeded quota: ${quota.metadata.name}, requested: ${requested}, used: ${usedText}, limited: ${limited}`,
     );
   }
-  return deepEqual(next, used) ? undefined : next;
+  return deepEqual(newUsage, used) ? undefined : newUsage;
 }
 
 function pick(list: Resources, resourceNames: readonly string[]): Resources {

@@ -23,13 +23,13 @@ export const ephemeralAspect: Aspect = {
   merge: (_kind, old, sent) => {
     const [oldSpec, requestedSpec] = [(old as Pod).spec, (sent as Pod).spec];
     if (oldSpec === undefined) return old;
-    const next = deepClone(old) as Pod;
-    next.spec = { ...oldSpec, ephemeralContainers: requestedSpec?.ephemeralContainers ?? [] };
-    next.metadata.managedFields = sent.metadata.managedFields ?? [];
-    applyDefaults(podKind, next);
-    Reflect.set(next, 'status', old.status);
+    const updatedPod = deepClone(old) as Pod;
+    updatedPod.spec = { ...oldSpec, ephemeralContainers: requestedSpec?.ephemeralContainers ?? [] };
+    updatedPod.metadata.managedFields = sent.metadata.managedFields ?? [];
+    applyDefaults(podKind, updatedPod);
+    Reflect.set(updatedPod, 'status', old.status);
 
-    return next;
+    return updatedPod;
   },
 };
 
@@ -45,15 +45,15 @@ export const resizeAspect: Aspect = {
     if (oldSpec === undefined || requestedSpec === undefined) return old;
     const errors = orderErrors(oldSpec, requestedSpec);
     if (errors.length > 0) throw statusErrors.invalid(podKind, old.metadata.name, errors);
-    const next = deepClone(old) as Pod;
+    const updatedPod = deepClone(old) as Pod;
     const spec: PodSpec = { ...oldSpec, containers: resized(oldSpec.containers, requestedSpec.containers) };
     if (oldSpec.initContainers !== undefined)
       spec.initContainers = resized(oldSpec.initContainers, requestedSpec.initContainers ?? []);
     if (oldSpec.resources !== undefined) spec.resources = requestedSpec.resources ?? {};
-    next.spec = spec;
-    next.metadata.managedFields = sent.metadata.managedFields ?? [];
+    updatedPod.spec = spec;
+    updatedPod.metadata.managedFields = sent.metadata.managedFields ?? [];
 
-    return next;
+    return updatedPod;
   },
 };
 

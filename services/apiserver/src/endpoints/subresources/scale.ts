@@ -94,11 +94,11 @@ function changedScale({ call, scope, world, kind }: ObjectCall, old: Scale): Kub
     subresource: 'scale',
     nowMs: world.clock.nowMs(),
   };
-  const tracked = (next: KubeObject) => {
+  const tracked = (newScale: KubeObject) => {
     // Go omits a zero, so no field manager owns the replicas after a scale to 0.
-    if ((getAt(next, builtInPaths.spec) ?? 0) === 0) next.spec = {};
-    trackUpdate(context, old, next);
-    return next;
+    if ((getAt(newScale, builtInPaths.spec) ?? 0) === 0) newScale.spec = {};
+    trackUpdate(context, old, newScale);
+    return newScale;
   };
   if (call.method === 'PUT') return tracked(decodeBody(request));
   const patch = readPatch(request, kind);

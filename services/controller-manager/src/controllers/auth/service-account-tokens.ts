@@ -73,8 +73,8 @@ async function reconcile(context: ControllerContext, secret: Secret, callContext
       );
       return;
     }
-    const next = withTokenData(context, secret, account);
-    if (next !== undefined) await client.update(next, callContext);
+    const updatedSecret = withTokenData(context, secret, account);
+    if (updatedSecret !== undefined) await client.update(updatedSecret, callContext);
   } catch (error) {
     const isRace = error instanceof ApiError && error.reason === 'Conflict';
     // Another client changed the Secret, which triggers another reconciliation.

@@ -69,9 +69,9 @@ async function reconcile(
   const schedule = deletionTimestamp === undefined ? scheduleOf(context, cronJob) : undefined;
   const started =
     schedule === undefined ? undefined : await runDue(context, { cronJob, jobs, status, schedule }, callContext);
-  const next = started ?? status;
-  if (!deepEqual(next, cronJob.status ?? {})) {
-    await context.client.for<CronJob>(cronJobKind).updateStatus({ ...cronJob, status: next }, callContext);
+  const newStatus = started ?? status;
+  if (!deepEqual(newStatus, cronJob.status ?? {})) {
+    await context.client.for<CronJob>(cronJobKind).updateStatus({ ...cronJob, status: newStatus }, callContext);
     // Record Events only after the status was written, so that a retry after a conflict does not repeat them.
     for (const [reason, message] of ended) recordEvent(context, cronJob, 'Normal', reason, message);
   }
@@ -216,13 +216,13 @@ export function lastDue(
   let missed = 0;
   let cursorMs = Math.max(Date.parse(since), deadlineMs);
   for (
-    let next = schedule.next(cursorMs);
-    next !== undefined && next <= nowMs;
-    next = schedule.next(cursorMs)
+    let nextRunMs = schedule.next(cursorMs);
+    nextRunMs !== undefined && nextRunMs <= nowMs;
+    nextRunMs = schedule.next(cursorMs)
   ) {
-    atMs = next;
+    atMs = nextRunMs;
     missed += 1;
-    cursorMs = next;
+    cursorMs = nextRunMs;
     if (missed <= missedMax) continue;
     // There are too many missed runs to visit each, so search backwards from the current time.
     const skipTo = findLatestRun(schedule, cursorMs, nowMs);
@@ -237,12 +237,12 @@ function findLatestRun(schedule: Schedule, fromMs: number, nowMs: number): numbe
     let cursor = Math.max(fromMs, nowMs - windowMs);
     let last: number | undefined;
     for (
-      let next = schedule.next(cursor);
-      next !== undefined && next <= nowMs;
-      next = schedule.next(cursor)
+      let nextRunMs = schedule.next(cursor);
+      nextRunMs !== undefined && nextRunMs <= nowMs;
+      nextRunMs = schedule.next(cursor)
     ) {
-      last = next;
-      cursor = next;
+      last = nextRunMs;
+      cursor = nextRunMs;
     }
     if (last !== undefined) {
       latestRunMs = last;

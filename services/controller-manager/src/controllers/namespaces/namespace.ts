@@ -195,8 +195,8 @@ async function writeConditions(
   const currentConditions = namespace.status?.conditions;
   const conditions = namespaceConditions(currentConditions, content, context.world.clock.nowMs());
   if (deepEqual(conditions, currentConditions)) return namespace;
-  const next = { ...namespace, status: { ...namespace.status, conditions } };
+  const updatedNamespace = { ...namespace, status: { ...namespace.status, conditions } };
   return (
-    (await ignoringNotFound(context.client.for<Namespace>(namespaceKind).updateStatus(next, callContext))) ?? next
+    (await ignoringNotFound(context.client.for<Namespace>(namespaceKind).updateStatus(updatedNamespace, callContext))) ?? updatedNamespace
   );
 }

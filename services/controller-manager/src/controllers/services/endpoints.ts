@@ -217,7 +217,7 @@ async function reconcileEndpoints(
   }
   if (!followsPods(service)) return undefined;
   const selected = selectedPods(context, service);
-  const triggerTime = times.next(service, selected);
+  const triggerTime = times.computeTriggerTime(service, selected);
   const { subsets, isTruncated } = subsetsOf(service, selected);
   const headless = service.spec?.clusterIP === 'None' ? '' : undefined;
   const labels = definedEntries({

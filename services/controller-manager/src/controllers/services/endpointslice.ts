@@ -70,7 +70,7 @@ export const endpointSliceController: Controller = {
       };
       try {
         await writer.write(
-          { owner: service, groups, labels, triggerTime: times.next(service, selected) },
+          { owner: service, groups, labels, triggerTime: times.computeTriggerTime(service, selected) },
           callContext,
         );
       } catch (error) {

@@ -14,7 +14,7 @@ export class TriggerTimes {
    * Returns the earliest Ready transition since the previous call, or the Service's creation time on the
    * first call. Returns undefined if there was no transition, for example if a pod was only deleted.
    */
-  next(service: Service, pods: readonly Pod[]): string | undefined {
+  computeTriggerTime(service: Service, pods: readonly Pod[]): string | undefined {
     const previousTimes = this.#seen.get(keyOf(service));
     const now = new Map(
       pods.map((pod) => [pod.metadata.name, readyCondition(pod)?.lastTransitionTime ?? '']),

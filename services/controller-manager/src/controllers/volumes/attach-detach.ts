@@ -205,11 +205,11 @@ class AttachDetach {
       return attachment === undefined || unreportedNames.delete(attachment);
     });
     const added = [...unreportedNames].flatMap((attachment) => desiredVolumes.get(attachment) ?? []);
-    const next = [...retained, ...added.map(({ uniqueName }) => ({ name: uniqueName, devicePath: '' }))];
-    if (deepEqual(next, reported)) return;
+    const updatedVolumes = [...retained, ...added.map(({ uniqueName }) => ({ name: uniqueName, devicePath: '' }))];
+    if (deepEqual(updatedVolumes, reported)) return;
     const patch = {
       metadata: { resourceVersion },
-      status: { volumesAttached: next.length > 0 ? next : null },
+      status: { volumesAttached: updatedVolumes.length > 0 ? updatedVolumes : null },
     };
     await client.for<Node>(nodeKind).patch({ name, subresource: 'status' }, 'merge', patch, callContext);
     for (const { volume, pods } of added) {

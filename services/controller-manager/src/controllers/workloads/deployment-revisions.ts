@@ -77,9 +77,9 @@ export function missingAnnotations(
     ),
   );
   const currentRevision = current === undefined ? 0n : revisionOf(current);
-  const next = highestRevision(old) + 1n;
-  if (currentRevision >= next || currentAnnotations[revisionAnnotation] === String(next)) return missing;
-  missing[revisionAnnotation] = String(next);
+  const nextRevision = highestRevision(old) + 1n;
+  if (currentRevision >= nextRevision || currentAnnotations[revisionAnnotation] === String(nextRevision)) return missing;
+  missing[revisionAnnotation] = String(nextRevision);
   if (currentRevision === 0n) return missing;
   const history = currentAnnotations[historyAnnotation] ? `${currentAnnotations[historyAnnotation]},${currentRevision}` : String(currentRevision);
   const excess = history.length - historyLengthMax;

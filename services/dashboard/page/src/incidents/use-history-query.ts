@@ -32,11 +32,11 @@ export function useHistoryQuery<Result>(
       let waitMs = retryMs;
       try {
         if (!document.hidden) {
-          const next = await queryHistory<Result>(method, request, stop.signal);
-          if (JSON.stringify(next) !== JSON.stringify(response.peek())) response.value = next;
+          const newResponse = await queryHistory<Result>(method, request, stop.signal);
+          if (JSON.stringify(newResponse) !== JSON.stringify(response.peek())) response.value = newResponse;
           receivedMs.value = clusterNowMs();
           error.value = undefined;
-          waitMs = pauseMs(next);
+          waitMs = pauseMs(newResponse);
         }
       } catch (failure) {
         if (stop.signal.aborted) return;

@@ -29,7 +29,7 @@ export default function ChapterGuide() {
   const foot = (
     <Pager
       back={page > 1 ? show(name, page - 1) : show(previous?.name, previous?.sections.length)}
-      next={isLast ? show(following?.name) : show(name, page + 1)}
+      onNext={isLast ? show(following?.name) : show(name, page + 1)}
       nextLabel={!isLast ? 'Next' : following === undefined ? 'All chapters' : 'Next chapter'}
     >
       <PageIndicator page={page} pages={chapter.sections.length} />

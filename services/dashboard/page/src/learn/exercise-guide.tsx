@@ -43,9 +43,9 @@ export default function ExerciseGuide() {
       {(list: ExerciseList) => {
         const exercises = easiestFirst(list.exercises);
         const index = exercises.findIndex((exercise) => exercise.name === name);
-        const next = exercises.slice(index + 1).find((exercise) => whyUnavailable(exercise) === undefined);
+        const nextExercise = exercises.slice(index + 1).find((exercise) => whyUnavailable(exercise) === undefined);
         if (openExercise.value?.name === name)
-          return <StartedExercise exercise={openExercise.value} next={next} />;
+          return <StartedExercise exercise={openExercise.value} nextExercise={nextExercise} />;
         const exercise = exercises[index];
         return exercise === undefined ? (
           <Notice title={`There is no exercise '${name}'`} />
@@ -139,9 +139,9 @@ function ExerciseIntro({ exercise }: { readonly exercise: ExerciseSummary }) {
 
 function StartedExercise(props: {
   readonly exercise: OpenExercise;
-  readonly next: ExerciseSummary | undefined;
+  readonly nextExercise: ExerciseSummary | undefined;
 }) {
-  const { exercise, next } = props;
+  const { exercise, nextExercise } = props;
   const { hints, hintsLeft, check, solution, explanation = '' } = exercise;
   const isRepaired = check?.passed === true;
   const foot = (
@@ -153,9 +153,9 @@ function StartedExercise(props: {
       {isRepaired ? (
         <a
           class="button button-primary"
-          href={next === undefined ? '#/exercises' : link('/exercises', next.name)}
+          href={nextExercise === undefined ? '#/exercises' : link('/exercises', nextExercise.name)}
         >
-          {next === undefined ? 'All exercises' : 'Next exercise'}
+          {nextExercise === undefined ? 'All exercises' : 'Next exercise'}
         </a>
       ) : (
         <>

@@ -24,7 +24,7 @@ export default function FirstSteps() {
   const foot = (
     <Pager
       back={page === 0 ? undefined : turnPageBy(-1)}
-      next={isLast ? () => go('#/course') : turnPageBy(1)}
+      onNext={isLast ? () => go('#/course') : turnPageBy(1)}
       nextLabel={isLast ? 'The course' : 'Next'}
     >
       <PageIndicator page={page + 1} pages={sections.length} />

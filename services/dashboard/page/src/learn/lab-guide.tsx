@@ -45,7 +45,7 @@ function LabIntro({ lab }: { readonly lab: LabSummary }) {
   const otherLab = runningLab.value;
   const start = (stepwise: boolean) => (otherLab === undefined ? () => startLab(lab, { stepwise }) : undefined);
   const foot = (
-    <Pager back={() => go('#/labs')} next={start(true)} nextLabel="Step by step">
+    <Pager back={() => go('#/labs')} onNext={start(true)} nextLabel="Step by step">
       <button type="button" class="button button-quiet" disabled={otherLab !== undefined} onClick={start(false)}>
         Run all steps
       </button>
@@ -82,7 +82,7 @@ function RunningLab({ run }: { readonly run: LabRun }) {
   };
   const turn = (by: number) => (slides[page + by] === undefined ? undefined : () => (labPage.value += by));
   const foot = (
-    <Pager back={turn(-1)} next={isAsking ? answer : turn(1)} nextLabel={isAsking ? 'Continue' : 'Next'}>
+    <Pager back={turn(-1)} onNext={isAsking ? answer : turn(1)} nextLabel={isAsking ? 'Continue' : 'Next'}>
       <button type="button" class="button button-quiet" onClick={stopLab}>
         {run.result === undefined ? 'Stop the lab' : 'Start over'}
       </button>

@@ -37,8 +37,8 @@ const grantor: Grantor = {
   patch: ({ path, ...options }) => request(path, { method: 'PATCH', ...options }),
 };
 
-function updateRun(next: (run: LabRun) => LabRun): void {
-  if (labRun.value !== undefined) labRun.value = next(labRun.value);
+function updateRun(update: (run: LabRun) => LabRun): void {
+  if (labRun.value !== undefined) labRun.value = update(labRun.value);
 }
 
 function fail(error: string): void {

@@ -45,12 +45,12 @@ export function PageIndicator({ page, pages }: { readonly page: number; readonly
  */
 export function Pager(props: {
   readonly back: (() => void) | undefined;
-  readonly next: (() => void) | undefined;
+  readonly onNext: (() => void) | undefined;
   readonly nextLabel?: string;
   readonly children?: ComponentChildren;
 }) {
-  const { back, next, nextLabel = 'Next' } = props;
-  useKeys({ ArrowLeft: back, PageUp: back, ArrowRight: next, PageDown: next });
+  const { back, onNext, nextLabel = 'Next' } = props;
+  useKeys({ ArrowLeft: back, PageUp: back, ArrowRight: onNext, PageDown: onNext });
   return (
     <>
       <button
@@ -67,8 +67,8 @@ export function Pager(props: {
         type="button"
         class="button button-primary"
         title="Right arrow or Page Down"
-        disabled={next === undefined}
-        onClick={next}
+        disabled={onNext === undefined}
+        onClick={onNext}
       >
         {nextLabel} <span aria-hidden="true">→</span>
       </button>

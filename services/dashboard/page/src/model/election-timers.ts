@@ -29,11 +29,11 @@ export class ElectionTimers {
    */
   timerAt(atMs: number): RaftElectionTimer | undefined {
     const index = this.#reports.findLastIndex((report) => report.atMs <= atMs);
-    const [last, next] = [this.#reports[index], this.#reports[index + 1]];
+    const [last, nextReport] = [this.#reports[index], this.#reports[index + 1]];
     if (last?.timer === undefined || atMs - last.atMs > validMs) return undefined;
     const isReset =
-      next?.timer !== undefined && next.atMs - (next.timer.timeoutMs - next.timer.leftMs) <= atMs;
-    const [reportMs, { timeoutMs, leftMs }] = isReset ? [next.atMs, next.timer] : [last.atMs, last.timer];
+      nextReport?.timer !== undefined && nextReport.atMs - (nextReport.timer.timeoutMs - nextReport.timer.leftMs) <= atMs;
+    const [reportMs, { timeoutMs, leftMs }] = isReset ? [nextReport.atMs, nextReport.timer] : [last.atMs, last.timer];
     return { timeoutMs, leftMs: Math.max(0, leftMs - (atMs - reportMs)) };
   }
 }

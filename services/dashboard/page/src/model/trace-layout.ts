@@ -41,9 +41,9 @@ export function essentialSpans(nodes: readonly TraceNode[]): TimelineNode[] {
 /** Returns the deepest chain of spans, plus the internal leaf spans along that chain. */
 export function mainPath(nodes: readonly TimelineNode[]): TimelineNode[] {
   const depths = nodes.map(depthOf);
-  const next = nodes[depths.indexOf(Math.max(...depths))];
+  const deepestNode = nodes[depths.indexOf(Math.max(...depths))];
   return nodes.flatMap((node) => {
-    if (node === next) return [{ ...node, children: mainPath(node.children) }];
+    if (node === deepestNode) return [{ ...node, children: mainPath(node.children) }];
     return node.span.kind === 'internal' && node.children.length === 0 ? [node] : [];
   });
 }

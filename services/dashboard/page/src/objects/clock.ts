@@ -43,7 +43,7 @@ let drawnMs = Number.NEGATIVE_INFINITY;
  * to ten per second, because pods can change far more often. A hidden tab gets no animation frames, so it
  * uses a one-second timer.
  */
-export function atNextDraw(work: () => void): void {
+export function scheduleRender(work: () => void): void {
   const isRequested = waiting.size > 0;
   waiting.add(work);
   if (isRequested) return;

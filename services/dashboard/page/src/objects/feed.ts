@@ -4,7 +4,7 @@ import { ApiError, json } from '../api.js';
 import type { LastKnownFacts } from '../model/api-health.js';
 import { type Socket, transport } from '../transport.js';
 import { apiState, isRejection, markLastKnown } from './api-health.js';
-import { atNextDraw, later, poll } from './clock.js';
+import { scheduleRender, later, poll } from './clock.js';
 import { Collection } from './model/collection.js';
 import { RequestSlots } from './model/request-slots.js';
 import { type Column, parseTable, type RawRow, type Table } from './model/table.js';
@@ -166,17 +166,17 @@ export class Feed<Item extends { readonly key: string }> {
   /** Reads the list page by page. The previous items stay until it is complete. */
   async #readPages(signal: AbortSignal, resourceVersion: '0' | undefined): Promise<void> {
     const items: Item[] = [];
-    let next: string | undefined;
+    let continueToken: string | undefined;
     do {
-      const query = { ...this.#query(), resourceVersion, limit: pageObjects, continue: next };
+      const query = { ...this.#query(), resourceVersion, limit: pageObjects, continue: continueToken };
       const table = this.#collect(
         await listSlots.run(() => json(this.#options.path, { query, accept: tableMediaType, signal })),
         items,
       );
       if (this.items.size === 0 && table.continueToken !== '') this.#show(items, undefined);
-      next = table.continueToken;
+      continueToken = table.continueToken;
       this.#revision = table.resourceVersion;
-    } while (next !== '' && items.length < itemsMax);
+    } while (continueToken !== '' && items.length < itemsMax);
     this.#retryMs = retryMinMs;
     this.#show(items, undefined);
   }
@@ -282,7 +282,7 @@ export class Feed<Item extends { readonly key: string }> {
   };
 
   #scheduleDraw(): void {
-    atNextDraw(this.#draw);
+    scheduleRender(this.#draw);
   }
 
   #query(): Record<string, string | undefined> {

@@ -228,10 +228,10 @@ export function Tabs(props: {
     if (step === 0) return;
     event.preventDefault();
     const index = props.tabs.findIndex(({ id }) => id === props.current);
-    const next = props.tabs[(index + step + props.tabs.length) % props.tabs.length];
-    if (next === undefined) return;
-    props.onChange(next.id);
-    row.current?.querySelector<HTMLElement>(`[data-tab="${next.id}"]`)?.focus();
+    const nextTab = props.tabs[(index + step + props.tabs.length) % props.tabs.length];
+    if (nextTab === undefined) return;
+    props.onChange(nextTab.id);
+    row.current?.querySelector<HTMLElement>(`[data-tab="${nextTab.id}"]`)?.focus();
   };
   return (
     <div class="o-tabs" role="tablist" aria-label={props.label} ref={row} onKeyDown={move}>

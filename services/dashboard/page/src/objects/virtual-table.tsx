@@ -46,13 +46,13 @@ export function VirtualTable({ label, columns, rows, order, onOrder, linkOf }: V
     // Ignore keys that are pressed on the sort buttons.
     if (event.target !== event.currentTarget) return;
     const page = Math.max(1, Math.floor(view.height / rowPixels) - 1);
-    const next = nextOf(event.key, activeIndex, rows.length, page);
-    const row = rows[next ?? activeIndex];
+    const nextIndex = rowIndexAfterKey(event.key, activeIndex, rows.length, page);
+    const row = rows[nextIndex ?? activeIndex];
     if (event.key === 'Enter' && row !== undefined) location.hash = linkOf(row).slice(1);
-    if (next === undefined || row === undefined) return;
+    if (nextIndex === undefined || row === undefined) return;
     event.preventDefault();
     setActive(row.key);
-    const top = next * rowPixels;
+    const top = nextIndex * rowPixels;
     if (body.current === null) return;
     if (top < body.current.scrollTop) body.current.scrollTop = top;
     else if (top + rowPixels > body.current.scrollTop + view.height)
@@ -167,7 +167,7 @@ function HeadCell(props: {
   );
 }
 
-function nextOf(key: string, index: number, count: number, page: number): number | undefined {
+function rowIndexAfterKey(key: string, index: number, count: number, page: number): number | undefined {
   const moves: Readonly<Record<string, number>> = {
     ArrowDown: index + 1,
     ArrowUp: index - 1,
@@ -176,8 +176,8 @@ function nextOf(key: string, index: number, count: number, page: number): number
     Home: 0,
     End: count - 1,
   };
-  const next = moves[key];
-  return next === undefined || count === 0 ? undefined : Math.max(0, Math.min(count - 1, next));
+  const nextIndex = moves[key];
+  return nextIndex === undefined || count === 0 ? undefined : Math.max(0, Math.min(count - 1, nextIndex));
 }
 
 const good = /^(Running|Ready|Active|Bound|Completed|Complete|Available|True|Established|Succeeded)$/;

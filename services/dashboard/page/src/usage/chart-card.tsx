@@ -174,11 +174,11 @@ function CursorSlider({ chart, answer, cursor, label }: Props & { readonly label
   );
   const onKeyDown = (event: KeyboardEvent) => {
     const step = event.shiftKey ? 10 : 1;
-    const next = { ArrowLeft: point - step, ArrowRight: point + step, Home: 0, End: last }[event.key];
+    const nextPoint = { ArrowLeft: point - step, ArrowRight: point + step, Home: 0, End: last }[event.key];
     if (event.key === 'Escape') cursor.value = undefined;
-    if (next === undefined || event.altKey) return;
+    if (nextPoint === undefined || event.altKey) return;
     event.preventDefault();
-    cursor.value = { figure, timeMs: timeOf(next) };
+    cursor.value = { figure, timeMs: timeOf(nextPoint) };
   };
   return (
     <div

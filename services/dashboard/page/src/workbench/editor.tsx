@@ -51,9 +51,9 @@ function CommandEditor(props: {
   readonly edit: { readonly text: string };
 }) {
   const [text, setText] = useState(changes.get(props.edit) ?? props.edit.text);
-  const change = (next: string) => {
-    changes.set(props.edit, next);
-    setText(next);
+  const change = (newText: string) => {
+    changes.set(props.edit, newText);
+    setText(newText);
   };
   const finish = (result: string | null) => attempt(cluster().finishEdit(props.id, result));
   return (
@@ -136,7 +136,7 @@ function FileEditor() {
       </div>
       <CodeField
         text={text}
-        onText={(next) => (draft.value = [name, next, original])}
+        onText={(newText) => (draft.value = [name, newText, original])}
         save={() => attempt(save())}
       />
     </>

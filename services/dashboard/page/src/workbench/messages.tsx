@@ -42,7 +42,7 @@ export function Messages() {
   return (
     <div class="stepper" aria-busy={isStepping.value}>
       <div class="stepper-next" aria-live="polite">
-        {message === undefined ? <NoMessage /> : <Next message={message} />}
+        {message === undefined ? <NoMessage /> : <NextMessage message={message} />}
       </div>
       <ol class="stepper-passed" aria-label="Earlier messages">
         {passed.value.map(({ message: earlier, isDropped }) => (
@@ -56,7 +56,7 @@ export function Messages() {
   );
 }
 
-function Next({ message }: { readonly message: PendingMessage }) {
+function NextMessage({ message }: { readonly message: PendingMessage }) {
   const [sentence, rule] = describeMessage(message);
   const isReceiverDown = components.value.some(({ name, state }) => name === message.to && state === 'down');
   const loss = message.isDatagram

@@ -27,7 +27,7 @@ export function TimeBar() {
     return isPaused.value || cluster().time.value.speed < 1 ? text : text.slice(0, -4);
   });
   const toggle = () => attempt(isPaused.value ? cluster().resume() : cluster().pause());
-  const setSpeed = (next = speed) => attempt(cluster().setSpeed(next));
+  const setSpeed = (newSpeed = speed) => attempt(cluster().setSpeed(newSpeed));
   const open = (name: typeof dialog.value) => () => (dialog.value = name);
   useKeys({
     p: toggle,

@@ -117,8 +117,8 @@ async function alarm(
 }
 
 async function snapshot({ state, world, header }: ServerDependencies): ReturnType<EtcdServer['snapshot']> {
-  const nextTurn = () => new Promise<void>((resolve) => void world.timers.setImmediate(resolve));
-  return { header: header(), ...(await saveState(state, nextTurn)) };
+  const yieldToEventLoop = () => new Promise<void>((resolve) => void world.timers.setImmediate(resolve));
+  return { header: header(), ...(await saveState(state, yieldToEventLoop)) };
 }
 
 /**

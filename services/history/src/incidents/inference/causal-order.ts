@@ -17,9 +17,9 @@ export function inCausalOrder(
     for (let event = path.at(-1); event !== undefined; event = path.at(-1)) {
       const links = entered.get(event) ?? linksOf(event);
       entered.set(event, links);
-      const next = links.find(({ cause }) => !entered.has(cause));
-      if (next !== undefined) {
-        path.push(next.cause);
+      const unvisitedLink = links.find(({ cause }) => !entered.has(cause));
+      if (unvisitedLink !== undefined) {
+        path.push(unvisitedLink.cause);
         continue;
       }
       const atMs = Math.max(event.timeMs, ...links.flatMap(({ cause }) => placed.get(cause)?.atMs ?? []));

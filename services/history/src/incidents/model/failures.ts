@@ -51,16 +51,16 @@ export function failuresIn(events: readonly Event[]): Failure[] {
     if (!isAbout(event, 'component')) continue;
     const { name: component, timeMs } = event;
     const current = open.get(component);
-    const next = transitions[current?.mode ?? 'serving'][event.kind];
+    const nextState = transitions[current?.mode ?? 'serving'][event.kind];
     if (current !== undefined && is(event, 'component.started')) {
       open.set(component, { ...current, restart: event });
-    } else if (current !== undefined && next === current.mode) {
+    } else if (current !== undefined && nextState === current.mode) {
       open.set(component, { ...current, sightings: [...current.sightings, event], restart: undefined });
-    } else if (next !== undefined) {
+    } else if (nextState !== undefined) {
       if (current !== undefined) finished.push({ ...current, toMs: timeMs, end: event });
       const begun = { component, onset: event, sightings: [event], fromMs: timeMs, toMs: forever };
-      if (next === 'serving') open.delete(component);
-      else open.set(component, { ...begun, mode: next });
+      if (nextState === 'serving') open.delete(component);
+      else open.set(component, { ...begun, mode: nextState });
     }
   }
   return [...finished, ...open.values()].sort((a, b) => a.fromMs - b.fromMs);

@@ -50,10 +50,10 @@ function effectiveMs(change: Event, events: readonly Event[]): number {
       recent.findLast((event) => event.kind === 'command.given' && event.timeMs <= timeMs && isRemoval(event))
         ?.timeMs ?? timeMs
     );
-  const next = recent.find((event) =>
+  const readyOrRemoval = recent.find((event) =>
     event.kind === 'component.ready' ? event.subject === subject : event.timeMs > timeMs && isRemoval(event),
   );
-  return Math.max(timeMs, next?.timeMs ?? Number.POSITIVE_INFINITY);
+  return Math.max(timeMs, readyOrRemoval?.timeMs ?? Number.POSITIVE_INFINITY);
 }
 
 /** Returns the spans that `find` gives for the instances of each period, clipped to that period. */

@@ -95,9 +95,9 @@ function pauseEvents(stall: Extract<Event, { kind: 'component.silent' | 'compone
  * Whether an unresponsive process had in fact already exited. This is assumed if its next event is an exit or
  * a start, and no command targeted it in between.
  */
-function revealsExit(state: Event, next: Event, witnesses: readonly Event[]): boolean {
-  if (!is(state, 'component.silent') || !is(next, 'component.ended', 'component.started')) return false;
-  const meanwhile = { fromMs: state.timeMs, toMs: next.timeMs };
+function revealsExit(state: Event, nextEvent: Event, witnesses: readonly Event[]): boolean {
+  if (!is(state, 'component.silent') || !is(nextEvent, 'component.ended', 'component.started')) return false;
+  const meanwhile = { fromMs: state.timeMs, toMs: nextEvent.timeMs };
   return !witnesses.some((witness) => is(witness, 'command.given') && covers(meanwhile, witness.timeMs));
 }
 

@@ -31,7 +31,7 @@ export class Backoff {
   }
 
   /** Records another attempt, which doubles the delay. */
-  next(key: string, nowMs: number): void {
+  recordAttempt(key: string, nowMs: number): void {
     const entry = this.#entries.get(key);
     const startsOver = entry === undefined || nowMs - entry.atMs > resetAfterMs + entry.delayMs;
     this.#entries.set(key, {

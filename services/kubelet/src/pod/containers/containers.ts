@@ -136,7 +136,7 @@ export class ContainerManager {
     if (run.interrupted === true || exitMs === undefined) return 0;
     const remainingMs = backoff.remainingMs(key, exitMs, world.clock.nowMs());
     if (remainingMs <= 0) {
-      backoff.next(key, world.clock.nowMs());
+      backoff.recordAttempt(key, world.clock.nowMs());
       return 0;
     }
     const podName = `${pod.metadata.name}_${pod.metadata.namespace}(${sandbox.uid})`;

@@ -325,7 +325,7 @@ async function waitForPull(
   event('Warning', 'Failed', 'Error: ErrImagePull');
   containerMemory.waiting = { reason: 'ErrImagePull', message: error.message };
   containerMemory.pullFailed = { atMs: world.clock.nowMs(), message: error.message };
-  backoff.next(backoffKey, world.clock.nowMs());
+  backoff.recordAttempt(backoffKey, world.clock.nowMs());
   return unmetRetryMs;
 }
 

@@ -90,10 +90,10 @@ export class StaticPods {
     const { directory = '', changed } = this.#options;
     const manifestPods = await this.#folder.read(directory);
     for (const key of new Set([...this.#staticPods.keys(), ...manifestPods.keys()])) {
-      const next = manifestPods.get(key);
-      if (next?.metadata.uid === this.#staticPods.get(key)?.metadata.uid) continue;
-      if (next === undefined) this.#staticPods.delete(key);
-      else this.#staticPods.set(key, next);
+      const manifestPod = manifestPods.get(key);
+      if (manifestPod?.metadata.uid === this.#staticPods.get(key)?.metadata.uid) continue;
+      if (manifestPod === undefined) this.#staticPods.delete(key);
+      else this.#staticPods.set(key, manifestPod);
       changed(key);
     }
   }

@@ -72,13 +72,13 @@ async function makeFolders(volume: string, path: string): Promise<void> {
   try {
     const mode = (await folder.stat()).mode & 0o7777;
     for (const name of path.split('/')) {
-      const next = `/proc/self/fd/${folder.fd}/${name}`;
-      const isNew = await mkdir(next).then(
+      const childPath = `/proc/self/fd/${folder.fd}/${name}`;
+      const isNew = await mkdir(childPath).then(
         () => true,
         (error) => (systemCodeOf(error) === 'EEXIST' ? false : Promise.reject(error)),
       );
       const parent = folder;
-      folder = await open(next, constants.O_DIRECTORY | constants.O_NOFOLLOW);
+      folder = await open(childPath, constants.O_DIRECTORY | constants.O_NOFOLLOW);
       await parent.close();
       if (isNew) await folder.chmod(mode);
     }

@@ -36,7 +36,7 @@ export class Notices {
   }
 
   /** Resolves when the process has written `word` or has exited, and otherwise after 100 ms. */
-  async next(word: string, child: Pick<ChildProcess, 'exited'>): Promise<void> {
+  async waitFor(word: string, child: Pick<ChildProcess, 'exited'>): Promise<void> {
     if (this.#received.has(word)) return;
     await new Promise<void>((resolve) => {
       const timer = this.#world.timers.setTimeout(resolve, pollMs);

@@ -60,7 +60,7 @@ export async function startPauseProcess(
   const pause = await processes.reference(child.pid);
   const untilMs = clock.monotonicMs() + startWaitMs;
   for (;;) {
-    await notices.next('ready', child);
+    await notices.waitFor('ready', child);
     if (pause !== undefined && notices.has('ready')) break;
     if (pause !== undefined && (await processes.isAlive(pause)) && clock.monotonicMs() < untilMs) continue;
     const reason = (await readText(world, log))?.trim() || `no response within ${startWaitMs / 1000} s`;

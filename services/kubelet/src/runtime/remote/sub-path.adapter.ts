@@ -23,8 +23,8 @@ export async function bindSubPath(
   try {
     for (const name of path.split('/').filter((part) => part !== '')) {
       const outer = current;
-      const next = join(`/proc/self/fd/${outer.fd}`, name);
-      current = await open(next, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+      const childPath = join(`/proc/self/fd/${outer.fd}`, name);
+      current = await open(childPath, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
       await outer.close();
     }
     const source = `/proc/${process.pid}/fd/${current.fd}`;

@@ -35,7 +35,7 @@ export class FlowTracker {
   /** The connections of the previous reading, by socket cookie (the kernel's unique id of a socket). */
   #byCookie = new Map<number, TrackedConnection>();
 
-  next(
+  addReading(
     { tcp, udp = [], isLate }: SocketLists,
     sampleTime: SampleTime,
   ): Pick<PodSockets, 'listening' | 'flows' | 'isTruncated'> {

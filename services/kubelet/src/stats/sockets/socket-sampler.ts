@@ -70,7 +70,7 @@ export class SocketSampler {
       this.#trackers.set(id, tracker);
       const addresses = hostNetwork ? [] : [ip, ...additionalIps];
       const lacksUdp = lists.udp === undefined || undefined;
-      return { pod: `${namespace}/${name}`, uid, addresses, lacksUdp, ...tracker.next(lists, sampleTime) };
+      return { pod: `${namespace}/${name}`, uid, addresses, lacksUdp, ...tracker.addReading(lists, sampleTime) };
     });
     return { node: nodeName, ...sampleTime, pods };
   }

@@ -76,16 +76,16 @@ function substring(text: string, bounds: readonly number[]): string {
 }
 
 function sprintf(format: string, values: Value[]): string {
-  const next = (): Value => {
+  const nextArgument = (): Value => {
     if (values.length === 0) throw new UnsupportedError('a format with more conversions than arguments');
     return values.shift();
   };
   return applyFormat(format, {
     literal: (text) => text,
-    nextFloat: () => toNumber(next()),
+    nextFloat: () => toNumber(nextArgument()),
     nextText: (letter) => {
       if (letter === 'b') throw new UnsupportedError('the conversion %b');
-      const value = next();
+      const value = nextArgument();
       if (letter === 's') return toText(value);
       const text = typeof value === 'string' ? value : asciiCharacter(Math.max(0, toNumber(value)));
       if (text === '' || text === '\0')
@@ -93,7 +93,7 @@ function sprintf(format: string, values: Value[]): string {
       return text;
     },
     nextInteger: (letter) => {
-      const number = toNumber(next());
+      const number = toNumber(nextArgument());
       const isValid = Number.isSafeInteger(Math.trunc(number)) && (number >= 0 || 'di'.includes(letter));
       if (!isValid) throw new UnsupportedError(`${number} for %${letter}`);
       return BigInt(Math.trunc(number));

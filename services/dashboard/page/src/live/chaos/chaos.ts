@@ -44,11 +44,11 @@ function followFaults(): void {
     {
       message: (record) => {
         chaosError.value = '';
-        const next = new Map(records.value);
-        next.set(record.id, record);
-        const oldest = next.keys().next();
-        if (next.size > recordsMax && oldest.done !== true) next.delete(oldest.value);
-        records.value = next;
+        const updatedRecords = new Map(records.value);
+        updatedRecords.set(record.id, record);
+        const oldest = updatedRecords.keys().next();
+        if (updatedRecords.size > recordsMax && oldest.done !== true) updatedRecords.delete(oldest.value);
+        records.value = updatedRecords;
       },
       closed: (error) => {
         chaosError.value = error ?? '';

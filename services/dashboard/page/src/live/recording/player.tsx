@@ -32,11 +32,11 @@ function usePlaying(playback: Playback) {
       const passedMs = Math.min(nowMs - last, frameMsMax) * speed.value;
       last = nowMs;
       if (playing.value) {
-        const next = Math.min(playback.lengthMs, t.value + passedMs);
-        const flows = playback.flows(t.value, next);
+        const nextPositionMs = Math.min(playback.lengthMs, t.value + passedMs);
+        const flows = playback.flows(t.value, nextPositionMs);
         if (flows.length > 0) for (const listener of listeners.current) listener(flows);
-        t.value = next;
-        if (next >= playback.lengthMs) playing.value = false;
+        t.value = nextPositionMs;
+        if (nextPositionMs >= playback.lengthMs) playing.value = false;
       }
       frame = requestAnimationFrame(tick);
     });

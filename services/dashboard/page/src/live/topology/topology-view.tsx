@@ -213,9 +213,9 @@ function PartsChoice({ placement: { show, rows, isCut } }: { readonly placement:
 }
 
 function toggled(set: ReadonlySet<MessageGroup>, group: MessageGroup): ReadonlySet<MessageGroup> {
-  const next = new Set(set);
-  if (!next.delete(group)) next.add(group);
-  return next;
+  const updatedGroups = new Set(set);
+  if (!updatedGroups.delete(group)) updatedGroups.add(group);
+  return updatedGroups;
 }
 
 /** Shows the active faults, and a warning if nodes and pods cannot be watched. */

@@ -28,9 +28,9 @@ export function CausalTree({ nodes, indent, startMs, endMs, chosen, choose }: Ca
   const rows = rowsOf(nodes, closed.value);
   const length = Math.max(1, endMs - startMs) * labelRoom;
   const toggle = (id: string) => {
-    const next = new Set(closed.value);
-    if (!next.delete(id)) next.add(id);
-    closed.value = next;
+    const updatedIds = new Set(closed.value);
+    if (!updatedIds.delete(id)) updatedIds.add(id);
+    closed.value = updatedIds;
   };
   return (
     <div class="card tree">

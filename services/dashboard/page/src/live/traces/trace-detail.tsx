@@ -43,10 +43,10 @@ function useTrace(traceId: string) {
       let unchangedPolls = 0;
       while (!isUnmounted && unchangedPolls < unchangedPollsMax) {
         try {
-          const next = await json<TraceResponse>(`/dashboard/traces/${traceId}`);
-          unchangedPolls = next.spans.length === (answer.value?.spans.length ?? 0) ? unchangedPolls + 1 : 0;
+          const response = await json<TraceResponse>(`/dashboard/traces/${traceId}`);
+          unchangedPolls = response.spans.length === (answer.value?.spans.length ?? 0) ? unchangedPolls + 1 : 0;
           // Show an empty trace only from the second poll on, because its spans may still be arriving.
-          if (unchangedPolls === 0 || (answer.value === undefined && unchangedPolls > 1)) answer.value = next;
+          if (unchangedPolls === 0 || (answer.value === undefined && unchangedPolls > 1)) answer.value = response;
           error.value = '';
         } catch (failure) {
           error.value = messageOf(failure);

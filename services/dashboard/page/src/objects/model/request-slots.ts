@@ -16,9 +16,9 @@ export class RequestSlots {
     try {
       return await request();
     } finally {
-      const next = this.#waiting.shift();
-      if (next === undefined) this.#free += 1;
-      else next();
+      const wakeNext = this.#waiting.shift();
+      if (wakeNext === undefined) this.#free += 1;
+      else wakeNext();
     }
   }
 }

@@ -3,7 +3,7 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/ho
 import { request } from '../../api.js';
 import { counted } from '../../model/format.js';
 import { Notice } from '../../ui/notice.js';
-import { atNextDraw, later } from '../clock.js';
+import { scheduleRender, later } from '../clock.js';
 import { findLines, LogLines, linesMax, splitAtMatches } from '../model/log-lines.js';
 import { ErrorNotice, Spinner } from '../parts.js';
 
@@ -132,7 +132,7 @@ function useLog(pod: JsonObject, options: LogOptions) {
     const draw = () => {
       if (!unmounted.signal.aborted) setVersion((version) => version + 1);
     };
-    const scheduleDraw = () => atNextDraw(draw);
+    const scheduleDraw = () => scheduleRender(draw);
     const lines = new LogLines(linesMax, options.timestamps);
     const read = async (): Promise<void> => {
       const { container, previous, follow } = options;

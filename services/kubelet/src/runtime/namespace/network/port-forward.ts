@@ -38,9 +38,9 @@ export async function forwardTo(
   const data = async function* (): AsyncGenerator<Uint8Array> {
     if (rest.length > 0) yield rest;
     for (;;) {
-      const next = await chunks.next();
-      if (next.done === true) break;
-      yield next.value;
+      const nextChunk = await chunks.next();
+      if (nextChunk.done === true) break;
+      yield nextChunk.value;
     }
     // The relay exits with an error at once if the connection breaks. After a clean close, it keeps running
     // until the other direction closes, so wait only briefly.

@@ -14,8 +14,8 @@ import { withConfig } from '../src/features/reconfigure/with-config.js';
 
 const baseCluster: ClusterOptions = { port: 6443, nodes: 2, hollowNodes: 0, dataDirectory: '/d' };
 
-const addition = (word: string, flags: object = {}, args: string[] = []) =>
-  additionOf({ resolvePath: (path) => `/home/${path}` }, { word, args, flags: { wait: true, ...flags } });
+const addition = (kindName: string, flags: object = {}, args: string[] = []) =>
+  additionOf({ resolvePath: (path) => `/home/${path}` }, { kindName, args, flags: { wait: true, ...flags } });
 
 function flagOf(cluster: ClusterOptions, name: string, flag: string): string | undefined {
   const args = components(cluster).find((spec) => spec.name === name)?.args ?? [];
@@ -52,13 +52,13 @@ t.test(
 
 t.test('the largest cluster has no duplicate ports, and cannot grow', async (t) => {
   let cluster = baseCluster;
-  for (const { kind, word, max } of scalableKinds) {
+  for (const { kind, displayName, max } of scalableKinds) {
     cluster = withNumbers(
       cluster,
       kind,
-      Array.from({ length: max }, (_, index) => index + Number(word === 'node')),
+      Array.from({ length: max }, (_, index) => index + Number(displayName === 'node')),
     );
-    t.throws(() => beginChange(cluster, addition(word)), new RegExp(`at most ${max} ${word}s`));
+    t.throws(() => beginChange(cluster, addition(displayName)), new RegExp(`at most ${max} ${displayName}s`));
   }
   const ports = components(cluster).flatMap((spec) => spec.ports);
   t.equal(new Set(ports).size, ports.length);

@@ -68,8 +68,8 @@ t.test('in a terminal, the command can open /dev/tty and gets Ctrl-C once', asyn
   const counter = `require('fs').openSync('/dev/tty'); let count = 0; setInterval(() => {}, 1000);
     process.on('SIGINT', () => { count += 1; process.kill(process.ppid, 'SIGTERM'); });
     process.on('SIGTERM', () => process.exit(40 + count)); console.log('runs');`;
-  const words = [...minimalTestCommand, '--', process.execPath, '-e', counter];
-  const line = words.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
+  const argv = [...minimalTestCommand, '--', process.execPath, '-e', counter];
+  const line = argv.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
   const { child, printed, ended } = run(t, ['script', '-qec', `exec ${line}`, '/dev/null'], {
     SHELL: '/bin/sh',
   });

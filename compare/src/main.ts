@@ -56,23 +56,23 @@ function parseCount(flag: string, text: string, max: number): number {
 }
 
 function chooseScenarios(
-  words: readonly string[],
+  selectors: readonly string[],
   { brief, gates }: { brief: boolean; gates: boolean },
 ): Scenario[] {
   const matches = (area: string, name: string) =>
-    words.length === 0 ||
-    words.some((word) => (Object.hasOwn(areas, word) ? word === area : name.includes(word)));
+    selectors.length === 0 ||
+    selectors.some((selector) => (Object.hasOwn(areas, selector) ? selector === area : name.includes(selector)));
   const chosen = Object.entries(gates ? { gates: gateScenarios } : areas)
     .flatMap(([area, scenarios]) => scenarios.filter(({ name }) => matches(area, name)))
     .filter(({ slow, alone }) => !brief || !(slow || alone));
-  if (chosen.length === 0) throw new Error(`no scenario matches '${words.join(' ')}'`);
+  if (chosen.length === 0) throw new Error(`no scenario matches '${selectors.join(' ')}'`);
   return chosen;
 }
 
-function chooseSubjects(words: readonly string[]): readonly Subject[] {
-  const unknown = words.find((word) => !subjects.some(({ name }) => name === word));
+function chooseSubjects(selectors: readonly string[]): readonly Subject[] {
+  const unknown = selectors.find((selector) => !subjects.some(({ name }) => name === selector));
   if (unknown !== undefined) throw new Error(`random sequences have no subject '${unknown}'`);
-  return subjects.filter(({ name }) => words.length === 0 || words.includes(name));
+  return subjects.filter(({ name }) => selectors.length === 0 || selectors.includes(name));
 }
 
 /** Prints the version of Kubernetes, and returns the path of its kubectl. */

@@ -93,12 +93,12 @@ export class RecordingSession implements Session {
 
   async kubectl(args: string | readonly string[], input = ''): Promise<void> {
     const { kubectl, kubeconfig } = this.#context;
-    const words = typeof args === 'string' ? args.split(' ') : args;
+    const argv = typeof args === 'string' ? args.split(' ') : args;
     const env = { KUBECONFIG: kubeconfig, KUBECACHEDIR: join(dirname(kubeconfig), 'cache'), KUBERC: 'off' };
-    const { code, stdout, stderr } = await run(kubectl, ['-n', this.namespace, ...words], { env, input });
-    if (code === timeoutCode) this.record(`until kubectl ${words.join(' ')} ends`, timedOut);
+    const { code, stdout, stderr } = await run(kubectl, ['-n', this.namespace, ...argv], { env, input });
+    if (code === timeoutCode) this.record(`until kubectl ${argv.join(' ')} ends`, timedOut);
     const masked = () => ({ code, stdout: this.#mask.output(stdout), stderr: this.#mask.output(stderr) });
-    this.#records.push({ label: `kubectl ${words.join(' ')}`, masked });
+    this.#records.push({ label: `kubectl ${argv.join(' ')}`, masked });
   }
 
   async request(request: Request): Promise<ApiResult> {

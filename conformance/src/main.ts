@@ -80,7 +80,7 @@ function print(text: string): void {
 }
 
 const { values, positionals } = parseArguments();
-const words = positionals.map((word) => word.toLowerCase());
+const titleFilters = positionals.map((word) => word.toLowerCase());
 const jobs = Number(values.jobs);
 const json = values.output === 'json';
 if (values.help) {
@@ -95,7 +95,7 @@ if (values.area !== undefined && !areas.includes(values.area))
 const chosen = behaviours.filter(
   ({ area, title }) =>
     (values.area === undefined || area === values.area) &&
-    (words.length === 0 || words.some((word) => title.toLowerCase().includes(word))),
+    (titleFilters.length === 0 || titleFilters.some((word) => title.toLowerCase().includes(word))),
 );
 if (chosen.length === 0) exitWithUsageError(`no check has ${positionals.join(' or ')} in its title`);
 
@@ -190,7 +190,7 @@ async function checkKubernetes(path: string): Promise<number> {
 function finish({ version, outcomes }: Result): number {
   const previousOutcomes = recordedOutcomes();
   const worse = regressions(previousOutcomes, outcomes);
-  const shouldWrite = words.length === 0 && (worse.length === 0 || values.accept);
+  const shouldWrite = titleFilters.length === 0 && (worse.length === 0 || values.accept);
   // Keeps the rows of other areas, including rows that another run has written meanwhile.
   const rows = behaviours.flatMap(
     (behaviour) => findOutcome(outcomes, behaviour) ?? findOutcome(previousOutcomes, behaviour) ?? [],

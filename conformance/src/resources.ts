@@ -60,9 +60,9 @@ const table: Readonly<Record<string, readonly [string, string]>> = {
 
 const resources = new Map<string, Resource>();
 for (const [apiVersion, kinds] of Object.entries(table))
-  kinds.forEach((words, index) => {
-    for (const word of words.split(' ').filter((part) => part !== '')) {
-      const [name = '', kind = ''] = word.split(':');
+  kinds.forEach((entryList, index) => {
+    for (const entry of entryList.split(' ').filter((part) => part !== '')) {
+      const [name = '', kind = ''] = entry.split(':');
       const [plural = ''] = name.split('.');
       resources.set(name, { apiVersion, kind, plural, namespaced: index === 0 });
     }

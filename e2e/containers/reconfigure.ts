@@ -9,8 +9,8 @@ import { startLoad } from './docker-faults.js';
 import { untilClean, untilEchoRuns } from './echo-and-verdict.js';
 
 /** Runs `./kubelab`, and checks that it succeeds and prints `result`. */
-async function expectChange(t: Test, cluster: ComposeCluster, words: string, result: string): Promise<void> {
-  t.match(await cluster.wrapper(words.split(' ')), { code: 0, stdout: `${result}\n` }, words);
+async function expectChange(t: Test, cluster: ComposeCluster, command: string, result: string): Promise<void> {
+  t.match(await cluster.wrapper(command.split(' ')), { code: 0, stdout: `${result}\n` }, command);
 }
 
 /** Returns the times at which the containers of components have started, by their names. */

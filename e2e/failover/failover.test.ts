@@ -10,8 +10,8 @@ import { mistakes } from './corpus/corpus.js';
 import { checkGuards } from './guards.js';
 
 const repetitions = Number(process.env.KUBELAB_REPEAT ?? 1);
-const words = (process.env.KUBELAB_SCENARIOS ?? '').split(' ');
-const isSelected = (name: string) => words.some((word) => name.includes(word));
+const filters = (process.env.KUBELAB_SCENARIOS ?? '').split(' ');
+const isSelected = (name: string) => filters.some((word) => name.includes(word));
 const exampleNames = Object.keys(expectedFailures).filter(isSelected);
 const corpus = mistakes.filter(({ name }) => isSelected(`corpus/${name}`));
 const { KUBELAB_REPORTS: reports } = process.env;

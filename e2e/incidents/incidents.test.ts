@@ -20,13 +20,13 @@ const faultMs = 10_000;
  */
 const settleMs = 5_000;
 
-const words = (process.env.KUBELAB_ROWS ?? '').split(' ').filter(Boolean);
-const unknown = words.find((word) => !matrixRows.some(({ name }) => name.includes(word)));
+const filters = (process.env.KUBELAB_ROWS ?? '').split(' ').filter(Boolean);
+const unknown = filters.find((filter) => !matrixRows.some(({ name }) => name.includes(filter)));
 if (unknown !== undefined)
   throw new Error(
     `no row matches ${unknown}; the rows are:\n${matrixRows.map(({ name }) => name).join('\n')}`,
   );
-const rows = matrixRows.filter(({ name }) => words.length === 0 || words.some((word) => name.includes(word)));
+const rows = matrixRows.filter(({ name }) => filters.length === 0 || filters.some((filter) => name.includes(filter)));
 const cluster = await composeCluster({
   project: 'kubelab-incidents',
   checkout: root,

@@ -17,17 +17,17 @@ t.teardown(async () => {
 
 /** Injects a fault, waits for its effect, heals it, and checks that no fault is left. */
 async function injectAndHeal(
-  words: readonly string[],
+  args: readonly string[],
   effect: (targets: readonly string[]) => Promise<boolean>,
 ): Promise<void> {
   // Take the targets from the response, because a role such as "leader" may resolve to another component
   // later.
   const { id, targets }: { id: string; targets: string[] } = JSON.parse(
-    await cluster.kubelab('chaos', 'inject', ...words, '-o', 'json'),
+    await cluster.kubelab('chaos', 'inject', ...args, '-o', 'json'),
   );
-  await eventually(`${words.join(' ')} shows`, () => effect(targets));
+  await eventually(`${args.join(' ')} shows`, () => effect(targets));
   await cluster.kubelab('chaos', 'heal', id);
-  t.strictSame(await subject.broken(), [], `${words.join(' ')} is healed`);
+  t.strictSame(await subject.broken(), [], `${args.join(' ')} is healed`);
 }
 
 const pidOf = async (name = '') => (await subject.component(name)).pid;
@@ -78,10 +78,10 @@ t.test('link faults delay, throttle and drop messages, and can select a message 
     const { links } = await subject.suffers('etcd-raft-0');
     return links['etcd-raft-1']?.[0]?.bandwidthBytesPerSecond === 64_000;
   });
-  const words = ['link', 'apiserver', 'node', '--messages', 'watch pods', '--delay', '2s'];
-  t.match((await cluster.kubelabResult('chaos', 'inject', ...words)).stderr, /not "node"/);
+  const args = ['link', 'apiserver', 'node', '--messages', 'watch pods', '--delay', '2s'];
+  t.match((await cluster.kubelabResult('chaos', 'inject', ...args)).stderr, /not "node"/);
   await injectAndHeal(
-    words.map((word) => (word === 'node' ? 'kubelet' : word)),
+    args.map((word) => (word === 'node' ? 'kubelet' : word)),
     async () => {
       const podsBefore = await echoPods();
       const startedMs = performance.now();

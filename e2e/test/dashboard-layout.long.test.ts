@@ -147,8 +147,8 @@ t.test('an election shows timers, votes and logs', waitOptions, async (t) => {
   t.strictSame(await layoutProblemsOf('first-steps'), [], 'first steps');
   await open('/start/10', '.elector-leader');
   await press('Kill the leader, and stop time');
-  const words = page.locator('.stepper[aria-busy=false] .stepper-words');
-  while (!(await words.textContent())?.includes('RequestVoteReply')) await press('Deliver it');
+  const stepDescription = page.locator('.stepper[aria-busy=false] .stepper-words');
+  while (!(await stepDescription.textContent())?.includes('RequestVoteReply')) await press('Deliver it');
   await page.locator('.elector-candidate .vote-granted').nth(1).waitFor();
   await waitForVisible('.elector-down');
   t.match(await page.locator('.elector:not(.elector-down) .elector-timer').allTextContents(), [

@@ -12,7 +12,7 @@ export type Flag = string;
 /** A command line, parsed by the rules of Go's pflag: flags may come anywhere, and `-it` is `-i -t`. */
 export class Arguments {
   /** The arguments before `--` that are not flags. */
-  readonly words: string[] = [];
+  readonly positionals: string[] = [];
   /** The arguments after `--`. */
   readonly command: string[] = [];
   /** The flags in their order, each as `--NAME=VALUE`. */
@@ -26,20 +26,20 @@ export class Arguments {
       return { short, name, value, takesValue: value.startsWith('=') };
     });
     const rest = [...raw];
-    for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
-      const [, long, assigned] = /^--([^=]+)(?:=(.*))?$/s.exec(word) ?? [];
-      if (word === '--') this.command.push(...rest.splice(0));
-      else if (word === '-' || !word.startsWith('-')) this.words.push(word);
+    for (let arg = rest.shift(); arg !== undefined; arg = rest.shift()) {
+      const [, long, assigned] = /^--([^=]+)(?:=(.*))?$/s.exec(arg) ?? [];
+      if (arg === '--') this.command.push(...rest.splice(0));
+      else if (arg === '-' || !arg.startsWith('-')) this.positionals.push(arg);
       else {
         const flag = knownFlags.find(({ name, short }) =>
-          long === undefined ? short === word[1] : name === long,
+          long === undefined ? short === arg[1] : name === long,
         );
-        const shown = long === undefined ? `'${word[1]}' in ${word}` : `--${long}`;
+        const shown = long === undefined ? `'${arg[1]}' in ${arg}` : `--${long}`;
         if (flag === undefined)
           throw new KubectlError(
             `unknown ${long === undefined ? 'shorthand ' : ''}flag: ${shown}\n${advice}`,
           );
-        const tail = long === undefined ? word.slice(2) : '';
+        const tail = long === undefined ? arg.slice(2) : '';
         const hasMoreSwitches = tail !== '' && !flag.takesValue && !tail.startsWith('=');
         if (hasMoreSwitches) rest.unshift(`-${tail}`);
         const attached = tail === '' || hasMoreSwitches ? assigned : tail.replace(/^=/, '');

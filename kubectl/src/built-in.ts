@@ -57,7 +57,7 @@ async function run(context: ContextWithVerbs, raw: readonly string[], errors: Ku
   const args = new Arguments([...verbArgs, ...rest], [...verb.flags, ...commonFlags], advice);
   if (wantsHelp || args.has('help')) return context.terminal.print(helpFor(context, verb));
   // For a verb that runs no command, `--` only ends the flags.
-  if (!/-- [A-Z]/.test(verb.usage)) args.words.push(...args.command.splice(0));
+  if (!/-- [A-Z]/.test(verb.usage)) args.positionals.push(...args.command.splice(0));
   await resolveTemplate(context, args);
   const session = new Session(context, args, verb);
   await verb.run(session).finally(() => errors.push(...session.errors));

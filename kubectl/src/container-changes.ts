@@ -9,7 +9,7 @@ export const containersFlag = '-c, --containers=PATTERN';
 
 interface ContainerChange {
   /** The arguments that name the objects. */
-  readonly words: readonly string[];
+  readonly objectArgs: readonly string[];
   /** Changes the containers that `-c` selects, or their object, in place. */
   change(containers: Container[], target: ObjectWithKind): void;
   /** Completes the error message "failed to ..." if the server rejects the patch. */
@@ -24,12 +24,12 @@ interface ContainerChange {
  */
 export async function changeContainers(
   session: Session,
-  { words, change, action, outcome }: ContainerChange,
+  { objectArgs, change, action, outcome }: ContainerChange,
 ): Promise<void> {
   refuseAllWithSelector(session);
   const parts = (session.args.allValues('containers').at(-1) ?? '*').split('*');
   const pattern = new RegExp(`^${parts.map((part) => part.replace(/\W/g, '\\$&')).join('.*')}$`);
-  const chosen = await readSelectedObjects(session, { words });
+  const chosen = await readSelectedObjects(session, { objectArgs });
   if (session.errors.length > 0) return;
   await session.each(chosen, async (target) => {
     const { kind, object } = target;

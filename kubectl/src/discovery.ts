@@ -78,17 +78,17 @@ export function preferredVersions(kinds: readonly KindInfo[]): KindInfo[] {
  * Resolves a resource name such as `po`, `deployments.apps` or the category `all`. Built-in kinds need no
  * request.
  */
-export async function resolveKinds(session: Session, word: string): Promise<KindInfo[]> {
-  const builtIn = findResourceByName(word);
+export async function resolveKinds(session: Session, typeName: string): Promise<KindInfo[]> {
+  const builtIn = findResourceByName(typeName);
   if (builtIn !== undefined) return [builtIn];
   const served = await servedKinds(session);
-  const named = served.find((kind) => matchesName(kind, word));
+  const named = served.find((kind) => matchesName(kind, typeName));
   const matchingKinds =
     named === undefined
-      ? preferredVersions(served).filter(({ categories }) => categories.includes(word))
+      ? preferredVersions(served).filter(({ categories }) => categories.includes(typeName))
       : [named];
   if (matchingKinds.length === 0)
-    throw new KubectlError(`the server doesn't have a resource type "${word.split('.')[0]}"`);
+    throw new KubectlError(`the server doesn't have a resource type "${typeName.split('.')[0]}"`);
   return matchingKinds.map((kind) => findKind(kind) ?? kind);
 }
 
@@ -96,8 +96,8 @@ export async function resolveKinds(session: Session, word: string): Promise<Kind
  * Whether a name on the command line refers to this kind. Accepts `TYPE`, `TYPE.GROUP`, `TYPE.VERSION.GROUP`
  * and a group prefix, as in `roles.rbac`.
  */
-function matchesName(kind: KindInfo, word: string): boolean {
-  const [name = '', ...rest] = word.toLowerCase().split('.');
+function matchesName(kind: KindInfo, typeName: string): boolean {
+  const [name = '', ...rest] = typeName.toLowerCase().split('.');
   const group = rest.join('.');
   const isAbbreviation = rest.length < 2 && kind.group.startsWith(group);
   return (
@@ -107,6 +107,6 @@ function matchesName(kind: KindInfo, word: string): boolean {
 }
 
 /** Like `resolveKinds`, but without categories. Returns undefined if there is no such kind. */
-export async function resolveKind(session: Session, word: string): Promise<KindInfo | undefined> {
-  return findResourceByName(word) ?? (await servedKinds(session)).find((kind) => matchesName(kind, word));
+export async function resolveKind(session: Session, typeName: string): Promise<KindInfo | undefined> {
+  return findResourceByName(typeName) ?? (await servedKinds(session)).find((kind) => matchesName(kind, typeName));
 }

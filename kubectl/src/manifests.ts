@@ -41,8 +41,8 @@ export async function forEachManifest(
 
 /** Throws if a verb that takes only `-f` has arguments, as in `apply -f *.yaml`. */
 export function requireOnlyFiles(session: Session): void {
-  const { words } = session.args;
-  if (words.length > 0) throw session.usageError(`Unexpected args: [${words.join(' ')}]`);
+  const { positionals } = session.args;
+  if (positionals.length > 0) throw session.usageError(`Unexpected args: [${positionals.join(' ')}]`);
 }
 
 async function filesOf({ args, context }: Session, path: string): Promise<UserFile[]> {

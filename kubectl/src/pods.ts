@@ -44,17 +44,17 @@ export function podSpecOf({ kind, object }: ObjectWithKind) {
 /** Resolves `POD` or `TYPE/NAME` to pods. A workload's ready pods come first, then the oldest. */
 export async function resolvePods(
   session: Session,
-  word: string | undefined,
+  reference: string | undefined,
   namespace = session.namespace,
 ): Promise<[Pod, ...Pod[]]> {
-  const [name, type = 'pods'] = (word ?? '').split('/').reverse();
+  const [name, type = 'pods'] = (reference ?? '').split('/').reverse();
   if (!name) throw new KubectlError('pod or type/name must be specified');
   const [kind = podKind] = await resolveKinds(session, type);
   const { client } = session;
   const object: Pod = await readTarget(session, { kind, namespace, name });
   if (kind === podKind) return [object];
   const selector = selectorOf(object);
-  if (selector === undefined) throw new KubectlError(`${word} has no pods`);
+  if (selector === undefined) throw new KubectlError(`${reference} has no pods`);
   const { items } = await client
     .for<Pod>(podKind)
     .list({ namespace, labelSelector: labelSelectorText(selector) });
@@ -66,7 +66,7 @@ export async function resolvePods(
     return `${penalties.map(Number).join('')}${metadata.creationTimestamp}`;
   };
   const [bestPod, ...otherPods] = items.toSorted((a, b) => Number(rank(a) > rank(b)) - Number(rank(a) < rank(b)));
-  if (bestPod === undefined) throw new KubectlError(`${word} has no pods`);
+  if (bestPod === undefined) throw new KubectlError(`${reference} has no pods`);
   return [bestPod, ...otherPods];
 }
 
@@ -112,7 +112,7 @@ export async function connectTo(
     session.warn('Unable to use a TTY - input is not a terminal or the right kind of file');
   for (const [name, isOpen] of Object.entries({ stdin, stdout: true, stderr: !tty, tty }))
     if (isOpen) query.set(name, 'true');
-  for (const word of command) query.append('command', word);
+  for (const reference of command) query.append('command', reference);
   const url = `${podPath(pod, command.length > 0 ? 'exec' : 'attach')}?${query}`;
   const { status, message, details } = await link.connect({
     url,

@@ -172,7 +172,7 @@ export class Session {
   /** With `--record`, adds the command line as the cause of the change. */
   recorded(object: KubeObject): KubeObject {
     if (!this.args.has('record')) return object;
-    const cause = ['kubectl', this.#title, ...this.args.words, ...this.args.givenFlags].join(' ');
+    const cause = ['kubectl', this.#title, ...this.args.positionals, ...this.args.givenFlags].join(' ');
     const annotations = { ...object.metadata.annotations, 'kubernetes.io/change-cause': cause };
     return { ...object, metadata: { ...object.metadata, annotations } };
   }
@@ -293,9 +293,9 @@ export class Session {
 
   /** Returns the only argument, which names a new object. */
   newName(): string {
-    const [name, ...more] = this.args.words;
+    const [name, ...more] = this.args.positionals;
     if (name !== undefined && more.length === 0) return name;
-    throw this.usageError(`exactly one NAME is required, got ${this.args.words.length}`);
+    throw this.usageError(`exactly one NAME is required, got ${this.args.positionals.length}`);
   }
 }
 

@@ -31,7 +31,7 @@ export interface Target {
 
 interface TargetOptions {
   /** The arguments that name the objects. Default: all positional arguments. */
-  readonly words?: readonly string[];
+  readonly objectArgs?: readonly string[];
   /** Whether a type alone stands for all its objects. Otherwise that needs `--all`. */
   readonly listsType?: boolean;
   /** Whether to use the objects and labels in the `-f` files instead of reading them from the server. */
@@ -49,14 +49,14 @@ export const listFlags = ['-A, --all-namespaces', '--field-selector=SELECTOR'];
 /** Resolves `TYPE[,TYPE] [NAME...]`, `TYPE/NAME...` or the files of `-f`. */
 export async function resolveTargets(session: Session, options: TargetOptions = {}): Promise<Target[]> {
   const { args } = session;
-  const { words = args.words } = options;
+  const { objectArgs = args.positionals } = options;
   const [labelSelector, fieldSelector] = ['selector', 'field-selector'].map(
     (flag) => (!options.ignoresSelector && args.text(flag)?.trim()) || undefined,
   );
   const hasSelector = (labelSelector ?? fieldSelector) !== undefined;
-  const hasSlash = words.some((word) => word.includes('/'));
+  const hasSlash = objectArgs.some((word) => word.includes('/'));
   if (hasManifests(session)) {
-    if (words.length > 0)
+    if (objectArgs.length > 0)
       throw new KubectlError(
         hasSlash
           ? 'resource/name arguments cannot be provided when a path is specified'
@@ -68,11 +68,11 @@ export async function resolveTargets(session: Session, options: TargetOptions = 
   }
   const namespace = args.has('all-namespaces') ? undefined : session.namespace;
   const targets: Target[] = [];
-  for (const [type, name] of typesAndNames(words))
+  for (const [type, name] of typesAndNames(objectArgs))
     for (const kind of await resolveKinds(session, type))
       if (name !== undefined || !targets.some((target) => target.kind === kind))
         targets.push({ kind, namespace, name, labelSelector, fieldSelector });
-  if (!hasSlash && words.length === 1) {
+  if (!hasSlash && objectArgs.length === 1) {
     if (hasSelector || options.listsType || args.has('all')) return targets;
     throw new KubectlError('resource(s) were provided, but no name was specified');
   }

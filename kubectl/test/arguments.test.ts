@@ -19,13 +19,13 @@ const parse = (line: string) => new Arguments(line.split(' '), flags, 'advice');
 t.test("kubectl's spellings of arguments are accepted", async (t) => {
   for (const spelling of ['-o yaml', '-oyaml', '-o=yaml', '--output yaml', '--output=yaml', '-itoyaml']) {
     const args = parse(`pods ${spelling} web`);
-    t.strictSame([args.text('output'), args.words], ['yaml', ['pods', 'web']], spelling);
+    t.strictSame([args.text('output'), args.positionals], ['yaml', ['pods', 'web']], spelling);
   }
   const args = parse('-it - --wait=false --env A=1 --env=B=2 --timeout 1m30s -- sh -c --wait');
   t.strictSame([args.has('stdin'), args.has('tty'), args.has('wait')], [true, true, false]);
   t.strictSame(args.allValues('env'), ['A=1', 'B=2']);
   t.equal(args.durationMs('timeout'), 90_000);
-  t.strictSame([args.words, args.command], [['-'], ['sh', '-c', '--wait']]);
+  t.strictSame([args.positionals, args.command], [['-'], ['sh', '-c', '--wait']]);
 });
 
 t.test('for invalid arguments, the error says what is valid', async (t) => {

@@ -142,7 +142,7 @@ function checkWorkspace(workspace) {
     if (!name.includes('/test/')) sources.set(name, lines.join('\n'));
     checkImports(workspace, name, lines);
     checkLayers(name, lines);
-    checkWords(name, lines);
+    checkForbiddenPatterns(name, lines);
     if (name.endsWith('.ts')) checkAssertions(name, lines);
     if (name.includes('/generated/')) continue;
     checkSizes(name, lines);
@@ -224,7 +224,7 @@ function rank(workspace) {
   return ranks.find(([pattern]) => pattern.test(workspace))?.[1] ?? 9;
 }
 
-function checkWords(name, lines) {
+function checkForbiddenPatterns(name, lines) {
   lines.forEach((line, index) => {
     if (unfinishedWorkPattern.test(line))
       report(name, index + 1, 'promises later work: do it, or say what is not done in the docs');

@@ -2,20 +2,20 @@
 // internal/abi). A Go type is identified by the file offset of its type descriptor.
 export const goKinds = { bool: 1, interface: 20, map: 21, pointer: 22, slice: 23, string: 24, struct: 25 };
 
-const word = (file, offset) => file.readUInt32LE(offset) + file.readUInt32LE(offset + 4) * 2 ** 32;
+const readUint64 = (file, offset) => file.readUInt32LE(offset) + file.readUInt32LE(offset + 4) * 2 ** 32;
 
 /**
  * Returns the location of a named section. The numbers are field offsets in the ELF64 file header and section
  * headers.
  */
 function section(file, name) {
-  const headers = Array.from({ length: file.readUInt16LE(60) }, (_, at) => word(file, 40) + at * 64);
-  const nameTableOffset = word(file, headers[file.readUInt16LE(62)] + 24);
+  const headers = Array.from({ length: file.readUInt16LE(60) }, (_, at) => readUint64(file, 40) + at * 64);
+  const nameTableOffset = readUint64(file, headers[file.readUInt16LE(62)] + 24);
   const header = headers.find((at) => {
     const start = nameTableOffset + file.readUInt32LE(at);
     return file.toString('latin1', start, file.indexOf(0, start)) === name;
   });
-  return { address: word(file, header + 16), offset: word(file, header + 24), size: word(file, header + 32) };
+  return { address: readUint64(file, header + 16), offset: readUint64(file, header + 24), size: readUint64(file, header + 32) };
 }
 
 /** Reads a string that is prefixed with its length, a varint of one or two bytes. */
@@ -32,7 +32,7 @@ function textAt(file, offset) {
  */
 export function readStructs(file) {
   const data = section(file, '.data.rel.ro');
-  const follow = (pointer) => word(file, pointer) - data.address + data.offset;
+  const follow = (pointer) => readUint64(file, pointer) - data.address + data.offset;
   const kindOf = (type) => file[type + 23] & 31;
   const nameAt = (offset) => textAt(file, data.offset + file.readInt32LE(offset) + 1).text;
   const fieldAt = (offset) => {
@@ -44,7 +44,7 @@ export function readStructs(file) {
     return { name, json, kind, typeName: nameAt(type + 40).replace(/^\*+/, '') };
   };
   const fieldsOf = (struct) =>
-    Array.from({ length: word(file, struct + 64) }, (_, at) => fieldAt(follow(struct + 56) + at * 24)).flat();
+    Array.from({ length: readUint64(file, struct + 64) }, (_, at) => fieldAt(follow(struct + 56) + at * 24)).flat();
 
   const structs = new Map();
   // The fields of a named struct follow its header directly.

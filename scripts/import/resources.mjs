@@ -57,7 +57,7 @@ export function resourcesOf(sources) {
     const marked = [...new Set(subresourceNames)].map((name) => withOwnBody[name] ?? `${name}:${readWrite}`);
     const groupVersion = `${sources.groups.get(packageOf(type)) || '-'}/${shortName(packageOf(type))}`;
     const scope = struct.markers.includes('genclient:nonNamespaced') ? 'cluster' : 'namespaced';
-    const words = [groupVersion, kind, plural(kind), scope, type, verbs.join(',')];
-    return { type, isStored, row: [...words, ...[...marked, ...subresources].sort()].join(' ') };
+    const columns = [groupVersion, kind, plural(kind), scope, type, verbs.join(',')];
+    return { type, isStored, row: [...columns, ...[...marked, ...subresources].sort()].join(' ') };
   });
 }

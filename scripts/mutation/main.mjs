@@ -16,18 +16,18 @@ const usage = `usage: npm run mutate -- ${[...areas.keys()].join('|')} [--sample
   --file WORD   mutates only the files whose path contains the word`;
 const shownCharactersMax = 90;
 
-const { area, sampleSize, seed, word } = readArguments();
+const { area, sampleSize, seed, word: pathFilter } = readArguments();
 prepare();
 // The parser is installed by prepare().
 const { compileWithSwitches, mutantsOf } = await import('./mutants.mjs');
 
-const files = filesIn('src', area.sources).filter(({ path }) => path.includes(word));
+const files = filesIn('src', area.sources).filter(({ path }) => path.includes(pathFilter));
 const candidates = files
   .flatMap(({ path, source }) =>
     mutantsOf(path, source).map((mutant, position) => ({ path, rank: rankOf(path, position), ...mutant })),
   )
   .map((mutant, id) => ({ id, ...mutant }));
-if (candidates.length === 0) exitWithUsage(`no file with mutants matches "${word}"`);
+if (candidates.length === 0) exitWithUsage(`no file with mutants matches "${pathFilter}"`);
 const sample = candidates
   .sort((a, b) => a.rank - b.rank)
   .slice(0, sampleSize)

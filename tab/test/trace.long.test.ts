@@ -76,8 +76,8 @@ t.test('a write is decoded in API, etcd, Raft and watch messages', async (t) => 
 });
 
 t.test('no traced message reveals a Secret value, in any encoding', async (t) => {
-  const word = 'Zebra';
-  const planted = `${word}${word}${word}`;
+  const secretWord = 'Zebra';
+  const planted = `${secretWord}${secretWord}${secretWord}`;
   const container = {
     name: 'main',
     image: 'busybox',
@@ -113,11 +113,11 @@ t.test('no traced message reveals a Secret value, in any encoding', async (t) =>
     for (const [line, expected] of steps) t.match(await sh(line), expected, line.slice(0, 40));
   });
   const encodings = [
-    word,
+    secretWord,
     btoa(planted).slice(0, 4),
     btoa(btoa(planted)).slice(0, 8),
-    Buffer.from(word).toString('hex'),
-    Buffer.from(word).join(),
+    Buffer.from(secretWord).toString('hex'),
+    Buffer.from(secretWord).join(),
   ];
   t.strictSame(
     output.split('\n').filter((line) => encodings.some((form) => line.includes(form))),

@@ -39,9 +39,9 @@ interface Row {
 export async function benchImages(options: Options): Promise<void> {
   const filters = options.only?.split(',') ?? [];
   const validFilters: readonly string[] = [...parts, ...sources];
-  if (!filters.every((word) => validFilters.includes(word))) throw new Error(`--only takes ${validFilters.join(', ')}`);
+  if (!filters.every((name) => validFilters.includes(name))) throw new Error(`--only takes ${validFilters.join(', ')}`);
   const chosen = <T extends string>(choices: readonly T[], defaults = choices): readonly T[] =>
-    choices.some((word) => filters.includes(word)) ? choices.filter((word) => filters.includes(word)) : defaults;
+    choices.some((name) => filters.includes(name)) ? choices.filter((name) => filters.includes(name)) : defaults;
   const rows = await withBenchImage({ ...options, sources: chosen(sources) }, async (image) => {
     try {
       const candidates: Candidate[] = [];

@@ -17,9 +17,9 @@ export interface NamedObject {
 }
 
 /** Splits KIND/NAME. Call it before connecting, so that a typing error is reported immediately. */
-export function parseObjectName(text: string): { readonly word: string; readonly name: string } {
-  const [word = '', name = '', ...more] = text.split('/');
-  if (name !== '' && more.length === 0) return { word, name };
+export function parseObjectName(text: string): { readonly kindName: string; readonly name: string } {
+  const [kindName = '', name = '', ...more] = text.split('/');
+  if (name !== '' && more.length === 0) return { kindName, name };
   throw new UsageError(`specify an object as KIND/NAME, such as deployment/web, not '${text}'`, 2);
 }
 
@@ -29,8 +29,8 @@ export async function resolveNamedObject(
   cluster: KnownCluster,
   { text, namespace }: { readonly text: string; readonly namespace: string },
 ): Promise<NamedObject> {
-  const { word, name } = parseObjectName(text);
-  const kind = await kindOf(context, cluster, word);
+  const { kindName, name } = parseObjectName(text);
+  const kind = await kindOf(context, cluster, kindName);
   return objectOfKind(kind, { name, namespace });
 }
 
@@ -43,8 +43,8 @@ export function objectOfKind(
   return { kind, name, namespace: place.namespace, key: keyOf(place) };
 }
 
-async function kindOf(context: WireContext, cluster: KnownCluster, word: string): Promise<KindInfo> {
-  const builtInKind = findResourceByName(word);
+async function kindOf(context: WireContext, cluster: KnownCluster, kindName: string): Promise<KindInfo> {
+  const builtInKind = findResourceByName(kindName);
   if (builtInKind !== undefined) return builtInKind;
   return withApiClient(context, cluster, async (client) => {
     // Checks with a small request and a short timeout that an apiserver responds. The CRD list below can be
@@ -54,11 +54,11 @@ async function kindOf(context: WireContext, cluster: KnownCluster, word: string)
     );
     if (!('value' in probe)) throw statusErrors.serviceUnavailable('none responds in time');
     // resourceVersion=0 reads from the apiserver's watch cache, which works without an etcd quorum.
-    const custom = await findCustomKind(client, (kind) => isKindNamed(kind, word), { resourceVersion: '0' });
+    const custom = await findCustomKind(client, (kind) => isKindNamed(kind, kindName), { resourceVersion: '0' });
     if (custom !== undefined) return custom;
-    throw new UsageError(`unknown kind '${word}'; 'kubectl api-resources' lists all kinds`, 2);
+    throw new UsageError(`unknown kind '${kindName}'; 'kubectl api-resources' lists all kinds`, 2);
   }).catch((error: unknown) => {
     if (!(error instanceof ApiError)) throw error;
-    throw new UsageError(`cannot look up the kind '${word}' on any apiserver: ${error.message}`);
+    throw new UsageError(`cannot look up the kind '${kindName}' on any apiserver: ${error.message}`);
   });
 }

@@ -1,11 +1,11 @@
-import { addableWords, scalableKinds } from '@kubelab/supervisor/kinds';
+import { addableNames, scalableKinds } from '@kubelab/supervisor/kinds';
 import { Argument } from 'commander';
 import type { AddFlags } from '../features/reconfigure/requests.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples } from '../flags/help.js';
 import { repeated } from '../host/option-values.js';
 
-const kinds = [...new Set([...addableWords, ...scalableKinds.map(({ kind }) => kind)])];
+const kinds = [...new Set([...addableNames, ...scalableKinds.map(({ kind }) => kind)])];
 
 /** Registers `kubelab add`. */
 export const addAdd: AddCommand = (program, host, getDataDirectory, withExitCode) => {
@@ -29,9 +29,9 @@ export const addAdd: AddCommand = (program, host, getDataDirectory, withExitCode
         'kubelab add scheduler --program /usr/local/bin/kube-scheduler -- --v=2',
       ),
     )
-    .action(async (word: string, args: string[], flags: AddFlags) => {
+    .action(async (kindName: string, args: string[], flags: AddFlags) => {
       const { additionOf } = await import('../features/reconfigure/requests.js');
-      const addition = additionOf(host, { word, args, flags });
+      const addition = additionOf(host, { kindName, args, flags });
       const { changeCluster } = await import('../actions/reconfigure/change.js');
       await withExitCode(
         changeCluster(host, getDataDirectory(), addition, { wait: flags.wait, words: program.args }),

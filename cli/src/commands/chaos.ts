@@ -54,7 +54,7 @@ export const addChaos: AddCommand<ActionHost> = (program, host, getDataDirectory
 };
 
 function addInject(command: Command, host: ActionHost, getDataDirectory: () => string): void {
-  const kinds = faultTypes.map((type) => type.command.word ?? hyphenated(type.kind));
+  const kinds = faultTypes.map((type) => type.command.commandName ?? hyphenated(type.kind));
   // Deduplicates, because all process faults share one set of arguments.
   const commands = [...new Set(faultTypes.map((type) => type.command))];
   const lines = commands.flatMap((part) => part.examples ?? []).map((line) => `kubelab chaos inject ${line}`);

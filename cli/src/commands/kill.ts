@@ -36,10 +36,10 @@ function controlCommand(action: keyof typeof descriptions): AddCommand<ActionHos
         false,
       )
       .addHelpText('after', examples(`kubelab ${action} leader`, `kubelab ${action} node-2 --whole-node`))
-      .action(async (words: string[], options: { wholeNode: boolean; wait?: boolean }) => {
-        if (words.length === 0) throw new UsageError(missingComponentMessage(action), 2);
+      .action(async (targetArgs: string[], options: { wholeNode: boolean; wait?: boolean }) => {
+        if (targetArgs.length === 0) throw new UsageError(missingComponentMessage(action), 2);
         const { control } = host.actions ?? (await import('../actions/faults/control.js'));
-        await control(host, getDataDirectory(), { action, names: parseTargets(words), ...options });
+        await control(host, getDataDirectory(), { action, names: parseTargets(targetArgs), ...options });
       });
     if (action === 'kill')
       command.option('--no-wait', 'return immediately, without reporting how the cluster recovered');

@@ -94,13 +94,13 @@ export const addShake: AddCommand = (program, host, _data, withExitCode) => {
  * finding.
  */
 function recordFlags(command: Command): readonly string[] {
-  const words: string[] = [];
+  const recordedArgs: string[] = [];
   for (const option of command.options)
     if (!searchFlags.includes(option.name()))
       command.on(`option:${option.name()}`, (value: string) =>
-        words.push(`--${option.name()}`, ...(option.required ? [value] : [])),
+        recordedArgs.push(`--${option.name()}`, ...(option.required ? [value] : [])),
       );
-  return words;
+  return recordedArgs;
 }
 
 function kindList(text: string): PlanKind[] {

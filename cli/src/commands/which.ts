@@ -12,8 +12,8 @@ export const addWhich: AddCommand<ActionHost> = (program, host, getDataDirectory
       'leader, active scheduler, active controller-manager, or a component type, such as apiserver',
     )
     .addHelpText('after', examples('kubelab which leader', 'docker compose kill "$(kubelab which leader)"'))
-    .action(async (words: string[]) => {
+    .action(async (targetArgs: string[]) => {
       const { which } = host.actions ?? (await import('../actions/faults/which.js'));
-      await which(host, getDataDirectory(), parseTargets(words));
+      await which(host, getDataDirectory(), parseTargets(targetArgs));
     });
 };

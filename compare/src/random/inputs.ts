@@ -36,20 +36,20 @@ export function patchScript(pick: RandomChoice): string {
 }
 
 export function selectorScript(pick: RandomChoice): string {
-  const word = () => pick('a', 'b', '1', '01', '', '', 'in', '-1', 'a b', '99999999999999999999', '\u00a0');
+  const pickWord = () => pick('a', 'b', '1', '01', '', '', 'in', '-1', 'a b', '99999999999999999999', '\u00a0');
   const noise = () => pick('', '', '', '', ' ', pick('!', '(', ')', ',', '=', '\\', '\\,', '\t'));
   const label = () =>
-    pick('a', 'a', 'b', '!a', 'a.io/c', word()) +
+    pick('a', 'a', 'b', '!a', 'a.io/c', pickWord()) +
     pick(
       '',
-      pick('=', '==', '!=', '>', '<', ' = ') + word(),
-      `${pick(' in ', ' notin')}(${repeat(pick(1, 2, 3, 4), word)}${pick(')', ')', ')', '')}`,
+      pick('=', '==', '!=', '>', '<', ' = ') + pickWord(),
+      `${pick(' in ', ' notin')}(${repeat(pick(1, 2, 3, 4), pickWord)}${pick(')', ')', ')', '')}`,
     );
   const field = () =>
     pick('metadata.name', 'metadata.name', 'type', 'a!b', '') +
     noise() +
     pick('=', '==', '!=', '!=', '') +
-    word();
+    pickWord();
   const query = () => {
     const [parameterName, term] = pick<[string, () => string]>(
       ['labelSelector', label],

@@ -40,7 +40,7 @@ export function sortedByContent<T>(values: readonly T[]): T[] {
 /** Replaces the random parts of one scenario's responses by placeholders (docs/design/comparison.md). */
 export class Mask {
   /** Hashes and generated suffixes, with their placeholders. */
-  readonly #words = new Map<string, string>();
+  readonly #placeholders = new Map<string, string>();
   readonly #hashesByOwner = new Map<string, number>();
 
   /**
@@ -51,17 +51,17 @@ export class Mask {
     const { name = '', generateName, labels = {}, ownerReferences } = metadata;
     const lastWord = name.split(/[-.]/).at(-1) ?? '';
     if (generateName !== undefined && new RegExp(`.${letter}{5}$`).test(lastWord))
-      this.#words.set(lastWord, `${lastWord.slice(0, -5)}${suffix}`);
+      this.#placeholders.set(lastWord, `${lastWord.slice(0, -5)}${suffix}`);
     if (kind !== 'ReplicaSet' && kind !== 'ControllerRevision') return;
     const hash =
       labels['pod-template-hash'] ??
       labels['controller.kubernetes.io/hash'] ??
       labels['controller-revision-hash'];
-    if (hash !== lastWord || this.#words.has(hash)) return;
+    if (hash !== lastWord || this.#placeholders.has(hash)) return;
     const owner = `${kind}/${ownerReferences?.[0]?.name}`;
     const number = (this.#hashesByOwner.get(owner) ?? 0) + 1;
     this.#hashesByOwner.set(owner, number);
-    this.#words.set(hash, `<hash ${number}>`);
+    this.#placeholders.set(hash, `<hash ${number}>`);
   }
 
   value(value: unknown, field = ''): unknown {
@@ -91,7 +91,7 @@ export class Mask {
     if (text.length < 5) return text;
     let masked = text
       .replace(times, maskTime)
-      .replace(/[a-z\d]{5,}/g, (word) => this.#words.get(word) ?? word);
+      .replace(/[a-z\d]{5,}/g, (word) => this.#placeholders.get(word) ?? word);
     for (const [pattern, placeholder] of randomTexts) masked = masked.replace(pattern, placeholder);
     return masked;
   }

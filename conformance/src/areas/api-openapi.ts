@@ -40,18 +40,18 @@ async function expectAccepted(lab: Lab, fields: object): Promise<void> {
   await kubectlOutput(lab, ['apply', '-f', '-'], manifest(lab, fields));
 }
 
-async function expectRefused(lab: Lab, fields: object, words: RegExp): Promise<void> {
+async function expectRefused(lab: Lab, fields: object, messagePattern: RegExp): Promise<void> {
   const { code, stderr } = await kubectl(lab, ['create', '-f', '-'], manifest(lab, fields));
-  if (code === 0 || !words.test(stderr)) throw new Error(`kubectl takes ${formatValue(fields)}: ${stderr}`);
+  if (code === 0 || !messagePattern.test(stderr)) throw new Error(`kubectl takes ${formatValue(fields)}: ${stderr}`);
 }
 
 const explainLimitMs = 6_000;
 
-async function untilExplained(lab: Lab, path: string, words: readonly RegExp[]): Promise<void> {
+async function untilExplained(lab: Lab, path: string, patterns: readonly RegExp[]): Promise<void> {
   await lab.wait(
     async () => {
       const { stdout, stderr } = await kubectl(lab, ['explain', path]);
-      const missing = words.find((word) => !word.test(stdout));
+      const missing = patterns.find((pattern) => !pattern.test(stdout));
       return missing === undefined ? undefined : `no ${missing} in: ${stdout}${stderr}`;
     },
     `kubectl explain ${path}`,

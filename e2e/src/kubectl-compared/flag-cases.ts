@@ -201,13 +201,13 @@ function lineOf(title: string, flags: readonly string[]): string {
   if (subject === undefined) throw new Error(`the comparison has no arguments for '${title}'`);
   const has = (pattern: RegExp) => flags.some((flag) => pattern.test(flag));
   const isCanI = title === 'auth can-i';
-  const objects = (words: string) => {
+  const objects = (targets: string) => {
     if (has(isCanI ? /^--list$/ : /^--(filename|kustomize|raw)=/)) return '';
-    if (title === 'expose') return words;
-    return has(/^--(.*selector=|all$)/) ? words.replace(/ \S+$/, '') : words;
+    if (title === 'expose') return targets;
+    return has(/^--(.*selector=|all$)/) ? targets.replace(/ \S+$/, '') : targets;
   };
   const rest = subject
-    .replace(/<(.*)>/, (_all, words: string) => objects(words))
+    .replace(/<(.*)>/, (_all, targets: string) => objects(targets))
     .replace(/(--[\w-]+)\S*/g, (whole, name: string) => (has(new RegExp(`^${name}(=|$)`)) ? '' : whole));
   return [title, ...flags, rest].join(' ').replace(/ +/g, ' ').trim();
 }

@@ -119,21 +119,21 @@ export function applyCase(random: Random, number: number): Case {
 
 function template(random: Random): string {
   const { pick } = choices(random);
-  const word = (words: string) => pick(...words.split(' '));
+  const pickWord = (words: string) => pick(...words.split(' '));
   const field = () =>
-    word(String.raw`.a .a .m .n .s .f .b .odd ['a'] ['n','s'] .k\.e/y ['k\.e/y'] ['k.e/y'] .9`);
-  const bound = () => word('  0 1 2 3 -1 -2 -4');
+    pickWord(String.raw`.a .a .m .n .s .f .b .odd ['a'] ['n','s'] .k\.e/y ['k\.e/y'] ['k.e/y'] .9`);
+  const bound = () => pickWord('  0 1 2 3 -1 -2 -4');
   const filter = () =>
-    `[?(@${field()}${pick('', `${word('== == != < <= > >= =')}${pick('', ' ')}${word('1 -2 1.5 1.0 "x" \'x\' "" true @.n x')}`)})]`;
+    `[?(@${field()}${pick('', `${pickWord('== == != < <= > >= =')}${pick('', ' ')}${pickWord('1 -2 1.5 1.0 "x" \'x\' "" true @.n x')}`)})]`;
   const subscript = () =>
     pick('[*]', `[${bound()}]`, `[${bound()}:${bound()}]`, `[::${bound()}]`, '[0,2]', filter(), filter());
   const steps = () =>
     Array.from({ length: random.int(3) }, () => pick(field(), field(), subscript())).join('');
   // Go iterates over maps in random order, so `.*` and `..` appear only at the end of a path. There they
   // affect the order of the results, but not which values are selected.
-  const path = `${word('.spec $.spec @.spec')}${pick(`.a${subscript()}`, `.a${subscript()}`, '.m', '')}${steps()}`;
-  const plain = `{${path}${word('    .* ..n ..s')}}`;
-  const broken = `{${path}${word('[ ] " ["a"] [?(@.n .... , }{end }{odd }{')}}`;
+  const path = `${pickWord('.spec $.spec @.spec')}${pick(`.a${subscript()}`, `.a${subscript()}`, '.m', '')}${steps()}`;
+  const plain = `{${path}${pickWord('    .* ..n ..s')}}`;
+  const broken = `{${path}${pickWord('[ ] " ["a"] [?(@.n .... , }{end }{odd }{')}}`;
   return (
     pick(
       plain,

@@ -39,8 +39,8 @@ t.test('the built-in kubectl prints the same transcript as the real kubectl', as
   await kubectl(`create namespace ${namespace}`);
   const text = readFileSync(join(root, 'e2e/test/kubectl/transcripts/first-hour.txt'), 'utf8');
   for (const { command, expected, eventually, line } of parseTranscript(text)) {
-    const [words = '', heredoc] = command.replaceAll('$NS', namespace).split(/ <<<| <<END\n/);
-    const args = (words.match(/'[^']*'|\S+/g) ?? []).slice(1).map((word) => word.replaceAll("'", ''));
+    const [commandLine = '', heredoc] = command.replaceAll('$NS', namespace).split(/ <<<| <<END\n/);
+    const args = (commandLine.match(/'[^']*'|\S+/g) ?? []).slice(1).map((word) => word.replaceAll("'", ''));
     const input = `${heredoc?.replace(/^'|'$|\nEND$/g, '') ?? ''}\n`;
     let printed: string[] = [];
     const outputMatches = async () => {
@@ -48,12 +48,12 @@ t.test('the built-in kubectl prints the same transcript as the real kubectl', as
       return mismatch(expected, printed, namespace) === undefined;
     };
     if (eventually) await waitFor(command, outputMatches);
-    else if (await outputMatches()) t.pass(words);
+    else if (await outputMatches()) t.pass(commandLine);
     else
       t.equal(
         printed.join('\n'),
         expected.join('\n'),
-        `first-hour.txt:${line} ${words} (${mismatch(expected, printed, namespace)})`,
+        `first-hour.txt:${line} ${commandLine} (${mismatch(expected, printed, namespace)})`,
       );
   }
 });

@@ -43,8 +43,8 @@ export function containerLines(
     portLine('Port', 'containerPort'),
     portLine('Host Port', 'hostPort'),
     seccompLines(container.securityContext?.seccompProfile, '  '),
-    section('Command', wordLines(command)),
-    section('Args', wordLines(args)),
+    section('Command', argumentLines(command)),
+    section('Args', argumentLines(args)),
     status && statusLines(status),
     section('Limits', pairs(resources?.limits, ':\t')),
     section('Requests', pairs(resources?.requests, ':\t')),
@@ -65,7 +65,7 @@ export function containerLines(
 /**
  * Splits command arguments into lines. Empty lines become a space, because the layout drops empty strings.
  */
-const wordLines = (words: readonly string[]) =>
+const argumentLines = (words: readonly string[]) =>
   words.flatMap((word) => word.split('\n')).map((line) => line || ' ');
 
 export function seccompLines(profile: SeccompProfile | undefined, indent = ''): Lines {

@@ -17,7 +17,7 @@ export const apiResources: Verb = {
   ],
   async run(session) {
     const { args } = session;
-    if (args.words.length > 0) throw session.usageError(`unexpected arguments: [${args.words.join(' ')}]`);
+    if (args.positionals.length > 0) throw session.usageError(`unexpected arguments: [${args.positionals.join(' ')}]`);
     const output = args.text('output') ?? '';
     if (!['', 'wide', 'name'].includes(output)) throw new RefusedError(`--output ${output}`);
     const order = args.text('sort-by');
@@ -54,8 +54,8 @@ export const apiVersions: Verb = {
   usage: '',
   flags: [],
   async run(session) {
-    const { words } = session.args;
-    if (words.length > 0) throw session.usageError(`unexpected arguments: [${words.join(' ')}]`);
+    const { positionals } = session.args;
+    if (positionals.length > 0) throw session.usageError(`unexpected arguments: [${positionals.join(' ')}]`);
     for (const version of new Set((await servedKinds(session)).map(groupVersionOf).sort()))
       session.print(version);
   },

@@ -9,7 +9,7 @@ export const attach: Verb = {
   flags: [containerFlag, ...streamFlags],
   async run(session) {
     const { args } = session;
-    const [pod] = await resolvePods(session, args.words.join('/'));
+    const [pod] = await resolvePods(session, args.positionals.join('/'));
     const phase = pod.status?.phase;
     if (phase === 'Succeeded' || phase === 'Failed')
       throw new KubectlError(`cannot attach a container in a completed pod; current phase is ${phase}`);

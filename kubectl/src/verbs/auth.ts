@@ -15,7 +15,7 @@ export const canI: Verb = {
   async run(session) {
     const { args } = session;
     if (args.has('list')) return printRules(session);
-    const [verb, target, ...more] = args.words;
+    const [verb, target, ...more] = args.positionals;
     if (verb === undefined || target === undefined || more.length > 0)
       throw new KubectlError('you must specify two arguments: verb resource or verb resource/resourceName.');
     const isPath = target.startsWith('/');
@@ -73,7 +73,7 @@ async function resourceOf(session: Session, target: string) {
 
 async function printRules(session: Session): Promise<void> {
   const { args } = session;
-  if (args.words.length > 0) throw new KubectlError('list option must be specified with no arguments');
+  if (args.positionals.length > 0) throw new KubectlError('list option must be specified with no arguments');
   if (args.has('quiet') || args.has('all-namespaces') || args.text('subresource'))
     throw new KubectlError(
       "list option can't be specified with neither quiet, all-namespaces nor subresource options",

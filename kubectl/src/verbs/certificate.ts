@@ -10,10 +10,10 @@ const decisionVerb = (action: 'Approve' | 'Deny', type: 'Approved' | 'Denied'): 
   flags: [],
   fieldManager: 'kubectl',
   async run(session) {
-    const csrNames = session.args.words.map((word) =>
+    const csrNames = session.args.positionals.map((word) =>
       word.replace(/^(csr|certificatesigningrequest[\w.]*)\//, ''),
     );
-    await session.each(await readSelectedObjects(session, { words: ['csr', ...csrNames] }), async (csr) => {
+    await session.each(await readSelectedObjects(session, { objectArgs: ['csr', ...csrNames] }), async (csr) => {
       const { status }: Partial<CertificateSigningRequest> = csr.object;
       const { conditions = [] } = status ?? {};
       const previousDecision = conditions.find((existing) =>

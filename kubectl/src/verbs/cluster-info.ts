@@ -8,7 +8,7 @@ export const clusterInfo: Verb = {
   flags: [],
   async run(session) {
     const { server } = session.link;
-    if (session.args.words.length > 0)
+    if (session.args.positionals.length > 0)
       throw new KubectlError('cluster-info of the built-in kubectl takes no arguments');
     const namespace = session.args.text('namespace') ?? 'kube-system';
     const options = { namespace, labelSelector: 'kubernetes.io/cluster-service=true' };

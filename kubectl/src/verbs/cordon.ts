@@ -22,10 +22,10 @@ export const uncordon: Verb = {
 
 /** Cordons or uncordons the nodes that the command line selects, and returns them. */
 export async function setSchedulable(session: Session, isSchedulable: boolean): Promise<ObjectWithKind[]> {
-  const nodeNames = session.args.words.map((word) => word.replace(/^(no|nodes?)\//, ''));
+  const nodeNames = session.args.positionals.map((word) => word.replace(/^(no|nodes?)\//, ''));
   if (nodeNames.length > 0 && session.args.text('selector'))
     throw session.usageError('cannot specify both a node name and a --selector option');
-  const nodes = await readSelectedObjects(session, { words: [nodeKind.resource, ...nodeNames] });
+  const nodes = await readSelectedObjects(session, { objectArgs: [nodeKind.resource, ...nodeNames] });
   if (session.errors.length > 0) return [];
   const outcome = isSchedulable ? 'uncordoned' : 'cordoned';
   for (const node of nodes) {

@@ -93,8 +93,8 @@ async function rulesOf(session: Session) {
   for (const verb of verbs)
     if (!resourceVerbs.test(verb)) session.warn(`Warning: '${verb}' is not a standard resource verb`);
   const byGroup = new Map<string, string[]>();
-  for (const word of values('resource')) {
-    const [type = '', ...subresource] = word.split('/');
+  for (const resourceArg of values('resource')) {
+    const [type = '', ...subresource] = resourceArg.split('/');
     const kinds = /^(\*($|\.)|users$|groups$)/.test(type)
       ? [{ group: type.replace(/^[^.]*\.?/, ''), resource: type.replace(/\..*/, '') }]
       : await resolveKinds(session, type);

@@ -37,7 +37,7 @@ export const debug: Verb = {
     const { args } = session;
     validateFlags(session);
     const [selectedObject] = await readSelectedObjects(session, {
-      words: args.words.map((word) => (word.includes('/') ? word : `pod/${word}`)),
+      objectArgs: args.positionals.map((word) => (word.includes('/') ? word : `pod/${word}`)),
     });
     if (selectedObject === undefined) return;
     const { kind, object } = selectedObject;
@@ -54,7 +54,7 @@ export const debug: Verb = {
 function validateFlags(session: Session): void {
   const { args } = session;
   const [copy, target, profile = 'legacy'] = ['copy-to', 'target', 'profile'].map((flag) => args.text(flag));
-  if (args.words.length !== 1) throw new RefusedError('debug without exactly one pod or node');
+  if (args.positionals.length !== 1) throw new RefusedError('debug without exactly one pod or node');
   if (!profiles.has(profile)) throw new RefusedError(`--profile=${profile}`);
   if (!copy && args.text('set-image')) throw new KubectlError('--set-image may only be used with --copy-to.');
   if (!copy && !args.text('image'))

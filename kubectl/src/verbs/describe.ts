@@ -34,7 +34,7 @@ async function prefixedObjects(
   session: Session,
   [target, more]: readonly Target[],
 ): Promise<ObjectWithKind[]> {
-  const [, prefix] = session.args.words;
+  const [, prefix] = session.args.positionals;
   if (target === undefined || more !== undefined || prefix === undefined) return [];
   if ((await readTarget(session, target).catch(ignoreNotFound)) !== undefined) return [];
   const allOfKind = await readObjects(session, [{ ...target, name: undefined }]);

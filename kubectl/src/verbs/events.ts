@@ -11,7 +11,7 @@ export const events: Verb = {
   flags: ['--for=TYPE/NAME', '--types=Normal,Warning', '-w, --watch', '-A, --all-namespaces', '--no-headers'],
   async run(session) {
     const { args, context } = session;
-    if (args.words.length > 0)
+    if (args.positionals.length > 0)
       throw new RefusedError('arguments for events, where they have no effect: use --for TYPE/NAME');
     const namespace = args.has('all-namespaces') ? undefined : session.namespace;
     const types = args.list('types').map((type) => type.toLowerCase());

@@ -7,14 +7,14 @@ export const exec: Verb = {
   usage: '(POD | TYPE/NAME) [-c CONTAINER] [-it] -- COMMAND...',
   flags: [containerFlag, ...streamFlags],
   async run(session) {
-    const { words, command } = session.args;
-    if (words.length > 1)
+    const { positionals, command } = session.args;
+    if (positionals.length > 1)
       throw new KubectlError(
         'exec [POD] [COMMAND] is not supported anymore. Use exec [POD] -- [COMMAND] instead',
       );
     if (command.length === 0)
       throw new KubectlError('you must specify at least one command for the container');
-    const [pod] = await resolvePods(session, words[0]);
+    const [pod] = await resolvePods(session, positionals[0]);
     const phase = pod.status?.phase;
     if (phase === 'Succeeded' || phase === 'Failed')
       throw new KubectlError(`cannot exec into a container in a completed pod; current phase is ${phase}`);

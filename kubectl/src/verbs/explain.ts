@@ -24,10 +24,10 @@ export const explain: Verb = {
   usage: 'TYPE[.FIELD...]',
   flags: ['--recursive', '--api-version=GROUP/VERSION'],
   async run(session) {
-    const [type, ...path] = session.args.words[0]?.split('.') ?? [];
+    const [type, ...path] = session.args.positionals[0]?.split('.') ?? [];
     if (type === undefined)
       throw new KubectlError('you must specify the type of resource to explain, for example pod.spec');
-    if (session.args.words.length > 1) throw new KubectlError('We accept only this format: explain RESOURCE');
+    if (session.args.positionals.length > 1) throw new KubectlError('We accept only this format: explain RESOURCE');
     const version = session.args.text('api-version');
     const kind = version
       ? (await servedKinds(session)).find(

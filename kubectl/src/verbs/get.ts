@@ -64,7 +64,7 @@ export const get: Verb = {
 
 async function printRaw(session: Session, path: string): Promise<void> {
   const { args, context } = session;
-  if (args.words.length > 0) throw new KubectlError('arguments may not be passed when --raw is specified');
+  if (args.positionals.length > 0) throw new KubectlError('arguments may not be passed when --raw is specified');
   if (args.has('watch') || args.text('selector'))
     throw new KubectlError(
       '--raw may not be specified with other flags that filter the server request or alter the output',

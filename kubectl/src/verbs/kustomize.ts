@@ -8,7 +8,7 @@ export const kustomize: Verb = {
   usage: '[DIRECTORY]',
   flags: [],
   async run(session) {
-    const [folder = '.', more] = session.args.words;
+    const [folder = '.', more] = session.args.positionals;
     if (more !== undefined) throw new KubectlError('specify one path to kustomization.yaml');
     session.print((await buildKustomization(session, folder)).map(yamlOutput).join('\n---\n'));
   },

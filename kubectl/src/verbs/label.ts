@@ -23,14 +23,14 @@ export const label: Verb = {
   flags: [...flags, '--list'],
   async run(session) {
     if (session.args.has('list')) return listLabels(session);
-    const { words, changes } = parseChanges(session, 'label');
+    const { words: objectArgs, changes } = parseChanges(session, 'label');
     for (const [key, value] of changes) {
       if (value?.includes('=')) throw new KubectlError(`invalid label spec: ${key}=${value}`);
       const details = labelValueDetails(value ?? '');
       if (details.length > 0)
         throw new KubectlError(`invalid label value: "${key}=${value}": ${details.join(';')}`);
     }
-    await session.each(await readSelectedObjects(session, { words }), async (target) => {
+    await session.each(await readSelectedObjects(session, { objectArgs }), async (target) => {
       const old = new Map(Object.entries(target.object.metadata.labels ?? {}));
       const conflicting = conflicts(session, old, changes).map(
         (text) => new KubectlError(`${text}, and --overwrite is false`),
@@ -61,8 +61,8 @@ export const annotate: Verb = {
   usage,
   flags,
   async run(session) {
-    const { words, changes } = parseChanges(session, 'annotation');
-    await session.each(await readSelectedObjects(session, { words }), async (target) => {
+    const { words: objectArgs, changes } = parseChanges(session, 'annotation');
+    await session.each(await readSelectedObjects(session, { objectArgs }), async (target) => {
       const old = new Map(Object.entries(target.object.metadata.annotations ?? {}));
       // change-cause may be replaced without --overwrite, because each rollout sets it again.
       const conflicting = conflicts(
@@ -80,7 +80,7 @@ export const annotate: Verb = {
 };
 
 async function listLabels(session: Session): Promise<void> {
-  const [words, changes] = splitObjectsAndChanges(session.args.words, 'label');
+  const [words, changes] = splitObjectsAndChanges(session.args.positionals, 'label');
   const isNamed = words.join('/').split('/').length === 2;
   if (changes.length > 0 || session.printer || !isNamed)
     throw new RefusedError('--list, except alone for one named object');
@@ -89,7 +89,7 @@ async function listLabels(session: Session): Promise<void> {
 }
 
 function parseChanges(session: Session, what: string): { words: string[]; changes: Change[] } {
-  const [words, changeArgs] = splitObjectsAndChanges(session.args.words, what);
+  const [words, changeArgs] = splitObjectsAndChanges(session.args.positionals, what);
   refuseAllWithSelector(session);
   if (changeArgs.length === 0) throw new KubectlError(`at least one ${what} update is required`);
   const values = new Map(changeArgs.filter((text) => text.includes('=')).map((text) => splitKeyValue(text, what)));

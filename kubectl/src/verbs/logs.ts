@@ -27,8 +27,8 @@ export const logs: Verb = {
   ],
   async run(session) {
     const { args } = session;
-    const inline = args.words[1];
-    if (args.words.length > 2) throw new KubectlError('logs takes a pod, and at most one container');
+    const inline = args.positionals[1];
+    if (args.positionals.length > 2) throw new KubectlError('logs takes a pod, and at most one container');
     if (args.has('all-containers') && (inline ?? args.text('container')))
       throw new KubectlError(
         `--all-containers=true should not be specified with container name ${inline ?? args.text('container')}`,
@@ -73,7 +73,7 @@ async function podsOf(session: Session): Promise<Pod[]> {
   const { args, namespace } = session;
   const labelSelector = args.text('selector');
   if (labelSelector === undefined) {
-    const [firstPod, ...otherPods] = await resolvePods(session, args.words[0]).catch((error: unknown) => {
+    const [firstPod, ...otherPods] = await resolvePods(session, args.positionals[0]).catch((error: unknown) => {
       if (!(error instanceof ApiError) || error.code !== 404) throw error;
       throw new KubectlError(`error from server (NotFound): ${error.message} in namespace "${namespace}"`);
     });
@@ -81,7 +81,7 @@ async function podsOf(session: Session): Promise<Pod[]> {
     if (otherPods.length > 0) session.warn(`Found ${otherPods.length + 1} pods, using pod/${firstPod.metadata.name}`);
     return [firstPod];
   }
-  if (args.words.length > 0) throw session.usageError('only a selector (-l) or a POD name is allowed');
+  if (args.positionals.length > 0) throw session.usageError('only a selector (-l) or a POD name is allowed');
   const { items } = await session.client.for<Pod>(podKind).list({ namespace, labelSelector });
   if (items.length === 0) reportNoResources(session);
   return items;
@@ -91,7 +91,7 @@ function containersOf(session: Session, pod: Pod): string[] {
   const { initContainers = [], containers = [], ephemeralContainers = [] } = pod.spec ?? {};
   const containerNames = [...initContainers, ...containers, ...ephemeralContainers].map(({ name }) => name);
   if (session.args.has('all-containers')) return containerNames;
-  const chosen = session.args.words[1] ?? containerOf(session, pod);
+  const chosen = session.args.positionals[1] ?? containerOf(session, pod);
   if (!containerNames.includes(chosen))
     throw new KubectlError(`container ${chosen} is not valid for pod ${pod.metadata.name}`);
   return [chosen];

@@ -13,7 +13,7 @@ export const replace: Verb = {
   flags: [fileFlag, '--force', '--grace-period=SECONDS', '--timeout=DURATION', outputFlag],
   async run(session) {
     const { args } = session;
-    if (args.words.length > 0) throw new RefusedError(`arguments in addition to -f: ${args.words.join(' ')}`);
+    if (args.positionals.length > 0) throw new RefusedError(`arguments in addition to -f: ${args.positionals.join(' ')}`);
     if (args.has('force')) return recreate(session);
     if ((args.integer('grace-period') ?? -1) >= 0)
       throw new KubectlError('--grace-period must have --force specified');

@@ -97,14 +97,14 @@ function applyOverrides(pod: KubeObject, overrides: string | undefined): KubeObj
 
 function podFromFlags(session: Session) {
   const { args } = session;
-  if (args.words.length === 0) throw session.usageError('NAME is required for run');
+  if (args.positionals.length === 0) throw session.usageError('NAME is required for run');
   if (!/^(Always|OnFailure|Never)$/.test(args.text('restart') ?? 'Always'))
     throw session.usageError(`invalid restart policy: ${args.text('restart')}`);
   if (!/^(Always|IfNotPresent|Never)$/.test(args.text('image-pull-policy') ?? 'Always'))
     throw session.usageError(`invalid image pull policy: ${args.text('image-pull-policy')}`);
   if (/[^\w./:@[\]-]|^[^./:]*[A-Z][^/]*$/.test(args.required('image')))
     throw new KubectlError(`Invalid image name "${args.text('image')}": invalid reference format`);
-  const [name = '', ...words] = [...args.words, ...args.command];
+  const [name = '', ...containerArgs] = [...args.positionals, ...args.command];
   const port = args.integer('port');
   const env = args.allValues('env').map((pair) => splitKeyValue(pair, 'env'));
   const annotations = args.allValues('annotations').map((pair) => splitKeyValue(pair, 'annotation'));
@@ -112,7 +112,7 @@ function podFromFlags(session: Session) {
     name,
     image: args.required('image'),
     imagePullPolicy: args.text('image-pull-policy'),
-    [args.has('command') ? 'command' : 'args']: words.length > 0 ? words : undefined,
+    [args.has('command') ? 'command' : 'args']: containerArgs.length > 0 ? containerArgs : undefined,
     env: env.length > 0 ? env.map(([key, value]) => ({ name: key, value: value || undefined })) : undefined,
     ports: port === undefined ? undefined : [{ containerPort: port }],
     resources: {},

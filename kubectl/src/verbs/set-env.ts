@@ -21,7 +21,7 @@ export const setEnv: Verb = {
   ],
   async run(session) {
     const { args } = session;
-    const [words, changeArgs] = splitObjectsAndChanges(args.words, 'environment');
+    const [objectArgs, changeArgs] = splitObjectsAndChanges(args.positionals, 'environment');
     if (args.has('list') && args.text('output'))
       throw new KubectlError('--list and --output may not be specified together');
     const changes = [...args.allValues('env'), ...changeArgs];
@@ -62,7 +62,7 @@ export const setEnv: Verb = {
       }
     };
     await changeContainers(session, {
-      words,
+      objectArgs,
       change,
       action: 'patch env update to pod template:',
       outcome: 'env updated',

@@ -10,7 +10,7 @@ export const setImage: Verb = {
   usage: 'TYPE/NAME CONTAINER=IMAGE...',
   flags: [...targetFlags, '--record', ...writeFlags],
   async run(session) {
-    const [words, changes] = splitObjectsAndChanges(session.args.words, 'image');
+    const [objectArgs, changes] = splitObjectsAndChanges(session.args.positionals, 'image');
     const images = new Map(changes.map((change) => splitKeyValue(change, 'image')));
     if (images.size === 0) throw new KubectlError('at least one image update is required');
     if (images.size > 1 && images.has('*'))
@@ -26,7 +26,7 @@ export const setImage: Verb = {
       }
     };
     await changeContainers(session, {
-      words,
+      objectArgs,
       change,
       action: 'patch image update to pod template:',
       outcome: 'image updated',

@@ -36,7 +36,7 @@ export const setResources: Verb = {
       for (const container of containers) container.resources = changed(container.resources);
     };
     await changeContainers(session, {
-      words: session.args.words,
+      objectArgs: session.args.positionals,
       change,
       action: 'patch resources update to pod template',
       outcome: 'resource requirements updated',

@@ -9,14 +9,14 @@ export const setSelector: Verb = {
   usage: 'service NAME KEY=VALUE,...',
   flags: writeFlags,
   async run(session) {
-    const { words } = session.args;
+    const { positionals } = session.args;
     const value = parseLabels(
-      words
+      positionals
         .at(-1)
         ?.replaceAll('==', '=')
         .replace(/ *([=,]) */g, '$1'),
     );
-    await session.each(await readSelectedObjects(session, { words: words.slice(0, -1) }), async (service) => {
+    await session.each(await readSelectedObjects(session, { objectArgs: positionals.slice(0, -1) }), async (service) => {
       if (service.kind !== serviceKind)
         throw new KubectlError('setting a selector is only supported for Services');
       session.report(

@@ -8,12 +8,12 @@ export const setServiceAccount: Verb = {
   usage: 'TYPE NAME SERVICE_ACCOUNT',
   flags: writeFlags,
   async run(session) {
-    const { words } = session.args;
-    if (words.length === 0) throw new KubectlError('serviceaccount is required');
+    const { positionals } = session.args;
+    if (positionals.length === 0) throw new KubectlError('serviceaccount is required');
     await changeContainers(session, {
-      words: words.slice(0, -1),
+      objectArgs: positionals.slice(0, -1),
       change: (_containers, workload) =>
-        Object.assign(podSpecOf(workload).spec, { serviceAccountName: words.at(-1) }),
+        Object.assign(podSpecOf(workload).spec, { serviceAccountName: positionals.at(-1) }),
       action: 'patch ServiceAccountName',
       outcome: 'serviceaccount updated',
     });

@@ -11,11 +11,11 @@ export const taint: Verb = {
   flags: ['-l, --selector=SELECTOR', '--all', '--overwrite', ...writeFlags],
   async run(session) {
     const { args } = session;
-    const [words, changes] = splitObjectsAndChanges(args.words, 'taint', /[=:]|-$/);
+    const [objectArgs, changes] = splitObjectsAndChanges(args.positionals, 'taint', /[=:]|-$/);
     if (changes.length === 0) throw new KubectlError('at least one taint update is required');
-    const added = changes.filter((word) => !word.endsWith('-')).map((word) => parseTaint(session, word));
-    const removed = changes.filter((word) => word.endsWith('-')).map((word) => parseTaint(session, word));
-    const [type = '', ...nodeNames] = words;
+    const added = changes.filter((taintArg) => !taintArg.endsWith('-')).map((taintArg) => parseTaint(session, taintArg));
+    const removed = changes.filter((taintArg) => taintArg.endsWith('-')).map((taintArg) => parseTaint(session, taintArg));
+    const [type = '', ...nodeNames] = objectArgs;
     if (findResourceByName(type) !== nodeKind)
       throw new KubectlError(`invalid resource type ${type}, only node types are supported`);
     const both = removed
@@ -28,7 +28,7 @@ export const taint: Verb = {
     if (args.has('all') && args.text('selector'))
       throw new KubectlError("setting 'all' parameter with a non empty selector is prohibited");
     if (nodeNames.length > 0 && args.text('selector')) throw new RefusedError('--selector together with a name');
-    await session.each(await readSelectedObjects(session, { words }), async (node) => {
+    await session.each(await readSelectedObjects(session, { objectArgs }), async (node) => {
       const { name } = node.object.metadata;
       const old = (await session.client.for<Node>(nodeKind).get(undefined, name)).spec?.taints ?? [];
       const exists = (change: Taint) => old.some((present) => matchesTaint(change, present));
@@ -57,11 +57,11 @@ export const taint: Verb = {
 const matchesTaint = (change: Taint, { key, effect }: Taint) =>
   change.key === key && [effect, ''].includes(change.effect);
 
-function parseTaint(session: Session, word: string): Taint {
+function parseTaint(session: Session, taintArg: string): Taint {
   const [, key, value, effect = ''] =
-    /^([^=:]+)(?:=([^=:]*))?(?::([^:]+))?$/.exec(word.replace(/-$/, '')) ?? [];
-  if (key === undefined || (effect === '' && !word.endsWith('-')))
-    throw session.usageError(`invalid taint spec: ${word}`);
+    /^([^=:]+)(?:=([^=:]*))?(?::([^:]+))?$/.exec(taintArg.replace(/-$/, '')) ?? [];
+  if (key === undefined || (effect === '' && !taintArg.endsWith('-')))
+    throw session.usageError(`invalid taint spec: ${taintArg}`);
   if (effect !== '' && !effects.includes(effect))
     throw session.usageError(`invalid taint effect: ${effect}, unsupported taint effect`);
   return { key, value, effect };

@@ -30,7 +30,7 @@ export const topNode: Verb = {
   async run(session) {
     const { args } = session;
     const measured = await readMetrics(session, 'nodes');
-    const fieldSelector = args.words[0] && `metadata.name=${args.words[0]}`;
+    const fieldSelector = args.positionals[0] && `metadata.name=${args.positionals[0]}`;
     const { items } = await session.client
       .for<Node>(nodeKind)
       .list({ labelSelector: args.text('selector'), fieldSelector });
@@ -92,13 +92,13 @@ export const topPod: Verb = {
 
 async function readMetrics(session: Session, collection: string): Promise<Metrics[]> {
   const { args } = session;
-  if (args.words.length > 1) throw new KubectlError('top takes at most one name');
-  if (args.words.length > 0 && args.text('selector'))
+  if (args.positionals.length > 1) throw new KubectlError('top takes at most one name');
+  if (args.positionals.length > 0 && args.text('selector'))
     throw new KubectlError('only one of NAME or selector can be provided');
   const path = [
     '/apis/metrics.k8s.io/v1beta1',
     collection,
-    ...session.args.words.slice(0, 1).map(encodeURIComponent),
+    ...session.args.positionals.slice(0, 1).map(encodeURIComponent),
   ].join('/');
   const response = await session.send({
     method: 'GET',

@@ -8,8 +8,8 @@ export const version: Verb = {
   usage: '',
   flags: ['--client', '-o, --output=yaml|json'],
   async run(session) {
-    if (session.args.words.length > 0)
-      throw new KubectlError(`extra arguments: [${session.args.words.join(' ')}]`);
+    if (session.args.positionals.length > 0)
+      throw new KubectlError(`extra arguments: [${session.args.positionals.join(' ')}]`);
     const output = session.args.text('output');
     if (output && output !== 'yaml' && output !== 'json')
       throw new KubectlError("--output must be 'yaml' or 'json'");

@@ -182,12 +182,12 @@ export function findResource(group: string, version: string, resource: string): 
  * Finds a kind by a name that a user typed: plural, singular, short name or kind, optionally with its group.
  * Examples: `deploy`, `deployments.apps`.
  */
-export function findResourceByName(word: string): KindInfo | undefined {
-  return [...kinds, ...viewKinds].find((kind) => isKindNamed(kind, word));
+export function findResourceByName(typedName: string): KindInfo | undefined {
+  return [...kinds, ...viewKinds].find((kind) => isKindNamed(kind, typedName));
 }
 
-export function isKindNamed(kind: KindInfo, word: string): boolean {
-  const [name = '', ...group] = word.toLowerCase().split('.');
+export function isKindNamed(kind: KindInfo, typedName: string): boolean {
+  const [name = '', ...group] = typedName.toLowerCase().split('.');
   if (group.length > 0 && kind.group !== group.join('.')) return false;
   return [kind.resource, kind.singular, kind.kind.toLowerCase(), ...kind.shortNames].includes(name);
 }

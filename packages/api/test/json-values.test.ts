@@ -7,15 +7,15 @@ const settings = { seed: 1, numRuns: 300 };
  * Generates object keys and strings. The set is small, so that duplicate keys are likely, and it includes
  * quotes, colons and backslashes, which could confuse a scanner.
  */
-const word = fc.constantFrom('a', 'b', ':', '"', '\\', '\\"', '":', '\\\\', '__proto__');
+const keyArbitrary = fc.constantFrom('a', 'b', ':', '"', '\\', '\\"', '":', '\\\\', '__proto__');
 // Generates JSON source text, which unlike a JavaScript object can contain duplicate keys.
 const { text } = fc.letrec<{ text: string }>((tie) => ({
   text: fc.oneof(
     { maxDepth: 3 },
-    word.map((text) => JSON.stringify(text)),
+    keyArbitrary.map((text) => JSON.stringify(text)),
     fc.array(tie('text'), { maxLength: 3 }).map((items) => `[${items.join(', ')}]`),
     fc
-      .array(fc.tuple(word, tie('text')), { maxLength: 4 })
+      .array(fc.tuple(keyArbitrary, tie('text')), { maxLength: 4 })
       .map((fields) => `{${fields.map(([key, value]) => `${JSON.stringify(key)} : ${value}`).join(',')}}`),
   ),
 }));

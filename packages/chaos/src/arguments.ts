@@ -4,7 +4,7 @@ export type FaultOptions = Readonly<Record<string, unknown>>;
 /** The arguments of `kubelab chaos inject` for one fault type. */
 export interface FaultArguments {
   /** The fault's name on the command line. Default: the kind, with hyphens. */
-  readonly word?: string;
+  readonly commandName?: string;
   /**
    * The command-line options of this fault type. Omit options that an earlier entry of `faultTypes` declares.
    * An option's value is a string by default, a comma-separated list with `list`, or an integer with `whole`.
@@ -15,7 +15,7 @@ export interface FaultArguments {
    * Converts the positional arguments after the fault kind, and the options, to the input of `parseFault`.
    * Throws ArgumentError.
    */
-  fields(words: readonly string[], options: FaultOptions): object;
+  fields(positionals: readonly string[], options: FaultOptions): object;
 }
 
 export class ArgumentError extends Error {}
@@ -24,8 +24,8 @@ export class ArgumentError extends Error {}
  * Maps a kebab-case argument to its entry in `canonicalNames`, for example `lose-answer` to `loseAnswer`. Returns an
  * unknown argument unchanged.
  */
-export function canonicalName(canonicalNames: readonly string[], word: string): string {
-  return canonicalNames.find((name) => hyphenated(name) === word) ?? word;
+export function canonicalName(canonicalNames: readonly string[], argument: string): string {
+  return canonicalNames.find((name) => hyphenated(name) === argument) ?? argument;
 }
 
 export function hyphenated(name: string): string {

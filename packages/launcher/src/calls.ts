@@ -88,7 +88,7 @@ export function restrictMount(plan: Plan, path: string, flags: number): void {
 
 /** Tries to make a mount and all its submounts read-only. */
 export const makeAllReadOnly = (plan: Plan, path: string): Variable =>
-  plan.attempt('mount_setattr', AT.FDCWD, path, AT.RECURSIVE, plan.words(MS.RDONLY, 0, 0, 0), 32);
+  plan.attempt('mount_setattr', AT.FDCWD, path, AT.RECURSIVE, plan.allocateWords(MS.RDONLY, 0, 0, 0), 32);
 
 /** Hides a folder by mounting an empty one over it. */
 export function hideFolder(plan: Plan, path: string): void {
@@ -154,7 +154,7 @@ export function sealExecutable(plan: Plan, args: readonly string[]): void {
     plan.when(copy, 'failed', leave);
     plan.call('copy the launcher', 'sendfile', copy, executable, 0, 2 ** 20);
     plan.call('seal the launcher', 'fcntl', copy, addSeals, allSeals);
-    plan.attempt('execveat', copy, '', plan.words(...args, 0), plan.words(0), AT.EMPTY_PATH);
+    plan.attempt('execveat', copy, '', plan.allocateWords(...args, 0), plan.allocateWords(0), AT.EMPTY_PATH);
     plan.attempt('close', copy);
   });
   plan.attempt('close', executable);

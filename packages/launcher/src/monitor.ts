@@ -43,7 +43,7 @@ export function monitorPlan(options: MonitorOptions): Uint8Array {
   plan.attempt('umask', 0o022);
   // Resets the signals that a shell sets to "ignore" for background commands.
   for (const signal of [SIG.HUP, SIG.INT, SIG.QUIT, SIG.PIPE, SIG.TERM])
-    plan.attempt('rt_sigaction', signal, plan.words(0, 0, 0, 0), 0, 8);
+    plan.attempt('rt_sigaction', signal, plan.allocateWords(0, 0, 0, 0), 0, 8);
   // Join a new session keyring, so that containers cannot access the user's keys. Errors are ignored, because
   // not every kernel has keyrings.
   if (notifies) plan.attempt('keyctl', joinKeyring, 0);
@@ -58,16 +58,16 @@ export function monitorPlan(options: MonitorOptions): Uint8Array {
   prepareStage(plan, options.stage, directory);
   const listener = options.terminal ? listenForTerminal(plan) : undefined;
   plan.call('become a subreaper', 'prctl', PR.SET_CHILD_SUBREAPER, 1);
-  const awaitedSignals = plan.words(signalSet(SIG.CHLD, SIG.TERM));
+  const awaitedSignals = plan.allocateWords(signalSet(SIG.CHLD, SIG.TERM));
   plan.attempt('rt_sigprocmask', setSignalMask, awaitedSignals, 0, 8);
   const runtime = fork(plan, () => {
     // Starts a new session, so that `kill 0` cannot reach the monitor. Not every runtime does this itself.
     plan.call('setsid', 'setsid');
     killOnParentExit(plan);
-    plan.attempt('rt_sigprocmask', setSignalMask, plan.words(0), 0, 8);
+    plan.attempt('rt_sigprocmask', setSignalMask, plan.allocateWords(0), 0, 8);
     for (const { what, file } of cgroupFiles) plan.check(what, plan.print(file, '0'));
     const [program = ''] = command;
-    plan.call(`exec ${program}`, 'execve', program, plan.words(...command, 0), plan.words(...options.env, 0));
+    plan.call(`exec ${program}`, 'execve', program, plan.allocateWords(...command, 0), plan.allocateWords(...options.env, 0));
   });
   const status = plan.variable();
   plan.call('wait for the runtime', 'wait4', runtime, status.address);

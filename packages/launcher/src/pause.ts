@@ -133,7 +133,7 @@ function startProcessOne(plan: Plan, emptyFolder: string): void {
   plan.call('make a pid namespace', 'unshare', NEW.pid);
   const confined = pipe(plan);
   fork(plan, () => {
-    plan.attempt('rt_sigaction', SIG.CHLD, plan.words(ignore, 0, 0, 0), 0, 8);
+    plan.attempt('rt_sigaction', SIG.CHLD, plan.allocateWords(ignore, 0, 0, 0), 0, 8);
     plan.call('make a mount namespace', 'unshare', NEW.mount);
     hideFolder(plan, emptyFolder);
     plan.call(`chdir ${emptyFolder}`, 'chdir', emptyFolder);
@@ -152,5 +152,5 @@ function startProcessOne(plan: Plan, emptyFolder: string): void {
   // Lets a kubelet without SYS_PTRACE open this process's namespaces. That is safe: no container sees it.
   plan.attempt('prctl', PR.SET_DUMPABLE, 1);
   plan.attempt('close', confined.writer);
-  plan.when(plan.attempt('read', confined.reader, plan.words(0), 1), 'zero', () => plan.exit(1));
+  plan.when(plan.attempt('read', confined.reader, plan.allocateWords(0), 1), 'zero', () => plan.exit(1));
 }

@@ -84,13 +84,13 @@ export class Plan {
   }
 
   /** Adds a structure of 64-bit fields, and returns its address. */
-  words(...fields: readonly (number | string)[]): number {
+  allocateWords(...fields: readonly (number | string)[]): number {
     const values = fields.map((field) => (typeof field === 'string' ? this.#allocateString(field) : field));
     return this.memory(new Uint8Array(BigInt64Array.from(values, BigInt).buffer));
   }
 
   variable(initial: number | string = 0): Variable {
-    return { address: this.words(initial) };
+    return { address: this.allocateWords(initial) };
   }
 
   /** Makes a system call, and continues even if it fails. */
@@ -228,7 +228,7 @@ export class Plan {
 
   #addressOf(value: Value): number {
     if (typeof value === 'object') return value.address;
-    const address = this.#constants.get(value) ?? this.words(value);
+    const address = this.#constants.get(value) ?? this.allocateWords(value);
     this.#constants.set(value, address);
     return address;
   }

@@ -53,7 +53,7 @@ export function becomeProcess(
   plan.set(plan.errorOutput, 2);
   plan.set(plan.failureCode, 1);
   if (seccomp !== undefined && noNewPrivileges) setSeccompFilter(plan, seccomp);
-  plan.call(`exec ${args[0]}`, 'execve', program, plan.words(...args, 0), plan.words(...env, 0));
+  plan.call(`exec ${args[0]}`, 'execve', program, plan.allocateWords(...args, 0), plan.allocateWords(...env, 0));
 }
 
 export function setCapabilities(
@@ -71,7 +71,7 @@ export function setCapabilities(
     0,
   ]);
   const address = plan.memory(new Uint8Array(Uint32Array.from(data).buffer));
-  plan.call('set capabilities', 'capset', plan.words(version3), address);
+  plan.call('set capabilities', 'capset', plan.allocateWords(version3), address);
 }
 
 function setSeccompFilter(plan: Plan, profile: SeccompProfile): void {
@@ -83,7 +83,7 @@ function setSeccompFilter(plan: Plan, profile: SeccompProfile): void {
     flags |= flag;
   }
   const filter = compileProfile(profile, architectures[plan.architecture]);
-  const program = plan.words(filter.length / 8, plan.memory(filter));
+  const program = plan.allocateWords(filter.length / 8, plan.memory(filter));
   plan.call('set the seccomp filter', 'seccomp', setModeFilter, flags, program);
 }
 

@@ -107,7 +107,7 @@ function startProcess(
   });
   plan.attempt('close', ready.writer);
   // If the pipe closes without a byte, the child has failed before execve.
-  plan.when(plan.attempt('read', ready.reader, plan.words(0), 1), 'zero', () => {
+  plan.when(plan.attempt('read', ready.reader, plan.allocateWords(0), 1), 'zero', () => {
     plan.attempt('wait4', child);
     plan.exit(1);
   });

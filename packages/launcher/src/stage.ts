@@ -133,7 +133,7 @@ function bind(
   for (const name of subPath.split('/').filter((part) => part !== '')) {
     const flags = O.PATH | O.CLOEXEC | openFlags[plan.architecture].NOFOLLOW;
     const inner = plan.call(`open ${what}`, 'openat', sourceDescriptor, name, flags);
-    const target = plan.attempt('readlinkat', inner, '', plan.words(0), 1);
+    const target = plan.attempt('readlinkat', inner, '', plan.allocateWords(0), 1);
     plan.when(target, 'succeeded', () => plan.fail(`open ${what}: a part of the subPath has become a link`));
     plan.attempt('close', sourceDescriptor);
     sourceDescriptor = inner;
@@ -158,7 +158,7 @@ function bind(
     openTreeClone | O.CLOEXEC | AT.EMPTY_PATH,
   );
   const namespace = open(plan, userNamespace, O.RDONLY);
-  const attributes = plan.words(idMap, 0, 0, 0);
+  const attributes = plan.allocateWords(idMap, 0, 0, 0);
   plan.set({ address: attributes + 24 }, namespace);
   plan.call(errorContext, 'mount_setattr', tree, '', AT.EMPTY_PATH, attributes, 32);
   plan.attempt('close', namespace);

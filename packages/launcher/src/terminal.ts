@@ -21,9 +21,9 @@ const socketAddress = (plan: Plan) => plan.memory(Buffer.from(`\x01\0${monitorFi
  * variable that holds the descriptor.
  */
 function descriptorMessage(plan: Plan): { readonly header: number; readonly descriptor: Variable } {
-  const iovec = plan.words('/dev/ptmx', 9);
-  const control = plan.words(20, 1 + 2 ** 32, 0);
-  return { header: plan.words(0, 0, iovec, 1, control, 24, 0), descriptor: { address: control + 16 } };
+  const iovec = plan.allocateWords('/dev/ptmx', 9);
+  const control = plan.allocateWords(20, 1 + 2 ** 32, 0);
+  return { header: plan.allocateWords(0, 0, iovec, 1, control, 24, 0), descriptor: { address: control + 16 } };
 }
 
 export function listenForTerminal(plan: Plan): Variable {
@@ -46,7 +46,7 @@ export function connectToMonitor(plan: Plan): Variable {
 export function openTerminal(plan: Plan, socket: Variable, owner: number): void {
   const flags = O.RDWR | O.NOCTTY | O.CLOEXEC;
   const master = open(plan, '/dev/ptmx', flags);
-  plan.call('unlock the terminal', 'ioctl', master, TIOC.SPTLCK, plan.words(0));
+  plan.call('unlock the terminal', 'ioctl', master, TIOC.SPTLCK, plan.allocateWords(0));
   const terminal = plan.call('open the terminal', 'ioctl', master, TIOC.GPTPEER, flags);
   plan.call('chown the terminal', 'fchown', terminal, owner, -1);
   const message = descriptorMessage(plan);
@@ -66,7 +66,7 @@ export function relayTerminal(plan: Plan, listener: Variable): () => void {
   // Do not block: the runtime has exited, so it has either connected already or never will.
   plan.attempt('fcntl', listener, setFlags, O.NONBLOCK);
   const socket = plan.call('the runtime sent no terminal', 'accept4', listener, 0, 0, O.CLOEXEC);
-  const iovec = plan.words(plan.memory(new Uint8Array(copyBytes)), copyBytes);
+  const iovec = plan.allocateWords(plan.memory(new Uint8Array(copyBytes)), copyBytes);
   plan.set({ address: message.header + 16 }, iovec);
   plan.call('receive the terminal', 'recvmsg', socket, message.header);
   const master = plan.compute('and', message.descriptor, 0xffffffff);
@@ -110,7 +110,7 @@ export function relayTerminal(plan: Plan, listener: Variable): () => void {
   const output = inChild(() => {
     plan.attempt('close', running.writer);
     // Two `struct pollfd`: the descriptor, the wanted events from bit 32 on, and the results from bit 48 on.
-    const polled = plan.words(0, 0);
+    const polled = plan.allocateWords(0, 0);
     plan.set({ address: polled }, plan.compute('add', master, readable));
     plan.set({ address: polled + 8 }, plan.compute('add', running.reader, readable));
     plan.loop((leave) => {

@@ -43,7 +43,7 @@ function samplePlan(architecture: Architecture): Uint8Array {
     plan.print(writer, 'é');
     plan.exit(0);
   });
-  const buffer = plan.words(0);
+  const buffer = plan.allocateWords(0);
   plan.attempt('write', 1, buffer, plan.attempt('read', reader, buffer, 8));
   plan.call('close nothing', 'close', 999);
   return plan.encode();
@@ -82,7 +82,7 @@ for (const { architecture, gnu, node } of machines) {
 }
 
 t.test('a string with a zero byte is refused, and the error does not quote it', async (t) => {
-  t.throws(() => new Plan('amd64').words('secret\0'), {
+  t.throws(() => new Plan('amd64').allocateWords('secret\0'), {
     name: 'InvalidBundleError',
     message: /^(?!.*secret)/,
   });

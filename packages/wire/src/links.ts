@@ -32,8 +32,8 @@ function isList(fault: LinkFault | readonly LinkFault[]): fault is readonly Link
 }
 
 /** `watch pods ADDED` belongs to the kinds `watch pods` and `watch`. */
-function matchesKind(kind: string, words: string): boolean {
-  return kind === words || (kind.startsWith(words) && kind[words.length] === ' ');
+function matchesKind(kind: string, kindPrefix: string): boolean {
+  return kind === kindPrefix || (kind.startsWith(kindPrefix) && kind[kindPrefix.length] === ' ');
 }
 
 /**

@@ -156,8 +156,8 @@ t.test('stock kubectl', async (t) => {
     for (const [command, expected] of runsFullScript
       ? script
       : script.filter(([line]) => shortScriptPattern.test(line))) {
-      const words = command.split(' ').map((word) => word.replace('NS', namespace).replace('FILE', file));
-      const { stdout, stderr } = await run(path, ['--cache-dir', cache, ...words], {
+      const args = command.split(' ').map((word) => word.replace('NS', namespace).replace('FILE', file));
+      const { stdout, stderr } = await run(path, ['--cache-dir', cache, ...args], {
         cwd: server.directory,
         kubeconfig,
       });

@@ -39,11 +39,11 @@ export interface ControllerManagerConfig extends ComponentConfig {
 }
 
 /** Resolves the --controllers flag. Throws for unknown names, and if no controller remains. */
-export function chooseControllers(words: readonly string[]): readonly Controller[] {
+export function chooseControllers(entries: readonly string[]): readonly Controller[] {
   const controllerNames = controllers.map((controller) => controller.name);
-  const unknown = words.filter((word) => word !== '*' && !controllerNames.includes(word.replace(/^-/, '')));
+  const unknown = entries.filter((entry) => entry !== '*' && !controllerNames.includes(entry.replace(/^-/, '')));
   const isChosen = (name: string) =>
-    !words.includes(`-${name}`) && (words.includes('*') || words.includes(name));
+    !entries.includes(`-${name}`) && (entries.includes('*') || entries.includes(name));
   const chosen = controllers.filter((controller) => isChosen(controller.name));
   if (unknown.length === 0 && chosen.length > 0) return chosen;
   const why = unknown.length === 0 ? 'leaves none' : `has unknown names (${unknown.join(', ')})`;

@@ -332,7 +332,7 @@ t.test("the system's namespaces and Service are recreated after their deletion",
 });
 
 t.test('--controllers accepts *, NAME and -NAME, and rejects unknown names', async (t) => {
-  const enabledNamesFor = (words: string[]) => chooseControllers(words).map(({ name }) => name);
+  const enabledNamesFor = (flagEntries: string[]) => chooseControllers(flagEntries).map(({ name }) => name);
   t.ok(enabledNamesFor(['*']).length > 20);
   t.strictSame(enabledNamesFor(['job', 'cronjob']).sort(), ['cronjob', 'job']);
   t.notOk(enabledNamesFor(['*', '-job']).includes('job'));

@@ -68,7 +68,7 @@ t.test('the Raft view shows the membership at a given time, and counts voters fo
     ['joins as learner', 'was promoted to voter', 'was removed from the cluster'],
   );
   const state = { name: 'etcd-raft-3', state: 'running', role: 'learner', ready: true, restarts: 0 };
-  t.match(cardOf(state.name, state, []), { look: 'learner', words: 'learner · no vote' });
+  t.match(cardOf(state.name, state, []), { look: 'learner', statusText: 'learner · no vote' });
 });
 
 t.test('a removal is shown as one event, and not as a failure', async (t) => {

@@ -117,21 +117,21 @@ t.test("a card shows its component's status, and a stale leader is not shown as 
   const card = (state: State, role: string, status: ReturnType<typeof member>) =>
     cardOf('etcd-raft-0', snapshot('etcd-raft-0', state, role), [status, successor]);
   const stale = member(0, 'leader', 2, 'etcd-raft-0');
-  t.match(card('running', 'leader', stale), { leads: false, words: 'replaced' });
-  t.match(card('down', 'leader', stale), { leads: false, words: 'down' });
-  t.match(card('starting', 'preCandidate', member(0, 'preCandidate', 2, '')), { words: 'cut off' });
-  t.match(card('starting', '', stale), { words: 'starting' });
+  t.match(card('running', 'leader', stale), { leads: false, statusText: 'replaced' });
+  t.match(card('down', 'leader', stale), { leads: false, statusText: 'down' });
+  t.match(card('starting', 'preCandidate', member(0, 'preCandidate', 2, '')), { statusText: 'cut off' });
+  t.match(card('starting', '', stale), { statusText: 'starting' });
   t.match(cardOf('etcd-raft-1', snapshot('etcd-raft-1', 'running', 'follower'), [stale, successor]), {
     leads: true,
-    words: 'leader · term 3',
+    statusText: 'leader · term 3',
   });
   t.match(cardOf('node-1', snapshot('node-1', 'running', 'serving'), []), {
     title: 'kubelet',
-    words: 'runs pods',
+    statusText: 'runs pods',
   });
-  t.match(cardOf('node-1', snapshot('node-1', 'starting', 'serving'), []), { words: 'not ready' });
+  t.match(cardOf('node-1', snapshot('node-1', 'starting', 'serving'), []), { statusText: 'not ready' });
   const hosted = { ...snapshot('scheduler-2', 'running', 'standby'), program: 'kube-scheduler' };
-  t.match(cardOf('scheduler-2', hosted, []), { words: 'standby · kube-scheduler' });
+  t.match(cardOf('scheduler-2', hosted, []), { statusText: 'standby · kube-scheduler' });
 });
 
 function buildPod(name: string, nodeName: string, more: { uid?: string; deleted?: true } = {}): PodCell {

@@ -72,8 +72,8 @@ t.test('a node reports the fields that Helm charts read', async (t) => {
 
 t.test('the command and args of a container override the entrypoint and cmd of its image', async (t) => {
   const commandLine = (image: object, command: string[], args: string[]) => {
-    const words = commandOf({ entrypoint: [], env: {}, workingDir: '', ...image }, { command, args });
-    return [...words.ofImage, ...words.own].join(' ');
+    const commandParts = commandOf({ entrypoint: [], env: {}, workingDir: '', ...image }, { command, args });
+    return [...commandParts.ofImage, ...commandParts.own].join(' ');
   };
   const busybox = { cmd: ['sh'], optionsTo: ['sh'] };
   t.equal(commandLine(busybox, [], []), 'sh');

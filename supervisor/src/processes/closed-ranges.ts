@@ -60,8 +60,8 @@ const routeOf = ({ port }: ClusterOptions, range: string) => [
   String(metricMin + port),
 ];
 
-async function runIp(world: World, { runtime }: ClusterOptions, words: readonly string[]): Promise<void> {
-  const args = [words.some((part) => part.includes(':')) ? '-6' : '-4', ...words];
+async function runIp(world: World, { runtime }: ClusterOptions, commandArgs: readonly string[]): Promise<void> {
+  const args = [commandArgs.some((part) => part.includes(':')) ? '-6' : '-4', ...commandArgs];
   const { exitCode, stderr } = await world.processes.run({
     command: 'ip',
     args,

@@ -5,7 +5,7 @@ import { membersMax, nodesMax } from '../cluster/cluster-options.js';
 export interface ScalableKind {
   readonly kind: ComponentKind;
   /** The kind's name in `kubelab add` and in messages. */
-  readonly word: string;
+  readonly displayName: string;
   /** The kind's field in the file of `up --config`. */
   readonly field: string;
   readonly min: number;
@@ -19,13 +19,13 @@ export interface ScalableKind {
 }
 
 export const scalableKinds: readonly ScalableKind[] = [
-  { kind: 'kubelet', word: 'node', field: 'nodes', min: 1, max: nodesMax, takes: 'node' },
-  { kind: 'etcd-raft', word: 'member', field: 'members', min: 1, max: membersMax },
-  { kind: 'apiserver', word: 'apiserver', field: 'apiservers', min: 1, max: 10 },
-  { kind: 'scheduler', word: 'scheduler', field: 'schedulers', min: 0, max: 10, takes: 'program' },
+  { kind: 'kubelet', displayName: 'node', field: 'nodes', min: 1, max: nodesMax, takes: 'node' },
+  { kind: 'etcd-raft', displayName: 'member', field: 'members', min: 1, max: membersMax },
+  { kind: 'apiserver', displayName: 'apiserver', field: 'apiservers', min: 1, max: 10 },
+  { kind: 'scheduler', displayName: 'scheduler', field: 'schedulers', min: 0, max: 10, takes: 'program' },
   {
     kind: 'controller-manager',
-    word: 'controller-manager',
+    displayName: 'controller-manager',
     field: 'controllerManagers',
     min: 0,
     max: 10,
@@ -48,10 +48,10 @@ export const optionalKinds: readonly ComponentKind[] = [
 /**
  * The names that `kubelab add` accepts. It also accepts the underlying kind, such as `kubelet` for `node`.
  */
-export const addableWords: readonly string[] = [
-  ...new Set([...scalableKinds.map(({ word }) => word), ...optionalKinds]),
+export const addableNames: readonly string[] = [
+  ...new Set([...scalableKinds.map(({ displayName }) => displayName), ...optionalKinds]),
 ];
 
-export function findScalableKind(kindOrWord: string): ScalableKind | undefined {
-  return scalableKinds.find(({ kind, word }) => kindOrWord === kind || kindOrWord === word);
+export function findScalableKind(kindOrName: string): ScalableKind | undefined {
+  return scalableKinds.find(({ kind, displayName }) => kindOrName === kind || kindOrName === displayName);
 }

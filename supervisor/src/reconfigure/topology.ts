@@ -140,7 +140,7 @@ function add(cluster: ClusterOptions, kind: string, settings: InstanceSettings):
   const scaling = findScalableKind(kind);
   if (scaling === undefined) return addOmittedKind(cluster, kind);
   if (currentNumbers.length >= scaling.max)
-    throw new UsageError(`a cluster can have at most ${scaling.max} ${scaling.word}s`);
+    throw new UsageError(`a cluster can have at most ${scaling.max} ${scaling.displayName}s`);
   const numbers = resizedNumbers(cluster, kind, currentNumbers.length + 1);
   const name = nameOf(descriptionOf(kind), numbers.at(-1) ?? 0);
   const grown = withNumbers(cluster, kind, numbers);
@@ -164,9 +164,9 @@ function remove(
     throw new UsageError(`only etcd members can be replaced; remove ${name} and add another one`, 2);
   const scaling = findScalableKind(kind);
   if (scaling === undefined) {
-    const words = scalableKinds.map(({ word }) => `${word}s`).join(', ');
+    const removableKinds = scalableKinds.map(({ displayName }) => `${displayName}s`).join(', ');
     throw new UsageError(
-      `only ${words} can be removed; 'kubelab stop ${name}' stops ${name} without removing it`,
+      `only ${removableKinds} can be removed; 'kubelab stop ${name}' stops ${name} without removing it`,
     );
   }
   const staying = namesIn(cluster, kind).filter(
@@ -175,7 +175,7 @@ function remove(
   if (staying.length < scaling.min) {
     const remedy =
       action === 'replace' ? "restore a backup with 'kubelab restore FILE'" : 'add another one first';
-    throw new UsageError(`${name} is the last ${scaling.word}; ${remedy}`);
+    throw new UsageError(`${name} is the last ${scaling.displayName}; ${remedy}`);
   }
   return { cluster: withPhase(cluster, name, action === 'replace' ? 'replacing' : 'leaving'), names: [name] };
 }

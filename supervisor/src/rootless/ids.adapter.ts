@@ -105,9 +105,9 @@ async function writeMaps(pid: number, { users, groups, single }: Ids): Promise<v
     mappings.map(({ inside, outside, count }) => `${inside} ${outside} ${count}`);
   if (single === undefined && currentUser().id !== 0) {
     const env = { PATH: systemPath };
-    const words = (mappings: readonly IdMapping[]) => lines(mappings).flatMap((line) => line.split(' '));
-    await run('newuidmap', [String(pid), ...words(users)], { env });
-    await run('newgidmap', [String(pid), ...words(groups)], { env });
+    const toMapArgs = (mappings: readonly IdMapping[]) => lines(mappings).flatMap((line) => line.split(' '));
+    await run('newuidmap', [String(pid), ...toMapArgs(users)], { env });
+    await run('newgidmap', [String(pid), ...toMapArgs(groups)], { env });
     return;
   }
   // Without newuidmap and newgidmap, users can map only their own id, and must first deny setgroups(2).

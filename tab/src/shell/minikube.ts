@@ -25,7 +25,7 @@ export const minikube: Program = (task, [verb, ...args]) => {
   return runProgram(task, [
     'kubectl',
     'get',
-    `service/${options.words[0] ?? ''}`,
+    `service/${options.positionals[0] ?? ''}`,
     `--namespace=${options.text('n') ?? ''}`,
     `--template=${template}`,
   ]);

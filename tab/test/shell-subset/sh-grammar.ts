@@ -71,7 +71,7 @@ function parameter(choose: Chooser): string {
   );
 }
 
-function word(choose: Chooser): string {
+function randomWord(choose: Chooser): string {
   const quoted = () =>
     `"${choose.many(0, 2, () => choose.one(() => parameter(choose), 'x', ' ', '\\$', '\\"', '\\x', "'", '*', '$*'))}"`;
   const piece = () =>
@@ -114,7 +114,7 @@ function condition(choose: Chooser): string {
 }
 
 function simpleCommand(choose: Chooser, jumps: readonly string[]): string {
-  const words = () => choose.many(1, 3, () => word(choose), ' ');
+  const words = () => choose.many(1, 3, () => randomWord(choose), ' ');
   const print = () => `p ${words()}`;
   const separators = () => choose.one(',', "', '", ':', "''", "$'\\n'");
   const value = () =>
@@ -182,7 +182,7 @@ function command(choose: Chooser, depth: number, jumps: readonly string[]): stri
     () => `p "$( ${list([])} )"`,
     () => `{ ${list([])}; } | ${choose.one('cat', 'while read -r b; do p "$b"; done', '{ cat; false; }')}`,
     () =>
-      `f${depth}() { ${choose.one('', 'local a; ', 'local b=$1; ')}${list(['return', 'return 6'])}; }; f${depth} ${word(choose)}`,
+      `f${depth}() { ${choose.one('', 'local a; ', 'local b=$1; ')}${list(['return', 'return 6'])}; }; f${depth} ${randomWord(choose)}`,
   );
 }
 
@@ -201,8 +201,8 @@ export function mutatedShellScript(choose: Chooser): string {
   const tokens = String.raw`\ " ' { } [ ] , .. : - + = # % ! ^ @ * ? ~ 0 1 a`;
   for (;;) {
     const line = choose.one(
-      () => `p ${word(choose)}`,
-      () => `p ${word(choose)}`,
+      () => `p ${randomWord(choose)}`,
+      () => `p ${randomWord(choose)}`,
       () => `${condition(choose)}; p $?`,
     );
     const mutant = line.slice(0, 2) + choose.mutate(line.slice(2), tokens);

@@ -39,8 +39,8 @@ export function explainedLines(
   flags: readonly Flag[],
   descriptions: ReadonlyMap<string, string>,
 ): string[] {
-  const words = flags.map(formatFlag);
-  const width = Math.max(...words.map(({ length }) => length).filter((length) => length <= columnMax));
+  const flagTexts = flags.map(formatFlag);
+  const width = Math.max(...flagTexts.map(({ length }) => length).filter((length) => length <= columnMax));
   return [
     `node ${programOf(description.kind)}`,
     ...flags.map(

@@ -63,12 +63,12 @@ async function readSource(host: CommandHost, nameOrPath: string): Promise<Exerci
   if (!/[./\\]/.test(nameOrPath)) return { name: nameOrPath };
   try {
     const { text, files } = await readExerciseFile(host.world.disk, host.resolvePath(nameOrPath));
-    const words = nameOrPath
+    const fileNameWords = nameOrPath
       .replace(/^.*[/\\]/, '')
       .replace(/\.\w+$/, '')
       .toLowerCase()
       .match(/[a-z0-9]+/g);
-    return { name: words?.join('-') ?? 'own', text, files };
+    return { name: fileNameWords?.join('-') ?? 'own', text, files };
   } catch (error) {
     if (error instanceof UserFileError) throw new UsageError(error.message, 2);
     throw error instanceof DiskError ? new UsageError(diskErrorText(error), 2) : error;

@@ -75,8 +75,8 @@ export async function applyFlags(
   };
 }
 
-export function commandLine(host: CommandHost, words: readonly string[]): string {
-  return [invokedCommand(host), ...words.map(shellQuote)].join(' ');
+export function commandLine(host: CommandHost, args: readonly string[]): string {
+  return [invokedCommand(host), ...args.map(shellQuote)].join(' ');
 }
 
 export function createProgressPrinter({ world, terminal }: CommandHost): (text: string) => void {

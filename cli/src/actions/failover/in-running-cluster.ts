@@ -29,8 +29,8 @@ export async function runScenarioOrTest(
 ): Promise<number> {
   const exitAsInvalid = exitWith(exitCodes.invalid);
   const { scenario, plan } = flags;
-  const commandWith = (...words: string[]): string =>
-    `${commandLine(host, ['scenario', 'run', ...words])}${clusterFlag(host.dataDirectory, dataDirectory)}`;
+  const commandWith = (...args: string[]): string =>
+    `${commandLine(host, ['scenario', 'run', ...args])}${clusterFlag(host.dataDirectory, dataDirectory)}`;
   if (plan !== undefined) return writePlan(host, flags, commandWith(plan)).catch(exitAsInvalid);
   const hasTestFlags = (flags.only ?? flags.report ?? flags.strict) !== undefined;
   if (scenario !== undefined && (await isLabName(host, scenario))) {

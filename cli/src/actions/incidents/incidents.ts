@@ -62,7 +62,7 @@ export async function incidents(
       return;
     }
     if (path !== undefined && !follow) return;
-    const command = (words: string) => adaptQuotedCommands(host, dataDirectory, `'kubelab ${words}`).slice(1);
+    const command = (args: string) => adaptQuotedCommands(host, dataDirectory, `'kubelab ${args}`).slice(1);
     const summary = ['', ...summaryLines(terminal, incident, command)];
     const report = follow
       ? summary

@@ -67,7 +67,7 @@ export function titleLine(terminal: Terminal, { id, title, startMs }: Incident):
 }
 
 /** Prefixes arguments with the user's kubelab command. */
-type CommandFormatter = (words: string) => string;
+type CommandFormatter = (args: string) => string;
 
 /** Returns the impact, cause, recovery and next step. */
 export function summaryLines(terminal: Terminal, incident: Incident, command: CommandFormatter): string[] {
@@ -76,7 +76,7 @@ export function summaryLines(terminal: Terminal, incident: Incident, command: Co
   const related = (incident.overlapping ?? []).map((other) => overlapText(incident, other));
   // Advice is not wrapped, so that the commands in it can be copied.
   const advice = (text: string) =>
-    printable(text).replace(/(?<=[:;] )kubelab ([^;]*)/g, (_, words: string) => command(words));
+    printable(text).replace(/(?<=[:;] )kubelab ([^;]*)/g, (_, args: string) => command(args));
   return [...summaryOf(incident), { heading: 'Related', paragraphs: related }].flatMap(
     ({ heading, paragraphs }) =>
       paragraphs
@@ -158,7 +158,7 @@ export function stepLines(
 export function closingLines(terminal: Terminal, incident: Incident, command: CommandFormatter): string[] {
   return [
     styled(terminal, 'dim', 'To see more:'),
-    ...furtherCommands(incident).map((words) => `  ${command(words)}`),
+    ...furtherCommands(incident).map((args) => `  ${command(args)}`),
   ];
 }
 

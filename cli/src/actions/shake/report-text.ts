@@ -14,7 +14,7 @@ import {
 import {
   leadingTime,
   listLinesMax,
-  outcomeWords,
+  outcomeLabels,
   outputCharactersMax,
   outputLinesMax,
   stackLine,
@@ -75,7 +75,7 @@ export function reportLines(report: Report): string[] {
         (outcome) => `${plansWithOutcome(outcome).filter((result) => result.kind === kind).length}`,
       ),
     ]);
-  const header = ['KIND', ...outcomes.map((outcome) => outcomeWords[outcome].toUpperCase())];
+  const header = ['KIND', ...outcomes.map((outcome) => outcomeLabels[outcome].toUpperCase())];
   const notRun = plansWithOutcome('notRun');
   const parts = [
     ...findings.map((finding, index) => [`FINDING ${index + 1}`, ...findingLines(finding, plans)]),
@@ -119,7 +119,7 @@ export function junitXml({ title, seconds, plans, findings }: Report): string {
     if (finding !== undefined) return failure(finding);
     return outcome === 'passed'
       ? ''
-      : `<skipped message="${escapeXml(`${outcomeWords[outcome]}: ${reason}`)}"/>`;
+      : `<skipped message="${escapeXml(`${outcomeLabels[outcome]}: ${reason}`)}"/>`;
   };
   const cases = [
     ...findings

@@ -125,13 +125,13 @@ async function createClusterStarter(
     ? undefined
     : await readWithWebhooks(world, paths, (text) => terminal.progress(`warning: ${text}`));
   if (objects === undefined) {
-    if (operator.some((word) => word.includes('{webhook-')))
+    if (operator.some((arg) => arg.includes('{webhook-')))
       throw new UsageError(
         'the command has a webhook placeholder, but --crds and --manifests define no webhooks',
       );
     return { jobs: flags.jobs, startSite: async () => ({ cluster: await startCluster(options) }) };
   }
-  const picksPorts = operator.some((word) => word.includes(portPlaceholder));
+  const picksPorts = operator.some((arg) => arg.includes(portPlaceholder));
   terminal.progress(`Webhooks call the operator at ${picksPorts ? portPlaceholder : `port ${defaultPort}`}`);
   if (!picksPorts && flags.jobs > 1)
     terminal.progress(

@@ -39,7 +39,7 @@ const resultsMax = 10;
 export function connectionLines(terminal: Terminal, report: ConnectionReport): string[] {
   const { from, to, open, problem, answers, unfiltered, lastKnown } = report;
   const isPartlyOpen = open && answers.some((result) => !result.open);
-  const [style, word] = open
+  const [style, verbPhrase] = open
     ? isPartlyOpen
       ? (['yellow', 'can connect to some endpoints of'] as const)
       : (['green', 'can connect to'] as const)
@@ -47,7 +47,7 @@ export function connectionLines(terminal: Terminal, report: ConnectionReport): s
   const lines = [
     lastKnown?.wasOpen
       ? styled(terminal, 'yellow', `It is unknown whether ${from} reaches ${to}; in the last known state:`)
-      : styled(terminal, style, `${from} ${word} ${to}`),
+      : styled(terminal, style, `${from} ${verbPhrase} ${to}`),
   ];
   if (problem !== undefined) lines.push(`  ${printable(problem)}`);
   for (const result of answers.slice(0, resultsMax)) lines.push(...resultLines(terminal, from, result));

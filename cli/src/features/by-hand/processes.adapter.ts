@@ -39,12 +39,12 @@ async function componentOf(
   directory: string | undefined,
 ): Promise<ComponentProcess | undefined> {
   const [, ...args] = (await readFile(`/proc/${pid}/cmdline`, 'utf8')).split('\0');
-  const words = args.flatMap((word) => word.split(/(?<=^--cert-file)=/));
-  const certificate = words.includes('--cert-file') ? words[words.indexOf('--cert-file') + 1] : undefined;
+  const splitArgs = args.flatMap((word) => word.split(/(?<=^--cert-file)=/));
+  const certificate = splitArgs.includes('--cert-file') ? splitArgs[splitArgs.indexOf('--cert-file') + 1] : undefined;
   const instance = instanceNamed(basename(certificate ?? '', '.crt'));
   if (certificate === undefined || instance === undefined) return undefined;
   // Checks the first argument to skip a pod's shim, whose command line also contains the program.
-  const program = words.find((word) => !word.startsWith('-'));
+  const program = splitArgs.find((word) => !word.startsWith('-'));
   if (program?.endsWith(programOf(instance.description.kind)) !== true) return undefined;
   const pki = dirname(resolve(await readlink(`/proc/${pid}/cwd`), certificate));
   if ((await realpath(dirname(pki))) !== directory) return undefined;

@@ -12,11 +12,11 @@ export class GoFlags<Name extends string> {
   constructor(knownFlags: Readonly<Record<Name, Flag>>, args: readonly string[], warn: Warn) {
     const flags = new Map<string, Flag>(Object.entries(knownFlags));
     const rest = [...args];
-    for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
+    for (let arg = rest.shift(); arg !== undefined; arg = rest.shift()) {
       // envtest's flag templates may expand to empty arguments.
-      if (word === '') continue;
-      const [, spelled, attached] = /^--?([^=]+)(?:=(.*))?$/s.exec(word) ?? [];
-      if (spelled === undefined) throw new UsageError(`'${word}' is not a flag`, 2);
+      if (arg === '') continue;
+      const [, spelled, attached] = /^--?([^=]+)(?:=(.*))?$/s.exec(arg) ?? [];
+      if (spelled === undefined) throw new UsageError(`'${arg}' is not a flag`, 2);
       const name = spelled.replaceAll('_', '-');
       const flag = flags.get(name);
       const takeNextValue = () => (rest[0]?.startsWith('-') === false ? rest.shift() : undefined);

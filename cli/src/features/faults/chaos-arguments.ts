@@ -55,7 +55,7 @@ export function ignoredFlags(words: readonly string[], options: FaultOptions): s
 
 function typeNamed(word: string) {
   return (
-    faultTypes.find(({ command }) => command.word === word) ?? faultTypeOf(canonicalName(faultKinds, word))
+    faultTypes.find(({ command }) => command.commandName === word) ?? faultTypeOf(canonicalName(faultKinds, word))
   );
 }
 

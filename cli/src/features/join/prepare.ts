@@ -78,8 +78,8 @@ export async function prepare(
 export function newToken({ random, clock }: World, lifetimeMs: number): BootstrapToken {
   // Drawing 32 bits per letter makes the modulo bias negligible.
   const letter = () => tokenAlphabet[Buffer.from(random.bytes(4)).readUInt32BE() % tokenAlphabet.length];
-  const word = (length: number) => Array.from({ length }, letter).join('');
-  return { id: word(6), secret: word(16), expiresMs: clock.nowMs() + lifetimeMs };
+  const randomString = (length: number) => Array.from({ length }, letter).join('');
+  return { id: randomString(6), secret: randomString(16), expiresMs: clock.nowMs() + lifetimeMs };
 }
 
 /**

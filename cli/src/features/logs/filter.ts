@@ -57,8 +57,8 @@ function sourcesOf(
       2,
     );
   }
-  const { word, name } = parseObjectName(target.includes('/') ? target : `pod/${target}`);
-  const kind = findResourceByName(word)?.kind;
+  const { kindName, name } = parseObjectName(target.includes('/') ? target : `pod/${target}`);
+  const kind = findResourceByName(kindName)?.kind;
   if (kind === 'Node') return { ...podFilter, node: name };
   const inNamespace = {
     ...podFilter,
@@ -70,7 +70,7 @@ function sourcesOf(
   if (kind !== undefined && !workloadKinds.includes(kind))
     throw new UsageError(`${target} controls no pods; select them by their labels, as in -l app=${name}`, 2);
   // An unknown word may be a custom kind. No apiserver is queried, so that logs work while the API is down.
-  return { ...inNamespace, owner: `${(kind ?? word).toLowerCase()}/${name}` };
+  return { ...inNamespace, owner: `${(kind ?? kindName).toLowerCase()}/${name}` };
 }
 
 function isComponent(name: string): boolean {

@@ -16,7 +16,7 @@ export interface AddFlags {
 }
 
 interface AddArguments {
-  readonly word: string;
+  readonly kindName: string;
   readonly args: readonly string[];
   readonly flags: AddFlags;
 }
@@ -26,9 +26,9 @@ const nodeOptions = ['cpu', 'memory', 'zone', 'label', 'taint'] as const;
 /** Returns the change that the arguments of `kubelab add` ask for. Throws UsageError. */
 export function additionOf(
   host: Pick<CommandHost, 'resolvePath'>,
-  { word, args, flags }: AddArguments,
+  { kindName, args, flags }: AddArguments,
 ): Change {
-  const { kind = word, takes } = findScalableKind(word) ?? {};
+  const { kind = kindName, takes } = findScalableKind(kindName) ?? {};
   const nodeOption = nodeOptions.find((option) => flags[option] !== undefined);
   if (nodeOption !== undefined && takes !== 'node')
     throw new UsageError(`--${nodeOption} applies only to 'add node'`, 2);

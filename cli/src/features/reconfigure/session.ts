@@ -52,7 +52,7 @@ interface FollowContext extends Session {
 export async function withChangeSession(
   host: CommandHost,
   dataDirectory: string,
-  words: readonly string[],
+  commandArgs: readonly string[],
   work: (session: Session) => Promise<void>,
 ): Promise<number> {
   const clusterBeforeLock = await requireCluster(host.world, dataDirectory);
@@ -60,9 +60,9 @@ export async function withChangeSession(
     const { throughWrapper } = await import('../compose/through-wrapper.js');
     // Check first: the Compose project is found by its ports, which another cluster may be using.
     await requireRunning(host.world, clusterBeforeLock);
-    return throughWrapper(host, clusterBeforeLock.cluster, words);
+    return throughWrapper(host, clusterBeforeLock.cluster, commandArgs);
   }
-  await withCommandLock(host, { of: clusterBeforeLock, command: words[0] ?? 'finish' }, async (lock) => {
+  await withCommandLock(host, { of: clusterBeforeLock, command: commandArgs[0] ?? 'finish' }, async (lock) => {
     // The command that held the lock may have changed the topology.
     const knownCluster = await requireCluster(host.world, dataDirectory);
     const { cluster, tls } = knownCluster;

@@ -3,7 +3,7 @@
 
 import type { Plan, Trigger } from './contract.js';
 
-const writeWords = { kill: 'kill after', lose: 'lose answer to', fail: 'fail' } as const;
+const writeFaultPhrases = { kill: 'kill after', lose: 'lose answer to', fail: 'fail' } as const;
 
 /** The name of a plan in reports and for `--plan`: `step 1: kill after create secrets/default/a-ca`. */
 export function planText(plan: Plan): string {
@@ -18,7 +18,7 @@ function faultText(plan: Plan): string {
     case 'kill':
     case 'lose':
     case 'fail':
-      return `${writeWords[plan.kind]} ${triggerText(plan.trigger)}`;
+      return `${writeFaultPhrases[plan.kind]} ${triggerText(plan.trigger)}`;
     case 'miss':
       return `miss ${triggerText(plan.trigger)}${plan.until === plan.step ? '' : ` until step ${plan.until}`}`;
     case 'lag':
@@ -44,13 +44,13 @@ export function parsePlan(text: string): Plan | undefined {
   const [, resource = '', side, from] = /^stale ([a-z0-9.-]+) from (\w+) step (\d+)$/.exec(fault) ?? [];
   if ((side === 'before' || side === 'after') && Number(from) <= step)
     return { step, kind: 'stale', resource, side, from: Number(from) };
-  const [, words, action = '', object = '', occurrence = 1, until = step] =
+  const [, faultPhrase, action = '', object = '', occurrence = 1, until = step] =
     /^(kill after|lose answer to|fail|miss) (\S+) (.+?)(?: #([1-9]\d*))?(?: until step (\d+))?$/.exec(
       fault,
     ) ?? [];
   const trigger = { action, object, occurrence: Number(occurrence) };
-  if (words === 'miss' && Number(until) >= step) return { step, kind: 'miss', trigger, until: Number(until) };
-  const kind = (['kill', 'lose', 'fail'] as const).find((name) => writeWords[name] === words);
+  if (faultPhrase === 'miss' && Number(until) >= step) return { step, kind: 'miss', trigger, until: Number(until) };
+  const kind = (['kill', 'lose', 'fail'] as const).find((name) => writeFaultPhrases[name] === faultPhrase);
   return kind === undefined || until !== step ? undefined : { step, kind, trigger };
 }
 

@@ -2,7 +2,7 @@
 
 import type { Outcome, Report } from './contract.js';
 
-export const outcomeWords: Readonly<Record<Outcome, string>> = {
+export const outcomeLabels: Readonly<Record<Outcome, string>> = {
   passed: 'passed',
   differs: 'differs',
   notFired: 'not fired',

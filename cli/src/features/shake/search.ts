@@ -16,7 +16,7 @@ import {
 import type { IgnoreRule } from './ignores.js';
 import { planText, stepsOfPlan } from './plan-text.js';
 import { derivePlans } from './plans.js';
-import { outcomeWords, withOutput } from './report.js';
+import { outcomeLabels, withOutput } from './report.js';
 
 /**
  * A run of the baseline's stages in a new cluster. Without a `plan`, this is a fault-free run, and `baseline`
@@ -167,7 +167,7 @@ class Search {
         this.#results.set(plan, { plan: planText(plan), kind: plan.kind, outcome, seconds, reason });
         const position = `[${this.#results.size}/${this.#plans.length}]`;
         this.#tools.progress(
-          `${position} ${outcomeWords[outcome].padEnd(7)} ${planText(plan)} (${seconds.toFixed(1)} s)`,
+          `${position} ${outcomeLabels[outcome].padEnd(7)} ${planText(plan)} (${seconds.toFixed(1)} s)`,
         );
       }
     } finally {

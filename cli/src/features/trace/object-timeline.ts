@@ -75,13 +75,13 @@ export async function readTimeline(request: TimelineRequest): Promise<Timeline> 
  * or after its CRD was deleted.
  */
 async function resolveObject({ host, cluster, options, history }: TimelineRequest) {
-  const { word, name } = parseObjectName(options.object);
-  const recorded = findResourceByName(word)
+  const { kindName, name } = parseObjectName(options.object);
+  const recorded = findResourceByName(kindName)
     ? undefined
     : await history?.query<ChangeList>('changes', { name });
   const change = recorded?.changes.findLast(({ group, resource, kind, namespace }) => {
     const kindAliases = [resource, kind.toLowerCase()].flatMap((short) => [short, `${short}.${group}`]);
-    return kindAliases.includes(word.toLowerCase()) && ['', options.namespace].includes(namespace);
+    return kindAliases.includes(kindName.toLowerCase()) && ['', options.namespace].includes(namespace);
   });
   if (change !== undefined) {
     const { group, resource, namespace, kind } = change;

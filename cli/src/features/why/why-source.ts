@@ -33,8 +33,8 @@ export interface SourceObjects {
 
 /** Whether the query is about an Ingress, which needs no target: `ingress/shop`. */
 function isIngress(from: string): boolean {
-  const [word = '', name] = from.split('/');
-  return name !== undefined && findResourceByName(word)?.kind === 'Ingress';
+  const [resourceName = '', name] = from.split('/');
+  return name !== undefined && findResourceByName(resourceName)?.kind === 'Ingress';
 }
 
 /** Whether NAMESPACE/NAME is a pod. A namespace can be called `ingress`, too. */

@@ -35,8 +35,8 @@ export function parseTarget(text: string): Target {
     if (port === undefined || !/^\d+$/.test(port)) throw new UsageError(usage, 2);
     return { kind: 'address', name: address, port, protocol };
   }
-  const [word = '', name = '', ...more] = host.split('/');
-  const kindInfo = findResourceByName(word.toLowerCase());
+  const [resourceName = '', name = '', ...more] = host.split('/');
+  const kindInfo = findResourceByName(resourceName.toLowerCase());
   const kind = kindInfo === podKind ? 'pod' : kindInfo === serviceKind ? 'service' : undefined;
   if (kind === undefined || name === '' || more.length > 0) throw new UsageError(usage, 2);
   if (kind === 'pod' && port === undefined) throw new UsageError(usage, 2);

@@ -78,8 +78,8 @@ class Parser {
   /** `in` and `notin` are operators only after a key. Elsewhere they are ordinary words. */
   peek(afterKey = false): Token {
     const token = this.#tokens[this.#tokenIndex] ?? endToken;
-    const isWord = token.type === 'in' || token.type === 'notin';
-    return isWord && !afterKey ? { type: 'identifier', text: token.text } : token;
+    const isKeyword = token.type === 'in' || token.type === 'notin';
+    return isKeyword && !afterKey ? { type: 'identifier', text: token.text } : token;
   }
 
   take(afterKey = false): Token {

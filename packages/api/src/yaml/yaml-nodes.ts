@@ -122,11 +122,11 @@ class NodeReader {
     const value = this.#parsed.scalarValues[this.#scalarIndex];
     this.#scalarIndex += 1;
     const spelling = typeof value === 'string' ? '' : getScalarValue(this.#text, event);
-    const isWord = /^(y|yes|n|no|on|off)$/i.test(spelling) || /_|^[-+]?0[bBOX]|^[-+]0[ox]/.test(spelling);
+    const isAmbiguous = /^(y|yes|n|no|on|off)$/i.test(spelling) || /_|^[-+]?0[bBOX]|^[-+]0[ox]/.test(spelling);
     const afterValue = /[ \t]+#(.*)/y;
     afterValue.lastIndex = style === SCALAR_STYLE_PLAIN ? valueEnd : valueEnd + 1;
     const comment = isBlock || valueEnd < 0 ? undefined : afterValue.exec(this.#text)?.[1];
-    return { is: 'scalar', line, value, word: isWord ? spelling : undefined, comment };
+    return { is: 'scalar', line, value, word: isAmbiguous ? spelling : undefined, comment };
   }
 
   /**

@@ -84,8 +84,8 @@ export const api: FaultType<ApiFault> = {
       'api lag-watch --user system:kube-scheduler --resource pods --delay 5s',
     ],
     // The option --name chooses the cluster, so the field `name` comes from --object-name.
-    fields(words, { objectName, ...otherOptions }) {
-      const effect = canonicalName(apiEffects, words.join(' '));
+    fields(positionals, { objectName, ...otherOptions }) {
+      const effect = canonicalName(apiEffects, positionals.join(' '));
       if (!apiEffects.some((candidate) => candidate === effect))
         throw new ArgumentError(`api needs one effect after it: ${apiEffects.map(hyphenated).join(', ')}`);
       return { effect, ...otherOptions, name: objectName };

@@ -20,7 +20,7 @@ export const certificate: FaultType<CertificateFault> = {
     examples: ['certificate apiserver-0'],
     // This fault does not support --whole-node. The flag is passed to the parser, which rejects it instead of
     // silently ignoring it.
-    fields: (words, { wholeNode }) => ({ target: words.join(' '), wholeNode }),
+    fields: (positionals, { wholeNode }) => ({ target: positionals.join(' '), wholeNode }),
   },
   form: {
     title: 'Certificate',

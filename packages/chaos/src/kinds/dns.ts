@@ -78,7 +78,7 @@ export const dns: FaultType<DnsFault> = {
       ['--names <names>', 'dns: only for these names: db,api.example.com', 'list'],
     ],
     examples: ['dns dns --answer none --names db'],
-    fields: (words, { delay, answer, names }) => ({ target: words.join(' '), delay, answer, names }),
+    fields: (positionals, { delay, answer, names }) => ({ target: positionals.join(' '), delay, answer, names }),
   },
   form: {
     title: 'DNS',

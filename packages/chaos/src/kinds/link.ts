@@ -103,8 +103,8 @@ export const link: FaultType<LinkFault> = {
       "link etcd-raft-0 '*' --drop AppendEntries",
       'link apiserver node-1 --messages "watch pods" --delay 2s',
     ],
-    fields(words, { drop, messages, block, delay, jitter, bandwidth, loss, duplicate, reorder }) {
-      const [from, to] = splitTargets(words.join(' '));
+    fields(positionals, { drop, messages, block, delay, jitter, bandwidth, loss, duplicate, reorder }) {
+      const [from, to] = splitTargets(positionals.join(' '));
       const rates = { lossRate: loss, duplicateRate: duplicate, reorderRate: reorder };
       const blocked = drop !== undefined || block === true;
       return { from, to, delay, jitter, bandwidth, ...rates, messages: drop ?? messages, blocked };

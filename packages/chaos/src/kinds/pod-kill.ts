@@ -51,12 +51,12 @@ export const podKill: FaultType<PodFault> = {
     },
   ],
   command: {
-    word: 'pod',
+    commandName: 'pod',
     options: [['--count <n>', 'pod: number of pods to delete; api: number of requests to affect', 'whole']],
     examples: ['pod default/app=web --count 2'],
     /** Pods are written as `default/app=web`, `web-0` or `prod/web-0`. */
-    fields(words, { count }) {
-      const [, namespace = 'default', nameOrSelector = ''] = /^(?:([^/=]+)\/)?(.*)$/.exec(words.join(' ')) ?? [];
+    fields(positionals, { count }) {
+      const [, namespace = 'default', nameOrSelector = ''] = /^(?:([^/=]+)\/)?(.*)$/.exec(positionals.join(' ')) ?? [];
       return { namespace, [podNamePattern.test(nameOrSelector) ? 'name' : 'selector']: nameOrSelector, count };
     },
   },

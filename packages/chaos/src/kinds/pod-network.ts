@@ -42,7 +42,7 @@ export const podPartition: FaultType<PodNetworkFault> = {
   ],
   command: {
     examples: ['pod-partition db-0 app=db --duration 30s'],
-    fields: (words, options) => argumentFields('pod-partition', words, options),
+    fields: (positionals, options) => argumentFields('pod-partition', positionals, options),
   },
   form: {
     title: 'Pod partition',
@@ -66,10 +66,10 @@ export const podDelay: FaultType<PodNetworkFault> = {
   ],
   command: {
     examples: ['pod-delay shop/app=web shop/app=db --delay 200ms'],
-    fields(words, options) {
+    fields(positionals, options) {
       // With an option that only podLink supports, the command injects a podLink fault instead.
       const isLink = ['loss', 'jitter', 'bandwidth', 'reset'].some((name) => options[name] !== undefined);
-      return { ...argumentFields('pod-delay', words, options), ...(isLink ? { kind: 'podLink' } : {}) };
+      return { ...argumentFields('pod-delay', positionals, options), ...(isLink ? { kind: 'podLink' } : {}) };
     },
   },
   form: {
@@ -118,10 +118,10 @@ export const podLink: FaultType<PodNetworkFault> = {
   command: {
     options: [['--reset', 'pod-link: reset TCP connections when they send data']],
     examples: ['pod-link role=primary app=db --loss 10% --jitter 50ms'],
-    fields: (words, options) =>
+    fields: (positionals, options) =>
       argumentFields(
         'pod-link',
-        words.map((word) => word.replace(/^pod\//, '')),
+        positionals.map((argument) => argument.replace(/^pod\//, '')),
         options,
       ),
   },
@@ -142,8 +142,8 @@ export const podLink: FaultType<PodNetworkFault> = {
   },
 };
 
-function argumentFields(command: string, words: readonly string[], options: FaultOptions): object {
-  const [from, to, ...more] = words.filter((word) => word !== '/');
+function argumentFields(command: string, positionals: readonly string[], options: FaultOptions): object {
+  const [from, to, ...more] = positionals.filter((argument) => argument !== '/');
   if (to === undefined || more.length > 0)
     throw new ArgumentError(`${command} needs two sets of pods, such as: db-0 shop/app=db`);
   // The --from option belongs to the isolate fault, and must not overwrite the first set of pods.

@@ -268,8 +268,8 @@ class Search<State, Operation> {
 
   #lift(index: number): void {
     this.#unlink(1 + index);
-    const word = index >>> 5;
-    this.#placedBits[word] = (this.#placedBits[word] ?? 0) | (1 << (index & 31));
+    const wordIndex = index >>> 5;
+    this.#placedBits[wordIndex] = (this.#placedBits[wordIndex] ?? 0) | (1 << (index & 31));
     if (index >= this.#completed) return;
     this.#unlink(1 + this.#entries.length + index);
     this.#remaining -= 1;
@@ -282,8 +282,8 @@ class Search<State, Operation> {
    * removed.
    */
   #unlift({ entryIndex, highest }: Frame<State>): void {
-    const word = entryIndex >>> 5;
-    this.#placedBits[word] = (this.#placedBits[word] ?? 0) & ~(1 << (entryIndex & 31));
+    const wordIndex = entryIndex >>> 5;
+    this.#placedBits[wordIndex] = (this.#placedBits[wordIndex] ?? 0) & ~(1 << (entryIndex & 31));
     if (entryIndex < this.#completed) {
       this.#relink(1 + this.#entries.length + entryIndex);
       this.#remaining += 1;
@@ -318,13 +318,13 @@ class Search<State, Operation> {
   #placedKey(): string {
     let key = this.#lowest.toString(36);
     for (
-      let word = this.#lowest >>> 5;
-      word <= this.#highest >>> 5 && this.#highest >= this.#lowest;
-      word += 1
+      let wordIndex = this.#lowest >>> 5;
+      wordIndex <= this.#highest >>> 5 && this.#highest >= this.#lowest;
+      wordIndex += 1
     )
-      key += `.${(this.#placedBits[word] ?? 0).toString(36)}`;
-    for (let word = this.#completed >>> 5; word < this.#placedBits.length; word += 1)
-      key += `,${(this.#placedBits[word] ?? 0).toString(36)}`;
+      key += `.${(this.#placedBits[wordIndex] ?? 0).toString(36)}`;
+    for (let wordIndex = this.#completed >>> 5; wordIndex < this.#placedBits.length; wordIndex += 1)
+      key += `,${(this.#placedBits[wordIndex] ?? 0).toString(36)}`;
     return key;
   }
 

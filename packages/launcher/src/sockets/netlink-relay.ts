@@ -41,7 +41,7 @@ export function relayPlan(architecture: Architecture): Uint8Array {
   const plan = new Plan(architecture);
   const head = plan.memory(new Uint8Array(headBytes));
   const buffer = plan.memory(new Uint8Array(bufferBytes));
-  const end = plan.words(endBytes + relayEndType * 2 ** 32, 0, 0);
+  const end = plan.allocateWords(endBytes + relayEndType * 2 ** 32, 0, 0);
   const requestBytes = { address: head };
   const status = { address: end + 16 };
   const socket = plan.variable();

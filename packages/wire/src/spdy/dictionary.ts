@@ -2,7 +2,7 @@
  * The compression dictionary for headers (SPDY/3, section 2.6.10.1): words with their lengths, and a final
  * text. zlib verifies it by its Adler-32 checksum.
  */
-const words = [
+const wordLines = [
   'options head post put delete trace accept accept-charset accept-encoding accept-language',
   'accept-ranges age allow authorization cache-control connection content-base content-encoding',
   'content-language content-length content-location content-md5 content-range content-type date etag',
@@ -27,7 +27,7 @@ const tail = [
 ];
 
 function dictionary(): Uint8Array {
-  const parts = [...words.flatMap((line) => line.split(' ')), ...lastWords].map((word) => {
+  const parts = [...wordLines.flatMap((line) => line.split(' ')), ...lastWords].map((word) => {
     const bytes = Buffer.alloc(4 + word.length);
     bytes.writeUInt32BE(word.length);
     bytes.write(word, 4, 'latin1');

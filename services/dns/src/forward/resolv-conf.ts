@@ -6,8 +6,8 @@ const dnsPort = 53;
 /** Returns the servers of a resolv.conf (resolv.conf(5)). */
 export function nameservers(text: string): readonly Address[] {
   return text.split(/\r?\n/).flatMap((line) => {
-    const [word, host = ''] = line.trim().split(/\s+/);
-    return word === 'nameserver' && isAddress(host) ? [{ host, port: dnsPort }] : [];
+    const [keyword, host = ''] = line.trim().split(/\s+/);
+    return keyword === 'nameserver' && isAddress(host) ? [{ host, port: dnsPort }] : [];
   });
 }
 

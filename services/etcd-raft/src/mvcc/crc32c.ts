@@ -29,13 +29,13 @@ function makeTables(): Int32Array {
 export function crc32c(bytes: Uint8Array, seed = 0): number {
   const t = tables;
   const end = bytes.byteLength;
-  const words = new DataView(bytes.buffer, bytes.byteOffset, end);
+  const view = new DataView(bytes.buffer, bytes.byteOffset, end);
   let crc = ~seed;
   let offset = 0;
   // The loop calls no helpers, because V8 would not inline them all.
   for (const last = end - 8; offset <= last; offset += 8) {
-    const low = crc ^ words.getInt32(offset, true);
-    const high = words.getInt32(offset + 4, true);
+    const low = crc ^ view.getInt32(offset, true);
+    const high = view.getInt32(offset + 4, true);
     crc =
       (t[1792 + (low & 0xff)] ?? 0) ^
       (t[1536 + ((low >>> 8) & 0xff)] ?? 0) ^
@@ -46,6 +46,6 @@ export function crc32c(bytes: Uint8Array, seed = 0): number {
       (t[256 + ((high >>> 16) & 0xff)] ?? 0) ^
       (t[high >>> 24] ?? 0);
   }
-  for (; offset < end; offset += 1) crc = (crc >>> 8) ^ (t[(crc ^ words.getUint8(offset)) & 0xff] ?? 0);
+  for (; offset < end; offset += 1) crc = (crc >>> 8) ^ (t[(crc ^ view.getUint8(offset)) & 0xff] ?? 0);
   return ~crc >>> 0;
 }

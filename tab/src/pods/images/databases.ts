@@ -87,7 +87,7 @@ export const redisCli: Program = async (task, args) => {
   const { address, server } = await connect(task, options, redisPort);
   if (server?.redis === undefined) throw new ProgramError(`Could not connect to Redis at ${address}`);
   await server.whenRunning?.();
-  if (options.words.length > 0) return printLines(task, [server.redis(options.words)]);
+  if (options.positionals.length > 0) return printLines(task, [server.redis(options.positionals)]);
   const prompt = task.stdin instanceof Tty ? `${address}> ` : '';
   task.stdout(prompt);
   for await (const line of linesOf(task.stdin)) {

@@ -53,9 +53,9 @@ export function readConfig(task: Task, path: string, paths: string[]): Directive
   if (paths.push(path) > filesMax) throw invalid(`more than ${filesMax} files are included`);
   const top: Directive[] = [];
   const openBlocks = [top];
-  const words: string[] = [];
+  const pendingWords: string[] = [];
   const endDirective = (delimiter: string) => {
-    const [name, ...args] = words.splice(0);
+    const [name, ...args] = pendingWords.splice(0);
     if (delimiter === '}' && name === undefined && openBlocks.pop() !== top) return;
     if (delimiter === '}' || name === undefined || openBlocks.length > depthMax)
       throw invalid(`unexpected "${delimiter}"`);
@@ -72,8 +72,8 @@ export function readConfig(task: Task, path: string, paths: string[]): Directive
   ) ?? [])
     if (/^[{};]$/.test(token)) endDirective(token);
     else if (!token.startsWith('#'))
-      words.push(token.replace(/^(["'])(.*)\1$/s, '$2').replaceAll('\\"', '"'));
-  if (words.length > 0 || openBlocks.length > 1)
+      pendingWords.push(token.replace(/^(["'])(.*)\1$/s, '$2').replaceAll('\\"', '"'));
+  if (pendingWords.length > 0 || openBlocks.length > 1)
     throw invalid('unexpected end of file, expecting ";" or "}"');
   return top;
 }

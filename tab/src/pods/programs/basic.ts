@@ -115,7 +115,7 @@ const date: Program = (task, args) => {
   const [format = '+%a %b %e %T UTC %Y'] = new Options(
     args.map((word) => word.replace(/^-Is\w*/, '+%FT%T+00:00').replace(/^-I$/, '+%F')),
     'u',
-  ).words;
+  ).positionals;
   return printLines(task, [formatTime(format.slice(1), task.system.world.clock.nowMs())]);
 };
 

@@ -9,7 +9,7 @@ import { matchesWildcards } from '../system/wildcards.js';
 
 const cat: Program = async (task, args) => {
   const options = new Options(args, 'n');
-  const input = inputOf(task, options.words);
+  const input = inputOf(task, options.positionals);
   let number = 0;
   if (!options.has('n')) for await (const text of input) task.stdout(text);
   else for await (const line of linesOf(input)) task.stdout(`${String(++number).padStart(6)}\t${line}\n`);
@@ -39,7 +39,7 @@ const ls: Program = (task, args) => {
     const details = `${text === undefined ? 'drwxr-xr-x' : '-rw-r--r--'} ${String(text?.length ?? 0).padStart(7)}`;
     return options.has('l') ? `${details} ${name}` : name;
   };
-  const names = (options.words.length === 0 ? ['.'] : options.words).flatMap((name) =>
+  const names = (options.positionals.length === 0 ? ['.'] : options.positionals).flatMap((name) =>
     options.has('R')
       ? treeOf(task, name).filter((inner) => inner === name || files.list(pathOf(task, inner)))
       : name,
@@ -65,7 +65,7 @@ const find: Program = (task, args) => {
   );
   const depthOf = (name: string) => name.split('/').filter(Boolean).length;
   const typeOf = (name: string) => (task.system.files.read(pathOf(task, name)) === undefined ? 'd' : 'f');
-  const matchingPaths = (options.words.length === 0 ? ['.'] : options.words)
+  const matchingPaths = (options.positionals.length === 0 ? ['.'] : options.positionals)
     .flatMap((top) =>
       treeOf(task, top).filter(
         (name) => depthOf(name) - depthOf(top) <= options.number('maxdepth', name.length),
@@ -89,7 +89,7 @@ const du: Program = (task, args) => {
   const options = new Options(args, 's h k');
   const read = (name: string) => task.system.files.read(pathOf(task, name));
   const sizeOf = (top: string) => treeOf(task, top).reduce((sum, name) => sum + (read(name)?.length ?? 0), 0);
-  const names = (options.words.length === 0 ? ['.'] : options.words).flatMap((top) =>
+  const names = (options.positionals.length === 0 ? ['.'] : options.positionals).flatMap((top) =>
     treeOf(task, top)
       .filter((name) => name === top || (!options.has('s') && read(name) === undefined))
       .reverse(),
@@ -109,7 +109,7 @@ const rmdir: Program = (task, names) => {
 const rm: Program = (task, args) => {
   const options = new Options(args, 'r|R f');
   const { files } = task.system;
-  for (const name of options.words) {
+  for (const name of options.positionals) {
     const path = pathOf(task, name);
     if (!files.exists(path) && !options.has('f'))
       throw new ProgramError(`can't remove '${name}': No such file or directory`);
@@ -127,7 +127,7 @@ function copy(
 ): number {
   const { files } = task.system;
   const options = new Options(args, 'f r|R|a p L');
-  const sources = options.words;
+  const sources = options.positionals;
   const target = pathOf(task, sources.pop() ?? '');
   if (sources.length === 0) throw new ProgramError('specify a source and a destination');
   for (const source of sources) {
@@ -146,20 +146,20 @@ function copy(
 
 const touch: Program = (task, args) => {
   const { files } = task.system;
-  for (const name of new Options(args, '').words)
+  for (const name of new Options(args, '').positionals)
     if (!files.exists(pathOf(task, name))) files.write(pathOf(task, name), '');
   return 0;
 };
 
 const mkdir: Program = (task, args) => {
-  for (const name of new Options(args, 'p').words) task.system.files.makeFolder(pathOf(task, name));
+  for (const name of new Options(args, 'p').positionals) task.system.files.makeFolder(pathOf(task, name));
   return 0;
 };
 
 const tee: Program = async (task, args) => {
   const options = new Options(args, 'a');
   const { files } = task.system;
-  const paths = options.words.map((name) => pathOf(task, name));
+  const paths = options.positionals.map((name) => pathOf(task, name));
   if (!options.has('a')) for (const path of paths) files.write(path, '');
   for await (const text of task.stdin) {
     task.stdout(text);

@@ -37,10 +37,10 @@ function expandCharacterSet(set = ''): string[] {
 
 const tr: Program = async (task, args) => {
   const options = new Options(args, 'd s c');
-  const [from, to] = [expandCharacterSet(options.words[0]), expandCharacterSet(options.words[1])];
+  const [from, to] = [expandCharacterSet(options.positionals[0]), expandCharacterSet(options.positionals[1])];
   const setsMin = options.has('d') === options.has('s') ? 2 : 1;
   const setsMax = options.has('d') ? setsMin : 2;
-  if (from.length === 0 || options.words.length < setsMin || options.words.length > setsMax)
+  if (from.length === 0 || options.positionals.length < setsMin || options.positionals.length > setsMax)
     throw new ProgramError(
       'usage: tr [-cs] SET1 SET2, tr [-c] -d SET, tr [-c] -s SET, or tr [-c] -ds SET1 SET2',
     );
@@ -79,7 +79,7 @@ export function tableLines(rows: readonly (readonly string[])[]): string[] {
 const column: Program = async (task, args) => {
   const options = new Options(args, 't s=');
   if (!options.has('t')) throw new ProgramError("only 'column -t' is simulated");
-  const lines = (await allLines(task, options.words)).filter((line) => line.trim() !== '');
+  const lines = (await allLines(task, options.positionals)).filter((line) => line.trim() !== '');
   return printLines(task, tableLines(lines.map((line) => line.trim().split(options.text('s') ?? /\s+/))));
 };
 
@@ -87,14 +87,14 @@ const paste: Program = async (task, args) => {
   const options = new Options(args, 's d=');
   if (!options.has('s')) throw new ProgramError("only 'paste -s' is simulated");
   return printLines(task, [
-    (await allLines(task, options.words)).join(unescaped(options.text('d') ?? '\t').charAt(0)),
+    (await allLines(task, options.positionals)).join(unescaped(options.text('d') ?? '\t').charAt(0)),
   ]);
 };
 
 /** Prints the unified format, as BusyBox does. */
 const diff: Program = async (task, args) => {
   const options = new Options(args, 'u q');
-  const [first, second] = options.words;
+  const [first, second] = options.positionals;
   if (first === undefined || second === undefined) throw new ProgramError('specify two files', 2);
   const read = (name: string) => readAllText(inputOf(task, [name]));
   const lines = unifiedHunks({ before: await read(first), after: await read(second) });
@@ -116,7 +116,7 @@ const envsubst: Program = async (task, [shellFormat]) => {
 const lineFilter =
   (change: (lines: string[]) => string[]): Program =>
   async (task, args) =>
-    printLines(task, change(await allLines(task, new Options(args, '').words)));
+    printLines(task, change(await allLines(task, new Options(args, '').positionals)));
 
 const checksum =
   (hash: (bytes: Uint8Array) => Uint8Array): Program =>

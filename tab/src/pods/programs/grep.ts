@@ -11,7 +11,7 @@ const optionSpec =
   'i|ignore-case v|invert-match c|count q|quiet n o w x l h H r|R E P F line-buffered e= m= A|after-context= B|before-context= C|context=';
 
 function patternOf(options: Options) {
-  const patterns = options.has('e') ? options.all('e') : options.words.splice(0, 1);
+  const patterns = options.has('e') ? options.all('e') : options.positionals.splice(0, 1);
   if (patterns.length === 0) throw new ProgramError('specify a pattern', 2);
   const sources = patterns.map((text) => {
     if (options.has('F')) return literalPattern(text);
@@ -56,8 +56,8 @@ function createPrinter(task: Task, options: Options, label: readonly string[]) {
 
 function filesOf(task: Task, options: Options): string[] {
   const { files } = task.system;
-  if (!options.has('r')) return options.words.length > 0 ? options.words : ['-'];
-  return (options.words.length > 0 ? options.words : ['.'])
+  if (!options.has('r')) return options.positionals.length > 0 ? options.positionals : ['-'];
+  return (options.positionals.length > 0 ? options.positionals : ['.'])
     .flatMap((name) => files.walk(pathOf(task, name)).map((inner) => name.replace(/\/$/, '') + inner))
     .filter((name) => files.list(pathOf(task, name)) === undefined);
 }

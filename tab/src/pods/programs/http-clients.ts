@@ -123,7 +123,7 @@ const curl: Program = async (task, args) => {
   const method = options.has('I') ? 'HEAD' : (options.text('X') ?? (options.has('d') ? 'POST' : 'GET'));
   const data = options.text('d');
   const response = await (options.has('L') ? fetchWithRedirects : fetchUrl)(task, {
-    url: options.words[0],
+    url: options.positionals[0],
     body: data?.startsWith('@') ? await readAllText(inputOf(task, [data.slice(1)])) : data,
     timeoutMs,
     agent: options.text('A') ?? 'curl/8',
@@ -153,7 +153,7 @@ const wget: Program = async (task, args) => {
     args,
     'q|quiet no-check-certificate S|server-response spider O|output-document= T|timeout= t|tries= header=',
   );
-  const [url] = options.words;
+  const [url] = options.positionals;
   const timeoutMs = options.number('T', timeoutSecondsDefault) * 1000;
   const response = await fetchWithRedirects(task, {
     url,

@@ -59,7 +59,7 @@ export async function jq(task: Task, args: readonly string[]): Promise<number> {
     if (/^--arg(json)?$/.test(rest[0] ?? '')) flags.push(...rest.splice(0, 3));
     else otherArgs.push(...rest.splice(0, 1));
   const options = new Options(otherArgs, jqOptions);
-  const [filter = '.', ...fileNames] = options.words;
+  const [filter = '.', ...fileNames] = options.positionals;
   flags.push(...passedSwitches.filter((name) => options.has(name)).map((name) => `-${name}`));
   const input = options.has('n') && !filter.includes('input') ? '' : await readAllText(inputOf(task, fileNames));
   const { lines, exitCode } = await evaluate(task, filter, { input, flags });
@@ -77,9 +77,9 @@ export async function yq(task: Task, args: readonly string[]): Promise<number> {
     'i|inplace r P|y o|output-format=',
   );
   const { files } = task.system;
-  const [firstWord = '.'] = options.words;
+  const [firstWord = '.'] = options.positionals;
   const [filter = '.', ...fileNames] =
-    files.read(pathOf(task, firstWord)) === undefined ? options.words : ['.', ...options.words];
+    files.read(pathOf(task, firstWord)) === undefined ? options.positionals : ['.', ...options.positionals];
   if (options.has('i') && fileNames.length !== 1) throw new ProgramError('-i takes exactly one file');
   const documents = (await readAllText(inputOf(task, fileNames)))
     .split(/^---\s*$/m)

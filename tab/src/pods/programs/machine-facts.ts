@@ -75,7 +75,7 @@ const mount: Program = (task, args) => {
 
 const df: Program = (task, args) => {
   const { mounts } = task.system.files;
-  const matchingMounts = new Options(args, 'h k').words.flatMap(
+  const matchingMounts = new Options(args, 'h k').positionals.flatMap(
     (name) =>
       mounts.find(({ path }) => `${pathOf(task, name)}/`.startsWith(`${path}/`)) ?? mounts.slice(0, 1),
   );
@@ -88,7 +88,7 @@ const df: Program = (task, args) => {
 };
 
 const ip: Program = (task, args) => {
-  const [subject = 'addr'] = new Options(args, '4').words;
+  const [subject = 'addr'] = new Options(args, '4').positionals;
   const podIp = task.system.client.ip;
   if ('route'.startsWith(subject)) return printLines(task, [`default dev eth0 src ${podIp}`]);
   if (!'address'.startsWith(subject)) throw new ProgramError("only 'ip addr' and 'ip route' are simulated");

@@ -42,7 +42,7 @@ const nslookup: Program = async (task, args) => {
     'type|query|q=',
   );
   const { client } = task.system;
-  const [name, ...chosen] = options.words;
+  const [name, ...chosen] = options.positionals;
   const type = recordTypes.find((recordType) => recordType === (options.text('type') ?? 'A').toUpperCase());
   if (name === undefined || type === undefined)
     throw new ProgramError(`usage: nslookup [-type=${recordTypes.join('|')}] NAME [SERVER]`);
@@ -69,7 +69,7 @@ const dig: Program = async (task, args) => {
     'x t',
   );
   const typeOf = (word: string) => recordTypes.find((recordType) => recordType === word.toUpperCase());
-  const name = options.words.find((word) => typeOf(word) === undefined);
+  const name = options.positionals.find((word) => typeOf(word) === undefined);
   if (name === undefined) throw new ProgramError('usage: dig [@SERVER] [-x] NAME [TYPE] [+short] [+search]');
   const chosen = args.find((word) => word.startsWith('@'));
   const servers = chosen ? [chosen.slice(1)] : client.nameservers;
@@ -77,7 +77,7 @@ const dig: Program = async (task, args) => {
     ? client.lookup(reverseName(name), 'PTR', servers)
     : client.lookup(
         args.includes('+search') ? name : name.replace(/\.?$/, '.'),
-        options.words.map(typeOf).find(Boolean) ?? 'A',
+        options.positionals.map(typeOf).find(Boolean) ?? 'A',
         servers,
       ));
   task.signal.throwIfAborted();
@@ -114,10 +114,10 @@ async function addressesOf(task: Task, name = ''): Promise<{ name: string; data:
 const ping: Program = async (task, args) => {
   const options = new Options(args, 'c= W=');
   const { client, world } = task.system;
-  const host = (await addressesOf(task, options.words[0]))[0]?.data ?? '';
+  const host = (await addressesOf(task, options.positionals[0]))[0]?.data ?? '';
   // As in BusyBox, a count of 0 means no limit.
   const count = options.number('c', 0) || Number.POSITIVE_INFINITY;
-  task.stdout(`PING ${options.words[0]} (${host}): 56 data bytes\n`);
+  task.stdout(`PING ${options.positionals[0]} (${host}): 56 data bytes\n`);
   let received = 0;
   for (let sent = 0; sent < count; sent += 1) {
     if (sent > 0) await sleep(task, 1_000);
@@ -140,7 +140,7 @@ const ping: Program = async (task, args) => {
 /** Simulated connections are not byte streams, so nc only tests the port, even without `-z`. */
 const nc: Program = async (task, args) => {
   const options = new Options(args, 'z v n w=');
-  const [host, port] = options.words;
+  const [host, port] = options.positionals;
   if (host === undefined) throw new ProgramError('specify a host and a port');
   if (!options.has('z')) task.stderr('The simulated network only tests the port, and sends no data.\n');
   const connectOptions = { timeoutMs: options.number('w', 10) * 1000, signal: task.signal };

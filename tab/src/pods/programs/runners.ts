@@ -12,7 +12,7 @@ const failedCommandCode = 123;
 
 const watch: Program = async (task, args) => {
   const options = new Options(args, 'n|interval= t|no-title d', { endAtWord: true });
-  const command = options.words.join(' ');
+  const command = options.positionals.join(' ');
   if (command === '') throw new ProgramError('usage: watch [-n SECONDS] COMMAND');
   const seconds = Math.max(watchSecondsMin, options.number('n', 2));
   for (;;) {
@@ -54,7 +54,7 @@ function batchesOf(input: string, options: Options): string[][] {
 
 const xargs: Program = async (task, args) => {
   const options = new Options(args, 'r|no-run-if-empty t i 0 n= L= I= d= P=', { endAtWord: true });
-  const words = options.words.length > 0 ? options.words : ['echo'];
+  const words = options.positionals.length > 0 ? options.positionals : ['echo'];
   const marker = options.has('i') ? '{}' : options.text('I');
   let code = 0;
   for (const batch of batchesOf(await readAllText(task.stdin), options)) {

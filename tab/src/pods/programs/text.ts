@@ -21,12 +21,12 @@ const withCount = (args: readonly string[]) =>
 const head: Program = async (task, args) => {
   const options = new Options(withCount(args), 'n|lines= c=');
   if (options.has('c')) {
-    task.stdout((await readAllText(inputOf(task, options.words))).slice(0, options.number('c', 0)));
+    task.stdout((await readAllText(inputOf(task, options.positionals))).slice(0, options.number('c', 0)));
     return 0;
   }
   let left = options.number('n', 10);
-  if (left < 0) return printLines(task, (await allLines(task, options.words)).slice(0, left));
-  for await (const line of linesOf(inputOf(task, options.words))) {
+  if (left < 0) return printLines(task, (await allLines(task, options.positionals)).slice(0, left));
+  for await (const line of linesOf(inputOf(task, options.positionals))) {
     if (left > 0) printLines(task, [line]);
     left -= 1;
     if (left <= 0) break;
@@ -36,9 +36,9 @@ const head: Program = async (task, args) => {
 
 const tail: Program = async (task, args) => {
   const options = new Options(withCount(args), 'n= f F');
-  const [name] = options.words;
+  const [name] = options.positionals;
   const current = () => task.system.files.read(pathOf(task, name ?? ''));
-  const lines = options.has('F') && current() === undefined ? [] : await allLines(task, options.words);
+  const lines = options.has('F') && current() === undefined ? [] : await allLines(task, options.positionals);
   const count = options.number('n', 10);
   printLines(
     task,
@@ -55,7 +55,7 @@ const tail: Program = async (task, args) => {
 
 const wc: Program = async (task, args) => {
   const options = new Options(args, 'l w c');
-  const text = await readAllText(inputOf(task, options.words));
+  const text = await readAllText(inputOf(task, options.positionals));
   const counts = Object.entries({
     l: text.split('\n').length - 1,
     w: text.match(/\S+/g)?.length ?? 0,
@@ -63,7 +63,7 @@ const wc: Program = async (task, args) => {
   });
   const chosen = counts.filter(([name]) => options.has(name));
   const numbers = (chosen.length > 0 ? chosen : counts).map(([, count]) => count);
-  return printLines(task, [[...numbers, ...options.words].join(' ')]);
+  return printLines(task, [[...numbers, ...options.positionals].join(' ')]);
 };
 
 const sort: Program = async (task, args) => {
@@ -75,7 +75,7 @@ const sort: Program = async (task, args) => {
   const byKeys = (a: string, b: string) =>
     comparators.reduce((result, compare) => result || compare(a, b), 0);
   const tieBreaker = comparatorFor('', options.has('r') ? 'r' : '', undefined);
-  const lines = (await allLines(task, options.words)).sort(
+  const lines = (await allLines(task, options.positionals)).sort(
     (a, b) => byKeys(a, b) || (options.has('u') ? 0 : tieBreaker(a, b)),
   );
   return printLines(
@@ -103,7 +103,7 @@ function comparatorFor(key: string, commonFlags: string, separator: string | und
 const uniq: Program = async (task, args) => {
   const options = new Options(args, 'c d u');
   const groups: { readonly line: string; count: number }[] = [];
-  for (const line of await allLines(task, options.words)) {
+  for (const line of await allLines(task, options.positionals)) {
     const last = groups.at(-1);
     if (last?.line === line) last.count += 1;
     else groups.push({ line, count: 1 });
@@ -123,7 +123,7 @@ const cut: Program = async (task, args) => {
     const [first, last = first] = range.replace(/^-/, '1-').split('-');
     return { first: parseNumber(first), last: last === '' ? Number.POSITIVE_INFINITY : parseNumber(last) };
   });
-  for await (const line of linesOf(inputOf(task, options.words))) {
+  for await (const line of linesOf(inputOf(task, options.positionals))) {
     const fields = line
       .split(delimiter)
       .filter((_, at) => ranges.some(({ first, last }) => first <= at + 1 && at < last));
@@ -134,7 +134,7 @@ const cut: Program = async (task, args) => {
 
 const base64: Program = async (task, args) => {
   const options = new Options(args, 'd|D|decode w|wrap=');
-  const text = await readAllText(inputOf(task, options.words));
+  const text = await readAllText(inputOf(task, options.positionals));
   if (!options.has('d')) return printLines(task, [Buffer.from(text).toString('base64')]);
   if (/[^A-Za-z\d+/=\s]/.test(text)) throw new ProgramError('invalid input');
   task.stdout(Buffer.from(text, 'base64').toString());

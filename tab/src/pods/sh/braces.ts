@@ -21,14 +21,14 @@ export function expandBraces(word: Word): Word[] {
   );
   if (parts.length > bracedWordLengthMax) throw new UnsupportedError('brace expansion in such a long word');
   const pending: Word[] = [parts];
-  const words: Word[] = [];
+  const expandedWords: Word[] = [];
   for (let nextWord = pending.pop(); nextWord !== undefined; nextWord = pending.pop()) {
     const variants = expandFirstGroup(nextWord);
-    if (variants === undefined) words.push(finish(nextWord));
+    if (variants === undefined) expandedWords.push(finish(nextWord));
     else pending.push(...variants.reverse());
-    checkArgumentCount(words.length + pending.length);
+    checkArgumentCount(expandedWords.length + pending.length);
   }
-  return words;
+  return expandedWords;
 }
 
 /** Returns undefined if no pair of braces holds a list or a sequence. */

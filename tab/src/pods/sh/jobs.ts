@@ -60,12 +60,12 @@ export class Jobs {
   }
 
   /** Waits for a job. Returns its exit code, or undefined if there is no such job. */
-  async exitCode(word: string): Promise<number | undefined> {
-    return (this.find(word) ?? this.#recent.find(({ pid }) => String(pid) === word))?.ended;
+  async exitCode(jobSpec: string): Promise<number | undefined> {
+    return (this.find(jobSpec) ?? this.#recent.find(({ pid }) => String(pid) === jobSpec))?.ended;
   }
 
   /** Finds a job by `%NUMBER` or its process id. `%%` is the latest. */
-  find(word: string): ShellJob | undefined {
-    return this.running.findLast(({ number, pid }) => [`%${number}`, String(pid), '%%', '%'].includes(word));
+  find(jobSpec: string): ShellJob | undefined {
+    return this.running.findLast(({ number, pid }) => [`%${number}`, String(pid), '%%', '%'].includes(jobSpec));
   }
 }

@@ -4,7 +4,7 @@ import type { Source } from './source.js';
 import { type Condition, type Part, unquotedText, type Word } from './syntax.js';
 
 /** Parses the inside of `[[ ... ]]`, including the closing brackets. */
-export function parseCondition(source: Source, words: WordParser): Condition {
+export function parseCondition(source: Source, wordParser: WordParser): Condition {
   const joined = (kind: '&&' | '||', operand: () => Condition): Condition => {
     const operands = [operand()];
     while (source.hasToken(kind === '&&' ? /&&\s*/y : /\|\|\s*/y)) operands.push(operand());
@@ -13,7 +13,7 @@ export function parseCondition(source: Source, words: WordParser): Condition {
   const alternatives = (): Condition => joined('||', () => joined('&&', primary));
   const operand = (): Word => {
     if (source.hasToken(/(?=\]\](?![^\s;&|)]))/y)) throw source.unexpected();
-    return words.word();
+    return wordParser.parseWord();
   };
   const primary = (): Condition => {
     if (source.hasToken(/!(?=\s)/y)) return { kind: 'not', operand: source.nested(primary) };
@@ -28,7 +28,7 @@ export function parseCondition(source: Source, words: WordParser): Condition {
     const operator = source.token(/(=~|[=!]?=|-[a-z]{2})(?=\s)|[<>]/y);
     if (operator === undefined) return { kind: 'unary', operator: '-n', word: left };
     if (operator === '<' || operator === '>') throw new UnsupportedError(`the operator ${operator} in [[ ]]`);
-    const right = operator === '=~' ? regexWord(source, words) : operand();
+    const right = operator === '=~' ? regexWord(source, wordParser) : operand();
     if (source.sees(/\(/y)) throw new UnsupportedError('extended patterns such as @(a|b)');
     return { kind: 'binary', operator, left, right };
   };
@@ -39,12 +39,12 @@ export function parseCondition(source: Source, words: WordParser): Condition {
 }
 
 /** After `=~`, a word may contain `|` and parentheses, and blanks between the parentheses. */
-function regexWord(source: Source, words: WordParser): Word {
+function regexWord(source: Source, wordParser: WordParser): Word {
   const parts: Part[] = [];
   let openGroups = 0;
   source.skipBlanks();
   for (;;) {
-    parts.push(...words.unquoted(openGroups > 0 ? /[()]/y : /[\s;&()<>]/y));
+    parts.push(...wordParser.unquoted(openGroups > 0 ? /[()]/y : /[\s;&()<>]/y));
     const parenthesis = source.take(openGroups > 0 ? /[()]/y : /\(/y);
     if (parenthesis === undefined) return parts;
     openGroups += parenthesis === '(' ? 1 : -1;

@@ -47,7 +47,7 @@ export class WordParser {
     this.#commands = commands;
   }
 
-  word(): Word {
+  parseWord(): Word {
     this.#source.skipBlanks();
     const word = this.unquoted(endOfWord);
     if (word.length === 0) throw this.#source.unexpected();

@@ -56,16 +56,16 @@ export function isIncomplete(text: string): boolean {
 
 class Parser {
   readonly #source: Source;
-  readonly #words: WordParser;
+  readonly #wordParser: WordParser;
   /** Here-documents, whose texts begin after the current line. */
   #documents: Redirect[] = [];
 
   constructor(source: Source) {
     this.#source = source;
-    this.#words = new WordParser(source, {
+    this.#wordParser = new WordParser(source, {
       substitution: () => this.#substitution(),
       script: (inner) => new Parser(inner).script(),
-      document: (inner) => new Parser(inner).#words.document(),
+      document: (inner) => new Parser(inner).#wordParser.document(),
     });
   }
 
@@ -162,7 +162,7 @@ class Parser {
     let hasName = false;
     while (!source.sees(endOfWord)) {
       if (!hasName) source.refuse(assignmentRefusals);
-      const word = this.#words.word();
+      const word = this.#wordParser.parseWord();
       hasName ||= !isAssignment(word);
       words.push(word);
       redirects.push(...this.#redirects());
@@ -184,9 +184,9 @@ class Parser {
     const opening = source.token(/\(\(?/y) ?? source.token(compoundKeyword);
     switch (opening) {
       case '((':
-        return { kind: 'calculation', expression: this.#words.arithmetic(this.#words.arithmeticText()) };
+        return { kind: 'calculation', expression: this.#wordParser.arithmetic(this.#wordParser.arithmeticText()) };
       case '[[':
-        return { kind: 'test', condition: parseCondition(source, this.#words) };
+        return { kind: 'test', condition: parseCondition(source, this.#wordParser) };
       case 'case':
         return this.#case();
       case '(':
@@ -207,13 +207,13 @@ class Parser {
 
   #case(): Command {
     const source = this.#source;
-    const word = this.#words.word();
+    const word = this.#wordParser.parseWord();
     this.#expectKeyword('in');
     const branches: Branch[] = [];
     for (this.#skipLines(); !source.hasToken(keyword('esac')); this.#skipLines()) {
       source.accept(/\(/y);
-      const patterns = [this.#words.word()];
-      while (source.hasToken(/\|/y)) patterns.push(this.#words.word());
+      const patterns = [this.#wordParser.parseWord()];
+      while (source.hasToken(/\|/y)) patterns.push(this.#wordParser.parseWord());
       source.expect(')');
       branches.push({ patterns, body: this.#list() });
       source.refuse([[/;;?&/y, ';& and ;;& in case']]);
@@ -234,15 +234,15 @@ class Parser {
   }
 
   #countingLoop(): Command {
-    const [start, condition, step, ...more] = this.#words.arithmeticText().split(';');
+    const [start, condition, step, ...more] = this.#wordParser.arithmeticText().split(';');
     if (start === undefined || condition === undefined || step === undefined || more.length > 0) {
       throw new ProgramError('syntax error: for ((...)) needs three expressions', 2);
     }
     return {
       kind: 'countingLoop',
-      start: this.#words.arithmetic(start),
-      condition: this.#words.arithmetic(condition.trim() || '1'),
-      step: this.#words.arithmetic(step),
+      start: this.#wordParser.arithmetic(start),
+      condition: this.#wordParser.arithmetic(condition.trim() || '1'),
+      step: this.#wordParser.arithmetic(step),
       body: this.#loopBody(),
     };
   }
@@ -255,7 +255,7 @@ class Parser {
     if (!source.hasToken(keyword('in')))
       return { kind: 'for', name, words: [allArguments], body: this.#loopBody() };
     const words: Word[] = [];
-    while (!source.hasToken(/(?=[;\n])/y)) words.push(this.#words.word());
+    while (!source.hasToken(/(?=[;\n])/y)) words.push(this.#wordParser.parseWord());
     return { kind: 'for', name, words, body: this.#loopBody() };
   }
 
@@ -280,7 +280,7 @@ class Parser {
       source.refuse(argumentRefusals);
       const operator = source.take(/0?(<<[-<]?|<(?!\())|[12]?>&|[12&]?>>?(?!\()/y)?.replace('0', '');
       if (operator === undefined) return redirects;
-      const redirect = { operator, target: this.#words.word() };
+      const redirect = { operator, target: this.#wordParser.parseWord() };
       if (/^<<-?$/.test(operator)) this.#documents.push(redirect);
       redirects.push(redirect);
     }
@@ -300,7 +300,7 @@ class Parser {
         if (line.replace(/\r?\n$/, '') === delimiter) break;
         text += line;
       }
-      document.target = isLiteral ? [quotedText(text)] : new Parser(source.inner(text)).#words.document();
+      document.target = isLiteral ? [quotedText(text)] : new Parser(source.inner(text)).#wordParser.document();
     }
   }
 

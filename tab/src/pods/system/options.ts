@@ -3,7 +3,7 @@ import { ProgramError, UnsupportedError } from './errors.js';
 /** The parsed arguments of a simulated program, following the conventions of getopt. */
 export class Options {
   /** The positional arguments. */
-  readonly words: string[] = [];
+  readonly positionals: string[] = [];
   readonly #values = new Map<string, string[]>();
 
   /**
@@ -18,9 +18,9 @@ export class Options {
       .map((text) => ({ names: text.replace('=', '').split('|'), hasValue: text.endsWith('=') }));
     const rest = [...args];
     for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
-      if (word === '--') this.words.push(...rest.splice(0));
+      if (word === '--') this.positionals.push(...rest.splice(0));
       else if (word === '-' || !word.startsWith('-'))
-        this.words.push(word, ...rest.splice(endAtWord ? 0 : rest.length));
+        this.positionals.push(word, ...rest.splice(endAtWord ? 0 : rest.length));
       else {
         const [, name = '', attached] =
           /^--([^=]*)(?:=(.*))?$/s.exec(word) ?? /^-(.)(.+)?$/s.exec(word) ?? [];

@@ -75,7 +75,7 @@ const getContexts = readVerb(
   '[NAME...]',
   ['-o, --output=name', '--no-headers'],
   (config, { args }) => {
-    const names = args.words.length > 0 ? args.words : [...config.entries('context').keys()];
+    const names = args.positionals.length > 0 ? args.positionals : [...config.entries('context').keys()];
     const rows = names.map((name) => {
       const { cluster, user, namespace } = requireEntry(config, 'context', name);
       return [name === config.current ? '*' : '', name, cluster, user, namespace].map((cell) =>
@@ -127,7 +127,7 @@ export const configVerbs: readonly TabVerb[] = [
     },
   ),
   writeVerb('rename-context', 'NAME NEW_NAME', [], (config, kubectl) => {
-    const [old = '', name] = kubectl.args.words;
+    const [old = '', name] = kubectl.args.positionals;
     if (name === undefined || config.entries('context').has(name))
       throw kubectl.usageError('NEW_NAME is required, and must not be an existing context');
     config.set('context', name, requireEntry(config, 'context', old));

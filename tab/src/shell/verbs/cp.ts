@@ -33,7 +33,7 @@ export const cp: TabVerb = {
   usage: '(PATH [NAMESPACE/]POD:PATH | [NAMESPACE/]POD:PATH PATH)',
   flags: ['-c, --container=NAME'],
   async run(kubectl, task) {
-    const [from, to, more] = kubectl.args.words.map((word) => parseLocation(kubectl, task, word));
+    const [from, to, more] = kubectl.args.positionals.map((word) => parseLocation(kubectl, task, word));
     if (!from?.path || !to?.path || more) throw new KubectlError('source and destination are required');
     if (from.isLocal === to.isLocal)
       throw new KubectlError(

@@ -52,9 +52,9 @@ function resolvePort(pod: Pod, service: Service | undefined, requestedPort: stri
   throw new KubectlError(`Pod '${pod.metadata.name}' does not have a named port '${target}'`);
 }
 
-async function resolveTarget(kubectl: KubectlSession, word: string, namespace = kubectl.namespace) {
-  const [pod] = await resolvePods(kubectl, word, namespace);
-  const name = /^(?:svc|services?)\/(.*)/.exec(word)?.[1];
+async function resolveTarget(kubectl: KubectlSession, targetName: string, namespace = kubectl.namespace) {
+  const [pod] = await resolvePods(kubectl, targetName, namespace);
+  const name = /^(?:svc|services?)\/(.*)/.exec(targetName)?.[1];
   const service =
     name === undefined ? undefined : await kubectl.client.for<Service>(serviceKind).get(namespace, name);
   return { pod, service };
@@ -79,10 +79,10 @@ export const portForward: TabVerb = {
   usage: '(POD | TYPE/NAME) [LOCAL_PORT:]PORT...',
   flags: ['--address=ADDRESS'],
   async run(kubectl, task, session) {
-    const [word, ...pairs] = kubectl.args.words;
-    if (word === undefined || pairs.length === 0 || !pairs.every((pair) => /^(\d{0,5}:)?[\w-]+$/.test(pair)))
+    const [targetName, ...pairs] = kubectl.args.positionals;
+    if (targetName === undefined || pairs.length === 0 || !pairs.every((pair) => /^(\d{0,5}:)?[\w-]+$/.test(pair)))
       throw kubectl.usageError('TYPE/NAME and list of ports are required for port-forward');
-    const { pod, service } = await resolveTarget(kubectl, word);
+    const { pod, service } = await resolveTarget(kubectl, targetName);
     const { namespace, name } = pod.metadata;
     if (pod.status?.phase !== 'Running')
       throw new KubectlError(

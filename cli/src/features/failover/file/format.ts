@@ -229,9 +229,9 @@ function parseFaults(_: YamlNode, name: string, suite: YamlMap): readonly SuiteF
 }
 
 function parseLeader(node: YamlNode, name: string, suite: YamlMap): readonly string[] {
-  const words = (node.is === 'list' ? optionalItems(suite, name) : [node]).map((item) =>
+  const commandArgs = (node.is === 'list' ? optionalItems(suite, name) : [node]).map((item) =>
     stringOf(item, name),
   );
-  if (!words[0]?.trim()) throw errorAt(node, 'leader must be a command that exits with 0 only in the leader');
-  return node.is === 'list' ? words : ['sh', '-c', ...words];
+  if (!commandArgs[0]?.trim()) throw errorAt(node, 'leader must be a command that exits with 0 only in the leader');
+  return node.is === 'list' ? commandArgs : ['sh', '-c', ...commandArgs];
 }

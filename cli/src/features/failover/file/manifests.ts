@@ -174,10 +174,10 @@ export function installedObjects(
 }
 
 export function hooksOf(object: KubeObject): string[] {
-  return annotationWords(object, 'helm.sh/hook');
+  return annotationValues(object, 'helm.sh/hook');
 }
 
-export function annotationWords({ metadata }: KubeObject, key: string): string[] {
+export function annotationValues({ metadata }: KubeObject, key: string): string[] {
   return String(metadata.annotations?.[key] ?? '').match(/[^,\s]+/g) ?? [];
 }
 

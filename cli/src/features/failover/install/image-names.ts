@@ -31,11 +31,11 @@ export function repositoryOf(name: string): string {
 export function similarImages(missingImage: string, available: readonly string[]): string[] {
   // The last segment of the repository, and every form of that segment with one character removed.
   const variantsOf = (name: string): string[] => {
-    const word = repositoryOf(name).replace(/.*\//, '');
-    return [word, ...[...word].map((_, index) => word.slice(0, index) + word.slice(index + 1))];
+    const baseName = repositoryOf(name).replace(/.*\//, '');
+    return [baseName, ...[...baseName].map((_, index) => baseName.slice(0, index) + baseName.slice(index + 1))];
   };
   const variants = new Set(variantsOf(missingImage));
   return available
-    .filter((name) => variantsOf(name).some((word) => variants.has(word)))
+    .filter((name) => variantsOf(name).some((baseName) => variants.has(baseName)))
     .slice(0, suggestionsMax);
 }

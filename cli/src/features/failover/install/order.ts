@@ -1,6 +1,6 @@
 /** Orders objects like `helm install` (https://helm.sh/docs/topics/charts_hooks/). */
 import type { KubeObject } from '@kubelab/api';
-import { annotationWords, builtInKind, hooksOf } from '../file/manifests.js';
+import { annotationValues, builtInKind, hooksOf } from '../file/manifests.js';
 
 const firstKinds = ['Namespace', 'CustomResourceDefinition'];
 /**
@@ -36,7 +36,7 @@ export function phasesOf(objects: readonly KubeObject[], namespace: string): Pha
 }
 
 export function isDeletedOnSuccess(hook: KubeObject): boolean {
-  return annotationWords(hook, 'helm.sh/hook-delete-policy').includes('hook-succeeded');
+  return annotationValues(hook, 'helm.sh/hook-delete-policy').includes('hook-succeeded');
 }
 
 /** Custom resources come last, because their webhooks may be among the workloads. */
@@ -46,7 +46,7 @@ function rankOf(object: KubeObject): number {
 }
 
 function compareHooks(a: KubeObject, b: KubeObject): number {
-  const weightOf = (hook: KubeObject): number => Number(annotationWords(hook, 'helm.sh/hook-weight')[0]) || 0;
+  const weightOf = (hook: KubeObject): number => Number(annotationValues(hook, 'helm.sh/hook-weight')[0]) || 0;
   const byName = Number(a.metadata.name > b.metadata.name) - Number(a.metadata.name < b.metadata.name);
   return weightOf(a) - weightOf(b) || rankOf(a) - rankOf(b) || byName;
 }

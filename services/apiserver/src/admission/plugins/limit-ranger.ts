@@ -79,7 +79,7 @@ function applyDefaultResources(pod: Pod, limits: readonly LimitRangeItem[]): voi
 function addDefaults(container: Container, requests: Resources, limits: Resources, what: string): string[] {
   const resources = { ...container.resources };
   const changes: string[] = [];
-  for (const [list, word, defaults] of [
+  for (const [list, singularName, defaults] of [
     ['requests', 'request', requests],
     ['limits', 'limit', limits],
   ] as const) {
@@ -88,7 +88,7 @@ function addDefaults(container: Container, requests: Resources, limits: Resource
       .sort();
     if (absent.length === 0) continue;
     resources[list] = { ...defaults, ...resources[list] };
-    changes.push(`${absent.join(', ')} ${word} for ${what} ${container.name}`);
+    changes.push(`${absent.join(', ')} ${singularName} for ${what} ${container.name}`);
   }
   if (changes.length > 0) container.resources = resources;
   return changes;

@@ -35,10 +35,10 @@ export interface Entry {
 export function Entries(props: {
   readonly entries: readonly Entry[];
   /** The label of a completed entry, such as "read" or "solved". */
-  readonly doneWord: string;
+  readonly doneLabel: string;
   readonly forget: () => void;
 }) {
-  const { entries, doneWord } = props;
+  const { entries, doneLabel } = props;
   const done = entries.filter(({ isDone }) => isDone).length;
   const forget = () => {
     if (confirm('Reset your progress in this list?')) props.forget();
@@ -48,7 +48,7 @@ export function Entries(props: {
       <p class="catalog-progress">
         <progress value={done} max={entries.length} aria-label="Progress" />
         <span class="number">
-          {done} of {entries.length} {doneWord}
+          {done} of {entries.length} {doneLabel}
         </span>
         {done === 0 ? null : (
           <button type="button" class="button button-quiet button-small" onClick={forget}>
@@ -66,7 +66,7 @@ export function Entries(props: {
               <h2>{title}</h2>
               <p>{text}</p>
               <span class="entry-badges">
-                {isDone ? <span class="badge badge-good">{doneWord}</span> : null}
+                {isDone ? <span class="badge badge-good">{doneLabel}</span> : null}
                 {badges}
               </span>
             </a>

@@ -100,7 +100,7 @@ function Label({ text, action }: { readonly text: string; readonly action: strin
   return (
     <>
       <code>
-        <Words text={line} />
+        <UnbreakableWords text={line} />
         {comment === '' ? null : <span class="command-comment">{comment}</span>}
       </code>
       <span class="command-action" aria-live="polite">
@@ -111,7 +111,7 @@ function Label({ text, action }: { readonly text: string; readonly action: strin
 }
 
 /** Keeps a line from breaking at the hyphens of a flag. */
-function Words({ text }: { readonly text: string }) {
+function UnbreakableWords({ text }: { readonly text: string }) {
   return (
     <span>
       {text.split(/(\S+)/).map((part, index) =>

@@ -14,7 +14,7 @@ export default function CourseView() {
         <a href="#/course/README">How the course works</a> · <a href="#/course/glossary">Glossary</a> ·{' '}
         <a href="#/course/teachers">For teachers</a>
       </p>
-      <Entries entries={chapters.map(entryOf)} doneWord="read" forget={() => resetProgress('chapter')} />
+      <Entries entries={chapters.map(entryOf)} doneLabel="read" forget={() => resetProgress('chapter')} />
     </Catalog>
   );
 }

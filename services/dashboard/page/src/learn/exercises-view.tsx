@@ -20,7 +20,7 @@ export default function ExercisesView() {
           <>
             <Entries
               entries={easiestFirst(exercises).map(entryOf)}
-              doneWord="solved"
+              doneLabel="solved"
               forget={() => resetProgress('exercise')}
             />
             {invalid.map((message) => (

@@ -14,7 +14,7 @@ export default function LabsView() {
     >
       <MaterialLoader method="lab.list">
         {({ labs }: { labs: readonly LabSummary[] }) => (
-          <Entries entries={labs.map(entryOf)} doneWord="passed" forget={() => resetProgress('lab')} />
+          <Entries entries={labs.map(entryOf)} doneLabel="passed" forget={() => resetProgress('lab')} />
         )}
       </MaterialLoader>
     </Catalog>

@@ -22,27 +22,27 @@ export interface MemberMoment {
 export interface Card {
   readonly title: string;
   /** The status line below the title. */
-  readonly words: string;
+  readonly statusText: string;
   readonly look: 'client' | 'running' | 'learner' | 'starting' | 'unready' | 'silent' | 'down';
   /** The component is the etcd leader, or the active instance of its kind. */
   readonly leads: boolean;
   readonly restarts: number;
 }
 
-type CardStatus = Pick<Card, 'words' | 'look'> & { readonly leads?: boolean };
+type CardStatus = Pick<Card, 'statusText' | 'look'> & { readonly leads?: boolean };
 
 /**
  * The card status for each state in which a component does not respond, as reported by the dashboard or the
  * supervisor.
  */
 const unavailableStates: Readonly<Record<string, CardStatus>> = {
-  silent: { look: 'silent', words: 'no response' },
-  unresponsive: { look: 'silent', words: 'no response' },
-  paused: { look: 'silent', words: 'paused' },
-  down: { look: 'down', words: 'down' },
-  stopped: { look: 'down', words: 'stopped' },
-  exited: { look: 'down', words: 'exited' },
-  crashed: { look: 'down', words: 'crashed' },
+  silent: { look: 'silent', statusText: 'no response' },
+  unresponsive: { look: 'silent', statusText: 'no response' },
+  paused: { look: 'silent', statusText: 'paused' },
+  down: { look: 'down', statusText: 'down' },
+  stopped: { look: 'down', statusText: 'stopped' },
+  exited: { look: 'down', statusText: 'exited' },
+  crashed: { look: 'down', statusText: 'crashed' },
 };
 
 /** `state` is undefined for the clients, and in a recording before a component's first status. */
@@ -52,11 +52,11 @@ export function cardOf(
   members: readonly MemberMoment[],
 ): Card {
   if (name === clientName)
-    return { title: 'clients', words: 'kubectl and others', look: 'client', leads: false, restarts: 0 };
-  const { words, look, leads = false } = cardStatusOf(name, state, members);
+    return { title: 'clients', statusText: 'kubectl and others', look: 'client', leads: false, restarts: 0 };
+  const { statusText, look, leads = false } = cardStatusOf(name, state, members);
   // A kubelet is named after its node. The box around the card already shows that name.
   const title = instanceNamed(name)?.description.kind === 'kubelet' ? 'kubelet' : name;
-  return { title, words, look, leads, restarts: state?.restarts ?? 0 };
+  return { title, statusText, look, leads, restarts: state?.restarts ?? 0 };
 }
 
 function cardStatusOf(
@@ -64,20 +64,20 @@ function cardStatusOf(
   state: ComponentReport | undefined,
   members: readonly MemberMoment[],
 ): CardStatus {
-  if (state === undefined) return { look: 'starting', words: 'no status yet' };
+  if (state === undefined) return { look: 'starting', statusText: 'no status yet' };
   const absence = unavailableStates[state.state];
   if (absence !== undefined) return absence;
   // A component has a role once it has started.
-  if (state.role === '' && !state.ready) return { look: 'starting', words: 'starting' };
+  if (state.role === '' && !state.ready) return { look: 'starting', statusText: 'starting' };
   const description = instanceNamed(name)?.description;
   if (description?.page.zone === 'store') return memberCardStatus(state, members);
-  if (!state.ready) return { look: 'unready', words: 'not ready' };
+  if (!state.ready) return { look: 'unready', statusText: 'not ready' };
   const task = description?.page.task ?? state.role;
-  if (description?.elected !== true) return { look: 'running', words: task };
+  if (description?.elected !== true) return { look: 'running', statusText: task };
   const leads = state.role === 'active';
   if (state.program !== undefined)
-    return { look: 'running', words: `${state.role} · ${state.program}`, leads };
-  return { look: 'running', words: leads ? `active · ${task}` : state.role, leads };
+    return { look: 'running', statusText: `${state.role} · ${state.program}`, leads };
+  return { look: 'running', statusText: leads ? `active · ${task}` : state.role, leads };
 }
 
 function memberCardStatus(state: ComponentReport, members: readonly MemberMoment[]): CardStatus {
@@ -88,12 +88,12 @@ function memberCardStatus(state: ComponentReport, members: readonly MemberMoment
       name !== state.name && status?.role === 'leader' && status.term >= (memberStatus?.term ?? 0),
   );
   // A deposed leader may not have learned of the newer term yet.
-  if (role === 'leader' && otherLeads) return { look: 'unready', words: 'replaced' };
-  if (role === 'learner') return { look: 'learner', words: 'learner · no vote' };
+  if (role === 'leader' && otherLeads) return { look: 'unready', statusText: 'replaced' };
+  if (role === 'learner') return { look: 'learner', statusText: 'learner · no vote' };
   if (role === 'leader' || (memberStatus === undefined ? state.ready : memberStatus.leader !== '')) {
-    const words = memberStatus === undefined ? role : `${role} · term ${memberStatus.term}`;
-    return { look: 'running', words, leads: role === 'leader' };
+    const statusText = memberStatus === undefined ? role : `${role} · term ${memberStatus.term}`;
+    return { look: 'running', statusText, leads: role === 'leader' };
   }
-  if (role === 'follower') return { look: 'unready', words: 'no leader' };
-  return { look: 'unready', words: otherLeads ? 'cut off' : roleText(role) };
+  if (role === 'follower') return { look: 'unready', statusText: 'no leader' };
+  return { look: 'unready', statusText: otherLeads ? 'cut off' : roleText(role) };
 }

@@ -28,7 +28,7 @@ export function ListView({ kind }: { readonly kind: Kind }) {
   const { query } = route.value;
   const namespace = kind.namespaced ? (query.get('ns') ?? '') : '';
   const labels = query.get('labels') ?? '';
-  const words = query.get('q') ?? '';
+  const searchText = query.get('q') ?? '';
   const wide = query.get('wide') === '1';
   const feed = useFeed(`${kindKey(kind)} ${kind.version} ${namespace} ${labels}`, () => ({
     path: pathOf(kind, { namespace }),
@@ -60,7 +60,7 @@ export function ListView({ kind }: { readonly kind: Kind }) {
             location.hash = listLink(picked, { ns: namespace }).slice(1);
           }}
         />
-        <CollapsibleFilters values={[namespace, labels, words]}>
+        <CollapsibleFilters values={[namespace, labels, searchText]}>
           {kind.namespaced ? (
             <NamespaceField allowsAll value={namespace} onChange={(ns) => setQuery({ ns })} />
           ) : null}
@@ -80,7 +80,7 @@ export function ListView({ kind }: { readonly kind: Kind }) {
               class="input"
               type="search"
               placeholder="any text (press /)"
-              value={words}
+              value={searchText}
               onInput={(event) => setQuery({ q: event.currentTarget.value })}
             />
           </label>
@@ -101,7 +101,7 @@ export function ListView({ kind }: { readonly kind: Kind }) {
         <Rows
           feed={feed}
           kind={kind}
-          words={words}
+          searchText={searchText}
           wide={wide}
           showNamespace={kind.namespaced && namespace === ''}
         />
@@ -131,7 +131,7 @@ function KindLinks({ current, namespace }: { readonly current: Kind; readonly na
 function Rows(props: {
   readonly feed: Feed<Row>;
   readonly kind: Kind;
-  readonly words: string;
+  readonly searchText: string;
   readonly wide: boolean;
   readonly showNamespace: boolean;
 }) {
@@ -143,13 +143,13 @@ function Rows(props: {
   const shown = useMemo(() => shownColumns(allColumns, layout), [allColumns, ...Object.values(layout)]);
   const columns = useMemo(() => shown.map(({ column }) => column), [shown]);
   const rows = useMemo(() => {
-    const words = wordsOf(props.words);
+    const words = wordsOf(props.searchText);
     const projected = feed.items.items().map((row) => {
       return { ...row, cells: shown.map(({ cellOf }) => cellOf(row)) };
     });
     const matchingRows = words.length === 0 ? projected : projected.filter((row) => matchesWords(row, words));
     return order.column === -1 ? matchingRows : matchingRows.sort(compareRows(columns, order));
-  }, [version, columns, props.words, order]);
+  }, [version, columns, props.searchText, order]);
   const state = feed.state.value;
   const total = feed.items.size;
   if (state.kind === 'loading') return <Spinner what={kind.resource} />;
@@ -200,7 +200,7 @@ function Empty({ kind, filtered }: { readonly kind: Kind; readonly filtered: boo
 }
 
 /** Shown while discovery has not responded, or if there is no such kind. */
-export function NoKind({ word }: { readonly word: string }) {
+export function NoKind({ kindName }: { readonly kindName: string }) {
   if (kindsError.value !== '') return <ErrorNotice error={new Error(kindsError.value)} what="The kinds" />;
   if (kinds.value === undefined) return <Spinner what="kinds" />;
   return (
@@ -215,7 +215,7 @@ export function NoKind({ word }: { readonly word: string }) {
           }}
         />
       </header>
-      <Notice title={`The cluster has no kind '${word}'`}>
+      <Notice title={`The cluster has no kind '${kindName}'`}>
         Choose another kind above. Custom resources appear once their CRD is established.
       </Notice>
     </>

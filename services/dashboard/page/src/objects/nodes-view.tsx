@@ -30,7 +30,7 @@ const cardsMax = 200;
 export default function NodesView() {
   const nodes = useNodes();
   const pods = usePods('');
-  const words = route.value.query.get('q') ?? '';
+  const searchText = route.value.query.get('q') ?? '';
   return (
     <div class="o-page">
       <header class="view-head">
@@ -41,7 +41,7 @@ export default function NodesView() {
             class="input"
             type="search"
             placeholder="name, label or taint"
-            value={words}
+            value={searchText}
             onInput={(event) => setQuery({ q: event.currentTarget.value })}
           />
         </label>
@@ -51,7 +51,7 @@ export default function NodesView() {
       {nodes === undefined || pods === undefined ? (
         <Spinner what="nodes" />
       ) : (
-        <NodeGrid nodes={nodes} pods={pods} words={words.toLowerCase()} />
+        <NodeGrid nodes={nodes} pods={pods} searchText={searchText.toLowerCase()} />
       )}
     </div>
   );
@@ -60,17 +60,17 @@ export default function NodesView() {
 function NodeGrid(props: {
   readonly nodes: Feed<NodeCard>;
   readonly pods: Feed<PodCell>;
-  readonly words: string;
+  readonly searchText: string;
 }) {
-  const { nodes, pods, words } = props;
+  const { nodes, pods, searchText } = props;
   const { byNode, missing } = useNodeMetrics();
   const versions = `${nodes.version.value} ${pods.version.value}`;
   const loads = useMemo(
     () =>
       nodeLoads(nodes.items.items(), pods.items.items(), byNode)
-        .filter(({ node }) => matches(node, words))
+        .filter(({ node }) => matches(node, searchText))
         .sort((a, b) => byTaints(a.node, b.node) || byName.compare(a.node.name, b.node.name)),
-    [versions, byNode, words],
+    [versions, byNode, searchText],
   );
   const state = nodes.state.value;
   if (state.kind === 'loading' || pods.state.value.kind === 'loading') return <Spinner what="nodes" />;
@@ -78,8 +78,8 @@ function NodeGrid(props: {
     return <ErrorNotice error={state.error} what="Nodes" />;
   if (loads.length === 0)
     return (
-      <Notice title={words === '' ? 'The cluster has no nodes' : 'No node matches'}>
-        {words === '' ? (
+      <Notice title={searchText === '' ? 'The cluster has no nodes' : 'No node matches'}>
+        {searchText === '' ? (
           <>
             Start nodes: <code>npx --no kubelab up --nodes 3</code>
           </>
@@ -112,10 +112,10 @@ function byTaints(a: NodeCard, b: NodeCard): number {
   return Number(a.taints.length > 0) - Number(b.taints.length > 0);
 }
 
-function matches({ name, labels, taints }: NodeCard, words: string): boolean {
-  if (words === '') return true;
+function matches({ name, labels, taints }: NodeCard, searchText: string): boolean {
+  if (searchText === '') return true;
   const pairs = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
-  return [name, ...pairs, ...taints.map(taintText)].some((text) => text.toLowerCase().includes(words));
+  return [name, ...pairs, ...taints.map(taintText)].some((text) => text.toLowerCase().includes(searchText));
 }
 
 function Card({ load }: { readonly load: NodeLoad }) {
@@ -229,13 +229,13 @@ function Meter(props: {
 }) {
   const { title, of, format } = props;
   const share = shareOf(of.requested, of.used, of.allocatable);
-  const words = `${format(of.requested)} requested${of.used === undefined ? '' : `, ${format(of.used)} used`}`;
+  const summary = `${format(of.requested)} requested${of.used === undefined ? '' : `, ${format(of.used)} used`}`;
   const full = `${format(of.allocatable)} allocatable of ${format(of.capacity)}; limits add up to ${format(of.limit)}`;
   return (
     <div class="o-meter" title={full}>
       <div class="o-meter-head">
         <h3>{title}</h3>
-        <span class={share.over ? 'o-bad' : 'muted'}>{words}</span>
+        <span class={share.over ? 'o-bad' : 'muted'}>{summary}</span>
         <span class="spacer" />
         <span class="number">{format(of.allocatable)}</span>
       </div>
@@ -244,7 +244,7 @@ function Meter(props: {
         min={0}
         max={of.allocatable}
         value={of.requested}
-        aria-label={`${title}: ${words}, ${full}`}
+        aria-label={`${title}: ${summary}, ${full}`}
       />
       <div class="o-track" aria-hidden="true">
         <div

@@ -12,9 +12,9 @@ import { namespaceOf } from './places.js';
  */
 export default function ObjectsView() {
   useKinds();
-  const [word = 'pods', namespace, name] = segments(route.value.path, '/objects');
-  const kind = findKind(kinds.value ?? [], word);
-  if (kind === undefined) return <NoKind word={word} />;
+  const [kindName = 'pods', namespace, name] = segments(route.value.path, '/objects');
+  const kind = findKind(kinds.value ?? [], kindName);
+  if (kind === undefined) return <NoKind kindName={kindName} />;
   if (namespace === undefined || name === undefined) return <ListView key={kindKey(kind)} kind={kind} />;
   const place = { namespace: namespaceOf(namespace), name };
   return <ObjectView key={`${kindKey(kind)}/${namespace}/${name}`} kind={kind} {...place} />;

@@ -176,12 +176,12 @@ export function PodCells({ pods, max = 400 }: { readonly pods: readonly PodCell[
     () => (
       <ul class="o-cells">
         {drawn.slice(0, max).map((pod) => {
-          const words = `${pod.name}: ${pod.status}${pod.restarts > 0 ? `, ${counted(pod.restarts, 'restart')}` : ''}`;
+          const label = `${pod.name}: ${pod.status}${pod.restarts > 0 ? `, ${counted(pod.restarts, 'restart')}` : ''}`;
           const className = `o-cell o-tone-${pod.tone}`;
           return (
             <li key={pod.key}>
-              <a class={className} href={podLink(pod.namespace, pod.name)} title={words}>
-                {words}
+              <a class={className} href={podLink(pod.namespace, pod.name)} title={label}>
+                {label}
               </a>
             </li>
           );

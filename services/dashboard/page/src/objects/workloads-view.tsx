@@ -24,7 +24,7 @@ const systemNamespaces: ReadonlySet<string> = new Set(['kube-system', 'kube-publ
 /** Shows workloads and the progress of their rollouts, with a cell for each pod, grouped by revision. */
 export default function WorkloadsView() {
   const namespace = route.value.query.get('ns') ?? '';
-  const words = (route.value.query.get('q') ?? '').toLowerCase();
+  const searchText = (route.value.query.get('q') ?? '').toLowerCase();
   const pods = usePods(namespace);
   const sets = useReplicaSets(namespace);
   const feeds = [
@@ -38,14 +38,14 @@ export default function WorkloadsView() {
     <div class="o-page">
       <header class="view-head">
         <h1>Workloads</h1>
-        <CollapsibleFilters values={[namespace, words]}>
+        <CollapsibleFilters values={[namespace, searchText]}>
           <NamespaceField allowsAll value={namespace} onChange={(ns) => setQuery({ ns })} />
           <label class="o-inline">
             <span>Find</span>
             <input
               class="input"
               type="search"
-              value={words}
+              value={searchText}
               onInput={(event) => setQuery({ q: event.currentTarget.value })}
             />
           </label>
@@ -54,7 +54,7 @@ export default function WorkloadsView() {
         {pods === undefined || pods.version.value < 0 ? null : <ToneLegend pods={pods.items.items()} />}
       </header>
       {isReady ? (
-        <WorkloadList feeds={feeds} pods={pods} sets={sets} words={words} ofAll={namespace === ''} />
+        <WorkloadList feeds={feeds} pods={pods} sets={sets} searchText={searchText} ofAll={namespace === ''} />
       ) : (
         <Spinner what="workloads" />
       )}
@@ -66,11 +66,11 @@ function WorkloadList(props: {
   readonly feeds: readonly Feed<Workload>[];
   readonly pods: Feed<PodCell>;
   readonly sets: Feed<ReplicaSetCard>;
-  readonly words: string;
+  readonly searchText: string;
   /** Whether workloads of all namespaces are shown. */
   readonly ofAll: boolean;
 }) {
-  const { feeds, pods, sets, words, ofAll } = props;
+  const { feeds, pods, sets, searchText, ofAll } = props;
   const versions = [...feeds, sets].map(({ version }) => version.value).join();
   const podVersion = pods.version.value;
   const byOwner = useMemo(() => podsByOwner(pods.items.items()), [pods, podVersion]);
@@ -78,9 +78,9 @@ function WorkloadList(props: {
     () =>
       feeds
         .flatMap(({ items }) => items.items())
-        .filter(({ name }) => name.includes(words))
+        .filter(({ name }) => name.includes(searchText))
         .sort(byNamespaceAndName),
-    [versions, words],
+    [versions, searchText],
   );
   const states = [...feeds, sets, pods].map(({ state }) => state.value);
   const broken = states.find((state) => state.kind === 'broken');
@@ -89,8 +89,8 @@ function WorkloadList(props: {
     return <ErrorNotice error={broken.error} what="Workloads" />;
   if (workloads.length === 0)
     return (
-      <Notice title={words === '' ? 'There are no workloads yet' : 'No workload has this name'}>
-        {words === '' ? (
+      <Notice title={searchText === '' ? 'There are no workloads yet' : 'No workload has this name'}>
+        {searchText === '' ? (
           <>
             Try <code>kubectl create deployment web --image=nginx --replicas=3</code>
           </>
@@ -174,14 +174,14 @@ function WorkloadCard(props: {
   );
 }
 
-const stateWords: Readonly<Record<Progress['state'], { readonly word: string; readonly tone: string }>> = {
-  complete: { word: 'Up to date', tone: 'good' },
-  progressing: { word: 'Rolling out', tone: 'accent' },
-  paused: { word: 'Paused', tone: 'warn' },
-  stalled: { word: 'Stuck', tone: 'bad' },
+const stateLabels: Readonly<Record<Progress['state'], { readonly label: string; readonly tone: string }>> = {
+  complete: { label: 'Up to date', tone: 'good' },
+  progressing: { label: 'Rolling out', tone: 'accent' },
+  paused: { label: 'Paused', tone: 'warn' },
+  stalled: { label: 'Stuck', tone: 'bad' },
 };
 
-const jobWords: Readonly<Record<Progress['state'], string>> = {
+const jobStateLabels: Readonly<Record<Progress['state'], string>> = {
   complete: 'Complete',
   progressing: 'Running',
   paused: 'Suspended',
@@ -190,10 +190,10 @@ const jobWords: Readonly<Record<Progress['state'], string>> = {
 
 function ProgressLine({ kind, progress }: { readonly kind: Workload['kind']; readonly progress: Progress }) {
   const { state, text, done, total } = progress;
-  const { word, tone } = stateWords[state];
+  const { label, tone } = stateLabels[state];
   return (
     <div class="o-progress">
-      <span class={`badge badge-${tone}`}>{kind === 'Job' ? jobWords[state] : word}</span>
+      <span class={`badge badge-${tone}`}>{kind === 'Job' ? jobStateLabels[state] : label}</span>
       <progress
         class={`o-bar-${tone}`}
         value={total === 0 ? 1 : done}

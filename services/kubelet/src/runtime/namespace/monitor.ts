@@ -128,7 +128,7 @@ function commandLine(
   { directory, runtime, spec }: Bundle,
   program: string,
   { terminal }: Process,
-  words: readonly string[],
+  subcommandArgs: readonly string[],
 ): string[] {
   // With --rootless, runc continues if it cannot write to cgroups.
   const withoutCgroups = runtime.name === 'crun' ? '--cgroup-manager=disabled' : '--rootless=true';
@@ -139,7 +139,7 @@ function commandLine(
     // Only runc gets this flag. crun would also write JSON to the container's own log.
     ...(runtime.name === 'runc' ? ['--log-format=json'] : []),
     ...(spec.linux.cgroupsPath === undefined ? [withoutCgroups] : []),
-    ...words,
+    ...subcommandArgs,
     '--detach',
     `--pid-file=${monitorFiles.pid}`,
     ...(terminal ? [`--console-socket=${monitorFiles.console}`] : []),

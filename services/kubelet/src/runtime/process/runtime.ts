@@ -74,7 +74,7 @@ interface Command {
   readonly env: Record<string, string>;
   readonly workingDirectory: string;
   /** Wraps a command, such as an exec, so that it runs with the container's resolv.conf and environment. */
-  complete(words: readonly string[]): Promise<readonly string[]>;
+  complete(commandParts: readonly string[]): Promise<readonly string[]>;
 }
 
 /**
@@ -223,8 +223,8 @@ export class ProcessRuntime implements ContainerRuntime {
     const { imageDirectory, nodePath } = this.#options;
     const mapImagePath = (text: string) =>
       text === nodePath || text.startsWith(`${imageDirectory}/`) ? text : toHostPath(text);
-    const words = commandOf(image, config);
-    const argv = [...words.ofImage.map(mapImagePath), ...words.own.map(toHostPath)];
+    const commandParts = commandOf(image, config);
+    const argv = [...commandParts.ofImage.map(mapImagePath), ...commandParts.own.map(toHostPath)];
     const [program] = argv;
     if (program === undefined) throw new RuntimeError('no command specified');
     const env: Record<string, string> = {
@@ -254,7 +254,7 @@ export class ProcessRuntime implements ContainerRuntime {
     const nonShellVariables = Object.entries(env).filter(([name]) => !/^[A-Za-z_]\w*$/.test(name));
     const pairs = nonShellVariables.map(([name, value]) => `${name}=${value}`);
     const prefix = pairs.length === 0 ? [] : ['/usr/bin/env', ...pairs];
-    const complete: Command['complete'] = (words) => this.#dns.command(sandbox, [...prefix, ...words]);
+    const complete: Command['complete'] = (commandParts) => this.#dns.command(sandbox, [...prefix, ...commandParts]);
     return { argv: await complete(argv), env, workingDirectory, complete };
   }
 
@@ -420,9 +420,9 @@ export class ProcessRuntime implements ContainerRuntime {
   ): Promise<CommandStreams> {
     const file = this.#inventory.container(containerId);
     const { env, workingDirectory, complete } = await this.#commandOf(file);
-    const words = execArgv(command, file.config.mounts);
-    await this.#assertExecutable(words[0] ?? '', env.PATH ?? this.#options.path);
-    const argv = await complete(words);
+    const commandParts = execArgv(command, file.config.mounts);
+    await this.#assertExecutable(commandParts[0] ?? '', env.PATH ?? this.#options.path);
+    const argv = await complete(commandParts);
     const environment = tty ? { TERM: 'xterm', ...env } : env;
     const { world } = this.#options;
     return startExec(world, this.#inventory.directory(containerId), {

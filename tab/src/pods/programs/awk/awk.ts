@@ -18,17 +18,17 @@ const assignmentSyntax = /^([A-Za-z_]\w*)=(.*)$/s;
 export async function awk(task: Task, args: readonly string[]): Promise<number> {
   const options = new Options(args, 'F= v= f=', { endAtWord: true });
   const programFiles = options.all('f').map((name) => readFile(task, name));
-  const programText = programFiles.length > 0 ? programFiles.join('\n') : options.words.shift();
+  const programText = programFiles.length > 0 ? programFiles.join('\n') : options.positionals.shift();
   if (programText === undefined)
     throw new ProgramError("usage: awk [-F SEPARATOR] [-v NAME=VALUE] 'PROGRAM' [FILE...]", 2);
-  if (options.words.some((word) => assignmentSyntax.test(word))) {
+  if (options.positionals.some((word) => assignmentSyntax.test(word))) {
     throw new UnsupportedError('assignments after the program; use -v');
   }
   const { begin, rules, end } = parseAwk(programText);
   const interpreter = new Machine(task.stdout);
   applyOptions(interpreter, options);
   const hasExited = interpreter.runAll(begin) === 'exit';
-  if (!hasExited && rules.length + end.length > 0) await readInput(task, options.words, interpreter, rules);
+  if (!hasExited && rules.length + end.length > 0) await readInput(task, options.positionals, interpreter, rules);
   interpreter.runAll(end);
   return interpreter.exitCode;
 }

@@ -24,7 +24,7 @@ export const openssl: Program = (task, [verb, ...args]) => {
 const rand: Program = (task, args) => {
   const options = new Options(args, 'hex base64');
   if (options.has('hex') === options.has('base64')) throw new ProgramError(usage);
-  const bytes = Buffer.from(task.system.world.random.bytes(parseCount(options.words[0])));
+  const bytes = Buffer.from(task.system.world.random.bytes(parseCount(options.positionals[0])));
   if (options.has('hex')) return printLines(task, [bytes.toString('hex')]);
   return printLines(task, bytes.toString('base64').match(/.{1,64}/g) ?? []);
 };

@@ -17,17 +17,17 @@ export async function sed(task: Task, args: readonly string[]): Promise<number> 
     args.map((word) => word.replace(inPlaceWithSuffix, '$1')),
     'n|quiet|silent E|r|regexp-extended i|in-place e|expression=',
   );
-  const scripts = options.has('e') ? options.all('e') : options.words.splice(0, 1);
-  if (scripts.length === 0 || (options.has('i') && options.words.length === 0)) {
+  const scripts = options.has('e') ? options.all('e') : options.positionals.splice(0, 1);
+  if (scripts.length === 0 || (options.has('i') && options.positionals.length === 0)) {
     throw new ProgramError("usage: sed [-nEi] 'SCRIPT' [FILE...]");
   }
   const commands = parseSed(scripts.join('\n'), { isExtended: options.has('E') });
   const { files } = task.system;
-  const missing = options.words.filter(
+  const missing = options.positionals.filter(
     (name) => name !== '-' && files.read(pathOf(task, name)) === undefined,
   );
   for (const name of missing) task.stderr(`sed: can't read ${name}: No such file or directory\n`);
-  const fileNames = options.words.length === 0 ? ['-'] : options.words.filter((name) => !missing.includes(name));
+  const fileNames = options.positionals.length === 0 ? ['-'] : options.positionals.filter((name) => !missing.includes(name));
   const edit = (inputs: readonly string[], write: (text: string) => void) =>
     new Editor({ commands, lines: readLines(task, inputs), write, isQuiet: options.has('n') }).run();
   if (options.has('i')) {

@@ -58,7 +58,7 @@ const alias: Builtin = (task, args, { state: { aliases } }) => {
 };
 
 const unalias: Builtin = (_task, args, { state }) => {
-  const removed = new Options(args, '').words.map((name) => state.aliases.delete(name));
+  const removed = new Options(args, '').positionals.map((name) => state.aliases.delete(name));
   return removed.includes(false) ? 1 : 0;
 };
 
@@ -74,7 +74,7 @@ function describe(task: Task, state: ShellState, name: string): { long: string; 
 }
 
 const type: Builtin = (task, args, { state }) => {
-  for (const name of new Options(args, '').words) {
+  for (const name of new Options(args, '').positionals) {
     const description = describe(task, state, name);
     if (description === undefined) throw new ProgramError(`${name}: not found`);
     task.stdout(`${name} is ${description.long}\n`);
@@ -84,21 +84,21 @@ const type: Builtin = (task, args, { state }) => {
 
 const command: Builtin = (task, args, shell) => {
   const options = new Options(args, 'v', { endAtWord: true });
-  const [name, ...rest] = options.words;
+  const [name, ...rest] = options.positionals;
   if (name === undefined) return 0;
-  if (!options.has('v')) return builtins.get(name)?.(task, rest, shell) ?? runProgram(task, options.words);
-  const lines = options.words.flatMap((word) => describe(task, shell.state, word)?.short ?? []);
+  if (!options.has('v')) return builtins.get(name)?.(task, rest, shell) ?? runProgram(task, options.positionals);
+  const lines = options.positionals.flatMap((word) => describe(task, shell.state, word)?.short ?? []);
   return lines.length > 0 ? printLines(task, lines) : 1;
 };
 
 const exec: Builtin = async (task, args) => {
-  const { words } = new Options(args, '', { endAtWord: true });
-  if (words.length === 0) throw new UnsupportedError('exec without a command');
-  throw new Jump('exit', await runProgram(task, words));
+  const { positionals } = new Options(args, '', { endAtWord: true });
+  if (positionals.length === 0) throw new UnsupportedError('exec without a command');
+  throw new Jump('exit', await runProgram(task, positionals));
 };
 
 const cd: Builtin = (task, args) => {
-  const [folder = task.env.get('HOME') ?? '/', ...more] = new Options(args, '').words;
+  const [folder = task.env.get('HOME') ?? '/', ...more] = new Options(args, '').positionals;
   if (more.length > 0) throw new ProgramError('cd: too many arguments');
   const target = folder === '-' ? task.env.get('OLDPWD') : folder;
   if (target === undefined) throw new ProgramError('cd: OLDPWD not set');

@@ -14,16 +14,16 @@ const jobs: Builtin = (task, args, { state }) => {
 };
 
 const wait: Builtin = (task, args, { state }) => {
-  const { words } = new Options(args, '');
+  const { positionals } = new Options(args, '');
   return fork(task, 'wait', async () => {
-    if (words.length === 0) return Promise.all(state.jobs.running.map(({ ended }) => ended)).then(() => 0);
-    const codes = await Promise.all(words.map((word) => state.jobs.exitCode(word)));
+    if (positionals.length === 0) return Promise.all(state.jobs.running.map(({ ended }) => ended)).then(() => 0);
+    const codes = await Promise.all(positionals.map((jobSpec) => state.jobs.exitCode(jobSpec)));
     return codes.at(-1) ?? notFoundCode;
   });
 };
 
-const fg: Builtin = (task, [word = '%%'], { state }) => {
-  const job = state.jobs.find(word);
+const fg: Builtin = (task, [jobSpec = '%%'], { state }) => {
+  const job = state.jobs.find(jobSpec);
   if (job === undefined) throw new ProgramError('fg: no such job');
   return job.ended.finally(onAbort(task.signal, () => job.killer.abort()));
 };
@@ -31,10 +31,10 @@ const fg: Builtin = (task, [word = '%%'], { state }) => {
 const kill: Builtin = async (task, args, { state }) => {
   // PID 1 is the container's main process, not a job.
   if (args.at(-1) === '1' && task.system.container) return runProgram(task, ['kill', ...args]);
-  for (const word of args.filter((arg) => !/^-(SIG)?(2|9|15|TERM|KILL|INT)$/.test(arg))) {
-    if (word.startsWith('-')) throw new UnsupportedError(`kill ${word}`);
-    const job = state.jobs.find(word);
-    if (job === undefined) throw new ProgramError(`kill: ${word}: no such job`);
+  for (const jobSpec of args.filter((arg) => !/^-(SIG)?(2|9|15|TERM|KILL|INT)$/.test(arg))) {
+    if (jobSpec.startsWith('-')) throw new UnsupportedError(`kill ${jobSpec}`);
+    const job = state.jobs.find(jobSpec);
+    if (job === undefined) throw new ProgramError(`kill: ${jobSpec}: no such job`);
     job.killer.abort();
     await job.ended;
   }
@@ -42,7 +42,7 @@ const kill: Builtin = async (task, args, { state }) => {
 };
 
 const pkill: Builtin = async (task, args, { state }) => {
-  const [name] = new Options(args, 'f 9').words;
+  const [name] = new Options(args, 'f 9').positionals;
   if (name === undefined) throw new ProgramError('pkill: specify a program name', 2);
   const [mainProcess] = task.system.tasks;
   if (task.system.container && mainProcess?.title?.startsWith(name)) return runProgram(task, ['kill', '1']);

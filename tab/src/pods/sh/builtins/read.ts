@@ -9,7 +9,7 @@ import type { Builtin } from './contract.js';
 /** The `read` builtin of the simulated shell: reads a line from stdin and splits it into variables. */
 export const read: Builtin = async (task, args) => {
   const options = new Options(args, 'r p=', { endAtWord: true });
-  const variableNames = options.words;
+  const variableNames = options.positionals;
   const invalid = variableNames.find((name) => !/^[A-Za-z_]\w*$/.test(name));
   if (invalid !== undefined) throw new ProgramError(`read: '${invalid}' is not a valid variable name`);
   if (options.has('p')) task.stderr(options.text('p') ?? '');

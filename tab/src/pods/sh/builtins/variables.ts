@@ -39,7 +39,7 @@ const local: Builtin = (task, args, { state: { hidden } }) => {
 
 const unset: Builtin = ({ env }, args, { state }) => {
   const options = new Options(args, 'f v');
-  for (const name of options.words) {
+  for (const name of options.positionals) {
     if (name.includes('[')) throw new UnsupportedError('arrays');
     const wasVariable = !options.has('f') && env.delete(name);
     if (!wasVariable && !options.has('v')) state.functions.delete(name);

@@ -105,7 +105,7 @@ function Line({
   readonly title: string;
   readonly text: string;
 }) {
-  const [mark, tone, word] =
+  const [mark, tone, statusLabel] =
     good === null ? ['…', 'open', 'open'] : good ? ['✓', 'good', 'holds'] : ['✕', 'bad', 'is violated'];
   return (
     <li class={`verdict-line verdict-line-${tone}`}>
@@ -114,7 +114,7 @@ function Line({
       </span>
       <div>
         <strong>{title}</strong>
-        <span class="visually-hidden"> {word}</span>
+        <span class="visually-hidden"> {statusLabel}</span>
         <div class="muted number verdict-text">{text}</div>
       </div>
     </li>

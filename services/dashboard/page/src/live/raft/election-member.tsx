@@ -39,7 +39,7 @@ export function ElectionMember(props: {
       <Dial term={status?.term} timer={timer} />
       <span class="elector-facts">
         <strong>{name}</strong>
-        <span class="elector-role">{status === undefined ? card.words : roleText(status.role)}</span>
+        <span class="elector-role">{status === undefined ? card.statusText : roleText(status.role)}</span>
         {status === undefined ? null : <Vote status={status} momentMs={momentMs} />}
         {timer === undefined ? null : (
           <span class="elector-timer number">timer {formatSeconds(timer.leftMs)} s</span>

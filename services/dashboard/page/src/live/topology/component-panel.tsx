@@ -31,7 +31,7 @@ export function ComponentPanel(props: {
 }) {
   const { name, members, links, select } = props;
   const state = components.value.find((component) => component.name === name);
-  const { title, words, look } = cardOf(name, state, members);
+  const { title, statusText, look } = cardOf(name, state, members);
   const componentLinks = links.filter(({ a, b }) => a === name || b === name);
   return (
     <>
@@ -50,7 +50,7 @@ export function ComponentPanel(props: {
           <dl class="facts">
             <dt>State</dt>
             <dd class="facts-wide" aria-live="polite">
-              {look === 'running' ? `ready · ${words}` : words}
+              {look === 'running' ? `ready · ${statusText}` : statusText}
             </dd>
             <dt>Memory</dt>
             <dd class="number">{state.memoryBytes ? bytesText(state.memoryBytes) : '–'}</dd>

@@ -26,7 +26,7 @@ export function NodeCard(props: {
         onClick={() => select(place.name)}
       >
         <span class="node-name">{card.title}</span>
-        <span class="node-role">{card.words}</span>
+        <span class="node-role">{card.statusText}</span>
         {card.restarts > 0 ? (
           <span class="node-restarts" title="Restarts since the dashboard started">
             ↻{card.restarts}

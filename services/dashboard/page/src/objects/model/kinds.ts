@@ -82,8 +82,8 @@ export function kindKey({ group, resource }: Pick<Kind, 'group' | 'resource'>): 
 }
 
 /** Finds a kind by key, short name, singular or kind. Like kubectl, prefers the core group. */
-export function findKind(kinds: readonly Kind[], word: string): Kind | undefined {
-  const query = word.toLowerCase();
+export function findKind(kinds: readonly Kind[], kindName: string): Kind | undefined {
+  const query = kindName.toLowerCase();
   return (
     kinds.find((kind) => kindKey(kind) === query) ??
     kinds.find((kind) => kind.resource === query) ??

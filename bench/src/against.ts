@@ -103,7 +103,7 @@ export async function benchAgainst(options: Options): Promise<void> {
 
 async function withCluster<T>(
   checkout: string,
-  use: (cluster: BenchCluster, startMs: number) => Promise<T>,
+  use: (cluster: BenchCluster, startupMs: number) => Promise<T>,
 ): Promise<T> {
   const cluster = new BenchCluster(checkout);
   try {
@@ -117,13 +117,13 @@ async function withCluster<T>(
 
 function measureProcesses(checkout: string): Promise<Metrics> {
   const { importMs, coldMs } = measureLibrary(checkout, 'cold');
-  return withCluster(checkout, async (cluster, startMs) => {
+  return withCluster(checkout, async (cluster, startupMs) => {
     await sleep(settleMs);
     const components = [...(await measureComponents(cluster, () => sleep(idleMs))).values()];
     const sum = (key: 'proportionalBytes' | 'cpuPercent') =>
       components.reduce((total, metrics) => total + metrics[key], 0);
     return new Map([
-      ['up to ready, ms', startMs],
+      ['up to ready, ms', startupMs],
       ['idle memory, MiB', sum('proportionalBytes') / 2 ** 20],
       ['idle, % of a CPU', sum('cpuPercent')],
       ["leader killed to kubectl's write, ms", await measureFailoverMs(cluster.processes, 0)],

@@ -9,7 +9,7 @@ const port = 19_443;
 const recoveryMs = 3_000;
 
 /** Returns the time until a new cluster with this machine's default runtime is ready. */
-export async function startMs(root: string): Promise<number> {
+export async function measureStartupMs(root: string): Promise<number> {
   const cluster = testCluster({ root, port, usesDefaultRuntime: true });
   try {
     const startedMs = performance.now();
@@ -64,7 +64,7 @@ export async function benchCluster(
 ): Promise<void> {
   const measurements: number[] = [];
   if (what === 'start') {
-    for (let round = 0; round < options.rounds; round += 1) measurements.push(await startMs(root));
+    for (let round = 0; round < options.rounds; round += 1) measurements.push(await measureStartupMs(root));
     return report(root, 'up to ready', measurements, options.json);
   }
   const cluster = testCluster({ root, port, usesDefaultRuntime: true });

@@ -9,13 +9,13 @@ import t from 'tap';
 import { containerStart } from '../src/features/compose/start-script.js';
 
 const folder = t.testdir();
-const start = join(folder, 'start');
-writeFileSync(start, containerStart(), { mode: 0o755 });
+const scriptPath = join(folder, 'start');
+writeFileSync(scriptPath, containerStart(), { mode: 0o755 });
 writeFileSync(join(folder, 'node'), '#!/bin/sh\nprintf "%s\\n" "$@"\nenv | grep ^MALLOC_ | sort\n');
 chmodSync(join(folder, 'node'), 0o755);
 
 const runStartScript = (args: readonly string[], env: Readonly<Record<string, string>> = {}) =>
-  execFileSync(start, args, { encoding: 'utf8', env: { PATH: `${folder}:/usr/bin:/bin`, ...env } })
+  execFileSync(scriptPath, args, { encoding: 'utf8', env: { PATH: `${folder}:/usr/bin:/bin`, ...env } })
     .trim()
     .split('\n');
 const allocator = Object.entries(allocatorSettings).map(([name, value]) => `${name}=${value}`);

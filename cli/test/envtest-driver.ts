@@ -100,7 +100,7 @@ export async function createEnvironment(assets: string) {
   let url = '';
   const help = (name: string) =>
     execFileSync(join(assets, name), ['--help'], { encoding: 'utf8', stdio: 'pipe' });
-  const start = async (name: string, args: readonly string[], health: string, env: object = {}) => {
+  const startProgram = async (name: string, args: readonly string[], health: string, env: object = {}) => {
     const program = run(join(assets, name), args, { TMPDIR: directory, ...env });
     programs.push(program);
     await until(`${name} is healthy`, async () => {
@@ -119,7 +119,7 @@ export async function createEnvironment(assets: string) {
         `--data-dir=${directory}/etcd`,
       ];
       if (/^\s*--unsafe-no-fsync\b/m.test(help('etcd'))) args.push('--unsafe-no-fsync=true');
-      return start('etcd', args, `${etcdUrl}/health`);
+      return startProgram('etcd', args, `${etcdUrl}/health`);
     },
     /** `extraFlags` are appended to envtest's default flags. */
     startApiserver: async (extraFlags: readonly string[] = [], env: object = {}): Promise<Program> => {
@@ -132,7 +132,7 @@ export async function createEnvironment(assets: string) {
         ...extraFlags,
       ];
       if (/^\s*--insecure-port\b/m.test(help('kube-apiserver'))) args.push('--insecure-port=0');
-      const program = await start('kube-apiserver', args, `${server}/healthz`, env);
+      const program = await startProgram('kube-apiserver', args, `${server}/healthz`, env);
       url = server;
       writeFileSync(
         join(directory, 'kubeconfig'),

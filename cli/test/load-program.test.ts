@@ -28,7 +28,7 @@ t.test('a program caches its compiled code for the next start', async (t) => {
     '  console.log(script.cachedDataRejected);\n  return script;',
   );
   writeFileSync(join(folder, 'load-program.cjs'), reporting);
-  const start = (...flags: string[]) => {
+  const runProgram = (...flags: string[]) => {
     const script = `require('${folder}/load-program.cjs'); require('${main}');`;
     const { stdout, stderr } = spawnSync(process.execPath, [...flags, '-e', script], { encoding: 'utf8' });
     t.equal(stderr, '');
@@ -36,20 +36,20 @@ t.test('a program caches its compiled code for the next start', async (t) => {
     t.match(location, /^at used \(file:.*main\.cjs:2:\d+\) main\.cjs$/);
     return rejected;
   };
-  t.equal(start(), 'undefined', 'nothing is cached before the first start');
-  t.equal(start(), 'false', 'the second start uses the cache');
-  t.equal(start('--max-lazy'), 'true', 'V8 rejects code that was cached with other flags');
-  t.equal(start('--max-lazy'), 'false', 'the rejected cache was replaced');
+  t.equal(runProgram(), 'undefined', 'nothing is cached before the first start');
+  t.equal(runProgram(), 'false', 'the second start uses the cache');
+  t.equal(runProgram('--max-lazy'), 'true', 'V8 rejects code that was cached with other flags');
+  t.equal(runProgram('--max-lazy'), 'false', 'the rejected cache was replaced');
   const whole = readFileSync(cache);
   const half = whole.length >> 1;
   for (const damaged of [whole.subarray(0, 0), whole.subarray(0, half), Buffer.from(whole).fill(0, half)]) {
     writeFileSync(cache, damaged);
-    t.equal(start('--max-lazy'), 'undefined', 'V8 does not get damaged code, which could crash it');
-    t.equal(start('--max-lazy'), 'false', 'the damaged cache was replaced');
+    t.equal(runProgram('--max-lazy'), 'undefined', 'V8 does not get damaged code, which could crash it');
+    t.equal(runProgram('--max-lazy'), 'false', 'the damaged cache was replaced');
   }
   rmSync(cache);
   mkdirSync(cache);
-  t.equal(start(), 'undefined', 'the program starts even if the cache cannot be written');
+  t.equal(runProgram(), 'undefined', 'the program starts even if the cache cannot be written');
   t.strictSame(readdirSync(folder).sort(), ['load-program.cjs', 'main.cjs', 'main.cjs.cache']);
 });
 

@@ -44,7 +44,7 @@ function settingsOf(command: readonly string[], patienceMs: number): RunSettings
   return {
     world,
     signal: new AbortController().signal,
-    startSite: async () => ({
+    launchCluster: async () => ({
       cluster: await startCluster({
         crds: [join(directory, 'crds.yaml')],
         controllers: ['garbage-collector'],

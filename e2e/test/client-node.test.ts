@@ -249,14 +249,14 @@ t.test('an informer continues when its apiserver exits: no event is missing or r
   let stopped = false;
   informer.on('add', ({ metadata }) => void added.push(metadata?.name ?? ''));
   informer.on('delete', ({ metadata }) => void removed.push(metadata?.name ?? ''));
-  const start = (): Promise<unknown> => informer.start().catch(reconnect);
+  const startInformer = (): Promise<unknown> => informer.start().catch(reconnect);
   const reconnect = async () => {
     disconnects += 1;
     await sleep(50);
-    return stopped ? undefined : start();
+    return stopped ? undefined : startInformer();
   };
   informer.on('error', () => void reconnect());
-  await start();
+  await startInformer();
   await writeDuringKills('seen', 30, killApiserverInRound);
   const expectedNames = Array.from({ length: 30 }, (_, index) => `seen-${index}`);
   const { items } = await list();

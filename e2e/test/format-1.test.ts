@@ -34,7 +34,7 @@ for (const [folder, backend] of [
         flags: ['--backend', backend],
       });
     // Start twice, to check that this version can also open what it has added.
-    for (const [start, revision] of [
+    for (const [startLabel, revision] of [
       ['first', 28],
       ['second', 29],
     ] as const) {
@@ -42,12 +42,12 @@ for (const [folder, backend] of [
       const { header, count }: { header: { revision: number }; count: number } = JSON.parse(
         await etcdctl('get', 'key/', '--prefix', '-w', 'json'),
       );
-      t.strictSame({ revision: header.revision, count }, { revision, count: 24 }, start);
+      t.strictSame({ revision: header.revision, count }, { revision, count: 24 }, startLabel);
       t.equal(await etcdctl('get', 'key/7', '--print-value-only'), 'value-7\n');
       t.equal(await etcdctl('get', 'count', '--rev=10', '--print-value-only'), '8\n', 'history is kept');
       t.match(await etcdctl('role', 'get', 'reads'), /KV Read:\s+\[key\/, key0\)/);
       t.match(await etcdctl('lease', 'list'), /found 1 leases/);
-      await etcdctl('put', 'later', start);
+      await etcdctl('put', 'later', startLabel);
       await stop();
     }
   });

@@ -79,13 +79,13 @@ t.test(
     const main =
       "require('./load-program.cjs').limitInlining(); setTimeout(() => require('./part.cjs'), +process.argv[2]);";
     writeFileSync(join(folder, 'main.js'), main);
-    const start = (...args: readonly string[]) => ({
+    const runNode = (...args: readonly string[]) => ({
       tag: spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8' }).stdout,
       cacheFile: statSync(join(folder, 'part.cjs.cache')).ino,
     });
-    const limited = () => start('--heap-growing-percent=50', 'main.js', '2500');
+    const limited = () => runNode('--heap-growing-percent=50', 'main.js', '2500');
     const firstRun = limited();
-    const withoutFlags = start('main.js', '0');
+    const withoutFlags = runNode('main.js', '0');
     t.not(firstRun.tag, withoutFlags.tag, 'the flag is in effect after the start');
     t.equal(withoutFlags.cacheFile, firstRun.cacheFile, 'the cache file is reused, not replaced');
     t.equal(limited().cacheFile, firstRun.cacheFile);

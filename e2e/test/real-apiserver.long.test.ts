@@ -102,15 +102,15 @@ t.test("kubelab's scheduler and controllers roll out a Deployment over HTTPS", a
     code: 0,
     stdout: /kubelab:controllers created/,
   });
-  const start = (kind: 'scheduler' | 'controller-manager', ...flags: readonly string[]) =>
+  const startComponent = (kind: 'scheduler' | 'controller-manager', ...flags: readonly string[]) =>
     controlPlane.run(kind, process.execPath, [
       join(root, `dist/${kind}.mjs`),
       '--kubeconfig',
       controlPlane.kubeconfig(`system:kube-${kind}`),
       ...flags,
     ]);
-  const scheduler = start('scheduler');
-  const controllers = start('controller-manager', '--node-monitor-grace-period-ms=600000');
+  const scheduler = startComponent('scheduler');
+  const controllers = startComponent('controller-manager', '--node-monitor-grace-period-ms=600000');
   const allocatable = { cpu: '2', memory: '2Gi', pods: '20' };
   const status = { allocatable, capacity: allocatable, conditions: [{ type: 'Ready', status: 'True' }] };
   await controlPlane.client

@@ -87,8 +87,8 @@ export function doubleQuoted(text: string, special: RegExp = needsEscape): strin
   return `"${text.replace(special, (character) => `\\${escapes.get(character) ?? code(character)}`)}"`;
 }
 
-function foldLines([firstWord = '', ...words]: readonly string[], indent: string, start: number): string {
-  let [text, column] = [firstWord, start + firstWord.length];
+function foldLines([firstWord = '', ...words]: readonly string[], indent: string, startColumn: number): string {
+  let [text, column] = [firstWord, startColumn + firstWord.length];
   for (const word of words) {
     const breaks = column > columnMax;
     // Only in double quotes can a word begin with a space.

@@ -13,7 +13,7 @@ export interface ClusterTimers {
 export function createClusterTimers(real: Timers): ClusterTimers {
   const running = new Set<Timer>();
   let isStopped = false;
-  const start = (schedule: (done: () => void) => Timer): Timer => {
+  const startTimer = (schedule: (done: () => void) => Timer): Timer => {
     if (isStopped) return { cancel: () => {} };
     const timer: Timer = schedule(() => running.delete(tracked));
     const tracked: Timer = {
@@ -32,9 +32,9 @@ export function createClusterTimers(real: Timers): ClusterTimers {
       callback();
     };
   const timers: Timers = {
-    setTimeout: (callback, delayMs) => start((done) => real.setTimeout(once(callback, done), delayMs)),
-    setInterval: (callback, periodMs) => start(() => real.setInterval(callback, periodMs)),
-    setImmediate: (callback) => start((done) => real.setImmediate(once(callback, done))),
+    setTimeout: (callback, delayMs) => startTimer((done) => real.setTimeout(once(callback, done), delayMs)),
+    setInterval: (callback, periodMs) => startTimer(() => real.setInterval(callback, periodMs)),
+    setImmediate: (callback) => startTimer((done) => real.setImmediate(once(callback, done))),
     sleep: (delayMs, signal) =>
       new Promise((resolve, reject) => {
         if (signal?.aborted === true) {

@@ -77,10 +77,10 @@ async function undoAndReload(page, system) {
   }
   const { megabytes } = await cpuTimesMs(system);
   const timed = async (action, result) => {
-    const startMs = performance.now();
+    const startedAtMs = performance.now();
     await action();
     await page.waitForFunction((selector) => document.querySelector(selector), result);
-    return performance.now() - startMs;
+    return performance.now() - startedAtMs;
   };
   const reloadMs = await timed(() => page.reload(), '.time-bar');
   await press('Rewind');

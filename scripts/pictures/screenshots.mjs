@@ -115,8 +115,8 @@ const views = {
   },
   chaos: async (page) => {
     await open('#/chaos', '.fault-kinds')(page);
-    const start = page.getByRole('button', { name: 'Start watching' });
-    if (await start.isVisible()) await start.click();
+    const startButton = page.getByRole('button', { name: 'Start watching' });
+    if (await startButton.isVisible()) await startButton.click();
     await page.getByText('Services respond').waitFor();
     if ((await page.locator('.fault-active').count()) > 0) return;
     await page.locator('.fault-kinds').getByRole('button', { name: 'Link', exact: true }).click();

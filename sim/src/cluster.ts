@@ -73,7 +73,7 @@ export class SimulatedStore {
   readonly #invariants = new RaftInvariants();
   readonly #members = new Map<string, Member>();
   /** Number of starts per host, including earlier members on the same host. */
-  readonly #starts = new Map<string, number>();
+  readonly #startCounts = new Map<string, number>();
   #joinCount = 0;
   /** Hashes of the replicated state by applied index. They must be equal on all members. */
   readonly #hashes = new Map<number, { readonly hash: string; readonly by: string }>();
@@ -161,7 +161,7 @@ export class SimulatedStore {
    * Returns an ID that changes whenever the member restarts, or undefined while the member is not serving.
    */
   incarnation(name: string): string | undefined {
-    return this.isServing(name) ? `${name}#${this.#starts.get(name)}` : undefined;
+    return this.isServing(name) ? `${name}#${this.#startCounts.get(name)}` : undefined;
   }
 
   /** The member that last reported to be leader and has not crashed since. */
@@ -274,13 +274,13 @@ export class SimulatedStore {
     const member = this.#members.get(name);
     if (member === undefined || member.started) return;
     member.started = true;
-    const starts = (this.#starts.get(name) ?? 0) + 1;
-    this.#starts.set(name, starts);
+    const startCount = (this.#startCounts.get(name) ?? 0) + 1;
+    this.#startCounts.set(name, startCount);
     this.#invariants.restarted(name);
     this.#recorder?.status(name, { up: true, role: '', ready: false });
     const isCurrent = () =>
-      this.#members.get(name) === member && this.#starts.get(name) === starts && member.started;
-    this.#start(member, isCurrent).then(
+      this.#members.get(name) === member && this.#startCounts.get(name) === startCount && member.started;
+    this.#startMember(member, isCurrent).then(
       (server) => {
         if (isCurrent()) member.server = server;
       },
@@ -290,7 +290,7 @@ export class SimulatedStore {
     );
   }
 
-  async #start(member: Member, isCurrent: () => boolean): Promise<EtcdServer | undefined> {
+  async #startMember(member: Member, isCurrent: () => boolean): Promise<EtcdServer | undefined> {
     const { name } = member;
     const { leaseReads, durableState, snapshotEntries, snapshotKeepEntries } = this.#settings;
     const world = this.#simulation.world(name);

@@ -8,7 +8,7 @@ const sh = async (line: string) => (await shell(run, line)).output;
  * Starts a command in the browser terminal without waiting for it. Each time the command opens the editor,
  * the next function in `edits` changes the text.
  */
-function start(line: string, edits: ((text: string) => string)[] = []) {
+function startCommand(line: string, edits: ((text: string) => string)[] = []) {
   const interrupt = new AbortController();
   const pieces: string[] = [];
   const write = (text: string) => void pieces.push(text);
@@ -43,7 +43,7 @@ t.test('`kubectl exec` passes input and the exit code, and needs permission', as
 });
 
 t.test('kubectl edit names an unknown field without quoting the object', async (t) => {
-  const command = start('kubectl edit service web', [(text) => text.replace('selector:', 'selektor:')]);
+  const command = startCommand('kubectl edit service web', [(text) => text.replace('selector:', 'selektor:')]);
   await command.ended();
   t.match(
     command.output(),
@@ -52,7 +52,7 @@ t.test('kubectl edit names an unknown field without quoting the object', async (
 });
 
 t.test('kubectl edit opens the editor again after a mistake', async (t) => {
-  const command = start('kubectl edit service web', [
+  const command = startCommand('kubectl edit service web', [
     (text) => text.replace('port: 80', 'port: 99999'),
     (text) => {
       t.match(text, /^# The Service "web" is invalid: .*99999/m);
@@ -62,13 +62,13 @@ t.test('kubectl edit opens the editor again after a mistake', async (t) => {
   await command.ended();
   t.equal(command.output(), 'service/web edited\n');
   t.equal(await sh('k get service web -o jsonpath={.spec.ports[0].port}{.metadata.labels}'), '81');
-  const cancelled = start('kubectl edit service web');
+  const cancelled = startCommand('kubectl edit service web');
   await cancelled.ended();
   t.equal(cancelled.output(), 'Edit cancelled, no changes made.\n');
 });
 
 t.test('Ctrl+C stops a watch and skips the rest of the command line', async (t) => {
-  const watch = start('kubectl get configmaps -w -o name | grep new; echo after');
+  const watch = startCommand('kubectl get configmaps -w -o name | grep new; echo after');
   await sh('sleep 0.1; k create configmap new-1; sleep 0.1');
   watch.interrupt.abort();
   t.equal(await watch.ended(), 130);
@@ -94,8 +94,8 @@ t.test('completion offers commands, flags, objects and files', async (t) => {
 
 t.test("kubelab runs the user's scenario, and heals its faults after Ctrl+C", async (t) => {
   const steps = '[{ fault: { kind: pause, target: dns-0 } }, { expect: writes go on for 60s }]';
-  await start('edit mine.yaml', [() => `title: Mine\nsteps: ${steps}\n`]).ended();
-  const scenario = start('kubelab scenario run ./mine.yaml');
+  await startCommand('edit mine.yaml', [() => `title: Mine\nsteps: ${steps}\n`]).ended();
+  const scenario = startCommand('kubelab scenario run ./mine.yaml');
   await pass(run, 1_000);
   t.match(await sh('kubelab status | grep dns-0'), /paused/);
   scenario.interrupt.abort();

@@ -19,16 +19,16 @@ async function sh(line: string): Promise<string> {
  * is followed by Ctrl+C.
  */
 async function runInteractive(line: string, typed: readonly string[]): Promise<string> {
-  const start = screen.length;
+  const outputStart = screen.length;
   const of = await run.apply({ type: 'command', line });
   for (const text of [...typed.map((entry) => `${entry}\n`), '\x04']) {
-    await until(run, () => /[#>] $/.test(screen.slice(start)));
+    await until(run, () => /[#>] $/.test(screen.slice(outputStart)));
     await run.apply({ type: 'typed', of, text });
     await pass(run, 50);
     if (text.startsWith('sleep')) await run.apply({ type: 'cancel', of });
   }
   await until(run, () => !run.user.isRunning(of));
-  return screen.slice(start);
+  return screen.slice(outputStart);
 }
 
 t.test('a shell in a pod keeps its state, survives Ctrl+C, and is replayed exactly', async (t) => {

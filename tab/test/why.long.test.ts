@@ -46,9 +46,9 @@ t.test('`kubelab why` reports a paused or isolated dependency', async (t) => {
 
 /** Runs `why` in the namespace `chain`, and checks its duration in simulated time. */
 async function whyWithinSecond(t: Test, question: string): Promise<{ code: number; output: string }> {
-  const startUs = run.nowUs;
+  const startedAtUs = run.nowUs;
   const result = await sh(`kubelab why ${question} -n chain`);
-  t.ok(run.nowUs - startUs < 1e6, `why ${question} takes ${Math.round((run.nowUs - startUs) / 1e3)} ms`);
+  t.ok(run.nowUs - startedAtUs < 1e6, `why ${question} takes ${Math.round((run.nowUs - startedAtUs) / 1e3)} ms`);
   return result;
 }
 

@@ -54,7 +54,7 @@ export async function benchApi(options: ApiBenchOptions): Promise<void> {
   process.once('SIGINT', () => void cluster.stop().finally(() => process.exit(130)));
   try {
     const started = await cluster.start();
-    process.stderr.write(`${startText(started)}\n`);
+    process.stderr.write(`${formatStartupTimes(started)}\n`);
     const results: Result[] = [];
     const matchesFilter = ({ name }: ApiRow) => options.only === undefined || name.includes(options.only);
     // The first two rows create namespaces and pods, which the other rows read.
@@ -128,7 +128,7 @@ interface StartupTimes {
   readonly cpuMs: number;
 }
 
-function startText({ readyMs, cpuMs }: StartupTimes): string {
+function formatStartupTimes({ readyMs, cpuMs }: StartupTimes): string {
   return `apiserver ready after ${readyMs.toFixed(0)} ms, ${cpuMs} ms of them its own work`;
 }
 
@@ -147,7 +147,7 @@ function report(options: ApiBenchOptions, started: StartupTimes, results: readon
   }
   const table = [
     `${about.servers}; HTTPS, one client process`,
-    `${about.machine}, commit ${about.commit}, ${options.seconds} s a rate; ${startText(started)}`,
+    `${about.machine}, commit ${about.commit}, ${options.seconds} s a rate; ${formatStartupTimes(started)}`,
     '  a + b + c: CPU time of apiserver, store and client for each request or event, in microseconds',
     '  loop: longest delay of the event loop; others: slowest response to /livez meanwhile, the client’s own delay included',
     ...results.map(formatResult),

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { startMs } from '../cluster.js';
+import { measureStartupMs } from '../cluster.js';
 import { machine } from '../machine.js';
 import { median } from '../median.js';
 import { engineSeconds } from './process-tree.js';
@@ -7,7 +7,7 @@ import { BenchProject } from './project.js';
 
 const settleMs = 60_000;
 const idleMs = 60_000;
-const starts = 3;
+const startRounds = 3;
 
 interface ContainersOptions {
   readonly root: string;
@@ -29,9 +29,9 @@ export async function benchContainers({ root, directory = root, json }: Containe
     const processSeconds: number[] = [];
     const composeSeconds: number[] = [];
     // Processes and containers alternate, because the machine's speed varies over time.
-    for (let round = 0; round < starts; round += 1) {
+    for (let round = 0; round < startRounds; round += 1) {
       project.down();
-      processSeconds.push((await startMs(directory)) / 1000);
+      processSeconds.push((await measureStartupMs(directory)) / 1000);
       composeSeconds.push(await project.up());
     }
     await sleep(settleMs);

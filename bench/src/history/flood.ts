@@ -87,8 +87,8 @@ async function quietDelaysMs(history: HistoryClient, seconds: number): Promise<n
   return delaysMs;
 }
 
-async function readBack(history: HistoryClient, start: string, written: number) {
-  let [position, stored, outOfOrder, last] = [start, 0, 0, -1];
+async function readBack(history: HistoryClient, startPosition: string, written: number) {
+  let [position, stored, outOfOrder, last] = [startPosition, 0, 0, -1];
   for (let idleMs = 0; last < written - 1 && idleMs < silenceMaxMs; await sleep(pollMs)) {
     const response = await history.logs({ pod: 'flood', after: position, limit: 10_000 });
     for (const { text } of response.lines) {

@@ -94,8 +94,8 @@ interface Dependencies {
  * halfway, at three quarters and at the end of the run.
  */
 async function runRounds({ work, sample, show }: Dependencies, durationMs: number) {
-  const startMs = performance.now();
-  const elapsedMs = () => performance.now() - startMs;
+  const startedAtMs = performance.now();
+  const elapsedMs = () => performance.now() - startedAtMs;
   const samples: { readonly atMs: number; readonly usage: Sample }[] = [];
   const between = (fromMs: number, toMs = Number.POSITIVE_INFINITY) =>
     samples.filter(({ atMs }) => atMs >= fromMs && atMs < toMs).map(({ usage }) => usage);

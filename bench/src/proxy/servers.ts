@@ -32,17 +32,17 @@ export async function startServers(root: string, directory: string): Promise<Ser
     freePort(),
   ]);
   const children = [
-    start('nginx', [
+    spawnServer('nginx', [
       '-c',
       write(directory, 'nginx.conf', nginxConfig(directory, `127.0.0.1:${nginxPort}`)),
       '-p',
       directory,
     ]),
-    start('haproxy', [
+    spawnServer('haproxy', [
       '-f',
       write(directory, 'haproxy.cfg', haproxyConfig(`127.0.0.1:${haproxyPort}`, `127.0.0.1:${nginxPort}`)),
     ]),
-    start(
+    spawnServer(
       process.execPath,
       await endpointArgs({ root, directory, debug, from: kubeProxyPort, to: nginxPort }),
     ),
@@ -66,7 +66,7 @@ export async function startServers(root: string, directory: string): Promise<Ser
   };
 }
 
-function start(command: string, args: readonly string[]): ChildProcess {
+function spawnServer(command: string, args: readonly string[]): ChildProcess {
   const child = spawn(command, args, {
     stdio: ['ignore', 'ignore', 'inherit'],
     env: { ...process.env, ...allocatorSettings },

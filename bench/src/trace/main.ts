@@ -123,7 +123,7 @@ async function measureSlice(
   samples: VariantSamples,
   { call, calls }: Row,
 ): Promise<void> {
-  const startMs = performance.now();
+  const startedAtMs = performance.now();
   const startCpuMs = cluster.totalCpuMs();
   let started = 0;
   const client = async () => {
@@ -135,7 +135,7 @@ async function measureSlice(
   };
   await Promise.all(Array.from({ length: clients }, client));
   samples.cpuUs.push(((cluster.totalCpuMs() - startCpuMs) * 1_000) / calls);
-  samples.perSecond.push((calls * 1_000) / (performance.now() - startMs));
+  samples.perSecond.push((calls * 1_000) / (performance.now() - startedAtMs));
 }
 
 /** Creates a `traceparent` header: https://www.w3.org/TR/trace-context/ */

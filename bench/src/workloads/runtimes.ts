@@ -41,7 +41,7 @@ async function measure(root: string, runtime: Runtime): Promise<Outcome> {
   const cluster = new BenchCluster(root);
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-bench-'));
   const daemons: { stop(): Promise<void> }[] = [];
-  const start = async (): Promise<StartedNode> => {
+  const startNode = async (): Promise<StartedNode> => {
     if (runtime === 'process') {
       await cluster.up(1, 0);
       return { cluster, image: 'kubelab/echo' };
@@ -60,7 +60,7 @@ async function measure(root: string, runtime: Runtime): Promise<Outcome> {
     return { cluster, image, containerdFolder: folder };
   };
   try {
-    const node = await start().catch((error: unknown) => {
+    const node = await startNode().catch((error: unknown) => {
       if (runtime === 'process') throw error;
       // Not every machine has each runtime, or allows namespaces. The error says what is missing.
       return error instanceof Error ? error.message.trim() : String(error);

@@ -110,7 +110,7 @@ export function addUp(
       ),
     )
     .action(async () => {
-      if (await start(host, getDataDirectory(), command)) exit(0);
+      if (await runUp(host, getDataDirectory(), command)) exit(0);
     });
 }
 
@@ -118,7 +118,7 @@ export function addUp(
  * Starts the cluster. In the foreground, resolves with true after the cluster has stopped. With --detach,
  * resolves with false once it is ready.
  */
-async function start(host: CommandHost, dataDirectory: string, command: Command): Promise<boolean> {
+async function runUp(host: CommandHost, dataDirectory: string, command: Command): Promise<boolean> {
   if (dataDirectory === stateDirectory)
     throw new UsageError(
       "this cluster runs in Docker: start it with 'docker compose up -d'. To change its components, see 'kubelab add --help' and 'kubelab compose-file --help'",

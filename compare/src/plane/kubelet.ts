@@ -127,7 +127,7 @@ export class ScriptedKubelet {
     void sleep(reactionDelayMs).then(() =>
       this.#enqueueForPod(object.metadata, async (pod) => {
         if (pod.metadata.uid !== object.metadata.uid || !this.#needsWork(pod)) return;
-        await (pod.metadata.deletionTimestamp === undefined ? this.#start(pod) : this.#remove(pod));
+        await (pod.metadata.deletionTimestamp === undefined ? this.#startPod(pod) : this.#remove(pod));
       }),
     );
   }
@@ -150,7 +150,7 @@ export class ScriptedKubelet {
     return done;
   }
 
-  #start(pod: Pod): Promise<void> {
+  #startPod(pod: Pod): Promise<void> {
     for (const { image = '' } of pod.spec?.containers ?? []) {
       const [name, tag] = image.split(':');
       const state = podStates.find((known) => known === name);

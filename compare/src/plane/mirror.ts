@@ -47,10 +47,10 @@ export class Mirror {
       (kind) => kind.canWatch && kind.group !== 'events.k8s.io',
     );
     // Starts the watches one by one: on a busy machine, a hundred handshakes at once would time out.
-    for (const resource of resources) await this.#start(resource);
+    for (const resource of resources) await this.#listAndWatch(resource);
   }
 
-  async #start(resource: ServedResource): Promise<void> {
+  async #listAndWatch(resource: ServedResource): Promise<void> {
     const key = `${resource.plural}.${resource.group}`;
     if (this.#watched.has(key)) return;
     const objects = new Map<string, KubeObject>();

@@ -135,9 +135,9 @@ async function checkTcpAndUdp(lab: Lab): Promise<void> {
 async function checkNamedPorts(lab: Lab): Promise<void> {
   const ports = ['one', 'two'].map((name, index) => ({ name, port: 80 + index, targetPort: name }));
   const created = await service(lab, { selector: { side: 'server' }, ports });
-  const start = (name: string, port: string, containerPort: number) =>
+  const startWithPort = (name: string, port: string, containerPort: number) =>
     startServer(lab, name, { side: 'server' }, {}, { name: port, containerPort });
-  const pods = await Promise.all([start('first', 'one', 8_080), start('second', 'two', 8_081)]);
+  const pods = await Promise.all([startWithPort('first', 'one', 8_080), startWithPort('second', 'two', 8_081)]);
   const [firstPodIp, second] = pods.map((pod) => fieldAt(pod, 'status.podIP'));
   const subset = (ip: unknown, name: string, port: number) =>
     including({ addresses: [{ ip }], ports: [{ name, port }] });

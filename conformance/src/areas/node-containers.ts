@@ -203,13 +203,13 @@ const terminationChecks: readonly Behaviour[] = [
     // The first run fails, the second succeeds, and the third keeps running.
     const script =
       'echo x >> "$0"; runs=$(wc -l < "$0"); test $runs = 1 && exit 1; test $runs = 2 && exit 0; sleep 3600';
-    const start = (name: string, restartPolicy: string) =>
+    const startWithPolicy = (name: string, restartPolicy: string) =>
       startPod(lab, {
         name,
         container: { ...shell(script), args: ['/lab/runs'], volumeMounts },
         spec: { restartPolicy, volumes: [{ name: 'lab', emptyDir: {} }] },
       });
-    await Promise.all([start('always', 'Always'), start('onfailure', 'OnFailure'), start('never', 'Never')]);
+    await Promise.all([startWithPolicy('always', 'Always'), startWithPolicy('onfailure', 'OnFailure'), startWithPolicy('never', 'Never')]);
     const finished = (phase: string, restartCount: number) => ({
       status: { phase, containerStatuses: [{ restartCount }] },
     });

@@ -24,13 +24,13 @@ const shell = (host: ChildProcess, script: string) =>
 
 export async function observeOnHosts(row: ContractRow): Promise<PeerView | undefined> {
   const started: ChildProcess[] = [];
-  const start = async (...command: string[]) => {
+  const startProcess = async (...command: string[]) => {
     const { child, read } = startPeer(command);
     started.push(child);
     await read();
     return child;
   };
-  const boot = () => start('unshare', '--net', 'sh', '-c', 'ip link set lo up; echo 0; exec cat');
+  const boot = () => startProcess('unshare', '--net', 'sh', '-c', 'ip link set lo up; echo 0; exec cat');
   /**
    * Connects a new host to the router, and returns the command that runs the test client or server on that
    * host.
@@ -50,7 +50,7 @@ export async function observeOnHosts(row: ContractRow): Promise<PeerView | undef
   try {
     const router = await boot();
     await shell(router, 'echo 1 >/proc/sys/net/ipv4/ip_forward');
-    const server = await start(...(await attach(router, 'server')));
+    const server = await startProcess(...(await attach(router, 'server')));
     const { router: action, server: signal, reboots } = row.onHosts;
     const route = () => shell(router, action === undefined ? ':' : routerCommands[action]);
     const [view] = await observe(row, {

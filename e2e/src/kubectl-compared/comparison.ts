@@ -94,7 +94,7 @@ export class Comparison {
     const { server, directory } = fixture;
     const command =
       by === 'kubectl'
-        ? this.#start(fixture, line, input)
+        ? this.#startStockKubectl(fixture, line, input)
         : startBuiltInKubectl(wordsOf(line), { server, directory, input });
     const mayStaySilent = /--watch-only |^debug --container.* --attach /.test(`${line} `);
     const isEndless = mayStaySilent || /^((get|events) .*--watch|debug .*--attach)( |$)/.test(line);
@@ -106,7 +106,7 @@ export class Comparison {
     return `stdout:\n${maskedOutput(line, stdout)}\nstderr:\n${maskedOutput(line, stderr).trimEnd()}\nexit: ${code}\n`;
   }
 
-  #start({ cluster, directory }: ResettableCluster, line: string, input: string): Command {
+  #startStockKubectl({ cluster, directory }: ResettableCluster, line: string, input: string): Command {
     const env = {
       PATH: process.env.PATH,
       HOME: directory,

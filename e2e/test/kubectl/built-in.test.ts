@@ -22,7 +22,7 @@ const server = serverOf(cluster.kubeconfig);
 const waitFor = (what: string, condition: () => Promise<boolean>) =>
   until(what, condition, { timeoutMs: 40_000, everyMs: 20 });
 
-function start(args: readonly string[], options: { input?: string; inputIsTerminal?: boolean } = {}) {
+function startKubectl(args: readonly string[], options: { input?: string; inputIsTerminal?: boolean } = {}) {
   const { output, code } = startBuiltInKubectl(args, { server, directory: cluster.directory, ...options });
   const printed = code.then((exitCode) => printedLines(output.both, exitCode));
   return {
@@ -32,7 +32,7 @@ function start(args: readonly string[], options: { input?: string; inputIsTermin
 }
 
 const kubectl = async (line: string, input = '') =>
-  (await start(line.split(' '), { input }).printed).join('\n');
+  (await startKubectl(line.split(' '), { input }).printed).join('\n');
 
 t.test('the built-in kubectl prints the same transcript as the real kubectl', async (t) => {
   const namespace = 'first-hour';
@@ -44,7 +44,7 @@ t.test('the built-in kubectl prints the same transcript as the real kubectl', as
     const input = `${heredoc?.replace(/^'|'$|\nEND$/g, '') ?? ''}\n`;
     let printed: string[] = [];
     const outputMatches = async () => {
-      printed = await start(['-n', namespace, ...args], { input }).printed;
+      printed = await startKubectl(['-n', namespace, ...args], { input }).printed;
       return mismatch(expected, printed, namespace) === undefined;
     };
     if (eventually) await waitFor(command, outputMatches);
@@ -61,7 +61,7 @@ t.test('the built-in kubectl prints the same transcript as the real kubectl', as
 t.test('watches and logs are followed, and exec gives a terminal', async (t) => {
   await kubectl('create namespace followed');
   const startInNamespace = (...args: string[]) =>
-    start(['-n', 'followed', ...args], { inputIsTerminal: true });
+    startKubectl(['-n', 'followed', ...args], { inputIsTerminal: true });
   const watch = startInNamespace('get', 'pods', '--watch');
   const script = `echo first; until [ -e ${cluster.directory}/go ]; do sleep 0.05; done; echo second`;
   await waitFor('the namespace accepts pods', async () =>

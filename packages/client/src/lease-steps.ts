@@ -38,8 +38,8 @@ export function recordTakeover({ tracer, name, identity }: Elector, takeover: Ta
     tracer?.step({ kind: 'lease.acquired', subject, text, causes: [cause] });
   };
   if (previousHolder === undefined || previousHolder === identity) {
-    const start = { kind: 'component.started', subject: `component/${identity}`, withinMs: 60_000 } as const;
-    recordAcquired(takeover.hasLed ? ownLoss : start);
+    const startupCause = { kind: 'component.started', subject: `component/${identity}`, withinMs: 60_000 } as const;
+    recordAcquired(takeover.hasLed ? ownLoss : startupCause);
     return;
   }
   const hasExpired = !isReleased && expiredAfterMs !== undefined;

@@ -5,7 +5,7 @@ import { propertiesOf } from '@kubelab/world/helpers';
 const resources: ReadonlyMap<string, string> = new Map(
   [...kinds, ...viewKinds].map(({ kind, resource }) => [kind, resource]),
 );
-const eventStart = /^\{"type":"(ADDED|MODIFIED|DELETED|BOOKMARK|ERROR)","object":\{/;
+const eventPrefixPattern = /^\{"type":"(ADDED|MODIFIED|DELETED|BOOKMARK|ERROR)","object":\{/;
 /** How many bytes each attempt scans for the object's name. The second attempt covers long annotations. */
 const searchedBytes = [1_024, 32 * 1_024];
 
@@ -44,12 +44,12 @@ export function eventLabel(payload: Uint8Array): Label {
 
 function labelOf(payload: Uint8Array): Label {
   const bytes = Buffer.from(payload.buffer, payload.byteOffset, payload.byteLength);
-  const [start = '', type] = eventStart.exec(bytes.toString('latin1', 0, 40)) ?? [];
+  const [eventPrefix = '', type] = eventPrefixPattern.exec(bytes.toString('latin1', 0, 40)) ?? [];
   if (type === undefined) return undefined;
   let kindAndName = { kind: '', name: '' };
   for (const size of searchedBytes)
     if (kindAndName.name === '' || kindAndName.kind === '')
-      kindAndName = scanKindAndName(bytes.toString('utf8', start.length, size));
+      kindAndName = scanKindAndName(bytes.toString('utf8', eventPrefix.length, size));
   const { kind, name } = kindAndName;
   return { kind: `watch ${resources.get(kind) ?? `${kind.toLowerCase()}s`} ${type}`, key: `${kind}/${name}` };
 }

@@ -5,7 +5,7 @@ import t from 'tap';
 import { type Reconcile, runWorkers, WorkQueue } from '../src/work-queue.js';
 
 /** The queue is stopped after this many reconciles, so that an endless loop fails instead of hanging. */
-const startsMax = 100;
+const reconcilesMax = 100;
 
 /** A queue in simulated time. */
 function setUp() {
@@ -33,7 +33,7 @@ function setUp() {
   const startWorkers = (reconcile: Reconcile = async () => undefined, workers = 1) => {
     const recording: Reconcile = (key, context) => {
       starts.push(`${key}@${simulation.nowMs}`);
-      if (starts.length === startsMax) queue.stop();
+      if (starts.length === reconcilesMax) queue.stop();
       return reconcile(key, context);
     };
     return runWorkers(queue, recording, { workers, log, tracer, name: 'test' });

@@ -215,14 +215,14 @@ async function expire(options: SelfControlOptions, afterResponse: (work: () => v
     const [validPath = '', expiredPath = ''] = [...expired].find(([path]) => argument.endsWith(path)) ?? [];
     return validPath === '' ? argument : `${argument.slice(0, -validPath.length)}${expiredPath}`;
   });
-  const start = async () => {
+  const startExpiredProcess = async () => {
     await stopComponent(options);
     child = spawn(process.execPath, [...process.execArgv, ...args, '--exit-with-parent'], {
       stdio: 'inherit',
     });
     child.once('exit', () => exitSoon(options));
   };
-  afterResponse(() => void start());
+  afterResponse(() => void startExpiredProcess());
 }
 
 /**

@@ -73,7 +73,7 @@ function tinyArguments(): string[] {
 }
 
 /** Starts the component, like a container engine would. */
-async function start(): Promise<number> {
+async function startComponent(): Promise<number> {
   child = spawn(process.execPath, tinyArguments(), { stdio: ['ignore', 'inherit', 'inherit'] });
   await until(async () => (await sendRequest(port, 'debug.status')).ready === true);
   return child.pid ?? 0;
@@ -126,7 +126,7 @@ const waitForExit = async () => {
 };
 
 t.test('only operators have access', async (t) => {
-  await start();
+  await startComponent();
   for (const method of ['debug.process', 'debug.disk.set', 'debug.clock.set', 'debug.faults'])
     await t.rejects(sendRequest(port, method, { action: 'kill' }, { name: 'tiny-0' }), {
       code: 'permissionDenied',
@@ -180,7 +180,7 @@ t.test('the pause helper exits when the paused process is killed', async (t) => 
   child?.kill('SIGKILL');
   t.equal(await waitForExit(), 'SIGKILL');
   await until(async () => (await tryGetStatus(port + holdPortOffset)) === undefined);
-  await start();
+  await startComponent();
 });
 
 t.test('a stopped component does not listen until it is started again', async (t) => {
@@ -191,7 +191,7 @@ t.test('a stopped component does not listen until it is started again', async (t
   t.notOk(existsSync(machineFile));
   await sendRequest(port + holdPortOffset, 'debug.process', { action: 'start' });
   t.equal(await waitForExit(), 0);
-  await start();
+  await startComponent();
   await sendRequest(port, 'debug.process', { action: 'stop', wholeNode: true });
   await until(async () => existsSync(machineFile));
   await sendRequest(port + holdPortOffset, 'debug.process', { action: 'start' });
@@ -202,7 +202,7 @@ t.test(
   'a stopped component applies further faults without running again, even with a full disk',
   async (t) => {
     rmSync(machineFile);
-    await start();
+    await startComponent();
     const holdPort = port + holdPortOffset;
     await sendRequest(port, 'debug.disk.set', { full: true });
     await sendRequest(port, 'debug.process', { action: 'stop' });
@@ -217,7 +217,7 @@ t.test(
 );
 
 t.test("after expire, clients reject the component's certificate until it is renewed", async (t) => {
-  await start();
+  await startComponent();
   await t.rejects(sendRequest(port, 'debug.process', { action: 'expire' }), { code: 'failedPrecondition' });
   const name = expiredFile('tiny-0.crt').replace(/\.crt$/, '');
   const subject = { name, commonName: 'tiny-0', organizations: [], hosts: ['localhost', '127.0.0.1'] };
@@ -233,10 +233,10 @@ t.test("after expire, clients reject the component's certificate until it is ren
 });
 
 t.test('restart stops a component gracefully, kill does not', async (t) => {
-  await start();
+  await startComponent();
   await sendRequest(port, 'debug.process', { action: 'restart' });
   t.equal(await waitForExit(), 0);
-  await start();
+  await startComponent();
   await sendRequest(port, 'debug.process', { action: 'kill' });
   t.equal(await waitForExit(), 'SIGKILL');
 });

@@ -160,10 +160,10 @@ export class Plan {
 
   /** Repeats the steps of `body` until they reach `leave`. */
   loop(body: (leave: () => void) => void): void {
-    const start = { step: this.#steps.length };
+    const startLabel = { step: this.#steps.length };
     this.block((leave) => {
       body(leave);
-      this.#goTo(start);
+      this.#goTo(startLabel);
     });
   }
 

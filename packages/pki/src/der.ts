@@ -30,10 +30,10 @@ export function elements(der: Uint8Array): Element[] {
     const lengthBytes = firstLengthByte < 0x80 ? 0 : firstLengthByte & 0x7f;
     const digits = der.subarray(offset + 2, offset + 2 + lengthBytes);
     const length = firstLengthByte < 0x80 ? firstLengthByte : digits.reduce((sum, digit) => sum * 256 + digit, 0);
-    const start = offset + 2 + lengthBytes;
-    if (firstLengthByte === 0x80 || start + length > der.length) throw new Error('an element is cut off');
-    parsedElements.push({ tag, body: der.subarray(start, start + length) });
-    offset = start + length;
+    const bodyStart = offset + 2 + lengthBytes;
+    if (firstLengthByte === 0x80 || bodyStart + length > der.length) throw new Error('an element is cut off');
+    parsedElements.push({ tag, body: der.subarray(bodyStart, bodyStart + length) });
+    offset = bodyStart + length;
   }
   return parsedElements;
 }

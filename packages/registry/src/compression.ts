@@ -17,8 +17,8 @@ const gzipOptions = { chunkSize: 512 * 1024, highWaterMark: 1024 * 1024 };
 const zstdPieceBytes = 128 * 1024;
 const gzipMagic = Buffer.from([0x1f, 0x8b]);
 
-const isGzip = (start: Buffer): boolean => start.subarray(0, 2).equals(gzipMagic);
-export const isCompressed = (start: Buffer): boolean => isGzip(start) || isZstd(start.subarray(0, 4));
+const isGzip = (firstBytes: Buffer): boolean => firstBytes.subarray(0, 2).equals(gzipMagic);
+export const isCompressed = (firstBytes: Buffer): boolean => isGzip(firstBytes) || isZstd(firstBytes.subarray(0, 4));
 
 /**
  * Returns the content of a stream that may be compressed with gzip or zstd. Looks at the first bytes, because
@@ -28,9 +28,9 @@ export const isCompressed = (start: Buffer): boolean => isGzip(start) || isZstd(
 export async function* decompressed(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
   const source = new ByteReader(chunks);
   try {
-    const start = await source.peek(4);
-    if (isGzip(start)) yield* pipeThrough(source.pieces(), zlib.createGunzip(gzipOptions));
-    else if (isZstd(start)) for await (const frame of zstdFrames(source)) yield* unzstd(frame);
+    const firstBytes = await source.peek(4);
+    if (isGzip(firstBytes)) yield* pipeThrough(source.pieces(), zlib.createGunzip(gzipOptions));
+    else if (isZstd(firstBytes)) for await (const frame of zstdFrames(source)) yield* unzstd(frame);
     else yield* source.pieces();
   } finally {
     await source.close();

@@ -18,9 +18,9 @@ const runLengthBlock = 1;
 const isSkippable = (magic: number) => magic >>> 4 === skippableMagic >>> 4;
 
 /** Detects a zstd stream by its first four bytes. */
-export function isZstd(start: Buffer): boolean {
-  if (start.length < magicBytes) return false;
-  const magic = start.readUInt32LE();
+export function isZstd(leadingBytes: Buffer): boolean {
+  if (leadingBytes.length < magicBytes) return false;
+  const magic = leadingBytes.readUInt32LE();
   return magic === frameMagic || isSkippable(magic);
 }
 
@@ -29,9 +29,9 @@ export function isZstd(start: Buffer): boolean {
  * caller reads each frame to its end. Rejects with TarError if the stream is cut off or is not zstd.
  */
 export async function* zstdFrames(source: ByteReader): AsyncGenerator<AsyncGenerator<Buffer>> {
-  for (let start = await source.peek(magicBytes); start.length > 0; start = await source.peek(magicBytes)) {
-    if (!isZstd(start)) throw new TarError('other data follows the zstd frames');
-    if (start.readUInt32LE() === frameMagic) yield readFrame(source);
+  for (let leadingBytes = await source.peek(magicBytes); leadingBytes.length > 0; leadingBytes = await source.peek(magicBytes)) {
+    if (!isZstd(leadingBytes)) throw new TarError('other data follows the zstd frames');
+    if (leadingBytes.readUInt32LE() === frameMagic) yield readFrame(source);
     else {
       const bytes = (await readExactly(source, magicBytes + 4)).readUInt32LE(magicBytes);
       if ((await source.discard(bytes)) < bytes) throw truncatedError();

@@ -124,10 +124,10 @@ class LaneQueue {
   }
 
   read(after: number, bytesMax: number): JournalBatch | undefined {
-    const start = Math.max(after + 1, this.#firstNumber);
+    const startNumber = Math.max(after + 1, this.#firstNumber);
     const entries: Entry[] = [];
     for (let bytes = 0; bytes < bytesMax; ) {
-      const entry = this.#entries.get(start + entries.length);
+      const entry = this.#entries.get(startNumber + entries.length);
       if (entry === undefined) break;
       entries.push(entry);
       bytes += entry.bytes;
@@ -135,8 +135,8 @@ class LaneQueue {
     if (entries.length === 0) return undefined;
     return {
       lines: entries.map(({ line }) => (typeof line === 'string' ? line : line())),
-      last: start + entries.length - 1,
-      dropped: start - 1 - Math.max(after, this.#acknowledged),
+      last: startNumber + entries.length - 1,
+      dropped: startNumber - 1 - Math.max(after, this.#acknowledged),
       fromMs: entries[0]?.timeMs ?? 0,
       toMs: entries.at(-1)?.timeMs ?? 0,
     };

@@ -21,7 +21,7 @@ export function createMessageCollector(
     countMax: options.messagesMax ?? messagesMaxDefault,
     bytesMax,
   });
-  const startMs = clock.nowMs();
+  const startedAtMs = clock.nowMs();
   let count = 0;
   const followers = new Set<MessageListener>();
   const capturing = new Set<MessageListener>();
@@ -55,10 +55,10 @@ export function createMessageCollector(
     recent: () => latest.all(),
     log: () => {
       const records = latest.all();
-      if (records.length === count) return { records, sinceMs: startMs, hasDropped: false };
+      if (records.length === count) return { records, sinceMs: startedAtMs, hasDropped: false };
       // Some records with the oldest timestamp may already be evicted, so the log is complete only from the
       // next millisecond.
-      const sinceMs = (records[0]?.timeMs ?? startMs) + 1;
+      const sinceMs = (records[0]?.timeMs ?? startedAtMs) + 1;
       return { records: records.filter(({ timeMs }) => timeMs >= sinceMs), sinceMs, hasDropped: true };
     },
     pack: (packRecords) => latest.pack(packRecords),

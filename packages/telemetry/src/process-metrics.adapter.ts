@@ -47,13 +47,13 @@ function linuxMetrics(metrics: Metrics): void {
     'Bytes into the network namespace.',
   );
   const sent = metrics.counter('process_network_transmit_bytes_total', 'Bytes out of the network namespace.');
-  /** Returns the words after `start` in each line that begins with it. */
-  const rows = (file: string, start: string) => {
+  /** Returns the words after `prefix` in each line that begins with it. */
+  const rows = (file: string, prefix: string) => {
     const path = `/proc/self/${file}`;
     const lines = existsSync(path) ? readFileSync(path, 'utf8').split('\n') : [];
     return lines
-      .filter((line) => line.startsWith(start))
-      .map((line) => line.slice(start.length).trim().split(/\s+/));
+      .filter((line) => line.startsWith(prefix))
+      .map((line) => line.slice(prefix.length).trim().split(/\s+/));
   };
   // The value `unlimited` parses as NaN, and is reported as 2^64.
   const limit = (name: string) => Number(rows('limits', name)[0]?.[0]) || 2 ** 64;

@@ -31,7 +31,7 @@ export class UsageError extends Error {
   }
 }
 
-const startOfLine = '\r\u001b[2K';
+const eraseLine = '\r\u001b[2K';
 const columnsDefault = 80;
 
 /** A status line that is overwritten with each update. Prints nothing if the terminal is not interactive. */
@@ -45,12 +45,12 @@ export class LiveLine {
   show(text: string): void {
     const { colour, columns = columnsDefault } = this.#terminal;
     if (colour)
-      this.#terminal.write(encoder.encode(`${startOfLine}${terminalLine(text.slice(0, columns - 1))}`));
+      this.#terminal.write(encoder.encode(`${eraseLine}${terminalLine(text.slice(0, columns - 1))}`));
   }
 
   /** Removes the line. The next output starts in its place. */
   clear(): void {
-    if (this.#terminal.colour) this.#terminal.write(encoder.encode(startOfLine));
+    if (this.#terminal.colour) this.#terminal.write(encoder.encode(eraseLine));
   }
 }
 

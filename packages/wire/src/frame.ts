@@ -94,7 +94,7 @@ const referencedBytesMin = 8 * 1024;
 /** Collects frames that are sent together. */
 export class FrameBatch {
   #block = Buffer.allocUnsafeSlow(blockBytes);
-  #start = 0;
+  #partStart = 0;
   #offset = 0;
   #parts: Uint8Array[] = [];
   #bytes = 0;
@@ -179,15 +179,15 @@ export class FrameBatch {
   }
 
   #finishPart(): void {
-    if (this.#offset > this.#start) this.#parts.push(this.#block.subarray(this.#start, this.#offset));
-    this.#start = this.#offset;
+    if (this.#offset > this.#partStart) this.#parts.push(this.#block.subarray(this.#partStart, this.#offset));
+    this.#partStart = this.#offset;
   }
 
   #reserve(bytes: number): void {
     if (this.#offset + bytes <= this.#block.byteLength) return;
     this.#finishPart();
     this.#block = Buffer.allocUnsafeSlow(Math.max(blockBytes, bytes));
-    this.#start = 0;
+    this.#partStart = 0;
     this.#offset = 0;
   }
 

@@ -26,14 +26,14 @@ export interface Timeout {
 export class ResponseTime {
   readonly #world: QueryWorld;
   readonly #observed: ObservedTime;
-  readonly #startMs: number;
+  readonly #startedAtMs: number;
   #observedMs = 0;
   #countedMs = 0;
 
   constructor(world: QueryWorld) {
     this.#world = world;
     this.#observed = new ObservedTime(world.clock, 2 * tickMs);
-    this.#startMs = world.clock.monotonicMs();
+    this.#startedAtMs = world.clock.monotonicMs();
   }
 
   /** Waits briefly, and returns the time counted so far. */
@@ -47,7 +47,7 @@ export class ResponseTime {
   }
 
   timeout(): Timeout {
-    const waitedMs = this.#world.clock.monotonicMs() - this.#startMs;
+    const waitedMs = this.#world.clock.monotonicMs() - this.#startedAtMs;
     return { waitedMs, isOverloaded: waitedMs >= overloadSlowdown * this.#countedMs };
   }
 }

@@ -6,7 +6,7 @@ import { limits } from '../src/limits.js';
 t.test('clients that start at different times align their pings, and never ping late', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('a');
-  const pings: number[][] = [0, 130, 777].map((startMs) => {
+  const pings: number[][] = [0, 130, 777].map((startDelayMs) => {
     const requestTimes: number[] = [];
     const keepAlive: KeepAlive = new KeepAlive(world, {
       quietMs: () => limits.quietMs,
@@ -16,7 +16,7 @@ t.test('clients that start at different times align their pings, and never ping 
       },
       broken: () => t.fail('each ping is answered'),
     });
-    world.timers.setTimeout(() => keepAlive.start(), startMs);
+    world.timers.setTimeout(() => keepAlive.start(), startDelayMs);
     return requestTimes;
   });
   await simulation.run({ untilMs: simulation.nowMs + 20_000 });

@@ -60,8 +60,8 @@ export class Heap<T extends object> {
   }
 
   /** Moves `item` towards the root until the heap order holds. Returns the item's new position. */
-  #siftUp(start: number, item: T): number {
-    let index = start;
+  #siftUp(startIndex: number, item: T): number {
+    let index = startIndex;
     while (index > 0) {
       const parentAt = (index - 1) >> 1;
       const parent = this.#items[parentAt];
@@ -74,8 +74,8 @@ export class Heap<T extends object> {
   }
 
   /** Moves `item` towards the leaves until the heap order holds. */
-  #siftDown(start: number, item: T): void {
-    let index = start;
+  #siftDown(startIndex: number, item: T): void {
+    let index = startIndex;
     for (;;) {
       let childAt = 2 * index + 1;
       let child = this.#items[childAt];
@@ -88,6 +88,6 @@ export class Heap<T extends object> {
       this.#put(index, child);
       index = childAt;
     }
-    if (index !== start) this.#put(index, item);
+    if (index !== startIndex) this.#put(index, item);
   }
 }

@@ -8,7 +8,7 @@ const world = createRealWorld({ host: 'test' });
 const env = { PATH: '/usr/local/bin:/usr/bin:/bin' };
 const encoder = new TextEncoder();
 
-function start(script: string, terminal = false): Promise<InteractiveProcess> {
+function startShell(script: string, terminal = false): Promise<InteractiveProcess> {
   return world.processes.interactive({
     command: '/bin/sh',
     args: ['-c', script],
@@ -25,7 +25,7 @@ async function readAll(stream: AsyncIterable<Uint8Array>): Promise<string> {
 }
 
 t.test('a command receives its input, and returns two output streams and the exit code', async (t) => {
-  const child = await start('cat; echo wrong >&2; exit 7');
+  const child = await startShell('cat; echo wrong >&2; exit 7');
   await child.write(encoder.encode('one '));
   await child.write(encoder.encode('two'));
   child.endInput();
@@ -36,7 +36,7 @@ t.test('a command receives its input, and returns two output streams and the exi
 });
 
 t.test('output can be read after a command exits', async (t) => {
-  const child = await start('echo out; echo wrong >&2');
+  const child = await startShell('echo out; echo wrong >&2');
   await child.exited;
   await world.timers.sleep(50);
   t.equal(await readAll(child.stdout), 'out\n');
@@ -44,7 +44,7 @@ t.test('output can be read after a command exits', async (t) => {
 });
 
 t.test('output streams are pipes that can be opened by name', async (t) => {
-  const child = await start('cat /dev/stdin >/dev/stdout; echo wrong >/dev/stderr');
+  const child = await startShell('cat /dev/stdin >/dev/stdout; echo wrong >/dev/stderr');
   await child.write(encoder.encode('through'));
   child.endInput();
   t.equal(await readAll(child.stdout), 'through');
@@ -67,7 +67,7 @@ t.test('a shell that creates no pipes is named in the error', async (t) => {
 });
 
 t.test('a command waits while nobody reads its output', async (t) => {
-  const child = await start('head -c 3000000 /dev/zero; echo done >&2');
+  const child = await startShell('head -c 3000000 /dev/zero; echo done >&2');
   const stderr = child.stderr[Symbol.asyncIterator]();
   const early = await Promise.race([
     stderr.next().then(() => 'done'),
@@ -79,14 +79,14 @@ t.test('a command waits while nobody reads its output', async (t) => {
 });
 
 t.test('kill also stops child processes of the command', async (t) => {
-  const child = await start('sleep 100 & wait');
+  const child = await startShell('sleep 100 & wait');
   child.kill('SIGKILL');
   t.equal((await child.exited).signal, 'SIGKILL');
   t.equal(await readAll(child.stdout), '', 'the pipe is closed: the sleep is gone too');
 });
 
 t.test('release() ends the output stream even if a background process still holds the pipe', async (t) => {
-  const child = await start('setsid sleep 5 & echo $!; exit 0');
+  const child = await startShell('setsid sleep 5 & echo $!; exit 0');
   await child.exited;
   const output = readAll(child.stdout);
   await world.timers.sleep(50);
@@ -102,7 +102,7 @@ t.test('a missing command is refused', async (t) => {
 });
 
 t.test('a command in a terminal has echo, a size, and an exit code', async (t) => {
-  const child = await start(
+  const child = await startShell(
     `test -t 0 && echo "terminal $(printenv SHELL)"; read line; echo "got $line"; stty size; exit 3`,
     true,
   );
@@ -128,7 +128,7 @@ t.test('if the script utility is missing, the error names the package to install
 });
 
 t.test('a killed terminal leaves no processes behind', async (t) => {
-  const child = await start('echo $$; exec sleep 100', true);
+  const child = await startShell('echo $$; exec sleep 100', true);
   let output = '';
   for await (const chunk of child.stdout) {
     output += Buffer.from(chunk).toString();

@@ -122,11 +122,11 @@ export class SimulatedCluster {
     const world = this.simulation.world(supervisor.host);
     const context = { world, telemetry: silentTelemetry(world, 'test', world.host), links: createLinks() };
     await serveWire(context, { address: supervisor, tls, services: [simulatedSupervisor(this)] });
-    for (const name of this.#componentNames) await this.start(name);
+    for (const name of this.#componentNames) await this.startComponent(name);
     await this.startEngine();
   }
 
-  async start(name: string, role = ''): Promise<void> {
+  async startComponent(name: string, role = ''): Promise<void> {
     const { world, faults } = faultyWorld(this.simulation.world(name));
     const telemetry = silentTelemetry(world, 'test', name);
     const links = createLinks();

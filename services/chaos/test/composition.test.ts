@@ -146,7 +146,7 @@ async function randomStep(run: Run, random: Random): Promise<void> {
     if (isHeld(expectedFacts(accepted), name)) return;
     steps.push(`restart ${name}`);
     cluster.crash(name);
-    return cluster.start(name);
+    return cluster.startComponent(name);
   }
   const isDiskFull = random.int(3) === 0;
   if (isDiskFull) {
@@ -212,7 +212,7 @@ const examples: Readonly<Record<string, (cluster: SimulatedCluster) => Promise<v
     });
     await assert.rejects(cluster.engine.inject({ kind: 'clock', target: 'node-1', skew: '1s' }, fromCommand));
     cluster.crashEngine();
-    await cluster.start('node-1');
+    await cluster.startComponent('node-1');
     await cluster.startEngine();
     assert.equal(cluster.engine.find('f1')?.state, 'failed');
   },
@@ -247,7 +247,7 @@ const examples: Readonly<Record<string, (cluster: SimulatedCluster) => Promise<v
     cluster.simulation.pause('dns-0');
     await cluster.wait(1_000);
     cluster.crash('node-1');
-    await cluster.start('node-1');
+    await cluster.startComponent('node-1');
     await cluster.wait(2_000);
     assert.equal(cluster.of('node-1').faults.skewMs, 5);
     cluster.simulation.resume('dns-0');

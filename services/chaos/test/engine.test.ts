@@ -129,7 +129,7 @@ t.test('a restarted component gets its faults again', async (t) => {
       { state: 'active', error: /etcd-raft-0: / },
       'the error names the member',
     );
-    await cluster.start('etcd-raft-0');
+    await cluster.startComponent('etcd-raft-0');
     await cluster.until(() => cluster.of('etcd-raft-0').links.isFaulty('etcd-raft-1'));
     await cluster.until(() => cluster.of('etcd-raft-0').faults.disk !== undefined);
     await cluster.until(() => cluster.engine.list().every(({ error }) => error === undefined));
@@ -152,7 +152,7 @@ t.test('a disk fault is active even if the component crashes before confirming i
     await crashed;
     t.equal(state, 'active');
     t.notOk(cluster.components.has('etcd-raft-0'));
-    await cluster.start('etcd-raft-0');
+    await cluster.startComponent('etcd-raft-0');
     await cluster.until(isFull);
     t.strictSame(await cluster.engine.heal(), { healed: ['f1'], notHealed: [] });
     t.ok(isHealthy(cluster));
@@ -167,7 +167,7 @@ t.test('a restarted engine continues active faults, and ends those that expired 
       await cluster.engine.inject({ kind: 'pause', target: 'node-1', duration: '10s' }, fromCommand);
       cluster.crashEngine();
       cluster.crash('etcd-raft-0');
-      await cluster.start('etcd-raft-0');
+      await cluster.startComponent('etcd-raft-0');
       await cluster.wait(20_000);
       t.equal(cluster.states.get('node-1'), 'asleep');
       await cluster.startEngine();
@@ -218,7 +218,7 @@ t.test('heal() also removes untracked faults, and heal(id) reports an unreachabl
     t.strictSame(attempt.healed, []);
     t.match(attempt.notHealed, [{ id, why: /node-1/ }]);
     t.equal(cluster.engine.find(id)?.state, 'active', 'the fault stays active');
-    await cluster.start('node-1');
+    await cluster.startComponent('node-1');
     await cluster.until(() => cluster.engine.find(id)?.state === 'healed');
   });
 });
@@ -252,7 +252,7 @@ t.test('a fault that cannot be injected fails, and leaves nothing behind', async
       message: /node-1/,
     });
     t.match(cluster.engine.list(), [{ state: 'failed', error: /node-1/ }]);
-    await cluster.start('node-1');
+    await cluster.startComponent('node-1');
     await cluster.wait(5_000);
     t.ok(isHealthy(cluster));
   });
@@ -284,7 +284,7 @@ t.test('a certificate fault ends when the certificate is renewed outside the eng
   await inCluster(async (cluster) => {
     const record = await cluster.engine.inject({ kind: 'certificate', target: 'node-1' }, fromCommand);
     cluster.expired.delete('node-1');
-    await cluster.start('node-1');
+    await cluster.startComponent('node-1');
     await cluster.until(() => stateOf(cluster, record) === 'healed');
     t.ok(isHealthy(cluster));
   });
@@ -305,12 +305,12 @@ t.test('a fault of the API survives restarts, reaches a new apiserver, and adds 
     };
     t.equal(await totalAfter('apiserver-0', 2), 2);
     cluster.crash('apiserver-0');
-    await cluster.start('apiserver-0');
+    await cluster.startComponent('apiserver-0');
     t.equal(await totalAfter('apiserver-0', 3), 5, 'a restarted apiserver counts from 0');
     cluster.crashEngine();
     await cluster.startEngine();
     t.equal(await totalAfter('apiserver-0', 4), 6, 'a restarted engine counts nothing twice');
-    await cluster.start('apiserver-1');
+    await cluster.startComponent('apiserver-1');
     cluster.setNames([...componentNames, 'apiserver-1']);
     t.equal(await totalAfter('apiserver-1', 1), 7);
     await cluster.until(() => stateOf(cluster, record) === 'healed');
@@ -321,7 +321,7 @@ t.test('a fault of the API survives restarts, reaches a new apiserver, and adds 
 t.test('healing a pod partition records its final hit count, even while a kube-proxy is down', async (t) => {
   await inCluster(async (cluster) => {
     const { engine } = cluster;
-    await cluster.start('kube-proxy-2');
+    await cluster.startComponent('kube-proxy-2');
     cluster.setNames([...componentNames, 'kube-proxy-2']);
     await t.rejects(engine.inject({ ...podPartition, to: 'app in db' }, fromCommand), {
       message: /^fault\.to: /,

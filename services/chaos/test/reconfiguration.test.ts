@@ -45,7 +45,7 @@ t.test('a fault ends when its target is removed, and does not affect a replaceme
     );
     t.strictSame(cluster.of('etcd-raft-0').links.list(), {});
     t.notOk(cluster.components.has('etcd-raft-2'), 'healing does not start the removed member');
-    await cluster.start('etcd-raft-2');
+    await cluster.startComponent('etcd-raft-2');
     cluster.setNames(memberNames);
     await cluster.wait(2_000);
     t.strictSame(

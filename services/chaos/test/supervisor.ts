@@ -40,9 +40,9 @@ export function simulatedSupervisor(cluster: SimulatedCluster): WireService {
 async function control(cluster: SimulatedCluster, name: string, action: unknown): Promise<void> {
   const { simulation, states, expired } = cluster;
   const state = states.get(name);
-  const start = async (): Promise<void> => {
+  const startComponent = async (): Promise<void> => {
     states.set(name, 'running');
-    if (!expired.has(name)) await cluster.start(name);
+    if (!expired.has(name)) await cluster.startComponent(name);
   };
   if (action === 'expire') expired.add(name);
   if (action === 'renew') expired.delete(name);
@@ -50,7 +50,7 @@ async function control(cluster: SimulatedCluster, name: string, action: unknown)
   switch (action) {
     case 'kill':
       cluster.crash(name);
-      simulation.schedule(restartDelayMs, () => void (states.get(name) === 'unknown' && start()));
+      simulation.schedule(restartDelayMs, () => void (states.get(name) === 'unknown' && startComponent()));
       return;
     case 'stop':
       cluster.beforeDown?.(name);
@@ -64,10 +64,10 @@ async function control(cluster: SimulatedCluster, name: string, action: unknown)
       states.set(name, action === 'pause' ? 'asleep' : 'running');
       return;
     case 'start':
-      if (state === 'down' || state === 'unknown') await start();
+      if (state === 'down' || state === 'unknown') await startComponent();
       return;
     default:
       cluster.crash(name);
-      await start();
+      await startComponent();
   }
 }

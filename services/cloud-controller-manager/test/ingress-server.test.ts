@@ -25,7 +25,7 @@ const echoRequest: RequestListener = async (request, response) => {
  * Starts an Ingress server with one backend, and returns the HTTP port. For the path `/retry`, the first
  * backend refuses connections.
  */
-async function start(
+async function startIngress(
   t: { teardown(after: () => void): void },
   serve = echoRequest,
   isStrict = false,
@@ -59,7 +59,7 @@ async function start(
 }
 
 t.test('each request is counted for its Service, and recorded with its attempts', async (t) => {
-  const port = await start(t);
+  const port = await startIngress(t);
   for (const path of ['/retry', '/empty', '/denied']) {
     const client = connect({ host, port });
     client.write(`GET ${path}?token=secret HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n`);
@@ -82,7 +82,7 @@ t.test('each request is counted for its Service, and recorded with its attempts'
 });
 
 t.test('a request that offers HTTP/2 is served with HTTP/1.1', async (t) => {
-  const client = connect({ host, port: await start(t) });
+  const client = connect({ host, port: await startIngress(t) });
   const offer = 'Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAMAAABk\r\n';
   client.write(`GET /a HTTP/1.1\r\nHost: a\r\n${offer}\r\n`);
   client.write(`POST /b HTTP/1.1\r\nHost: a\r\n${offer}Content-Length: 8\r\n\r\nfirst`);
@@ -99,7 +99,7 @@ t.test('a request that offers HTTP/2 is served with HTTP/1.1', async (t) => {
 });
 
 t.test('headers are forwarded immediately in both directions, before any body', async (t) => {
-  const port = await start(t, (request, response) => {
+  const port = await startIngress(t, (request, response) => {
     response.writeHead(200, { 'content-type': 'text/event-stream' }).flushHeaders();
     request.pipe(response);
   });
@@ -112,7 +112,7 @@ t.test('headers are forwarded immediately in both directions, before any body', 
 });
 
 t.test('requests and responses may have 64 KiB of headers', async (t) => {
-  const port = await start(t, ({ headers }, response) => {
+  const port = await startIngress(t, ({ headers }, response) => {
     response.writeHead(200, { 'set-cookie': headers.cookie }).end();
   });
   const sendRequest = async (bytes: number) => {
@@ -130,7 +130,7 @@ t.test('requests and responses may have 64 KiB of headers', async (t) => {
 
 t.test('the server keeps serving after accept() errors', async (t) => {
   const listening = t.capture(Server.prototype, 'listen', Server.prototype.listen);
-  const port = await start(t);
+  const port = await startIngress(t);
   const [, ...servers] = listening(); // The first listener is the backend.
   for (const { receiver } of [...servers, ...servers])
     if (receiver instanceof Server) receiver.emit('error', new Error('accept EMFILE'));
@@ -140,19 +140,19 @@ t.test('the server keeps serving after accept() errors', async (t) => {
 });
 
 t.test('in strict mode, a refused connection is not retried on another backend', async (t) => {
-  const url = `http://${host}:${await start(t, echoRequest, true)}/retry`;
+  const url = `http://${host}:${await startIngress(t, echoRequest, true)}/retry`;
   const status = async () => (await fetch(url, { method: 'HEAD' })).status;
   t.strictSame([await status(), await status()], [502, 200]);
 });
 
 t.test('a POST is retried only if it was not delivered', async (t) => {
   const received: unknown[] = [];
-  const port = await start(t, ({ method, socket }) => {
+  const port = await startIngress(t, ({ method, socket }) => {
     received.push(method);
     socket.destroy();
   });
   for (const method of ['POST', 'GET'])
     t.equal((await fetch(`http://${host}:${port}/two`, { method })).status, 502);
   t.strictSame(received, ['POST', 'GET', 'GET']);
-  t.equal((await fetch(`http://${host}:${await start(t)}/retry`, { method: 'POST' })).status, 200);
+  t.equal((await fetch(`http://${host}:${await startIngress(t)}/retry`, { method: 'POST' })).status, 200);
 });

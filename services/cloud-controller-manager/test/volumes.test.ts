@@ -28,7 +28,7 @@ class MemoryDisks implements DiskStore {
   detach = async (id: string) => !this.isFrozen && this.holders.delete(id);
 }
 
-async function start(t: Parameters<typeof CloudCluster.start>[0]) {
+async function startWithDriver(t: Parameters<typeof CloudCluster.start>[0]) {
   const cluster = await CloudCluster.start(t);
   const disks = new MemoryDisks();
   let connects = 0;
@@ -83,7 +83,7 @@ async function start(t: Parameters<typeof CloudCluster.start>[0]) {
 }
 
 t.test('a disk is provisioned, attached, expanded, cloned, detached and deleted', async (t) => {
-  const { cluster, disks, claim, attach, connects } = await start(t);
+  const { cluster, disks, claim, attach, connects } = await startWithDriver(t);
   t.match(await cluster.get(storageClassKind, 'disk'), { provisioner: driver, allowVolumeExpansion: true });
   t.equal(connects(), 0, 'the driver is not loaded before the first PVC');
   const id = await claim('data');
@@ -126,7 +126,7 @@ t.test('a disk is provisioned, attached, expanded, cloned, detached and deleted'
 });
 
 t.test('a PVC with an unsupported request gets an Event with the reason, and no disk', async (t) => {
-  const { cluster, disks, claim } = await start(t);
+  const { cluster, disks, claim } = await startWithDriver(t);
   await claim('small');
   for (const [name, more] of Object.entries({
     fast: { parameters: { iops: '9' } },
@@ -160,7 +160,7 @@ t.test('a PVC with an unsupported request gets an Event with the reason, and no 
 });
 
 t.test('a disk whose real attachment differs from its VolumeAttachment is reattached', async (t) => {
-  const { cluster, disks, claim, attach } = await start(t);
+  const { cluster, disks, claim, attach } = await startWithDriver(t);
   const id = await claim('data');
   disks.holders.set(id, 'node-7');
   await attach(id);

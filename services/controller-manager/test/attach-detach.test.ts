@@ -48,7 +48,7 @@ const claim = (spec: object = {}, name = 'c') => ({
 });
 
 /** Starts a cluster with two nodes, the CSI PV `v`, and the PVC `c` that is bound to it. */
-async function start(t: Parameters<typeof TestCluster.start>[0], accessModes = ['ReadWriteOnce']) {
+async function startCluster(t: Parameters<typeof TestCluster.start>[0], accessModes = ['ReadWriteOnce']) {
   const controllers = ['attachdetach', 'persistentvolume-binder', 'pod-garbage-collector'];
   const cluster = await TestCluster.start(t, { controllers, nodes: ['node-1', 'node-2'] });
   for (const name of ['node-1', 'node-2'])
@@ -97,7 +97,7 @@ async function start(t: Parameters<typeof TestCluster.start>[0], accessModes = [
 t.test(
   'a pod gets an attachment, and its node lists the volume once the driver has attached it',
   async (t) => {
-    const { cluster, attachments, run, answer, reported } = await start(t);
+    const { cluster, attachments, run, answer, reported } = await startCluster(t);
     await run('a', 'node-1');
     t.match(await attachments(), [
       {
@@ -121,7 +121,7 @@ t.test(
 );
 
 t.test('a volume that a healthy node uses is never detached', async (t) => {
-  const { cluster, run, contend, holders } = await start(t);
+  const { cluster, run, contend, holders } = await startCluster(t);
   await contend();
   t.strictSame(await holders(), ['node-1']);
   await cluster.delete(podKind, 'a', { gracePeriodSeconds: 0 });
@@ -145,7 +145,7 @@ t.test('a volume that a healthy node uses is never detached', async (t) => {
 });
 
 t.test("a terminating pod's volume stays on a lost node until the out-of-service taint", async (t) => {
-  const { cluster, contend, holders, reported } = await start(t);
+  const { cluster, contend, holders, reported } = await startCluster(t);
   await contend();
   await cluster.patch(nodeKind, 'node-1', notReady, 'status');
   await cluster.delete(podKind, 'a');
@@ -156,7 +156,7 @@ t.test("a terminating pod's volume stays on a lost node until the out-of-service
 });
 
 t.test('a volume is force-detached from a lost node six minutes after its pod is deleted', async (t) => {
-  const { cluster, contend, holders } = await start(t);
+  const { cluster, contend, holders } = await startCluster(t);
   await contend();
   await cluster.patch(nodeKind, 'node-1', notReady, 'status');
   await cluster.delete(podKind, 'a', { gracePeriodSeconds: 0 });
@@ -167,7 +167,7 @@ t.test('a volume is force-detached from a lost node six minutes after its pod is
 });
 
 t.test('the attachments of a deleted node are released', async (t) => {
-  const { cluster, contend, holders } = await start(t);
+  const { cluster, contend, holders } = await startCluster(t);
   await contend();
   await cluster.delete(nodeKind, 'node-1');
   await cluster.advance(6_000);
@@ -179,7 +179,7 @@ t.test('if two nodes need a volume, ReadWriteOnce attaches once and ReadWriteMan
     ['ReadWriteOnce', 1],
     ['ReadWriteMany', 2],
   ] as const) {
-    const { cluster, run, holders } = await start(t, [mode]);
+    const { cluster, run, holders } = await startCluster(t, [mode]);
     const spec = { attachRequired: false };
     const driver = {
       apiVersion: 'storage.k8s.io/v1',

@@ -63,7 +63,7 @@ const cronJob = (spec: object = {}): CronJob => ({
     ...spec,
   },
 });
-const start = (
+const startCluster = (
   t: Parameters<typeof TestCluster.start>[0],
   script: (pod: Pod) => PodScript = () => ({ readyAfterMs: 100, exitAfterMs: 1_000 }),
 ) => TestCluster.start(t, { controllers: ['cronjob', 'job', 'garbage-collector'], script });
@@ -76,7 +76,7 @@ const nameAt = (cluster: TestCluster, minutesAgo: number) =>
 t.test(
   'a cron job creates one job per minute, named by its time, and respects the history limit',
   async (t) => {
-    const cluster = await start(t);
+    const cluster = await startCluster(t);
     await cluster.create(cronJobKind, cronJob({ successfulJobsHistoryLimit: 2 }));
     await cluster.advance(minute + 5_000);
     t.strictSame(await jobs(cluster), [nameAt(cluster, 0)]);
@@ -100,7 +100,7 @@ t.test('Forbid skips a run while another is active, Replace stops it, Allow star
     ['Replace', 1],
     ['Allow', 3],
   ] as const) {
-    const cluster = await start(t, () => ({ readyAfterMs: 100, stopAfterMs: 100 }));
+    const cluster = await startCluster(t, () => ({ readyAfterMs: 100, stopAfterMs: 100 }));
     await cluster.create(cronJobKind, cronJob({ concurrencyPolicy }));
     await cluster.advance(3 * minute + 5_000);
     t.equal((await jobs(cluster)).length, count, concurrencyPolicy);
@@ -124,7 +124,7 @@ t.test(
       ['Forbid', scheduled, () => ['other']],
       ['Replace', scheduled, (cluster: TestCluster) => [nameAt(cluster, 0)]],
     ] as const) {
-      const cluster = await start(t, () => ({ readyAfterMs: 100, stopAfterMs: 100 }));
+      const cluster = await startCluster(t, () => ({ readyAfterMs: 100, stopAfterMs: 100 }));
       const owner = await cluster.create(cronJobKind, cronJob({ concurrencyPolicy }));
       await cluster.create<Job>(jobKind, {
         apiVersion: 'batch/v1',
@@ -149,7 +149,7 @@ t.test(
 );
 
 t.test('a suspended cron job starts nothing; afterwards only the latest missed run starts', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   await cluster.create(cronJobKind, cronJob({ suspend: true }));
   await cluster.advance(5 * minute + 5_000);
   t.strictSame(await jobs(cluster), []);
@@ -159,7 +159,7 @@ t.test('a suspended cron job starts nothing; afterwards only the latest missed r
 });
 
 t.test('a schedule with an impossible date is reported in an Event', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   await cluster.create(cronJobKind, cronJob({ timeZone: 'Europe/Berlin', schedule: '59 23 31 2 *' }));
   await cluster.advance(2 * minute);
   t.strictSame(await jobs(cluster), []);
@@ -170,7 +170,7 @@ t.test('a schedule with an impossible date is reported in an Event', async (t) =
 });
 
 t.test('failed jobs have their own history limit', async (t) => {
-  const cluster = await start(t, () => ({ readyAfterMs: 100, exitAfterMs: 500, exitCode: 1 }));
+  const cluster = await startCluster(t, () => ({ readyAfterMs: 100, exitAfterMs: 500, exitCode: 1 }));
   await cluster.create(cronJobKind, cronJob({ failedJobsHistoryLimit: 1 }));
   await cluster.advance(4 * minute + 30_000);
   t.equal((await jobs(cluster)).length, 1);

@@ -11,7 +11,7 @@ const daemonSet = (more: object = {}, spec: Record<string, unknown> = {}): Daemo
   spec: { selector: { matchLabels: labels }, template: template(labels, spec), ...more },
 });
 const nodes = ['node-1', 'node-2', 'node-3'];
-const start = (
+const startCluster = (
   t: Parameters<typeof TestCluster.start>[0],
   script: (pod: Pod) => PodScript = () => ({ readyAfterMs: 1_000 }),
 ) => TestCluster.start(t, { controllers: ['daemonset', 'garbage-collector'], nodes, script });
@@ -24,7 +24,7 @@ const podNodes = async (cluster: TestCluster) =>
   (await cluster.listPods()).map((pod) => pod.spec?.nodeName).sort();
 
 t.test('a DaemonSet has one pod per node, with affinity and tolerations for node problems', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   await cluster.create(daemonSetKind, daemonSet());
   await cluster.until('3 ready', async () => (await status(cluster))?.numberReady === 3);
   t.strictSame(await podNodes(cluster), nodes);
@@ -56,7 +56,7 @@ t.test('a DaemonSet has one pod per node, with affinity and tolerations for node
 });
 
 t.test('taints and selectors restrict nodes; NoExecute evicts pods, NoSchedule does not', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   const taint = (effect: string) => ({ spec: { taints: [{ key: 'dedicated', value: 'gpu', effect }] } });
   await cluster.patch(nodeKind, 'node-1', taint('NoSchedule'));
   await cluster.patch(nodeKind, 'node-2', { spec: { unschedulable: true } });
@@ -77,7 +77,7 @@ t.test('taints and selectors restrict nodes; NoExecute evicts pods, NoSchedule d
 });
 
 t.test('during a rolling update, never more than maxUnavailable pods are missing', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   await cluster.create(daemonSetKind, daemonSet());
   await cluster.until('3 ready', async () => (await status(cluster))?.numberReady === 3);
   await cluster.patch(daemonSetKind, 'agent', withImage('node:2'));
@@ -94,7 +94,7 @@ t.test('during a rolling update, never more than maxUnavailable pods are missing
 });
 
 t.test('with maxSurge, the old daemon pod is deleted only when the new pod is ready', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } };
   await cluster.create(daemonSetKind, daemonSet({ updateStrategy }));
   await cluster.until('3 ready', async () => (await status(cluster))?.numberReady === 3);
@@ -113,7 +113,7 @@ t.test('with maxSurge, the old daemon pod is deleted only when the new pod is re
 });
 
 t.test('OnDelete replaces no pods; a rolling update to a broken image stops at maxUnavailable', async (t) => {
-  const cluster = await start(t, (pod) => (image(pod) === 'bad' ? {} : { readyAfterMs: 500 }));
+  const cluster = await startCluster(t, (pod) => (image(pod) === 'bad' ? {} : { readyAfterMs: 500 }));
   await cluster.create(daemonSetKind, daemonSet({ updateStrategy: { type: 'OnDelete' } }));
   await cluster.until('3 ready', async () => (await status(cluster))?.numberReady === 3);
   await cluster.patch(daemonSetKind, 'agent', withImage('bad'));
@@ -126,7 +126,7 @@ t.test('OnDelete replaces no pods; a rolling update to a broken image stops at m
 });
 
 t.test('a daemon pod that terminated is replaced, with growing delays', async (t) => {
-  const cluster = await start(t, () => ({ readyAfterMs: 100, exitAfterMs: 200, exitCode: 1 }));
+  const cluster = await startCluster(t, () => ({ readyAfterMs: 100, exitAfterMs: 200, exitCode: 1 }));
   await cluster.create(daemonSetKind, daemonSet());
   await cluster.advance(60_000);
   const createdCount = new Set(cluster.podHistory.map((pod) => pod.metadata.uid)).size;
@@ -138,7 +138,7 @@ t.test('a daemon pod that terminated is replaced, with growing delays', async (t
 });
 
 t.test('if a node has two daemon pods, the newer pod is deleted', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   await cluster.create(daemonSetKind, daemonSet());
   await cluster.until('3 ready', async () => (await status(cluster))?.numberReady === 3);
   await cluster.advance(2_000);
@@ -157,7 +157,7 @@ t.test('if a node has two daemon pods, the newer pod is deleted', async (t) => {
 });
 
 t.test('during a surge, a node counts as updated only after its old pod is gone', async (t) => {
-  const cluster = await start(t, (pod) => (image(pod) === 'bad' ? {} : { readyAfterMs: 10 }));
+  const cluster = await startCluster(t, (pod) => (image(pod) === 'bad' ? {} : { readyAfterMs: 10 }));
   const updateStrategy = { rollingUpdate: { maxSurge: 2, maxUnavailable: 0 } };
   await cluster.create(daemonSetKind, daemonSet({ updateStrategy }));
   await cluster.until('3 ready', async () => (await status(cluster))?.numberReady === 3);

@@ -14,7 +14,7 @@ const withImage = (name: string) => ({
   spec: { template: { spec: { containers: [{ name: 'main', image: name }] } } },
 });
 /** By default, pods become ready after a second, except those with the image `bad`. */
-const start = (
+const startCluster = (
   t: Parameters<typeof TestCluster.start>[0],
   script: (pod: Pod) => PodScript = (pod) => (image(pod) === 'bad' ? {} : { readyAfterMs: 1_000 }),
 ) =>
@@ -40,7 +40,7 @@ const isDone = async (cluster: TestCluster) => {
 };
 
 t.test('a rollout respects maxSurge and maxUnavailable, and reports its progress', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   const strategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 1 } };
   await cluster.create(deploymentKind, deployment(5, { strategy }));
   await cluster.until('5 available', () => isDone(cluster));
@@ -125,7 +125,7 @@ t.test('a late request of a former leader does not resize a set that its success
 });
 
 t.test('a broken image leads to ProgressDeadlineExceeded, and a rollback recovers', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   await cluster.create(deploymentKind, deployment(4, { progressDeadlineSeconds: 20 }));
   await cluster.until('4 available', () => isDone(cluster));
   await cluster.patch(deploymentKind, 'web', withImage('bad'));
@@ -156,7 +156,7 @@ t.test('revisions are exact 64-bit integers; an invalid one counts as 0', async 
     ['many', '1'],
     ['99999999999999999999', '1'],
   ] as const) {
-    const cluster = await start(t);
+    const cluster = await startCluster(t);
     await cluster.create(deploymentKind, deployment(1));
     await cluster.until('available', () => isDone(cluster));
     const [old] = await sets(cluster);
@@ -171,7 +171,7 @@ t.test('revisions are exact 64-bit integers; an invalid one counts as 0', async 
 });
 
 t.test('Recreate never runs old and new pods at the same time', async (t) => {
-  const cluster = await start(t, () => ({ readyAfterMs: 500, stopAfterMs: 3_000 }));
+  const cluster = await startCluster(t, () => ({ readyAfterMs: 500, stopAfterMs: 3_000 }));
   await cluster.create(deploymentKind, deployment(3, { strategy: { type: 'Recreate' } }));
   await cluster.until('3', () => isDone(cluster));
   await cluster.patch(deploymentKind, 'web', withImage('node:2'));
@@ -191,7 +191,7 @@ t.test('Recreate never runs old and new pods at the same time', async (t) => {
 });
 
 t.test('a paused rollout accepts changes and scaling; after resume it rolls out once', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   await cluster.create(deploymentKind, deployment(2));
   await cluster.until('2', () => isDone(cluster));
   await cluster.patch(deploymentKind, 'web', { spec: { paused: true } });
@@ -210,7 +210,7 @@ t.test('a paused rollout accepts changes and scaling; after resume it rolls out 
 });
 
 t.test('revisionHistoryLimit is the number of old sets that are kept', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   await cluster.create(deploymentKind, deployment(1, { revisionHistoryLimit: 1 }));
   await cluster.until('1', () => isDone(cluster));
   for (const name of ['node:2', 'node:3', 'node:4']) {
@@ -222,7 +222,7 @@ t.test('revisionHistoryLimit is the number of old sets that are kept', async (t)
 });
 
 t.test('old sets are kept during a rollout, because an undo may need them', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   await cluster.create(deploymentKind, deployment(2, { revisionHistoryLimit: 0 }));
   await cluster.until('2', () => isDone(cluster));
   await cluster.patch(deploymentKind, 'web', withImage('bad'));
@@ -237,7 +237,7 @@ t.test('old sets are kept during a rollout, because an undo may need them', asyn
 });
 
 t.test('scaling during a stuck rollout changes both sets in proportion', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   const strategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 2, maxUnavailable: 2 } };
   await cluster.create(deploymentKind, deployment(10, { strategy }));
   await cluster.until('10', () => isDone(cluster));
@@ -254,7 +254,7 @@ t.test('scaling during a stuck rollout changes both sets in proportion', async (
 });
 
 t.test('a Deployment adopts matching ReplicaSets without an owner', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   const orphan: ReplicaSet = {
     apiVersion: 'apps/v1',
     kind: 'ReplicaSet',
@@ -274,7 +274,7 @@ t.test('a Deployment adopts matching ReplicaSets without an owner', async (t) =>
 });
 
 t.test('a ReplicaSet name collision increments collisionCount', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   await cluster.create(deploymentKind, deployment(1));
   await cluster.until('1', () => isDone(cluster));
   const [originalSet] = await sets(cluster);
@@ -293,7 +293,7 @@ t.test('a ReplicaSet name collision increments collisionCount', async (t) => {
 });
 
 t.test('a changed minReadySeconds is copied to the existing ReplicaSet', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   await cluster.create(deploymentKind, deployment(2));
   await cluster.until('2', () => isDone(cluster));
   await cluster.patch(deploymentKind, 'web', { spec: { minReadySeconds: 10 } });

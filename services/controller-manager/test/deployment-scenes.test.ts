@@ -16,7 +16,7 @@ import {
   ownedBy,
   podInState,
   Scene,
-  startMs,
+  sceneStartMs,
   templateOf,
   workload,
 } from './scene.js';
@@ -127,7 +127,7 @@ t.test('Progressing is renewed by any progress, and fails only after the deadlin
     return rolloutStatus(
       deployment({ replicas: 3, ...spec }, status),
       sets,
-      startMs + seconds * 1000,
+      sceneStartMs + seconds * 1000,
     ).conditions?.find(({ type }) => type === 'Progressing');
   };
   t.strictSame(progressingAfter(600, {}), updated);
@@ -157,7 +157,7 @@ t.test('a complete rollout stays complete when pods fail, and reports ReplicaFai
       status: { replicas: 3, availableReplicas, conditions: [failure] },
     };
     t.hasStrict(
-      rolloutStatus(deployment({ replicas: 4 }, { conditions: [complete] }), { current, old: [] }, startMs),
+      rolloutStatus(deployment({ replicas: 4 }, { conditions: [complete] }), { current, old: [] }, sceneStartMs),
       {
         unavailableReplicas: 4 - availableReplicas,
         conditions: [complete, { type: 'Available', status }, failure],
@@ -176,7 +176,7 @@ t.test('pausing and resuming are recorded, but do not hide a missed deadline', a
   ] as const) {
     const conditions = reason && [{ type: 'Progressing', status: 'Unknown', reason }];
     t.equal(
-      withPauseAndStart(deployment(spec, { conditions }), setOf('new', 1, 1), startMs).status?.conditions?.[0]
+      withPauseAndStart(deployment(spec, { conditions }), setOf('new', 1, 1), sceneStartMs).status?.conditions?.[0]
         ?.reason,
       expected,
     );

@@ -19,7 +19,7 @@ const service = (more: object = {}): Service => ({
   metadata: { name: 'web', namespace: 'default' },
   spec: { selector: labels, ports: [{ name: 'http', port: 80, targetPort: 8080 }], ...more },
 });
-const start = (t: Parameters<typeof TestCluster.start>[0]) =>
+const startCluster = (t: Parameters<typeof TestCluster.start>[0]) =>
   TestCluster.start(t, {
     controllers: ['endpoints', 'endpointslice', 'endpointslicemirroring'],
     script: () => ({ readyAfterMs: 200, stopAfterMs: 5_000 }),
@@ -39,7 +39,7 @@ const sliceEndpoints = async (cluster: TestCluster) =>
   (await slices(cluster)).flatMap(({ endpoints }) => endpoints ?? []);
 
 t.test("ready pods become endpoints; a terminating pod's endpoint is serving but not ready", async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   await cluster.create(serviceKind, service());
   await addPod(cluster, 'a');
   await addPod(cluster, 'b');
@@ -72,7 +72,7 @@ t.test("ready pods become endpoints; a terminating pod's endpoint is serving but
 });
 
 t.test('Endpoints that differ from the last reconciled state are reconciled again', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   await cluster.create(serviceKind, service());
   await addPod(cluster, 'a');
   const addresses = async () =>
@@ -150,7 +150,7 @@ t.test('publishNotReadyAddresses marks endpoints as ready; headless slices get a
 });
 
 t.test('Endpoints of a Service without a selector are copied to slices, also after changes', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   const { selector: _selector, ...spec } = service().spec ?? {};
   await cluster.create(serviceKind, { ...service(), spec });
   const subsets = [
@@ -177,7 +177,7 @@ t.test('Endpoints of a Service without a selector are copied to slices, also aft
 });
 
 t.test('slices have the labels of their Service, and the protocols of its ports', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   const ports = [{ name: 'http', port: 80, targetPort: 8080, appProtocol: 'kubernetes.io/h2c' }];
   const baseService = service({ ports });
   await cluster.create(serviceKind, {
@@ -304,7 +304,7 @@ t.test('as few slices as possible are written', async (t) => {
 });
 
 t.test('Endpoints omit pods without the named port, and an ExternalName Service has none', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   const external = service({ type: 'ExternalName', externalName: 'x.example' });
   await cluster.create(serviceKind, { ...external, metadata: { name: 'external', namespace: 'default' } });
   await cluster.create(serviceKind, service({ ports: [{ port: 80, targetPort: 'mistyped' }] }));

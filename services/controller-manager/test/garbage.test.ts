@@ -28,7 +28,7 @@ const deployment = (): Deployment => ({
   metadata: { name: 'web', namespace: 'default' },
   spec: { replicas: 2, selector: { matchLabels: labels }, template: template(labels) },
 });
-const start = (t: Parameters<typeof TestCluster.start>[0]) =>
+const startCluster = (t: Parameters<typeof TestCluster.start>[0]) =>
   TestCluster.start(t, {
     controllers: [
       'deployment',
@@ -41,7 +41,7 @@ const start = (t: Parameters<typeof TestCluster.start>[0]) =>
     script: () => ({ readyAfterMs: 200, stopAfterMs: 1_000 }),
   });
 const startWithDeployment = async (t: Parameters<typeof TestCluster.start>[0]) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   await cluster.create(deploymentKind, deployment());
   await cluster.until(
     '2',
@@ -92,7 +92,7 @@ t.test('orphan: the dependents stay without their owner', async (t) => {
 });
 
 t.test('an owner with another uid does not count; the reference to a missing owner is removed', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   const map = (name: string, owners: string[], uids: string[]): ConfigMap => ({
     apiVersion: 'v1',
     kind: 'ConfigMap',
@@ -140,7 +140,7 @@ const ownedConfigMap = (name: string, owners: readonly ConfigMap[], blocks = tru
 });
 
 t.test('foreground: dependents with another owner stay, and do not block the deletion', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   const firstOwner = await cluster.create<ConfigMap>(configMapKind, ownedConfigMap('first', []));
   const second = await cluster.create<ConfigMap>(configMapKind, ownedConfigMap('second', []));
   await cluster.create(configMapKind, ownedConfigMap('both', [firstOwner, second]));
@@ -164,7 +164,7 @@ t.test('foreground: dependents with another owner stay, and do not block the del
 });
 
 t.test('foreground: objects in an ownership cycle are eventually deleted', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   const firstOwner = await cluster.create<ConfigMap>(configMapKind, ownedConfigMap('one', []));
   const second = await cluster.create<ConfigMap>(configMapKind, ownedConfigMap('two', [firstOwner]));
   const { ownerReferences } = ownedConfigMap('one', [second]).metadata;
@@ -178,7 +178,7 @@ t.test('foreground: objects in an ownership cycle are eventually deleted', async
 });
 
 t.test('owners in another namespace are invalid, also for cluster-scoped objects', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   const owner = await cluster.create<ConfigMap>(configMapKind, ownedConfigMap('owner', []));
   const child = ownedConfigMap('child', [owner]);
   await cluster.create(configMapKind, {
@@ -205,7 +205,7 @@ t.test('owners in another namespace are invalid, also for cluster-scoped objects
 });
 
 t.test('the Lease of a node is deleted with it', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   const node = await cluster.get<Node>(nodeKind, 'node-1');
   for (let beats = 0; beats < 2; beats += 1)
     await cluster.act(() => renewNodeLease(cluster.client, node, cluster.world.clock.nowMs()));
@@ -216,7 +216,7 @@ t.test('the Lease of a node is deleted with it', async (t) => {
 });
 
 t.test('a deleted namespace is emptied first; every namespace gets the root CA', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   await cluster.create<Namespace>(namespaceKind, {
     apiVersion: 'v1',
     kind: 'Namespace',

@@ -18,7 +18,7 @@ import {
   ownedBy,
   podInState,
   Scene,
-  startMs,
+  sceneStartMs,
   workload,
 } from './scene.js';
 
@@ -85,7 +85,7 @@ t.test('a Job fails or succeeds exactly when a limit or success criterion is rea
     [job({}, { conditions: [{ type: 'FailureTarget', status: 'False' }] }), []],
   ];
   t.strictSame(
-    cases.map(([testJob, pods]) => outcomeOf(testJob, pods, countPods(testJob, pods), startMs)?.reason),
+    cases.map(([testJob, pods]) => outcomeOf(testJob, pods, countPods(testJob, pods), sceneStartMs)?.reason),
     cases.map(([, , reason]) => reason),
   );
 });
@@ -132,7 +132,7 @@ t.test(
     const backoffSecondsAfter = (...finished: Pod[]) => {
       const backoff = new Backoff();
       backoff.note(finished);
-      return Math.max(0, backoff.endMs - startMs) / 1000;
+      return Math.max(0, backoff.endMs - sceneStartMs) / 1000;
     };
     const failures = (count: number) =>
       Array.from({ length: count }, (_, number) => makePod('Failed', `x${number}`));
@@ -159,7 +159,7 @@ t.test('each index has its own backoff, and a replacement pod inherits the failu
   ];
   const plan = (action: string, seconds: number) => {
     const testJob = job({ ...indexed, completions: 2, backoffLimitPerIndex: 2, ...onUnready(action) });
-    const times = { nowMs: startMs + seconds * 1000, backoffEndMs: Number.POSITIVE_INFINITY };
+    const times = { nowMs: sceneStartMs + seconds * 1000, backoffEndMs: Number.POSITIVE_INFINITY };
     const { create, againInMs } = planPods(
       testJob,
       { active: [], terminating: [] },

@@ -23,7 +23,7 @@ const exits = (exitCode = 0, exitAfterMs = 2_000): PodScript => ({
   exitAfterMs,
   exitCode,
 });
-const start = (t: Parameters<typeof TestCluster.start>[0], script: (pod: Pod) => PodScript = () => exits()) =>
+const startCluster = (t: Parameters<typeof TestCluster.start>[0], script: (pod: Pod) => PodScript = () => exits()) =>
   TestCluster.start(t, { controllers: ['job', 'ttl-after-finished', 'garbage-collector'], script });
 const status = async (cluster: TestCluster) => (await cluster.get<Job>(jobKind, 'work')).status;
 const condition = async (cluster: TestCluster, type: string) =>
@@ -35,7 +35,7 @@ const createdPodCount = (cluster: TestCluster) =>
 t.test(
   'a Job runs at most `parallelism` pods at a time, until `completions` pods have succeeded',
   async (t) => {
-    const cluster = await start(t);
+    const cluster = await startCluster(t);
     await cluster.create(jobKind, job({ parallelism: 2, completions: 5 }));
     let maxActive = 0;
     await cluster.until('complete', async () => {
@@ -85,7 +85,7 @@ t.test('the Completed Event is sent once, even if the status write is retried', 
 });
 
 t.test('without completions, the first success completes the job', async (t) => {
-  const cluster = await start(t, () => exits(0, 1_000));
+  const cluster = await startCluster(t, () => exits(0, 1_000));
   await cluster.create(jobKind, job({ parallelism: 3 }));
   await cluster.until('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
   t.equal(createdPodCount(cluster), 3, 'no pod was recreated');
@@ -93,7 +93,7 @@ t.test('without completions, the first success completes the job', async (t) => 
 });
 
 t.test('failed pods are replaced with growing delays, up to backoffLimit', async (t) => {
-  const cluster = await start(t, () => exits(1, 1_000));
+  const cluster = await startCluster(t, () => exits(1, 1_000));
   await cluster.create(jobKind, job({ backoffLimit: 2 }));
   await cluster.until('failed', async () => (await condition(cluster, 'Failed')) !== undefined);
   t.match(await condition(cluster, 'Failed'), {
@@ -113,7 +113,7 @@ t.test('failed pods are replaced with growing delays, up to backoffLimit', async
 t.test(
   "an Indexed Job completes each index, and exposes it in the pod's name, hostname, label and env",
   async (t) => {
-    const cluster = await start(t, (pod) =>
+    const cluster = await startCluster(t, (pod) =>
       exits(index(pod) === 1 && createdPodCount(cluster) <= 3 ? 1 : 0, 1_000),
     );
     await cluster.create(jobKind, job({ completionMode: 'Indexed', completions: 3, parallelism: 3 }));
@@ -128,7 +128,7 @@ t.test(
 );
 
 t.test('backoffLimitPerIndex: an index that fails permanently does not affect the others', async (t) => {
-  const cluster = await start(t, (pod) => exits(index(pod) === 1 ? 1 : 0, 1_000));
+  const cluster = await startCluster(t, (pod) => exits(index(pod) === 1 ? 1 : 0, 1_000));
   await cluster.create(
     jobKind,
     job({ completionMode: 'Indexed', completions: 3, parallelism: 3, backoffLimitPerIndex: 1 }),
@@ -139,7 +139,7 @@ t.test('backoffLimitPerIndex: an index that fails permanently does not affect th
 });
 
 t.test('podFailurePolicy: an exit code can fail the job immediately', async (t) => {
-  const cluster = await start(t, () => exits(42, 1_000));
+  const cluster = await startCluster(t, () => exits(42, 1_000));
   const rules = [{ action: 'FailJob', onExitCodes: { operator: 'In', values: [42] } }];
   await cluster.create(jobKind, job({ backoffLimit: 6, podFailurePolicy: { rules } }));
   await cluster.until('failed', async () => (await condition(cluster, 'Failed')) !== undefined);
@@ -153,7 +153,7 @@ t.test('podFailurePolicy: an exit code can fail the job immediately', async (t) 
 
 t.test('podFailurePolicy Ignore does not count failures', async (t) => {
   let runs = 0;
-  const cluster = await start(t, () => ({ readyAfterMs: 200, exitAfterMs: 500, exitCode: runs > 2 ? 0 : 7 }));
+  const cluster = await startCluster(t, () => ({ readyAfterMs: 200, exitAfterMs: 500, exitCode: runs > 2 ? 0 : 7 }));
   const rules = [{ action: 'Ignore', onExitCodes: { operator: 'In', values: [7] } }];
   await cluster.create(jobKind, job({ backoffLimit: 0, podFailurePolicy: { rules } }));
   await cluster.until('complete', async () => {
@@ -164,7 +164,7 @@ t.test('podFailurePolicy Ignore does not count failures', async (t) => {
 });
 
 t.test('successPolicy: enough successful indexes complete the job and stop the other pods', async (t) => {
-  const cluster = await start(t, (pod) => (index(pod) === 0 ? exits(0, 1_000) : { readyAfterMs: 100 }));
+  const cluster = await startCluster(t, (pod) => (index(pod) === 0 ? exits(0, 1_000) : { readyAfterMs: 100 }));
   const successPolicy = { rules: [{ succeededIndexes: '0', succeededCount: 1 }] };
   await cluster.create(
     jobKind,
@@ -180,7 +180,7 @@ t.test('successPolicy: enough successful indexes complete the job and stop the o
 });
 
 t.test('suspend stops the pods without counting them, resume starts them again', async (t) => {
-  const cluster = await start(t, () => exits(0, 5_000));
+  const cluster = await startCluster(t, () => exits(0, 5_000));
   await cluster.create(jobKind, job({ parallelism: 2, completions: 2 }));
   await cluster.until('2 active', async () => (await status(cluster))?.active === 2);
   const { startTime = '' } = (await status(cluster)) ?? {};
@@ -202,7 +202,7 @@ t.test('suspend stops the pods without counting them, resume starts them again',
 });
 
 t.test('activeDeadlineSeconds terminates a job and its pods', async (t) => {
-  const cluster = await start(t, () => ({ readyAfterMs: 100 }));
+  const cluster = await startCluster(t, () => ({ readyAfterMs: 100 }));
   await cluster.create(jobKind, job({ activeDeadlineSeconds: 30 }));
   await cluster.until('failed', async () => (await condition(cluster, 'Failed')) !== undefined);
   t.match(await condition(cluster, 'Failed'), {
@@ -215,7 +215,7 @@ t.test('activeDeadlineSeconds terminates a job and its pods', async (t) => {
 });
 
 t.test('podReplacementPolicy Failed waits for the old pod to terminate', async (t) => {
-  const cluster = await start(t, () => ({ readyAfterMs: 100, stopAfterMs: 20_000 }));
+  const cluster = await startCluster(t, () => ({ readyAfterMs: 100, stopAfterMs: 20_000 }));
   await cluster.create(jobKind, job({ podReplacementPolicy: 'Failed' }));
   await cluster.until('1 active', async () => (await status(cluster))?.ready === 1);
   const [firstPod] = await cluster.listPods();
@@ -227,7 +227,7 @@ t.test('podReplacementPolicy Failed waits for the old pod to terminate', async (
 });
 
 t.test('ttlSecondsAfterFinished deletes a job and pods; a job managed elsewhere is ignored', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   await cluster.create(jobKind, job({ ttlSecondsAfterFinished: 30 }));
   await cluster.until('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
   await cluster.advance(25_000);
@@ -283,7 +283,7 @@ t.test('index lists are parsed and formatted, and success and failure policies a
 });
 
 t.test('the generateName of an indexed pod ends with its index, also for a long name', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   const metadata = { name: 'a'.repeat(60), namespace: 'default' };
   await cluster.create(jobKind, { ...job({ completionMode: 'Indexed', completions: 1 }), metadata });
   await cluster.until('a pod', () => createdPodCount(cluster) === 1);
@@ -291,7 +291,7 @@ t.test('the generateName of an indexed pod ends with its index, also for a long 
 });
 
 t.test('pods that are orphaned by the deletion of their Job lose the tracking finalizer', async (t) => {
-  const cluster = await start(t, () => ({ readyAfterMs: 100 }));
+  const cluster = await startCluster(t, () => ({ readyAfterMs: 100 }));
   await cluster.create(jobKind, job());
   await cluster.advance(1_000);
   await cluster.delete(jobKind, 'work');
@@ -303,7 +303,7 @@ t.test('pods that are orphaned by the deletion of their Job lose the tracking fi
 });
 
 t.test('an index keeps its number of failures although its failed pod is deleted', async (t) => {
-  const cluster = await start(t, () => exits(1, 500));
+  const cluster = await startCluster(t, () => exits(1, 500));
   await cluster.create(jobKind, job({ completionMode: 'Indexed', completions: 1, backoffLimitPerIndex: 1 }));
   await cluster.advance(2_000);
   await cluster.delete(podKind, (await cluster.listPods())[0]?.metadata.name ?? '');

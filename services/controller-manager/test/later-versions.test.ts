@@ -24,7 +24,7 @@ import { head, Scene } from './scene.js';
 
 const workload = { selector: { matchLabels: { app: 'web' } }, template: template({ app: 'web' }) };
 
-async function start(t: Test, controllerNames: readonly string[], more: Partial<ClusterSetup> = {}) {
+async function startCluster(t: Test, controllerNames: readonly string[], more: Partial<ClusterSetup> = {}) {
   const script = () => ({ readyAfterMs: 100, stopAfterMs: 5_000 });
   const lab = await TestCluster.start(t, {
     controllers: controllerNames,
@@ -53,7 +53,7 @@ async function start(t: Test, controllerNames: readonly string[], more: Partial<
 t.test('feature-gated controllers send no requests in the oldest Kubernetes version', async (t) => {
   const paths: string[] = [];
   const later = controllers.filter(({ feature }) => feature).map(({ name }) => name);
-  const { lab } = await start(t, later, {
+  const { lab } = await startCluster(t, later, {
     kubernetesVersion: undefined,
     answer: ({ path }) => void paths.push(path),
   });
@@ -62,7 +62,7 @@ t.test('feature-gated controllers send no requests in the oldest Kubernetes vers
 });
 
 t.test('workload statuses follow the rules of later Kubernetes versions', async (t) => {
-  const { lab, create, statusAfter } = await start(t, ['deployment', 'replicaset', 'job', 'statefulset']);
+  const { lab, create, statusAfter } = await startCluster(t, ['deployment', 'replicaset', 'job', 'statefulset']);
   await create(deploymentKind, 'web', { replicas: 3, ...workload });
   await lab.patch(deploymentKind, 'web', { spec: { replicas: 1 } });
   t.has(await statusAfter(1_000, deploymentKind, 'web'), { replicas: 1, terminatingReplicas: 2 });
@@ -85,7 +85,7 @@ t.test('workload statuses follow the rules of later Kubernetes versions', async 
 });
 
 t.test('a PVC has the Unused condition while no pod references it', async (t) => {
-  const { lab, create, statusAfter } = await start(t, ['persistentvolumeclaim-unused']);
+  const { lab, create, statusAfter } = await startCluster(t, ['persistentvolumeclaim-unused']);
   const kind = kinds.persistentVolumeClaimKind;
   const unused = (status: string) => ({ conditions: [{ type: 'Unused', status }] });
   await create(kind, 'data', { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } });
@@ -101,7 +101,7 @@ t.test('a PVC has the Unused condition while no pod references it', async (t) =>
 });
 
 t.test('the CA is published as the only bundle of its signer', async (t) => {
-  const { lab, create } = await start(t, ['kube-apiserver-serving-clustertrustbundle-publisher']);
+  const { lab, create } = await startCluster(t, ['kube-apiserver-serving-clustertrustbundle-publisher']);
   const spec = { signerName: 'kubernetes.io/kube-apiserver-serving', trustBundle: lab.options.caPem };
   await create(kinds.trustBundleKind, 'kubernetes.io:kube-apiserver-serving:old', spec);
   const [bundle, ...otherBundles] = await lab.list<ClusterTrustBundle>(kinds.trustBundleKind);
@@ -114,7 +114,7 @@ t.test('the CA is published as the only bundle of its signer', async (t) => {
 
 t.test('a migration rewrites old objects, and prunes storedVersions only if it succeeds', async (t) => {
   let refusal: string | undefined = 'locked';
-  const { lab, create } = await start(t, ['storage-version-migrator'], {
+  const { lab, create } = await startCluster(t, ['storage-version-migrator'], {
     refuse: ({ method }) => (method === 'PATCH' ? refusal : undefined),
   });
   const schema = { openAPIV3Schema: { type: 'object' } };
@@ -146,7 +146,7 @@ t.test('a migration rewrites old objects, and prunes storedVersions only if it s
 });
 
 t.test('a taint of a device evicts its pod when the toleration expires', async (t) => {
-  const { lab, create, statusAfter } = await start(t, ['device-taint-eviction']);
+  const { lab, create, statusAfter } = await startCluster(t, ['device-taint-eviction']);
   const requests = [{ name: 'gpu', exactly: { deviceClassName: 'gpu' } }];
   const claim = await create(kinds.resourceClaimKind, 'gpu', { devices: { requests } });
   const resourceClaims = [{ name: 'gpu', resourceClaimName: 'gpu' }];

@@ -30,13 +30,13 @@ for (const [kind, controller, availableField] of [
     spec: { minReadySeconds: 5, ...workload },
   });
   const owner = ownerWith();
-  const start = (initialOwner = owner) =>
+  const createScene = (initialOwner = owner) =>
     new Scene(controller, initialOwner, head('Node', 'a'), ...revisionsOf(owner, 'new'));
   const makePod = (name: string, node = 'a') =>
     podInState('Ready', name, { ...ownedBy(owner), ...ofRevision('new') }, node);
 
   t.test(`${kind}: a pod that the watch does not report is created again only after 30 s`, async (t) => {
-    const scene = start();
+    const scene = createScene();
     t.strictSame(await scene.run(), ['POST pods']);
     // Store the written status, because the Job controller does not continue until it observes that status.
     t.strictSame(await scene.put({ ...owner, status: scene.status }).run(29_000), []);
@@ -51,7 +51,7 @@ for (const [kind, controller, availableField] of [
       [[makePod('web-0'), makePod('web-1')], 'DELETE pods', /^FailedDelete/],
     ] as const) {
       const eager = { ...owner, spec: { ...owner.spec, minReadySeconds: 0 } };
-      const scene = start(eager).put(...pods);
+      const scene = createScene(eager).put(...pods);
       scene.refusals.set(write, apiError('Forbidden', 'no'));
       await scene.run();
       await scene.put({ ...eager, status: scene.status }).run();
@@ -61,12 +61,12 @@ for (const [kind, controller, availableField] of [
   });
 
   t.test(`${kind}: no pod is created while the owner is being deleted`, async (t) => {
-    t.strictSame(await start(ownerWith(deleting)).run(), []);
+    t.strictSame(await createScene(ownerWith(deleting)).run(), []);
   });
 
   if (availableField !== undefined)
     t.test(`${kind}: the status is written only if it changes, as after minReadySeconds`, async (t) => {
-      const scene = start().put(makePod('web-0'));
+      const scene = createScene().put(makePod('web-0'));
       await scene.run();
       t.hasStrict(scene.status, { observedGeneration: 1, [availableField]: 0 });
       await scene.put({ ...owner, status: scene.status }).run(4_900);

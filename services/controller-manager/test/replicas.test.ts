@@ -16,14 +16,14 @@ const barePod = (name: string, more: Partial<Pod['metadata']> = {}): Pod => ({
   metadata: { name, namespace: 'default', labels, ...more },
   spec: { containers: [{ name: 'main', image: 'node:1' }] },
 });
-const start = (t: Parameters<typeof TestCluster.start>[0]) =>
+const startCluster = (t: Parameters<typeof TestCluster.start>[0]) =>
   TestCluster.start(t, {
     controllers: ['replicaset', 'replicationcontroller'],
     script: () => ({ readyAfterMs: 500 }),
   });
 
 t.test('a ReplicaSet creates its pods once, counts them, and reports them in its status', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   await cluster.create(replicaSetKind, set('web', 3));
   await cluster.until('3 available', async () => {
     const { status } = await cluster.get<ReplicaSet>(replicaSetKind, 'web');
@@ -45,7 +45,7 @@ t.test('a ReplicaSet creates its pods once, counts them, and reports them in its
 });
 
 t.test('matching pods are adopted; pods that no longer match are released and replaced', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   await cluster.create(podKind, barePod('orphan'));
   await cluster.create(replicaSetKind, set('web', 2));
   await cluster.until('2 pods', async () => (await cluster.listPods()).length === 2);
@@ -59,7 +59,7 @@ t.test('matching pods are adopted; pods that no longer match are released and re
 });
 
 t.test('a failed pod is replaced; pods of other owners are ignored', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   const otherOwner = { apiVersion: 'apps/v1', kind: 'DaemonSet', name: 'd', uid: 'u', controller: true };
   await cluster.create(podKind, barePod('theirs', { ownerReferences: [otherOwner] }));
   await cluster.create(replicaSetKind, set('web', 1));
@@ -94,7 +94,7 @@ t.test('failed pod creation sets ReplicaFailure, records an Event and backs off'
 });
 
 t.test('minReadySeconds: a ready pod is not available yet', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   await cluster.create(replicaSetKind, set('web', 1, { minReadySeconds: 30 }));
   const counts = async () => (await cluster.get<ReplicaSet>(replicaSetKind, 'web')).status;
   await cluster.until('ready', async () => (await counts())?.readyReplicas === 1);
@@ -106,7 +106,7 @@ t.test('minReadySeconds: a ready pod is not available yet', async (t) => {
 });
 
 t.test('a ReplicationController works like a ReplicaSet, with a simple selector', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   const rc: ReplicationController = {
     apiVersion: 'v1',
     kind: 'ReplicationController',

@@ -12,9 +12,9 @@ import { type Step, silentTelemetry } from '@kubelab/telemetry';
 import { createSimulation } from '@kubelab/world';
 import { type Controller, runControllers } from '../src/controller.js';
 
-export const startMs = Date.UTC(2026, 0, 1);
+export const sceneStartMs = Date.UTC(2026, 0, 1);
 /** Returns the time at the given number of seconds after the start of a scene. */
-export const atSecond = (seconds: number): string => timestamp(startMs + seconds * 1000);
+export const atSecond = (seconds: number): string => timestamp(sceneStartMs + seconds * 1000);
 const resourceOf = (object: KubeObject) => kinds.find(({ kind }) => kind === object.kind)?.resource ?? '';
 
 /**
@@ -29,7 +29,7 @@ export class Scene {
   readonly refusals = new Map<string, ApiError>();
   /** Responses to reads and deletions by path, for APIs that are not built in. */
   readonly answers = new Map<string, object>();
-  readonly #simulation = createSimulation({ seed: 1, startMs });
+  readonly #simulation = createSimulation({ seed: 1, startMs: sceneStartMs });
   readonly #world = this.#simulation.world('controller-manager');
   readonly #api = new MemoryApi();
   #writes: { readonly target: string; readonly body: KubeObject }[] = [];
@@ -102,7 +102,7 @@ export class Scene {
     const target = `${method} ${path.replace(/^.*?\/v1\/(namespaces\/[^/]+\/)?/, '')}`;
     const body: KubeObject = JSON.parse(new TextDecoder().decode(request.body));
     this.#writes.push({ target, body });
-    for (const [start, error] of this.refusals) if (target.startsWith(start)) throw error;
+    for (const [prefix, error] of this.refusals) if (target.startsWith(prefix)) throw error;
     if (method === 'PATCH' || method === 'DELETE') return this.#read({ method: 'GET', path });
     const stored = { ...body, metadata: { ...body.metadata, resourceVersion: '1000' } };
     return { code: 200, headers: {}, body: Buffer.from(JSON.stringify(stored)) };

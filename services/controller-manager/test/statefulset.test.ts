@@ -33,7 +33,7 @@ const image = (pod: Pod) => pod.spec?.containers[0]?.image;
 const withImage = (name: string) => ({
   spec: { template: { spec: { containers: [{ name: 'main', image: name }] } } },
 });
-const start = (
+const startCluster = (
   t: Parameters<typeof TestCluster.start>[0],
   script: (pod: Pod) => PodScript = () => ({ readyAfterMs: 1_000 }),
 ) =>
@@ -46,7 +46,7 @@ const status = async (cluster: TestCluster) => (await cluster.get<StatefulSet>(s
 const listPodNames = async (cluster: TestCluster) => (await cluster.listPods()).map((pod) => pod.metadata.name);
 
 t.test('OrderedReady starts pods one after the other, and removes the last one first', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   await cluster.create(statefulSetKind, set(3));
   await cluster.advance(900);
   t.strictSame(await listPodNames(cluster), ['db-0'], 'db-0 is not ready yet');
@@ -79,7 +79,7 @@ t.test('OrderedReady starts pods one after the other, and removes the last one f
 });
 
 t.test('Parallel starts all pods at once; a start ordinal shifts their names', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   await cluster.create(statefulSetKind, set(3, { podManagementPolicy: 'Parallel', ordinals: { start: 5 } }));
   await cluster.advance(500);
   t.strictSame(await listPodNames(cluster), ['db-5', 'db-6', 'db-7']);
@@ -88,7 +88,7 @@ t.test('Parallel starts all pods at once; a start ordinal shifts their names', a
 });
 
 t.test('a failed or deleted pod is recreated with the same name', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   await cluster.create(statefulSetKind, set(2));
   await cluster.until('2 ready', async () => (await status(cluster))?.readyReplicas === 2);
   const originalPod = await cluster.get<Pod>(podKind, 'db-0');
@@ -105,7 +105,7 @@ t.test('a failed or deleted pod is recreated with the same name', async (t) => {
 });
 
 t.test('a rolling update goes from the highest ordinal to the partition', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { partition: 2 } };
   await cluster.create(statefulSetKind, set(3, { updateStrategy }));
   await cluster.until('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
@@ -143,7 +143,7 @@ t.test('a rolling update completes although its pods disappear immediately', asy
     // A partition counts from the start ordinal.
     [{ start: 5 }, 2, ['node:1', 'node:1', 'node:2']],
   ] as const) {
-    const cluster = await start(t);
+    const cluster = await startCluster(t);
     const spec = template(labels, { terminationGracePeriodSeconds: 0 });
     const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { partition } };
     await cluster.create(statefulSetKind, set(3, { template: spec, ordinals, updateStrategy }));
@@ -157,7 +157,7 @@ t.test('a rolling update completes although its pods disappear immediately', asy
 });
 
 t.test('returning to an old template reuses its revision with a new number', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   await cluster.create(statefulSetKind, set(1, { revisionHistoryLimit: 1 }));
   await cluster.until('ready', async () => (await status(cluster))?.readyReplicas === 1);
   for (const name of ['node:2', 'node:3', 'node:4', 'node:3']) {
@@ -180,7 +180,7 @@ t.test('returning to an old template reuses its revision with a new number', asy
 });
 
 t.test('a rolling update stops at a pod that does not become ready', async (t) => {
-  const cluster = await start(t, (pod) => (image(pod) === 'bad' ? {} : { readyAfterMs: 500 }));
+  const cluster = await startCluster(t, (pod) => (image(pod) === 'bad' ? {} : { readyAfterMs: 500 }));
   await cluster.create(statefulSetKind, set(3));
   await cluster.until('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
   await cluster.patch(statefulSetKind, 'db', withImage('bad'));
@@ -189,7 +189,7 @@ t.test('a rolling update stops at a pod that does not become ready', async (t) =
 });
 
 t.test('OnDelete updates only pods that the user deletes', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   await cluster.create(statefulSetKind, set(2, { updateStrategy: { type: 'OnDelete' } }));
   await cluster.until('2 ready', async () => (await status(cluster))?.readyReplicas === 2);
   await cluster.patch(statefulSetKind, 'db', withImage('node:2'));
@@ -201,7 +201,7 @@ t.test('OnDelete updates only pods that the user deletes', async (t) => {
 });
 
 t.test('each pod gets a PVC, which is retained or deleted according to the retention policy', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   const policy = { whenScaled: 'Delete', whenDeleted: 'Retain' };
   await cluster.create(
     statefulSetKind,
@@ -268,7 +268,7 @@ t.test('a PVC deleted before its pod is scheduled is recreated; a refused PVC is
 });
 
 t.test('minReadySeconds delays the next pod', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   await cluster.create(statefulSetKind, set(2, { minReadySeconds: 20 }));
   await cluster.advance(15_000);
   t.strictSame(await listPodNames(cluster), ['db-0']);
@@ -307,7 +307,7 @@ t.test('maxUnavailable is the number of pods that are replaced at once', async (
 });
 
 t.test('with whenDeleted: Delete, the StatefulSet owns PVCs that have no other controller', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   const persistentVolumeClaimRetentionPolicy = { whenDeleted: 'Delete' };
   await cluster.create(
     statefulSetKind,
@@ -327,7 +327,7 @@ t.test('with whenDeleted: Delete, the StatefulSet owns PVCs that have no other c
 });
 
 t.test('a rolling update without a partition replaces each pod once', async (t) => {
-  const cluster = await start(t, () => ({ readyAfterMs: 100, stopAfterMs: 0 }));
+  const cluster = await startCluster(t, () => ({ readyAfterMs: 100, stopAfterMs: 0 }));
   const updateStrategy = { type: 'RollingUpdate' };
   await cluster.create(statefulSetKind, set(3, { updateStrategy }));
   await cluster.until('3 ready', async () => (await status(cluster))?.readyReplicas === 3);

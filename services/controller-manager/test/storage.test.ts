@@ -38,7 +38,7 @@ const storageClass = (name: string, more: object = {}): StorageClass => ({
   provisioner: 'kubelab.dev/local',
   ...more,
 });
-const start = (t: Parameters<typeof TestCluster.start>[0]) =>
+const startCluster = (t: Parameters<typeof TestCluster.start>[0]) =>
   TestCluster.start(t, {
     controllers: [
       'persistentvolume-binder',
@@ -57,7 +57,7 @@ const volumePhase = async (cluster: TestCluster, name: string) =>
   (await cluster.find<PersistentVolume>(persistentVolumeKind, name))?.status?.phase;
 
 t.test('a PVC binds to the smallest volume that is large enough', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   for (const [name, size] of [
     ['big', '10Gi'],
     ['fit', '2Gi'],
@@ -77,7 +77,7 @@ t.test('a PVC binds to the smallest volume that is large enough', async (t) => {
 });
 
 t.test('a released PV is not rebound under Retain, and fails under Delete without a plugin', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   await cluster.create(
     persistentVolumeKind,
     volume('kept', '1Gi', { persistentVolumeReclaimPolicy: 'Retain' }),
@@ -102,7 +102,7 @@ t.test('a released PV is not rebound under Retain, and fails under Delete withou
 });
 
 t.test('the local provisioner creates a volume on a node, and deletes it with its PVC', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   await cluster.create(storageClassKind, storageClass('local'));
   await cluster.create(persistentVolumeClaimKind, claim('c', '1Gi', { storageClassName: 'local' }));
   await cluster.until('bound', async () => (await phase(cluster)) === 'Bound');
@@ -134,7 +134,7 @@ t.test('the local provisioner creates a volume on a node, and deletes it with it
 });
 
 t.test('WaitForFirstConsumer waits for the scheduler to choose the node', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   await cluster.create(storageClassKind, storageClass('late', { volumeBindingMode: 'WaitForFirstConsumer' }));
   await cluster.create(persistentVolumeClaimKind, claim('c', '1Gi', { storageClassName: 'late' }));
   await cluster.advance(20_000);
@@ -155,7 +155,7 @@ t.test('WaitForFirstConsumer waits for the scheduler to choose the node', async 
 t.test(
   'a new default StorageClass is assigned to existing PVCs, even with WaitForFirstConsumer',
   async (t) => {
-    const cluster = await start(t);
+    const cluster = await startCluster(t);
     await cluster.delete(storageClassKind, 'standard');
     await cluster.advance(1_000); // Wait for the cache of the admission plugin.
     const { storageClassName: _none, ...spec } = claim('c', '1Gi').spec ?? {};
@@ -173,7 +173,7 @@ t.test(
 t.test(
   'a PVC without a class gets the default one; with an unknown provisioner it stays pending',
   async (t) => {
-    const cluster = await start(t);
+    const cluster = await startCluster(t);
     await cluster.delete(storageClassKind, 'standard');
     await cluster.advance(1_000); // Wait for the cache of the admission plugin.
     await cluster.create(persistentVolumeClaimKind, {
@@ -196,7 +196,7 @@ t.test(
 );
 
 t.test('a PVC is not deleted before the pod that uses it', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   await cluster.create(persistentVolumeKind, volume('v', '1Gi'));
   await cluster.create(persistentVolumeClaimKind, claim('c', '1Gi'));
   const pod: Pod = {
@@ -227,7 +227,7 @@ t.test('a PVC is not deleted before the pod that uses it', async (t) => {
 });
 
 t.test('an ephemeral volume has a PVC that exists as long as its pod', async (t) => {
-  const cluster = await start(t);
+  const cluster = await startCluster(t);
   await cluster.create(storageClassKind, storageClass('local'));
   const volumeClaimTemplate = { spec: claim('x', '1Gi', { storageClassName: 'local' }).spec ?? {} };
   const pod: Pod = {

@@ -52,7 +52,7 @@ async function startApiserver(t: Test, name: string, { certPem: cert, keyPem: ke
  * Starts the proxy with two apiservers, and sends one request so that the proxy has a keep-alive connection
  * to the first apiserver.
  */
-async function start(t: Test) {
+async function startProxy(t: Test) {
   const tls = await certificate();
   const firstServer = await startApiserver(t, 'first', tls);
   const second = await startApiserver(t, 'second', tls);
@@ -82,7 +82,7 @@ async function start(t: Test) {
 }
 
 t.test('open requests to an unresponsive apiserver are aborted, and sent to another one', async (t) => {
-  const { proxy, port, get, sendRequest, pauseFirst, firstServer } = await start(t);
+  const { proxy, port, get, sendRequest, pauseFirst, firstServer } = await startProxy(t);
   const headers = { connection: 'Upgrade', upgrade: 'websocket' };
   const upgraded = await new Promise<{ readonly name: string; readonly ended: Promise<void> }>((resolve) =>
     request({ host, port, path: '/', headers })
@@ -105,7 +105,7 @@ t.test('open requests to an unresponsive apiserver are aborted, and sent to anot
 });
 
 t.test('the proxy picks up changes to the list of apiservers', async (t) => {
-  const { get, sendRequest, apiservers, second } = await start(t);
+  const { get, sendRequest, apiservers, second } = await startProxy(t);
   apiservers.set([second.address]);
   t.equal(await sendRequest(), 'second');
   apiservers.set([]);
@@ -136,7 +136,7 @@ t.test('cookie, HSTS and Clear-Site-Data headers are removed from proxied respon
 });
 
 t.test('a read without a response is sent to another apiserver', async (t) => {
-  const { sendRequest, pauseFirst } = await start(t);
+  const { sendRequest, pauseFirst } = await startProxy(t);
   void pauseFirst();
   t.equal(await sendRequest(), 'second');
 });

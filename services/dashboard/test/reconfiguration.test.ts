@@ -24,7 +24,7 @@ t.test('status polling tracks added and removed components; a new component show
     return { world, telemetry: silentTelemetry(world, 'test', name), links: createLinks() };
   };
   const unary = { 'debug.status': () => ({ head: { ready: true, uptimeMs: 1 }, payload: noBytes }) };
-  const start = (host: string) =>
+  const startComponent = (host: string) =>
     void serveWire(contextOf(host), { address: { host, port: 1 }, tls, services: [{ unary }] });
   const listOf = (...names: string[]): Record<string, Address> =>
     Object.fromEntries(names.map((host) => [host, { host, port: 1 }]));
@@ -36,10 +36,10 @@ t.test('status polling tracks added and removed components; a new component show
     await simulation.run({ untilMs: simulation.nowMs + seconds * 1_000 });
     return polls.states().map(({ name, state }) => `${name} ${state}`);
   };
-  start('node-1');
+  startComponent('node-1');
   components.set(listOf('node-1', 'node-2', 'node-3'));
   t.strictSame(await statesAfter(5), ['node-1 running', 'node-2 starting', 'node-3 starting']);
-  start('node-2');
+  startComponent('node-2');
   components.set(listOf('node-2', 'node-3'));
   t.strictSame(await statesAfter(50), ['node-2 running', 'node-3 down']);
   await t.rejects(clients.queryHistory('status', {}, tls.identity), /no history-0; 'kubelab add history'/);

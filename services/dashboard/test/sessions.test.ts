@@ -3,8 +3,8 @@ import { createSessions } from '../src/sessions.js';
 
 const admin = { commonName: 'kubernetes-admin', organizations: ['system:masters', 'kubelab:operators'] };
 
-function worldAt(start: number) {
-  let nowMs = start;
+function worldAt(startMs: number) {
+  let nowMs = startMs;
   let drawn = 0;
   return {
     pass: (ms: number) => {

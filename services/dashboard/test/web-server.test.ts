@@ -23,7 +23,7 @@ async function freePort(): Promise<number> {
   return typeof address === 'object' && address !== null ? address.port : 0;
 }
 
-async function start() {
+async function startWebServer() {
   const world = createRealWorld({ host: 'dashboard-0' });
   const options = { nowMs: Date.now(), days: 1, serialNumber: new Uint8Array(16).fill(7) };
   const authority = await createAuthority('test-ca', options);
@@ -68,7 +68,7 @@ async function start() {
   return { origin: `http://${host}:${plain}`, port: plain, mint: () => sessions.mint(admin) };
 }
 
-const { origin, port, mint } = await start();
+const { origin, port, mint } = await startWebServer();
 
 /** Exchanges a sign-in token for a session, as the dashboard UI does. */
 async function signIn(token: string): Promise<Response> {

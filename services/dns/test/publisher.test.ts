@@ -89,7 +89,7 @@ async function startBoth(api = new FakeApi()) {
     };
   };
   const peersOfDns0 = new Changing<Record<string, Address>>({ 'dns-1': { host: 'dns-1', port: 1 } });
-  const start = (name: string, peers: MayChange<Record<string, Address>>) => {
+  const startPublisher = (name: string, peers: MayChange<Record<string, Address>>) => {
     const world = simulation.world(name);
     const { client, services, slices } = api;
     const publisher = new Publisher({
@@ -108,8 +108,8 @@ async function startBoth(api = new FakeApi()) {
     return publisher;
   };
   const servers = [
-    start('dns-0', peersOfDns0),
-    start('dns-1', { 'dns-0': { host: 'dns-0', port: 1 } }),
+    startPublisher('dns-0', peersOfDns0),
+    startPublisher('dns-1', { 'dns-0': { host: 'dns-0', port: 1 } }),
   ] as const;
   await advance(10);
   return { api, servers, ends, silent, peersOfDns0 };

@@ -29,7 +29,7 @@ interface Test {
   teardown(after: () => unknown): void;
 }
 
-async function start(
+async function startServer(
   t: Test,
   servers: readonly Address[] = [],
   objects: () => ClusterObjects | undefined = () => objectsOf(cluster),
@@ -97,7 +97,7 @@ const dataOf = ({ answers = [] }: DecodedPacket) =>
   answers.map((record) => ('data' in record ? record.data : undefined));
 
 t.test('cluster names are resolved over UDP and TCP', async (t) => {
-  const { address, telemetry } = await start(t);
+  const { address, telemetry } = await startServer(t);
   const answer = await queryUdp(address, query('web.shop.svc.ZONE'));
   t.match(answer, { id: 1, flag_aa: true, rcode: 'NOERROR' });
   t.strictSame(dataOf(answer), ['10.96.0.20']);
@@ -123,7 +123,7 @@ t.test('cluster names are resolved over UDP and TCP', async (t) => {
 });
 
 t.test('a long DNS response is complete over TCP, and rotates its addresses', async (t) => {
-  const { address } = await start(t);
+  const { address } = await startServer(t);
   const message = query('many.shop.svc.ZONE');
   t.match(await queryUdp(address, message), { flag_tc: true });
   const answers = await queryTcp(address, Array<Buffer>(8).fill(message));
@@ -133,14 +133,14 @@ t.test('a long DNS response is complete over TCP, and rotates its addresses', as
 
 t.test('before objects are loaded, cluster names fail and other names are resolved', async (t) => {
   const upstream = await startUpstream(t, { 'example.com': '192.0.2.7' });
-  const { address } = await start(t, [upstream.address], () => undefined);
+  const { address } = await startServer(t, [upstream.address], () => undefined);
   t.match(await queryUdp(address, query('web.shop.svc.ZONE')), { rcode: 'SERVFAIL' });
   t.match(await queryUdp(address, query('20.0.96.10.in-addr.arpa', 'PTR')), { rcode: 'SERVFAIL' });
   t.strictSame(dataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7']);
 });
 
 t.test('zone transfers are refused, and the DNSSEC OK flag is echoed', async (t) => {
-  const { address } = await start(t);
+  const { address } = await startServer(t);
   for (const type of ['AXFR', 'IXFR'] as const)
     t.match(await queryTcp(address, [query('ZONE', type)]), [{ rcode: 'REFUSED' }]);
   // Append an OPT record with the DO (DNSSEC OK) flag, and set the count of additional records to 1.
@@ -151,7 +151,7 @@ t.test('zone transfers are refused, and the DNSSEC OK flag is echoed', async (t)
 
 t.test('external names are forwarded and cached, and cluster names are never forwarded', async (t) => {
   const upstream = await startUpstream(t, { 'example.com': '192.0.2.7', 'db.example.com': '192.0.2.8' });
-  const { address } = await start(t, [upstream.address]);
+  const { address } = await startServer(t, [upstream.address]);
   const answer = await queryUdp(address, query('Example.com', 'A', 9));
   t.match(answer, { id: 9, questions: [{ name: 'Example.com' }], answers: [{ data: '192.0.2.7' }] });
   t.strictSame(dataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7']);
@@ -164,22 +164,22 @@ t.test('external names are forwarded and cached, and cluster names are never for
 
 t.test('forwarding handles upstream servers that send forged, refused or damaged responses', async (t) => {
   const forged = await startUpstream(t, { 'example.com': '192.0.2.7' }, { wrongFirst: true });
-  const { address } = await start(t, [forged.address]);
+  const { address } = await startServer(t, [forged.address]);
   t.strictSame(dataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7'], 'a wrong id is ignored');
   const refusing = await startUpstream(t, {}, { rcode: 5 });
-  const second = await start(t, [refusing.address, forged.address]);
+  const second = await startServer(t, [refusing.address, forged.address]);
   t.strictSame(
     dataOf(await queryUdp(second.address, query('example.com'))),
     ['192.0.2.7'],
     'the next upstream server is asked',
   );
-  const withoutFallback = await start(t, [refusing.address]);
+  const withoutFallback = await startServer(t, [refusing.address]);
   t.match(await queryUdp(withoutFallback.address, query('example.com')), { rcode: 'SERVFAIL' });
-  t.match(await queryUdp((await start(t)).address, query('example.com')), { rcode: 'SERVFAIL' }, 'no server');
+  t.match(await queryUdp((await startServer(t)).address, query('example.com')), { rcode: 'SERVFAIL' }, 'no server');
   const external = await queryUdp(withoutFallback.address, query('out.shop.svc.ZONE'));
   t.match(external, { rcode: 'NOERROR', answers: [{ type: 'CNAME', data: 'db.example.com' }] });
   const damaged = await startUpstream(t, { 'db.example.com': '192.0.2.8' }, { damaged: true });
-  const { address: last } = await start(t, [damaged.address]);
+  const { address: last } = await startServer(t, [damaged.address]);
   t.strictSame(
     dataOf(await queryUdp(last, query('out.shop.svc.ZONE'))),
     ['db.example.com'],
@@ -190,13 +190,13 @@ t.test('forwarding handles upstream servers that send forged, refused or damaged
 t.test('the next upstream server is used if the first is unreachable', async (t) => {
   const upstream = await startUpstream(t, { 'example.com': '192.0.2.7' });
   // Linux refuses connections to the broadcast address of the loopback interface.
-  const { address } = await start(t, [{ host: '127.255.255.255', port: 53 }, upstream.address]);
+  const { address } = await startServer(t, [{ host: '127.255.255.255', port: 53 }, upstream.address]);
   t.strictSame(dataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7']);
 });
 
 t.test('DNS faults affect only the selected names', async (t) => {
   const startWithFault = (fault: DnsFault) =>
-    start(t, [], () => objectsOf(cluster), [{ ...fault, names: ['web'] }]);
+    startServer(t, [], () => objectsOf(cluster), [{ ...fault, names: ['web'] }]);
   const message = query('web.shop.svc.ZONE');
   const wrong = await startWithFault({ answer: 'wrong' });
   t.strictSame(dataOf(await queryUdp(wrong.address, message)), ['127.255.255.254']);
@@ -225,7 +225,7 @@ t.test('DNS faults affect only the selected names', async (t) => {
 
 t.test('a connection that cannot be accepted does not affect others', async (t) => {
   const listening = t.capture(Server.prototype, 'listen', Server.prototype.listen);
-  const { address } = await start(t);
+  const { address } = await startServer(t);
   for (const { receiver } of listening())
     if (receiver instanceof Server) receiver.emit('error', new Error('accept EMFILE'));
   const [answer] = await queryTcp(address, [query('web.shop.svc.ZONE')]);
@@ -240,7 +240,7 @@ t.test('two servers on the same address get different ports', async (t) => {
 });
 
 t.test('a randomly corrupted DNS query never makes the responder throw', async (t) => {
-  const { responder } = await start(t);
+  const { responder } = await startServer(t);
   const queries = [
     query('db.shop.svc.ZONE'),
     query('_http._tcp.db.shop.svc.ZONE', 'SRV'),
@@ -262,7 +262,7 @@ t.test('a randomly corrupted DNS query never makes the responder throw', async (
 
 t.test('packets that are not queries do not affect other clients', async (t) => {
   const bound = t.capture(Socket.prototype, 'bind', Socket.prototype.bind);
-  const { address } = await start(t);
+  const { address } = await startServer(t);
   const [server] = bound().flatMap(({ receiver }) => (receiver instanceof Socket ? [receiver] : []));
   // Emit a packet from source port 0 as an event, because sending a real one requires root.
   const sender = { address: '127.0.0.1', port: 0, family: 'IPv4', size: 1 };

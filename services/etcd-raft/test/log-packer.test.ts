@@ -7,13 +7,13 @@ import type { Entry } from '../src/raft/types.js';
 import { LogPacker } from '../src/server/replication/log-packer.js';
 import { bytes, EtcdCluster, put, text } from './server/etcd-cluster.js';
 
-const start = { index: 0, term: 0 };
+const logBase = { index: 0, term: 0 };
 /** Creates Raft log entries of 1 KiB each. A compressed block normally holds 128 to 512 such entries. */
 const kibEntries = (firstIndex: number, count: number) =>
   makeEntries(firstIndex, 1, new Array<Uint8Array>(count).fill(Buffer.alloc(1024, 'entry')));
 
 function packedLog(recovered: readonly Entry[]) {
-  const log = new RaftLog(start, recovered, recovered.length, recovered.length);
+  const log = new RaftLog(logBase, recovered, recovered.length, recovered.length);
   let nowMs = 0;
   const packer = new LogPacker({ monotonicMs: () => nowMs }, log);
   /**
@@ -48,7 +48,7 @@ t.test('new entries are compressed once they fill a block, but not under load', 
 
 t.test('a compressed log returns the same results as an uncompressed log', async (t) => {
   const { random } = createSimulation({ seed: 1 }).world('a');
-  const [plain, packed] = [new RaftLog(start, [], 0), new RaftLog(start, [], 0)] as const;
+  const [plain, packed] = [new RaftLog(logBase, [], 0), new RaftLog(logBase, [], 0)] as const;
   const between = (low: number, high: number) => low + random.int(high - low + 1);
   let packedSteps = 0;
   for (let term = 1; term <= 200; term += 1) {

@@ -120,9 +120,9 @@ const cases: [title: string, start: () => Raft, MessageBody, state: string, repl
   ['one refusal decides nothing', candidate, { type: 'requestVoteReply', granted: false }, 'candidate 3'],
   ['a candidate ignores TimeoutNow', candidate, { type: 'timeoutNow' }, 'candidate 3'],
 ];
-for (const [title, start, message, state, reply] of cases)
+for (const [title, setUp, message, state, reply] of cases)
   t.test(title, async (t) => {
-    const raft = start();
+    const raft = setUp();
     t.strictSame(receive(raft, 'c', message), reply === undefined ? [] : [`b -> c ${reply}`]);
     t.equal([raft.role, raft.term, raft.leader].join(' ').trim(), state, 'role, term and leader');
   });

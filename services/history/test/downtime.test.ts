@@ -16,13 +16,13 @@ async function setUp() {
   const run = runner(simulation);
   /** Advances simulated time by this many seconds. */
   const pass = (seconds: number) => run(simulation.world('reader').timers.sleep(seconds * 1_000));
-  const start = async (name: string) => {
+  const startComponent = async (name: string) => {
     const { tracer } = await run(startSource(name));
     const step = { subject: `component/${name}`, text: 'starts' } as const;
     tracer.step({ kind: 'component.started', ...step, causes: [failureOf(name)] });
     tracer.step({ kind: 'component.ready', ...step });
   };
-  for (const name of componentNames) await start(name);
+  for (const name of componentNames) await startComponent(name);
   const history = await run(startHistory());
   await pass(40);
   const fromMs = simulation.startMs + simulation.nowMs;
@@ -31,17 +31,17 @@ async function setUp() {
     await pass(5);
     return (await run(queryHistory<IncidentList>('incidents'))).incidents;
   };
-  return { simulation, compose, run, pass, start, history, fromMs, restart, queryHistory };
+  return { simulation, compose, run, pass, start: startComponent, history, fromMs, restart, queryHistory };
 }
 
 await t.test('history-0 determines when it went down, and what else stopped meanwhile', async (t) => {
-  const { simulation, pass, start, fromMs, restart } = await setUp();
+  const { simulation, pass, start: startComponent, fromMs, restart } = await setUp();
   simulation.crash('history-0');
   await pass(10);
   simulation.crash('dns-1');
   simulation.crash('scheduler-0');
   await pass(10);
-  await start('scheduler-0');
+  await startComponent('scheduler-0');
   await pass(10);
   const incidents = await restart();
   t.strictSame(
@@ -53,14 +53,14 @@ await t.test('history-0 determines when it went down, and what else stopped mean
 
 for (const end of ['a kill of everything', 'a restart of Docker', 'down'])
   await t.test(`${end} is ${end === 'down' ? 'no' : 'one'} incident`, async (t) => {
-    const { simulation, compose, run, pass, start, history, restart, queryHistory } = await setUp();
+    const { simulation, compose, run, pass, start: startComponent, history, restart, queryHistory } = await setUp();
     if (end === 'a kill of everything') simulation.crash('history-0');
     else await run(history.running.stop());
     for (const name of componentNames) simulation.crash(name);
     // `kubelab down` removes the containers, so history-0 restarts with a new container ID.
     if (end === 'down') compose.container = 'second';
     await pass(30);
-    for (const name of componentNames) await start(name);
+    for (const name of componentNames) await startComponent(name);
     const incidents = await restart();
     t.strictSame(
       incidents.map(({ title }) => title),

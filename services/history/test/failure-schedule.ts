@@ -65,7 +65,7 @@ const briefFailures: readonly Failure[] = [
 
 export interface Schedule {
   /** When each brief failure begins, in seconds. */
-  readonly starts: readonly number[];
+  readonly startSeconds: readonly number[];
   /** Sorted by `arrivalMs`. */
   readonly arrivals: readonly { readonly arrivalMs: number; readonly record: StepRecord }[];
   /** Returns the evidence other than steps for a period. */
@@ -81,10 +81,10 @@ export function randomSchedule(
   { seed, count, lateShare }: Record<'seed' | 'count' | 'lateShare', number>,
 ): Schedule {
   const { random } = createSimulation({ seed });
-  const starts = Array.from({ length: count }, (_, index) => 20 + index * 20 + random.int(14));
+  const startSeconds = Array.from({ length: count }, (_, index) => 20 + index * 20 + random.int(14));
   const records = [
     ...lasting(0),
-    ...starts.flatMap((second) => briefFailures[random.int(briefFailures.length)]?.(second) ?? []),
+    ...startSeconds.flatMap((second) => briefFailures[random.int(briefFailures.length)]?.(second) ?? []),
   ];
   const endpoints = [
     { timeMs: atSecond(-100), ready: 1 },
@@ -99,7 +99,7 @@ export function randomSchedule(
   });
   const delayMs = () => (random.next() < lateShare ? random.int(200_000) : 0);
   return {
-    starts,
+    startSeconds,
     arrivals: records
       .map((record) => ({ record, arrivalMs: (record.untilMs ?? record.timeMs) + delayMs() }))
       .sort((a, b) => a.arrivalMs - b.arrivalMs),
@@ -117,7 +117,7 @@ export function recordedSchedule(evidence: Evidence): Schedule {
     arrivalMs = Math.max(arrivalMs, record.timeMs);
     return { record, arrivalMs };
   });
-  return { starts: [], arrivals, surroundings: clusterEvidenceFrom(evidence) };
+  return { startSeconds: [], arrivals, surroundings: clusterEvidenceFrom(evidence) };
 }
 
 function clusterEvidenceFrom(fullEvidence: Omit<Evidence, 'records' | 'nowMs'>): Schedule['surroundings'] {

@@ -56,7 +56,7 @@ for (const [index, [name, lasting]] of Object.entries(lastingFailures).entries()
     const schedule = randomSchedule(lasting, { seed: index, count: 100, lateShare: 0 });
     const run = createReplay(schedule);
     const counts: number[] = [];
-    for (const second of schedule.starts) counts.push(await run.updateAt(second + 5));
+    for (const second of schedule.startSeconds) counts.push(await run.updateAt(second + 5));
     const largest = Math.max(...counts);
     t.ok(
       largest < 100 && schedule.arrivals.length > 300,

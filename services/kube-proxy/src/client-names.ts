@@ -53,32 +53,32 @@ export class ClientNames {
   }
 
   readonly identify = (
-    start: HopStart,
+    hopStart: HopStart,
     isWatched: boolean,
     onSearch: (search: Promise<unknown>) => void,
   ): HopClient | Promise<HopClient> => {
     const { world, loadBalancerIps, podsAreProcesses } = this.#options;
-    const ends = { client: parseSocket(start.source), service: parseSocket(start.destination) };
+    const ends = { client: parseSocket(hopStart.source), service: parseSocket(hopStart.destination) };
     const source = ends.client.address;
     if (loadBalancerIps.includes(source)) return { isRelayed: true };
-    if (![ends.service.address, '127.0.0.1', '::1'].includes(source)) return this.#identifyByAddress(source, start);
+    if (![ends.service.address, '127.0.0.1', '::1'].includes(source)) return this.#identifyByAddress(source, hopStart);
     // Searches are rate-limited, so connections that enter the cluster from outside are skipped.
     const isExternalEntry =
-      ends.service.address === '127.0.0.1' || start.service.startsWith(`${systemServices.ingress}:`);
-    const maySearch = isWatched && start.protocol === 'TCP' && !isExternalEntry;
+      ends.service.address === '127.0.0.1' || hopStart.service.startsWith(`${systemServices.ingress}:`);
+    const maySearch = isWatched && hopStart.protocol === 'TCP' && !isExternalEntry;
     if (!maySearch || this.#searches >= searchesMax) return {};
     if (world.clock.monotonicMs() < this.#nextSearchMs || !podsAreProcesses()) return {};
     const search = this.#processAddress(ends);
     onSearch(search);
-    return search.then((address) => this.#identifyByAddress(address, start));
+    return search.then((address) => this.#identifyByAddress(address, hopStart));
   };
 
-  #identifyByAddress(address: string | undefined, start: HopStart): HopClient | Promise<HopClient> {
+  #identifyByAddress(address: string | undefined, hopStart: HopStart): HopClient | Promise<HopClient> {
     const { world, ownPodAt } = this.#options;
     if (!address) return {};
     const clientPod = ownPodAt(address) ?? this.#remotePodAt(address);
     // Do not retry for UDP: the delay would record a DNS query after the connection that followed it.
-    if (clientPod !== undefined || start.protocol === 'UDP') return { clientPod };
+    if (clientPod !== undefined || hopStart.protocol === 'UDP') return { clientPod };
     return world.timers
       .sleep(lookupRetryMs)
       .then(() => ({ clientPod: ownPodAt(address) ?? this.#podWatch?.podAt(address) }));

@@ -18,7 +18,7 @@ async function serve(name: string): Promise<{ readonly address: Address; close()
   return { address: { host, port: listeningPort(server) }, close: () => void server.close() };
 }
 
-async function start(t: Test, backend: Address) {
+async function startTestEndpoint(t: Test, backend: Address) {
   // Open and close a server to find a free port for the endpoint.
   const front = await serve('');
   front.close();
@@ -47,7 +47,7 @@ t.test('new connections follow a change of the apiserver list', async (t) => {
   const [first, second] = [await serve('first'), await serve('second')];
   t.teardown(first.close);
   t.teardown(second.close);
-  const { front, forwards } = await start(t, first.address);
+  const { front, forwards } = await startTestEndpoint(t, first.address);
   t.equal(await text(connect(front.address)), 'first');
   forwards.set([{ from: front.address, to: [second.address] }]);
   t.equal(await text(connect(front.address)), 'second');
@@ -59,7 +59,7 @@ t.test(
     const server = createServer({ allowHalfOpen: true }).listen(0, host);
     await once(server, 'listening');
     t.teardown(() => void server.close());
-    const { front, simulation, tracer } = await start(t, { host, port: listeningPort(server) });
+    const { front, simulation, tracer } = await startTestEndpoint(t, { host, port: listeningPort(server) });
     const waits: [string, number][] = [];
     tracer.step = (step) => {
       if (step.kind === 'api.hung')

@@ -29,7 +29,7 @@ t.test('when a kube-proxy exits, another on the machine immediately takes over i
       return { key: `${host}:${port}`, host, port, service: 'default/a', backends, affinityMs: undefined };
     }),
   );
-  const start = async () => {
+  const startProxy = async () => {
     const neighbours = new LocalNeighbours(world, hubAddress);
     const proxy = new TcpProxy({ world, neighbours, telemetry: silentTelemetry(world, 'kube-proxy', 'a') });
     proxy.apply(listeners);
@@ -42,7 +42,7 @@ t.test('when a kube-proxy exits, another on the machine immediately takes over i
       },
     };
   };
-  let proxies = [await start(), await start(), await start()];
+  let proxies = [await startProxy(), await startProxy(), await startProxy()];
   t.teardown(() => {
     for (const { end } of proxies) end();
   });
@@ -59,7 +59,7 @@ t.test('when a kube-proxy exits, another on the machine immediately takes over i
     t.ok(world.clock.monotonicMs() - startMs < 2_000, 'the takeover comes before the regular retry');
   }
   const [last] = proxies;
-  const waiting = await start();
+  const waiting = await startProxy();
   proxies.push(waiting);
   last?.proxy.apply(listeners.map((listener) => ({ ...listener, backends: [] })));
   while (waiting.proxy.bound().length < listeners.length) await world.timers.sleep(5);

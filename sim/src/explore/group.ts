@@ -88,7 +88,7 @@ export class RaftGroup {
     this.#remaining = { campaign: campaigns, propose: proposals, crash: crashes, deviate: deviations };
     const hardState = { term: 0, votedFor: undefined, commit: 0 };
     this.#members = memberNames.slice(0, bounds.members).map((name) => {
-      const raft = this.#start(name, hardState, []);
+      const raft = this.#createRaft(name, hardState, []);
       return { name, raft, hardState, entries: [], writing: undefined };
     });
   }
@@ -181,7 +181,7 @@ export class RaftGroup {
       .join('; ');
   }
 
-  #start(id: string, hardState: HardState, entries: readonly Entry[]): Raft {
+  #createRaft(id: string, hardState: HardState, entries: readonly Entry[]): Raft {
     const { members } = this.#bounds;
     const log = new RaftLog({ index: 0, term: 0 }, entries, hardState.commit, 0);
     const configuration = { voters: memberNames.slice(0, members), votersOutgoing: [], learners: [] };
@@ -217,7 +217,7 @@ export class RaftGroup {
     const member = this.#member(at);
     member.writing = undefined;
     this.#pending = this.#pending.filter((item) => item.type !== 'write' || item.at !== at);
-    member.raft = this.#start(member.name, member.hardState, member.entries);
+    member.raft = this.#createRaft(member.name, member.hardState, member.entries);
     this.#invariants.restarted(member.name);
     this.#processReady(member);
   }

@@ -63,7 +63,7 @@ export class Trial {
   /** Applies the faults and their repairs. Returns what happened, and the new reports. */
   async play(schedule: readonly PlannedFault[]): Promise<{ truth: GroundTruth; incidents: Incident[] }> {
     const { scene } = this;
-    const startMs = scene.nowMs;
+    const startedAtMs = scene.nowMs;
     const faults: Fault[] = [];
     const earlier: IncidentSummary[] = [];
     const repairs: Promise<void>[] = [];
@@ -74,7 +74,7 @@ export class Trial {
       await scene.pass(Math.max(0, planned.gapMs - leadMs) / 1_000);
       this.#writer.alertUntilMs = scene.nowMs + fastWritesMs;
       await scene.pass(leadMs / 1_000);
-      if (planned.gapMs > 0) earlier.push(...(await scene.summaries(startMs)));
+      if (planned.gapMs > 0) earlier.push(...(await scene.summaries(startedAtMs)));
       const isFree = (name: string) =>
         faults.every(({ victim, toMs }) => victim !== name || toMs < scene.nowMs - 3_000);
       const fallbackVictims = planned.action === 'change' ? [] : scene.cluster.store.members();
@@ -87,7 +87,7 @@ export class Trial {
     await scene.pass(resolveWaitSeconds.first);
     for (
       let seconds = 0;
-      seconds < resolveWaitSeconds.max && !(await this.#hasRecovered(startMs));
+      seconds < resolveWaitSeconds.max && !(await this.#hasRecovered(startedAtMs));
       seconds += 3
     )
       await scene.pass(3);
@@ -97,11 +97,11 @@ export class Trial {
       facts: scene.facts.splice(0),
       electionsMs: scene.cluster.store.electedAtMs
         .map((ms) => scene.simulation.startMs + ms)
-        .filter((ms) => ms > startMs),
+        .filter((ms) => ms > startedAtMs),
       waits: this.#writer.waits.splice(0),
       failures: this.#caller.failures.splice(0),
     };
-    return { truth, incidents: await scene.incidents(startMs) };
+    return { truth, incidents: await scene.incidents(startedAtMs) };
   }
 
   /**

@@ -30,7 +30,7 @@ type StartComponent = (world: World, dependencies: ComponentDependencies) => Pro
 interface Host {
   readonly component: string;
   readonly start: StartComponent;
-  starts: number;
+  startCount: number;
   running: RunningComponent | undefined;
 }
 
@@ -125,19 +125,19 @@ export class SimulatedCluster {
       this.store.restart(name);
       return;
     }
-    host.starts += 1;
-    const { starts } = host;
+    host.startCount += 1;
+    const { startCount } = host;
     const { timings, kubernetesVersion } = this.#options;
     const world = { timings, kubernetesVersion, ...this.#simulation.world(name) };
     runSimulated(world, host.component, this.#options, (dependencies) =>
       host.start(world, dependencies),
     ).then(
       (running) => {
-        if (host.starts === starts && this.#simulation.isUp(name)) host.running = running;
+        if (host.startCount === startCount && this.#simulation.isUp(name)) host.running = running;
       },
       (error: unknown) => {
         const reason = error instanceof Error ? (error.stack ?? error.message) : String(error);
-        if (host.starts === starts) this.#options.fail('start', `${name} does not start: ${reason}`);
+        if (host.startCount === startCount) this.#options.fail('start', `${name} does not start: ${reason}`);
       },
     );
   }
@@ -174,7 +174,7 @@ export class SimulatedCluster {
   }
 
   #add(name: string, component: string, start: StartComponent): void {
-    this.#hosts.set(name, { component, start, starts: 0, running: undefined });
+    this.#hosts.set(name, { component, start, startCount: 0, running: undefined });
   }
 
   #client(world: World, tls: TlsMaterial, addresses: readonly Address[]): Client {

@@ -83,7 +83,7 @@ class Run {
   #violation: Violation | undefined;
   #watchers: readonly Watcher[] = [];
 
-  constructor(options: ClusterRunOptions, start: typeof startControllerManager) {
+  constructor(options: ClusterRunOptions, startControllers: typeof startControllerManager) {
     this.#options = options;
     this.#simulation = createSimulation({ seed: options.seed });
     const { random } = this.#simulation;
@@ -95,7 +95,7 @@ class Run {
       new SimulationRecorder({ seed, simulation: this.#simulation, components: hostNames, write: record });
     this.#cluster = new SimulatedCluster(this.#simulation, {
       settings: this.#settings,
-      startControllerManager: start,
+      startControllerManager: startControllers,
       withLogs: options.withLogs === true,
       note: (what) => this.#note(what),
       recorder: this.#recorder,

@@ -68,13 +68,13 @@ class ContainerControl {
    */
   async settled(): Promise<ComponentStatus> {
     const { clock, timers } = this.#dependencies.context.world;
-    const startMs = clock.monotonicMs();
+    const startedAtMs = clock.monotonicMs();
     for (;;) {
       this.#status = await this.#target.status();
       const { state, needsDocker } = this.#status;
       const mayBeBusy = needsDocker !== undefined && (state === 'paused' || state === 'unresponsive');
       if (state !== 'restarting' && !mayBeBusy) return this.#status;
-      if (clock.monotonicMs() - startMs > (mayBeBusy ? unresponsiveMsMax : restartMsMax)) return this.#status;
+      if (clock.monotonicMs() - startedAtMs > (mayBeBusy ? unresponsiveMsMax : restartMsMax)) return this.#status;
       await timers.sleep(pollMs * 5);
     }
   }

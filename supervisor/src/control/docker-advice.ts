@@ -74,7 +74,7 @@ export function mergeDockerAdvice<Component extends Pick<ComponentStatus, 'name'
 
 /**
  * From the network, stopped, removed and disconnected containers look the same. Recreating repairs all of
- * them, but discards their Docker logs, so `start` comes first if it can work.
+ * them, but discards their Docker logs, so `startAdvice` comes first if it can work.
  */
 function downAdvice(down: readonly DownComponent[], componentNames: readonly string[]): string {
   const containers = unique(
@@ -90,10 +90,10 @@ function downAdvice(down: readonly DownComponent[], componentNames: readonly str
   );
   if (emptyMachines.length > 0)
     return `${problem}. If ${emptyMachines.join(' or ')} was recreated, its components must be recreated too. Run '${recreate}'`;
-  const start = `'docker compose start ${containers.join(' ')}' starts ${isOne ? 'it' : 'them'}`;
+  const startAdvice = `'docker compose start ${containers.join(' ')}' starts ${isOne ? 'it' : 'them'}`;
   const exited = down.filter(({ silence }) => silence === 'ended').map(({ name }) => name);
   const logs = exited.length === 0 ? '' : `, and 'docker compose logs ${exited.join(' ')}' shows errors`;
-  return `${problem}: ${start}${logs}. If a container was removed or has lost its network, run '${recreate}'`;
+  return `${problem}: ${startAdvice}${logs}. If a container was removed or has lost its network, run '${recreate}'`;
 }
 
 /** Returns the advice for a container that was reconnected to the network without its fixed IP address. */

@@ -49,13 +49,13 @@ export class Processes implements InstanceDriver {
   /** Starts all processes, except new etcd members, which must first be added to the member list. */
   async startAll(): Promise<void> {
     const { own, dataDirectory } = this.#cluster;
-    const start = async (managed: ManagedProcess) => {
+    const startIfAllowed = async (managed: ManagedProcess) => {
       const { name, kind } = managed.spec;
       const isJoining = kind === 'etcd-raft' && own?.[name]?.phase === 'joining';
       if (!isJoining || (await this.#host.world.disk.exists(`${dataDirectory}/${name}/member.json`)))
         await managed.start();
     };
-    await Promise.all(this.all.map(start));
+    await Promise.all(this.all.map(startIfAllowed));
   }
 
   /**

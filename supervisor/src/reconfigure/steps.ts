@@ -36,8 +36,8 @@ export function stepsOf(
 ): Step[] {
   const kind = kindOf(dependencies.name);
   if (phase === 'joining') {
-    if (kind === 'etcd-raft') return [addLearner(dependencies), start(dependencies), promote(dependencies)];
-    return kind === 'kubelet' ? [start(dependencies), labelNode(dependencies)] : [start(dependencies)];
+    if (kind === 'etcd-raft') return [addLearner(dependencies), createStartStep(dependencies), promote(dependencies)];
+    return kind === 'kubelet' ? [createStartStep(dependencies), labelNode(dependencies)] : [createStartStep(dependencies)];
   }
   const stopStep = stop(dependencies, phase === 'replacing' ? 'replace' : 'remove');
   if (kind === 'etcd-raft')
@@ -54,7 +54,7 @@ function namesOf({ name, cluster }: StepDependencies): string[] {
   return components(cluster()).flatMap((spec) => (colocated.includes(spec.name) ? [spec.name] : []));
 }
 
-function start(dependencies: StepDependencies): Step {
+function createStartStep(dependencies: StepDependencies): Step {
   const { machinery } = dependencies;
   const names = namesOf(dependencies);
   let isStarted = false;

@@ -66,11 +66,11 @@ function commandLine({ ids, command, cluster, launcher = [] }: InsideOptions): s
     ids === undefined ? [] : [existsSync(bundledUnshare) ? bundledUnshare : 'unshare', '--user', '--'];
   // The script is passed as text: before its ids are mapped, root's shell cannot read other users' folders.
   const script = readFileSync(assetPath('enter.sh'), 'utf8');
-  const start =
+  const networkArgs =
     cluster === undefined
       ? ['--']
       : ['--net', '--', '/bin/sh', assetPath('init.sh'), cluster.dataDirectory, cluster.ranges.join(' ')];
-  return [...launcher, ...user, '/bin/sh', '-c', script, 'kubelab', ...start, ...command];
+  return [...launcher, ...user, '/bin/sh', '-c', script, 'kubelab', ...networkArgs, ...command];
 }
 
 /** Deletes a folder with files that belong to users of the cluster's containers. */

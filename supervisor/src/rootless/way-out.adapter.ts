@@ -5,7 +5,7 @@ import { assetPath } from './assets.js';
 import { systemPath } from './contract.js';
 
 /** A program that still runs after this time is assumed to work. slirp4netns reports readiness sooner. */
-const startMs = 2_000;
+const assumeReadyAfterMs = 2_000;
 const outputBytesMax = 2_000;
 
 /**
@@ -44,7 +44,7 @@ const programs: Readonly<Record<string, (pid: string, placement: Placement) => s
 export async function startOutboundNetwork(pid: number, placement: Placement): Promise<string | undefined> {
   const reasons: string[] = [];
   for (const [name, command] of Object.entries(programs)) {
-    const failure = await start(command(String(pid), placement));
+    const failure = await startProgram(command(String(pid), placement));
     if (failure === undefined) return undefined;
     if (!/not found/.test(failure)) reasons.push(`${name}: ${failure}`);
   }
@@ -52,7 +52,7 @@ export async function startOutboundNetwork(pid: number, placement: Placement): P
 }
 
 /** Resolves to undefined once the program is ready, or to the reason why it failed. */
-function start(command: readonly string[]): Promise<string | undefined> {
+function startProgram(command: readonly string[]): Promise<string | undefined> {
   return new Promise((resolve) => {
     const child = spawn('/bin/sh', [assetPath('way-out.sh'), ...command], {
       env: { PATH: systemPath, LC_ALL: 'C' },
@@ -65,7 +65,7 @@ function start(command: readonly string[]): Promise<string | undefined> {
       output = `${output}${chunk.toString('utf8')}`.slice(-outputBytesMax);
     });
     const onReady = () => resolve(undefined);
-    const timer = setTimeout(onReady, startMs);
+    const timer = setTimeout(onReady, assumeReadyAfterMs);
     (child.stdio[3] as Duplex).once('data', onReady);
     child.once('error', (error) => resolve(error.message));
     child.once('close', (code) => resolve(output.trim().split('\n').at(-1) || `exit code ${code}`));

@@ -60,7 +60,7 @@ export class Player {
   timersBetweenAdvances(): Timers {
     const { timers } = this.#real;
     const deferred =
-      (start: Timers['setTimeout']): Timers['setTimeout'] =>
+      (startTimer: Timers['setTimeout']): Timers['setTimeout'] =>
       (callback, delayMs) => {
         let state: 'idle' | 'due' | 'cancelled' = 'idle';
         const fire = () => {
@@ -68,7 +68,7 @@ export class Player {
           state = 'idle';
           callback();
         };
-        const timer = start(() => {
+        const timer = startTimer(() => {
           state = 'due';
           void this.#queueTail.then(fire);
         }, delayMs);

@@ -71,7 +71,7 @@ async function searchAndReport(host: CommandHost, invocation: Invocation): Promi
   const { world, terminal } = host;
   const { flags } = invocation;
   const options = await searchOptionsOf(host, invocation);
-  const { startSite, jobs } = await createClusterStarter(host, invocation).catch(rethrowStartError);
+  const { launchCluster, jobs } = await createClusterStarter(host, invocation).catch(rethrowStartError);
   const junit = flags.junit === undefined ? undefined : host.resolvePath(flags.junit);
   if (junit !== undefined) await world.disk.makeDirectory(dirname(junit));
   const interruption = new AbortController();
@@ -80,7 +80,7 @@ async function searchAndReport(host: CommandHost, invocation: Invocation): Promi
   const settings: RunSettings = {
     world,
     signal,
-    startSite: () => startSite().catch(rethrowStartError),
+    launchCluster: () => launchCluster().catch(rethrowStartError),
     operator: {
       command: invocation.operator,
       env: host.env,
@@ -113,7 +113,7 @@ async function searchAndReport(host: CommandHost, invocation: Invocation): Promi
 async function createClusterStarter(
   { world, terminal, env, resolvePath }: CommandHost,
   { flags, operator }: Invocation,
-): Promise<Pick<RunSettings, 'startSite'> & { readonly jobs: number }> {
+): Promise<Pick<RunSettings, 'launchCluster'> & { readonly jobs: number }> {
   const options = startOptionsOf(flags, resolvePath);
   const paths = {
     crds: flags.crds?.map(resolvePath) ?? [],
@@ -129,7 +129,7 @@ async function createClusterStarter(
       throw new UsageError(
         'the command has a webhook placeholder, but --crds and --manifests define no webhooks',
       );
-    return { jobs: flags.jobs, startSite: async () => ({ cluster: await startCluster(options) }) };
+    return { jobs: flags.jobs, launchCluster: async () => ({ cluster: await startCluster(options) }) };
   }
   const picksPorts = operator.some((arg) => arg.includes(portPlaceholder));
   terminal.progress(`Webhooks call the operator at ${picksPorts ? portPlaceholder : `port ${defaultPort}`}`);
@@ -139,7 +139,7 @@ async function createClusterStarter(
     );
   return {
     jobs: picksPorts ? flags.jobs : 1,
-    startSite: await createWebhookClusterStarter(world, { options, objects, picksPorts }),
+    launchCluster: await createWebhookClusterStarter(world, { options, objects, picksPorts }),
   };
 }
 

@@ -49,10 +49,10 @@ export async function openFile(path: string): Promise<OpenFile> {
     rethrowAsUsageError(`read ${path}`),
   );
   const file = await fileOf(path, handle);
-  const start = Buffer.from(await file.read(0, 8)).toString('hex');
-  if (start.startsWith(gzipMagic))
+  const leadingHex = Buffer.from(await file.read(0, 8)).toString('hex');
+  if (leadingHex.startsWith(gzipMagic))
     return fileOf(path, await withHandle(handle, () => gunzipToTempFile(path, handle)));
-  const [program] = Object.entries(unsupportedMagics).find(([, bytes]) => start.startsWith(bytes)) ?? [];
+  const [program] = Object.entries(unsupportedMagics).find(([, bytes]) => leadingHex.startsWith(bytes)) ?? [];
   if (program === undefined) return file;
   await file.close();
   throw new UsageError(`${path} is compressed, but not with gzip; unpack it with ${program} first`);

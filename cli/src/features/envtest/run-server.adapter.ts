@@ -11,7 +11,7 @@ const stopTimeoutMs = 30_000;
  * The main loop of the `etcd` and `kube-apiserver` replacements for envtest. Runs the server until a signal
  * arrives or the parent process exits, because a Go test that panics or times out does not stop its servers.
  */
-export async function runServer(name: string, start: (warn: Warn) => Promise<Server>): Promise<void> {
+export async function runServer(name: string, startServer: (warn: Warn) => Promise<Server>): Promise<void> {
   const print = (line: string) => void process.stderr.write(`${name} (kubelab): ${terminalLine(line)}\n`);
   const parent = process.ppid;
   const finished = new Promise<unknown>((resolve) => {
@@ -27,7 +27,7 @@ export async function runServer(name: string, start: (warn: Warn) => Promise<Ser
     }, stopTimeoutMs),
   );
   try {
-    const server = await start((message) => print(`warning: ${message}`));
+    const server = await startServer((message) => print(`warning: ${message}`));
     await finished;
     await server.stop();
     process.exit(0);

@@ -33,7 +33,7 @@ export async function inspectFile(path: string): Promise<ProgramFile | 'missing'
   const file = await open(path);
   const { buffer } = await file.read(Buffer.alloc(4), 0, 4, 0).finally(() => file.close());
   return {
-    format: formats.find(([, start]) => start.test(buffer.toString('hex')))?.[0],
+    format: formats.find(([, magicPattern]) => magicPattern.test(buffer.toString('hex')))?.[0],
     isExecutable: await isAllowed(path, constants.X_OK),
     isOpenToOthers: (use) => (status.mode & (use === 'read' ? constants.S_IROTH : constants.S_IXOTH)) !== 0,
   };

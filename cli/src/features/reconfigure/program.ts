@@ -41,7 +41,7 @@ export async function checkProgram(
 }
 
 function kindMismatch(kind: string, path: string): string | undefined {
-  const [name, expectedKind] = kubernetesPrograms.find(([start]) => basename(path).startsWith(start)) ?? [];
+  const [name, expectedKind] = kubernetesPrograms.find(([prefix]) => basename(path).startsWith(prefix)) ?? [];
   if (name === undefined || expectedKind === kind || isNodeScript(path)) return undefined;
   return expectedKind === undefined
     ? `${name} cannot run in the place of a ${kind}`

@@ -28,7 +28,7 @@ export interface OperatorCluster extends OperatorEnvironment {
 export interface RunSettings {
   readonly world: World;
   readonly signal: AbortSignal;
-  startSite(): Promise<OperatorCluster>;
+  launchCluster(): Promise<OperatorCluster>;
   readonly operator: OperatorOptions;
   readonly identity: { readonly user: string; readonly groups: readonly string[] };
   readonly ignores: readonly IgnoreRule[];
@@ -67,7 +67,7 @@ class Differs extends Error {
 /** Rejects with UsageError if the operator does not start, and with the signal's reason if that aborts. */
 export async function runInNewCluster(settings: RunSettings, request: RunRequest): Promise<Run> {
   settings.signal.throwIfAborted();
-  const { cluster, ...environment } = await settings.startSite();
+  const { cluster, ...environment } = await settings.launchCluster();
   try {
     const { path } = await cluster.kubeconfigFor(settings.identity);
     return await new ScenarioRun(

@@ -230,7 +230,7 @@ const connections: Scenario = {
     const { namespace } = session;
     const authority = await createCa('ca');
     const caBundle = btoa(authority.certPem);
-    const start = async (hosts: string[], nowMs?: number) =>
+    const startServer = async (hosts: string[], nowMs?: number) =>
       (await serve(await certificateFor(authority, hosts, nowMs), handler({ late: () => undefined }))).port;
     const viaUrl = (port: number, more = {}) => ({
       clientConfig: { url: `https://127.0.0.1:${port}/a`, caBundle, ...more },
@@ -238,7 +238,7 @@ const connections: Scenario = {
     const viaService = (name: string, port: number) => ({
       clientConfig: { service: { namespace, name, port }, caBundle },
     });
-    const good = await start(['127.0.0.1', `alias.${namespace}.svc`]);
+    const good = await startServer(['127.0.0.1', `alias.${namespace}.svc`]);
     const closed = createServer();
     const hooks = {
       'no-bundle': viaUrl(good, { caBundle: undefined }),
@@ -246,14 +246,14 @@ const connections: Scenario = {
       'no-pem': viaUrl(good, { caBundle: 'Cg==' }),
       'other-ca': viaUrl(good, { caBundle: btoa((await createCa('other')).certPem) }),
       'renewed-ca': viaUrl(good, { caBundle: btoa((await createCa('ca')).certPem) }),
-      expired: viaUrl(await start(['127.0.0.1'], Date.UTC(2020, 0))),
-      early: viaUrl(await start(['127.0.0.1'], Date.UTC(2049, 0))),
-      'other-ip': viaUrl(await start(['127.0.0.2', '127.0.0.3'])),
-      'no-ip': viaUrl(await start(['a'])),
-      'no-ip-and-ca': viaUrl(await start(['a']), { caBundle: undefined }),
+      expired: viaUrl(await startServer(['127.0.0.1'], Date.UTC(2020, 0))),
+      early: viaUrl(await startServer(['127.0.0.1'], Date.UTC(2049, 0))),
+      'other-ip': viaUrl(await startServer(['127.0.0.2', '127.0.0.3'])),
+      'no-ip': viaUrl(await startServer(['a'])),
+      'no-ip-and-ca': viaUrl(await startServer(['a']), { caBundle: undefined }),
       alias: viaService('alias', good),
-      'other-name': viaService('alias', await start(['a', 'b'])),
-      'no-name': viaService('alias', await start([])),
+      'other-name': viaService('alias', await startServer(['a', 'b'])),
+      'no-name': viaService('alias', await startServer([])),
       headless: viaService('headless', 443),
       'other-port': viaService('web', 443),
       http: viaUrl(await listen(createServer())),

@@ -7,7 +7,7 @@ import { count, exitPod, makeReady, reach, setImage, setSpec } from './steps.js'
 
 const web = 'daemonsets/web';
 
-async function start(session: Session, spec: object = {}, nodes = 1): Promise<void> {
+async function startDaemonSet(session: Session, spec: object = {}, nodes = 1): Promise<void> {
   await session.create(daemonSet(spec));
   await reach(session, web, { numberAvailable: nodes });
 }
@@ -29,7 +29,7 @@ export const daemonSetScenarios: readonly Scenario[] = [
       const affinity = {
         nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } },
       };
-      await start(session, { template: template('web:1', { hostNetwork: true, tolerations, affinity }) });
+      await startDaemonSet(session, { template: template('web:1', { hostNetwork: true, tolerations, affinity }) });
       await session.snapshot('ready');
       await session.kubectl('get daemonsets,controllerrevisions -o wide');
       await session.kubectl('describe daemonset web');
@@ -57,7 +57,7 @@ export const daemonSetScenarios: readonly Scenario[] = [
     name: 'daemonset-surge',
     covers: ['daemonset'],
     run: async (session) => {
-      await start(session, { updateStrategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } } });
+      await startDaemonSet(session, { updateStrategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } } });
       await setImage(session, web, 'unready:2');
       await session.snapshot('two pods');
       await setImage(session, web, 'unready:3');
@@ -70,7 +70,7 @@ export const daemonSetScenarios: readonly Scenario[] = [
     name: 'daemonset-on-delete',
     covers: ['daemonset'],
     run: async (session) => {
-      await start(session, { updateStrategy: { type: 'OnDelete' } });
+      await startDaemonSet(session, { updateStrategy: { type: 'OnDelete' } });
       await setImage(session, web, 'web:2');
       await session.snapshot('waiting');
       await exitPod(session, 1);
@@ -84,10 +84,10 @@ export const daemonSetScenarios: readonly Scenario[] = [
     name: 'daemonset-adoption',
     covers: ['daemonset'],
     run: async (session) => {
-      await start(session);
+      await startDaemonSet(session);
       await session.delete(web, { propagationPolicy: 'Orphan' });
       await count(session, 'daemonsets', 0);
-      await start(session);
+      await startDaemonSet(session);
       await session.snapshot('adopted without a rollout');
       await session.kubectl('delete controllerrevisions --all --wait=false');
       await session.snapshot('the revision is restored');
@@ -101,7 +101,7 @@ export const daemonSetScenarios: readonly Scenario[] = [
       const taint = (effect: string) => ({ spec: { taints: [{ key: 'dedicated', effect }] } });
       await session.kubelet.addNode('a', { metadata: { labels } });
       await session.kubelet.addNode('b');
-      await start(session, { template: template('web:1', { nodeSelector: labels }) });
+      await startDaemonSet(session, { template: template('web:1', { nodeSelector: labels }) });
       await session.patch('nodes/b', { metadata: { labels }, spec: { unschedulable: true } });
       await reach(session, web, { numberAvailable: 2 });
       await session.patch('nodes/a', taint('NoSchedule'));
@@ -119,7 +119,7 @@ export const daemonSetScenarios: readonly Scenario[] = [
     alone: true,
     run: async (session) => {
       for (const name of ['a', 'b', 'c']) await session.kubelet.addNode(name);
-      await start(session, { updateStrategy: { rollingUpdate: { maxUnavailable: '50%' } } }, 3);
+      await startDaemonSet(session, { updateStrategy: { rollingUpdate: { maxUnavailable: '50%' } } }, 3);
       await setImage(session, web, 'unready');
       // Records only the status, because nodes are updated in random order.
       for (const step of [1, 2, 3]) {
@@ -136,7 +136,7 @@ export const daemonSetScenarios: readonly Scenario[] = [
     divergence: 'status of a DaemonSet after a node got a `NoSchedule` taint',
     run: async (session) => {
       await session.kubelet.addNode('a');
-      await start(session);
+      await startDaemonSet(session);
       await session.patch('nodes/a', { spec: { taints: [{ key: 'dedicated', effect: 'NoSchedule' }] } });
       await session.settle();
       await session.kubectl('get daemonset web');

@@ -10,7 +10,7 @@ const rolling = (maxSurge: number | string, maxUnavailable: number | string) => 
   strategy: { rollingUpdate: { maxSurge, maxUnavailable } },
 });
 
-async function start(session: Session, replicas: number, spec: object = {}): Promise<void> {
+async function startDeployment(session: Session, replicas: number, spec: object = {}): Promise<void> {
   await session.create(deployment({ replicas, template: template('unready:1'), ...spec }));
   await makeReady(session, replicas);
   await reach(session, web, { availableReplicas: replicas });
@@ -35,7 +35,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     name: 'deployment-scale',
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
-      await start(session, 1);
+      await startDeployment(session, 1);
       await session.kubectl('scale deployment web --replicas=3');
       await session.snapshot('scaled up');
       await makeReady(session, 2);
@@ -50,7 +50,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     name: 'deployment-rollout',
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
-      await start(session, 3);
+      await startDeployment(session, 3);
       await setImage(session, web, 'unready:2');
       // Under load, Kubernetes sometimes keeps the reason NewReplicaSetCreated until the rollout progresses
       // further.
@@ -68,7 +68,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     name: 'deployment-no-surge',
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
-      await start(session, 2, rolling(0, 1));
+      await startDeployment(session, 2, rolling(0, 1));
       await setImage(session, web, 'unready:2');
       await session.snapshot('begun');
       await makeReady(session, 2);
@@ -79,7 +79,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     name: 'deployment-percentages',
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
-      await start(session, 4, rolling('30%', '30%'));
+      await startDeployment(session, 4, rolling('30%', '30%'));
       await setImage(session, web, 'unready:2');
       await session.snapshot('begun');
       await setSpec(session, web, rolling('100%', 0));
@@ -92,7 +92,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     name: 'deployment-rollover',
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
-      await start(session, 2);
+      await startDeployment(session, 2);
       await setImage(session, web, 'pending');
       await setImage(session, web, 'unready:3');
       await session.snapshot('three sets');
@@ -104,7 +104,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     name: 'deployment-recreate',
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
-      await start(session, 2, { strategy: { type: 'Recreate' } });
+      await startDeployment(session, 2, { strategy: { type: 'Recreate' } });
       await session.kubelet.holdTermination(true);
       await setImage(session, web, 'unready:2');
       await session.snapshot('old pods terminate');
@@ -120,7 +120,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     name: 'deployment-pause',
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
-      await start(session, 1);
+      await startDeployment(session, 1);
       await session.kubectl('rollout pause deployment/web');
       await setImage(session, web, 'unready:2');
       await session.snapshot('paused');
@@ -148,7 +148,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     name: 'deployment-undo',
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
-      await start(session, 2);
+      await startDeployment(session, 2);
       await session.kubectl('annotate deployment web kubernetes.io/change-cause=first');
       await session.snapshot('annotated');
       await setImage(session, web, 'unready:2');
@@ -170,7 +170,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     name: 'deployment-proportional',
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
-      await start(session, 5, rolling(2, 1));
+      await startDeployment(session, 5, rolling(2, 1));
       await setImage(session, web, 'pending');
       await session.snapshot('stuck');
       await setSpec(session, web, { replicas: 8 });
@@ -200,7 +200,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     name: 'deployment-history',
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
-      await start(session, 0, { revisionHistoryLimit: 1 });
+      await startDeployment(session, 0, { revisionHistoryLimit: 1 });
       for (const image of ['web:2', 'web:3', 'web:2']) await setImage(session, web, image);
       await session.snapshot('one old set');
       await setSpec(session, web, { paused: true, revisionHistoryLimit: 0 });
@@ -211,7 +211,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     name: 'deployment-min-ready',
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
-      await start(session, 1);
+      await startDeployment(session, 1);
       await setSpec(session, web, { minReadySeconds: 500 });
       await session.snapshot('ready, but not available');
       await setSpec(session, web, { minReadySeconds: 2 });
@@ -251,7 +251,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     name: 'deployment-set-changed',
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
-      await start(session, 1);
+      await startDeployment(session, 1);
       const set = `replicasets/${(await session.list('replicasets'))[0]?.metadata.name}`;
       await session.kubelet.setPod(await runningPod(session), 'unready');
       await session.snapshot('a pod is unready');

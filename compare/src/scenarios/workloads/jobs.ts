@@ -11,7 +11,7 @@ const onExit = (code: number, action: string) => ({
   onExitCodes: { operator: 'In', values: [code] },
 });
 
-async function start(session: Session, ready: number, spec: object = {}): Promise<void> {
+async function startJob(session: Session, ready: number, spec: object = {}): Promise<void> {
   await session.create(job(spec));
   await reach(session, web, { ready });
 }
@@ -21,7 +21,7 @@ export const jobScenarios: readonly Scenario[] = [
     name: 'job-completions',
     covers: ['job'],
     run: async (session) => {
-      await start(session, 2, { completions: 3, parallelism: 2 });
+      await startJob(session, 2, { completions: 3, parallelism: 2 });
       await session.snapshot('running');
       await exitPod(session, 0);
       await reach(session, web, { succeeded: 1, ready: 2 });
@@ -37,7 +37,7 @@ export const jobScenarios: readonly Scenario[] = [
     name: 'job-work-queue',
     covers: ['job'],
     run: async (session) => {
-      await start(session, 2, { parallelism: 2 });
+      await startJob(session, 2, { parallelism: 2 });
       await exitPod(session, 0);
       await reach(session, web, { succeeded: 1 });
       await setSpec(session, web, { parallelism: 0 });
@@ -51,7 +51,7 @@ export const jobScenarios: readonly Scenario[] = [
     name: 'job-backoff',
     covers: ['job'],
     run: async (session) => {
-      await start(session, 1, { backoffLimit: 1 });
+      await startJob(session, 1, { backoffLimit: 1 });
       await exitPod(session, 1);
       await reach(session, web, { failed: 1 });
       await session.snapshot('waiting');
@@ -64,7 +64,7 @@ export const jobScenarios: readonly Scenario[] = [
     name: 'job-restarts',
     covers: ['job'],
     run: async (session) => {
-      await start(session, 1, {
+      await startJob(session, 1, {
         backoffLimit: 2,
         template: jobTemplate('web:1', { restartPolicy: 'OnFailure' }),
       });
@@ -81,7 +81,7 @@ export const jobScenarios: readonly Scenario[] = [
     name: 'job-deadline',
     covers: ['job'],
     run: async (session) => {
-      await start(session, 2, { parallelism: 2, podReplacementPolicy: 'Failed' });
+      await startJob(session, 2, { parallelism: 2, podReplacementPolicy: 'Failed' });
       await session.kubelet.holdTermination(true);
       await setSpec(session, web, { activeDeadlineSeconds: 1 });
       await condition(session, web, 'FailureTarget');
@@ -95,7 +95,7 @@ export const jobScenarios: readonly Scenario[] = [
     name: 'job-indexed',
     covers: ['job'],
     run: async (session) => {
-      await start(session, 4, indexed(4));
+      await startJob(session, 4, indexed(4));
       await exitPod(session, 0, 0);
       await exitPod(session, 0, 3);
       await reach(session, web, { succeeded: 2 });
@@ -112,7 +112,7 @@ export const jobScenarios: readonly Scenario[] = [
     name: 'job-per-index',
     covers: ['job'],
     run: async (session) => {
-      await start(session, 2, {
+      await startJob(session, 2, {
         ...indexed(2),
         backoffLimitPerIndex: 1,
         podFailurePolicy: { rules: [onExit(7, 'Ignore')] },
@@ -133,7 +133,7 @@ export const jobScenarios: readonly Scenario[] = [
     name: 'job-failed-indexes',
     covers: ['job'],
     run: async (session) => {
-      await start(session, 3, {
+      await startJob(session, 3, {
         ...indexed(3),
         backoffLimitPerIndex: 5,
         maxFailedIndexes: 1,
@@ -151,7 +151,7 @@ export const jobScenarios: readonly Scenario[] = [
     name: 'job-failure-policy',
     covers: ['job'],
     run: async (session) => {
-      await start(session, 1, {
+      await startJob(session, 1, {
         backoffLimit: 0,
         podFailurePolicy: { rules: [onExit(7, 'Ignore'), onExit(42, 'FailJob')] },
       });
@@ -167,7 +167,7 @@ export const jobScenarios: readonly Scenario[] = [
     name: 'job-success-policy',
     covers: ['job'],
     run: async (session) => {
-      await start(session, 3, {
+      await startJob(session, 3, {
         ...indexed(3),
         successPolicy: { rules: [{ succeededCount: 2 }, { succeededIndexes: '1' }] },
       });
@@ -200,7 +200,7 @@ export const jobScenarios: readonly Scenario[] = [
     name: 'job-pod-deleted',
     covers: ['job'],
     run: async (session) => {
-      await start(session, 1);
+      await startJob(session, 1);
       await session.kubelet.holdTermination(true);
       await session.delete(`pods/${await runningPod(session)}`);
       await reach(session, web, { terminating: 1, failed: 1 });
@@ -213,7 +213,7 @@ export const jobScenarios: readonly Scenario[] = [
     name: 'job-replace-failed',
     covers: ['job'],
     run: async (session) => {
-      await start(session, 1, { podReplacementPolicy: 'Failed' });
+      await startJob(session, 1, { podReplacementPolicy: 'Failed' });
       await session.kubelet.holdTermination(true);
       const name = await runningPod(session);
       await session.delete(`pods/${name}`);
@@ -229,7 +229,7 @@ export const jobScenarios: readonly Scenario[] = [
     covers: ['job'],
     run: async (session) => {
       await session.create(makePod('stray'));
-      await start(session, 1, { manualSelector: true, selector: { matchLabels: labels } });
+      await startJob(session, 1, { manualSelector: true, selector: { matchLabels: labels } });
       await session.snapshot('an adopted pod is tracked');
       await session.patch('pods/stray', { metadata: { labels: null } });
       await count(session, 'pods', 2);
@@ -256,7 +256,7 @@ export const jobScenarios: readonly Scenario[] = [
     name: 'job-ttl',
     covers: ['ttl-after-finished'],
     run: async (session) => {
-      await start(session, 1, { ttlSecondsAfterFinished: 500 });
+      await startJob(session, 1, { ttlSecondsAfterFinished: 500 });
       await exitPod(session, 0);
       await condition(session, web, 'Complete');
       await session.patch(web, {
@@ -272,7 +272,7 @@ export const jobScenarios: readonly Scenario[] = [
     divergence: 'status of a Job during a back-off, while other pods run',
     covers: ['job'],
     run: async (session) => {
-      await start(session, 2, { parallelism: 2, completions: 2 });
+      await startJob(session, 2, { parallelism: 2, completions: 2 });
       await exitPod(session, 1);
       await session.settle();
       await session.snapshot('one pod runs during the back-off');
@@ -282,7 +282,7 @@ export const jobScenarios: readonly Scenario[] = [
     name: 'job-foreground',
     covers: ['job'],
     run: async (session) => {
-      await start(session, 1);
+      await startJob(session, 1);
       await session.kubelet.holdTermination(true);
       await session.delete(web, { propagationPolicy: 'Foreground' });
       await reach(session, web, { terminating: 1 });

@@ -24,7 +24,7 @@ const withClaims = {
 /** FailedBinding Events are not compared, because they repeat periodically and their count varies. */
 const ignoreFailedBinding = { random: ['Event:FailedBinding'] };
 
-async function start(session: Session, replicas: number, spec: object = {}): Promise<void> {
+async function startStatefulSet(session: Session, replicas: number, spec: object = {}): Promise<void> {
   await session.create(statefulSet({ replicas, ...spec }));
   await reach(session, web, { availableReplicas: replicas });
 }
@@ -52,7 +52,7 @@ export const statefulSetScenarios: readonly Scenario[] = [
     name: 'statefulset-parallel',
     covers: ['statefulset'],
     run: async (session) => {
-      await start(session, 3, { ...parallel, ordinals: { start: 5 } });
+      await startStatefulSet(session, 3, { ...parallel, ordinals: { start: 5 } });
       await setSpec(session, web, { ordinals: { start: 6 } });
       await session.snapshot('shifted');
       await setImage(session, web, 'unready');
@@ -66,7 +66,7 @@ export const statefulSetScenarios: readonly Scenario[] = [
     name: 'statefulset-partition',
     covers: ['statefulset'],
     run: async (session) => {
-      await start(session, 3, { updateStrategy: { rollingUpdate: { partition: 2 } } });
+      await startStatefulSet(session, 3, { updateStrategy: { rollingUpdate: { partition: 2 } } });
       await setImage(session, web, 'web:2');
       await session.delete('pods/web-0');
       await session.snapshot('a canary');
@@ -80,7 +80,7 @@ export const statefulSetScenarios: readonly Scenario[] = [
     name: 'statefulset-stuck',
     covers: ['statefulset'],
     run: async (session) => {
-      await start(session, 2, { updateStrategy: { type: 'RollingUpdate' } });
+      await startStatefulSet(session, 2, { updateStrategy: { type: 'RollingUpdate' } });
       await setImage(session, web, 'unready');
       await session.snapshot('stuck');
       await session.kubectl('rollout undo statefulset/web');
@@ -95,7 +95,7 @@ export const statefulSetScenarios: readonly Scenario[] = [
     name: 'statefulset-on-delete',
     covers: ['statefulset'],
     run: async (session) => {
-      await start(session, 1, { updateStrategy: { type: 'OnDelete' } });
+      await startStatefulSet(session, 1, { updateStrategy: { type: 'OnDelete' } });
       await setImage(session, web, 'web:2');
       await session.snapshot('waiting');
       await session.delete('pods/web-0');
@@ -120,7 +120,7 @@ export const statefulSetScenarios: readonly Scenario[] = [
     name: 'statefulset-pod-changed',
     covers: ['statefulset'],
     run: async (session) => {
-      await start(session, 2);
+      await startStatefulSet(session, 2);
       await session.kubelet.setPod('web-0', 'failed');
       await session.snapshot('a failed pod is replaced');
       await session.patch('pods/web-1', {
@@ -133,12 +133,12 @@ export const statefulSetScenarios: readonly Scenario[] = [
     name: 'statefulset-adoption',
     covers: ['statefulset'],
     run: async (session) => {
-      await start(session, 2);
+      await startStatefulSet(session, 2);
       await session.delete(web, { propagationPolicy: 'Orphan' });
       await count(session, 'statefulsets', 0);
       await session.create(makePod('stranger'));
       await session.snapshot('orphans');
-      await start(session, 2);
+      await startStatefulSet(session, 2);
       await session.snapshot('adopted without a rollout');
       await session.kubelet.holdTermination(true);
       await session.delete(web, { propagationPolicy: 'Foreground' });
@@ -149,7 +149,7 @@ export const statefulSetScenarios: readonly Scenario[] = [
     name: 'statefulset-claims',
     covers: ['statefulset'],
     run: async (session) => {
-      await start(session, 2, withClaims);
+      await startStatefulSet(session, 2, withClaims);
       await setSpec(session, web, { replicas: 1 });
       await session.snapshot('retained', ignoreFailedBinding);
       await setSpec(session, web, { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' } });
@@ -163,7 +163,7 @@ export const statefulSetScenarios: readonly Scenario[] = [
     name: 'statefulset-claims-scaled',
     covers: ['statefulset'],
     run: async (session) => {
-      await start(session, 2, {
+      await startStatefulSet(session, 2, {
         ...withClaims,
         persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete', whenScaled: 'Delete' },
       });

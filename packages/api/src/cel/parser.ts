@@ -153,8 +153,8 @@ class Parser {
     return callNode(firstToken.at, firstToken.text === '!' ? '!_' : '-_', operand);
   }
 
-  #member(start: Expr): Expr {
-    let expr = start;
+  #member(primaryExpr: Expr): Expr {
+    let expr = primaryExpr;
     for (;;) {
       const { at } = this.#token;
       if (this.#accept('.') !== undefined) {

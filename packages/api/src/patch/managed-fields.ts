@@ -69,14 +69,14 @@ export function trackUpdate(context: WriteContext, before: KubeObject | undefine
   const sentEntries = after.metadata.managedFields;
   // Clients reset the ownership by sending an empty list, or a list with one empty entry.
   const cleared = context.subresource === '' && (deepEqual(sentEntries, []) || deepEqual(sentEntries, [{}]));
-  const start = before ?? emptyObject(kind);
-  const entries = cleared ? [] : readEntries(kind, managedFieldsSource(context, start, after));
+  const baseObject = before ?? emptyObject(kind);
+  const entries = cleared ? [] : readEntries(kind, managedFieldsSource(context, baseObject, after));
   // An existing object without entries is not tracked until its first apply.
   if (before !== undefined && entries.length === 0) {
     delete after.metadata.managedFields;
     return;
   }
-  const { changed, removed } = compareObjects(kind.schema, withNulls(kind, start), withNulls(kind, after));
+  const { changed, removed } = compareObjects(kind.schema, withNulls(kind, baseObject), withNulls(kind, after));
   if (isEmpty(changed) && isEmpty(removed)) {
     writeEntries(after, entries);
     return;
@@ -151,7 +151,7 @@ export function applyIntent(
   const repeated = repeatedItem(kind.schema, intent);
   if (repeated !== undefined) throw untypedIntentError(kind, intent, repeated);
   const intentFields = fieldsOf(kind.schema, intent, 'applied');
-  const start: KubeObject =
+  const baseObject: KubeObject =
     live === undefined
       ? { apiVersion: intent.apiVersion, kind: intent.kind, metadata: { name: intent.metadata.name } }
       : live;
@@ -159,41 +159,41 @@ export function applyIntent(
   const mine = entries.find((entry) => isWritersEntry(entry, context, 'Apply'));
   const otherEntries = entries.filter((entry) => entry !== mine);
   const merged = toObject(
-    mergeIntent(kind.schema, deepClone(start), restoreSentValues(intent, sent)),
+    mergeIntent(kind.schema, deepClone(baseObject), restoreSentValues(intent, sent)),
     intent,
   );
   // Values are compared as sent: `cpu: 0.5` counts as a change from `500m`. A null also counts as a change,
   // and clears its field.
   const [before, result] =
-    sent === undefined ? [start, merged] : [withNulls(kind, start), decodeObject(kind, merged).object];
+    sent === undefined ? [baseObject, merged] : [withNulls(kind, baseObject), decodeObject(kind, merged).object];
   const changed =
     otherEntries.length === 0 && sent === undefined
       ? emptySet
       : compareObjects(kind.schema, before, merged).changed;
   const conflicts = otherEntries.map((entry) => {
     const otherKind = otherVersion(kind, entry.apiVersion);
-    const inEntryVersion = otherKind === undefined ? changed : changesIn(otherKind, context, start, result).changed;
+    const inEntryVersion = otherKind === undefined ? changed : changesIn(otherKind, context, baseObject, result).changed;
     return { entry, set: intersection(entry.set, inEntryVersion) };
   });
   if (!context.force) {
     const appliedFields =
-      context.manager === kubectlManager ? lastAppliedFields(kind.schema, start) : emptySet;
+      context.manager === kubectlManager ? lastAppliedFields(kind.schema, baseObject) : emptySet;
     const reported = ({ entry, set }: Conflict) => ({ entry, set: difference(set, appliedFields) });
     throwConflicts(
-      conflicts.map((conflict) => reported(withoutOmitted(kind, start, sent ?? intent, conflict))),
+      conflicts.map((conflict) => reported(withoutOmitted(kind, baseObject, sent ?? intent, conflict))),
     );
   }
   const abandoned =
     mine === undefined ? emptySet : removeAbandoned(context, result, { mine, others: otherEntries, wanted: intentFields });
   if (context.manager === kubectlManager) updateLastApplied(result, sent ?? intent);
-  const removed = isEmpty(abandoned) ? emptySet : compareObjects(kind.schema, start, result).removed;
+  const removed = isEmpty(abandoned) ? emptySet : compareObjects(kind.schema, baseObject, result).removed;
   const remainingEntries = conflicts.map(({ entry, set }) => {
     const otherKind = otherVersion(kind, entry.apiVersion);
-    const inEntryVersion = otherKind === undefined ? removed : changesIn(otherKind, context, start, result).removed;
+    const inEntryVersion = otherKind === undefined ? removed : changesIn(otherKind, context, baseObject, result).removed;
     return { ...entry, set: difference(entry.set, union(set, inEntryVersion)) };
   });
   const time =
-    live !== undefined && isEmpty(changed) && sameContent(start, result)
+    live !== undefined && isEmpty(changed) && sameContent(baseObject, result)
       ? (mine?.time ?? '')
       : timestamp(context.nowMs);
   const set = sent === undefined ? intentFields : fieldsOf(kind.schema, sent, 'applied');

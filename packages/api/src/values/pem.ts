@@ -16,9 +16,9 @@ export function pemBlocks(encoded: string): PemBlock[] {
     const [, type] = /^-----BEGIN (.*)-----$/.exec(beginLine) ?? [];
     const end = lines.indexOf(`-----END ${type}-----`);
     if (type === undefined || end < 0) return [];
-    const start = lines.findIndex((line) => !line.includes(':'));
-    const content = lines.slice(start, end).join('').replace(/[ \t]/g, '');
+    const contentStart = lines.findIndex((line) => !line.includes(':'));
+    const content = lines.slice(contentStart, end).join('').replace(/[ \t]/g, '');
     if (content.length % 4 !== 0 || !/^[A-Za-z\d+/]*={0,2}$/.test(content)) return [];
-    return [{ type, hasHeaders: start > 0, text: `${beginLine}\n${content}\n${lines[end]}\n` }];
+    return [{ type, hasHeaders: contentStart > 0, text: `${beginLine}\n${content}\n${lines[end]}\n` }];
   });
 }

@@ -50,11 +50,11 @@ export function redactOutput(text: string, source: OutputSource): string {
 export function outputRedactor(source: OutputSource): (text: string) => string {
   const find = credentialFinder(podCredentials(source));
   return (text) => {
-    const start = kubeletPrefix.exec(text)?.[0] ?? '';
-    const output = text.slice(start.length);
+    const prefix = kubeletPrefix.exec(text)?.[0] ?? '';
+    const output = text.slice(prefix.length);
     const ranges = output.length > outputLengthMax ? undefined : find(output);
     return (
-      start + (ranges === undefined ? keepSystemPhrases(output, source.pod) : redactFreeText(output, ranges))
+      prefix + (ranges === undefined ? keepSystemPhrases(output, source.pod) : redactFreeText(output, ranges))
     );
   };
 }

@@ -44,7 +44,7 @@ export class ValueIndex {
   /** The characters of the values, other than ASCII letters and digits. */
   readonly symbols: readonly string[];
   /** Matches each unescaped character at which a piece may start. */
-  readonly start: RegExp;
+  readonly startPattern: RegExp;
   readonly #sortedPieces: readonly string[];
 
   constructor(values: readonly string[]) {
@@ -63,7 +63,7 @@ export class ValueIndex {
     const literals = Array.from(codes, (code) =>
       code < 0x80 ? `\\x${code.toString(16).padStart(2, '0')}` : '?\\x80-\\uffff',
     );
-    this.start = new RegExp(`[${literals.join('')}+${unknownCharacter}]`);
+    this.startPattern = new RegExp(`[${literals.join('')}+${unknownCharacter}]`);
   }
 
   /** Whether a value contains these bytes, which must not be longer than a piece. */

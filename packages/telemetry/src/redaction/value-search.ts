@@ -52,7 +52,7 @@ class Search {
     // For each later position: the partial matches that reach it, and where each of them started.
     const pending = new Map<number, Map<string, number>>();
     for (let position = 0; position < text.length && this.stepsLeft >= 0; position += 1) {
-      if (!pending.has(position) && !escapes.has(position) && !this.#index.start.test(text.charAt(position))) continue;
+      if (!pending.has(position) && !escapes.has(position) && !this.#index.startPattern.test(text.charAt(position))) continue;
       const arrived = [...(pending.get(position) ?? [])];
       pending.delete(position);
       for (const { bytes, end } of this.#readingsAt(text, position, escapes.get(position))) {

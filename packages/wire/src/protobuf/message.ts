@@ -256,13 +256,13 @@ function repeated<Out, In>(id: number, kind: Kind<Out, In>): Field<Out[], readon
     },
     write: (writer, values) => {
       if (values.length === 0) return;
-      const start = writer.size;
+      const startSize = writer.size;
       for (const value of values.toReversed()) {
         kind.write(writer, value);
         if (!packed) writer.tag(id, wire);
       }
       if (!packed) return;
-      writer.varint(writer.size - start);
+      writer.varint(writer.size - startSize);
       writer.tag(id, lengthDelimited);
     },
   };

@@ -83,7 +83,7 @@ async function makeDirectories(path: string): Promise<void> {
   }
 }
 
-async function readStart(path: string, length: number): Promise<Buffer> {
+async function readFirstBytes(path: string, length: number): Promise<Buffer> {
   const chunks: Buffer[] = [];
   for await (const chunk of createReadStream(path, { end: length - 1 })) chunks.push(chunk);
   return Buffer.concat(chunks);
@@ -195,7 +195,7 @@ export const realDisk: Disk = {
     withDiskErrors(path, async () => {
       const { buffer, byteOffset, byteLength } = await (enoughBytes === undefined
         ? readFile(path)
-        : readStart(path, enoughBytes));
+        : readFirstBytes(path, enoughBytes));
       return new Uint8Array(buffer, byteOffset, byteLength);
     }),
   fileSize: (path) =>

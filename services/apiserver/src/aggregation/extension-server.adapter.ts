@@ -78,7 +78,7 @@ export class ExtensionServer {
   /** Resolves when the response headers arrive. Rejects if the server does not respond. */
   async send(request: ExtensionRequest): Promise<ExtensionResponse> {
     for (;;) {
-      const attempt = this.#start(request);
+      const attempt = this.#startRequest(request);
       try {
         return await attempt.answer;
       } catch (error) {
@@ -91,7 +91,7 @@ export class ExtensionServer {
     }
   }
 
-  #start({ method, path, headers, body, signal, upgrade }: ExtensionRequest) {
+  #startRequest({ method, path, headers, body, signal, upgrade }: ExtensionRequest) {
     const length = body instanceof Uint8Array && body.length > 0 ? { 'content-length': body.length } : {};
     const upgrades = upgrade === undefined ? {} : { connection: 'Upgrade', upgrade };
     const sent = Object.fromEntries(

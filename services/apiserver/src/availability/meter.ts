@@ -100,12 +100,12 @@ export class AvailabilityMeter {
 
   #observe<Result>(stall: Stall, response: Promise<Result>): Promise<Result> {
     const { tracer } = this.#telemetry;
-    const startMs = tracer.nowMs();
-    stall.begin(startMs);
-    this.#checkWithin(probeEveryMs, startMs);
+    const startedAtMs = tracer.nowMs();
+    stall.begin(startedAtMs);
+    this.#checkWithin(probeEveryMs, startedAtMs);
     const finish = (hasResponse: boolean) => {
       const nowMs = tracer.nowMs();
-      if (stall === this.#writes) this.#recordWriteDuration(nowMs - startMs);
+      if (stall === this.#writes) this.#recordWriteDuration(nowMs - startedAtMs);
       if (!hasResponse) return;
       this.#recordStalls(nowMs);
       this.#reads.succeed(nowMs);

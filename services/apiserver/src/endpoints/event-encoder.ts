@@ -9,7 +9,7 @@ import { servedForm } from '../storage/stored-object.js';
 import { type AcceptedForm, protobufType } from './negotiate.js';
 
 const encoder = new TextEncoder();
-const starts = {
+const eventPrefixes = {
   ADDED: encoder.encode('{"type":"ADDED","object":'),
   MODIFIED: encoder.encode('{"type":"MODIFIED","object":'),
 };
@@ -49,7 +49,7 @@ export class EventEncoder {
   }
 
   event(type: 'ADDED' | 'MODIFIED', stored: StoredObject): Uint8Array {
-    if (this.#isPlainJson) return stored.encoded(type, () => Buffer.concat([starts[type], stored.json, end]));
+    if (this.#isPlainJson) return stored.encoded(type, () => Buffer.concat([eventPrefixes[type], stored.json, end]));
     const { form } = this.#form;
     if (form === 'object') return stored.encoded(this.#cacheKey(type), () => this.#frameOf(type, stored));
     if (form === 'partial')

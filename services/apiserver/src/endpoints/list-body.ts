@@ -105,9 +105,9 @@ function writerFor(context: ListContext, empty: boolean): Writer {
   };
   if (form.type === 'application/yaml') return yamlWriter(kind, head, empty);
   if (wantsPretty(call)) return jsonWriter(call, head, 'items', empty, (stored) => itemOf(kind, stored));
-  const start = JSON.stringify(head).slice(0, -1);
+  const openHeadJson = JSON.stringify(head).slice(0, -1);
   return {
-    head: `${start},"items":[`,
+    head: `${openHeadJson},"items":[`,
     item:
       kind.custom === undefined
         ? builtInItem
@@ -125,10 +125,10 @@ function itemOf(kind: KindInfo, { object }: StoredObject): object {
 /** Like itemOf(), for the cached JSON, which begins with `kind` and `apiVersion`. */
 function builtInItem({ json }: StoredObject, isFirst: boolean): Uint8Array[] {
   const commaByte = 0x2c;
-  const start = json.indexOf(commaByte, json.indexOf(commaByte) + 1) + 1;
+  const fieldsOffset = json.indexOf(commaByte, json.indexOf(commaByte) + 1) + 1;
   return [
     isFirst ? openBrace : opening,
-    new Uint8Array(json.buffer, json.byteOffset + start, json.length - start),
+    new Uint8Array(json.buffer, json.byteOffset + fieldsOffset, json.length - fieldsOffset),
   ];
 }
 

@@ -8,7 +8,7 @@ import type { RequestInfo } from './request-info.js';
 import type { AcceptedWrite } from './scope.js';
 
 /** Creates trace contexts for requests that arrive without one. */
-export interface TraceStart {
+export interface TraceDependencies {
   readonly world: World;
   readonly tracer: Tracer;
   readonly changes: ChangeTraces;
@@ -17,7 +17,7 @@ export interface TraceStart {
 /** Derives the trace context of a request from the one that the caller sent. */
 export function requestContext(
   received: string | undefined,
-  { world, tracer, changes }: TraceStart,
+  { world, tracer, changes }: TraceDependencies,
   request: RequestHead,
 ): Pick<ApiCall, 'trace' | 'parent'> {
   if (parseTraceparent(received) === undefined || received === undefined) {

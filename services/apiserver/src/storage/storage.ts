@@ -228,11 +228,11 @@ export class Storage {
   async fresh(kind: KindInfo, signal?: AbortSignal): Promise<WatchCache> {
     const cache = this.cache(kind);
     cache.start();
-    const startMs = this.monotonicMs();
+    const startedAtMs = this.monotonicMs();
     try {
       await cache.waitFor(await this.currentRevision(), signal);
     } finally {
-      this.#onReadWait?.(this.monotonicMs() - startMs);
+      this.#onReadWait?.(this.monotonicMs() - startedAtMs);
     }
     return cache;
   }

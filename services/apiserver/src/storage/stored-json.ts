@@ -46,10 +46,10 @@ function withRevision(
   allocate: (size: number) => Buffer,
 ): Buffer | undefined {
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
-  const start = prefixPattern.exec(bytes.toString('latin1', 0, prefixBytesMax))?.[0].length;
+  const insertOffset = prefixPattern.exec(bytes.toString('latin1', 0, prefixBytesMax))?.[0].length;
   const isOneLine = bytes.indexOf(lineEnd) === bytes.byteLength - 1;
-  if (start === undefined || !isOneLine || bytes.includes('"resourceVersion"')) return undefined;
-  return insertResourceVersion(bytes, start, revision, allocate);
+  if (insertOffset === undefined || !isOneLine || bytes.includes('"resourceVersion"')) return undefined;
+  return insertResourceVersion(bytes, insertOffset, revision, allocate);
 }
 
 function insertResourceVersion(
@@ -70,20 +70,20 @@ function insertResourceVersion(
 export class WrittenValue {
   readonly bytes: Buffer;
   /** Position of the resourceVersion. Undefined if the text does not begin as expected. */
-  readonly #start: number | undefined;
+  readonly #insertOffset: number | undefined;
   #line: { readonly revision: number; readonly bytes: Buffer } | undefined;
 
   /** `text` is the JSON of an object, as storedText() returns it. */
   constructor(text: string) {
     this.bytes = Buffer.from(text);
-    this.#start = prefixPattern.exec(text)?.[0].length;
+    this.#insertOffset = prefixPattern.exec(text)?.[0].length;
   }
 
   /** Returns the JSON with the resourceVersion, and a line feed. */
   line(revision: number): Uint8Array | undefined {
-    if (this.#start === undefined) return undefined;
+    if (this.#insertOffset === undefined) return undefined;
     if (this.#line?.revision !== revision) {
-      const bytes = insertResourceVersion(this.bytes, this.#start, revision, (size) =>
+      const bytes = insertResourceVersion(this.bytes, this.#insertOffset, revision, (size) =>
         Buffer.allocUnsafeSlow(size),
       );
       this.#line = { revision, bytes };

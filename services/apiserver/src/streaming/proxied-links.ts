@@ -23,10 +23,10 @@ export function proxiedLink(link: string, { prefix, targetHost, clientHost }: Li
   const host = origin?.[1] ?? '';
   const path = link.slice(origin?.[0].length ?? 0);
   if (!path.startsWith('/') || (host !== '' && host !== targetHost && host !== clientHost)) return link;
-  const start = host !== '' && host === clientHost ? (origin?.[0] ?? '') : '';
-  if (path === prefix || path.startsWith(`${prefix}/`)) return start + path;
+  const keptOrigin = host !== '' && host === clientHost ? (origin?.[0] ?? '') : '';
+  if (path === prefix || path.startsWith(`${prefix}/`)) return keptOrigin + path;
   // Escape single quotes: the client chose the prefix, and a quote could end the link's HTML attribute.
-  return start + prefix.replaceAll("'", '%27') + path;
+  return keptOrigin + prefix.replaceAll("'", '%27') + path;
 }
 
 /** Attributes that contain a link, by element (HTML 4.01 and 5). */
@@ -111,8 +111,8 @@ export class HtmlLinkRewriter {
       this.#terminator = '';
       return textUpTo(end + 1);
     }
-    const start = page.indexOf('<', offset);
-    if (start !== offset) return textUpTo(start < 0 ? page.length : start);
+    const tagStart = page.indexOf('<', offset);
+    if (tagStart !== offset) return textUpTo(tagStart < 0 ? page.length : tagStart);
     if (page.startsWith('<!--', offset)) {
       this.#terminator = '-->';
       return textUpTo(offset + 4);

@@ -15,7 +15,7 @@ import type { ApiCall, ApiHandler, ApiReply } from '../request/contract.js';
 import { gather } from '../request/gather.js';
 import { callHeaders } from '../request/headers.js';
 import type { Method, Query } from '../request/request-info.js';
-import { requestContext, type TraceStart } from '../request/request-span.js';
+import { requestContext, type TraceDependencies } from '../request/request-span.js';
 import type { UserInfo } from '../request/scope.js';
 import { unauthorized } from './exchange.adapter.js';
 import { revealWireMessage, type WireResponse } from './message-contents.js';
@@ -29,7 +29,7 @@ const methods: readonly Method[] = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELE
  * a program that the component runs, and is authenticated by its token instead.
  */
 export function wireService(
-  options: TraceStart & { readonly auditor?: Auditor | undefined },
+  options: TraceDependencies & { readonly auditor?: Auditor | undefined },
   handle: ApiHandler,
   identify: (credentials: Credentials) => Promise<UserInfo | undefined>,
 ): WireService {
@@ -108,7 +108,7 @@ async function pump(
   }
 }
 
-function callFrom(options: TraceStart, message: Message, context: RequestContext): ApiCall {
+function callFrom(options: TraceDependencies, message: Message, context: RequestContext): ApiCall {
   const head = isRecord(message.head) ? message.head : {};
   const method = methods.find((known) => known === head.method);
   if (method === undefined || typeof head.path !== 'string')

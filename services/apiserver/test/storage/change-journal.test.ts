@@ -29,7 +29,7 @@ function recordsOf(name: string): ChangeRecord[] {
 }
 
 t.test('each write is reported with its time, its author and the revision that it replaced', async (t) => {
-  const startMs = telemetry.tracer.nowMs();
+  const startedAtMs = telemetry.tracer.nowMs();
   const body = { metadata: { name: 'colours' }, data: { sky: 'blue' } };
   await call('POST', `${core}/configmaps`, { body, query: { dryRun: 'All' } });
   const created = await call('POST', `${core}/configmaps`, { body, query: { fieldManager: 'painter' } });
@@ -51,7 +51,7 @@ t.test('each write is reported with its time, its author and the revision that i
     { previous: revision, type: 'updated', verb: 'patch', user: 'kubernetes-admin', instance: 'apiserver-0' },
     { previous: records[1]?.revision, type: 'deleted', user: 'ada', object: { data: { sky: 'grey' } } },
   ]);
-  const times = [startMs - 1, ...records.map(({ timeMs }) => timeMs), telemetry.tracer.nowMs()];
+  const times = [startedAtMs - 1, ...records.map(({ timeMs }) => timeMs), telemetry.tracer.nowMs()];
   t.strictSame(
     times,
     times.toSorted((a, b) => a - b),

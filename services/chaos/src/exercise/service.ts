@@ -30,7 +30,7 @@ export function exerciseService(dependencies: ExerciseDependencies): WireService
   const session = new ExerciseSession(dependencies);
   const tasks = new CallerTasks<CallerTask>(dependencies.world);
   const toResponse = (head: unknown) => ({ head, payload: noBytes });
-  const start = async (stream: WireStream, head: unknown, user: Identity) => {
+  const startExercise = async (stream: WireStream, head: unknown, user: Identity) => {
     const exercise = await session.start(await sourceOf(head, disk, folders), {
       user,
       signal: stream.signal,
@@ -54,7 +54,7 @@ export function exerciseService(dependencies: ExerciseDependencies): WireService
     },
     stream: {
       [exerciseMethods.start]: (stream, { head }, { peer }) =>
-        start(stream, head, userOf(peer, head)).catch(rethrowAsInvalidArgument),
+        startExercise(stream, head, userOf(peer, head)).catch(rethrowAsInvalidArgument),
       [exerciseMethods.end]: () => session.end(),
       [exerciseMethods.follow]: async (stream) => {
         let hasChanged = false;

@@ -98,7 +98,7 @@ class IngressReconciler {
       this.stop();
       if (service !== undefined) await withdrawServer(client, callContext);
     } else {
-      this.#front ??= await this.#start();
+      this.#front ??= await this.#startProxy();
       if (this.#front === undefined) return;
       this.#front.front.serve(served);
       this.#reportSecrets(this.#front.front, served, callContext);
@@ -153,7 +153,7 @@ class IngressReconciler {
   }
 
   /** Returns undefined if the controllers were stopped meanwhile. */
-  async #start(): Promise<{ readonly front: IngressFront; readonly address: ServerAddress } | undefined> {
+  async #startProxy(): Promise<{ readonly front: IngressFront; readonly address: ServerAddress } | undefined> {
     const { IngressFront } = await import('../ingress/front.js');
     const front = new IngressFront(this.#context, { ...this.#options, secretsChanged: this.#reconcileSoon });
     const address = await front.start();

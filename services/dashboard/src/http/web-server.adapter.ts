@@ -82,7 +82,7 @@ export async function serveWeb(
   } as const;
   const sockets = new Set<Duplex>();
   const servers: Server[] = [];
-  const start = async (server: Server, address: Address) => {
+  const startServer = async (server: Server, address: Address) => {
     server.headersTimeout = headersTimeoutMs;
     server.maxConnections = connectionsMax;
     serveHttpSafely(server, {
@@ -97,8 +97,8 @@ export async function serveWeb(
     await listen(server, address);
     servers.push(server);
   };
-  await start(createHttpsServer(tlsOptions), secure);
-  if (plain !== undefined) await start(createHttpServer(), plain);
+  await startServer(createHttpsServer(tlsOptions), secure);
+  if (plain !== undefined) await startServer(createHttpServer(), plain);
   const bound = servers[1]?.address();
   return {
     plainPort: typeof bound === 'object' ? bound?.port : undefined,

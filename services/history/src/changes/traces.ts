@@ -45,12 +45,12 @@ async function findSummaries(log: TaggedLog<SpanHead>, { fields, signal }: Query
     trace.startMs >= sinceMs && trace.startMs <= untilMs && matches(trace);
   const summaries = new Map<string, TraceSummary>();
   // Holds only start times, to compute the cutoff before which the search can skip blocks.
-  const starts = new Latest<undefined>(limit);
-  const cutoffMs = () => starts.cutoffMs - marginMs;
+  const newestStarts = new Latest<undefined>(limit);
+  const cutoffMs = () => newestStarts.cutoffMs - marginMs;
   const search = { sinceMs: sinceMs - marginMs, untilMs: untilMs + marginMs, cutoffMs, signal };
   for await (const { head } of log.search(search)) {
     for (const part of head.traces) {
-      if (!summaries.has(part.traceId) && matchesQuery(part)) starts.add(undefined, part.startMs, 0);
+      if (!summaries.has(part.traceId) && matchesQuery(part)) newestStarts.add(undefined, part.startMs, 0);
       addSummary(summaries, part);
     }
     if (summaries.size >= summariesMax) break;

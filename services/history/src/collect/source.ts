@@ -17,7 +17,7 @@ export function dialSources(
   const sourceListeners = new Set<(source: Source) => void>();
   const sources = new PerEntry(addresses, (name, address) => {
     const source = dialSource(context, tls, name, address);
-    for (const start of sourceListeners) start(source);
+    for (const startTask of sourceListeners) startTask(source);
     return source;
   });
   stopping.addEventListener('abort', () => {
@@ -28,12 +28,12 @@ export function dialSources(
     list: () => sources.values(),
     each: async (work) => {
       const running = new Set<Promise<void>>();
-      const start = (source: Source) => {
+      const startTask = (source: Source) => {
         const done = work(source).finally(() => running.delete(done));
         running.add(done);
       };
-      sourceListeners.add(start);
-      for (const source of sources.values()) start(source);
+      sourceListeners.add(startTask);
+      for (const source of sources.values()) startTask(source);
       await aborted(stopping);
       await Promise.all(running);
     },

@@ -4,7 +4,7 @@ import type { Finding } from './contract.js';
 import { because, conditionOf, finding, markExpected, refOf, timeOf, warningOf } from './findings.js';
 import { listeningOn } from './listening.js';
 import { diagnoseConfigError } from './missing.js';
-import { startMs } from './on-time.js';
+import { startupGraceMs } from './on-time.js';
 import { targetPortOf } from './ports.js';
 import { type ContainerCase, explainProgram } from './program-failure.js';
 import { configEditSuspects } from './settings.js';
@@ -152,7 +152,7 @@ async function diagnoseTermination(context: ContainerCase): Promise<Finding> {
 async function diagnoseInit(context: ContainerCase, startedMs: number): Promise<Finding> {
   const { evidence, pod, container, status } = context;
   const text = `is waiting for its init container ${container.name} to finish`;
-  if (evidence.nowMs - startedMs <= startMs)
+  if (evidence.nowMs - startedMs <= startupGraceMs)
     return markExpected(finding('waiting', refOf(pod), text), status.restartCount === 0);
   const changes = await blame(evidence, {
     ...suspectFields(context, programFields),
@@ -174,13 +174,13 @@ async function diagnoseProbe(context: ContainerCase, startedMs: number): Promise
   // Both times are rounded down to seconds.
   const isFirstStart = status.restartCount === 0 && !(readyUntilMs > startedMs + 1_000);
   if (warning === undefined) {
-    const isOnTime = isStarting || evidence.nowMs - startedMs <= firstPeriodMs + startMs;
+    const isOnTime = isStarting || evidence.nowMs - startedMs <= firstPeriodMs + startupGraceMs;
     const waiting = markExpected(
       finding('waiting', ref, `is waiting for its container ${container.name}`),
       isFirstStart && isOnTime,
     );
     // Init containers often wait for a Service.
-    return evidence.nowMs - startedMs > startMs
+    return evidence.nowMs - startedMs > startupGraceMs
       ? explainProgram(context, waiting, { output: '', sinceMs: startedMs })
       : waiting;
   }
@@ -197,7 +197,7 @@ async function diagnoseProbe(context: ContainerCase, startedMs: number): Promise
   const isNewProbe = changes.some(
     ({ type, fields }) => type === 'updated' && fields.some(({ field }) => field.includes('Probe')),
   );
-  const waitTimeoutMs = firstPeriodMs + (isNewProbe ? startMs / 3 : startMs);
+  const waitTimeoutMs = firstPeriodMs + (isNewProbe ? startupGraceMs / 3 : startupGraceMs);
   const wasReady = readyUntilMs > startedMs + steadyMs;
   const isLate = isStarting
     ? status.restartCount > 1

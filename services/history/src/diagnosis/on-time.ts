@@ -7,12 +7,12 @@ import { timeOf } from './findings.js';
  * The time allowed for a startup phase that has no timeout in Kubernetes: scheduling, volumes and images
  * together, each init container, or a readiness probe after its first period.
  */
-export const startMs = 30_000;
+export const startupGraceMs = 30_000;
 /** The kubelet needs a moment after the grace period to remove a pod. */
 const removalMs = 5_000;
 
 export function isNew({ metadata }: KubeObject, nowMs: number): boolean {
-  return nowMs - timeOf(metadata.creationTimestamp) <= startMs;
+  return nowMs - timeOf(metadata.creationTimestamp) <= startupGraceMs;
 }
 
 /** `deletionTimestamp` is the end of the grace period. */

@@ -26,7 +26,7 @@ interface State {
 
 interface Scan {
   readonly body: Buffer;
-  readonly starts: number[];
+  readonly matchStarts: number[];
   lineStart: number;
   offset: number;
   state: number;
@@ -50,10 +50,10 @@ export class Automaton {
 
   /** Implements Matcher (matcher.ts). */
   async search(body: Buffer, from: number, pace: Pace): Promise<number[]> {
-    const scan: Scan = { body, starts: [], lineStart: from, offset: from + linePrefixBytes, state: startState };
+    const scan: Scan = { body, matchStarts: [], lineStart: from, offset: from + linePrefixBytes, state: startState };
     for (;;) {
       run(this.#table, scan);
-      if (scan.offset >= body.length) return scan.starts;
+      if (scan.offset >= body.length) return scan.matchStarts;
       this.#step(scan);
       if (pace.isDue) await pace.pause();
     }
@@ -126,7 +126,7 @@ function run(table: Int16Array, scan: Scan): void {
 
 function endLine(scan: Scan, isMatch: boolean): void {
   const { body, offset } = scan;
-  if (isMatch) scan.starts.push(scan.lineStart);
+  if (isMatch) scan.matchStarts.push(scan.lineStart);
   scan.lineStart = body[offset] === newline ? offset + 1 : body.indexOf(newline, offset) + 1 || body.length;
   scan.offset = scan.lineStart + linePrefixBytes;
   scan.state = startState;

@@ -41,7 +41,7 @@ export async function follow(
     if (earliestBlock === undefined) return { lines, places: places() };
     const hits = await scanner.hits(earliestBlock.block, earliestBlock.place.line);
     if (hits !== undefined)
-      for (const start of hits.starts) {
+      for (const start of hits.lineStarts) {
         const line = lineAt(hits.origin, earliestBlock.block.body, start);
         bytes += jsonBytes(line);
         if (lines.length >= linesMax || bytes > bytesMax)

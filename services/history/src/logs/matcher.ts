@@ -18,9 +18,9 @@ const programSizeMax = 5_000;
 const literalPattern = /^(?:[^\\.+*?()|[\]{}^$\n\p{Cs}\uFFFD]|\\[ -/:-@[-`{-~])*$/u;
 
 export const everyLine: Matcher = (body, from) => {
-  const starts: number[] = [];
-  for (let start = from; start < body.length; start = nextLine(body, start)) starts.push(start);
-  return starts;
+  const lineStarts: number[] = [];
+  for (let start = from; start < body.length; start = nextLine(body, start)) lineStarts.push(start);
+  return lineStarts;
 };
 
 /** Throws WireError if `grep` is not a regular expression of RE2, or too large. */
@@ -44,17 +44,17 @@ export function matcherOf(grep: string): Matcher {
 
 function literalMatcher(literal: Buffer): Matcher {
   return (body, from) => {
-    const starts: number[] = [];
+    const lineStarts: number[] = [];
     for (let hit = body.indexOf(literal, from + linePrefixBytes); hit >= 0; ) {
       let start = body.lastIndexOf(newline, hit) + 1;
       // Ignore a match inside the line's timestamp prefix.
       if (hit >= start + linePrefixBytes) {
-        starts.push(start);
+        lineStarts.push(start);
         start = nextLine(body, hit);
       }
       hit = body.indexOf(literal, start + linePrefixBytes);
     }
-    return starts;
+    return lineStarts;
   };
 }
 

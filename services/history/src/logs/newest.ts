@@ -40,9 +40,9 @@ export class NewestLines {
     return toMs >= (this.#floor?.[0] ?? 0) && fromMs <= (this.#beforeKey?.[0] ?? fromMs);
   }
 
-  offer({ head, body }: Block<LinesHead>, { origin, starts }: Hits): void {
+  offer({ head, body }: Block<LinesHead>, { origin, lineStarts }: Hits): void {
     const { linesMax, bytesMax } = this.#limits;
-    for (const start of starts.toReversed()) {
+    for (const start of lineStarts.toReversed()) {
       const key: LineKey = [timeAt(body, start), head.order, start];
       if (this.#floor !== undefined && compare(key, this.#floor) < 0) continue;
       if (this.#beforeKey !== undefined && compare(key, this.#beforeKey) >= 0) continue;

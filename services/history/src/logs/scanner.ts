@@ -9,7 +9,7 @@ const verdictsLengthMax = 2 ** 20;
 export interface Hits {
   readonly origin: Origin;
   /** The byte offsets of the matching lines in the block's body, in order. */
-  readonly starts: readonly number[];
+  readonly lineStarts: readonly number[];
 }
 
 /** Finds the log lines in stored blocks that match a query and that the user may read. */
@@ -39,10 +39,10 @@ export class Scanner {
     // reveal their content.
     const origin = this.#verdicts.has(json) ? this.#verdicts.get(json) : await this.#checkOrigin(json);
     if (!origin) return undefined;
-    let starts = await matcher(body, Math.max(from, firstLine), this.#pace);
+    let lineStarts = await matcher(body, Math.max(from, firstLine), this.#pace);
     if (head.fromMs < sinceMs || head.toMs > untilMs)
-      starts = starts.filter((start) => timeAt(body, start) >= sinceMs && timeAt(body, start) <= untilMs);
-    return starts.length === 0 ? undefined : { origin, starts };
+      lineStarts = lineStarts.filter((start) => timeAt(body, start) >= sinceMs && timeAt(body, start) <= untilMs);
+    return lineStarts.length === 0 ? undefined : { origin, lineStarts };
   }
 
   async #checkOrigin(json: string): Promise<Origin | null> {

@@ -85,7 +85,7 @@ async function scan(
       const hits = mayBeOnPage || histogram !== undefined ? await scanner.hits(block) : undefined;
       if (hits === undefined) continue;
       if (mayBeOnPage) newest?.offer(block, hits);
-      if (histogram !== undefined) addToHistogram(histogram, block.body, hits.starts);
+      if (histogram !== undefined) addToHistogram(histogram, block.body, hits.lineStarts);
     }
   }
 }
@@ -97,9 +97,9 @@ async function scan(
 function addToHistogram(
   { fromMs, bucketMs, counts }: Histogram,
   body: Buffer,
-  starts: readonly number[],
+  lineStarts: readonly number[],
 ): void {
-  for (const start of starts) {
+  for (const start of lineStarts) {
     const index = Math.min(counts.length - 1, Math.floor((timeAt(body, start) - fromMs) / bucketMs));
     counts[index] = (counts[index] ?? 0) + 1;
   }

@@ -109,12 +109,12 @@ function textMatcher(grep = '', traceId: string | undefined): Matcher {
   const id = traceId.toLowerCase();
   const mentions = matcherOf(`(?i)${id}`);
   return async (body, from, pace) => {
-    const starts = (await mentions(body, from, pace)).filter(
+    const lineStarts = (await mentions(body, from, pace)).filter(
       (start) => findTraceId(textAt(body, start)) === id,
     );
-    if (starts.length === 0) return starts;
+    if (lineStarts.length === 0) return lineStarts;
     const matching = new Set(await matcher(body, from, pace));
-    return starts.filter((start) => matching.has(start));
+    return lineStarts.filter((start) => matching.has(start));
   };
 }
 

@@ -50,7 +50,7 @@ export interface UdpFlowOptions {
  */
 export class UdpFlow {
   readonly #options: UdpFlowOptions;
-  readonly #startMs: number;
+  readonly #startedAtMs: number;
   #backend: Backend | undefined;
   #link: Link | undefined;
   #refused: Backend[] = [];
@@ -64,8 +64,8 @@ export class UdpFlow {
 
   constructor(options: UdpFlowOptions) {
     this.#options = options;
-    this.#startMs = options.clock.monotonicMs();
-    this.#lastMs = this.#startMs;
+    this.#startedAtMs = options.clock.monotonicMs();
+    this.#lastMs = this.#startedAtMs;
   }
 
   get client(): Client {
@@ -83,7 +83,7 @@ export class UdpFlow {
 
   send(data: Uint8Array, nowMs: number): void {
     this.#lastMs = nowMs;
-    this.#isStream ||= nowMs - this.#startMs > streamAfterMs;
+    this.#isStream ||= nowMs - this.#startedAtMs > streamAfterMs;
     this.#options.report?.trace?.count('sent', data.byteLength);
     this.#retain(data, nowMs);
     if (this.#connected) this.#transmit(data);

@@ -90,7 +90,7 @@ export class PodManager {
   readonly #allocations: Allocations;
   readonly #admission: Admission;
   readonly #stopper: PodStopper;
-  readonly #starts = new PendingOperations();
+  readonly #operations = new PendingOperations();
   readonly #reporter: StatusReporter;
   readonly #containers: ContainerManager;
 
@@ -107,7 +107,7 @@ export class PodManager {
     this.#containers = new ContainerManager({
       ...options,
       event,
-      starts: this.#starts,
+      pendingOperations: this.#operations,
       stopper: this.#stopper,
       reporter: this.#reporter,
       sources: (pod, memory, sandbox) => this.#sources(pod, memory, sandbox),
@@ -116,7 +116,7 @@ export class PodManager {
 
   /** Stops starting and removing containers. Resolves when the work in progress has finished. */
   close(): Promise<void> {
-    return this.#starts.close();
+    return this.#operations.close();
   }
 
   /** Reconciles the pod `namespace/name`. Removes sandboxes of that name whose pod no longer exists. */
@@ -227,10 +227,10 @@ export class PodManager {
     // Remove the sandbox last. If the kubelet is killed in between, it needs the sandbox after its restart to
     // find the mounts.
     if (hasDisk(sandbox) && (await hasMemoryVolumes(world, sandbox.uid))) {
-      await this.#starts.run(() => runtime.StopPodSandbox(sandbox.id));
+      await this.#operations.run(() => runtime.StopPodSandbox(sandbox.id));
       await removeMemoryVolumes(world, sandbox.uid);
     }
-    await this.#starts.run(() => runtime.RemovePodSandbox(sandbox.id));
+    await this.#operations.run(() => runtime.RemovePodSandbox(sandbox.id));
     this.#forget(sandbox.uid);
   }
 
@@ -284,7 +284,7 @@ export class PodManager {
       const handler = await runtimeHandlerOf(pod, existingSandbox, this.#objects, memory.knownSinceMs);
       const runtimeHandler = handler === '' ? {} : { runtimeHandler: handler };
       const config = { name, namespace, uid, hostNetwork, annotations, linux, ...runtimeHandler };
-      sandbox = await this.#starts.run(() => runtime.RunPodSandbox(config));
+      sandbox = await this.#operations.run(() => runtime.RunPodSandbox(config));
     } catch (error) {
       if (!(error instanceof RuntimeError)) throw error;
       this.#event(pod, 'Warning', 'FailedCreatePodSandBox', `Failed to create pod sandbox: ${error.message}`);
@@ -292,7 +292,7 @@ export class PodManager {
     }
     let volumes: MountedVolumes;
     try {
-      volumes = await this.#starts.run(() => this.#ensureMounted(withUsedVolumes(pod), memory, sandbox));
+      volumes = await this.#operations.run(() => this.#ensureMounted(withUsedVolumes(pod), memory, sandbox));
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
       if (!(error instanceof VolumePending)) this.#event(pod, 'Warning', 'FailedMount', error.message);

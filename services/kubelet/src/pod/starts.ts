@@ -8,9 +8,9 @@ export class PendingOperations {
   readonly #pending = new Set<Promise<unknown>>();
   #closed = false;
 
-  run<T>(start: () => Promise<T>): Promise<T> {
+  run<T>(startOperation: () => Promise<T>): Promise<T> {
     if (this.#closed) return new Promise(() => undefined);
-    const operation = start().finally(() => this.#pending.delete(operation));
+    const operation = startOperation().finally(() => this.#pending.delete(operation));
     this.#pending.add(operation);
     return operation;
   }

@@ -51,13 +51,13 @@ export class LogWriterProcess {
    * still in the pipes is not lost.
    */
   ensure(): Promise<void> {
-    this.#starting ??= this.#start().finally(() => {
+    this.#starting ??= this.#startIfNeeded().finally(() => {
       this.#starting = undefined;
     });
     return this.#starting;
   }
 
-  async #start(): Promise<void> {
+  async #startIfNeeded(): Promise<void> {
     const { disk, processes } = this.#world;
     const recordedWriter =
       this.#writer ?? (await readRecord<ProcessReference>(this.#world, recordPathOf(this.#dataDirectory)));

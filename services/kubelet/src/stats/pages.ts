@@ -70,11 +70,11 @@ export function resourceMetrics(snapshot: StatsSnapshot): string {
     labeledUsages.map(({ labels, use }) => ({ labels, value: seconds(use.cpuNanoSeconds) }));
   const memory = (labeledUsages: readonly { labels: Sample['labels']; use: Usage }[]) =>
     labeledUsages.map(({ labels, use }) => ({ labels, value: use.memoryBytes }));
-  const starts = containers.map(({ labels, use }) => ({ labels, value: use.startedAtMs / 1000 }));
+  const startTimeSamples = containers.map(({ labels, use }) => ({ labels, value: use.startedAtMs / 1000 }));
   return [
     ...family('container_cpu_usage_seconds_total', 'counter', 'CPU time of a container.', cpu(containers)),
     ...family('container_memory_working_set_bytes', 'gauge', 'Memory of a container.', memory(containers)),
-    ...family('container_start_time_seconds', 'gauge', 'When a container started.', starts),
+    ...family('container_start_time_seconds', 'gauge', 'When a container started.', startTimeSamples),
     ...family('node_cpu_usage_seconds_total', 'counter', 'CPU time of the node.', cpu(node)),
     ...family('node_memory_working_set_bytes', 'gauge', 'Memory of the node.', memory(node)),
     ...family('pod_cpu_usage_seconds_total', 'counter', 'CPU time of a pod.', cpu(pods)),

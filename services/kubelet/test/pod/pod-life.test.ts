@@ -41,12 +41,12 @@ t.test('init containers run in sequence and sidecars keep running; then app cont
   });
   await kubelet.pass(20_000);
   // The fake runtime records each start as `<time in ms> start <container>_<attempt>`.
-  const starts = kubelet.runtime.calls.filter((line) => line.includes(' start '));
+  const startCalls = kubelet.runtime.calls.filter((line) => line.includes(' start '));
   t.strictSame(
-    starts.map((line) => line.split(' ')[2]),
+    startCalls.map((line) => line.split(' ')[2]),
     ['one_0', 'side_0', 'two_0', 'main_0'],
   );
-  const startMsOf = (name: string) => Number(starts.find((line) => line.includes(name))?.split(' ')[0]);
+  const startMsOf = (name: string) => Number(startCalls.find((line) => line.includes(name))?.split(' ')[0]);
   t.ok(startMsOf('side') - startMsOf('one') >= 2_000);
   t.ok(startMsOf('two') - startMsOf('side') >= 2_000, 'the next init container waits for the startup probe');
   t.ok(startMsOf('main') - startMsOf('two') >= 3_000);
@@ -132,9 +132,9 @@ t.test('an exit is recorded even if the first status of the pod is already Faile
   const { tracer } = silentTelemetry(createRealWorld({ host: 'test' }), 'kubelet', 'node-1');
   const steps = t.capture(tracer, 'step');
   const kubelet = virtualKubelet(undefined, undefined, false, tracer);
-  const start = kubelet.runtime.StartContainer.bind(kubelet.runtime);
+  const originalStart = kubelet.runtime.StartContainer.bind(kubelet.runtime);
   // Delay the start call, so that the container exits before the first status write.
-  kubelet.runtime.StartContainer = (id) => start(id).then(() => kubelet.world.timers.sleep(2_000));
+  kubelet.runtime.StartContainer = (id) => originalStart(id).then(() => kubelet.world.timers.sleep(2_000));
   const exit = { ...hollowAnnotation('run-duration', '1s'), ...hollowAnnotation('exit-code', '3') };
   kubelet.add('job', { restartPolicy: 'Never', containers: [{ name: 'main', image: 'a' }] }, exit);
   await kubelet.pass(5_000);

@@ -2,18 +2,18 @@ import t from 'tap';
 import { PendingOperations } from '../../src/pod/starts.js';
 
 t.test('close() waits for in-flight operations; later operations never start or settle', async (t) => {
-  const starts = new PendingOperations();
+  const operations = new PendingOperations();
   const seen: string[] = [];
   let finish = () => {};
-  const slow = starts.run(async () => {
+  const slow = operations.run(async () => {
     await new Promise<void>((done) => {
       finish = done;
     });
     seen.push('begun before');
   });
-  const fails = starts.run(() => Promise.reject(new Error('no such image')));
-  const closed = starts.close().then(() => seen.push('closed'));
-  const late = starts.run(async () => seen.push('begun after')).then(() => seen.push('answered'));
+  const fails = operations.run(() => Promise.reject(new Error('no such image')));
+  const closed = operations.close().then(() => seen.push('closed'));
+  const late = operations.run(async () => seen.push('begun after')).then(() => seen.push('answered'));
   await t.rejects(fails, /no such image/);
   finish();
   await Promise.all([slow, closed]);

@@ -181,19 +181,19 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       writeFileSync(`${outside}/file`, 'of the machine');
       const part = `${node.directory}/node/pods/uid-race/volumes/data/part`;
       const { runtime } = node.kubelet;
-      const start = runtime.StartContainer;
-      let starts = 0;
+      const realStartContainer = runtime.StartContainer;
+      let startCount = 0;
       runtime.StartContainer = (id) => {
         // Replace the folder, as another container of the pod could do after the kubelet has checked the
         // path.
-        starts += 1;
+        startCount += 1;
         rmSync(part, { recursive: true });
-        if (starts === 1) symlinkSync(outside, part);
+        if (startCount === 1) symlinkSync(outside, part);
         else mkdirSync(part);
-        return start.call(runtime, id);
+        return realStartContainer.call(runtime, id);
       };
       t.teardown(() => {
-        runtime.StartContainer = start;
+        runtime.StartContainer = realStartContainer;
       });
       const volumeMounts = [{ name: 'data', mountPath: '/in', subPath: 'part' }];
       const pod = create(node, 'race', {

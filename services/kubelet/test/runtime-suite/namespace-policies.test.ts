@@ -186,9 +186,9 @@ t.test('nftables rules enforce NetworkPolicies between pods', async (t) => {
     for (const { network } of nodes) await removePodNetwork(world, network);
   });
   for (const { network } of nodes) await setUpPodNetwork(world, network);
-  const start = (address: string, podIndex: number) =>
+  const startAttachedPod = (address: string, podIndex: number) =>
     startPod(address, (pid) => attachPod(world, nodeOf(podIndex).network, { pid, address }));
-  children.push(...(await Promise.all(pods.map((pod, podIndex) => start(addressOf(pod), podIndex)))));
+  children.push(...(await Promise.all(pods.map((pod, podIndex) => startAttachedPod(addressOf(pod), podIndex)))));
 
   const applied = new Map<string, FilterTable>();
   const apply = async (index: PolicyIndex, isKnown = (_pod: Pod) => true) => {

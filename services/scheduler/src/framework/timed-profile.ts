@@ -27,10 +27,10 @@ export function timedProfile(profile: Profile, now: () => number, times: PluginT
 function timedPlugin(plugin: Plugin, now: () => number, times: PluginTimes): Plugin {
   const { name } = plugin;
   const time = <T>(point: string, work: () => T): T => {
-    const startMs = now();
+    const startedAtMs = now();
     const result = work();
     const key = `${name}/${point}`;
-    times.set(key, (times.get(key) ?? 0) + now() - startMs);
+    times.set(key, (times.get(key) ?? 0) + now() - startedAtMs);
     return result;
   };
   const timedFilter = (filter: NodeFilter): NodeFilter => ({

@@ -76,7 +76,7 @@ export class SchedulingQueue {
   readonly #byPlugin = new Map<string, Set<string>>();
   readonly #inFlight = new Map<string, InFlight>();
   #events: ClusterEvent[] = [];
-  #eventsStart = 0;
+  #firstEventIndex = 0;
   #wake: (() => void) | undefined;
   #flushTimer: Timer | undefined;
   #backoffTimer: Timer | undefined;
@@ -188,7 +188,7 @@ export class SchedulingQueue {
     const nextPod = this.#closed ? undefined : this.#active.take();
     if (nextPod === undefined) return undefined;
     const queued = { info: nextPod.info, addedMs: nextPod.addedMs, attempts: nextPod.attempts + 1 };
-    this.#inFlight.set(nextPod.info.key, { queued, from: this.#eventsStart + this.#events.length });
+    this.#inFlight.set(nextPod.info.key, { queued, from: this.#firstEventIndex + this.#events.length });
     return queued;
   }
 
@@ -220,8 +220,8 @@ export class SchedulingQueue {
     // The pod was removed during the attempt. A newer pod with the same name may be in flight.
     if (inFlight === undefined || inFlight.queued.info.uid !== info.uid) return;
     const waiting: WaitingPod = { ...queued, info, triedMs: this.#nowMs, plugins };
-    const missed = inFlight.from < this.#eventsStart;
-    const eventsDuringAttempt = this.#events.slice(Math.max(0, inFlight.from - this.#eventsStart));
+    const missed = inFlight.from < this.#firstEventIndex;
+    const eventsDuringAttempt = this.#events.slice(Math.max(0, inFlight.from - this.#firstEventIndex));
     this.done(info);
     this.#addUnschedulable(waiting);
     if (plugins.size === 0 || missed || eventsDuringAttempt.some((event) => this.#helps(waiting, event)))
@@ -334,15 +334,15 @@ export class SchedulingQueue {
     this.#events.push(event);
     // Trim the buffer only once every 1,000 events.
     if (this.#events.length % 1_000 !== 0) return;
-    let oldest = this.#eventsStart + this.#events.length;
+    let oldest = this.#firstEventIndex + this.#events.length;
     for (const { from } of this.#inFlight.values()) if (from >= 0) oldest = Math.min(oldest, from);
     const excess = this.#events.length - eventsMax;
-    this.#dropEvents(Math.max(oldest - this.#eventsStart, excess));
+    this.#dropEvents(Math.max(oldest - this.#firstEventIndex, excess));
   }
 
   #dropEvents(count: number): void {
     if (count <= 0) return;
     this.#events = this.#events.slice(count);
-    this.#eventsStart += count;
+    this.#firstEventIndex += count;
   }
 }

@@ -12,7 +12,7 @@ import { Tty } from './tty.js';
  */
 const tasksMax = 64;
 /** Starting a program takes simulated time, so that no script can keep the cluster's clock from advancing. */
-const startMs = 1;
+const startDelayMs = 1;
 export const notFoundCode = 127;
 export const interruptedCode = 130;
 export const terminatedCode = 143;
@@ -28,7 +28,7 @@ export function programNamed(task: Task, name: string): Program | undefined {
 
 /** Runs a program with a copy of the environment. Rejects with the signal's reason when it is killed. */
 export async function runProgram(parent: Task, [name = '', ...args]: readonly string[]): Promise<number> {
-  await sleep(parent, startMs);
+  await sleep(parent, startDelayMs);
   const program = programNamed(parent, name);
   const title = [name, ...args].join(' ');
   if (program !== undefined) return fork({ ...parent, title }, name, (task) => program(task, args));
@@ -47,7 +47,7 @@ export async function fork(
   try {
     if (tasks.size >= tasksMax) throw new ProgramError(`can't fork: ${tasksMax} programs are running`, 2);
     tasks.add(task);
-    container?.work(startMs);
+    container?.work(startDelayMs);
     return await unlessKilled(task.signal, Promise.resolve(work(task)));
   } catch (error) {
     if (!(error instanceof ProgramError)) throw error;

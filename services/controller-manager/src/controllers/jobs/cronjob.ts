@@ -391,8 +391,8 @@ async function cleanUp(
   callContext: CallContext,
 ): Promise<Job[]> {
   const { successfulJobsHistoryLimit = 3, failedJobsHistoryLimit = 1 } = cronJob.spec ?? {};
-  const startMs = ({ status }: Job) => Date.parse(status?.startTime ?? '9999');
-  const byStart = (a: Job, b: Job) => startMs(a) - startMs(b) || (a.metadata.name < b.metadata.name ? -1 : 1);
+  const startedAtMsOf = ({ status }: Job) => Date.parse(status?.startTime ?? '9999');
+  const byStart = (a: Job, b: Job) => startedAtMsOf(a) - startedAtMsOf(b) || (a.metadata.name < b.metadata.name ? -1 : 1);
   const excess = (type: 'Complete' | 'Failed', limit: number) => {
     const finished = jobs.filter(
       (job) => finishedType(job) === type && job.metadata.deletionTimestamp === undefined,

@@ -114,14 +114,14 @@ function updateMigrationStatus(
  */
 async function updateCrdStatus(
   { client, world }: ControllerContext,
-  { metadata: atStart }: CustomResourceDefinition,
+  { metadata: initialMetadata }: CustomResourceDefinition,
   { type, message }: Stage,
   callContext: CallContext,
 ): Promise<void> {
   const definitions = client.for<CustomResourceDefinition>(crdKind);
-  const definition = await definitions.get(undefined, atStart.name, callContext);
+  const definition = await definitions.get(undefined, initialMetadata.name, callContext);
   const { uid, generation } = definition.metadata;
-  const isSame = uid === atStart.uid && generation === atStart.generation;
+  const isSame = uid === initialMetadata.uid && generation === initialMetadata.generation;
   const condition = {
     type: 'StorageMigrating',
     status: type === 'Running' ? 'True' : 'False',

@@ -176,12 +176,12 @@ function groupPods(
 
 function isWarmingUp(pod: Pod, usage: PodUsage | undefined, nowMs: number): boolean {
   const condition = readyCondition(pod);
-  const startMs = Date.parse(pod.status?.startTime ?? '');
-  if (condition === undefined || Number.isNaN(startMs)) return true;
+  const startedAtMs = Date.parse(pod.status?.startTime ?? '');
+  if (condition === undefined || Number.isNaN(startedAtMs)) return true;
   const changedMs = Date.parse(condition.lastTransitionTime ?? '');
-  if (startMs + cpuInitializationMs > nowMs)
+  if (startedAtMs + cpuInitializationMs > nowMs)
     return condition.status !== 'True' || (usage?.timestampMs ?? 0) < changedMs + (usage?.windowMs ?? 0);
-  return condition.status !== 'True' && startMs + initialReadinessMs > changedMs;
+  return condition.status !== 'True' && startedAtMs + initialReadinessMs > changedMs;
 }
 
 /**

@@ -29,19 +29,19 @@ export interface Layout {
 }
 
 export function layOut(set: StatefulSet, pods: readonly Pod[]): Layout {
-  const start = set.spec?.ordinals?.start ?? 0;
-  const end = start + (set.spec?.replicas ?? 1);
+  const startOrdinal = set.spec?.ordinals?.start ?? 0;
+  const end = startOrdinal + (set.spec?.replicas ?? 1);
   const byOrdinal = new Map<number, Pod>();
   for (const pod of pods) {
     const ordinal = ordinalOf(set, pod.metadata.name);
     if (ordinal !== undefined) byOrdinal.set(ordinal, pod);
   }
-  const slots = Array.from({ length: end - start }, (_, offset) => ({
-    ordinal: start + offset,
-    pod: byOrdinal.get(start + offset),
+  const slots = Array.from({ length: end - startOrdinal }, (_, offset) => ({
+    ordinal: startOrdinal + offset,
+    pod: byOrdinal.get(startOrdinal + offset),
   }));
   const condemned = [...byOrdinal]
-    .filter(([ordinal]) => ordinal < start || ordinal >= end)
+    .filter(([ordinal]) => ordinal < startOrdinal || ordinal >= end)
     .sort(([a], [b]) => b - a)
     .map(([ordinal, pod]) => ({ ordinal, pod }));
   return { slots, condemned };
@@ -95,8 +95,8 @@ export function planStatefulSet(
 function planUpdate(set: StatefulSet, layout: Layout, update: string, nowMs: number): Step[] {
   const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
   if (type === 'OnDelete') return [];
-  const start = set.spec?.ordinals?.start ?? 0;
-  const partition = start + (rollingUpdate?.partition ?? 0);
+  const startOrdinal = set.spec?.ordinals?.start ?? 0;
+  const partition = startOrdinal + (rollingUpdate?.partition ?? 0);
   const total = set.spec?.replicas ?? 1;
   const maxUnavailable = Math.max(1, resolvePercent(rollingUpdate?.maxUnavailable ?? 1, total, Math.ceil));
   let unavailable = 0;
@@ -120,7 +120,7 @@ function planUpdate(set: StatefulSet, layout: Layout, update: string, nowMs: num
 export function needsCurrentRevision(set: StatefulSet, ordinal: number, currentReplicas: number): boolean {
   const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
   if (type === 'OnDelete') return false;
-  const start = set.spec?.ordinals?.start ?? 0;
+  const startOrdinal = set.spec?.ordinals?.start ?? 0;
   const partition = rollingUpdate?.partition;
-  return ordinal < start + (partition ?? currentReplicas);
+  return ordinal < startOrdinal + (partition ?? currentReplicas);
 }

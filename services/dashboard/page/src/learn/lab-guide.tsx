@@ -43,10 +43,10 @@ function LabNotFound({ name }: { readonly name: string }) {
 function LabIntro({ lab }: { readonly lab: LabSummary }) {
   useStage(lab, lab.name);
   const otherLab = runningLab.value;
-  const start = (stepwise: boolean) => (otherLab === undefined ? () => startLab(lab, { stepwise }) : undefined);
+  const createStartHandler = (stepwise: boolean) => (otherLab === undefined ? () => startLab(lab, { stepwise }) : undefined);
   const foot = (
-    <Pager back={() => go('#/labs')} onNext={start(true)} nextLabel="Step by step">
-      <button type="button" class="button button-quiet" disabled={otherLab !== undefined} onClick={start(false)}>
+    <Pager back={() => go('#/labs')} onNext={createStartHandler(true)} nextLabel="Step by step">
+      <button type="button" class="button button-quiet" disabled={otherLab !== undefined} onClick={createStartHandler(false)}>
         Run all steps
       </button>
     </Pager>

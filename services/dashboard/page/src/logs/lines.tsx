@@ -95,7 +95,7 @@ function Row(props: {
 }) {
   const { line, address, isOpen } = props;
   const { level, text } = formatLogLine(line);
-  const start = text.split('\n', 2).join(' ').slice(0, rowCharactersMax);
+  const preview = text.split('\n', 2).join(' ').slice(0, rowCharactersMax);
   return (
     <div class={`o-log-line${isOpen ? ' o-log-current' : ''}`} data-level={level}>
       <button
@@ -121,10 +121,10 @@ function Row(props: {
       )}
       <span class="l-text">
         {level === 'warn' || level === 'error' ? `${level}: ` : ''}
-        {splitAtMatches(start, plainTextOf(address.grep) ?? '').map((piece, index) =>
+        {splitAtMatches(preview, plainTextOf(address.grep) ?? '').map((piece, index) =>
           index % 2 === 1 ? <mark key={index}>{piece}</mark> : piece,
         )}
-        {start.length < text.length ? ' …' : ''}
+        {preview.length < text.length ? ' …' : ''}
       </span>
     </div>
   );

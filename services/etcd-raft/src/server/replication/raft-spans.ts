@@ -31,7 +31,7 @@ export class RaftSpans {
   append(entries: readonly Entry[], role: string): (() => void) | undefined {
     const sampled = this.#sampled(entries);
     if (sampled === undefined) return undefined;
-    const startMs = this.#clock.monotonicMs();
+    const startedAtMs = this.#clock.monotonicMs();
     return () => {
       for (const { trace, index, term } of sampled) {
         const attributes = {
@@ -40,7 +40,7 @@ export class RaftSpans {
           'raft.role': role,
           'raft.entries': entries.length,
         };
-        this.#tracer.record('raft append+fsync', trace, startMs, attributes);
+        this.#tracer.record('raft append+fsync', trace, startedAtMs, attributes);
         if (this.#durableMs.size < followedMax) this.#durableMs.set(index, this.#clock.monotonicMs());
       }
     };

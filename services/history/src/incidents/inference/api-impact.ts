@@ -64,11 +64,11 @@ function triggerOf(outage: Outage, suspects: Suspects, ownerOf?: Incidents['owne
     .sort((a, b) => distance(a) - distance(b));
   // An election that finished before the last success belongs to the previous outage.
   const settledMs = suspects.commits.findLast(({ timeMs }) => timeMs <= earliestMs)?.timeMs ?? 0;
-  const start = {
+  const onsetWindow = {
     fromMs: Math.max(settledMs, earliestMs - inFlightMs),
     toMs: Math.min(toMs, fromMs + lateReportMs),
   };
-  const symptom = suspects.symptoms.find(({ timeMs }) => covers(start, timeMs));
+  const symptom = suspects.symptoms.find(({ timeMs }) => covers(onsetWindow, timeMs));
   return (
     (symptom && failures.find((failure) => ownerOf?.(failure) === ownerOf?.(symptom))) ??
     failures[0] ??
@@ -84,7 +84,7 @@ export function unexplainedStalls(model: ClusterModel): Event[] {
     events.filter((event) => !isAbout(event, 'api') && !briefPauses.has(event)),
     model,
   );
-  const starts = events.filter((event) => is(event, 'component.started') && isOneOf(event.name, 'apiserver'));
+  const apiserverStarts = events.filter((event) => is(event, 'component.started') && isOneOf(event.name, 'apiserver'));
   const stallFields = {
     kind: 'api.stalled',
     instance: 'the API',
@@ -97,7 +97,7 @@ export function unexplainedStalls(model: ClusterModel): Event[] {
         lengthOf([outage], evidence.nowMs) >= lateReportMs && triggerOf(outage, suspects) === undefined,
     )
     .filter((outage) => !shutdowns.some(({ timeMs }) => Math.abs(timeMs - outage.fromMs) < expiryMs))
-    .filter((outage) => !starts.some(({ timeMs }) => covers(widened(outage, lateReportMs), timeMs)))
+    .filter((outage) => !apiserverStarts.some(({ timeMs }) => covers(widened(outage, lateReportMs), timeMs)))
     .map(({ fromMs }) => createEvent({ ...stallFields, timeMs: fromMs }));
 }
 

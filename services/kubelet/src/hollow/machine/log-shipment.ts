@@ -84,15 +84,15 @@ async function sendNewLines(
   for (const [id, tail] of tails) {
     const { log, origin, cursor } = tail;
     if (cursor === undefined) continue;
-    const start = Number(cursor.position) - log.dropped;
-    const lines = log.lines.slice(Math.max(0, start));
+    const startIndex = Number(cursor.position) - log.dropped;
+    const lines = log.lines.slice(Math.max(0, startIndex));
     if (lines.length > 0) {
       const times = lines.map(({ timeMs }) => Math.floor(timeMs));
       const formattedLines = lines.map(
         (line) => `${linePrefix(line.timeMs, line.stream === 'stdout' ? 'o' : 'e')}${line.text}\n`,
       );
       tail.cursor = { position: String(log.dropped + log.lines.length), number: cursor.number + 1 };
-      const extent = { fromMs: Math.min(...times), toMs: Math.max(...times), dropped: Math.max(0, -start) };
+      const extent = { fromMs: Math.min(...times), toMs: Math.max(...times), dropped: Math.max(0, -startIndex) };
       send({ type: 'lines', id, origin, cursor: tail.cursor, ...extent }, Buffer.from(formattedLines.join('')));
     }
     if (present.has(id)) continue;

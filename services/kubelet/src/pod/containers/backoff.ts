@@ -33,9 +33,9 @@ export class Backoff {
   /** Records another attempt, which doubles the delay. */
   recordAttempt(key: string, nowMs: number): void {
     const entry = this.#entries.get(key);
-    const startsOver = entry === undefined || nowMs - entry.atMs > resetAfterMs + entry.delayMs;
+    const shouldReset = entry === undefined || nowMs - entry.atMs > resetAfterMs + entry.delayMs;
     this.#entries.set(key, {
-      delayMs: startsOver ? this.#baseMs : Math.min(Math.max(backoffMaxMs, this.#baseMs), entry.delayMs * 2),
+      delayMs: shouldReset ? this.#baseMs : Math.min(Math.max(backoffMaxMs, this.#baseMs), entry.delayMs * 2),
       atMs: nowMs,
     });
   }

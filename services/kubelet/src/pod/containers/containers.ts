@@ -50,7 +50,7 @@ export interface ContainerManagerDependencies {
   readonly queue: WorkQueue;
   readonly backoff: Backoff;
   /** Tracks the runtime calls in progress that create, start or remove containers. */
-  readonly starts: PendingOperations;
+  readonly pendingOperations: PendingOperations;
   readonly stopper: PodStopper;
   readonly reporter: StatusReporter;
   readonly sources: (pod: Pod, memory: PodMemory, sandbox: PodSandbox) => EnvSources;
@@ -94,7 +94,7 @@ export class ContainerManager {
     const target = { ...prepared, container, own };
     switch (action.do) {
       case 'remove':
-        await this.#dependencies.starts.run(() => this.#dependencies.runtime.RemoveContainer(action.run.id));
+        await this.#dependencies.pendingOperations.run(() => this.#dependencies.runtime.RemoveContainer(action.run.id));
         memory.messages.delete(action.run.id);
         return Number.POSITIVE_INFINITY;
       case 'finish':
@@ -107,7 +107,7 @@ export class ContainerManager {
       case 'start': {
         if (action.after !== undefined) this.#steps.ended(target, action.after, { isFinal: false });
         const waitMs = action.after === undefined ? 0 : this.#backOff(target, action.after);
-        return waitMs > 0 ? waitMs : this.#start(target, action.attempt, action.after);
+        return waitMs > 0 ? waitMs : this.#startContainer(target, action.attempt, action.after);
       }
     }
   }
@@ -115,7 +115,7 @@ export class ContainerManager {
   async #check(target: Target, run: ContainerStatus): Promise<number> {
     const { own } = target;
     own.waiting = undefined;
-    if (!(await this.#applyResize(target, run))) return this.#start(target, run.attempt + 1, run);
+    if (!(await this.#applyResize(target, run))) return this.#startContainer(target, run.attempt + 1, run);
     const waitMs = await this.#probe(target, run);
     return own.resizeError === undefined ? waitMs : Math.min(waitMs, failureRetryMs);
   }
@@ -184,8 +184,8 @@ export class ContainerManager {
   }
 
   /** Pulls the image, then creates and starts the container. Returns the delay until the next check. */
-  async #start(target: Target, attempt: number, after: ContainerStatus | undefined): Promise<number> {
-    const { runtime, starts } = this.#dependencies;
+  async #startContainer(target: Target, attempt: number, after: ContainerStatus | undefined): Promise<number> {
+    const { runtime, pendingOperations } = this.#dependencies;
     const { pod, container, own, sandbox } = target;
     const event = (...args: [type: 'Normal' | 'Warning', reason: string, message: string]) =>
       this.#event(target, ...args);
@@ -203,7 +203,7 @@ export class ContainerManager {
     own.run = undefined;
     try {
       const config = await this.#config(target, attempt);
-      const id = await starts.run(() => runtime.CreateContainer(sandbox.id, config));
+      const id = await pendingOperations.run(() => runtime.CreateContainer(sandbox.id, config));
       event('Normal', 'Created', `Created container: ${container.name}`);
       const unenforcedLimits = runtime.UnenforcedPodLimits?.(sandbox.id) ?? [];
       const unenforced = [
@@ -217,7 +217,7 @@ export class ContainerManager {
           `Container ${container.name} runs without ${unenforced.join(', ')}`,
         );
       own.startMs = this.#dependencies.tracer?.nowMs();
-      await starts.run(() => runtime.StartContainer(id));
+      await pendingOperations.run(() => runtime.StartContainer(id));
       own.actuated = container.resources ?? {};
       own.actuatedOfPod = pod.spec?.resources ?? {};
       span?.end();

@@ -267,10 +267,10 @@ export class NamespaceRuntime implements ContainerRuntime {
   }
 
   StartContainer(containerId: string): Promise<void> {
-    return this.#inventory.starting(containerId, () => this.#start(containerId));
+    return this.#inventory.starting(containerId, () => this.#launchContainer(containerId));
   }
 
-  async #start(containerId: string): Promise<void> {
+  async #launchContainer(containerId: string): Promise<void> {
     const file = this.#inventory.container(containerId);
     const { world } = this.#options;
     const directory = this.#inventory.directory(containerId);

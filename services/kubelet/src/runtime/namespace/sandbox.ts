@@ -18,7 +18,7 @@ const shmBytes = 64 * 1024 * 1024;
  * have it.
  */
 export const pausePlanFile = 'pause.plan';
-const startPollMs = 3;
+const exitPollMs = 3;
 const startWaitMs = 20_000;
 /** How long to wait after SIGKILL. A process that is still there by then is stuck in the kernel. */
 export const killedWaitMs = 10_000;
@@ -108,7 +108,7 @@ export async function killGroup(world: World, leader: ProcessReference): Promise
   const untilMs = clock.monotonicMs() + killedWaitMs;
   while (await processes.isAlive(leader)) {
     if (clock.monotonicMs() > untilMs) return false;
-    await timers.sleep(startPollMs);
+    await timers.sleep(exitPollMs);
   }
   return true;
 }

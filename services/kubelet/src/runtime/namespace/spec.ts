@@ -118,8 +118,8 @@ export function capabilitiesOf(context: SecurityContext | undefined, available: 
   if (context?.privileged === true) return [...available];
   const add = (context?.addCapabilities ?? []).map(normalizeCapability);
   const drop = (context?.dropCapabilities ?? []).map(normalizeCapability);
-  const start = drop.includes('CAP_ALL') ? [] : add.includes('CAP_ALL') ? available : defaultCapabilities;
-  return available.filter((name) => (start.includes(name) || add.includes(name)) && !drop.includes(name));
+  const baseSet = drop.includes('CAP_ALL') ? [] : add.includes('CAP_ALL') ? available : defaultCapabilities;
+  return available.filter((name) => (baseSet.includes(name) || add.includes(name)) && !drop.includes(name));
 }
 
 /** Returns the capabilities that a container adds by name and that the kubelet cannot grant. Pure. */

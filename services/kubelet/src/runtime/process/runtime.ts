@@ -175,11 +175,11 @@ export class ProcessRuntime implements ContainerRuntime {
   }
 
   StartContainer(containerId: string): Promise<void> {
-    return this.#inventory.starting(containerId, () => this.#start(containerId));
+    return this.#inventory.starting(containerId, () => this.#startShim(containerId));
   }
 
   /** Starts the shim (shim.ts), which starts the container's command. */
-  async #start(containerId: string): Promise<void> {
+  async #startShim(containerId: string): Promise<void> {
     const file = this.#inventory.container(containerId);
     const { world } = this.#options;
     const directory = this.#inventory.directory(containerId);

@@ -152,10 +152,10 @@ class Parser {
       source.expect(closing);
       return expression;
     };
-    const start: Statement = { kind: 'expression', expression: clause(/;/y) };
+    const initializer: Statement = { kind: 'expression', expression: clause(/;/y) };
     const condition = clause(/;/y);
     const step: Statement = { kind: 'expression', expression: clause(/\)/y) };
-    return { kind: 'block', statements: [start, { kind: 'while', condition, body: this.#loopBody(), step }] };
+    return { kind: 'block', statements: [initializer, { kind: 'while', condition, body: this.#loopBody(), step }] };
   }
 
   #loopBody(): Statement {

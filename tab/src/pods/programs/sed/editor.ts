@@ -153,8 +153,8 @@ export class Editor {
     const { startAddress, last } = command;
     if (startAddress === undefined) return true;
     if (last === undefined) return this.#matches(startAddress);
-    const start = this.#openRanges.get(command);
-    if (start !== undefined) return this.#continueRange(command, last, start);
+    const startLine = this.#openRanges.get(command);
+    if (startLine !== undefined) return this.#continueRange(command, last, startLine);
     if (startAddress.kind === 'line') {
       // The range can also open on a later line, because `d` or `n` may have skipped its first line.
       if (this.#lineNumber < startAddress.number || this.#startedRanges.has(command)) return false;
@@ -171,9 +171,9 @@ export class Editor {
   }
 
   /** Closes the range at its last line. Returns false if that line has already passed. */
-  async #continueRange(command: Command, last: EndAddress, start: number): Promise<boolean> {
+  async #continueRange(command: Command, last: EndAddress, startLine: number): Promise<boolean> {
     let isLast: boolean;
-    if (last.kind === 'offset') isLast = this.#lineNumber >= start + last.count;
+    if (last.kind === 'offset') isLast = this.#lineNumber >= startLine + last.count;
     else if (last.kind === 'line') isLast = this.#lineNumber >= last.number;
     else isLast = await this.#matches(last);
     if (isLast) this.#openRanges.delete(command);

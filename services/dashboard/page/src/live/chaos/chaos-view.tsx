@@ -2,13 +2,13 @@ import { useEffect } from 'preact/hooks';
 import './chaos.css';
 import { Notice } from '../../ui/notice.js';
 import { lacksComponent } from '../live.js';
-import { activeFaults, chaosError, chaosMessage, heal, startChaos } from './chaos.js';
+import { activeFaults, chaosError, chaosMessage, heal, subscribeToChaos } from './chaos.js';
 import { FaultForm } from './fault-form.js';
 import { FaultLists } from './fault-lists.js';
 import { VerdictPanel } from './verdict-panel.js';
 
 export default function ChaosView() {
-  useEffect(() => startChaos(), []);
+  useEffect(() => subscribeToChaos(), []);
   return (
     <>
       <header class="view-head">

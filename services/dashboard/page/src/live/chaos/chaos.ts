@@ -29,7 +29,7 @@ export const chaosMessage = signal('');
 
 let started = false;
 
-export function startChaos(): void {
+export function subscribeToChaos(): void {
   if (started) return;
   started = true;
   followFaults();

@@ -3,7 +3,7 @@ import type { Fault, FaultRecord } from '@kubelab/chaos';
 import { useSignal } from '@preact/signals';
 import { useEffect, useLayoutEffect } from 'preact/hooks';
 import { ActiveFaults } from './active-faults.js';
-import { activeFaults, chaosError, chaosMessage, inject, startChaos } from './chaos.js';
+import { activeFaults, chaosError, chaosMessage, inject, subscribeToChaos } from './chaos.js';
 
 interface FaultButton {
   readonly title: string;
@@ -61,7 +61,7 @@ export function FaultButtons(props: {
   readonly isOwn: (record: FaultRecord) => boolean;
 }) {
   const busy = useSignal(false);
-  useEffect(startChaos, []);
+  useEffect(subscribeToChaos, []);
   // Clear the status message when the target changes, because the message refers to the previous target.
   useLayoutEffect(() => {
     chaosMessage.value = '';

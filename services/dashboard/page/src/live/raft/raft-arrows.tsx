@@ -50,15 +50,15 @@ export function RaftArrows({
       ) : (
         <ul style={{ backgroundSize: percent(1) }}>
           {arrows.map(({ from, to, text, look }) => {
-            const start = memberNames.indexOf(from);
+            const fromColumn = memberNames.indexOf(from);
             const end = memberNames.indexOf(to);
             return (
               <li
                 key={`${look} ${from} ${to}`}
-                class={`raft-arrow-${look} ${end < start ? 'raft-arrow-left' : ''}`}
+                class={`raft-arrow-${look} ${end < fromColumn ? 'raft-arrow-left' : ''}`}
                 style={{
-                  marginLeft: percent(Math.min(start, end) + 0.5),
-                  width: percent(Math.abs(end - start)),
+                  marginLeft: percent(Math.min(fromColumn, end) + 0.5),
+                  width: percent(Math.abs(end - fromColumn)),
                 }}
                 aria-label={`${from} to ${to}: ${text}`}
               >

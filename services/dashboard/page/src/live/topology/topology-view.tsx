@@ -13,7 +13,7 @@ import { route, setQuery } from '../../router.js';
 import { onRewind } from '../../tab/tab.js';
 import { CollapsibleFilters } from '../../ui/collapsible-filters.js';
 import { isPhone } from '../../ui/phone.js';
-import { activeFaults, startChaos } from '../chaos/chaos.js';
+import { activeFaults, subscribeToChaos } from '../chaos/chaos.js';
 import { connections } from '../connections.js';
 import { components, onFlow } from '../live.js';
 import { raftChanges, raftHistory } from '../raft/history.js';
@@ -53,7 +53,7 @@ onFlow((flows) => {
  */
 export default function TopologyView() {
   const hidden = useSignal<ReadonlySet<MessageGroup>>(new Set());
-  useEffect(startChaos, []);
+  useEffect(subscribeToChaos, []);
   useCapture();
   const joined = useComputed(() => components.value.map(({ name }) => name).join()).value;
   const componentNames = useMemo(() => (joined === '' ? [] : joined.split(',')), [joined]);

@@ -69,8 +69,8 @@ export function applyCompletion(line: string, candidates: readonly string[]): st
   let [common] = candidates;
   if (common === undefined) return line;
   for (const candidate of candidates) while (!candidate.startsWith(common)) common = common.slice(0, -1);
-  const start = line.search(/\S*$/);
-  if (common.length < line.length - start) return line;
+  const wordStart = line.search(/\S*$/);
+  if (common.length < line.length - wordStart) return line;
   const isWhole = candidates.length === 1 && !/[/=]$/.test(common);
-  return `${line.slice(0, start)}${common}${isWhole ? ' ' : ''}`;
+  return `${line.slice(0, wordStart)}${common}${isWhole ? ' ' : ''}`;
 }

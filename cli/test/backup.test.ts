@@ -168,24 +168,24 @@ t.test('a volume in any state is saved or named', async (t) => {
 async function callsOfRestore(t: Test, failing: string, reason?: RegExp): Promise<string> {
   const calls: string[] = [];
   const interruption = new AbortController();
-  const step = (name: string) => async () => {
+  const makeStep = (name: string) => async () => {
     calls.push(name);
     if (failing === `signal at ${name}`) interruption.abort();
     if (name === failing) throw new Error('it fails');
   };
-  const stepsOf = (name: string) => ({ unstage: step(`unstage ${name}`), install: step(`install ${name}`) });
+  const stepsOf = (name: string) => ({ unstage: makeStep(`unstage ${name}`), install: makeStep(`install ${name}`) });
   const site: RestoreDriver = {
     prepare: async () => ['a', 'b'],
-    member: (name) => ({ stage: step(`stage ${name}`), fence: step(`fence ${name}`), ...stepsOf(name) }),
+    member: (name) => ({ stage: makeStep(`stage ${name}`), fence: makeStep(`fence ${name}`), ...stepsOf(name) }),
     volumes: () => ({
-      stage: () => step('stage v')().then(() => 0),
-      provide: step('provide d'),
+      stage: () => makeStep('stage v')().then(() => 0),
+      provide: makeStep('provide d'),
       ...stepsOf('v'),
     }),
     revision: async () => 0,
-    halt: step('halt'),
-    resume: step('resume'),
-    close: step('close'),
+    halt: makeStep('halt'),
+    resume: makeStep('resume'),
+    close: makeStep('close'),
   };
   async function* emptyStream() {}
   const address = { host: 'x', port: 1 };

@@ -95,7 +95,7 @@ const processHost = {
 const docker = new Map(specs.map((spec) => [spec.name, new ManagedProcess(processHost, spec)]));
 const port = await freePort();
 const reissued: string[] = [];
-const steps = t.capture(context.telemetry.tracer, 'step');
+const recordedSteps = t.capture(context.telemetry.tracer, 'recordStep');
 const supervisor = await startContainerSupervisor({
   context,
   tls,
@@ -133,7 +133,7 @@ async function statusOf(name: string): Promise<ComponentStatus | undefined> {
 }
 
 t.test('the supervisor records its start, which resolves the incident for its exit', async (t) => {
-  t.match(steps.args(), [
+  t.match(recordedSteps.args(), [
     [{ kind: 'component.started', subject: 'component/test' }],
     [{ kind: 'component.ready', subject: 'component/test' }],
   ]);
@@ -225,6 +225,6 @@ t.test('a disconnected machine gets the advice to recreate all containers in its
 
 t.test('the supervisor records its stop, and commands then say how to start it', async (t) => {
   await supervisor.close();
-  t.match(steps.args().at(-1), [{ kind: 'component.stopping', subject: 'component/test' }]);
+  t.match(recordedSteps.args().at(-1), [{ kind: 'component.stopping', subject: 'component/test' }]);
   await t.rejects(client.status(), /'docker compose start supervisor'/);
 });

@@ -8,7 +8,7 @@ import { SetupJobs } from '../src/features/failover/run/jobs.js';
 import { Targets } from '../src/features/failover/run/targets.js';
 import { inSession, labels, object, makePod, runCase, shop } from './failover-session.js';
 
-const steps = 'steps: [{ fault: { kind: kill, target: pod/any } }]';
+const killStepYaml = 'steps: [{ fault: { kind: kill, target: pod/any } }]';
 
 t.test('a fault targets a pod that the workload owns, not one that only matches its selector', (t) =>
   inSession({ objects: shop() }, async (session) => {
@@ -25,7 +25,7 @@ t.test('a blocked eviction does not delay other evictions, and the node is uncor
 });
 
 t.test('steps must hit the application, with or without a client', async (t) => {
-  for (const file of [steps, `${steps}\nclient: { image: app }`]) {
+  for (const file of [killStepYaml, `${killStepYaml}\nclient: { image: app }`]) {
     const failures = async (record: object) =>
       (await runCase({ objects: shop(), file, record })).failures.join();
     t.equal(await failures({ targets: ['default/web-0'] }), '');
@@ -35,7 +35,7 @@ t.test('steps must hit the application, with or without a client', async (t) => 
   }
   const record = { targets: ['default/mailer-0'], nodes: ['node-1'] };
   t.strictSame(
-    (await runCase({ objects: shop(), file: steps, record })).failures,
+    (await runCase({ objects: shop(), file: killStepYaml, record })).failures,
     [],
     'a fault on a node that also runs the application is valid',
   );
@@ -44,7 +44,7 @@ t.test('steps must hit the application, with or without a client', async (t) => 
 });
 
 t.test('a test without a client still fails if the workload does not recover', async (t) => {
-  t.match((await runCase({ objects: shop(0), file: steps })).failures.join(), /not ready.*0 of 1 pods/);
+  t.match((await runCase({ objects: shop(0), file: killStepYaml })).failures.join(), /not ready.*0 of 1 pods/);
 });
 
 t.test('continuing errors yield no recovery time, whichever operation is last', async (t) => {
@@ -52,7 +52,7 @@ t.test('continuing errors yield no recovery time, whichever operation is last', 
     const lineAt = (tick: number) => (tick > 45 && tick % 2 === parity ? 'fail' : 'ok');
     const { figures, failures } = await runCase({
       objects: shop(),
-      file: `${steps}\nclient: { image: app }`,
+      file: `${killStepYaml}\nclient: { image: app }`,
       lineAt,
     });
     t.equal(figures?.recoveryMs, null);

@@ -37,12 +37,12 @@ t.test(
 t.test(
   "'npx --no kubelab' in a checkout builds only the cluster, and 'npm pack' builds everything",
   async (t) => {
-    const steps = ['markInstalled', 'prepare', 'prepareCluster'].map(
+    const stubExports = ['markInstalled', 'prepare', 'prepareCluster'].map(
       (name) => `export const ${name} = () => console.log('${name}');`,
     );
     const cwd = t.testdir({
       'package.mjs': read('scripts/package.mjs'),
-      'prepare.mjs': ["export const root = '.';", ...steps].join('\n'),
+      'prepare.mjs': ["export const root = '.';", ...stubExports].join('\n'),
     });
     const stepsOf = (command: string) =>
       spawnSync(process.execPath, ['package.mjs'], { cwd, env: { npm_command: command }, encoding: 'utf8' })

@@ -28,12 +28,12 @@ const record = (
 const keysOf = (records: readonly MessageRecord[]) => records.map(({ key }) => Number(key));
 
 t.test('a chain of messages is shown once and in order, whichever component has died', async (t) => {
-  const steps = fc.array(
+  const chainArbitrary = fc.array(
     fc.record({ hop: fc.integer({ min: 1, max: 2 }), delayMs: fc.constantFrom(0, 0, 0, 1) }),
     { maxLength: 30 },
   );
   const property = fc.property(
-    steps,
+    chainArbitrary,
     fc.constantFrom('none', ...componentNames),
     fc.boolean(),
     (chain, dead, isStored) => {

@@ -66,12 +66,12 @@ async function slowStart({ stepMs, load }: { stepMs: number; load: number }): Pr
   const terminal = { progress: (line: string): void => void lines.push(line) } as Terminal;
   const startedMs = world.clock.monotonicMs();
   const progress = async () => {
-    const steps = (world.clock.monotonicMs() - startedMs) / stepMs;
+    const elapsedSteps = (world.clock.monotonicMs() - startedMs) / stepMs;
     const components: readonly object[] = [1, 2, 3].map((step) => ({
       ...ready(`dns-${step}`),
-      ready: step <= steps,
+      ready: step <= elapsedSteps,
     }));
-    return { ready: steps >= 3, components } as ClusterStatus;
+    return { ready: elapsedSteps >= 3, components } as ClusterStatus;
   };
   const start = async () => {
     await world.disk.makeDirectory('/proc');

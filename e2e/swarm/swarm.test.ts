@@ -38,7 +38,7 @@ let hasFailed = false;
  * Registers a test. Each step needs the cluster that the previous step leaves, so no step runs after a
  * failure.
  */
-function step(title: string, body: (t: Test) => Promise<void>): void {
+function testStep(title: string, body: (t: Test) => Promise<void>): void {
   t.test(title, async (t) => {
     if (hasFailed) throw new Error('an earlier step has failed');
     try {
@@ -162,7 +162,7 @@ t.teardown(async () => {
   stopNameServer();
 });
 
-step('the commands of docs/tasks/swarm.md start a cluster on three machines', async (t) => {
+testStep('the commands of docs/tasks/swarm.md start a cluster on three machines', async (t) => {
   await prepareMachines();
   await formSwarm();
   const startMs = performance.now();
@@ -175,7 +175,7 @@ step('the commands of docs/tasks/swarm.md start a cluster on three machines', as
   t.strictSame([...(await readyPods(firstMachine)).values()].sort(), machines.map(nodeOf), 'each node has a pod');
 });
 
-step('the web page has a link, and the rules of "Access" close the ports to other machines', async (t) => {
+testStep('the web page has a link, and the rules of "Access" close the ports to other machines', async (t) => {
   const link = (await firstMachine.type(commandsWith('kubelab.mjs dashboard'))).trim();
   t.match(link, /^https:\/\/127.0.0.1:6498\/login\?token=/);
   const page = `https://${firstMachine.address}:6498/`;
@@ -188,7 +188,7 @@ step('the web page has a link, and the rules of "Access" close the ports to othe
 });
 
 for (const victim of machines.toReversed().filter(({ number }) => !isBrief || number !== 2)) {
-  step(`machine ${victim.number} fails and returns, under writes`, async (t) => {
+  testStep(`machine ${victim.number} fails and returns, under writes`, async (t) => {
     const survivors = machines.filter((machine) => machine !== victim);
     const [survivor = firstMachine] = survivors;
     const writers = startWriters(`without-${victim.number}`);
@@ -222,7 +222,7 @@ for (const victim of machines.toReversed().filter(({ number }) => !isBrief || nu
   });
 }
 
-step('with namespace.yml, pods are containers', async (t) => {
+testStep('with namespace.yml, pods are containers', async (t) => {
   await firstMachine.type(commandsWith('namespace.yml'));
   const haveSwitched = async () => {
     const nodes = (await callApi(firstMachine, '/api/v1/nodes')).items();
@@ -238,6 +238,6 @@ step('with namespace.yml, pods are containers', async (t) => {
   }
 });
 
-step('no packet for a pod or a Service has left the machines', async (t) => {
+testStep('no packet for a pod or a Service has left the machines', async (t) => {
   t.equal(await leaks.count(), 0);
 });

@@ -106,14 +106,14 @@ t.test('kubeadm joins with the printed commands', async (t) => {
     'no anonymous access at first',
   );
 
-  const steps = JSON.parse(await cluster.kubelab('join-command', '-o', 'json'));
+  const joinSteps = JSON.parse(await cluster.kubelab('join-command', '-o', 'json'));
   t.equal(await anonymousStatus('kube-public/configmaps/cluster-info'), '200');
   t.equal(await anonymousStatus('kube-public/configmaps/kube-root-ca.crt'), '403');
-  await node.shell(steps.network.join('\n'));
+  await node.shell(joinSteps.network.join('\n'));
   node.startKubelet();
-  t.match(await node.shell(`${steps.join} --ignore-preflight-errors SystemVerification`), 'has joined');
+  t.match(await node.shell(`${joinSteps.join} --ignore-preflight-errors SystemVerification`), 'has joined');
   // kube-proxy must not change the conntrack limit, which is global to the machine.
-  node.daemon('kube-proxy', `exec ${steps.kubeProxy} --conntrack-max-per-core 0`);
+  node.daemon('kube-proxy', `exec ${joinSteps.kubeProxy} --conntrack-max-per-core 0`);
   await Promise.all([serve('real', 'real-1'), serve('own', 'node-1')]);
   await until(
     'both pods are ready',

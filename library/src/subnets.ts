@@ -17,8 +17,8 @@ export type ClaimSubnet = (address: Address) => Promise<(() => void) | undefined
  */
 export async function takeSubnet({ random }: Pick<World, 'random'>, claim: ClaimSubnet): Promise<Subnet> {
   const firstSubnet = random.int(subnetCount);
-  for (let step = 0; step < subnetCount; step += 1) {
-    const subnet = (firstSubnet + step) % subnetCount;
+  for (let offset = 0; offset < subnetCount; offset += 1) {
+    const subnet = (firstSubnet + offset) % subnetCount;
     const release = await claim(subnetClaimAddress(subnet));
     if (release !== undefined) return { ...addressesInSubnet(subnet), release };
   }

@@ -72,7 +72,7 @@ function compare(
 }
 
 const mainChain = ({ steps }: Incident) => steps.filter(({ isMain }) => isMain).map(({ kind }) => kind);
-const stepOf = ({ steps }: Incident, kind: string) => steps.find((step) => step.kind === kind);
+const findStep = ({ steps }: Incident, kind: string) => steps.find((step) => step.kind === kind);
 const election = [
   'raft.preCampaign',
   'raft.preVote',
@@ -141,7 +141,7 @@ for (const seed of seeds)
         open: [`${leader} is down`],
       });
       t.strictSame(mainChain(incident), ['component.ended', 'raft.leaderLost', ...election]);
-      t.equal(stepOf(incident, 'raft.elected')?.instance, cluster.store.leader());
+      t.equal(findStep(incident, 'raft.elected')?.instance, cluster.store.leader());
       t.strictSame(
         incident.steps.filter(({ causes }) => causes.some(({ inferred }) => inferred)),
         [],
@@ -171,11 +171,11 @@ for (const seed of seeds)
         }),
       );
       t.match(incident, { title: `${leader} (the leader) stopped responding`, state: 'resolved' });
-      t.match(stepOf(incident, 'raft.leaderLost'), {
+      t.match(findStep(incident, 'raft.leaderLost'), {
         wait: { setting: '--election-timeout' },
         causes: [{ inferred: true }],
       });
-      t.equal(stepOf(incident, 'raft.steppedDown')?.instance, leader);
+      t.equal(findStep(incident, 'raft.steppedDown')?.instance, leader);
     });
 
     await t.test('a node crashes and recovers', async (t) => {
@@ -194,12 +194,12 @@ for (const seed of seeds)
       );
       t.equal(incident.state, 'recovered');
       t.strictSame(mainChain(incident), ['component.ended', 'node.missed', ...eviction]);
-      t.match(stepOf(incident, 'node.lost')?.wait, {
+      t.match(findStep(incident, 'node.lost')?.wait, {
         setting: '--node-restart-grace-period-ms',
         value: '5 s',
       });
-      t.match(stepOf(incident, 'pod.evicted')?.wait, { value: '30 s', kubernetes: '300 s' });
-      const traces = new Set(eviction.slice(0, 6).map((kind) => stepOf(incident, kind)?.traceId));
+      t.match(findStep(incident, 'pod.evicted')?.wait, { value: '30 s', kubernetes: '300 s' });
+      const traces = new Set(eviction.slice(0, 6).map((kind) => findStep(incident, kind)?.traceId));
       t.match([...traces], [/^[0-9a-f]{32}$/], 'the failover is traced');
       t.equal(traces.size, 1, 'the trace continues across timers');
       await play(t, scene, async () => {
@@ -249,13 +249,13 @@ for (const seed of seeds)
       const [node, , manager] = incidents;
       if (node === undefined || manager === undefined) return;
       t.strictSame(mainChain(node), ['component.silent', ...eviction]);
-      t.match(stepOf(node, 'node.lost')?.wait, { setting: '--node-monitor-grace-period-ms', value: '40 s' });
+      t.match(findStep(node, 'node.lost')?.wait, { setting: '--node-monitor-grace-period-ms', value: '40 s' });
       t.not(
-        stepOf(node, 'pod.evicted')?.instance,
+        findStep(node, 'pod.evicted')?.instance,
         active,
         'the new controller-manager leader evicts the pod',
       );
-      t.equal(stepOf(node, 'connection.lost')?.instance, 'node-2', "the node's own steps arrive afterwards");
+      t.equal(findStep(node, 'connection.lost')?.instance, 'node-2', "the node's own steps arrive afterwards");
       t.strictSame(mainChain(manager), ['component.ended', 'lease.holderLost', 'lease.acquired']);
     });
 
@@ -271,9 +271,9 @@ for (const seed of seeds)
         }),
       );
       t.strictSame(mainChain(incident), ['component.silent', 'lease.holderLost', 'lease.acquired']);
-      t.match(stepOf(incident, 'lease.holderLost')?.wait, { setting: 'leaseDurationSeconds', value: '15 s' });
-      t.equal(stepOf(incident, 'lease.acquired')?.instance, scene.active('scheduler'));
-      t.equal(stepOf(incident, 'lease.lost')?.instance, active);
+      t.match(findStep(incident, 'lease.holderLost')?.wait, { setting: 'leaseDurationSeconds', value: '15 s' });
+      t.equal(findStep(incident, 'lease.acquired')?.instance, scene.active('scheduler'));
+      t.equal(findStep(incident, 'lease.lost')?.instance, active);
     });
 
     await t.test('the store loses its majority', async (t) => {
@@ -290,8 +290,8 @@ for (const seed of seeds)
       );
       t.equal(incident.state, 'resolved');
       t.ok((incident.recoveredMs ?? 0) - incident.startMs > 20_000, 'it recovers after the members are back');
-      t.match(stepOf(incident, 'raft.steppedDown'), { text: /majority of members/, causes: [{}, {}] });
-      t.ok(stepOf(incident, 'lease.lost') && stepOf(incident, 'raft.committed'));
+      t.match(findStep(incident, 'raft.steppedDown'), { text: /majority of members/, causes: [{}, {}] });
+      t.ok(findStep(incident, 'lease.lost') && findStep(incident, 'raft.committed'));
     });
 
     await t.test('both apiservers crash', async (t) => {

@@ -56,8 +56,8 @@ export function censusOf(snapshot: HeapSnapshot): Census {
     census.set(retainer, (census.get(retainer) ?? 0) + graph.bytesOf(node));
     graph.forEachEdge(node, (type, name, target) => {
       if (type === 'weak' || paths.has(target)) return;
-      const step = type === 'context' ? name : type === 'property' && graph.fieldName(node, name);
-      paths.set(target, step && !path.includes(step) ? [...path, step].slice(-pathLengthMax) : path);
+      const pathSegment = type === 'context' ? name : type === 'property' && graph.fieldName(node, name);
+      paths.set(target, pathSegment && !path.includes(pathSegment) ? [...path, pathSegment].slice(-pathLengthMax) : path);
     });
   }
   return census;

@@ -26,7 +26,7 @@ import type { RandomChoice } from './pick.js';
  */
 export interface ScriptMaker {
   readonly setupSteps?: string;
-  step(): string;
+  nextStep(): string;
   readonly after?: string;
   /** The handler of the test webhook. In a script, $CLIENT expands to this webhook's clientConfig. */
   readonly respond?: Parameters<typeof withWebhook>[1];
@@ -81,7 +81,7 @@ export function crdScript(pick: RandomChoice): ScriptMaker {
       // (docs/reference/differences.md).
       forBothObjects((name) => `MERGE ${things}/${name} {metadata: {managedFields: [{}]}}`),
     ]),
-    step: () =>
+    nextStep: () =>
       lines([
         pick(change(), change(), change(), setStorageVersion(pick('v1', 'v2')), pick(write(), migrate)),
         write(),
@@ -127,7 +127,7 @@ export function webhookScript(pick: RandomChoice): ScriptMaker {
   };
   return {
     setupSteps: 'POST v1/secrets {metadata: {name: a}}',
-    step: () => lines([configure(), 'settle', write(), write(), write()]),
+    nextStep: () => lines([configure(), 'settle', write(), write(), write()]),
     respond: ({ object }) => {
       const { answer = '', calls = '0' } = object?.metadata.labels ?? {};
       const responses: Record<string, object> = {
@@ -148,7 +148,7 @@ export function webhookScript(pick: RandomChoice): ScriptMaker {
  * creation of an object that names no class.
  */
 export function classScript(pick: RandomChoice): ScriptMaker {
-  const step = () => {
+  const nextStep = () => {
     const [name, isDefault] = [`$NS-${pick('a', 'b', 'c')}`, pick('true', 'true', 'true', 'false')];
     const [group, kind, fields, resource, spec] = pick(
       [
@@ -176,7 +176,7 @@ export function classScript(pick: RandomChoice): ScriptMaker {
       `POST ${resource}?dryRun=All {metadata: {name: a}, spec: {${spec}}}`,
     ]);
   };
-  return { step };
+  return { nextStep };
 }
 
 /**
@@ -189,7 +189,7 @@ export function managerScript(pick: RandomChoice): ScriptMaker {
     `{${maybe(`resources: {limits: {cpu: ${pick('0.5', '500m', '1000m', "'1'")}}}`)}${maybe(`args: [${pick('', 'a')}]`)}` +
     maybe(`env: [{name: ${pick('a', 'b')}, value: '${pick('', 'a')}'}]`) +
     `${maybe('ports: [{containerPort: 80}]')}name: ${name}, image: i}`;
-  const step = () => {
+  const nextStep = () => {
     const spec = `${maybe(`hostPID: ${pick(true, false)}`)}${maybe(`nodeSelector: {${pick('', 'a: a', 'b: b')}}`)}`;
     const containers = pick(['a'], ['a'], ['b', 'a']).map(container);
     const body = `{${head('v1', 'PodTemplate', 'a')}, template: {spec: {${spec}containers: [${containers}]}}}`;
@@ -203,5 +203,5 @@ export function managerScript(pick: RandomChoice): ScriptMaker {
     // write.
     return lines([`${verb} v1/podtemplates/a?fieldManager=${pick('a', 'b', 'c')}${force} ${body}`, 'settle']);
   };
-  return { step };
+  return { nextStep };
 }

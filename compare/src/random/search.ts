@@ -49,7 +49,7 @@ function workloadSequence(pick: RandomChoice): Sequence {
 }
 
 function scriptSequence(maker: ScriptMaker): Sequence {
-  const stepTexts = Array.from({ length: sequenceLength }, maker.step);
+  const stepTexts = Array.from({ length: sequenceLength }, maker.nextStep);
   return {
     stepTexts,
     scenario: (name, retained) =>

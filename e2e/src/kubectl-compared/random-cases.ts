@@ -127,11 +127,11 @@ function template(random: Random): string {
     `[?(@${field()}${pick('', `${pickWord('== == != < <= > >= =')}${pick('', ' ')}${pickWord('1 -2 1.5 1.0 "x" \'x\' "" true @.n x')}`)})]`;
   const subscript = () =>
     pick('[*]', `[${bound()}]`, `[${bound()}:${bound()}]`, `[::${bound()}]`, '[0,2]', filter(), filter());
-  const steps = () =>
+  const pickPathSteps = () =>
     Array.from({ length: random.int(3) }, () => pick(field(), field(), subscript())).join('');
   // Go iterates over maps in random order, so `.*` and `..` appear only at the end of a path. There they
   // affect the order of the results, but not which values are selected.
-  const path = `${pickWord('.spec $.spec @.spec')}${pick(`.a${subscript()}`, `.a${subscript()}`, '.m', '')}${steps()}`;
+  const path = `${pickWord('.spec $.spec @.spec')}${pick(`.a${subscript()}`, `.a${subscript()}`, '.m', '')}${pickPathSteps()}`;
   const plain = `{${path}${pickWord('    .* ..n ..s')}}`;
   const broken = `{${path}${pickWord('[ ] " ["a"] [?(@.n .... , }{end }{odd }{')}}`;
   return (
@@ -140,7 +140,7 @@ function template(random: Random): string {
       plain,
       plain,
       `x{ ${path} }{"\\t\\u00e9"}`,
-      `{range .spec.a[*]}{@${steps()}}{','}{range .a[*]}{@};{end}{end}`,
+      `{range .spec.a[*]}{@${pickPathSteps()}}{','}{range .a[*]}{@};{end}{end}`,
       broken,
     ) ?? ''
   );

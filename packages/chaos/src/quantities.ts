@@ -10,7 +10,7 @@ export function humanDuration(ms: number): string {
 export function formatDuration(ms: number): string {
   if (ms < 0) return `-${formatDuration(-ms)}`;
   if (ms === 0) return '0s';
-  const steps: readonly (readonly [string, number])[] = [
+  const units: readonly (readonly [string, number])[] = [
     ['h', 3_600_000],
     ['m', 60_000],
     ['s', 1_000],
@@ -18,7 +18,7 @@ export function formatDuration(ms: number): string {
   ];
   let rest = ms;
   let text = '';
-  for (const [unit, size] of steps) {
+  for (const [unit, size] of units) {
     const whole = unit === 'ms' ? Number(rest.toFixed(3)) : Math.floor(rest / size);
     if (whole === 0) continue;
     text += `${whole}${unit}`;

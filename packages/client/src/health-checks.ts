@@ -30,13 +30,13 @@ export type OpenProbe = (target: HealthTarget) => Probe;
 /** Probes that call `debug.ready`, each over a connection that stays open. */
 export function wireProbes(context: WireContext, tls: TlsMaterial): OpenProbe {
   return ({ name, address }) => {
-    const steps = new FailoverSteps(context.telemetry, name, { isUrgent: false });
+    const failoverSteps = new FailoverSteps(context.telemetry, name, { isUrgent: false });
     const client = dialWire(context, {
       addresses: [address],
       tls,
       to: name,
-      lost: (_server, how) => steps.lost(name, how),
-      opened: () => steps.reached(name),
+      lost: (_server, how) => failoverSteps.lost(name, how),
+      opened: () => failoverSteps.reached(name),
     });
     return {
       check: async () => {

@@ -35,7 +35,7 @@ export function recordTakeover({ tracer, name, identity }: Elector, takeover: Ta
   const ownLoss: StepCause = { kind: 'lease.lost', subject, otherwise: true };
   const recordAcquired = (cause: StepCause) => {
     const text = `takes the Lease ${name}, and is the active one`;
-    tracer?.step({ kind: 'lease.acquired', subject, text, causes: [cause] });
+    tracer?.recordStep({ kind: 'lease.acquired', subject, text, causes: [cause] });
   };
   if (previousHolder === undefined || previousHolder === identity) {
     const startupCause = { kind: 'component.started', subject: `component/${identity}`, withinMs: 60_000 } as const;
@@ -52,7 +52,7 @@ export function recordTakeover({ tracer, name, identity }: Elector, takeover: Ta
         since: 'the last renewal',
       }
     : undefined;
-  tracer?.step({
+  tracer?.recordStep({
     kind: 'lease.holderLost',
     subject,
     text: `finds the Lease ${name} free: its holder ${previousHolder} ${reason}`,
@@ -76,7 +76,7 @@ export function recordLeaseLost({ tracer, name, identity }: Elector, deadlineMs:
     return { kind, subject, withinMs: 2 * (deadlineMs ?? 0), inferred: true, otherwise: true };
   };
   const isLate = deadlineMs !== undefined;
-  tracer?.step({
+  tracer?.recordStep({
     kind: 'lease.lost',
     subject: `lease/${name}`,
     targets: [identity],

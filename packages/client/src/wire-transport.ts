@@ -30,14 +30,14 @@ export function connectApiserver(
   context: WireContext,
   options: Pick<DialOptions, 'addresses' | 'tls' | 'overlapsAttempts'>,
 ): ApiTransport {
-  const steps = new FailoverSteps(context.telemetry, 'apiserver', { isUrgent: true });
+  const failoverSteps = new FailoverSteps(context.telemetry, 'apiserver', { isUrgent: true });
   const client: WireClient = dialWire(context, {
     ...options,
     to: 'apiserver',
     describe: describeApiMessage,
     reveal: (_method, { head, payload }) => apiRequestContent(parseRequestHead(head), payload),
-    lost: (server, how) => steps.lost(server, how),
-    opened: () => steps.reached(client.server),
+    lost: (server, how) => failoverSteps.lost(server, how),
+    opened: () => failoverSteps.reached(client.server),
   });
   return apiTransportOver(context, client);
 }

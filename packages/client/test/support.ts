@@ -56,7 +56,7 @@ export function simulatedHost(name = 'client', simulation = createSimulation({ s
   const silent = silentTelemetry(world, 'test', name);
   const steps: Step[] = [];
   const logged: string[] = [];
-  silent.tracer.step = (step) => void steps.push(step);
+  silent.tracer.recordStep = (step) => void steps.push(step);
   const recordAt = (level: string) => (_fields: object, message: string) =>
     void logged.push(`${level} ${message}`);
   const log = { ...silent.log, warn: recordAt('warn'), error: recordAt('error') };

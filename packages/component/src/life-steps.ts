@@ -31,7 +31,7 @@ export async function withLifecycleSteps(
   });
   const failure = { ...failureOf(instance), inferred: true, otherwise: true } as const;
   const causes = [inferredCause('component.restarted'), inferredCause('command.mended'), failure];
-  tracer.step({ kind: 'component.started', subject, text: 'starts', causes });
+  tracer.recordStep({ kind: 'component.started', subject, text: 'starts', causes });
   const running = await start();
   const startedMs = tracer.nowMs();
   let timer: Timer | undefined;
@@ -40,7 +40,7 @@ export async function withLifecycleSteps(
     if (!running.ready()) timer = timers.setTimeout(pollReadiness, pauseMs);
     else {
       const causes = [{ kind: 'component.started', subject } as const];
-      tracer.step({ kind: 'component.ready', subject, text: 'is ready', causes });
+      tracer.recordStep({ kind: 'component.ready', subject, text: 'is ready', causes });
     }
   };
   pollReadiness();
@@ -55,7 +55,7 @@ export async function withLifecycleSteps(
         inferredCause('command.given'),
         { ...inferredCause('fault.injected'), subject: `process/${instance}` },
       ];
-      if (!isStopping) tracer.step({ kind: 'component.stopping', subject, text: 'is told to stop', causes });
+      if (!isStopping) tracer.recordStep({ kind: 'component.stopping', subject, text: 'is told to stop', causes });
       isStopping = true;
       journal.flush();
       // Yields to the event loop, so that the step is sent even if the component stops synchronously.
@@ -68,7 +68,7 @@ export async function withLifecycleSteps(
 /** Records why the process is about to exit, and sends the journal with its last log lines. */
 export function recordCrash({ tracer, journal, instance }: Telemetry, reason: string): void {
   const causes = [{ ...failureOf(instance), inferred: true } as const];
-  tracer.step({
+  tracer.recordStep({
     kind: 'component.failed',
     subject: `component/${instance}`,
     text: `fails: ${reason}`,

@@ -52,7 +52,7 @@ export function watchOwnStalls(
     if (unexplainedMs > Math.max(lateMs, waitedMs)) {
       const times = { earliestMs, timeMs: earliestMs + tickMs / 2, latestMs: earliestMs + tickMs, untilMs };
       const text = 'stops running: it is paused, or blocked by its machine';
-      tracer.step({ kind: 'component.stalled', subject, text, ...times });
+      tracer.recordStep({ kind: 'component.stalled', subject, text, ...times });
       return;
     }
     const shouldReport =
@@ -66,7 +66,7 @@ export function watchOwnStalls(
         ? 'the machine is short of CPU time'
         : `its container is limited to ${cpuLimit} CPUs`;
     const text = `waits ${share} for a CPU: ${reason}`;
-    tracer.step({ kind: 'machine.overloaded', subject, text, timeMs: earliestMs, untilMs, cpuLimit });
+    tracer.recordStep({ kind: 'machine.overloaded', subject, text, timeMs: earliestMs, untilMs, cpuLimit });
   };
   timer = timers.setTimeout(tick, tickMs);
   return { cancel: () => timer.cancel() };

@@ -27,7 +27,7 @@ const signs: Readonly<Record<Condition, readonly [negative: boolean, zero: boole
 };
 
 interface Label {
-  step: number;
+  stepIndex: number;
 }
 
 interface Step {
@@ -64,7 +64,7 @@ export class Plan {
   readonly #constants = new Map<number | string, number>();
   readonly #steps: Step[] = [];
   readonly #errno: Variable;
-  readonly #explainErrno: Label = { step: 0 };
+  readonly #explainErrno: Label = { stepIndex: 0 };
 
   constructor(architecture: Architecture) {
     this.architecture = architecture;
@@ -97,7 +97,7 @@ export class Plan {
   attempt(name: string, ...args: readonly Value[]): Variable {
     const number = architectures[this.architecture][0].syscalls.get(name);
     if (number === undefined) throw new Error(`${this.architecture} has no system call ${name}`);
-    return this.#step(number, args, this.variable());
+    return this.#appendStep(number, args, this.variable());
   }
 
   /** Makes a system call. If it fails, the process prints `what` and the reason, and exits. */
@@ -127,23 +127,23 @@ export class Plan {
 
   /** Appends an arithmetic step, and returns its result. Division is unsigned. */
   compute(operation: keyof typeof operations, left: Value, right: Value): Variable {
-    return this.#step(operations[operation], [left, right], this.variable());
+    return this.#appendStep(operations[operation], [left, right], this.variable());
   }
 
   set(variable: Variable, value: Value): void {
-    this.#step(operations.add, [value, 0], variable);
+    this.#appendStep(operations.add, [value, 0], variable);
   }
 
   when(value: Variable, condition: Condition, then: () => void, otherwise?: () => void): void {
-    const [yes, no, end] = [{ step: 0 }, { step: 0 }, { step: 0 }];
+    const [yes, no, end] = [{ stepIndex: 0 }, { stepIndex: 0 }, { stepIndex: 0 }];
     const next = signs[condition].map((holds) => (holds ? yes : no));
-    this.#step(operations.add, [value, 0], value, next);
-    yes.step = this.#steps.length;
+    this.#appendStep(operations.add, [value, 0], value, next);
+    yes.stepIndex = this.#steps.length;
     then();
     if (otherwise !== undefined) this.#goTo(end);
-    no.step = this.#steps.length;
+    no.stepIndex = this.#steps.length;
     otherwise?.();
-    end.step = this.#steps.length;
+    end.stepIndex = this.#steps.length;
   }
 
   whenEqual(left: Variable, right: number | Variable, then: () => void, otherwise?: () => void): void {
@@ -153,14 +153,14 @@ export class Plan {
 
   /** Runs the steps of `body` once. `leave` skips the rest of them. */
   block(body: (leave: () => void) => void): void {
-    const end = { step: 0 };
+    const end = { stepIndex: 0 };
     body(() => this.#goTo(end));
-    end.step = this.#steps.length;
+    end.stepIndex = this.#steps.length;
   }
 
   /** Repeats the steps of `body` until they reach `leave`. */
   loop(body: (leave: () => void) => void): void {
-    const startLabel = { step: this.#steps.length };
+    const startLabel = { stepIndex: this.#steps.length };
     this.block((leave) => {
       body(leave);
       this.#goTo(startLabel);
@@ -201,7 +201,7 @@ export class Plan {
   /** Returns the file for the launcher. No step may be added afterwards. */
   encode(): Uint8Array {
     this.fail('the plan has no end');
-    this.#explainErrno.step = this.#steps.length;
+    this.#explainErrno.stepIndex = this.#steps.length;
     for (const [number, text] of errorTexts) this.whenEqual(this.#errno, -number, () => this.fail(text));
     this.print(this.errorOutput, 'errno ');
     this.writeNumber(this.errorOutput, this.compute('multiply', this.#errno, -1));
@@ -210,17 +210,17 @@ export class Plan {
     const steps = this.#steps.flatMap(({ operation, addresses, next }, index) => [
       operation,
       ...addresses,
-      ...[0, 1, 2].map((sign) => addressOf(next[sign]?.step ?? index + 1)),
+      ...[0, 1, 2].map((sign) => addressOf(next[sign]?.stepIndex ?? index + 1)),
     ]);
     const bytesOf = (numbers: readonly number[]) => new Uint8Array(Int32Array.from(numbers).buffer);
     return Buffer.concat([bytesOf([addressOf(0), 0]), ...this.#data, bytesOf(steps)]);
   }
 
   #goTo(label: Label): void {
-    this.#step(operations.add, [this.#errno, 0], this.#errno, [label, label, label]);
+    this.#appendStep(operations.add, [this.#errno, 0], this.#errno, [label, label, label]);
   }
 
-  #step(operation: number, args: readonly Value[], result: Variable, next: readonly Label[] = []): Variable {
+  #appendStep(operation: number, args: readonly Value[], result: Variable, next: readonly Label[] = []): Variable {
     const operands = [0, 1, 2, 3, 4, 5].map((index) => this.#addressOf(args[index] ?? 0));
     this.#steps.push({ operation, addresses: [...operands, result.address], next });
     return result;

@@ -70,13 +70,13 @@ interface ResolvedCallOptions extends StoreCallOptions {
 class StoreClient implements Store {
   readonly #context: WireContext;
   readonly #members: Members;
-  readonly #steps: FailoverSteps;
+  readonly #failoverSteps: FailoverSteps;
   #closed = false;
   readonly #watches = new Set<ResumingWatch>();
 
   constructor(context: WireContext, options: StoreClientOptions) {
     this.#context = context;
-    this.#steps = new FailoverSteps(context.telemetry, 'etcd-raft', { isUrgent: false });
+    this.#failoverSteps = new FailoverSteps(context.telemetry, 'etcd-raft', { isUrgent: false });
     this.#members = new Members(context.world, options.addresses, (address) =>
       dialWire(context, {
         addresses: [address],
@@ -85,7 +85,7 @@ class StoreClient implements Store {
         describe: describeStoreMessage,
         reveal: revealStoreMessage,
         lost: (server, how) => {
-          this.#steps.lost(server, how);
+          this.#failoverSteps.lost(server, how);
           if (how !== 'silent') options.memberLost?.();
         },
       }),
@@ -213,7 +213,7 @@ class StoreClient implements Store {
       try {
         const response = await this.#request(member, method, message, { untilMs, tryMs, ...options });
         if (method !== 'store.status') this.#members.answered(member, response.head);
-        this.#steps.reached(member.client.server);
+        this.#failoverSteps.reached(member.client.server);
         return response;
       } catch (error) {
         if (!(error instanceof WireError)) throw error;

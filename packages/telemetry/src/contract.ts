@@ -201,7 +201,7 @@ export interface Tracer {
   /** The time of spans and steps, in milliseconds since the epoch. Injected clock faults do not change it. */
   nowMs(): number;
   /** Records a step for incident reports. */
-  step(step: Step): void;
+  recordStep(step: Step): void;
   /**
    * The collected spans, oldest first; at most `spansMax` (8,192 by default) and 8 MiB. With
    * `traceId` only those of one trace.

@@ -102,7 +102,7 @@ class RingTracer implements Tracer {
     return rootTraceparent(this.#options.world.random, 1);
   }
 
-  step(step: Step): void {
+  recordStep(step: Step): void {
     const { journal, instance, log } = this.#options;
     if (journal?.isKept !== true) return;
     const timeMs = Math.round((step.timeMs ?? this.nowMs()) * 100) / 100;

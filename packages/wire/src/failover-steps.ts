@@ -30,7 +30,7 @@ export class FailoverSteps {
     this.#lostServer = how === 'silent' && !this.#isUrgent ? undefined : server;
     const value = formatSeconds(limits.quietMs + limits.silenceMaxMs);
     const kubernetes = '45 s in client-go, 40 s for connections to etcd';
-    this.#telemetry.tracer.step({
+    this.#telemetry.tracer.recordStep({
       kind: 'connection.lost',
       subject: this.#subject,
       // The etcd client fails over long before it closes an unresponsive connection, so its step only says
@@ -52,6 +52,6 @@ export class FailoverSteps {
     this.#lostServer = undefined;
     const subject = this.#subject;
     const causes = [{ kind: 'connection.lost', subject } as const];
-    this.#telemetry.tracer.step({ kind: 'connection.moved', subject, server, text, causes });
+    this.#telemetry.tracer.recordStep({ kind: 'connection.moved', subject, server, text, causes });
   }
 }

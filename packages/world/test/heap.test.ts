@@ -19,18 +19,18 @@ function setUp(): Heap<Item> {
 }
 
 t.test("pop() returns the smallest item, and the heap reports each item's current position", async () => {
-  const steps = fc.array(fc.tuple(fc.constantFrom('push', 'pop', 'remove'), fc.nat(20)));
+  const arbitraryOperations = fc.array(fc.tuple(fc.constantFrom('push', 'pop', 'remove'), fc.nat(20)));
   fc.assert(
-    fc.property(steps, (operations) => {
+    fc.property(arbitraryOperations, (operations) => {
       const heap = setUp();
       let expected: Item[] = [];
-      for (const [step, value] of operations) {
+      for (const [operation, value] of operations) {
         const chosen = expected[value % Math.max(1, expected.length)];
-        if (step === 'push') {
+        if (operation === 'push') {
           const item = { value, position: -1 };
           heap.push(item);
           expected.push(item);
-        } else if (step === 'pop') {
+        } else if (operation === 'pop') {
           const poppedItem = heap.pop();
           if (poppedItem?.value !== expected.map((item) => item.value).sort((a, b) => a - b)[0]) return false;
           expected = expected.filter((item) => item !== poppedItem);

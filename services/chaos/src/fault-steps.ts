@@ -19,7 +19,7 @@ export function faultStepRecorder(tracer: Tracer): (record: FaultRecord) => void
       const sendsSignals = ['powerOff', 'kill', 'stop', 'pause', 'restart', 'certificate'].includes(
         fault.kind,
       );
-      tracer.step({
+      tracer.recordStep({
         kind: 'fault.injected',
         subject,
         text: `injects fault ${id}: ${text}`,
@@ -39,12 +39,12 @@ export function faultStepRecorder(tracer: Tracer): (record: FaultRecord) => void
         text: `deletes pod ${pod} without a grace period`,
         causes,
       } as const;
-      tracer.step({ kind: 'pod.deleted', ...step, timeMs: injectionTimes.get(id) });
+      tracer.recordStep({ kind: 'pod.deleted', ...step, timeMs: injectionTimes.get(id) });
     }
     injectionTimes.delete(id);
     const hitsText = hits === undefined ? '' : `, after ${describeHits({ hits })}`;
     const outcome =
       state === 'healed' ? `finds that fault ${id} is over${hitsText}` : `could not inject ${id}: ${error}`;
-    tracer.step({ kind: 'fault.healed', subject, text: outcome, causes });
+    tracer.recordStep({ kind: 'fault.healed', subject, text: outcome, causes });
   };
 }

@@ -235,12 +235,12 @@ export class Reconciler {
     const owned = this.#owned.get(name);
     if (owned === undefined) return;
     const neededCalls = async () => reconcileCalls(desired, await calls.faults(name), owned);
-    const steps = await neededCalls();
-    if (steps.length === 0) return;
+    const debugCalls = await neededCalls();
+    if (debugCalls.length === 0) return;
     requireCurrent();
     try {
-      for (const { method, head } of steps) await calls.call(name, method, head);
-      log.info({ name, calls: steps }, 'faults set');
+      for (const { method, head } of debugCalls) await calls.call(name, method, head);
+      log.info({ name, calls: debugCalls }, 'faults set');
       const left = await neededCalls();
       if (left.length > 0)
         throw new WireError('internal', `the component did not apply ${JSON.stringify(left[0])}`);

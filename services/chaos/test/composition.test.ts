@@ -31,7 +31,7 @@ const fromCommand = { origin: 'command' } as const;
 class Run {
   readonly cluster: SimulatedCluster;
   readonly accepted = new Map<string, Sample>();
-  readonly steps: string[] = [];
+  readonly stepLog: string[] = [];
   #werePodsKilled = false;
 
   constructor(seed: number) {
@@ -46,17 +46,17 @@ class Run {
       this.accepted.set(id, sample);
       // In the model, the value 2 means killed.
       this.#werePodsKilled ||= sample.facts['node-1 pods'] === 2;
-      this.steps.push(`${id}: ${JSON.stringify(fault)}`);
+      this.stepLog.push(`${id}: ${JSON.stringify(fault)}`);
       return id;
     } catch (error) {
-      this.steps.push(`rejected: ${JSON.stringify(fault)}`);
+      this.stepLog.push(`rejected: ${JSON.stringify(fault)}`);
       if (error instanceof DiskError || /has to apply this fault/.test(String(error))) return undefined;
       throw error;
     }
   }
 
   async heal(id: string): Promise<void> {
-    this.steps.push(`heal ${id}`);
+    this.stepLog.push(`heal ${id}`);
     const usesKernel = /powerOff|pod/.test(JSON.stringify(this.accepted.get(id)?.fault));
     this.accepted.delete(id);
     const { notHealed } = await this.#assertFaultsPersist(this.cluster.engine.heal(id));
@@ -70,7 +70,7 @@ class Run {
   }
 
   async restartEngine(): Promise<void> {
-    this.steps.push('restart chaos-0');
+    this.stepLog.push('restart chaos-0');
     this.cluster.crashEngine();
     await this.#assertFaultsPersist(this.cluster.startEngine());
   }
@@ -128,14 +128,14 @@ async function violationOf(seed: number, body: (run: Run) => Promise<void>): Pro
     });
     return undefined;
   } catch (error) {
-    return [...run.steps, String(error)].join('\n');
+    return [...run.stepLog, String(error)].join('\n');
   } finally {
     await cluster.stop();
   }
 }
 
 async function randomStep(run: Run, random: Random): Promise<void> {
-  const { cluster, accepted, steps } = run;
+  const { cluster, accepted, stepLog } = run;
   const pick = <T>(items: readonly T[]): T =>
     items[random.int(items.length)] ?? assert.fail('nothing to pick');
   const action = pick(['inject', 'inject', 'inject', 'heal', 'heal', 'expire', 'engine', 'target']);
@@ -144,14 +144,14 @@ async function randomStep(run: Run, random: Random): Promise<void> {
   if (action === 'target') {
     const name = pick(componentNames);
     if (isHeld(expectedFacts(accepted), name)) return;
-    steps.push(`restart ${name}`);
+    stepLog.push(`restart ${name}`);
     cluster.crash(name);
     return cluster.startComponent(name);
   }
   const isDiskFull = random.int(3) === 0;
   if (isDiskFull) {
     cluster.savesLeft = random.int(3);
-    steps.push(`the disk is full after ${cluster.savesLeft} saves`);
+    stepLog.push(`the disk is full after ${cluster.savesLeft} saves`);
   }
   const id = await run.inject(pick(samples), action === 'expire' ? { durationMs: 1_000 } : {});
   if (isDiskFull && random.int(2) === 0) await run.restartEngine();

@@ -24,7 +24,7 @@ const healed: FaultRecord = {
 };
 const member = (name: string, role: string, term: number, leader: string) => ({ name, role, term, leader });
 
-const step = { text: '', causes: [], inferred: false, isMain: true };
+const stepDefaults = { text: '', causes: [], inferred: false, isMain: true };
 const killOfLeader: Incident = {
   id: 4,
   title: 'a ended',
@@ -35,9 +35,9 @@ const killOfLeader: Incident = {
   subjects: ['fault/f1', 'component/a'],
   stepCount: 3,
   steps: [
-    { ...step, number: 1, timeMs: 9_000, instance: 'chaos-0', kind: 'fault.injected', subject: 'fault/f1' },
-    { ...step, number: 2, timeMs: 9_008, instance: 'a', kind: 'component.ended', subject: 'component/a' },
-    { ...step, number: 3, timeMs: 9_320, instance: 'b', kind: 'raft.elected', subject: 'term/2' },
+    { ...stepDefaults, number: 1, timeMs: 9_000, instance: 'chaos-0', kind: 'fault.injected', subject: 'fault/f1' },
+    { ...stepDefaults, number: 2, timeMs: 9_008, instance: 'a', kind: 'component.ended', subject: 'component/a' },
+    { ...stepDefaults, number: 3, timeMs: 9_320, instance: 'b', kind: 'raft.elected', subject: 'term/2' },
   ],
   omitted: 0,
   gaps: [],

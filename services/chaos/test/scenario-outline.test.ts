@@ -6,7 +6,7 @@ import t from 'tap';
 import { outlineOf } from '../src/scenario/outline.js';
 import { filesOf, parseScenario } from '../src/scenario/parse.js';
 
-function outlineOfStep(step: string) {
+function parseAndOutline(step: string) {
   return parseScenario(`steps:\n  - ${step}\n`).steps.map(outlineOf);
 }
 
@@ -19,7 +19,7 @@ t.test('actions and incident steps are described in a sentence, and are not mark
     ['{ delete: service/web, change: removes the entry point }', 'The lab removes the entry point.'],
     ['{ wait: service web fails, symptom: the shop is down }', 'The lab checks that the shop is down.'],
   ] as const) {
-    t.strictSame(outlineOfStep(step), [{ sentence, isRoutine: false }]);
+    t.strictSame(parseAndOutline(step), [{ sentence, isRoutine: false }]);
   }
 });
 
@@ -35,7 +35,7 @@ t.test('checks without an incident role are marked as routine', async (t) => {
       'the readyReplicas field of Deployment web is at least 3',
     ],
   ] as const) {
-    t.strictSame(outlineOfStep(step), [{ sentence: `The lab checks that ${clause}.`, isRoutine: true }]);
+    t.strictSame(parseAndOutline(step), [{ sentence: `The lab checks that ${clause}.`, isRoutine: true }]);
   }
 });
 

@@ -79,7 +79,7 @@ async function runScenario(scenarioYaml: string, during: VerdictState, atEnd: Ve
       silence: async (name) => (name === 'node-1' ? undefined : `${name} is silent`),
       calls: { componentNames: [], call: unused },
       certify: unused,
-      tracer: { nowMs: () => 0, step: () => undefined },
+      tracer: { nowMs: () => 0, recordStep: () => undefined },
       engine: {
         list: () => [],
         inject: async () => faultWithHits,

@@ -164,7 +164,7 @@ class FakeKubelet {
   /** Schedules the pod's next step: binding, becoming ready, exiting or terminating. */
   look(pod: Pod): void {
     const { uid, deletionTimestamp, namespace, name } = pod.metadata;
-    const steps = this.#script(pod);
+    const behavior = this.#script(pod);
     const { client } = this.#cluster;
     if ((pod.spec?.nodeName ?? '') === '') {
       const target = this.#chooseNode(pod);
@@ -181,13 +181,13 @@ class FakeKubelet {
       return;
     }
     if (deletionTimestamp !== undefined) {
-      this.#once(`stop ${uid}`, steps.stopAfterMs ?? 100, () => this.#finish(pod, steps.exitCode ?? 0, true));
+      this.#once(`stop ${uid}`, behavior.stopAfterMs ?? 100, () => this.#finish(pod, behavior.exitCode ?? 0, true));
       return;
     }
-    if (steps.readyAfterMs !== undefined)
-      this.#once(`ready ${uid}`, steps.readyAfterMs, () => this.#setRunning(pod));
-    if (steps.exitAfterMs !== undefined)
-      this.#once(`exit ${uid}`, steps.exitAfterMs, () => this.#finish(pod, steps.exitCode ?? 0, false));
+    if (behavior.readyAfterMs !== undefined)
+      this.#once(`ready ${uid}`, behavior.readyAfterMs, () => this.#setRunning(pod));
+    if (behavior.exitAfterMs !== undefined)
+      this.#once(`exit ${uid}`, behavior.exitAfterMs, () => this.#finish(pod, behavior.exitCode ?? 0, false));
   }
 
   /** Chooses the node of the pod's affinity, or else the one with the fewest pods. */

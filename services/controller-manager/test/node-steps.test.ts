@@ -2,7 +2,7 @@ import type { Pod } from '@kubelab/api';
 import { createTelemetry } from '@kubelab/telemetry';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { NodeSteps } from '../src/controllers/nodes/node-steps.js';
+import { NodeIncidentRecorder } from '../src/controllers/nodes/node-steps.js';
 
 t.test('the incident timeline explains a delayed eviction, unless the node is already tainted', async (t) => {
   const world = createSimulation({ seed: 1 }).world('manager');
@@ -14,21 +14,21 @@ t.test('the incident timeline explains a delayed eviction, unless the node is al
     destination: { write: () => undefined },
     keepsJournal: true,
   });
-  const steps = new NodeSteps(tracer, { restartMs: 5_000, silenceMs: 40_000 });
-  for (const node of ['a', 'b', 'c']) steps.lost(node, 'ended', {});
+  const recorder = new NodeIncidentRecorder(tracer, { restartMs: 5_000, silenceMs: 40_000 });
+  for (const node of ['a', 'b', 'c']) recorder.lost(node, 'ended', {});
   const podOn = (nodeName: string, tolerationSeconds: number): Pod => ({
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name: 'web' },
     spec: { nodeName, containers: [], tolerations: [{ operator: 'Exists', tolerationSeconds }] },
   });
-  steps.tainted('a', [podOn('a', 9), podOn('a', 5), podOn('b', 1)], 1_000, {});
+  recorder.tainted('a', [podOn('a', 9), podOn('a', 5), podOn('b', 1)], 1_000, {});
   t.match(
     journal.read('steps', 0, 2 ** 20)?.lines.at(-1),
     '"untilMs":6000',
     'untilMs is the taint time plus the shortest toleration on that node',
   );
-  for (const node of ['a', 'b', 'c']) steps.spared(node, { hasReadyNode: node !== 'c' });
+  for (const node of ['a', 'b', 'c']) recorder.spared(node, { hasReadyNode: node !== 'c' });
   t.strictSame(
     journal
       .read('steps', 0, 2 ** 20)

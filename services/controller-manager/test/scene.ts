@@ -38,7 +38,7 @@ export class Scene {
     this.put(...objects);
     const [world, api] = [this.#world, this.#api];
     const { log, tracer } = silentTelemetry(world, 'controller-manager', 'test');
-    tracer.step = (step) => void this.steps.push(step);
+    tracer.recordStep = (step) => void this.steps.push(step);
     const client = new Client({
       request: (request) => this.#respond(request),
       stream: (request) => api.stream(request),

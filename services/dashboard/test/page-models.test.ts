@@ -86,9 +86,9 @@ t.test("RaftHistory returns each member's status at a given time", async (t) => 
       [400, 500, 'follower'],
     ],
   );
-  t.equal(history.step(150, 1), 200);
-  t.equal(history.step(200, -1), 110);
-  t.equal(history.step(400, 1), undefined);
+  t.equal(history.adjacentChangeMs(150, 1), 200);
+  t.equal(history.adjacentChangeMs(200, -1), 110);
+  t.equal(history.adjacentChangeMs(400, 1), undefined);
 });
 
 t.test('the history of Raft is bounded', async (t) => {

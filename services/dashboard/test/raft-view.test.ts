@@ -45,7 +45,7 @@ t.test('a leader or an unresponsive member has no election timer', async (t) => 
 t.test('a report that differs only in its timer adds no step to the time line', async (t) => {
   const history = historyOf([1_000, 1_400], [1_200, 1_450], [1_400, 1_250]);
   history.add(1_600, name, { ...follower, lastIndex: 10 });
-  t.equal(history.step(1_000, 1), 1_600);
+  t.equal(history.adjacentChangeMs(1_000, 1), 1_600);
 });
 
 t.test("termAt returns a log entry's term only within the reported range", async (t) => {

@@ -99,7 +99,7 @@ const latin1 = (input: string): string => Buffer.from(input).toString('latin1');
 type Step = (state: StoreState) => void;
 
 /** Generates random changes to a state: puts, deletes, compactions, leases, alarms and users. */
-const steps: fc.Arbitrary<Step> = fc.oneof(
+const stepArbitrary: fc.Arbitrary<Step> = fc.oneof(
   {
     weight: 12,
     arbitrary: fc.tuple(keys, values, fc.constantFrom(0n, 1n, 2n ** 62n + 1n), fc.boolean()).map(
@@ -171,7 +171,7 @@ const steps: fc.Arbitrary<Step> = fc.oneof(
 
 t.test('a snapshot restores every revision, history, leases, users and alarms', async (t) => {
   await fc.assert(
-    fc.asyncProperty(fc.array(steps, { maxLength: 80, size: 'max' }), async (sequence) => {
+    fc.asyncProperty(fc.array(stepArbitrary, { maxLength: 80, size: 'max' }), async (sequence) => {
       const state = newState();
       for (const step of sequence) step(state);
       t.strictSame(await dumpState(await roundTrip(state)), await dumpState(state));

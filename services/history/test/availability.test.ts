@@ -5,7 +5,7 @@ import type { ConnectionCount, ServiceAvailability } from '@kubelab/history/avai
 import { outcomeText } from '@kubelab/history/incident-words';
 import type { StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
-import { atSecond, components, reports, stall, step } from './evidence.js';
+import { atSecond, components, reports, stall, createStep } from './evidence.js';
 import { traffic } from './traffic.js';
 
 const primary = { timeMs: atSecond(-100), pods: ['default/db-0'], nodes: ['node-1'] };
@@ -19,11 +19,11 @@ const db = (more: Partial<ServiceAvailability> = {}): ServiceAvailability[] => [
   },
 ];
 /** The step with which a component reports that it was paused from second 0 to 8. */
-const pause = (name: string) => [step(0, name, 'component.stalled', { untilMs: atSecond(8) })];
+const pause = (name: string) => [createStep(0, name, 'component.stalled', { untilMs: atSecond(8) })];
 /** An injected fault that lasts from second 0 to 30. */
 const fault = (more: Partial<StepRecord>) => [
-  step(0, 'chaos-0', 'fault.injected', { subject: 'fault/f1', ...more }),
-  step(30, 'chaos-0', 'fault.healed', { subject: 'fault/f1' }),
+  createStep(0, 'chaos-0', 'fault.injected', { subject: 'fault/f1', ...more }),
+  createStep(30, 'chaos-0', 'fault.healed', { subject: 'fault/f1' }),
 ];
 const apiOutage = [...pause('etcd-raft-0'), ...stall(0, 8)];
 
@@ -93,11 +93,11 @@ t.test('a paused load balancer makes published Services unreachable', async (t) 
 });
 
 t.test('a disconnected load balancer is assumed to fail midway through the possible period', async (t) => {
-  const unresponsive = step(1.5, 'load-balancer-0', 'component.silent', {
+  const unresponsive = createStep(1.5, 'load-balancer-0', 'component.silent', {
     earliestMs: atSecond(0),
     inferred: true,
   });
-  const { startMs } = report([unresponsive, step(10, 'load-balancer-0', 'component.answering')], db(), {
+  const { startMs } = report([unresponsive, createStep(10, 'load-balancer-0', 'component.answering')], db(), {
     components: [...components, 'load-balancer-0'],
   });
   t.equal(startMs, atSecond(0.75));
@@ -110,7 +110,7 @@ t.test('a frozen pod is down, although the kernel accepts its connections', asyn
     report(fault({ pods: primary.pods, sendsSignals: true }), service).noticed,
     /^Service db was down for 30/,
   );
-  const command = step(0, 'supervisor', 'command.given', { subject: 'command/pause', targets: ['node-1'] });
+  const command = createStep(0, 'supervisor', 'command.given', { subject: 'command/pause', targets: ['node-1'] });
   t.notMatch(
     report([command, ...pause('node-1')], service).noticed,
     /down|hung/,
@@ -127,21 +127,21 @@ t.test('a frozen pod is down, although the kernel accepts its connections', asyn
 t.test('the outage of a primary lasts from the loss of its node until the switchover', async (t) => {
   const kill = { subject: 'command/kill', targets: ['node-1'], includesPods: true };
   const backends = [primary, { timeMs: atSecond(27), pods: ['default/db-1'], nodes: ['node-2'] }];
-  const { noticed, notes, steps } = report([step(0, 'supervisor', 'command.given', kill)], db({ backends }));
+  const { noticed, notes, steps } = report([createStep(0, 'supervisor', 'command.given', kill)], db({ backends }));
   t.match(noticed, /^Service db was down for 27\.0 s/);
   t.strictSame(notes, ['Service db switched to db-1 after 27.0 s.']);
   t.match(steps.at(-1), { kind: 'service.switched', isMain: true, causes: [{ rule: 'switchover' }] });
-  const created = step(25, 'controller-manager-0', 'pod.created', { subject: 'pod/default/db-1' });
-  const replaced = report([step(0, 'supervisor', 'command.given', kill), created], db({ backends }));
+  const created = createStep(25, 'controller-manager-0', 'pod.created', { subject: 'pod/default/db-1' });
+  const replaced = report([createStep(0, 'supervisor', 'command.given', kill), created], db({ backends }));
   t.match(replaced.noticed, /^Service db was down for 27\.0 s/);
   t.notOk(replaced.notes?.length, 'a pod that a rollout has created is not a switchover');
 });
 
 t.test('the API is down until its endpoint reaches a ready apiserver', async (t) => {
   const records = ['apiserver-0', 'apiserver-1'].flatMap((name) => [
-    step(0, name, 'component.ended'),
-    step(12, name, 'api.served', { subject: `api/${name}/writes` }),
-    step(20, name, 'component.ready'),
+    createStep(0, name, 'component.ended'),
+    createStep(12, name, 'api.served', { subject: `api/${name}/writes` }),
+    createStep(20, name, 'component.ready'),
   ]);
   t.match(report(records), { recoveredMs: atSecond(20), effect: { failure: /so no apiserver was left\.$/ } });
   const { states } = report(records, [], { apiConnections: traffic(0, 33, { failed: 5 }) });
@@ -150,7 +150,7 @@ t.test('the API is down until its endpoint reaches a ready apiserver', async (t)
 
 t.test('after a pause, the API is down until an apiserver responds to new connections', async (t) => {
   const waits = [10, 11].map((until, index) =>
-    step(0.1, 'endpoint-0', 'api.hung', { subject: `api/apiserver-${index}/handshakes`, untilMs: atSecond(until) }),
+    createStep(0.1, 'endpoint-0', 'api.hung', { subject: `api/apiserver-${index}/handshakes`, untilMs: atSecond(until) }),
   );
   const pauses = [...pause('apiserver-0'), ...pause('apiserver-1')];
   t.strictSame(report(pauses).states('api'), ['down 0', 'up 8']);
@@ -162,9 +162,9 @@ t.test('after a pause, the API is down until an apiserver responds to new connec
 });
 
 t.test('the impact is unknown if history-0 was down, paused, out of disk or lost records', async (t) => {
-  const crash = [step(0, 'etcd-raft-0', 'component.ended')];
+  const crash = [createStep(0, 'etcd-raft-0', 'component.ended')];
   for (const { noticed, states, remedies } of [
-    report([step(0, 'history-0', 'component.ended')]),
+    report([createStep(0, 'history-0', 'component.ended')]),
     report(pause('history-0')),
     report(crash, [], { recordingSinceMs: atSecond(50) }),
     report(crash, [], { notStoringSinceMs: atSecond(-1) }),
@@ -177,7 +177,7 @@ t.test('the impact is unknown if history-0 was down, paused, out of disk or lost
 });
 
 t.test('the report of a broken workload names its Service that never had a pod', async (t) => {
-  const stuck = step(0, 'history-0', 'app.failing', {
+  const stuck = createStep(0, 'history-0', 'app.failing', {
     subject: 'deployment/default/db',
     title: 'db is stuck',
   });
@@ -206,7 +206,7 @@ t.test('a timeline that is too long drops successful periods but keeps every out
 });
 
 t.test('with a full disk, the recovery is unknown, and the report suggests no restart', async (t) => {
-  const { state, outcome, remedies } = report([step(0, 'etcd-raft-0', 'component.ended')], [], {
+  const { state, outcome, remedies } = report([createStep(0, 'etcd-raft-0', 'component.ended')], [], {
     notStoringSinceMs: atSecond(-1),
   });
   t.strictSame([state, outcome], ['ongoing', 'unknown, because history-0 cannot store new steps']);
@@ -227,9 +227,9 @@ t.test('a Service with stalled sockets is degraded if a pod is unaffected, other
 t.test('an outage that only a readiness probe has noticed gets a lower and an upper bound', async (t) => {
   const subject = 'service/default/db';
   const records = [
-    step(0, 'node-1', 'pod.notReady', { subject: 'pod/default/db-0', probePassedMs: atSecond(-6), endsHere: true }),
-    step(0.1, 'history-0', 'app.failing', { subject }),
-    step(19.1, 'history-0', 'app.recovered', { subject }),
+    createStep(0, 'node-1', 'pod.notReady', { subject: 'pod/default/db-0', probePassedMs: atSecond(-6), endsHere: true }),
+    createStep(0.1, 'history-0', 'app.failing', { subject }),
+    createStep(19.1, 'history-0', 'app.recovered', { subject }),
   ];
   const service = db({
     endpoints: [-100, 0.1, 19.1].map((second, index) => ({ timeMs: atSecond(second), ready: (index + 1) % 2 })),
@@ -239,7 +239,7 @@ t.test('an outage that only a readiness probe has noticed gets a lower and an up
   const { noticed, effect } = report(records, service);
   t.match(noticed, /^Service db was down for 19\.0 s.* up to 25\.1 s, counted from its last successful/);
   t.strictSame(effect?.services[0]?.possiblyDown, [{ fromMs: atSecond(-6), toMs: atSecond(0.1) }]);
-  const earlier = report([step(-15, 'etcd-raft-0', 'component.ended'), ...records], service);
+  const earlier = report([createStep(-15, 'etcd-raft-0', 'component.ended'), ...records], service);
   t.strictSame(earlier.states(subject)?.slice(0, 3), ['up -15', 'not-observed -6', 'down 0']);
   t.match(earlier.noticed, 'Service db had no ready pod for 19.0 s (not attributed to this incident).');
 });
@@ -248,11 +248,11 @@ t.test('a Service that waits for a missing scheduler belongs to the incident of 
   const subject = 'service/default/db';
   const records = [
     ...['scheduler-0', 'scheduler-1'].flatMap((name) => [
-      step(0, name, 'component.ended'),
-      step(20, name, 'component.ready'),
+      createStep(0, name, 'component.ended'),
+      createStep(20, name, 'component.ready'),
     ]),
-    step(6, 'history-0', 'app.failing', { subject, waitsFor: 'scheduler' }),
-    step(21, 'history-0', 'app.recovered', { subject }),
+    createStep(6, 'history-0', 'app.failing', { subject, waitsFor: 'scheduler' }),
+    createStep(21, 'history-0', 'app.recovered', { subject }),
   ];
   const endpoints = [-100, 6, 21].map((second, index) => ({ timeMs: atSecond(second), ready: (index + 1) % 2 }));
   t.equal(reports(records, db({ endpoints })).length, 1);
@@ -264,9 +264,9 @@ t.test('an endpoint that was replaced does not explain a later outage', async (t
   const endpoint = { subject: 'endpoint/default/db/db-0', causes };
   const loss = [
     ...fault({ targets: ['scheduler-0'] }),
-    step(1, 'controller-manager-0', 'endpoint.removed', endpoint),
-    step(20, 'history-0', 'app.failing', { subject: 'service/default/db' }),
+    createStep(1, 'controller-manager-0', 'endpoint.removed', endpoint),
+    createStep(20, 'history-0', 'app.failing', { subject: 'service/default/db' }),
   ];
   t.equal(reports(loss).length, 1);
-  t.equal(reports([...loss, step(5, 'controller-manager-0', 'endpoint.added', endpoint)]).length, 2);
+  t.equal(reports([...loss, createStep(5, 'controller-manager-0', 'endpoint.added', endpoint)]).length, 2);
 });

@@ -18,7 +18,7 @@ async function setUp() {
   const pass = (seconds: number) => simulation.run({ untilMs: simulation.nowMs + seconds * 1_000 });
   const source = await run(startSource('scheduler-0'));
   const { tracer } = await run(startSource('dns-0'));
-  tracer.step({ kind: 'component.started', subject: 'component/dns-0', text: 'starts' });
+  tracer.recordStep({ kind: 'component.started', subject: 'component/dns-0', text: 'starts' });
   const history = await run(startHistory());
   await pass(1);
   let written = 0;
@@ -74,7 +74,7 @@ await t.test('log lines that overflow a journal are counted as a gap, and no ste
   const { pass, write, stored, block, source, queryHistory } = await setUp();
   block(true);
   await pass(10);
-  source.tracer.step({ kind: 'container.crashed', subject: 'pod/default/web', text: 'finds a crash' });
+  source.tracer.recordStep({ kind: 'container.crashed', subject: 'pod/default/web', text: 'finds a crash' });
   write(3_000, 'x'.repeat(1_000));
   block(false);
   await pass(10);
@@ -113,7 +113,7 @@ await t.test('an incident stays readable under the same ID after its steps have 
   const incidentBefore = await queryHistory<Incident>('incident', { id: 1 });
   for (const batch of upTo(10)) {
     for (const pod of upTo(400))
-      source.tracer.step({
+      source.tracer.recordStep({
         kind: 'pod.bound',
         subject: `pod/default/${batch}-${pod}`,
         text: 'x'.repeat(400),
@@ -123,8 +123,8 @@ await t.test('an incident stays readable under the same ID after its steps have 
   await run(history.running.stop());
   await restart();
   await pass(15);
-  const steps = (await queryHistory<HistoryStatus>('status')).parts.find(({ name }) => name === 'steps');
-  t.ok((steps?.oldestMs ?? 0) > incidentBefore.startMs, 'its steps are gone');
+  const stepsPart = (await queryHistory<HistoryStatus>('status')).parts.find(({ name }) => name === 'steps');
+  t.ok((stepsPart?.oldestMs ?? 0) > incidentBefore.startMs, 'its steps are gone');
   const after = await queryHistory<Incident>('incident', { id: 1 });
   // The duration of its outage kept growing until the steps expired.
   t.strictSame(after, { ...incidentBefore, state: 'unknown', effect: after.effect, freshness: after.freshness });
@@ -135,7 +135,7 @@ await t.test('an incident stays readable under the same ID after its steps have 
   });
 
   const { tracer } = await startSource('dns-0');
-  tracer.step({ kind: 'component.started', subject: 'component/dns-0', text: 'starts' });
+  tracer.recordStep({ kind: 'component.started', subject: 'component/dns-0', text: 'starts' });
   await pass(70);
   simulation.crash('history-0');
   await pass(5);
@@ -154,7 +154,7 @@ for (const isClusterStop of [true, false])
     `a component that stops together with history-0 is ${isClusterStop ? 'no incident if all stop' : 'an incident if others run on'}`,
     async (t) => {
       const { simulation, pass, source, history, run, restart, startSource, queryHistory } = await setUp();
-      source.tracer.step({
+      source.tracer.recordStep({
         kind: 'component.stopping',
         subject: 'component/scheduler-0',
         text: 'is told to stop',
@@ -179,15 +179,15 @@ for (const isClusterStop of [true, false])
 
 await t.test("the last DNS server's exit blocks recovery, even if only the supervisor saw it", async (t) => {
   const { pass, source, queryHistory } = await setUp();
-  const step = (kind: 'component.exited' | 'component.ready') =>
-    source.tracer.step({ kind, subject: 'component/dns-0', text: kind });
-  step('component.exited');
+  const recordStep = (kind: 'component.exited' | 'component.ready') =>
+    source.tracer.recordStep({ kind, subject: 'component/dns-0', text: kind });
+  recordStep('component.exited');
   await pass(5);
   t.match(await queryHistory('incident', { id: 1 }), {
     state: 'ongoing',
     open: ['dns-0 is down', 'no dns is running'],
   });
-  step('component.ready');
+  recordStep('component.ready');
   await pass(1);
   const { state, startMs, recoveredMs = 0 } = await queryHistory<Incident>('incident', { id: 1 });
   t.strictSame([state, Math.round((recoveredMs - startMs) / 1_000)], ['resolved', 5]);
@@ -195,7 +195,7 @@ await t.test("the last DNS server's exit blocks recovery, even if only the super
 
 await t.test('only a fault that sends signals can be the cause of an exit', async (t) => {
   const { simulation, pass, source, queryHistory } = await setUp();
-  source.tracer.step({
+  source.tracer.recordStep({
     kind: 'fault.injected',
     subject: 'fault/f1',
     text: 'injects a slow link',

@@ -19,8 +19,8 @@ async function setUp() {
   const startComponent = async (name: string) => {
     const { tracer } = await run(startSource(name));
     const step = { subject: `component/${name}`, text: 'starts' } as const;
-    tracer.step({ kind: 'component.started', ...step, causes: [failureOf(name)] });
-    tracer.step({ kind: 'component.ready', ...step });
+    tracer.recordStep({ kind: 'component.started', ...step, causes: [failureOf(name)] });
+    tracer.recordStep({ kind: 'component.ready', ...step });
   };
   for (const name of componentNames) await startComponent(name);
   const history = await run(startHistory());

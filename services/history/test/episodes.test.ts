@@ -4,14 +4,14 @@
 import { failureOf, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
 import { lastIncident } from '../src/incidents/last-incident.js';
-import { atSecond, reports, step, suspects } from './evidence.js';
+import { atSecond, reports, createStep, suspects } from './evidence.js';
 
 /** Returns the steps of a 3 s CPU shortage on etcd-raft-0, during which a follower loses its leader. */
 function overload(second: number, cpuLimit?: number): StepRecord[] {
   return [
-    step(second, 'etcd-raft-0', 'machine.overloaded', { untilMs: atSecond(second + 3), cpuLimit }),
-    step(second + 2, 'etcd-raft-1', 'raft.leaderLost', suspects('etcd-raft-0')),
-    step(second + 3, 'etcd-raft-1', 'raft.followed', { subject: 'term/2' }),
+    createStep(second, 'etcd-raft-0', 'machine.overloaded', { untilMs: atSecond(second + 3), cpuLimit }),
+    createStep(second + 2, 'etcd-raft-1', 'raft.leaderLost', suspects('etcd-raft-0')),
+    createStep(second + 3, 'etcd-raft-1', 'raft.followed', { subject: 'term/2' }),
   ];
 }
 
@@ -28,39 +28,39 @@ t.test('a container CPU limit is a failure, and not part of an overload episode'
   t.strictSame(originsOf(records), ['overload', 'failure']);
   t.equal(reports(records)[1]?.steps[1]?.causes[0]?.rule, 'cpu-limit');
   const otherThrottling = ['dns-0', 'node-1', 'node-2'].map((name) =>
-    step(0, name, 'machine.overloaded', { untilMs: atSecond(3), cpuLimit: 2 }),
+    createStep(0, name, 'machine.overloaded', { untilMs: atSecond(3), cpuLimit: 2 }),
   );
   t.strictSame(
     originsOf([...otherThrottling, ...overload(0, 2)]),
     ['overload'],
     'a CPU limit that many components share counts as an overload',
   );
-  const unrelated = step(0, 'dns-0', 'machine.overloaded', { untilMs: atSecond(3), cpuLimit: 0.01 });
+  const unrelated = createStep(0, 'dns-0', 'machine.overloaded', { untilMs: atSecond(3), cpuLimit: 0.01 });
   t.strictSame(originsOf([unrelated, ...overload(0).slice(1)]), ['unknown']);
 });
 
 t.test('a failure during a CPU overload becomes a separate incident', async (t) => {
   const starved = [
-    step(0, 'scheduler-0', 'machine.overloaded', { untilMs: atSecond(9) }),
-    step(1, 'scheduler-0', 'component.silent'),
-    step(9, 'scheduler-0', 'component.answering'),
+    createStep(0, 'scheduler-0', 'machine.overloaded', { untilMs: atSecond(9) }),
+    createStep(1, 'scheduler-0', 'component.silent'),
+    createStep(9, 'scheduler-0', 'component.answering'),
   ];
   for (const fault of [
-    step(0.9, 'apiserver-0', 'component.ended'),
-    step(1.1, 'apiserver-0', 'component.ended'),
-    step(5, 'supervisor', 'command.given', {
+    createStep(0.9, 'apiserver-0', 'component.ended'),
+    createStep(1.1, 'apiserver-0', 'component.ended'),
+    createStep(5, 'supervisor', 'command.given', {
       subject: 'command/kill',
       targets: ['scheduler-0'],
       causes: [failureOf('scheduler-0')],
     }),
-    step(5, 'node-1', 'container.crashed', { subject: 'pod/default/web', ...suspects('scheduler-0') }),
+    createStep(5, 'node-1', 'container.crashed', { subject: 'pod/default/web', ...suspects('scheduler-0') }),
   ]) {
     t.strictSame(originsOf([...starved, fault]).sort(), ['failure', 'overload'], fault.kind);
   }
 });
 
 t.test('lastIncident prefers a failure to an overload or symptom that follows shortly after', async (t) => {
-  const fault = [step(0, 'apiserver-0', 'component.ended'), step(5, 'apiserver-0', 'component.ready')];
+  const fault = [createStep(0, 'apiserver-0', 'component.ended'), createStep(5, 'apiserver-0', 'component.ready')];
   const last = (later: StepRecord[]) =>
     lastIncident(reports([...fault, ...later]).map((report, id) => ({ id, ...report })))?.origin;
   t.equal(last(overload(20)), 'failure');
@@ -70,14 +70,14 @@ t.test('lastIncident prefers a failure to an overload or symptom that follows sh
 
 t.test('a component that is killed again before it is ready has one incident', async (t) => {
   const kills = [0, 10, 90].flatMap((second) => [
-    step(second, 'apiserver-0', 'component.ended'),
-    step(second + 5, 'apiserver-0', 'component.started', { causes: [failureOf('apiserver-0')] }),
+    createStep(second, 'apiserver-0', 'component.ended'),
+    createStep(second + 5, 'apiserver-0', 'component.started', { causes: [failureOf('apiserver-0')] }),
   ]);
   t.strictSame(
     reports(kills).map(({ down }) => down),
     [['apiserver-0']],
   );
-  const repaired = reports([...kills, step(150, 'apiserver-0', 'component.ready')]);
+  const repaired = reports([...kills, createStep(150, 'apiserver-0', 'component.ready')]);
   t.strictSame(
     repaired.map(({ repairedMs }) => repairedMs),
     [atSecond(150)],
@@ -87,11 +87,11 @@ t.test('a component that is killed again before it is ready has one incident', a
 t.test('a dead node is an ongoing incident until its pods are replaced', async (t) => {
   const node = { subject: 'node/node-1', ...suspects('node-1') } as const;
   const records = [
-    step(0, 'node-1', 'component.ended'),
-    step(20, 'controller-manager-0', 'node.lost', node),
-    step(21, 'controller-manager-0', 'node.notReady', node),
-    step(22, 'controller-manager-0', 'node.tainted', { ...node, untilMs: atSecond(27) }),
-    step(50, 'supervisor', 'component.exited', { subject: 'component/node-1' }),
+    createStep(0, 'node-1', 'component.ended'),
+    createStep(20, 'controller-manager-0', 'node.lost', node),
+    createStep(21, 'controller-manager-0', 'node.notReady', node),
+    createStep(22, 'controller-manager-0', 'node.tainted', { ...node, untilMs: atSecond(27) }),
+    createStep(50, 'supervisor', 'component.exited', { subject: 'component/node-1' }),
   ];
   const stateAt = (second: number) =>
     reports(
@@ -105,14 +105,14 @@ t.test('a dead node is an ongoing incident until its pods are replaced', async (
 t.test('a late stop belongs to the power-off that caused it', async (t) => {
   const fault = { subject: 'fault/f1', targets: ['node-2'], includesPods: true };
   t.equal(
-    reports([step(0, 'chaos-0', 'fault.injected', fault), step(14, 'node-2', 'component.stopping')]).length,
+    reports([createStep(0, 'chaos-0', 'fault.injected', fault), createStep(14, 'node-2', 'component.stopping')]).length,
     1,
   );
 });
 
 t.test('duplicate crash reports are recognized by their container, not by their text', async (t) => {
   const crash = (container: string, text: string) =>
-    step(0, 'node-1', 'container.crashed', { subject: 'pod/default/web', group: 'web', container, text });
+    createStep(0, 'node-1', 'container.crashed', { subject: 'pod/default/web', group: 'web', container, text });
   t.equal(reports([crash('app', 'one wording'), crash('app', 'another')])[0]?.stepCount, 1);
   t.equal(reports([crash('app', 'same'), crash('sidecar', 'same')])[0]?.stepCount, 2);
 });

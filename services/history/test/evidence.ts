@@ -24,7 +24,7 @@ export const components = [
 export const atSecond = (seconds: number) => 1e12 + seconds * 1_000;
 
 /** Returns a record as it is read from disk, so its fields are not checked against its kind. */
-export function step(
+export function createStep(
   seconds: number,
   instance: string,
   kind: StepKind,
@@ -45,8 +45,8 @@ export function step(
 /** Returns the steps of apiservers whose writes stall between two times. */
 export function stall(from: number, to: number, servers = ['apiserver-0', 'apiserver-1']): StepRecord[] {
   return servers.flatMap((server) => [
-    step(from, server, 'api.stalled', { subject: `api/${server}/writes`, earliestMs: atSecond(from - 1) }),
-    step(to, server, 'api.served', { subject: `api/${server}/writes` }),
+    createStep(from, server, 'api.stalled', { subject: `api/${server}/writes`, earliestMs: atSecond(from - 1) }),
+    createStep(to, server, 'api.served', { subject: `api/${server}/writes` }),
   ]);
 }
 

@@ -6,7 +6,7 @@ import { createSimulation } from '@kubelab/world';
 import { pointsIn } from '../src/incidents/availability/readiness.js';
 import type { Evidence } from '../src/incidents/model/evidence.js';
 import { covers } from '../src/incidents/model/spans.js';
-import { atSecond, components, stall, step, suspects } from './evidence.js';
+import { atSecond, components, stall, createStep, suspects } from './evidence.js';
 
 /** Returns the trace steps of a failure that begins at the given second. */
 type Failure = (second: number) => StepRecord[];
@@ -15,51 +15,51 @@ const service = 'service/default/web';
 
 function restart(name: string, second: number): StepRecord[] {
   return [
-    step(second, name, 'component.ended'),
-    step(second + 2, name, 'component.started', { causes: [failureOf(name)] }),
-    step(second + 3, name, 'component.ready'),
+    createStep(second, name, 'component.ended'),
+    createStep(second + 2, name, 'component.started', { causes: [failureOf(name)] }),
+    createStep(second + 3, name, 'component.ready'),
   ];
 }
 
 /** Failures that are never repaired. */
 export const lastingFailures: Readonly<Record<string, Failure>> = {
-  'a dead member': (second) => [step(second, 'etcd-raft-0', 'component.ended')],
+  'a dead member': (second) => [createStep(second, 'etcd-raft-0', 'component.ended')],
   'a paused member': (second) => [
-    step(second, 'etcd-raft-0', 'component.silent'),
+    createStep(second, 'etcd-raft-0', 'component.silent'),
     ...stall(second, second + 2),
   ],
   'a member that died during another failure': (second) => [
     ...restart('etcd-raft-1', second - 1),
-    step(second, 'etcd-raft-0', 'component.ended'),
+    createStep(second, 'etcd-raft-0', 'component.ended'),
     ...stall(second, second + 2),
   ],
-  'a dead node': (second) => ['node-1', 'kube-proxy-1'].map((name) => step(second, name, 'component.ended')),
+  'a dead node': (second) => ['node-1', 'kube-proxy-1'].map((name) => createStep(second, name, 'component.ended')),
   'an active fault': (second) => [
-    step(second, 'chaos-0', 'fault.injected', { subject: 'fault/f1', targets: ['etcd-raft-0'] }),
+    createStep(second, 'chaos-0', 'fault.injected', { subject: 'fault/f1', targets: ['etcd-raft-0'] }),
   ],
 };
 
 const briefFailures: readonly Failure[] = [
   (second) => [
     ...restart('scheduler-0', second),
-    step(second + 0.1, 'scheduler-1', 'lease.holderLost', {
+    createStep(second + 0.1, 'scheduler-1', 'lease.holderLost', {
       subject: 'lease/s',
       causes: [failureOf('scheduler-0')],
     }),
-    step(second + 0.2, 'scheduler-1', 'lease.acquired', { subject: 'lease/s' }),
+    createStep(second + 0.2, 'scheduler-1', 'lease.acquired', { subject: 'lease/s' }),
   ],
   (second) => [
     ...restart('etcd-raft-1', second),
-    step(second + 0.1, 'etcd-raft-2', 'raft.leaderLost', suspects('etcd-raft-1')),
-    step(second + 2.5, 'etcd-raft-2', 'raft.committed', { subject: `term/${second}` }),
+    createStep(second + 0.1, 'etcd-raft-2', 'raft.leaderLost', suspects('etcd-raft-1')),
+    createStep(second + 2.5, 'etcd-raft-2', 'raft.committed', { subject: `term/${second}` }),
     ...stall(second + 0.1, second + 2.6),
   ],
   (second) => restart('apiserver-1', second),
   (second) => restart('kube-proxy-2', second),
-  (second) => [step(second, 'scheduler-1', 'component.stalled', { untilMs: atSecond(second + 4) })],
+  (second) => [createStep(second, 'scheduler-1', 'component.stalled', { untilMs: atSecond(second + 4) })],
   (second) => [
-    step(second, 'history-0', 'app.failing', { subject: service, title: 'web fails' }),
-    step(second + 3, 'history-0', 'app.recovered', { subject: service }),
+    createStep(second, 'history-0', 'app.failing', { subject: service, title: 'web fails' }),
+    createStep(second + 3, 'history-0', 'app.recovered', { subject: service }),
   ],
 ];
 

@@ -5,7 +5,7 @@ import { incidentFile } from '@kubelab/history/incident-file';
 import { summaryOf } from '@kubelab/history/incident-summary';
 import { failureOf, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
-import { atSecond, components, reports, stall, step } from './evidence.js';
+import { atSecond, components, reports, stall, createStep } from './evidence.js';
 import { traffic } from './traffic.js';
 
 /** Returns a Service with one ready pod, NAME-N, on node-N for each N in `nodes`. */
@@ -33,13 +33,13 @@ function report(...input: Parameters<typeof reports>) {
 
 /** An injected fault that lasts from second 0 to 30. */
 const fault = (more: Partial<StepRecord>) => [
-  step(0, 'chaos-0', 'fault.injected', { subject: 'fault/f1', ...more }),
-  step(30, 'chaos-0', 'fault.healed', { subject: 'fault/f1' }),
+  createStep(0, 'chaos-0', 'fault.injected', { subject: 'fault/f1', ...more }),
+  createStep(30, 'chaos-0', 'fault.healed', { subject: 'fault/f1' }),
 ];
 const outage = (name: string, seconds: number) => [
-  step(0, name, 'component.ended'),
-  step(seconds - 1, name, 'component.started'),
-  step(seconds, name, 'component.ready'),
+  createStep(0, name, 'component.ended'),
+  createStep(seconds - 1, name, 'component.started'),
+  createStep(seconds, name, 'component.ready'),
 ];
 const failing = (from: number, to: number) => ({ connections: traffic(from, to, { failed: 1 }) });
 const node1 = { targets: ['node-1'], includesPods: true };
@@ -70,7 +70,7 @@ t.test('the impact has one line for each Service, worst first, and the caveats c
 });
 
 t.test('no endpoint counts as ready while the whole cluster is down', async (t) => {
-  const crash = step(0, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: atSecond(99) });
+  const crash = createStep(0, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: atSecond(99) });
   const { impact } = report(
     [crash, ...components.flatMap((name) => outage(name, 100))],
     [service('web', [], { endpoints: [{ timeMs: atSecond(-100), ready: 2 }] })],
@@ -112,9 +112,9 @@ t.test("a dead kube-proxy cuts off its node's pods from DNS and Services if they
   };
   t.match(report(kill, services), expected);
   t.match(report(kill, services, { isCompose: false, hasNodeNetworks: true }), expected);
-  t.match(report([step(0, 'kube-proxy-1', 'component.stalled', { untilMs: atSecond(25) })], services), expected);
+  t.match(report([createStep(0, 'kube-proxy-1', 'component.stalled', { untilMs: atSecond(25) })], services), expected);
   t.equal(report(kill.slice(0, 1), services).state, 'ongoing');
-  const partition = [...fault({ targets: ['kube-proxy-1'] }), step(1, 'kube-proxy-1', 'component.silent')];
+  const partition = [...fault({ targets: ['kube-proxy-1'] }), createStep(1, 'kube-proxy-1', 'component.silent')];
   for (const [reason, incidents] of Object.entries({
     'another kube-proxy takes over': reports(kill, services, { isCompose: false }),
     'the kernel forwards': reports(kill, services, { isProxyInKernel: true }),
@@ -127,10 +127,10 @@ t.test("a dead kube-proxy cuts off its node's pods from DNS and Services if they
 
 t.test('after a restart, an outage lasts until connections can succeed', async (t) => {
   const restart = [
-    step(0, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: atSecond(40) }),
+    createStep(0, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: atSecond(40) }),
     ...outage('node-1', 50),
   ];
-  const booted = [...restart, step(70, 'node-1', 'pod.ready', { subject: 'pod/default/web-1' })];
+  const booted = [...restart, createStep(70, 'node-1', 'pod.ready', { subject: 'pod/default/web-1' })];
   const web = (more?: Partial<ServiceAvailability>) => [service('web', [1], more)];
   t.equal(report(restart, web(), { nowMs: atSecond(60) }).state, 'ongoing', 'a ready kubelet is not enough');
   t.equal(report(booted, web()).recoveredMs, atSecond(70));
@@ -169,8 +169,8 @@ t.test('an injected power-off is described as such, not as the signals that simu
   const causes = [{ kind: 'fault.injected', subject: 'fault/f1' }] as const;
   const records = [
     ...fault({ ...node1, sendsSignals: true, isPowerOff: true }),
-    step(1, 'node-1', 'component.ended', { text: 'goes down: its connections close' }),
-    step(20, 'kube-proxy-1', 'proxy.removed', { subject: 'endpoint/default/web/web-1', causes }),
+    createStep(1, 'node-1', 'component.ended', { text: 'goes down: its connections close' }),
+    createStep(20, 'kube-proxy-1', 'proxy.removed', { subject: 'endpoint/default/web/web-1', causes }),
   ];
   t.match(report(records, [], { isCompose: false }), {
     effect: { failure: 'without closing their connections' },
@@ -182,15 +182,15 @@ t.test('the report advises replacing, not restarting, an etcd member that lost i
   const causes = [failureOf('etcd-raft-1')];
   const loss = { title: 'etcd-raft-1 lost its data', remedy: 'Run: kubelab replace etcd-raft-1', causes };
   const records = [
-    step(0, 'etcd-raft-1', 'component.ended'),
-    step(5, 'etcd-raft-1', 'component.failed', loss),
+    createStep(0, 'etcd-raft-1', 'component.ended'),
+    createStep(5, 'etcd-raft-1', 'component.failed', loss),
   ];
-  for (const later of [[], [step(9, 'etcd-raft-1', 'component.ended')]]) {
+  for (const later of [[], [createStep(9, 'etcd-raft-1', 'component.ended')]]) {
     const { title, remedies, effect } = report([...records, ...later]);
     t.strictSame([title, remedies], [loss.title, [loss.remedy]]);
     t.match(effect?.failure, `went down. The restart failed, because ${loss.title}.`);
   }
-  t.strictSame(report([...records, step(60, 'etcd-raft-1', 'component.ready')]).remedies, []);
+  t.strictSame(report([...records, createStep(60, 'etcd-raft-1', 'component.ready')]).remedies, []);
 });
 
 t.test('a component that returns long after the recovery is mentioned', async (t) => {
@@ -208,7 +208,7 @@ t.test('a pending operation is not counted as failed', async (t) => {
 t.test('an incident that overlaps a cluster crash does not say that endpoints stayed ready', async (t) => {
   const services = [service('idle', [2]), service('remote', [2], failing(0, 10))];
   const withCrashAt = (second: number) => {
-    const crash = step(second, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: atSecond(99) });
+    const crash = createStep(second, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: atSecond(99) });
     return report([...fault(node1), crash], services).impact.filter((line) => line.includes('stayed ready'));
   };
   t.strictSame(withCrashAt(20), []);
@@ -216,10 +216,10 @@ t.test('an incident that overlaps a cluster crash does not say that endpoints st
 });
 
 const command = (second: number, action: string, name: string, more: Partial<StepRecord> = {}) =>
-  step(second, 'supervisor', 'command.given', { subject: `command/${action}`, targets: [name], ...more });
+  createStep(second, 'supervisor', 'command.given', { subject: `command/${action}`, targets: [name], ...more });
 const stop = (second: number, name: string) => [
   command(second, 'stop', name),
-  step(second + 0.1, name, 'component.ended', { causes: [failureOf(name)] }),
+  createStep(second + 0.1, name, 'component.ended', { causes: [failureOf(name)] }),
 ];
 
 t.test('a command with several targets is one incident', async (t) => {
@@ -234,11 +234,11 @@ t.test('a command with several targets is one incident', async (t) => {
 
 t.test('a fault that freezes the pods of a stopped kubelet does not pause the kubelet', async (t) => {
   const freeze = [
-    step(10, 'chaos-0', 'fault.injected', { subject: 'fault/f2', ...node1, sendsSignals: true }),
+    createStep(10, 'chaos-0', 'fault.injected', { subject: 'fault/f2', ...node1, sendsSignals: true }),
     command(10.1, 'pause', 'node-1', { ...node1, causes: [{ kind: 'fault.injected', subject: 'fault/f2' }] }),
   ];
   const openAfter = (...records: StepRecord[]) =>
     reports([...stop(0, 'node-1'), ...records, ...freeze]).at(-1)?.open;
   t.strictSame(openAfter(), ['fault f2 is active']);
-  t.strictSame(openAfter(step(9, 'node-1', 'component.started')), ['fault f2 is active', 'node-1 is paused']);
+  t.strictSame(openAfter(createStep(9, 'node-1', 'component.started')), ['fault f2 is active', 'node-1 is paused']);
 });

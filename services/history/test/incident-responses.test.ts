@@ -32,10 +32,10 @@ const crash = { kind: 'container.crashed', subject: 'pod/default/web', text: 'fi
 
 await t.test('an incident keeps its ID if history-0 crashes right after returning it', async (t) => {
   const { pass, tracer, show, crashAndRestart } = await setUp();
-  tracer.step(crash);
+  tracer.recordStep(crash);
   await pass(0.1);
   const { title } = await show(1);
-  tracer.step({ ...crash, subject: 'pod/default/earlier', timeMs: tracer.nowMs() - 500 });
+  tracer.recordStep({ ...crash, subject: 'pod/default/earlier', timeMs: tracer.nowMs() - 500 });
   await crashAndRestart();
   t.equal((await show(1)).title, title);
 });
@@ -43,13 +43,13 @@ await t.test('an incident keeps its ID if history-0 crashes right after returnin
 await t.test('incident IDs stay valid across a merge, a history-0 restart and a split', async (t) => {
   const { pass, tracer, show, list, crashAndRestart } = await setUp();
   const timeMs = tracer.nowMs();
-  tracer.step(crash);
+  tracer.recordStep(crash);
   await pass(10);
-  tracer.step({ ...crash, subject: 'pod/default/db' });
+  tracer.recordStep({ ...crash, subject: 'pod/default/db' });
   await pass(120);
   t.equal((await list()).incidents.length, 2);
   const fault = { subject: 'fault/f1', text: 'kills pods' } as const;
-  tracer.step({ kind: 'fault.injected', ...fault, pods: ['default/web', 'default/db'], timeMs: timeMs - 1 });
+  tracer.recordStep({ kind: 'fault.injected', ...fault, pods: ['default/web', 'default/db'], timeMs: timeMs - 1 });
   await pass(11);
   t.strictSame(
     (await list()).incidents.map(({ id }) => id),
@@ -58,7 +58,7 @@ await t.test('incident IDs stay valid across a merge, a history-0 restart and a 
   await crashAndRestart();
   t.match(await show(2), { id: 1, requestedId: 2, title: 'kills pods' });
   // The fault turns out to have ended before the second crash, so that crash is a separate incident again.
-  tracer.step({ kind: 'fault.healed', ...fault, timeMs: timeMs + 1_000 });
+  tracer.recordStep({ kind: 'fault.healed', ...fault, timeMs: timeMs + 1_000 });
   await pass(1);
   t.match(
     [await show(1), await show(2)],
@@ -69,7 +69,7 @@ await t.test('incident IDs stay valid across a merge, a history-0 restart and a 
 await t.test('a withdrawn incident is not listed, but can still be read by its ID', async (t) => {
   const { pass, tracer, show, list, crashAndRestart } = await setUp();
   const timeMs = tracer.nowMs() - 100;
-  tracer.step({
+  tracer.recordStep({
     kind: 'lease.holderLost',
     subject: 'lease/s',
     text: 'misses the holder',
@@ -78,7 +78,7 @@ await t.test('a withdrawn incident is not listed, but can still be read by its I
   await pass(1);
   t.equal((await show(1)).state, 'ongoing');
   // This late step shows that the scheduler had just started, when an expired Lease is normal.
-  tracer.step({ kind: 'component.started', subject: 'component/scheduler-0', text: 'starts', timeMs });
+  tracer.recordStep({ kind: 'component.started', subject: 'component/scheduler-0', text: 'starts', timeMs });
   await pass(11);
   t.strictSame((await list()).incidents, []);
   await crashAndRestart();
@@ -88,11 +88,11 @@ await t.test('a withdrawn incident is not listed, but can still be read by its I
 await t.test('an expired incident does not return under a new ID', async (t) => {
   const { pass, tracer, list, crashAndRestart } = await setUp(100_000);
   const fault = { subject: 'fault/f1', text: 'delays a link' } as const;
-  tracer.step({ kind: 'fault.injected', ...fault });
+  tracer.recordStep({ kind: 'fault.injected', ...fault });
   await pass(1);
-  tracer.step({ kind: 'fault.healed', ...fault });
+  tracer.recordStep({ kind: 'fault.healed', ...fault });
   await pass(80);
-  tracer.step(crash);
+  tracer.recordStep(crash);
   await pass(50);
   await crashAndRestart();
   t.strictSame(
@@ -106,7 +106,7 @@ await t.test('an empty list is marked as incomplete for as long as the disk is f
   await pass(100);
   t.strictSame(freshnessWarnings((await list()).freshness), [], 'an idle history is current');
   history.faults.disk = { full: true };
-  tracer.step(crash);
+  tracer.recordStep(crash);
   for (let round = 0; round < 10; round += 1) {
     await pass(7);
     t.match(freshnessWarnings((await list()).freshness), [/^Incomplete: .* disk/]);
@@ -120,9 +120,9 @@ await t.test('an empty list is marked as incomplete for as long as the disk is f
 await t.test('with a slow disk, history-0 responds within a second and reports the data age', async (t) => {
   const { pass, tracer, list, history } = await setUp();
   history.faults.disk = { fsyncDelayMs: 20_000 };
-  tracer.step(crash);
+  tracer.recordStep(crash);
   await pass(15);
-  tracer.step({ ...crash, subject: 'pod/default/db' });
+  tracer.recordStep({ ...crash, subject: 'pod/default/db' });
   await pass(5);
   const requestedMs = tracer.nowMs();
   t.match(freshnessWarnings((await list()).freshness), [/^This data is \d.* s old/]);
@@ -131,10 +131,10 @@ await t.test('with a slow disk, history-0 responds within a second and reports t
 
 await t.test('reports that were rebuilt after data loss are marked as partial', async (t) => {
   const { pass, tracer, list, show, crashAndRestart } = await setUp();
-  tracer.step(crash);
+  tracer.recordStep(crash);
   await pass(20);
   await crashAndRestart('/empty');
-  tracer.step({ ...crash, subject: 'pod/default/db' });
+  tracer.recordStep({ ...crash, subject: 'pod/default/db' });
   await pass(1);
   await crashAndRestart('/empty');
   t.match(await show(1), { isPartial: true, freshness: { incomplete: [{ reason: 'data-lost' }] } });
@@ -144,12 +144,12 @@ await t.test('reports that were rebuilt after data loss are marked as partial', 
 
 await t.test('an evicted incident does not return under a new ID', async (t) => {
   const { pass, tracer, list, crashAndRestart } = await setUp(3_600_000, 2 ** 20);
-  tracer.step(crash);
+  tracer.recordStep(crash);
   for (let id = 2; id <= 40; id += 1) {
     const fault = { subject: `fault/${id}`, text: `${id}` } as const;
     await pass(1);
-    tracer.step({ kind: 'fault.injected', ...fault });
-    tracer.step({ kind: 'fault.healed', ...fault });
+    tracer.recordStep({ kind: 'fault.injected', ...fault });
+    tracer.recordStep({ kind: 'fault.healed', ...fault });
   }
   const faults = async () => (await list()).incidents.filter(({ title }) => /^\d+$/.test(title));
   await pass(30);

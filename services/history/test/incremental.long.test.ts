@@ -8,7 +8,7 @@ import { failureOf, type StepKind, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
 import { type ExplainedIncident, explain } from '../src/incidents/explain.js';
 import { effectiveFromMs, IncidentTracker } from '../src/incidents/updates/tracker.js';
-import { atSecond, components, step } from './evidence.js';
+import { atSecond, components, createStep } from './evidence.js';
 import { lastingFailures, randomSchedule, recordedSchedule, type Schedule } from './failure-schedule.js';
 
 const seeds = Number(process.env.KUBELAB_INCREMENTAL_SEEDS ?? 1);
@@ -90,7 +90,7 @@ function crashLoop(seconds: number, pods: readonly string[], becomesReady: boole
       const subject = `pod/default/${pod}` as const;
       const add = (delay: number, kind: StepKind, cause: StepKind, more = {}) =>
         records.push(
-          step(start + index + delay, 'node-1', kind, {
+          createStep(start + index + delay, 'node-1', kind, {
             subject,
             causes: [{ kind: cause, subject }],
             ...more,
@@ -136,10 +136,10 @@ for (const becomesReady of [false, true]) {
 }
 
 const unseenExit = (name: string) =>
-  step(3_999, name, 'component.ended', { earliestMs: atSecond(0), inferred: true });
+  createStep(3_999, name, 'component.ended', { earliestMs: atSecond(0), inferred: true });
 const downtimes = {
   'the whole cluster': [
-    step(0.5, 'the cluster', 'cluster.ended', {
+    createStep(0.5, 'the cluster', 'cluster.ended', {
       subject: 'cluster/all',
       earliestMs: atSecond(-1),
       untilMs: atSecond(4_000),
@@ -147,7 +147,7 @@ const downtimes = {
     ...components.map(unseenExit),
   ],
   'the API endpoint': [
-    step(100, 'node-1', 'connection.lost', {
+    createStep(100, 'node-1', 'connection.lost', {
       subject: 'connection/node-1/apiserver',
       causes: [failureOf('endpoint-0')],
     }),
@@ -157,7 +157,7 @@ const downtimes = {
 
 for (const [name, exitSteps] of Object.entries(downtimes)) {
   t.test(`if ${name} exits while history-0 is down, updates equal a full rebuild`, async (t) => {
-    const records = [step(0.5, 'history-0', 'component.ended'), ...exitSteps];
+    const records = [createStep(0.5, 'history-0', 'component.ended'), ...exitSteps];
     for (const seconds of [[4_010], [3_998, 4_010, 4_200]]) {
       const run = createReplay(
         recordedSchedule({ records, components, services: [], isCompose: true, nowMs: 0 }),

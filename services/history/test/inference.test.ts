@@ -3,18 +3,18 @@
 
 import { failureOf, type StepKind, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
-import { atSecond, components, members, reports, stall, step, suspects } from './evidence.js';
+import { atSecond, components, members, reports, stall, createStep, suspects } from './evidence.js';
 
 /** The etcd leader exits at second 0, and API writes resume at second 6. */
 const failover = [
-  step(0, 'etcd-raft-0', 'component.ended'),
-  step(0.1, 'etcd-raft-1', 'raft.leaderLost', { causes: [failureOf('etcd-raft-0')] }),
-  step(5, 'etcd-raft-1', 'raft.committed', { subject: 'term/2' }),
+  createStep(0, 'etcd-raft-0', 'component.ended'),
+  createStep(0.1, 'etcd-raft-1', 'raft.leaderLost', { causes: [failureOf('etcd-raft-0')] }),
+  createStep(5, 'etcd-raft-1', 'raft.committed', { subject: 'term/2' }),
   ...stall(0.5, 6),
 ];
 
 t.test('an election long after a kill is a separate incident with an unknown cause', async (t) => {
-  const later = [step(59, 'etcd-raft-1', 'raft.steppedDown', suspects(...members)), ...stall(58, 62)];
+  const later = [createStep(59, 'etcd-raft-1', 'raft.steppedDown', suspects(...members)), ...stall(58, 62)];
   t.match(reports([...failover, ...later]), [
     {
       recoveredMs: atSecond(6),
@@ -28,9 +28,9 @@ t.test('an election long after a kill is a separate incident with an unknown cau
 t.test('a partition just after the restart of a killed leader is a separate incident', async (t) => {
   const incidents = reports([
     ...failover,
-    step(7, 'etcd-raft-0', 'component.ready'),
-    step(8, 'chaos-0', 'fault.injected', { subject: 'fault/f1', targets: members }),
-    step(9, 'etcd-raft-1', 'raft.steppedDown', suspects(...members)),
+    createStep(7, 'etcd-raft-0', 'component.ready'),
+    createStep(8, 'chaos-0', 'fault.injected', { subject: 'fault/f1', targets: members }),
+    createStep(9, 'etcd-raft-1', 'raft.steppedDown', suspects(...members)),
     ...stall(8.2, 11),
   ]);
   t.match(incidents, [
@@ -42,9 +42,9 @@ t.test('a partition just after the restart of a killed leader is a separate inci
 t.test('symptoms on a machine that is short of CPU time form one CPU shortage incident', async (t) => {
   const incidents = reports(
     [0, 30, 60].flatMap((seconds) => [
-      step(seconds, 'etcd-raft-0', 'machine.overloaded', { untilMs: atSecond(seconds + 3) }),
-      step(seconds + 2, 'etcd-raft-1', 'raft.leaderLost', suspects('etcd-raft-0')),
-      step(seconds + 3, 'etcd-raft-1', 'raft.followed', { subject: 'term/2' }),
+      createStep(seconds, 'etcd-raft-0', 'machine.overloaded', { untilMs: atSecond(seconds + 3) }),
+      createStep(seconds + 2, 'etcd-raft-1', 'raft.leaderLost', suspects('etcd-raft-0')),
+      createStep(seconds + 3, 'etcd-raft-1', 'raft.followed', { subject: 'term/2' }),
     ]),
   );
   t.strictSame(
@@ -52,20 +52,20 @@ t.test('symptoms on a machine that is short of CPU time form one CPU shortage in
     ['the machine was short of CPU time'],
   );
   t.strictSame(
-    reports([step(0, 'node-1', 'machine.overloaded', { untilMs: atSecond(3) })]),
+    reports([createStep(0, 'node-1', 'machine.overloaded', { untilMs: atSecond(3) })]),
     [],
     'a CPU shortage alone is not an incident',
   );
 });
 
 t.test('a machine failure is one incident, however its components were detected as down', async (t) => {
-  const unresponsive = [step(0, 'node-1', 'component.silent'), step(1, 'kube-proxy-1', 'component.silent')];
+  const unresponsive = [createStep(0, 'node-1', 'component.silent'), createStep(1, 'kube-proxy-1', 'component.silent')];
   t.match(reports(unresponsive), [
     { title: /^machine-1 stopped responding/, effect: { failure: /the reason is unknown/ } },
   ]);
   for (const records of [
-    [...unresponsive, step(60, 'node-1', 'component.ended'), step(61, 'kube-proxy-1', 'component.ended')],
-    [step(0, 'kube-proxy-1', 'component.ended'), step(1, 'node-1', 'component.silent')],
+    [...unresponsive, createStep(60, 'node-1', 'component.ended'), createStep(61, 'kube-proxy-1', 'component.ended')],
+    [createStep(0, 'kube-proxy-1', 'component.ended'), createStep(1, 'node-1', 'component.silent')],
   ]) {
     const incidents = reports(records);
     t.strictSame(
@@ -79,7 +79,7 @@ t.test('a machine failure is one incident, however its components were detected 
 });
 
 t.test('a machine that was removed afterwards keeps its incident', async (t) => {
-  const records = [step(0, 'node-7', 'component.ended'), step(0, 'kube-proxy-7', 'component.ended')];
+  const records = [createStep(0, 'node-7', 'component.ended'), createStep(0, 'kube-proxy-7', 'component.ended')];
   t.match(reports(records), [{ title: /^machine-7 went down/ }]);
 });
 
@@ -98,7 +98,7 @@ t.test('a Service that keeps a pod recovers after its last failed connection', a
     endpoints: [{ timeMs: atSecond(-100), ready: 0 }],
     connections: [count],
   };
-  const records = [step(0, 'node-2', 'component.silent'), step(86, 'node-2', 'component.answering')];
+  const records = [createStep(0, 'node-2', 'component.silent'), createStep(86, 'node-2', 'component.answering')];
   t.match(reports(records, [{ service: 'default/web', endpoints, connections: [count] }, broken]), [
     {
       recoveredMs: atSecond(2),
@@ -112,15 +112,15 @@ t.test('a Service that keeps a pod recovers after its last failed connection', a
 t.test('the API is down without its endpoint, but not without one of its apiservers', async (t) => {
   const noticed = (...records: StepRecord[]) => reports(records)[0]?.effect?.noticed;
   t.match(
-    noticed(step(0, 'endpoint-0', 'component.ended'), step(2, 'endpoint-0', 'component.ready')),
+    noticed(createStep(0, 'endpoint-0', 'component.ended'), createStep(2, 'endpoint-0', 'component.ready')),
     /^API reads and writes stalled for 2\.0 s/,
   );
   t.match(
-    noticed(step(0, 'apiserver-0', 'component.ended')),
+    noticed(createStep(0, 'apiserver-0', 'component.ended')),
     /^The API stayed up, but clients of apiserver-0/,
   );
   t.match(
-    noticed(step(0, 'apiserver-0', 'component.stalled', { untilMs: atSecond(4) })),
+    noticed(createStep(0, 'apiserver-0', 'component.stalled', { untilMs: atSecond(4) })),
     /^API writes stalled through apiserver-0 for 4\.0 s\./,
   );
   t.match(
@@ -132,10 +132,10 @@ t.test('the API is down without its endpoint, but not without one of its apiserv
 
 t.test('an apiserver that recovers later, and a list that hangs, are reported too', async (t) => {
   const [incident] = reports([
-    step(0, 'etcd-raft-0', 'component.stalled', { untilMs: atSecond(9) }),
+    createStep(0, 'etcd-raft-0', 'component.stalled', { untilMs: atSecond(9) }),
     ...stall(0.1, 1.8, ['apiserver-0']),
     ...stall(0.8, 2.9, ['apiserver-1']),
-    step(1, 'apiserver-0', 'api.hung', { subject: 'api/apiserver-0/reads', untilMs: atSecond(4) }),
+    createStep(1, 'apiserver-0', 'api.hung', { subject: 'api/apiserver-0/reads', untilMs: atSecond(4) }),
   ]);
   t.match(
     incident?.effect?.noticed,
@@ -145,46 +145,46 @@ t.test('an apiserver that recovers later, and a list that hangs, are reported to
 
 t.test('briefly following a paused leader due to buffered messages opens no second incident', async (t) => {
   const incidents = reports([
-    step(0, 'etcd-raft-0', 'component.stalled', { untilMs: atSecond(4) }),
-    step(1, 'etcd-raft-2', 'raft.followed', { subject: 'term/3' }),
-    step(2, 'etcd-raft-2', 'raft.leaderLost', suspects('etcd-raft-0')),
+    createStep(0, 'etcd-raft-0', 'component.stalled', { untilMs: atSecond(4) }),
+    createStep(1, 'etcd-raft-2', 'raft.followed', { subject: 'term/3' }),
+    createStep(2, 'etcd-raft-2', 'raft.leaderLost', suspects('etcd-raft-0')),
   ]);
   t.equal(incidents.length, 1);
 });
 
 t.test('connections that fail just before a node failure is detected belong to its incident', async (t) => {
-  const symptom = step(0, 'history-0', 'app.failing', {
+  const symptom = createStep(0, 'history-0', 'app.failing', {
     subject: 'service/default/web',
     title: 'web fails',
   });
   t.strictSame(
-    reports([symptom, step(0.05, 'node-1', 'component.ended')]).map(({ title }) => title),
+    reports([symptom, createStep(0.05, 'node-1', 'component.ended')]).map(({ title }) => title),
     ['node-1 went down'],
   );
 });
 
 t.test('a busy machine is not blamed while a pause may still be detected', async (t) => {
   const [incident] = reports([
-    step(190, 'node-1', 'machine.overloaded', { untilMs: atSecond(193) }),
-    step(196, 'etcd-raft-1', 'raft.leaderLost', suspects('etcd-raft-0')),
-    step(197, 'etcd-raft-1', 'raft.followed', { subject: 'term/2' }),
+    createStep(190, 'node-1', 'machine.overloaded', { untilMs: atSecond(193) }),
+    createStep(196, 'etcd-raft-1', 'raft.leaderLost', suspects('etcd-raft-0')),
+    createStep(197, 'etcd-raft-1', 'raft.followed', { subject: 'term/2' }),
   ]);
   t.match(incident, { state: 'ongoing', effect: { failure: /^For an unknown reason/ } });
 });
 
 t.test('a component that stays down after a cluster outage is part of that incident', async (t) => {
   const incidents = reports([
-    step(0, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: atSecond(40) }),
-    step(40, 'node-1', 'component.silent', { inferred: true }),
+    createStep(0, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: atSecond(40) }),
+    createStep(40, 'node-1', 'component.silent', { inferred: true }),
   ]);
   t.match(incidents, { length: 1, 0: { remedies: [/docker compose start node-1$/] } });
 });
 
 t.test('a leader that steps down does not blame a member that exits a second later', async (t) => {
   const incidents = reports([
-    step(0, 'etcd-raft-0', 'component.silent'),
-    step(1, 'etcd-raft-0', 'raft.steppedDown', suspects(...members)),
-    step(2, 'etcd-raft-1', 'component.ended'),
+    createStep(0, 'etcd-raft-0', 'component.silent'),
+    createStep(1, 'etcd-raft-0', 'raft.steppedDown', suspects(...members)),
+    createStep(2, 'etcd-raft-1', 'component.ended'),
   ]);
   t.match(incidents, [{ stepCount: 2 }, { startMs: atSecond(2), stepCount: 1 }]);
 });
@@ -192,10 +192,10 @@ t.test('a leader that steps down does not blame a member that exits a second lat
 t.test('a member that has rejoined counts for the majority before history-0 reaches it', async (t) => {
   const losesMajority = (seconds: number, kind: StepKind) =>
     reports([
-      step(0, 'etcd-raft-0', 'component.silent'),
-      step(seconds, 'etcd-raft-0', kind, { subject: 'term/7' }),
-      step(23, 'etcd-raft-2', 'component.ended'),
-      step(23.5, 'etcd-raft-0', 'component.answering'),
+      createStep(0, 'etcd-raft-0', 'component.silent'),
+      createStep(seconds, 'etcd-raft-0', kind, { subject: 'term/7' }),
+      createStep(23, 'etcd-raft-2', 'component.ended'),
+      createStep(23.5, 'etcd-raft-0', 'component.answering'),
       ...stall(23, 24),
     ]).some(({ steps }) => steps.some((other) => other.kind === 'raft.majorityLost'));
   t.notOk(losesMajority(20, 'raft.followed'));
@@ -213,7 +213,7 @@ t.test('possibly uncounted connections are not reported as zero or as a complete
     ];
     const connections = [{ fromMs: atSecond(0.1), toMs: atSecond(0.1), succeeded: 0, failed: 1 }];
     return reports(
-      [step(0, 'history-0', 'app.failing', fields), step(seconds, 'history-0', 'app.recovered', fields)],
+      [createStep(0, 'history-0', 'app.failing', fields), createStep(seconds, 'history-0', 'app.recovered', fields)],
       isEmpty ? [{ service: 'default/web', endpoints, connections }] : [],
     )[0]?.effect?.noticed;
   };
@@ -227,19 +227,19 @@ t.test('possibly uncounted connections are not reported as zero or as a complete
 
 t.test("a partitioned leader's step-down belongs to the partition, not to a later failure", async (t) => {
   const incidents = reports([
-    step(0, 'etcd-raft-0', 'component.silent'),
-    step(1, 'etcd-raft-1', 'component.ended'),
-    step(2, 'etcd-raft-0', 'raft.steppedDown', suspects(...members)),
+    createStep(0, 'etcd-raft-0', 'component.silent'),
+    createStep(1, 'etcd-raft-1', 'component.ended'),
+    createStep(2, 'etcd-raft-0', 'raft.steppedDown', suspects(...members)),
   ]);
   t.match(incidents, [{ stepCount: 2 }, { stepCount: 1 }]);
 });
 
 t.test('losing contact with a leader that has stepped down is not a new incident', async (t) => {
   const incidents = reports([
-    step(0, 'etcd-raft-0', 'component.ended'),
-    step(2, 'etcd-raft-1', 'raft.steppedDown', suspects(...members)),
-    step(9, 'etcd-raft-2', 'raft.followed', { subject: 'term/6' }),
-    step(10, 'etcd-raft-2', 'raft.leaderLost', suspects('etcd-raft-1')),
+    createStep(0, 'etcd-raft-0', 'component.ended'),
+    createStep(2, 'etcd-raft-1', 'raft.steppedDown', suspects(...members)),
+    createStep(9, 'etcd-raft-2', 'raft.followed', { subject: 'term/6' }),
+    createStep(10, 'etcd-raft-2', 'raft.leaderLost', suspects('etcd-raft-1')),
   ]);
   t.equal(incidents.length, 1);
 });
@@ -247,10 +247,10 @@ t.test('losing contact with a leader that has stepped down is not a new incident
 t.test('a node that recovers before it is tainted resolves its incident', async (t) => {
   const fields = { subject: 'node/node-1', ...suspects('node-1') };
   const incidents = reports([
-    step(0, 'node-1', 'component.ended'),
-    step(5, 'controller-manager-0', 'node.lost', fields),
-    step(9, 'controller-manager-0', 'node.notReady', fields),
-    step(10, 'node-1', 'component.ready'),
+    createStep(0, 'node-1', 'component.ended'),
+    createStep(5, 'controller-manager-0', 'node.lost', fields),
+    createStep(9, 'controller-manager-0', 'node.notReady', fields),
+    createStep(10, 'node-1', 'component.ready'),
   ]);
   t.match(incidents, [{ state: 'resolved' }]);
 });
@@ -258,12 +258,12 @@ t.test('a node that recovers before it is tainted resolves its incident', async 
 t.test('a scheduling failure is ignored for a bound pod, but counts if the pod was recreated', async (t) => {
   const open = (...kinds: StepKind[]) =>
     reports([
-      step(0, 'node-1', 'component.ended'),
+      createStep(0, 'node-1', 'component.ended'),
       ...(['node.lost', 'node.tainted'] as const).map((kind) =>
-        step(0.5, 'controller-manager-0', kind, { subject: 'node/node-1', ...suspects('node-1') }),
+        createStep(0.5, 'controller-manager-0', kind, { subject: 'node/node-1', ...suspects('node-1') }),
       ),
       ...kinds.map((kind, index) =>
-        step(index + 1, 'scheduler-0', kind, { subject: 'pod/default/web-0', ...suspects('node-1') }),
+        createStep(index + 1, 'scheduler-0', kind, { subject: 'pod/default/web-0', ...suspects('node-1') }),
       ),
     ])[0]?.open.join();
   t.equal(open('pod.bound', 'pod.ready', 'pod.unschedulable'), 'node-1 is down');
@@ -273,10 +273,10 @@ t.test('a scheduling failure is ignored for a bound pod, but counts if the pod w
 t.test('a stall just after a quick failover does not change the recovery time', async (t) => {
   const subject = 'lease/kube-scheduler';
   const incidents = reports([
-    step(0, 'scheduler-0', 'component.ended'),
-    step(0.05, 'scheduler-1', 'lease.holderLost', { subject, causes: [failureOf('scheduler-0')] }),
-    step(0.1, 'scheduler-1', 'lease.acquired', { subject }),
-    step(0.3, 'etcd-raft-0', 'component.silent'),
+    createStep(0, 'scheduler-0', 'component.ended'),
+    createStep(0.05, 'scheduler-1', 'lease.holderLost', { subject, causes: [failureOf('scheduler-0')] }),
+    createStep(0.1, 'scheduler-1', 'lease.acquired', { subject }),
+    createStep(0.3, 'etcd-raft-0', 'component.silent'),
     ...stall(0.3, 2),
   ]);
   t.match(incidents, [{ recoveredMs: atSecond(0.1) }, { recoveredMs: atSecond(2) }]);
@@ -285,21 +285,21 @@ t.test('a stall just after a quick failover does not change the recovery time', 
 t.test('with nftables, a node failure is not reported as harmless', async (t) => {
   const noticed = (records: StepRecord[]) =>
     reports(records, [], { isCompose: false, isProxyInKernel: true })[0]?.effect?.noticed;
-  t.match(noticed([step(0, 'node-1', 'component.ended')]), /No Service traffic was observed/);
+  t.match(noticed([createStep(0, 'node-1', 'component.ended')]), /No Service traffic was observed/);
   t.match(noticed(failover), /No Service traffic was observed/);
 });
 
 t.test('a split vote is named, and inferred links name their rules', async (t) => {
   const campaigns = members
     .slice(1)
-    .map((name) => step(1, name, 'raft.campaign', { subject: `vote/2/${name}` }));
-  const lost = step(0.1, 'etcd-raft-2', 'raft.leaderLost', suspects('etcd-raft-0'));
+    .map((name) => createStep(1, name, 'raft.campaign', { subject: `vote/2/${name}` }));
+  const lost = createStep(0.1, 'etcd-raft-2', 'raft.leaderLost', suspects('etcd-raft-0'));
   const won = (term: number) =>
     reports([
       ...failover,
       lost,
       ...campaigns,
-      step(4, 'etcd-raft-1', 'raft.elected', { subject: `term/${term}` }),
+      createStep(4, 'etcd-raft-1', 'raft.elected', { subject: `term/${term}` }),
     ])[0];
   t.strictSame(won(3)?.notes, ['Split vote in term 2: etcd-raft-1 and etcd-raft-2 voted for themselves.']);
   t.strictSame(won(2)?.notes, []);
@@ -309,15 +309,15 @@ t.test('a split vote is named, and inferred links name their rules', async (t) =
 t.test('a topology change affects no earlier incident', async (t) => {
   const victims = ['etcd-raft-0', 'etcd-raft-1', 'scheduler-0', 'scheduler-1'];
   const failure = (seconds: number) => [
-    ...victims.map((name) => step(seconds, name, 'component.ended')),
+    ...victims.map((name) => createStep(seconds, name, 'component.ended')),
     ...stall(seconds, seconds + 10),
-    ...victims.map((name) => step(seconds + 10, name, 'component.ready')),
+    ...victims.map((name) => createStep(seconds + 10, name, 'component.ready')),
   ];
   const firstIncident = (records: StepRecord[], present: string[]) =>
     reports(records, [], { components: present })[0];
   const more = ['etcd-raft-3', 'etcd-raft-4', 'apiserver-2', 'scheduler-2'];
   const allComponents = [...components, ...more];
-  const each = (seconds: number, kind: StepKind) => more.map((name) => step(seconds, name, kind));
+  const each = (seconds: number, kind: StepKind) => more.map((name) => createStep(seconds, name, kind));
   const growth = [...each(100, 'component.added'), ...each(102, 'component.ready')];
   const small = firstIncident(failure(0), components);
   t.match(small?.effect, { failure: /lost its quorum/, noticed: /stalled for 10\.0 s/ });
@@ -334,8 +334,8 @@ t.test('a topology change affects no earlier incident', async (t) => {
 
 t.test('a single write between two failures ends the first outage', async (t) => {
   const incidents = reports([
-    step(0, 'etcd-raft-0', 'component.ended'),
-    step(3, 'etcd-raft-1', 'component.ended'),
+    createStep(0, 'etcd-raft-0', 'component.ended'),
+    createStep(3, 'etcd-raft-1', 'component.ended'),
     ...stall(0, 6, ['apiserver-0']),
     ...stall(0, 2, ['apiserver-1']),
     ...stall(3, 6, ['apiserver-1']),
@@ -346,16 +346,16 @@ t.test('a single write between two failures ends the first outage', async (t) =>
 t.test('a failure just after writes have resumed has its own incident', async (t) => {
   const recoveries = (second: StepRecord) =>
     reports([
-      step(0, 'etcd-raft-0', 'component.ended'),
-      step(0.1, 'etcd-raft-1', 'raft.followed', { subject: 'term/2' }),
+      createStep(0, 'etcd-raft-0', 'component.ended'),
+      createStep(0.1, 'etcd-raft-1', 'raft.followed', { subject: 'term/2' }),
       ...stall(0, 0.125),
       second,
       ...stall(0.375, 6).map((record) => ({ ...record, earliestMs: atSecond(0.2) })),
     ]).map(({ recoveredMs }) => recoveredMs);
-  t.strictSame(recoveries(step(0.3, 'etcd-raft-1', 'component.ended')), [atSecond(0.125), atSecond(6)]);
+  t.strictSame(recoveries(createStep(0.3, 'etcd-raft-1', 'component.ended')), [atSecond(0.125), atSecond(6)]);
   const range = { earliestMs: atSecond(-0.6), latestMs: atSecond(0.4), untilMs: atSecond(6) };
   t.strictSame(
-    recoveries(step(-0.1, 'etcd-raft-1', 'component.stalled', range)),
+    recoveries(createStep(-0.1, 'etcd-raft-1', 'component.stalled', range)),
     [atSecond(0.125), atSecond(6)],
     'a pause begins after the election in which its member took part',
   );
@@ -363,11 +363,11 @@ t.test('a failure just after writes have resumed has its own incident', async (t
 
 t.test('an election that has just succeeded does not explain the next outage', async (t) => {
   const incidents = reports([
-    step(0, 'etcd-raft-0', 'component.silent'),
-    step(1.95, 'etcd-raft-1', 'raft.leaderLost', suspects('etcd-raft-0')),
-    step(1.99, 'etcd-raft-1', 'raft.committed', { subject: 'term/2' }),
+    createStep(0, 'etcd-raft-0', 'component.silent'),
+    createStep(1.95, 'etcd-raft-1', 'raft.leaderLost', suspects('etcd-raft-0')),
+    createStep(1.99, 'etcd-raft-1', 'raft.committed', { subject: 'term/2' }),
     ...stall(0, 2),
-    step(2.9, 'etcd-raft-2', 'component.ended'),
+    createStep(2.9, 'etcd-raft-2', 'component.ended'),
     ...stall(3, 6),
   ]);
   t.match(incidents, [{ recoveredMs: atSecond(2) }, { effect: { noticed: /^API writes stalled for 3\.1 s/ } }]);
@@ -375,13 +375,13 @@ t.test('an election that has just succeeded does not explain the next outage', a
 
 t.test('an isolated node is an ongoing incident until it is declared lost or healed', async (t) => {
   const subject = 'fault/f1';
-  const isolation = step(0, 'chaos-0', 'fault.injected', {
+  const isolation = createStep(0, 'chaos-0', 'fault.injected', {
     subject,
     targets: ['node-1'],
     includesPods: true,
   });
   t.match(reports([isolation]), [{ state: 'ongoing' }]);
-  t.match(reports([isolation, step(9, 'chaos-0', 'fault.healed', { subject })]), [
+  t.match(reports([isolation, createStep(9, 'chaos-0', 'fault.healed', { subject })]), [
     { state: 'resolved', recoveredMs: atSecond(9) },
   ]);
 });

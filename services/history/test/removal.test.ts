@@ -18,8 +18,8 @@ async function setUp() {
   const startScheduler = async (line: string) => {
     const { tracer, log } = await run(startSource('scheduler-0'));
     const subject = 'component/scheduler-0';
-    tracer.step({ kind: 'component.started', subject, text: 'starts', causes: [failureOf('scheduler-0')] });
-    tracer.step({ kind: 'component.ready', subject, text: 'is ready' });
+    tracer.recordStep({ kind: 'component.started', subject, text: 'starts', causes: [failureOf('scheduler-0')] });
+    tracer.recordStep({ kind: 'component.ready', subject, text: 'is ready' });
     log.info({}, line);
   };
   const supervisor = await run(startSource('supervisor'));
@@ -32,7 +32,7 @@ async function setUp() {
     startScheduler,
     queryHistory: <T>(method: string, head?: object) => run(queryHistory<T>(method, head)),
     announceRemoval: () =>
-      supervisor.tracer.step({
+      supervisor.tracer.recordStep({
         kind: 'command.given',
         subject: 'command/remove',
         text: 'removes',

@@ -8,11 +8,11 @@ const slowMs = 1_000;
  * queues connections for a paused apiserver, which has to work through them before it serves a new client.
  */
 export class HandshakeMeter {
-  readonly #tracer: Pick<Tracer, 'nowMs' | 'step'>;
+  readonly #tracer: Pick<Tracer, 'nowMs' | 'recordStep'>;
   /** Only apiservers with waiting connections have an entry. */
   readonly #queues = new Map<string, { sinceMs: number; length: number }>();
 
-  constructor(tracer: Pick<Tracer, 'nowMs' | 'step'>) {
+  constructor(tracer: Pick<Tracer, 'nowMs' | 'recordStep'>) {
     this.#tracer = tracer;
   }
 
@@ -31,7 +31,7 @@ export class HandshakeMeter {
       else if (!hasResponse) return;
       const untilMs = this.#tracer.nowMs();
       if (untilMs - queue.sinceMs >= slowMs) {
-        this.#tracer.step({
+        this.#tracer.recordStep({
           kind: 'api.hung',
           subject: `api/${server}/handshakes`,
           text: `gets no response from ${server} on new connections`,

@@ -54,7 +54,7 @@ export class ProxySpans {
       for (const span of spans) span.end();
       for (const { change, trace } of endpoints) {
         const { subject, service, pod, isAdded } = change;
-        this.#tracer.step({
+        this.#tracer.recordStep({
           kind: isAdded ? 'proxy.added' : 'proxy.removed',
           subject,
           text: `${isAdded ? 'sends' : 'no longer sends'} connections for Service ${service} to ${pod}`,

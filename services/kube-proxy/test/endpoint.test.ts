@@ -61,7 +61,7 @@ t.test(
     t.teardown(() => void server.close());
     const { front, simulation, tracer } = await startTestEndpoint(t, { host, port: listeningPort(server) });
     const waits: [string, number][] = [];
-    tracer.step = (step) => {
+    tracer.recordStep = (step) => {
       if (step.kind === 'api.hung')
         waits.push([step.subject, Math.round((step.untilMs ?? 0) - (step.timeMs ?? 0))]);
     };

@@ -141,11 +141,11 @@ t.test('files that change during a backup are reported, and the rest can be rest
     [2, () => fs.rmSync(file), /v\/d" gained or lost files/],
     [1, () => fs.renameSync(file, `${root}/moved`), /v\/d" gained or lost files/],
   ];
-  for (const [step, change, gap] of cases) {
+  for (const [changeAfterChunk, change, gap] of cases) {
     fs.mkdirSync(`${top}/d`, { recursive: true });
     fs.writeFileSync(file, Buffer.alloc(2_000_000, 1));
     // Sleep before the change, because file timestamps can be as coarse as 10 ms.
-    const { entries, gaps } = await read(root, (pieces) => pieces === step && sleep(25).then(change));
+    const { entries, gaps } = await read(root, (pieces) => pieces === changeAfterChunk && sleep(25).then(change));
     t.match(gaps, [gap]);
     await foldersIn(root).stage(volume, Readable.from([entries]));
     await t.rejects(foldersIn(root).stage(volume, Readable.from([entries.subarray(0, 700)])));

@@ -364,7 +364,7 @@ export class Scheduler {
     const trace = span?.traceparent;
     this.#events.record(info.pod, { reason: 'Scheduled', note, trace });
     const text = `chooses ${nodeName} for pod ${info.key}, and binds it`;
-    tracer?.step({
+    tracer?.recordStep({
       kind: 'pod.bound',
       ...subjectAndCauses(info.pod, queued.attempts > 1),
       text,
@@ -438,7 +438,7 @@ export class Scheduler {
     this.#statuses.mark(pod, mark);
     if (queued.attempts > 1) return;
     const text = `finds no node for pod ${key}: ${mark.message}`;
-    this.#dependencies.tracer?.step({ kind: 'pod.unschedulable', ...subjectAndCauses(pod, false), text });
+    this.#dependencies.tracer?.recordStep({ kind: 'pod.unschedulable', ...subjectAndCauses(pod, false), text });
   }
 }
 

@@ -87,8 +87,8 @@ export async function startContainerSupervisor(
  */
 function recordStart({ tracer, instance }: Telemetry): void {
   const started = { kind: 'component.started', subject: `component/${instance}` } as const;
-  tracer.step({ ...started, text: 'starts', causes: [{ ...failureOf(instance), inferred: true }] });
-  tracer.step({ kind: 'component.ready', subject: started.subject, text: 'is ready', causes: [started] });
+  tracer.recordStep({ ...started, text: 'starts', causes: [{ ...failureOf(instance), inferred: true }] });
+  tracer.recordStep({ kind: 'component.ready', subject: started.subject, text: 'is ready', causes: [started] });
 }
 
 /**
@@ -97,7 +97,7 @@ function recordStart({ tracer, instance }: Telemetry): void {
  */
 async function recordStop({ world, telemetry }: ContainerSupervisorOptions['context']): Promise<void> {
   const subject = `component/${telemetry.instance}` as const;
-  telemetry.tracer.step({ kind: 'component.stopping', subject, text: 'is told to stop' });
+  telemetry.tracer.recordStep({ kind: 'component.stopping', subject, text: 'is told to stop' });
   telemetry.journal.flush();
   // Yields to the event loop, so that the step is sent before the server closes.
   await new Promise<void>((resolve) => world.timers.setImmediate(resolve));

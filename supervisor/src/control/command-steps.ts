@@ -37,7 +37,7 @@ export function recordCommand(tracer: Tracer, { action, targets, wholeNode, call
   const targetList = [...targets, ...(withPods ? ['the pods'] : [])].join(', ').replace(/, ([^,]*)$/, ' and $1');
   const causeOf = (name: string): StepCause =>
     isFault && !isHealing ? { kind: 'fault.injected', subject: `process/${name}` } : failureOf(name);
-  tracer.step({
+  tracer.recordStep({
     kind: isHealing ? 'command.mended' : 'command.given',
     subject: `command/${action}`,
     text: `${phrases[action](targetList)}${requester === undefined ? '' : `, as ${requester} asks`}`,

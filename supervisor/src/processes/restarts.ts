@@ -15,7 +15,7 @@ export function restartDelayMs(exitsInARow: number): number {
 /** `exitReason` is `by SIGKILL` or `with exit code 1`. */
 export function recordExit(tracer: Tracer | undefined, name: string, exitReason: string): void {
   const text = `sees that the process of ${name} terminated ${exitReason}`;
-  tracer?.step({ kind: 'component.exited', subject: `component/${name}`, text, causes: [failureOf(name)] });
+  tracer?.recordStep({ kind: 'component.exited', subject: `component/${name}`, text, causes: [failureOf(name)] });
 }
 
 /**
@@ -23,7 +23,7 @@ export function recordExit(tracer: Tracer | undefined, name: string, exitReason:
  * Such a member's error message recommends `kubelab replace`.
  */
 export function recordDataLoss(tracer: Tracer | undefined, name: string, error: string | undefined): void {
-  if (error?.includes("'kubelab replace ")) tracer?.step(dataLossStep(name, 'component.exited'));
+  if (error?.includes("'kubelab replace ")) tracer?.recordStep(dataLossStep(name, 'component.exited'));
 }
 
 export function recordRestart(tracer: Tracer | undefined, name: string, delayMs: number): void {
@@ -34,5 +34,5 @@ export function recordRestart(tracer: Tracer | undefined, name: string, delayMs:
     kubernetes: 'a static pod restarts at once the first time, then after 10 s',
   };
   const causes = [{ kind: 'component.exited', subject } as const];
-  tracer?.step({ kind: 'component.restarted', subject, text: `starts ${name} again`, causes, wait });
+  tracer?.recordStep({ kind: 'component.restarted', subject, text: `starts ${name} again`, causes, wait });
 }

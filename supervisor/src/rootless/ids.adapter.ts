@@ -61,7 +61,7 @@ async function subordinateIdAdvice(options: {
 }): Promise<string | undefined> {
   const userName = options.user.name ?? options.user.id;
   const isInstalled = await Promise.all(['newuidmap', 'newgidmap'].map(isOnPath));
-  const steps = [
+  const instructions = [
     ...(isInstalled.includes(false) ? ['install newuidmap (Debian, Ubuntu: sudo apt install uidmap)'] : []),
     ...(options.isRange
       ? []
@@ -69,7 +69,7 @@ async function subordinateIdAdvice(options: {
           `give ${userName} a range of subordinate IDs (sudo usermod --add-subuids ${options.range} --add-subgids ${options.range} ${userName})`,
         ]),
   ];
-  return steps.length === 0 ? undefined : steps.join(', and ');
+  return instructions.length === 0 ? undefined : instructions.join(', and ');
 }
 
 export function currentUser(): User {

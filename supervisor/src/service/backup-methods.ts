@@ -64,7 +64,7 @@ export function restoreMethods(tracer: Tracer, cluster: SupervisedCluster): Reco
       const targets = cluster.specs.map(({ name }) => name).filter((name) => names.includes(name));
       const isHealing = action !== 'stop' && action !== 'restart';
       const subject = 'command/restore';
-      tracer.step({
+      tracer.recordStep({
         kind: isHealing ? 'command.mended' : 'command.given',
         subject,
         text: text.slice(0, 200),

@@ -1,4 +1,4 @@
-import type { InputMark, MessageFilter, ShellEvent, Site, Step } from '@kubelab/dashboard/tab';
+import type { InputMark, MessageFilter, ShellEvent, Site, StepResult } from '@kubelab/dashboard/tab';
 import { Cluster } from '../cluster/cluster.js';
 import type { Shell } from '../contract.js';
 import { createShell } from '../shell/index.js';
@@ -107,7 +107,7 @@ export class Run {
    * Delivers the next message that matches the filter, then advances until another matching message is in
    * flight.
    */
-  async step(filter: MessageFilter): Promise<Step> {
+  async step(filter: MessageFilter): Promise<StepResult> {
     const pendingBefore = this.messages.pending(filter);
     if (pendingBefore[0] !== undefined) await this.advanceTo(microsecondOf(pendingBefore[0].arrivesAtMs));
     await this.advanceTo(this.#nowUs + stepUsMax, () => this.messages.pending(filter).length > 0);

@@ -36,7 +36,7 @@ export async function openExercise(
     call: (method, head) => callChaos(engine, method, head),
     stream: (method, head) => eventsOf(engine, method, head),
     patch: createPatcher(api),
-    onStep: (step, steps) => live.show(step === 0 ? 'cleaning up' : `setting up: step ${step} of ${steps}`),
+    onStep: (step, stepCount) => live.show(step === 0 ? 'cleaning up' : `setting up: step ${step} of ${stepCount}`),
     backup:
       backup &&
       ((file) => {

@@ -42,8 +42,8 @@ export async function portForNewCluster(host: CommandHost): Promise<number> {
     if (cluster !== undefined && cluster !== 'damaged') taken.add(cluster.port);
   }
   // The first block belongs to the default cluster, even if that cluster does not exist yet.
-  for (let step = 1; step <= namedClustersMax; step += 1)
-    if (!taken.has(defaultPort + step * portStep)) return defaultPort + step * portStep;
+  for (let block = 1; block <= namedClustersMax; block += 1)
+    if (!taken.has(defaultPort + block * portStep)) return defaultPort + block * portStep;
   throw new UsageError(`there are already ${namedClustersMax} clusters; choose a port with --port`);
 }
 

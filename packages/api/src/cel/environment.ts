@@ -4,7 +4,7 @@ import { type Checked, check } from './checker.js';
 import type { Range } from './cost.js';
 import { estimateCost } from './estimate.js';
 import { type Functions, functionsOf } from './functions.js';
-import { plan, Run, type Step } from './interpreter.js';
+import { plan, Run, type Evaluator } from './interpreter.js';
 import { authorizerLibrary } from './library/authorizer.js';
 import { listLibrary } from './library/lists.js';
 import { mathLibrary } from './library/math.js';
@@ -107,11 +107,11 @@ export class CelEnvironment {
 /** A compiled CEL expression, which can be evaluated many times. */
 export class CelProgram {
   readonly #checked: Checked;
-  readonly #step: Step;
+  readonly #rootStep: Evaluator;
 
   constructor(checked: Checked) {
     this.#checked = checked;
-    this.#step = plan(checked);
+    this.#rootStep = plan(checked);
   }
 
   /** The type of the result. */
@@ -140,7 +140,7 @@ export class CelProgram {
     const run = new Run(variables, Math.min(limit, budget.left));
     resetVisits();
     try {
-      return this.#step(run);
+      return this.#rootStep(run);
     } catch (error) {
       if (error instanceof RangeError) throw new EvaluationError(error.message);
       throw error;

@@ -72,7 +72,7 @@ class Estimator {
    * as `(has(self.a) ? self.a : [])`, therefore gets the type of `self`. Some real rules, for example in
    * Istio's CRDs, only stay within the cost limit because of this quirk.
    */
-  #step(from: Source | undefined, selectChild: (type: Type) => Type | undefined): Source {
+  #childType(from: Source | undefined, selectChild: (type: Type) => Type | undefined): Source {
     if (from === undefined) return this.#self;
     return from === 'undeclared' ? from : (selectChild(from) ?? 'undeclared');
   }
@@ -91,7 +91,7 @@ class Estimator {
         const isCharged = kind === 'map' || kind === 'struct' || kind === 'param';
         return {
           cost: isCharged ? sum(operand.cost, accessCost) : operand.cost,
-          source: this.#step(operand.source, ({ fields }) => {
+          source: this.#childType(operand.source, ({ fields }) => {
             const field = fields?.get(expr.field);
             return field?.isAlias === true ? undefined : field?.type;
           }),
@@ -165,7 +165,7 @@ class Estimator {
       size: sizes.length === 0 ? undefined : sizes.reduce(union),
     };
     if (name === '_[_]')
-      return { ...callEstimate, size: first?.entries?.value, source: this.#step(first?.source, elementOf) };
+      return { ...callEstimate, size: first?.entries?.value, source: this.#childType(first?.source, elementOf) };
     return name === '_+_'
       ? { ...callEstimate, entries: unionEntries(first?.entries, second?.entries) }
       : callEstimate;
@@ -175,7 +175,7 @@ class Estimator {
     return {
       size: size ?? unknownSize,
       type: expr === undefined ? { kind: 'dyn', name: '', params: [] } : this.#checked.typeOf(expr),
-      itemSize: (source === undefined ? undefined : sizeFor(this.#step(source, elementOf))) ?? unknownSize,
+      itemSize: (source === undefined ? undefined : sizeFor(this.#childType(source, elementOf))) ?? unknownSize,
       literal: expr?.node === 'const' ? expr.value : undefined,
     };
   }
@@ -193,9 +193,9 @@ class Estimator {
     const value = {
       cost: accessCost,
       size: range.entries?.value,
-      source: this.#step(range.source, elementOf),
+      source: this.#childType(range.source, elementOf),
     };
-    const key = { cost: accessCost, size: range.entries?.key, source: this.#step(range.source, keyOf) };
+    const key = { cost: accessCost, size: range.entries?.key, source: this.#childType(range.source, keyOf) };
     this.#locals.push([fold.variable, fold.variable2 === undefined && kind === 'list' ? value : key]);
     if (fold.variable2 !== undefined) this.#locals.push([fold.variable2, value]);
     const condition = this.of(fold.condition);

@@ -44,7 +44,7 @@ export class Run {
 }
 
 /** Evaluates one subexpression. */
-export type Step = (run: Run) => Value;
+export type Evaluator = (run: Run) => Value;
 
 /** What cel-go charges for creating a list, a map and a struct. */
 const listCost = 10;
@@ -52,8 +52,8 @@ const mapCost = 30;
 const structCost = 40;
 
 /** Translates a checked expression to functions, which evaluate it and count the cost in cel-go's units. */
-export function plan(checked: Checked): Step {
-  return new Planner(checked).step(checked.expr);
+export function plan(checked: Checked): Evaluator {
+  return new Planner(checked).evaluatorFor(checked.expr);
 }
 
 class Planner {
@@ -63,19 +63,19 @@ class Planner {
   /**
    * Caches the subexpressions that a macro uses several times. The variables in scope are the same each time.
    */
-  readonly #cache = new Map<Expr, Step>();
+  readonly #cache = new Map<Expr, Evaluator>();
 
   constructor(checked: Checked) {
     this.#checked = checked;
   }
 
-  step(expr: Expr): Step {
+  evaluatorFor(expr: Expr): Evaluator {
     const step = this.#cache.get(expr) ?? this.#plan(expr);
     this.#cache.set(expr, step);
     return step;
   }
 
-  #plan(expr: Expr): Step {
+  #plan(expr: Expr): Evaluator {
     switch (expr.node) {
       case 'const':
         return () => expr.value;
@@ -98,7 +98,7 @@ class Planner {
     }
   }
 
-  #ident(expr: Expr, written: string): Step {
+  #ident(expr: Expr, written: string): Evaluator {
     const slot = this.#locals.lastIndexOf(written);
     if (slot >= 0)
       return (run) => {
@@ -120,10 +120,10 @@ class Planner {
     };
   }
 
-  #select(expr: Select): Step {
+  #select(expr: Select): Evaluator {
     const { operand, field, isTest } = expr;
     if (this.#checked.nameOf(expr) !== undefined) return this.#ident(expr, '');
-    const from = this.step(operand);
+    const from = this.evaluatorFor(operand);
     if (isTest)
       return (run) => {
         const value = from(run);
@@ -141,15 +141,15 @@ class Planner {
     };
   }
 
-  #planCall(expr: Call): Step {
+  #planCall(expr: Call): Evaluator {
     const { name, args, target } = expr;
     const item = name === '_+_' ? this.#appended(args) : undefined;
-    const steps = item === undefined ? args.map((arg) => this.step(arg)) : [];
-    const [a, b, c] = steps;
-    if (item !== undefined && args[0] !== undefined) return append(this.step(args[0]), item);
+    const evaluators = item === undefined ? args.map((arg) => this.evaluatorFor(arg)) : [];
+    const [a, b, c] = evaluators;
+    if (item !== undefined && args[0] !== undefined) return append(this.evaluatorFor(args[0]), item);
     if (name === '@not_strictly_false' && a !== undefined) return notStrictlyFalse(a);
     if (target !== undefined && a !== undefined && (name === 'or' || name === 'orValue'))
-      return alternative(this.step(target), a, name === 'orValue');
+      return alternative(this.evaluatorFor(target), a, name === 'orValue');
     if (a !== undefined && b !== undefined) {
       if (name === '_&&_') return logical(a, b, false);
       if (name === '_||_') return logical(a, b, true);
@@ -158,7 +158,7 @@ class Planner {
     }
     const overloads = this.#checked.overloadsOf(expr);
     const isMember = target !== undefined && overloads[0]?.isMember === true;
-    const operands = isMember ? [this.step(target), ...steps] : steps;
+    const operands = isMember ? [this.evaluatorFor(target), ...evaluators] : evaluators;
     const parts = isMember ? [target, ...args] : args;
     const isOverloadResolved =
       overloads.length === 1 && parts.every((arg) => isStaticallyChecked(this.#checked.typeOf(arg)));
@@ -170,18 +170,18 @@ class Planner {
    * For `accumulator + [x]`, returns x. The accumulator is private until the comprehension finishes, so the
    * list can grow in place.
    */
-  #appended([left, right]: readonly Expr[]): Step | undefined {
+  #appended([left, right]: readonly Expr[]): Evaluator | undefined {
     if (left?.node !== 'ident' || left.name !== accumulatorName || right?.node !== 'list') return undefined;
     const [item, ...more] = right.items;
-    return item === undefined || item.isOptional || more.length > 0 ? undefined : this.step(item.value);
+    return item === undefined || item.isOptional || more.length > 0 ? undefined : this.evaluatorFor(item.value);
   }
 
-  #list({ items }: Expr & { readonly node: 'list' }): Step {
-    const steps = items.map(({ value, isOptional }) => ({ step: this.step(value), isOptional }));
+  #list({ items }: Expr & { readonly node: 'list' }): Evaluator {
+    const evaluators = items.map(({ value, isOptional }) => ({ step: this.evaluatorFor(value), isOptional }));
     const cost = items.every(({ value }) => value.node === 'const') ? 0 : listCost;
     return (run) => {
       const values: Value[] = [];
-      for (const { step, isOptional } of steps) {
+      for (const { step, isOptional } of evaluators) {
         const value = step(run);
         if (!isOptional) values.push(value);
         else if (unwrapOptional(value) !== undefined) values.push(unwrapOptional(value) ?? null);
@@ -191,15 +191,15 @@ class Planner {
     };
   }
 
-  #map({ entries }: Expr & { readonly node: 'map' }): Step {
-    const steps = entries.map(({ key, value, isOptional }) => ({
-      key: this.step(key),
-      step: this.step(value),
+  #map({ entries }: Expr & { readonly node: 'map' }): Evaluator {
+    const evaluators = entries.map(({ key, value, isOptional }) => ({
+      key: this.evaluatorFor(key),
+      step: this.evaluatorFor(value),
       isOptional,
     }));
     return (run) => {
       const map = new EntryMap();
-      for (const { key, step, isOptional } of steps) {
+      for (const { key, step, isOptional } of evaluators) {
         const name = key(run);
         const value = isOptional ? unwrapOptional(step(run)) : step(run);
         if (map.get(name) !== undefined)
@@ -211,15 +211,15 @@ class Planner {
     };
   }
 
-  #struct({ name, fields }: Expr & { readonly node: 'struct' }): Step {
-    const steps = fields.map(({ field, value, isOptional }) => ({
+  #struct({ name, fields }: Expr & { readonly node: 'struct' }): Evaluator {
+    const evaluators = fields.map(({ field, value, isOptional }) => ({
       field,
-      step: this.step(value),
+      step: this.evaluatorFor(value),
       isOptional,
     }));
     return (run) => {
       const map = new EntryMap([], name);
-      for (const { field, step, isOptional } of steps) {
+      for (const { field, step, isOptional } of evaluators) {
         const value = isOptional ? unwrapOptional(step(run)) : step(run);
         if (value !== undefined) map.set(field, value);
       }
@@ -228,17 +228,17 @@ class Planner {
     };
   }
 
-  #fold(fold: Fold): Step {
+  #fold(fold: Fold): Evaluator {
     const { variable, variable2, accumulator } = fold;
-    const range = this.step(fold.range);
-    const init = this.step(fold.init);
+    const range = this.evaluatorFor(fold.range);
+    const init = this.evaluatorFor(fold.init);
     const slot = this.#locals.push(accumulator) - 1;
     this.#locals.push(variable);
     if (variable2 !== undefined) this.#locals.push(variable2);
-    const condition = this.step(fold.condition);
-    const loopStep = this.step(fold.step);
+    const condition = this.evaluatorFor(fold.condition);
+    const loopStep = this.evaluatorFor(fold.step);
     this.#locals.length = slot + 1;
-    const result = this.step(fold.result);
+    const result = this.evaluatorFor(fold.result);
     this.#locals.length = slot;
     return (run) => {
       const elements = elementsOf(range(run), variable2 !== undefined);
@@ -288,7 +288,7 @@ function valueOrFailure(step: () => Value): Value {
  * Plans a call to the first overload that accepts the arguments. Only the given number of leading arguments
  * is type-checked at run time.
  */
-function invoke(operands: readonly Step[], overloads: readonly Overload[], checked: number): Step {
+function invoke(operands: readonly Evaluator[], overloads: readonly Overload[], checked: number): Evaluator {
   const [only] = overloads;
   return (run) => {
     const values = operands.map((operand) => operand(run));
@@ -305,7 +305,7 @@ function matchesOverload({ args }: Overload, values: readonly Value[], checked: 
   return args.every((type, at) => at >= checked || accepts(type, values[at] ?? null));
 }
 
-function append(list: Step, item: Step): Step {
+function append(list: Evaluator, item: Evaluator): Evaluator {
   return (run) => {
     const items = list(run);
     const value = item(run);
@@ -316,7 +316,7 @@ function append(list: Step, item: Step): Step {
 }
 
 /** `false && error` and `error && false` are false. `deciding` is the value that decides the result alone. */
-function logical(left: Step, right: Step, deciding: boolean): Step {
+function logical(left: Evaluator, right: Evaluator, deciding: boolean): Evaluator {
   return (run) => {
     const leftValue = valueOrFailure(() => left(run));
     if (leftValue === deciding) return deciding;
@@ -328,7 +328,7 @@ function logical(left: Step, right: Step, deciding: boolean): Step {
   };
 }
 
-function conditional(condition: Step, yes: Step, no: Step): Step {
+function conditional(condition: Evaluator, yes: Evaluator, no: Evaluator): Evaluator {
   return (run) => {
     const value = condition(run);
     if (typeof value !== 'boolean') throw noOverload();
@@ -337,7 +337,7 @@ function conditional(condition: Step, yes: Step, no: Step): Step {
 }
 
 /** Implements `or` and `orValue`. `fallback` is evaluated only if the optional is absent. */
-function alternative(optional: Step, fallback: Step, isValue: boolean): Step {
+function alternative(optional: Evaluator, fallback: Evaluator, isValue: boolean): Evaluator {
   return (run) => {
     const receiver = optional(run);
     run.charge(1);
@@ -347,7 +347,7 @@ function alternative(optional: Step, fallback: Step, isValue: boolean): Step {
   };
 }
 
-function notStrictlyFalse(operand: Step): Step {
+function notStrictlyFalse(operand: Evaluator): Evaluator {
   return (run) => {
     const value = valueOrFailure(() => operand(run));
     run.charge(1);

@@ -2,7 +2,7 @@ import { escapedLikeGo } from '../status-errors.js';
 
 const contextLines = 3;
 /** Beyond this many comparisons, only the common start and end of two texts are found. */
-const stepsMax = 2_000_000;
+const comparisonsMax = 2_000_000;
 
 /** Lines `from` to `to` (exclusive) in the old and the new text. */
 interface Span {
@@ -51,12 +51,12 @@ function formatHunk(changes: readonly Span[], oldLines: readonly string[], after
 function changedSpans(oldLines: readonly string[], after: readonly string[]): Span[] {
   const changes: Span[] = [];
   const pending: Span[] = [{ oldFrom: 0, oldTo: oldLines.length, newFrom: 0, newTo: after.length }];
-  let steps = 0;
+  let comparisons = 0;
   for (let span = pending.pop(); span !== undefined; span = pending.pop()) {
     if (span.oldFrom === span.oldTo && span.newFrom === span.newTo) continue;
     const cost = (span.oldTo - span.oldFrom) * (span.newTo - span.newFrom);
-    const isAffordable = steps + cost <= stepsMax;
-    if (isAffordable) steps += cost;
+    const isAffordable = comparisons + cost <= comparisonsMax;
+    if (isAffordable) comparisons += cost;
     const common = (isAffordable ? longestBlock : outerBlock)(oldLines, after, span);
     if (common === undefined) changes.push(span);
     else

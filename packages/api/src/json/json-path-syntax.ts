@@ -96,10 +96,10 @@ function pathAt(text: string, start: number, rules: readonly Rule[]): { path: Pa
     return pattern.exec(text);
   };
   while (text[end] !== '}') {
-    const [pattern, steps] = rules.find(([candidate]) => matchOf(candidate)) ?? unexpected(text[end]);
+    const [pattern, toSteps] = rules.find(([candidate]) => matchOf(candidate)) ?? unexpected(text[end]);
     const [whole = '', inner = ''] = matchOf(pattern) ?? [];
     end += whole.length;
-    path.push(...steps(inner, rules));
+    path.push(...toSteps(inner, rules));
   }
   return { path, end };
 }

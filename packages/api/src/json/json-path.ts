@@ -85,7 +85,7 @@ class Search {
   }
 
   follow(path: Path, start: unknown[]): unknown[] {
-    return path.reduce((values, step) => this.#step(step, values), start);
+    return path.reduce((values, step) => this.#applyStep(step, values), start);
   }
 
   #chargeValues<T>(values: readonly T[]): readonly T[] {
@@ -93,7 +93,7 @@ class Search {
     return this.#valuesLeft < 0 ? fail('the path leads to too many values') : values;
   }
 
-  #step(step: Step, values: unknown[]): unknown[] {
+  #applyStep(step: Step, values: unknown[]): unknown[] {
     const each = (take: (value: unknown) => unknown[], from = values) =>
       from.flatMap((value) =>
         this.#chargeValues(this.#isForgiving ? emptyOnError(() => take(value)) : take(value)),

@@ -42,8 +42,8 @@ export function usageErrors(schema: Schema, location: SchemaLocation): FieldErro
   const { path } = location;
   return [
     ...keywordErrors(schema, location),
-    ...childSchemas(schema).flatMap(([step, inner]) =>
-      usageErrors(inner, childLocation(schema, location, step)),
+    ...childSchemas(schema).flatMap(([relativePath, inner]) =>
+      usageErrors(inner, childLocation(schema, location, relativePath)),
     ),
     ...extensionErrors(schema, path),
     ...(schema['x-kubernetes-validations'] === undefined ? [] : ruleErrors(schema, path)),
@@ -53,12 +53,12 @@ export function usageErrors(schema: Schema, location: SchemaLocation): FieldErro
 function childLocation(
   schema: Schema,
   { path: parentPath, isRoot, isMeta, noDefaults }: SchemaLocation,
-  step: string,
+  relativePath: string,
 ): SchemaLocation {
-  const path = `${parentPath}.${step}`;
-  if (isMeta && step === 'additionalProperties')
+  const path = `${parentPath}.${relativePath}`;
+  if (isMeta && relativePath === 'additionalProperties')
     return { path, isMeta, noDefaults: 'inside additionalProperties applying to object metadata' };
-  const name = (isRoot || isEmbedded(schema)) && /^properties\[(apiVersion|kind|metadata)\]$/.exec(step)?.[1];
+  const name = (isRoot || isEmbedded(schema)) && /^properties\[(apiVersion|kind|metadata)\]$/.exec(relativePath)?.[1];
   if (!name) return { path, isMeta, noDefaults };
   return { path, isMeta: true, noDefaults: isRoot ? `in top-level ${name}` : noDefaults };
 }

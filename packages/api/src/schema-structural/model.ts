@@ -72,7 +72,7 @@ function keyText(schema: Schema, item: JsonObject): string {
 /** Returns the direct subschemas of a schema, each with its relative path. */
 export function childSchemas(schema: Schema): [string, Schema][] {
   const schemas: [string, Schema][] = [];
-  const add = (step: string, inner: Schema | undefined) => inner && schemas.push([step, inner]);
+  const add = (relativePath: string, inner: Schema | undefined) => inner && schemas.push([relativePath, inner]);
   add('additionalProperties', additionalOf(schema));
   for (const [name, property] of propertiesOf(schema)) add(`properties[${name}]`, property);
   add('not', schema.not);

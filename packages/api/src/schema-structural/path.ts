@@ -6,9 +6,9 @@ import { additionalOf, propertyOf, type Schema } from './model.js';
  */
 export function parseFieldPath(text: string): string[] | undefined {
   const parts: string[] = [];
-  const step = /\.([A-Za-z_$][\w$-]*)|\['((?:[^'\\]|\\.)*)'\]/y;
-  while (step.lastIndex < text.length) {
-    const match = step.exec(text);
+  const stepPattern = /\.([A-Za-z_$][\w$-]*)|\['((?:[^'\\]|\\.)*)'\]/y;
+  while (stepPattern.lastIndex < text.length) {
+    const match = stepPattern.exec(text);
     if (match === null) return undefined;
     parts.push(match[1] ?? (match[2] ?? '').replace(/\\(.)/g, '$1'));
   }
@@ -22,8 +22,8 @@ export function resolveFieldPath(
   { allowsBrackets } = { allowsBrackets: true },
 ): { readonly schema: Schema; readonly path: string } | { readonly fault: string } {
   let [schema, path] = [root, ''];
-  const steps = /\.([^.[\]]+)|\['((?:[^'\\]|\\.)*)'\]|[^.[\]]+|./gs;
-  for (const [step, plain, quoted] of text.matchAll(steps)) {
+  const stepPattern = /\.([^.[\]]+)|\['((?:[^'\\]|\\.)*)'\]|[^.[\]]+|./gs;
+  for (const [step, plain, quoted] of text.matchAll(stepPattern)) {
     if (step.startsWith('[') && !allowsBrackets) return { fault: 'array notation is not allowed' };
     const name = plain ?? quoted?.replace(/\\(.)/g, '$1');
     if (name === undefined)

@@ -33,20 +33,20 @@ export class Cursor<T> {
   readonly errors: FieldError[];
   readonly #parent: Cursor<unknown> | undefined;
   /** The name of a field, an index or a key. At the root, it is the name of the type. */
-  readonly #step: string | number;
+  readonly #pathSegment: string | number;
   #alias: { readonly base: Cursor<unknown> | undefined; readonly suffix: string } | undefined;
   #cluster: Versioned | undefined;
 
   constructor(
     value: T | undefined,
-    step: string | number,
+    pathSegment: string | number,
     parent?: Cursor<unknown>,
     errors = parent?.errors ?? [],
   ) {
     this.value = value;
     this.errors = errors;
     this.#parent = parent;
-    this.#step = step;
+    this.#pathSegment = pathSegment;
     this.#cluster = parent === undefined ? undefined : parent.#cluster;
   }
 
@@ -83,24 +83,24 @@ export class Cursor<T> {
     if (this.#alias !== undefined) return `${this.#alias.base?.path ?? ''}${this.#alias.suffix}`;
     if (this.#parent === undefined) return '';
     const outer = this.#parent.path;
-    if (typeof this.#step === 'number' || this.#parent.#type()?.is === 'map')
-      return `${outer}[${this.#step}]`;
-    return outer === '' ? this.#step : `${outer}.${this.#step}`;
+    if (typeof this.#pathSegment === 'number' || this.#parent.#type()?.is === 'map')
+      return `${outer}[${this.#pathSegment}]`;
+    return outer === '' ? this.#pathSegment : `${outer}.${this.#pathSegment}`;
   }
 
   /** The value as Kubernetes prints it. */
   get shown(): unknown {
     const outer = this.#parent === undefined ? undefined : this.#parent.#type();
     if (this.value === undefined && outer?.is === 'object')
-      return unsetGoValue(outer.name, String(this.#step));
+      return unsetGoValue(outer.name, String(this.#pathSegment));
     return goValue(this.#type(), this.value);
   }
 
   #type(): FieldType | undefined {
-    if (this.#parent === undefined) return { is: 'object', name: String(this.#step) };
+    if (this.#parent === undefined) return { is: 'object', name: String(this.#pathSegment) };
     const outer = this.#parent.#type();
     if (outer === undefined || outer.is === 'scalar') return undefined;
-    return outer.is === 'object' ? objectType(outer.name).get(String(this.#step))?.type : outer.of;
+    return outer.is === 'object' ? objectType(outer.name).get(String(this.#pathSegment))?.type : outer.of;
   }
 
   /** Returns the cursor of a field, whether or not it is set. */
@@ -147,7 +147,7 @@ export class Cursor<T> {
 
   /** Returns a cursor with the same path and another value. */
   holding<V>(value: V | undefined): Cursor<V> {
-    const copy = new Cursor(value, this.#step, this.#parent, this.errors);
+    const copy = new Cursor(value, this.#pathSegment, this.#parent, this.errors);
     copy.#alias = this.#alias;
     copy.#cluster = this.#cluster;
     return copy;
@@ -222,9 +222,9 @@ export class Cursor<T> {
 
   #enum(): readonly string[] {
     const parent = this.#parent;
-    if (parent !== undefined && typeof this.#step === 'number') return parent.#enum();
+    if (parent !== undefined && typeof this.#pathSegment === 'number') return parent.#enum();
     const outer = parent === undefined ? undefined : parent.#type();
-    const values = outer?.is === 'object' ? rulesOf(outer.name).enums[this.#step] : undefined;
+    const values = outer?.is === 'object' ? rulesOf(outer.name).enums[this.#pathSegment] : undefined;
     if (values === undefined) throw new Error(`rules/ has no enum for ${this.path}`);
     return values;
   }

@@ -137,9 +137,9 @@ function addSigned(a: string, b: string, sign: bigint): string {
 
 /** Rounds away from zero to a multiple of the unit: `100u` -> `1m`. */
 export function roundUp(text: string, unit: '1m' | '1'): string {
-  const step = unit === '1' ? nano : 1_000_000n;
+  const stepNanos = unit === '1' ? nano : 1_000_000n;
   const nanos = parseQuantity(text)?.nanos ?? 0n;
-  if (nanos % step === 0n) return text;
-  const rounded = (nanos / step + (nanos < 0n ? -1n : 1n)) * step;
+  if (nanos % stepNanos === 0n) return text;
+  const rounded = (nanos / stepNanos + (nanos < 0n ? -1n : 1n)) * stepNanos;
   return text.includes('e') ? exponentText(rounded) : decimalText(rounded);
 }

@@ -189,7 +189,7 @@ interface Step {
 }
 
 /** The points of the timeline where the placed operations took effect. Their x positions only increase. */
-function steps<State, Operation>(
+function linearizationPoints<State, Operation>(
   counterexample: Counterexample<State, Operation>,
   bars: readonly Bar[],
   x: (column: number) => number,
@@ -215,7 +215,7 @@ function effectsSvg<State, Operation>(
 ): string {
   let nextFreeX = 0;
   let previousState = counterexample.model.describeState(counterexample.model.initial);
-  return steps(counterexample, bars, x, y)
+  return linearizationPoints(counterexample, bars, x, y)
     .filter((step) => {
       const changed = step.state !== previousState;
       previousState = step.state;
@@ -239,7 +239,7 @@ function orderSvg<State, Operation>(
   x: (column: number) => number,
   y: (row: number) => number,
 ): string {
-  const points = steps(counterexample, bars, x, y);
+  const points = linearizationPoints(counterexample, bars, x, y);
   const path = points.map((point, step) => `${step === 0 ? 'M' : 'L'}${point.x} ${point.y}`).join(' ');
   const dots = points.map(
     (point) =>

@@ -80,12 +80,12 @@ export function withoutSecrets({ group, resource }: Resource, object: unknown, p
   const showsValues = visibleResources.get(group)?.includes(resource) === true && !isTableOfEvents;
   if (!Array.isArray(object)) return copy(object, [], {}, showsValues);
   // In a JSON patch (RFC 6902), the place of a value is in `path`.
-  return object.map((step: unknown) => {
-    if (!isRecord(step) || typeof step.path !== 'string' || !step.path.startsWith('/')) return hidden;
+  return object.map((operation: unknown) => {
+    if (!isRecord(operation) || typeof operation.path !== 'string' || !operation.path.startsWith('/')) return hidden;
     return {
-      op: String(step.op),
-      path: step.path,
-      value: copy(step.value, step.path.split('/').slice(1), {}, showsValues),
+      op: String(operation.op),
+      path: operation.path,
+      value: copy(operation.value, operation.path.split('/').slice(1), {}, showsValues),
     };
   });
 }

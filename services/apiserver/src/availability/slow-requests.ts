@@ -18,7 +18,7 @@ export function slowRequests(
     // If slow requests overlap, record a further request only if it took at least 10% longer.
     if (timeMs < last.untilMs && tookMs < 1.1 * last.tookMs) return;
     last = { tookMs, untilMs };
-    tracer.step({
+    tracer.recordStep({
       kind: 'api.hung',
       subject: `api/${instance}/${what}`,
       text: 'has a slow request to etcd',

@@ -55,7 +55,7 @@ export class Stall {
     if (this.#isRecorded) return true;
     if (this.sinceMs === undefined || nowMs - this.sinceMs < this.#minMs) return false;
     this.#isRecorded = true;
-    this.#tracer.step({
+    this.#tracer.recordStep({
       kind: 'api.stalled',
       subject: this.#subject,
       text: `completes no ${this.#what}`,
@@ -68,7 +68,7 @@ export class Stall {
   succeed(nowMs: number): void {
     if (this.look(nowMs)) {
       const text = `completes ${this.#what} again`;
-      this.#tracer.step({ kind: 'api.served', subject: this.#subject, text, timeMs: nowMs });
+      this.#tracer.recordStep({ kind: 'api.served', subject: this.#subject, text, timeMs: nowMs });
     }
     this.#isRecorded = false;
     this.#minMs = stallMinMs;

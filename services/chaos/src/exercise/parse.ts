@@ -78,7 +78,7 @@ function setUpStep(node: YamlNode, parser: StepParser): SetUpStep {
       throw errorAt(node, 'patchNodes must be a map like { spec: { unschedulable: true } }');
     return { line, do: 'patchNodes', merge };
   }
-  const step = parser.step(node);
+  const step = parser.parseStep(node);
   if (step.lesson !== undefined)
     throw errorAt(node, 'the steps of an exercise are hidden, so they have no lesson');
   if (
@@ -106,7 +106,7 @@ function stopStep(node: YamlMap): SetUpStep {
 }
 
 function cleanUpStep(node: YamlNode, parser: StepParser): Step {
-  const step = parser.step(node);
+  const step = parser.parseStep(node);
   if (step.do === 'patch' || step.do === 'delete') return step;
   throw errorAt(node, 'a cleanUp step must be a patch or a delete');
 }

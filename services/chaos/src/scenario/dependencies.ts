@@ -41,7 +41,7 @@ export interface ScenarioDependencies {
   /** Returns the components that are not ready. */
   readonly notReady: () => Promise<readonly string[]>;
   readonly calls: Pick<ComponentCalls, 'componentNames' | 'call'>;
-  readonly tracer: Pick<Tracer, 'step' | 'nowMs'>;
+  readonly tracer: Pick<Tracer, 'recordStep' | 'nowMs'>;
   /** Issues a server certificate from a new CA, which is unrelated to the cluster CA. */
   readonly certify: (host: string) => Promise<Readonly<Record<'caPem' | 'certPem' | 'keyPem', string>>>;
 }

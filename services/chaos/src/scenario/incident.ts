@@ -38,7 +38,7 @@ export class IncidentReporter {
       : `scenario/line/${step.line}`;
     this.#lastMs = Math.max(this.#lastMs + 1, role === 'change' ? startedMs : this.#tracer.nowMs());
     if (role === 'symptom') await this.#undoLog.add({ is: 'symptom', subject });
-    this.#tracer.step({
+    this.#tracer.recordStep({
       kind,
       subject,
       text: `${role === 'change' ? '' : 'finds that '}${text}${observation === '' ? '' : ` (${observation})`}`,

@@ -106,7 +106,7 @@ export function parseScenario(text: string, files: ScenarioFiles = {}, options: 
     'a scenario',
   );
   const parser = new StepParser(files, { namespace: textOf(root, 'namespace'), ...options });
-  const steps = itemsOf(root, 'steps', stepsMax).map((step) => parser.step(step));
+  const steps = itemsOf(root, 'steps', stepsMax).map((step) => parser.parseStep(step));
   const verdictStep = steps.find((step) => step.do === 'expect' && needsVerdict(step.expectation.condition));
   const usesVerdict = client === undefined || verdictStep !== undefined;
   const hasVerdict = choice(root, 'verdict', [usesVerdict, !usesVerdict]);
@@ -176,7 +176,7 @@ export class StepParser {
     this.#namespace = options.namespace ?? 'default';
   }
 
-  step(node: YamlNode): Step {
+  parseStep(node: YamlNode): Step {
     if (node.is !== 'map') throw errorAt(node, `a step is one of ${stepKinds.join(', ')}`);
     const actionKinds = stepKinds.filter((kind) => node.fields.has(kind));
     const [kind] = actionKinds;
@@ -193,13 +193,13 @@ export class StepParser {
     const valueNode = fieldOf(node, kind) ?? node;
     return {
       line: node.line,
-      ...this.#stepOf(kind, node, valueNode),
+      ...this.#parseAction(kind, node, valueNode),
       ...lessonOf(node),
       ...incidentOf(node),
     };
   }
 
-  #stepOf(kind: StepKind, node: YamlMap, valueNode: YamlNode) {
+  #parseAction(kind: StepKind, node: YamlMap, valueNode: YamlNode) {
     const value = plainValue(valueNode);
     switch (kind) {
       case 'apply': {

@@ -99,7 +99,7 @@ async function undoEntry(dependencies: ScenarioDependencies, entry: UndoEntry): 
     case 'object':
       return deleteObject(dependencies, entry.target, entry.uid);
     case 'symptom':
-      return dependencies.tracer.step({
+      return dependencies.tracer.recordStep({
         kind: 'app.recovered',
         subject: entry.subject,
         text: 'finishes the scenario and undoes its changes',

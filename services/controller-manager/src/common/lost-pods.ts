@@ -91,7 +91,7 @@ export class LostPods {
     // A StatefulSet reuses the name, so the old pod's removal is a cause too.
     if (loss?.pod.metadata.name === pod.metadata.name) causes.unshift({ kind: 'pod.removed', subject });
     const replacementText = loss === undefined ? '' : `, in place of ${loss.pod.metadata.name}`;
-    this.#context.tracer?.step({
+    this.#context.tracer?.recordStep({
       kind: 'pod.created',
       subject: podSubject(pod),
       text: `creates pod ${keyOf(pod)} for ${controllerOf(pod)?.kind} ${owner.metadata.name}${replacementText}`,
@@ -133,7 +133,7 @@ export class LostPods {
     // Look for causes only within this pod's lifetime: older trace steps concern an earlier pod of that name.
     const withinMs = this.#context.world.clock.nowMs() - Date.parse(pod.metadata.creationTimestamp ?? '');
     const kinds = ['pod.evicted', 'pod.deleted'] as const;
-    this.#context.tracer?.step({
+    this.#context.tracer?.recordStep({
       kind: 'pod.removed',
       subject,
       text: `sees that pod ${keyOf(pod)} ${end}`,

@@ -73,7 +73,7 @@ async function startOrStandBy(context: WireContext, config: GuardedConfig): Prom
     const isDataError = error instanceof UnusableDataError || error instanceof WalCorruptionError;
     if (!isDataError || config.remoteRestore !== true) throw error;
     telemetry.log[fenced ? 'warn' : 'error']({}, error.message);
-    if (!fenced) telemetry.tracer.step(dataLossStep(name, 'component.started'));
+    if (!fenced) telemetry.tracer.recordStep(dataLossStep(name, 'component.started'));
     return await standBy(context, config, fenced ? fencedRole : lostRole);
   } finally {
     await waiting?.close(0);

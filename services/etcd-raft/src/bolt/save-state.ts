@@ -46,7 +46,7 @@ export async function saveState(state: StoreState, yieldToEventLoop: () => Promi
  * generator, because one that was never started would not call `release`.
  */
 function releasingIterator(
-  steps: Generator<Uint8Array, void, undefined>,
+  chunks: Generator<Uint8Array, void, undefined>,
   release: () => void,
   yieldToEventLoop: () => Promise<void>,
 ): AsyncIterableIterator<Uint8Array> {
@@ -61,15 +61,15 @@ function releasingIterator(
     next: async () => {
       await yieldToEventLoop();
       try {
-        const step = steps.next();
-        return step.done === true ? end() : step;
+        const result = chunks.next();
+        return result.done === true ? end() : result;
       } catch (error) {
         end();
         throw error;
       }
     },
     return: async () => {
-      steps.return();
+      chunks.return();
       return end();
     },
   };

@@ -99,7 +99,7 @@ export type Step =
   | { readonly batchEnds: true }
   | { readonly settles: true };
 
-export const step: fc.Arbitrary<Step> = fc.oneof(
+export const stepArbitrary: fc.Arbitrary<Step> = fc.oneof(
   { weight: 12, arbitrary: fc.record({ txn }) },
   {
     weight: 1,

@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import t from 'tap';
 import type { MvccStore } from '../../src/mvcc/mvcc-store.js';
 import { validateTxn } from '../../src/mvcc/txn.js';
-import { type Step, step } from './mvcc-arbitraries.js';
+import { type Step, stepArbitrary } from './mvcc-arbitraries.js';
 import { Model } from './mvcc-model.js';
 import { type BackendKind, bytes, everything, kinds, type TestStore, text } from './mvcc-stores.js';
 
@@ -108,7 +108,7 @@ async function run(kind: BackendKind, steps: readonly Step[]): Promise<void> {
 
 for (const kind of kinds)
   t.test(`${kind.name}: responses, history and events match a naive model`, async (t) => {
-    const property = fc.asyncProperty(fc.array(step, { minLength: 10, maxLength: 60 }), (steps) =>
+    const property = fc.asyncProperty(fc.array(stepArbitrary, { minLength: 10, maxLength: 60 }), (steps) =>
       run(kind, steps),
     );
     await t.resolves(fc.assert(property, { numRuns: kind.isDurable ? 40 : 300 }));

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import t from 'tap';
 import type { MvccStore } from '../../src/mvcc/mvcc-store.js';
-import { type Step, step } from './mvcc-arbitraries.js';
+import { type Step, stepArbitrary } from './mvcc-arbitraries.js';
 import { bytes, everything, kinds, put, remove, request, text } from './mvcc-stores.js';
 
 fc.configureGlobal({ seed: 1 });
@@ -22,7 +22,7 @@ function* rechunk(chunks: Iterable<Uint8Array>, bytesEach: number): Generator<Ui
 for (const from of kinds)
   for (const to of kinds)
     t.test(`${from.name} to ${to.name}: a snapshot is not affected by writes while it is read`, async (t) => {
-      const steps = fc.array(step, { maxLength: 40 });
+      const steps = fc.array(stepArbitrary, { maxLength: 40 });
       const property = fc.asyncProperty(
         steps,
         steps,

@@ -4,7 +4,7 @@ import t from 'tap';
 import type { ServerWatch, WatchSink } from '../../src/etcd-server.js';
 import { type Interval, IntervalIndex } from '../../src/mvcc/interval-index.js';
 import type { MvccStore } from '../../src/mvcc/mvcc-store.js';
-import { range, type Step, step } from './mvcc-arbitraries.js';
+import { range, type Step, stepArbitrary } from './mvcc-arbitraries.js';
 import { Model, type ModelEvent } from './mvcc-model.js';
 import { bytes, everything, kinds, nextTurn, put, remove, request, text } from './mvcc-stores.js';
 
@@ -83,7 +83,7 @@ type WatchStep =
   | { readonly turns: number };
 
 const watchStep: fc.Arbitrary<WatchStep> = fc.oneof(
-  { weight: 10, arbitrary: fc.record({ store: step }) },
+  { weight: 10, arbitrary: fc.record({ store: stepArbitrary }) },
   {
     weight: 3,
     arbitrary: fc.record({

@@ -103,7 +103,7 @@ t.test('with --remote-restore a lost member stays reachable, but only for admini
     await startWithData(cluster);
     await loseDisk(cluster, 'a');
     const telemetry = silentTelemetry(cluster.simulation.world('a'), 'etcd-raft', 'a');
-    const steps = t.capture(telemetry.tracer, 'step');
+    const steps = t.capture(telemetry.tracer, 'recordStep');
     await t.rejects(cluster.start('a', memberNames, { telemetry }), /a stands by as lost/);
     t.match(steps.args(), [
       [{ kind: 'component.failed', title: 'a lost its data', remedy: 'kubelab replace a' }],

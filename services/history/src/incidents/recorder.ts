@@ -33,23 +33,23 @@ export async function recordIncidents(
 ): Promise<Recorder> {
   const { world, folder, gaps } = context;
   const { limits } = folder;
-  const steps = await folder.openLog('steps', Math.min(stepsShare, stepsBytesMax / limits.bytesMax));
+  const stepLog = await folder.openLog('steps', Math.min(stepsShare, stepsBytesMax / limits.bytesMax));
   const bytesMax = Math.floor(limits.bytesMax * incidentsShare);
   const archive = await Archive.open(world, `${folder.path}/incidents`, { ...limits, bytesMax });
   folder.add('incidents', archive);
   const chronicle = new Chronicle({
     world,
     folder,
-    steps,
+    steps: stepLog,
     archive,
     log: context.telemetry.log,
-    surroundings: clusterEvidenceFrom(context, steps, otherRecorders),
+    surroundings: clusterEvidenceFrom(context, stepLog, otherRecorders),
   });
-  const meter = new FreshnessMeter(context, steps, archive);
+  const meter = new FreshnessMeter(context, stepLog, archive);
   context.progress.onStored((lane, fromMs) => {
     if (lane === 'connections' || lane === 'changes') chronicle.noteEvidence(fromMs);
   });
-  const earlierRuns = new Map(context.sources.list().map(({ name }) => [name, steps.cursor(name)?.run]));
+  const earlierRuns = new Map(context.sources.list().map(({ name }) => [name, stepLog.cursor(name)?.run]));
   const summaries = archive.entries().map(({ summary }) => summary);
   const watcher = await watchSources(context, {
     store: (record) => chronicle.record(record),
@@ -70,7 +70,7 @@ export async function recordIncidents(
   return {
     lanes: {
       steps: {
-        cursor: (source) => steps.cursor(source),
+        cursor: (source) => stepLog.cursor(source),
         opened: (source, run) => {
           meter.opened(source, run);
           watcher.opened(source, run);
@@ -122,7 +122,7 @@ export async function recordIncidents(
 
 function clusterEvidenceFrom(
   context: RecorderContext,
-  steps: SegmentLog,
+  stepLog: SegmentLog,
   otherRecorders: readonly Recorder[],
 ): EvidenceSource['surroundings'] {
   const { folder, gaps, sources } = context;
@@ -140,7 +140,7 @@ function clusterEvidenceFrom(
     components: sources
       .list()
       .map(({ name }) => name)
-      .filter((name) => !isOneOf(name, 'apiserver') || steps.cursor(name) !== undefined),
+      .filter((name) => !isOneOf(name, 'apiserver') || stepLog.cursor(name) !== undefined),
   });
 }
 

@@ -184,7 +184,7 @@ export class OutageWatch {
     this.#awaitingSuccess.add(suspect);
     if (!suspect.isUnconfirmed && state !== 'broken' && nowMs - lastFailureMs > staleMs) {
       suspect.isUnconfirmed = true;
-      this.#dependencies.telemetry.tracer.step(unconfirmedStep(target, nowMs));
+      this.#dependencies.telemetry.tracer.recordStep(unconfirmedStep(target, nowMs));
     }
     return true;
   }
@@ -331,7 +331,7 @@ export class OutageWatch {
       [...this.#suspects.values()].some(({ told }) => told?.causes.includes(causeKeyOf(outage)));
     const finding = isCauseReported ? { ...outage.finding, links: [] } : outage.finding;
     for (const step of failingSteps({ ...outage, finding }, isExercise))
-      this.#dependencies.telemetry.tracer.step(step);
+      this.#dependencies.telemetry.tracer.recordStep(step);
     const edited = [...changes, ...links.filter(({ kind }) => kind !== 'Pod' && kind !== 'ReplicaSet')].map(
       ({ kind, namespace, name }) => ({ kind, namespace, name }),
     );
@@ -370,7 +370,7 @@ export class OutageWatch {
       change && change.timeMs > told.changedMs && change.timeMs <= (suspect.verdict?.sinceMs ?? 0)
         ? change
         : undefined;
-    for (const step of recoveredSteps(target, finding, timeMs, repair)) telemetry.tracer.step(step);
+    for (const step of recoveredSteps(target, finding, timeMs, repair)) telemetry.tracer.recordStep(step);
     suspect.told = undefined;
     suspect.isUnconfirmed = false;
     this.#awaitingSuccess.delete(suspect);

@@ -49,10 +49,10 @@ export async function curvesOf(
   };
   let series = new Map<string, MergedSamples[]>();
   const addPoint: Visit = (key, point, entry) => {
-    const steps = series.get(key);
-    if (steps === undefined) return;
-    steps[point] ??= new MergedSamples();
-    steps[point].add(entry);
+    const samplesByPoint = series.get(key);
+    if (samplesByPoint === undefined) return;
+    samplesByPoint[point] ??= new MergedSamples();
+    samplesByPoint[point].add(entry);
   };
   let totals = new Map<string, number>();
   await scan((key, point, entry) => {
@@ -74,7 +74,7 @@ export async function curvesOf(
     stepMs,
     points,
     isLimited,
-    series: sorted.map(([key, steps]) => seriesOf(key, steps, { points, of })),
+    series: sorted.map(([key, samplesByPoint]) => seriesOf(key, samplesByPoint, { points, of })),
   };
 }
 
@@ -112,12 +112,12 @@ function largest(totals: ReadonlyMap<string, number>, count: number): [string, n
 
 function seriesOf(
   key: string,
-  steps: readonly (MergedSamples | undefined)[],
+  samplesByPoint: readonly (MergedSamples | undefined)[],
   { points, of }: { readonly points: number; readonly of: 'single' | 'group' },
 ): UsageSeries {
   const curves = metricNames.flatMap((metric) => {
     const curve = Array.from({ length: points }, (_, point) => {
-      const value = steps[point]?.value(metric, of);
+      const value = samplesByPoint[point]?.value(metric, of);
       return value === undefined ? null : rounded(value);
     });
     return curve.some((value) => value !== null) ? [[metric, curve] as const] : [];

@@ -48,7 +48,7 @@ export class MergedSamples {
   }
 }
 
-interface Step {
+interface TimeStep {
   readonly scope: UsageScope;
   readonly timeMs: number;
   readonly node: string;
@@ -61,7 +61,7 @@ interface Step {
  */
 export class Summary {
   readonly #stepMs: number;
-  readonly #steps = new Map<string, Step>();
+  readonly #steps = new Map<string, TimeStep>();
 
   constructor(stepMs: number) {
     this.#stepMs = stepMs;
@@ -71,7 +71,7 @@ export class Summary {
     const { scope, node } = table;
     const timeMs = table.timeMs - (table.timeMs % this.#stepMs);
     const stepKey = `${scope} ${timeMs} ${node}`;
-    const step: Step = this.#steps.get(stepKey) ?? { scope, timeMs, node, rows: new Map() };
+    const step: TimeStep = this.#steps.get(stepKey) ?? { scope, timeMs, node, rows: new Map() };
     for (const entry of entriesOf(table)) {
       const [name, namespace, workload] = entry.row;
       const key = `${namespace} ${name} ${workload}`;

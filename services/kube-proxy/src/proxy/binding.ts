@@ -87,7 +87,7 @@ export class Binding {
     const { tracer, address, service } = this.#options;
     const text = `takes over ${address} of Service ${service}, which has become free`;
     const causes = [{ ...failureOf('kube-proxy'), inferred: true } as const];
-    tracer?.step({ kind: 'proxy.tookOver', subject: `address/${address}`, text, causes });
+    tracer?.recordStep({ kind: 'proxy.tookOver', subject: `address/${address}`, text, causes });
   }
 
   #nextWaitMs(): number {

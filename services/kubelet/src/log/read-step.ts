@@ -2,7 +2,7 @@ import type { World } from '@kubelab/world';
 import type { LineJoiner } from './line-joiner.js';
 import { partsOf, readRemovedParts, unlessAbsent } from './parts.js';
 
-const stepBytesMax = 128 * 1024;
+const chunkBytesMax = 128 * 1024;
 const newline = 10;
 
 export interface ReadResult {
@@ -16,7 +16,7 @@ export interface ReadResult {
  * Reads the next chunk of a container's log, which consists of numbered files (parts), and feeds it to
  * `joiner`, which assembles lines. No file stays open. Rejects with DiskError.
  */
-export async function readStep(
+export async function readLogChunk(
   world: Pick<World, 'disk' | 'clock'>,
   logPath: string,
   joiner: LineJoiner,
@@ -39,8 +39,8 @@ export async function readStep(
   if (file === undefined) return { isAtEnd: false, dropped: 0 };
   try {
     const leftBytes = Math.max(0, (await file.size()) - offset);
-    const data = await file.read(offset, Math.min(leftBytes, stepBytesMax));
-    const isLast = leftBytes <= stepBytesMax;
+    const data = await file.read(offset, Math.min(leftBytes, chunkBytesMax));
+    const isLast = leftBytes <= chunkBytesMax;
     // Include an unterminated entry only if it ends a complete file, or fills the whole chunk and would stall
     // the reader.
     joiner.read(data, Math.floor(clock.nowMs()), isLast ? isComplete : !data.includes(newline));

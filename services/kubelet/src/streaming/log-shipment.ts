@@ -8,7 +8,7 @@ import type { Logger } from '@kubelab/telemetry';
 import { noBytes, type WireService, type WireStream } from '@kubelab/wire';
 import { DiskError, type Timer, type World } from '@kubelab/world';
 import { LineJoiner } from '../log/line-joiner.js';
-import { readStep } from '../log/read-step.js';
+import { readLogChunk } from '../log/read-step.js';
 import type { WatchOnce } from '../log/watch.adapter.js';
 import type { LogCatalogue } from './log-catalogue.js';
 import type { ContainerLog } from './removed-logs.js';
@@ -22,7 +22,7 @@ const roundMs = 200;
  * With chunks of 128 KiB, this limits each log to 5 MiB a second, so that a very verbose container cannot use
  * up the kubelet's CPU.
  */
-const stepsPerRoundMax = 8;
+const chunksPerRoundMax = 8;
 /** How long to wait for a newline before a running container's partial line is sent. */
 const unfinishedMaxMs = 5_000;
 const retryMs = 5_000;
@@ -120,21 +120,21 @@ class Shipment {
         });
       if (!this.#isClosed) await this.#dependencies.world.timers.sleep(roundMs);
       const finished = new Set<Tail>();
-      for (let step = 0; step < stepsPerRoundMax; step++)
+      for (let chunkIndex = 0; chunkIndex < chunksPerRoundMax; chunkIndex++)
         for (const tail of [...this.#due].filter((due) => !finished.has(due))) {
           await this.#stream.writable();
           if (this.#isClosed) return;
           this.#due.delete(tail);
-          if (await this.#tryStep(tail)) finished.add(tail);
+          if (await this.#trySendChunk(tail)) finished.add(tail);
           else this.#due.add(tail);
           if (this.#isClosed) stopWatching(tail);
         }
     }
   }
 
-  async #tryStep(tail: Tail): Promise<boolean> {
+  async #trySendChunk(tail: Tail): Promise<boolean> {
     try {
-      return tail.joiner === undefined || (await this.#step(tail, tail.joiner));
+      return tail.joiner === undefined || (await this.#sendChunk(tail, tail.joiner));
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       this.#dependencies.log.warn({ error }, 'a log cannot be read for history-0; will retry');
@@ -145,13 +145,13 @@ class Shipment {
   }
 
   /** Sends the next piece of a log. Returns true if there is no more to send for the moment. */
-  async #step(tail: Tail, joiner: LineJoiner): Promise<boolean> {
+  async #sendChunk(tail: Tail, joiner: LineJoiner): Promise<boolean> {
     const { world, catalogue, watchOnce } = this.#dependencies;
     const { id, path, state } = tail.log;
     stopWatching(tail);
     // The watch begins before the read, so no write is missed.
     if (state !== 'removed') tail.unwatch = watchOnce(path, () => this.#markDue(tail));
-    const { isAtEnd, dropped } = await readStep(world, path, joiner);
+    const { isAtEnd, dropped } = await readLogChunk(world, path, joiner);
     const nowMs = Math.floor(world.clock.nowMs());
     if (isAtEnd) joiner.flush(state === 'running' ? nowMs - unfinishedMaxMs : undefined);
     const lines = joiner.take();

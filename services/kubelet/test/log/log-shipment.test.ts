@@ -8,7 +8,7 @@ import t from 'tap';
 import { encodeEntries, type LogStream, logTime } from '../../src/log/entry.js';
 import { LineJoiner, lineBytesMax } from '../../src/log/line-joiner.js';
 import { removePart } from '../../src/log/parts.js';
-import { readStep } from '../../src/log/read-step.js';
+import { readLogChunk } from '../../src/log/read-step.js';
 import { watchOnce } from '../../src/log/watch.adapter.js';
 import { describePod } from '../../src/streaming/log-origin.js';
 import { logShipmentService, type ShipmentDependencies } from '../../src/streaming/log-shipment.js';
@@ -232,7 +232,7 @@ t.test('a watch reports the first write to a real log, but no reads', async (t) 
   if (process.platform !== 'linux') return void t.pass(t.name, { skip: 'needs Linux' });
   let changes = 0;
   t.ok(watchOnce(folder, () => (changes += 1)));
-  await readStep(world, folder, new LineJoiner());
+  await readLogChunk(world, folder, new LineJoiner());
   await world.timers.sleep(20);
   t.equal(changes, 0);
   appendFileSync(`${folder}/0`, 'a');

@@ -130,7 +130,7 @@ t.test('sidecars stop after the containers in reverse order, within one grace pe
 
 t.test('an exit is recorded even if the first status of the pod is already Failed', async (t) => {
   const { tracer } = silentTelemetry(createRealWorld({ host: 'test' }), 'kubelet', 'node-1');
-  const steps = t.capture(tracer, 'step');
+  const recordedSteps = t.capture(tracer, 'recordStep');
   const kubelet = virtualKubelet(undefined, undefined, false, tracer);
   const originalStart = kubelet.runtime.StartContainer.bind(kubelet.runtime);
   // Delay the start call, so that the container exits before the first status write.
@@ -139,7 +139,7 @@ t.test('an exit is recorded even if the first status of the pod is already Faile
   kubelet.add('job', { restartPolicy: 'Never', containers: [{ name: 'main', image: 'a' }] }, exit);
   await kubelet.pass(5_000);
   t.equal(kubelet.pod('job')?.status?.phase, 'Failed');
-  t.equal(steps().filter(({ args }) => args[0].kind === 'container.crashed').length, 1);
+  t.equal(recordedSteps().filter(({ args }) => args[0].kind === 'container.crashed').length, 1);
   kubelet.stop();
 });
 

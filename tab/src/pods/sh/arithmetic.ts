@@ -136,11 +136,11 @@ class Parser {
       const value = integerOperand(token);
       return () => value;
     }
-    const step = prefix ?? this.#take(['++', '--']);
+    const stepOperator = prefix ?? this.#take(['++', '--']);
     return () => {
       const oldValue = this.#read(token);
-      if (step === undefined) return oldValue;
-      const after = this.#write(token, apply(step.charAt(0), oldValue, 1n));
+      if (stepOperator === undefined) return oldValue;
+      const after = this.#write(token, apply(stepOperator.charAt(0), oldValue, 1n));
       return prefix === undefined ? oldValue : after;
     };
   }

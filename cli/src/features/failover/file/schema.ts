@@ -21,7 +21,7 @@ function faultSchema(): object {
 }
 
 export function scenarioSchema(): string {
-  const step = {
+  const stepSchema = {
     type: 'object',
     properties: { ...each([...stepKinds, 'as'], {}), fault: faultSchema() },
     oneOf: stepKinds.map((kind) => ({ required: [kind] })),
@@ -33,7 +33,7 @@ export function scenarioSchema(): string {
     properties: {
       ...each(scenarioFields, {}),
       ...test.properties,
-      steps: { ...list('Steps to run instead of the standard suite.', step).schema, maxItems: stepsMax },
+      steps: { ...list('Steps to run instead of the standard suite.', stepSchema).schema, maxItems: stepsMax },
     },
     anyOf: [{ required: ['steps'] }, { required: ['workload', 'client'] }],
     definitions: { limits: faultLimits.schema },

@@ -73,8 +73,8 @@ const sourceChecks: SourceChecks<PersistentVolumeSpec> = {
   csi: (source) => {
     checkDriverName(source.at('driver'));
     source.need('volumeHandle');
-    for (const step of ['controllerPublish', 'controllerExpand', 'nodePublish', 'nodeExpand'] as const) {
-      const secret = source.ifSet(`${step}SecretRef`);
+    for (const operation of ['controllerPublish', 'controllerExpand', 'nodePublish', 'nodeExpand'] as const) {
+      const secret = source.ifSet(`${operation}SecretRef`);
       secret?.need('name')?.format(dnsSubdomain);
       secret?.need('namespace')?.format(dnsLabel);
     }

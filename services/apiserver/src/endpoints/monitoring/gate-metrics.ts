@@ -94,11 +94,11 @@ function ruleTimer(clock: World['clock'], metrics: Metrics): TimeRules {
       [],
       ruleBuckets,
     );
-  const steps = { compilation: times('compilation'), evaluation: times('evaluation') };
+  const histogramByStep = { compilation: times('compilation'), evaluation: times('evaluation') };
   return (step, work) => {
     const startedMs = clock.monotonicMs();
     const result = work();
-    steps[step].observe({}, (clock.monotonicMs() - startedMs) / 1000);
+    histogramByStep[step].observe({}, (clock.monotonicMs() - startedMs) / 1000);
     return result;
   };
 }

@@ -213,8 +213,8 @@ class JobManager {
       withOutcome({ ...status, active: 0, ready: 0, terminating }, verdict, isFinal, nowMs),
       callContext,
     );
-    const step = failureStep(job, pods, verdict);
-    if (step !== undefined) this.#context.tracer?.step(step);
+    const incidentStep = failureStep(job, pods, verdict);
+    if (incidentStep !== undefined) this.#context.tracer?.recordStep(incidentStep);
     const { failure } = await this.#applyPlan(job, settled ? { remove: active } : {}, callContext);
     await releasePods(this.#context, release, callContext);
     return failure;

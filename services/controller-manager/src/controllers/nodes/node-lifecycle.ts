@@ -15,7 +15,7 @@ import { timingsOf } from '@kubelab/world';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { EvictionRates } from './eviction-rates.js';
 import { NodeHeartbeats, nodeLimits } from './node-heartbeats.js';
-import { NodeSteps } from './node-steps.js';
+import { NodeIncidentRecorder } from './node-steps.js';
 import { evictsForReadiness, taintsFor, unreachable } from './node-taints.js';
 
 const conditionTypes = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure'];
@@ -31,8 +31,8 @@ export const nodeLifecycleController: Controller = {
   start: (context, queue) => {
     const checkEveryMs = timingsOf(context.world).nodeCheckMs;
     const limits = nodeLimits(context.options);
-    const steps = new NodeSteps(context.tracer, limits);
-    const ended = (node: string) => steps.ended(node);
+    const incidents = new NodeIncidentRecorder(context.tracer, limits);
+    const ended = (node: string) => incidents.ended(node);
     const heartbeats = new NodeHeartbeats(context, { limits, lookEveryMs: checkEveryMs, ended });
     context.stopping.addEventListener('abort', () => heartbeats.stop(), { once: true });
     const rates = new EvictionRates(context.world);
@@ -56,7 +56,7 @@ export const nodeLifecycleController: Controller = {
           'RemovingNode',
           `event: Removing Node ${node.metadata.name} from Controller`,
         );
-        steps.removed(node.metadata.name);
+        incidents.removed(node.metadata.name);
         queue.add(node.metadata.name);
       },
     });
@@ -73,19 +73,19 @@ export const nodeLifecycleController: Controller = {
         return undefined;
       }
       const loss = heartbeats.lossOf(node);
-      if (loss === undefined && statusOf(node, 'Ready') !== 'Unknown') steps.forget(name);
+      if (loss === undefined && statusOf(node, 'Ready') !== 'Unknown') incidents.forget(name);
       const updated =
         loss === undefined || statusOf(node, 'Ready') === 'Unknown'
           ? node
-          : await markUnknown({ ...context, steps }, node, byNode.get(name), steps.lost(name, loss, callContext));
-      await syncNode({ ...context, steps }, updated, rates, steps.withLossTrace(name, callContext));
+          : await markUnknown({ ...context, incidents }, node, byNode.get(name), incidents.lost(name, loss, callContext));
+      await syncNode({ ...context, incidents }, updated, rates, incidents.withLossTrace(name, callContext));
       return { requeueAfterMs: checkEveryMs };
     };
   },
 };
 
 interface NodeContext extends ControllerContext {
-  readonly steps: NodeSteps;
+  readonly incidents: NodeIncidentRecorder;
 }
 
 /** Returns when the kubelet last wrote the node's status. */
@@ -134,11 +134,11 @@ async function markUnknown(
   if (statusOf(node, 'Ready') === 'True')
     recordNodeEvent(context, node, 'NodeNotReady', 'status is now: NodeNotReady');
   await markPodsNotReady(context, pods, callContext);
-  const timeMs = context.steps.nowMs();
+  const timeMs = context.incidents.nowMs();
   const updated = await context.client
     .for<Node>(nodeKind)
     .updateStatus({ ...node, status: { ...node.status, conditions } }, callContext);
-  context.steps.notReady(node.metadata.name, timeMs, callContext);
+  context.incidents.notReady(node.metadata.name, timeMs, callContext);
   return updated;
 }
 
@@ -157,9 +157,9 @@ async function markPodsNotReady(
     const message = 'Node is not ready';
     context.events.record(pod, { type: 'Warning', reason: 'NodeNotReady', message, trace: callContext.trace });
     try {
-      const timeMs = context.steps.nowMs();
+      const timeMs = context.incidents.nowMs();
       await context.client.for<Pod>(podKind).patch(target, 'strategic', patch, callContext);
-      context.steps.podNotReady(pod, timeMs, callContext);
+      context.incidents.podNotReady(pod, timeMs, callContext);
     } catch (error) {
       if (!isNotFound(error)) throw error;
     }
@@ -191,16 +191,16 @@ async function syncNode(
   // If no node is ready, the fault is probably in the control plane, so pending evictions are canceled too.
   const hasReadyNode = nodes.some((other) => statusOf(other, 'Ready') === 'True');
   const mayEvict = hasReadyNode && (oldTaints.some(evictsForReadiness) || rates.take(node, nodes));
-  if (isNotReady && !mayEvict) context.steps.spared(node.metadata.name, { hasReadyNode });
+  if (isNotReady && !mayEvict) context.incidents.spared(node.metadata.name, { hasReadyNode });
   const taints = taintsFor(node, mayEvict, timestamp(context.world.clock.nowMs()));
   const labels = outdatedLabels(node);
   if (deepEqual(taints, oldTaints) && labels.length === 0) return;
   const { name, resourceVersion } = node.metadata;
   const patch = { metadata: { resourceVersion, labels: Object.fromEntries(labels) }, spec: { taints } };
-  const timeMs = context.steps.nowMs();
+  const timeMs = context.incidents.nowMs();
   await context.client.for<Node>(nodeKind).patch({ name }, 'merge', patch, callContext);
   const evicts = (taint: Taint) => taint.key === unreachable && taint.effect === 'NoExecute';
   if (taints.some(evicts) && !oldTaints.some(evicts))
-    context.steps.tainted(name, context.informer<Pod>(podKind).list(), timeMs, callContext);
-  if (!isNotReady && oldTaints.some(({ key }) => key === unreachable)) context.steps.ready(name, timeMs);
+    context.incidents.tainted(name, context.informer<Pod>(podKind).list(), timeMs, callContext);
+  if (!isNotReady && oldTaints.some(({ key }) => key === unreachable)) context.incidents.ready(name, timeMs);
 }

@@ -12,7 +12,7 @@ const unreachable: Taint = { key: 'node.kubernetes.io/unreachable', effect: 'NoE
  * Records each action that the node lifecycle controller takes for a lost node as a step in the incident
  * timeline. The API writes for one lost node share a trace.
  */
-export class NodeSteps {
+export class NodeIncidentRecorder {
   readonly #tracer: Tracer | undefined;
   readonly #limits: NodeLimits;
   readonly #losses = new Map<string, { readonly trace: string; isSpared?: true; isTainted?: true }>();
@@ -29,7 +29,7 @@ export class NodeSteps {
 
   /** Records that the node's kubelet has exited. */
   ended(node: string): void {
-    this.#tracer?.step({
+    this.#tracer?.recordStep({
       kind: 'node.missed',
       subject: `node/${node}`,
       text: `finds that the kubelet of ${node} is down: the connection closed, and the next one is refused`,
@@ -50,7 +50,7 @@ export class NodeSteps {
     span?.end();
     this.#losses.set(node, { trace });
     const inferredCause = { ...failureOf(node), inferred: true, otherwise: true } as const;
-    tracer.step({
+    tracer.recordStep({
       kind: 'node.lost',
       subject,
       text: `declares ${node} lost: ${hasExited ? 'its kubelet has not come back' : 'it sends no heartbeats'}`,
@@ -74,7 +74,7 @@ export class NodeSteps {
     );
     const stays =
       tolerations.length > 0 && tolerations.every((toleration) => toleration.tolerationSeconds === undefined);
-    this.#tracer?.step({
+    this.#tracer?.recordStep({
       kind: 'pod.notReady',
       subject: podSubject(pod),
       text: `marks pod ${keyOf(pod)} as not ready${stays ? '; it tolerates the lost node, and stays' : ''}`,
@@ -89,7 +89,7 @@ export class NodeSteps {
     const subject = `node/${node}` as const;
     const text = `sets the condition Ready of ${node} to Unknown: the node is NotReady`;
     const causes = [{ kind: 'node.lost', subject } as const];
-    this.#tracer?.step({ kind: 'node.notReady', subject, text, causes, timeMs, trace });
+    this.#tracer?.recordStep({ kind: 'node.notReady', subject, text, causes, timeMs, trace });
   }
 
   /** Records that the eviction rate limit delays the node's taint. */
@@ -101,7 +101,7 @@ export class NodeSteps {
     const subject = `node/${node}` as const;
     const reason = hasReadyNode ? 'the rate of evictions is limited' : 'no node is ready to take its pods';
     const text = `evicts nothing from ${node} for now: ${reason}`;
-    this.#tracer?.step({ kind: 'node.spared', subject, text, causes: [{ kind: 'node.notReady', subject }] });
+    this.#tracer?.recordStep({ kind: 'node.spared', subject, text, causes: [{ kind: 'node.notReady', subject }] });
   }
 
   tainted(node: string, pods: readonly Pod[], timeMs: number | undefined, { trace }: CallContext): void {
@@ -114,7 +114,7 @@ export class NodeSteps {
     const hasWaited = loss?.isSpared === true;
     const value = 'one node in 10 s, and none while all nodes are lost';
     const wait = { setting: 'the rate of evictions', value, kubernetes: 'the same (--node-eviction-rate)' };
-    this.#tracer?.step({
+    this.#tracer?.recordStep({
       kind: 'node.tainted',
       subject,
       text: `taints ${node} with ${unreachable.key}:NoExecute`,
@@ -134,7 +134,7 @@ export class NodeSteps {
       inferred: true,
       otherwise: true,
     } as const;
-    this.#tracer?.step({
+    this.#tracer?.recordStep({
       kind: 'node.ready',
       subject: `node/${node}`,
       text: `sees that ${node} is Ready again, and removes its taints`,
@@ -153,7 +153,7 @@ export class NodeSteps {
 
   removed(node: string): void {
     this.forget(node);
-    this.#tracer?.step({
+    this.#tracer?.recordStep({
       kind: 'node.removed',
       subject: `node/${node}`,
       text: `sees that ${node} was deleted`,

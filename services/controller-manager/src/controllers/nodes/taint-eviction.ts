@@ -132,7 +132,7 @@ async function evict(
   recordEvent(context, pod, 'Marking for deletion', callContext.trace);
   const why = { reason: 'DeletionByTaintManager', message: 'Taint manager: deleting due to NoExecute taint' };
   if (!(await disrupt(context, pod, why, callContext))) return;
-  context.tracer?.step({ ...evictionStep(pod, taints), timeMs, trace: callContext.trace });
+  context.tracer?.recordStep({ ...evictionStep(pod, taints), timeMs, trace: callContext.trace });
 }
 
 /** A suffix for the eviction's entry in the incident timeline, by the kind of the pod's controller. */

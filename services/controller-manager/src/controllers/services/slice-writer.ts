@@ -201,7 +201,7 @@ function prepareSteps(
         otherwise: true,
         inferred: isMirrored || undefined,
       } as const;
-      tracer?.step({
+      tracer?.recordStep({
         kind: isAdded ? 'endpoint.added' : 'endpoint.removed',
         subject,
         text: `${isAdded ? 'adds' : 'removes'} ${pod} ${isAdded ? 'to' : 'from'} the ready endpoints of Service ${key}`,

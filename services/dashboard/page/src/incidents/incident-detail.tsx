@@ -62,7 +62,7 @@ function IncidentReport(props: {
   const chosen = Number(query.get('step'));
   useEffect(() => document.getElementById(`step-${chosen}`)?.scrollIntoView({ block: 'nearest' }), [chosen]);
   const folded = timelineRows(incident, { all: false });
-  const step = (number: number) => `${link('/incidents', address)}?${showAll ? 'all=1&' : ''}step=${number}`;
+  const stepLink = (number: number) => `${link('/incidents', address)}?${showAll ? 'all=1&' : ''}step=${number}`;
   const rows = showAll ? timelineRows(incident, { all: showAll }) : folded;
   return (
     <article class="story incident">
@@ -92,7 +92,7 @@ function IncidentReport(props: {
       {children}
       {elementsOf(
         incidentMarkup(incident, rows, {
-          step,
+          step: stepLink,
           chosen,
           beside: linksOf,
           incident: (id) => link('/incidents', String(id)),

@@ -62,8 +62,8 @@ const caller: ExerciseCaller = {
   call: (method, head) => callComponent(engine, method, head),
   stream: latestMessages,
   patch: ({ path, ...options }) => request(path, { method: 'PATCH', ...options }),
-  onStep: (step, steps) => {
-    activity.value = step === 0 ? 'Cleaning up' : `Breaking the cluster: step ${step} of ${steps}`;
+  onStep: (step, stepCount) => {
+    activity.value = step === 0 ? 'Cleaning up' : `Breaking the cluster: step ${step} of ${stepCount}`;
   },
 };
 

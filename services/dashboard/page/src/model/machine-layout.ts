@@ -162,7 +162,7 @@ function columnsOf(contents: MachineContents, roomWidth: number) {
   const lengths = (contents.rows ?? []).map((row) => {
     const pods = row.counts[noMachine] ?? 0;
     const { pod } = podStyleOf(row, { pods, width, isLarge: contents.hasLargePods });
-    return Math.min(pods, perLine(pod, width)) * stepOf(pod).width + 2 * railWidth - 6;
+    return Math.min(pods, perLine(pod, width)) * podSpacingOf(pod).width + 2 * railWidth - 6;
   });
   const used = Math.min(width, Math.max(machineWidthMin, ...lengths));
   return { left: left + (width - used) / 2, width: used, perTier };
@@ -183,7 +183,7 @@ function bandShapes(
     const { look, pod } = podStyleOf(shape, { pods, width, isLarge: hasLargePods });
     const lines = Math.ceil(pods / perLine(pod, width));
     const podsHeight =
-      roomAbove(pod) + (lines - 1) * stepOf(pod).height + pod.height + (hasLargePods ? 8 : 4);
+      roomAbove(pod) + (lines - 1) * podSpacingOf(pod).height + pod.height + (hasLargePods ? 8 : 4);
     const band = { row, look, pod, y: nextY, height: Math.max(shape.heads * cardHeight, podsHeight) };
     nextY += band.height + bandGap;
     return band;
@@ -216,18 +216,18 @@ export function roomAbove({ height }: Pick<Size, 'height'>): number {
   return height >= podSizes.full.height ? 2 * laneHeight : laneHeight;
 }
 
-function stepOf({ width, height }: Size): Size {
+function podSpacingOf({ width, height }: Size): Size {
   const isSmall = width === podSizes.small.width;
   return { width: width + (isSmall ? 3 : podGap), height: height + (isSmall ? 3 : roomAbove({ height })) };
 }
 
 function perLine(pod: Size, machineWidth: number): number {
-  return Math.max(1, Math.floor((machineWidth - railWidth - 4) / stepOf(pod).width));
+  return Math.max(1, Math.floor((machineWidth - railWidth - 4) / podSpacingOf(pod).width));
 }
 
 /** Returns the box of the pod at index `at` in the cell where a band crosses a machine. */
 export function podBox({ pod, y }: Band, machine: Machine, index: number): Box {
-  const [count, step] = [perLine(pod, machine.width), stepOf(pod)];
+  const [count, step] = [perLine(pod, machine.width), podSpacingOf(pod)];
   const x = machine.x + railWidth + (index % count) * step.width;
   return { x, y: y + roomAbove(pod) + Math.floor(index / count) * step.height, ...pod };
 }

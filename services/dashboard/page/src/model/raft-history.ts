@@ -146,7 +146,7 @@ export class RaftHistory {
   }
 
   /** Returns the time of the next change of any member after the moment, or of the previous one before it. */
-  step(atMs: number, direction: 1 | -1): number | undefined {
+  adjacentChangeMs(atMs: number, direction: 1 | -1): number | undefined {
     const times = [...this.#members.values()].flatMap((samples) => {
       const index = indexAt(samples, direction === 1 ? atMs : atMs - 1);
       const changeAtMs = samples[direction === 1 ? index + 1 : index]?.atMs;

@@ -60,10 +60,10 @@ export class Rates {
 
   #advance(nowMs: number): void {
     const second = Math.floor(nowMs / 1_000);
-    const steps = Math.min(second - this.#second, windowSeconds + 1);
-    for (let step = 1; step <= steps; step += 1)
+    const slotsToClear = Math.min(second - this.#second, windowSeconds + 1);
+    for (let step = 1; step <= slotsToClear; step += 1)
       for (const slots of this.#links.values())
-        slots[(second - steps + step) % slots.length] = { messages: 0, bytes: 0 };
+        slots[(second - slotsToClear + step) % slots.length] = { messages: 0, bytes: 0 };
     this.#second = second;
   }
 }

@@ -17,8 +17,8 @@ export interface Point {
 
 export type Route = readonly Point[];
 
-const stepsOfCurve = 20;
-const stepsOfCorner = 5;
+const curveSegments = 20;
+const cornerSegments = 5;
 const cornerRadius = 10;
 /** The width for lanes in the gap between two cards, and along the left edge. */
 const gapLanesWidth = 12;
@@ -213,12 +213,12 @@ export function rounded(corners: Route): Route {
       const share = Math.min(0.5, cornerRadius / Math.hypot(x - corner.x, y - corner.y));
       return { x: corner.x + (x - corner.x) * share, y: corner.y + (y - corner.y) * share };
     };
-    return curve(towards(before), corner, corner, towards(after), stepsOfCorner);
+    return curve(towards(before), corner, corner, towards(after), cornerSegments);
   });
 }
 
 /** Returns the points of a cubic Bézier curve. */
-function curve(start: Point, firstControl: Point, second: Point, end: Point, steps = stepsOfCurve): Route {
+function curve(start: Point, firstControl: Point, second: Point, end: Point, steps = curveSegments): Route {
   return Array.from({ length: steps + 1 }, (_, index) => {
     const t = index / steps;
     const [a, b, c, d] = [(1 - t) ** 3, 3 * (1 - t) ** 2 * t, 3 * (1 - t) * t ** 2, t ** 3];

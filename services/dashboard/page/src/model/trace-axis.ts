@@ -5,7 +5,7 @@ import type { SpanRecord } from '@kubelab/telemetry';
  */
 const pauseMsMin = 30_000;
 const ticksMax = 4;
-const stepsMs = [
+const tickIntervalsMs = [
   ...[1, 10, 100].flatMap((unit) => [unit, 2 * unit, 5 * unit]),
   ...[1_000, 60_000].flatMap((unit) => [1, 2, 5, 10, 15, 30].map((count) => count * unit)),
   ...[1, 2, 6, 12, 24].map((hours) => hours * 3_600_000),
@@ -28,7 +28,7 @@ export function endOfFirstBurst(spans: readonly Pick<SpanRecord, 'startMs' | 'en
 
 /** Returns labelled axis ticks at round intervals from 0 to `lengthMs`. */
 export function ticksOf(lengthMs: number): { readonly atMs: number; readonly text: string }[] {
-  const stepMs = stepsMs.find((step) => lengthMs / step < ticksMax) ?? lengthMs;
+  const stepMs = tickIntervalsMs.find((step) => lengthMs / step < ticksMax) ?? lengthMs;
   const units = [
     { name: 'h', ms: 3_600_000 },
     { name: 'min', ms: 60_000 },

@@ -31,8 +31,8 @@ export function essentialSpans(nodes: readonly TraceNode[]): TimelineNode[] {
     if (span.name.startsWith('raft ') || span.name.startsWith('admission ')) return [];
     const rest = essentialSpans(children);
     const isEvent = /^(POST|PATCH) events$/.test(span.name);
-    const isStep = span.name.startsWith('watch ') || span.name.startsWith('reconcile ');
-    if (isEvent || (isStep && rest.length === 0)) return [];
+    const isWatchOrReconcile = span.name.startsWith('watch ') || span.name.startsWith('reconcile ');
+    if (isEvent || (isWatchOrReconcile && rest.length === 0)) return [];
     const member = children.find((child) => child.span.name === 'raft propose')?.span.instance;
     return [{ span, children: rest, ...(member === undefined ? {} : { member }) }];
   });

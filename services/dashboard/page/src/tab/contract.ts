@@ -53,7 +53,7 @@ export interface PendingMessage {
   readonly raft?: { readonly term: number; readonly rejected?: boolean; readonly entries?: number };
 }
 
-export interface Step {
+export interface StepResult {
   readonly delivered: readonly PendingMessage[];
   /** In delivery order. Empty if the cluster has sent no matching message within 15 s. */
   readonly pending: readonly PendingMessage[];
@@ -100,7 +100,7 @@ export interface TabCalls {
    * Pauses, delivers the first pending message if there is one, and runs until the next matching message is
    * pending.
    */
-  step(filter: MessageFilter): Promise<Step>;
+  step(filter: MessageFilter): Promise<StepResult>;
   pending(filter: MessageFilter): Promise<readonly PendingMessage[]>;
   drop(messageId: number): Promise<void>;
   /** Ends a replay at the time that it has reached. */

@@ -43,7 +43,7 @@ function Charts({ usage }: { readonly usage: Usage }) {
   const highlighted = useSignal<number | undefined>(undefined);
   const charts = chartsOf(answer, address);
   const { sinceMs, untilMs } = axisOf(answer);
-  const step = answer.stepMs < 60_000 ? `${answer.stepMs / 1_000} s` : `${answer.stepMs / 60_000} min`;
+  const stepText = answer.stepMs < 60_000 ? `${answer.stepMs / 1_000} s` : `${answer.stepMs / 60_000} min`;
   const period = `${momentText(sinceMs)} to ${momentText(untilMs)}`;
   if (charts.length === 0)
     return (
@@ -68,7 +68,7 @@ function Charts({ usage }: { readonly usage: Usage }) {
         ))}
       </div>
       <p class="muted g-note">
-        {period}, a point every {step}. Drag across a chart to zoom. The arrow keys move the cursor.
+        {period}, a point every {stepText}. Drag across a chart to zoom. The arrow keys move the cursor.
       </p>
       <Marks usage={usage} />
     </>

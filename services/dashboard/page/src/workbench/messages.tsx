@@ -7,7 +7,7 @@ import { raftChanges, raftHistory } from '../live/raft/history.js';
 import type { MessageFilter, PendingMessage } from '../tab/contract.js';
 import { describeMessage } from './model/message-words.js';
 import { attempt, cluster, isPaused } from './state.js';
-import { dropNext, filter, isStepping, passed, step, stepIntoElection } from './stepping.js';
+import { dropNext, filter, isStepping, passed, stepToNextMessage, stepIntoElection } from './stepping.js';
 
 const filters: readonly (readonly [MessageFilter, string])[] = [
   ['election', 'Elections'],
@@ -75,7 +75,7 @@ function NextMessage({ message }: { readonly message: PendingMessage }) {
       <button type="button" class="button button-danger" title={`${loss} (D)`} onClick={dropNext}>
         Drop it
       </button>
-      <button type="button" class="button button-primary" title="Key: N" onClick={step}>
+      <button type="button" class="button button-primary" title="Key: N" onClick={stepToNextMessage}>
         Deliver it
       </button>
     </>

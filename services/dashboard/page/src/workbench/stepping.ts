@@ -54,7 +54,7 @@ async function advance(): Promise<void> {
   if (isPaused.value) nextMessage.value = pending[0];
 }
 
-export function step(): void {
+export function stepToNextMessage(): void {
   exclusively(advance);
 }
 

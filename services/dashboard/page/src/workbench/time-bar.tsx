@@ -4,7 +4,7 @@ import { Icon } from '../ui/icon.js';
 import { useKeys } from '../ui/use-keys.js';
 import { dialog } from './dialogs.js';
 import { attempt, cluster, isPaused } from './state.js';
-import { dropNext, step } from './stepping.js';
+import { dropNext, stepToNextMessage } from './stepping.js';
 
 const speedGroups = { 'Slow motion': [0.01, 0.1, 0.5], 'Real time': [1], 'Fast forward': [3, 10, 60] };
 const speeds = Object.values(speedGroups).flat();
@@ -31,7 +31,7 @@ export function TimeBar() {
   const open = (name: typeof dialog.value) => () => (dialog.value = name);
   useKeys({
     p: toggle,
-    n: step,
+    n: stepToNextMessage,
     d: dropNext,
     '-': () => setSpeed(speeds.findLast((other) => other < speed)),
     '+': () => setSpeed(speeds.find((other) => other > speed)),
@@ -49,7 +49,7 @@ export function TimeBar() {
         shortcut="P"
         press={toggle}
       />
-      <Tool icon={icons.step} label="Next message" shortcut="N" press={step} />
+      <Tool icon={icons.step} label="Next message" shortcut="N" press={stepToNextMessage} />
       <span class="time-label muted" aria-hidden="true">
         Speed
       </span>

@@ -97,7 +97,7 @@ export class ElectionSteps {
     const name = this.#dependencies.nameOf(leader);
     const kubernetes = 'etcd always waits for its election timeout, 1 to 2 s';
     this.#leaderLossStep = { kind: 'raft.leaderLost', subject: this.#selfSubject() };
-    this.#dependencies.telemetry.tracer.step({
+    this.#dependencies.telemetry.tracer.recordStep({
       kind: 'raft.leaderLost',
       subject: this.#selfSubject(),
       text: isRefused
@@ -124,7 +124,7 @@ export class ElectionSteps {
     );
     this.#firstIndex = undefined;
     this.#leaderLossStep = { kind: 'raft.steppedDown', subject: this.#selfSubject() };
-    tracer.step({
+    tracer.recordStep({
       kind: 'raft.steppedDown',
       subject: this.#selfSubject(),
       text: isOutdated
@@ -139,7 +139,7 @@ export class ElectionSteps {
   #recordPreCampaign(): void {
     const subject = this.#ballotSubject(this.#term + 1, this.#dependencies.raft.id);
     this.#grants = [];
-    this.#dependencies.telemetry.tracer.step({
+    this.#dependencies.telemetry.tracer.recordStep({
       kind: 'raft.preCampaign',
       subject,
       text: `asks the other members whether they would elect it in term ${this.#term + 1} (pre-vote)`,
@@ -148,7 +148,7 @@ export class ElectionSteps {
   }
 
   #recordCampaign(): void {
-    this.#dependencies.telemetry.tracer.step({
+    this.#dependencies.telemetry.tracer.recordStep({
       kind: 'raft.campaign',
       subject: this.#ballotSubject(this.#term, this.#dependencies.raft.id),
       text: `begins term ${this.#term} as a candidate, votes for itself, and asks for votes`,
@@ -162,7 +162,7 @@ export class ElectionSteps {
     this.#hasFollowed = true;
     this.#firstIndex = this.#dependencies.raft.log.lastIndex;
     const text = `has ${causes.length + 1} votes, a majority, and is the leader of term ${this.#term}`;
-    this.#dependencies.telemetry.tracer.step({
+    this.#dependencies.telemetry.tracer.recordStep({
       kind: 'raft.elected',
       subject: `term/${this.#term}`,
       text,
@@ -173,7 +173,7 @@ export class ElectionSteps {
   #checkFirstCommit(): void {
     if (this.#firstIndex === undefined || this.#dependencies.raft.log.commit < this.#firstIndex) return;
     const subject = `term/${this.#term}` as const;
-    this.#dependencies.telemetry.tracer.step({
+    this.#dependencies.telemetry.tracer.recordStep({
       kind: 'raft.committed',
       subject,
       text: `commits the first entry of term ${this.#term} (index ${this.#firstIndex}): etcd accepts writes again`,
@@ -184,7 +184,7 @@ export class ElectionSteps {
 
   #recordNewLeader(leader: MemberId): void {
     const subject = `term/${this.#term}` as const;
-    this.#dependencies.telemetry.tracer.step({
+    this.#dependencies.telemetry.tracer.recordStep({
       kind: 'raft.followed',
       subject,
       text: `follows ${this.#dependencies.nameOf(leader)} in term ${this.#term}`,
@@ -212,12 +212,12 @@ export class ElectionSteps {
     const subject = `${ballot}/${instance}` as const;
     if (message.type === 'requestVoteReply') {
       const text = `votes for ${name} in term ${message.term}`;
-      tracer.step({ kind: 'raft.vote', subject, text, causes: [{ kind: 'raft.campaign', subject: ballot }] });
+      tracer.recordStep({ kind: 'raft.vote', subject, text, causes: [{ kind: 'raft.campaign', subject: ballot }] });
     } else if (subject !== this.#lastPreVote) {
       this.#lastPreVote = subject;
       const text = `would elect ${name} in term ${message.term}`;
       const causes = [{ kind: 'raft.preCampaign', subject: ballot } as const];
-      tracer.step({ kind: 'raft.preVote', subject, text, causes });
+      tracer.recordStep({ kind: 'raft.preVote', subject, text, causes });
     }
   }
 

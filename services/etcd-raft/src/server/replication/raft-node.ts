@@ -123,7 +123,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
   readonly #snapshots: Snapshots;
   readonly #packer: LogPacker;
   readonly #spans: RaftSpans;
-  readonly #steps: ElectionSteps;
+  readonly #electionSteps: ElectionSteps;
   /** Sends the core's messages to `#spares`. May delay messages that only report a commit index. */
   readonly #commitNotifier: CommitNotifier;
   /** Sends messages to the transport. May delay those to followers that are not needed for a majority. */
@@ -162,7 +162,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
     this.#spans = new RaftSpans(options.telemetry.tracer, world);
     const { telemetry, nameOf = String } = options;
     const electionTimeoutMs = () => this.#timeouts.electionTimeoutMs;
-    this.#steps = new ElectionSteps({
+    this.#electionSteps = new ElectionSteps({
       telemetry,
       raft: this.#raft,
       disk: this.#disk,
@@ -190,7 +190,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
       if (this.#stopReason !== undefined) return;
       this.#clock.catchUp();
       this.#raft.unreachable(member);
-      this.#steps.look(true);
+      this.#electionSteps.look(true);
       this.#schedule();
     });
     this.#lastStatus = this.status();
@@ -254,9 +254,9 @@ class RaftLoop implements RaftNode, RaftReceiver {
   message(message: RaftMessage): void {
     if (this.#stopReason !== undefined || message.to !== this.#raft.id) return;
     this.#clock.catchUp();
-    this.#steps.heard(message);
+    this.#electionSteps.heard(message);
     this.#raft.step(message);
-    this.#steps.look();
+    this.#electionSteps.look();
     // Most messages of an idle group, such as responses to heartbeats, leave nothing to do.
     if (this.#raft.hasReady(this.#disk.isFree)) this.#schedule();
     else this.#notifyAndSleep();
@@ -344,7 +344,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
 
   /** Carries out one Ready of the core: sends, writes to disk, applies. */
   #handleReady(ready: Ready): void {
-    this.#steps.passed(ready);
+    this.#electionSteps.passed(ready);
     for (const message of ready.messages) this.#commitNotifier.send(message);
     for (const to of ready.snapshotsWanted) this.#snapshots.send(to);
     this.#persist(ready);
@@ -416,7 +416,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
     this.#transfer.check();
     // Compare before calling status(), which allocates: this runs in each pass of the loop.
     if (this.#role() === before.role && term === before.term && leader === before.leader) return;
-    this.#steps.look();
+    this.#electionSteps.look();
     const status = this.status();
     this.#lastStatus = status;
     if (before.role === 'leader' && (status.role !== 'leader' || status.term !== before.term))

@@ -45,7 +45,7 @@ export class ContainerSteps {
       value: `${failureThreshold} times ${periodSeconds} s`,
       kubernetes: '3 times 10 s',
     };
-    this.#tracer?.step({
+    this.#tracer?.recordStep({
       kind: 'container.unhealthy',
       subject,
       text: `stops container ${container.name} of pod ${keyOf(pod)}: its ${kind} probe has failed ${failureThreshold} times in a row`,
@@ -74,7 +74,7 @@ export class ContainerSteps {
     const reason = `${reasons[run.reason ?? ''] ?? ''}${isFinal ? ', and is not started again' : ''}`;
     // A fault may have skewed the kubelet's clock, but not the tracer's, so use a relative time.
     const agoMs = Math.max(0, this.#clock.nowMs() - (run.finishedAtMs || this.#clock.nowMs()));
-    tracer.step({
+    tracer.recordStep({
       kind: 'container.crashed',
       container: container.name,
       subject,
@@ -102,7 +102,7 @@ export class ContainerSteps {
       ? { kind: 'container.crashed', subject }
       : { kind: 'component.started', subject: node, withinMs: 60_000 };
     memory.lastStart = { kind, subject };
-    this.#tracer?.step({
+    this.#tracer?.recordStep({
       kind,
       subject,
       text: `${verb} container ${container.name} of pod ${keyOf(pod)}${after === undefined ? '' : ' again'}`,
@@ -129,18 +129,18 @@ export function recordReadiness(
   const isReadyAfterStart = memory.wroteReady && memory.lastStart !== undefined;
   if (wasReady === memory.wroteReady && !isReadyAfterStart) return;
   const subject = podSubject(pod);
-  const step = { subject, timeMs, trace: memory.trace };
+  const commonFields = { subject, timeMs, trace: memory.trace };
   if (!memory.wroteReady) {
     const causes = [{ kind: 'container.crashed', subject, withinMs: 10_000 } as const];
     const text = `reports that pod ${keyOf(pod)} is not ready`;
     const probePassedMs = tracer && lastPassMs(memory, { tracer, clock });
-    tracer?.step({ kind: 'pod.notReady', ...step, text, causes, probePassedMs, endsHere: true });
+    tracer?.recordStep({ kind: 'pod.notReady', ...commonFields, text, causes, probePassedMs, endsHere: true });
     return;
   }
   const causes = [memory.lastStart ?? ({ kind: 'pod.notReady', subject } as const)];
   const wait = memory.lastStart === undefined ? undefined : probeWait(pod);
   memory.lastStart = undefined;
-  tracer?.step({ kind: 'pod.ready', ...step, text: `reports that pod ${keyOf(pod)} is ready`, causes, wait });
+  tracer?.recordStep({ kind: 'pod.ready', ...commonFields, text: `reports that pod ${keyOf(pod)} is ready`, causes, wait });
 }
 
 /** Returns when a readiness probe that is failing now last passed, by the tracer's clock. */

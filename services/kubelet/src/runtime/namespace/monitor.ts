@@ -165,7 +165,7 @@ async function monitorCommand(
   const plan = monitorPlan({
     ...options,
     architecture: launcher.architecture,
-    stage: { ...stage, steps: [...stage.steps, ...(await cgroupSteps(world, bundle))] },
+    stage: { ...stage, steps: [...stage.steps, ...(await planCgroupMounts(world, bundle))] },
     cgroups: bundle.spec.linux.cgroupsPath === undefined ? bundle.cgroups : [],
     env: [`PATH=${systemPath}`],
   });
@@ -173,7 +173,7 @@ async function monitorCommand(
 }
 
 /** Prepares the runtime's view of cgroups. */
-async function cgroupSteps({ disk }: World, { runtime, spec }: Bundle): Promise<StageStep[]> {
+async function planCgroupMounts({ disk }: World, { runtime, spec }: Bundle): Promise<StageStep[]> {
   const unified = `${cgroupMountPoint}/unified`;
   // crun refuses machines that have both versions of cgroups.
   if (runtime.name === 'crun')

@@ -49,9 +49,9 @@ export function volumeMounts(options: VolumeMountsOptions): {
 } {
   const { directory, sandboxDirectory, shm, hasOwnUsers: mapsIds } = options;
   const steps: StageStep[] = [{ type: 'folder', at: stageName }];
-  const staged = (step: (at: string) => StageStep): string => {
+  const staged = (createStep: (at: string) => StageStep): string => {
     const at = `${stageName}/${steps.length}`;
-    steps.push(step(at));
+    steps.push(createStep(at));
     return `${directory}/${at}`;
   };
   const sourceOf = ({ hostPath, subPath }: Pick<Mount, 'hostPath' | 'subPath'>) =>

@@ -20,7 +20,7 @@ export class Machine {
   readonly memory = new Memory();
   exitCode = 0;
   readonly #write: (text: string) => void;
-  #steps = 0;
+  #stepCount = 0;
 
   constructor(write: (text: string) => void) {
     this.#write = write;
@@ -210,7 +210,7 @@ export class Machine {
   }
 
   #countStep(): void {
-    this.#steps += 1;
-    if (this.#steps > stepsMax) throw new ProgramError(`a program may take at most ${stepsMax} steps`, 2);
+    this.#stepCount += 1;
+    if (this.#stepCount > stepsMax) throw new ProgramError(`a program may take at most ${stepsMax} steps`, 2);
   }
 }

@@ -27,8 +27,8 @@ export function RaftTimeline(props: {
   const length = Math.max(1, endMs - fromMs);
   const momentMs = chosen.value ?? endMs;
   const percent = (ms: number) => `${(100 * (ms - fromMs)) / length}%`;
-  const step = (direction: 1 | -1) => {
-    chosen.value = history.step(momentMs, direction) ?? momentMs;
+  const stepToChange = (direction: 1 | -1) => {
+    chosen.value = history.adjacentChangeMs(momentMs, direction) ?? momentMs;
   };
   return (
     <section class="card time" aria-label="Time">
@@ -70,10 +70,10 @@ export function RaftTimeline(props: {
       </div>
       <div class="time-tools">
         <span class="time-steps">
-          <button type="button" class="step" onClick={() => step(-1)} aria-label="Previous change">
+          <button type="button" class="step" onClick={() => stepToChange(-1)} aria-label="Previous change">
             ‹
           </button>
-          <button type="button" class="step" onClick={() => step(1)} aria-label="Next change">
+          <button type="button" class="step" onClick={() => stepToChange(1)} aria-label="Next change">
             ›
           </button>
         </span>

@@ -44,7 +44,7 @@ function fly(
   target.style.visibility = 'hidden';
   const startMs = animationNowMs() + delayMs;
   // The target is measured in each frame, because further replacements push it aside.
-  const step = () => {
+  const drawFrame = () => {
     const done = Math.max(0, (animationNowMs() - startMs) / flightMs);
     if (done >= 1 || !target.isConnected) {
       target.style.visibility = '';
@@ -57,9 +57,9 @@ function fly(
     const x = start.x + (end.x - start.x) * eased;
     const y = start.y + (end.y - start.y) * eased - arcHeight * lift;
     copy.style.transform = `translate(${x}px, ${y}px) translate(-50%, -50%) scale(${0.9 + 0.5 * lift})`;
-    requestAnimationFrame(step);
+    requestAnimationFrame(drawFrame);
   };
-  step();
+  drawFrame();
 }
 
 function centreOf(element: Element, root: Element): { x: number; y: number } {

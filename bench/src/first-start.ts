@@ -18,13 +18,13 @@ export function measureFirstStart(checkout: string): [title: string, seconds: nu
   const temporary = mkdtempSync(join(tmpdir(), 'kubelab-first-start-'));
   const folder = join(temporary, 'clone');
   const env = { ...process.env, npm_config_cache: join(temporary, 'cache'), INIT_CWD: folder };
-  const run = (command: string, ...args: string[]) =>
+  const runInClone = (command: string, ...args: string[]) =>
     execFileSync(command, args, { cwd: folder, env, stdio: 'pipe' });
   const timeStart = () => {
     const startedMs = performance.now();
-    run('npm', 'start', '--', '--detach');
+    runInClone('npm', 'start', '--', '--detach');
     const seconds = (performance.now() - startedMs) / 1_000;
-    run(process.execPath, 'dist/kubelab.mjs', 'down');
+    runInClone(process.execPath, 'dist/kubelab.mjs', 'down');
     return seconds;
   };
   try {

@@ -16,7 +16,7 @@ t.test('the bin script exists before compilation, so npx --no kubelab works in a
   t.doesNotThrow(() => accessSync(join(folder, bin.kubelab), constants.X_OK));
 });
 
-const run = (...args: readonly string[]) =>
+const runKubelab = (...args: readonly string[]) =>
   spawnSync(process.execPath, [join(folder, '../dist/kubelab.mjs'), '--data', '/nowhere', ...args], {
     encoding: 'utf8',
   });
@@ -46,7 +46,7 @@ t.test('a wrong command line gets an error with the expected usage and the help 
     [['trace', 'replay', '/nowhere/at-all'], 1, /^kubelab: \/nowhere\/at-all does not exist\n$/],
   ];
   for (const [args, code, stderr] of rows) {
-    const result = run(...args);
+    const result = runKubelab(...args);
     t.match(result.stderr, stderr, args.join(' '));
     t.equal(result.status, code, args.join(' '));
   }
@@ -54,7 +54,7 @@ t.test('a wrong command line gets an error with the expected usage and the help 
 
 t.test('commands for faults and for observation list examples and -o json in their help', async (t) => {
   for (const command of ['trace', 'trace apply', 'chaos inject', 'chaos report', 'verdict', 'scenario run']) {
-    const { stdout, status } = run(...command.split(' '), '--help');
+    const { stdout, status } = runKubelab(...command.split(' '), '--help');
     t.equal(status, 0);
     t.match(stdout, new RegExp(`Examples:\\n(.*\\n)*  kubelab ${command}`), command);
     t.match(stdout, /-o, --output <format> .*\n? *.*"json"/, command);
@@ -63,14 +63,14 @@ t.test('commands for faults and for observation list examples and -o json in the
 });
 
 t.test('a compose file publishes the chosen NodePorts and the Ingress ports, each once', async (t) => {
-  const { stdout } = run('compose-file', '--nodes=1', '--node-ports=31000-31099');
+  const { stdout } = runKubelab('compose-file', '--nodes=1', '--node-ports=31000-31099');
   t.strictSame(stdout.match(/(?<=:)3[\d-]{4,}$/gm), ['31000-31099', '31443']);
   t.match(stdout, '--preferred-node-ports=31000-31099');
   t.notMatch(stdout, 'cloud-controller-manager-1', 'one node needs no second cloud controller');
 });
 
 t.test('the help fits on one screen, starts with the main uses, and points to the full list', async (t) => {
-  const { stdout } = run('--help');
+  const { stdout } = runKubelab('--help');
   t.ok(stdout.split('\n').length <= 40);
   t.strictSame(stdout.match(/^\S.*(?=:$)/gm), [
     'Run a cluster',
@@ -79,15 +79,15 @@ t.test('the help fits on one screen, starts with the main uses, and points to th
     'Options',
   ]);
   t.match(stdout, "'kubelab help --all'");
-  t.equal(run('help').stdout, stdout);
+  t.equal(runKubelab('help').stdout, stdout);
 
-  const fullHelp = run('help', '--all');
+  const fullHelp = runKubelab('help', '--all');
   t.equal(fullHelp.status, 0);
   for (const name of [...(stdout.match(/(?<=^ {2})[a-z]+/gm) ?? []), 'shake', 'renew', 'clusters'])
     t.match(fullHelp.stdout, `\n  ${name} `);
   t.notMatch(fullHelp.stdout, 'set-up-containers');
-  t.match(run('image', '--help').stdout, 'Commands:\n  load ', 'subcommands have a plain list');
-  t.match(run('help', 'chaos', 'inject').stdout, /^Usage: kubelab chaos inject .*\nExamples:/s);
+  t.match(runKubelab('image', '--help').stdout, 'Commands:\n  load ', 'subcommands have a plain list');
+  t.match(runKubelab('help', 'chaos', 'inject').stdout, /^Usage: kubelab chaos inject .*\nExamples:/s);
 });
 
 t.test("the Compose wrapper's overview omits the commands that the wrapper rejects", async (t) => {

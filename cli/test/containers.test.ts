@@ -62,10 +62,10 @@ t.test('the kubeconfig of a published cluster has its public address', async (t)
 
 t.test('incompatible node settings are refused', async (t) => {
   const flags = ['--net', '172.30.64', '--port', '6443', '--kubeconfig', pathTo('other')];
-  const run = (runtime: string) =>
+  const setUpWithRuntime = (runtime: string) =>
     kubelab('set-up-containers', ...flags, '--proxy-mode', 'nftables', '--runtime', runtime);
-  await t.rejects(run('process'), /KUBELAB_PROXY_MODE=nftables needs KUBELAB_RUNTIME=namespace/);
-  await t.resolves(run('namespace'));
+  await t.rejects(setUpWithRuntime('process'), /KUBELAB_PROXY_MODE=nftables needs KUBELAB_RUNTIME=namespace/);
+  await t.resolves(setUpWithRuntime('namespace'));
 });
 
 t.test('the dashboard link of a published cluster is HTTPS by default', async (t) => {

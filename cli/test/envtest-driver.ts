@@ -101,7 +101,7 @@ export async function createEnvironment(assets: string) {
   const help = (name: string) =>
     execFileSync(join(assets, name), ['--help'], { encoding: 'utf8', stdio: 'pipe' });
   const startProgram = async (name: string, args: readonly string[], health: string, env: object = {}) => {
-    const program = run(join(assets, name), args, { TMPDIR: directory, ...env });
+    const program = spawnProgram(join(assets, name), args, { TMPDIR: directory, ...env });
     programs.push(program);
     await until(`${name} is healthy`, async () => {
       if (program.child.exitCode === null) return isHealthy(health, { ca: admin.caPem });
@@ -174,7 +174,7 @@ function defaultFlags(directory: string): string[] {
   ];
 }
 
-function run(path: string, args: readonly string[], env: NodeJS.ProcessEnv): Program {
+function spawnProgram(path: string, args: readonly string[], env: NodeJS.ProcessEnv): Program {
   const child = spawn(path, args, { env, stdio: ['ignore', 'ignore', 'pipe'] });
   const closed = once(child, 'close');
   let output = '';

@@ -47,7 +47,7 @@ const reportOf = (fixes: Fixes): TestReport => ({
   cases,
   fixes,
 });
-const cluster = { install: async () => {}, run: async (id: string) => passed(id), progress: () => {} };
+const cluster = { install: async () => {}, runCase: async (id: string) => passed(id), progress: () => {} };
 
 t.test(
   'a problem revealed by one patch adds a second patch, and all cases rerun with the final patches',
@@ -60,7 +60,7 @@ t.test(
         calls.push(`${valueAt(objects[0], 'spec', 'replicas')} replicas`);
         hasTcpProbe = JSON.stringify(objects).includes('tcpSocket');
       },
-      run: async (id) => {
+      runCase: async (id) => {
         calls.push(id);
         return id === 'freeze' && hasTcpProbe ? masked : passed(id);
       },
@@ -78,7 +78,7 @@ t.test('a patch is verified only if all of its cases pass', async (t) => {
   t.match(markdownReport(reportOf(suggestFixes(manifests, cases))), '(not tested)');
   const partial = await tryFixes(manifests, cases, {
     ...cluster,
-    run: async (id) => (id === 'freeze' ? masked : passed(id)),
+    runCase: async (id) => (id === 'freeze' ? masked : passed(id)),
   });
   t.match(markdownReport(reportOf(partial)), '(not verified: only power-off passed)');
   const refused = await tryFixes(manifests, cases, {

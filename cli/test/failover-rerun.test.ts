@@ -21,7 +21,7 @@ t.test('a new cluster reuses successful self-tests, and an unusable cache is onl
   const parent = plain.resolvePath('.');
   const host = { ...plain, root: parent };
   const warnings: string[] = [];
-  const run = async (directory = `${parent}/cache`) => {
+  const startAndListInherited = async (directory = `${parent}/cache`) => {
     const dataDirectory = `${parent}/${host.world.random.id(8)}`;
     mkdirSync(`${dataDirectory}/proof`, { recursive: true });
     const cache = new ClusterCache({ host, parent, dataDirectory, progress: (text) => warnings.push(text) });
@@ -37,10 +37,10 @@ t.test('a new cluster reuses successful self-tests, and an unusable cache is onl
     await cache.close();
     return [...inherited.keys()];
   };
-  t.strictSame([await run(), await run()], [[], ['runc']]);
+  t.strictSame([await startAndListInherited(), await startAndListInherited()], [[], ['runc']]);
   writeFileSync(`${parent}/supervisor/assets/a`, 'an upgrade');
-  t.strictSame([await run(), warnings], [[], []]);
-  t.strictSame(await run(`${parent}/file/unwritable`), []);
+  t.strictSame([await startAndListInherited(), warnings], [[], []]);
+  t.strictSame(await startAndListInherited(`${parent}/file/unwritable`), []);
   t.match(warnings.join(), /^warning: image cache: .*set KUBELAB_IMAGE_CACHE/);
 });
 

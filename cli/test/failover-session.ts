@@ -85,7 +85,7 @@ function contextOf(world: World, name: string): WireContext {
 async function startEngine(server: WireContext, client: WireContext, setup: Setup): Promise<WireClient> {
   const address = { host: 'chaos-0', port: 1 };
   const tls = { caPem: '', certPem: '', keyPem: '', identity: { commonName: 'chaos-0', organizations: [] } };
-  const run = async (stream: WireStream): Promise<void> => {
+  const runScenario = async (stream: WireStream): Promise<void> => {
     const fault = parseFault({ kind: 'kill', target: 'pod/any' });
     const record = {
       fault,
@@ -121,7 +121,7 @@ async function startEngine(server: WireContext, client: WireContext, setup: Setu
       return { head: { notHealed: [] }, payload: noBytes };
     },
   };
-  await serveWire(server, { address, tls, services: [{ unary, stream: { [liveMethods.run]: run } }] });
+  await serveWire(server, { address, tls, services: [{ unary, stream: { [liveMethods.run]: runScenario } }] });
   return dialWire(client, { addresses: [address], tls, to: 'chaos-0' });
 }
 

@@ -68,7 +68,7 @@ webhooks: [{name: shops.example.com, sideEffects: None, admissionReviewVersions:
 });
 const file = (name: string) => shellQuote(join(folder, name));
 
-async function run(line: string, interruptAt?: RegExp) {
+async function runShell(line: string, interruptAt?: RegExp) {
   const script = `kubelab() { exec ${node} ${shellQuote(main)} "$@"; }; ${line}`;
   const child = spawn('sh', ['-c', script], { cwd: examples, env: { ...process.env, INIT_CWD: examples } });
   const output = { stdout: '', stderr: '' };
@@ -89,14 +89,14 @@ t.test(
   { timeout },
   async (t) => {
     const operator = `${node} ${file("it's elected.mjs")} state-in-memory '--kubeconfig={kubeconfig}'`;
-    const shakeResult = await run(
+    const shakeResult = await runShell(
       `${shake} --steps 1 --kinds restart -o json --junit ${file('out/shake.xml')} shop.yaml -- ${operator}`,
     );
     t.equal(shakeResult.code, 1, shakeResult.stderr);
     const { findings }: Report = JSON.parse(shakeResult.stdout);
     t.match(findings, [{ plan: 'step 1: restart', differences: [{ in: 'creations' }] }]);
     t.match(readFileSync(join(folder, 'out/shake.xml'), 'utf8'), 'tests="1" failures="1"');
-    t.match(await run(findings[0]?.command ?? ''), {
+    t.match(await runShell(findings[0]?.command ?? ''), {
       code: 1,
       stdout: /! the operator is killed while idle\n +the operator restarts\n +delete secrets/,
     });
@@ -107,7 +107,7 @@ t.test(
   "the webhooks of kubebuilder's layout are set up, and their downtime is not a finding",
   { timeout },
   async (t) => {
-    const { code, stdout, stderr } = await run(
+    const { code, stdout, stderr } = await runShell(
       `${shake.replace('crds.yaml', file('config/crd'))} --kinds down --jobs 2 --verbose ${file('v2.yaml')} \
       -- ${node} ${file('hooked.mjs')} {webhook-port}`,
     );
@@ -118,7 +118,7 @@ t.test(
 );
 
 t.test('an operator that never settles is reported even without a fault', { timeout }, async (t) => {
-  t.match(await run(`${shake} shop.yaml -- ${node} dist/shop.js status-loop`), {
+  t.match(await runShell(`${shake} shop.yaml -- ${node} dist/shop.js status-loop`), {
     code: 1,
     stdout: /no faults\n.*\n.*does not settle: .*books changes in \.status\.checkedAt/,
   });
@@ -132,12 +132,12 @@ t.test('the exit code is 2 for invalid input or an operator that cannot start', 
     [`${file('typo.yaml')} -- ${node} dist/shop.js`]: /fails without faults: line 2, .* no kind 'shoop'/,
   };
   for (const [rest, stderr] of Object.entries(rows))
-    t.match(await run(`${shake} ${rest}`), { code: 2, stderr }, rest);
+    t.match(await runShell(`${shake} ${rest}`), { code: 2, stderr }, rest);
 });
 
 t.test('Ctrl-C leaves no process and no folder', { timeout }, async (t) => {
   const started = /pid (\d+)\n/;
-  const { code, stderr } = await run(
+  const { code, stderr } = await runShell(
     `${shake} --verbose --directory ${file('clusters')} shop.yaml -- sh -c 'echo pid $$; exec sleep 600'`,
     started,
   );

@@ -18,7 +18,7 @@ const minimalTestCommand = [
 ];
 
 /** `ended` resolves when no process holds the output open any more, so a leaked process fails the test. */
-function run(t: Test, [program = '', ...args]: readonly string[], env: object = {}) {
+function startCommand(t: Test, [program = '', ...args]: readonly string[], env: object = {}) {
   const directory = t.testdir();
   const child = spawn(program, args, { env: { ...process.env, TMPDIR: directory, ...env } });
   t.teardown(() => void child.kill());
@@ -41,7 +41,7 @@ function run(t: Test, [program = '', ...args]: readonly string[], env: object = 
 t.test('the command gets KUBECONFIG, its arguments and stdio, and temporary files are removed', async (t) => {
   const script =
     'setsid sleep 600 & cat; grep -c server: "$KUBECONFIG"; echo "$@$KUBERNETES_SERVICE_HOST"; exit 7';
-  const { child, ended } = run(t, [...minimalTestCommand, '--', 'sh', '-c', script, 'sh', '--name', '$x *'], {
+  const { child, ended } = startCommand(t, [...minimalTestCommand, '--', 'sh', '-c', script, 'sh', '--name', '$x *'], {
     KUBERNETES_SERVICE_HOST: '127.0.0.1',
   });
   child.stdin.end('input\n');
@@ -49,7 +49,7 @@ t.test('the command gets KUBECONFIG, its arguments and stdio, and temporary file
 });
 
 t.test('SIGTERM is forwarded to the command, and the cluster is removed despite --keep', async (t) => {
-  const { child, printed, ended } = run(t, [
+  const { child, printed, ended } = startCommand(t, [
     ...minimalTestCommand,
     '--keep',
     '--',
@@ -70,7 +70,7 @@ t.test('in a terminal, the command can open /dev/tty and gets Ctrl-C once', asyn
     process.on('SIGTERM', () => process.exit(40 + count)); console.log('runs');`;
   const argv = [...minimalTestCommand, '--', process.execPath, '-e', counter];
   const line = argv.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
-  const { child, printed, ended } = run(t, ['script', '-qec', `exec ${line}`, '/dev/null'], {
+  const { child, printed, ended } = startCommand(t, ['script', '-qec', `exec ${line}`, '/dev/null'], {
     SHELL: '/bin/sh',
   });
   await printed('stdout', /runs/);
@@ -79,7 +79,7 @@ t.test('in a terminal, the command can open /dev/tty and gets Ctrl-C once', asyn
 });
 
 t.test('--keep prints a link that signs in to the dashboard', async (t) => {
-  const { child, printed, ended } = run(t, [...minimalTestCommand, '--keep', '--', 'sh', '-c', 'exit 3']);
+  const { child, printed, ended } = startCommand(t, [...minimalTestCommand, '--keep', '--', 'sh', '-c', 'exit 3']);
   const link = new URL(await printed('stderr', /http:\S+(?=\n)/));
   const login = await fetch(link, { redirect: 'manual' });
   const headers = { cookie: login.headers.get('set-cookie')?.split(';')[0] ?? '' };
@@ -94,7 +94,7 @@ t.test('--keep prints a link that signs in to the dashboard', async (t) => {
 });
 
 t.test('the error names a wrong flag, and no file is left', async (t) => {
-  const { code, files, stderr } = await run(t, [...minimalTestCommand, '--crds', 'missing', '--', 'true'])
+  const { code, files, stderr } = await startCommand(t, [...minimalTestCommand, '--crds', 'missing', '--', 'true'])
     .ended;
   t.strictSame([code, files], [2, []]);
   t.match(stderr, /^kubelab: --crds names '.*missing', which cannot be read/);
@@ -106,11 +106,11 @@ t.test('errors name flags, not the options of the library', async (t) => {
     ['--ready-timeout', '1h30m', /^kubelab: --ready-timeout must be from 1s to 10m/],
     ['--controllers', 'typo', /^kubelab: --controllers must be names from deployment, /],
   ] as const)
-    t.match(await run(t, [...minimalTestCommand, flag, value, '--', 'true']).ended, { code: 2, stderr });
+    t.match(await startCommand(t, [...minimalTestCommand, flag, value, '--', 'true']).ended, { code: 2, stderr });
 });
 
 t.test('through the Compose wrapper, `kubelab test` fails and suggests npx', async (t) => {
-  const { ended } = run(t, [...minimalTestCommand, '--', 'true'], { KUBELAB_SHARED_DIRECTORY: '/home/ann' });
+  const { ended } = startCommand(t, [...minimalTestCommand, '--', 'true'], { KUBELAB_SHARED_DIRECTORY: '/home/ann' });
   t.match(await ended, { code: 2, stderr: /Use npx --no kubelab test/ });
 });
 
@@ -128,13 +128,13 @@ t.test('a program that cannot start has the exit code that a shell gives it', as
 
 t.test('a process that ignores SIGTERM is killed after the grace period', async (t) => {
   const output = new EventTarget();
-  const runs = once(output, 'data');
+  const firstOutput = once(output, 'data');
   const tree = await startProcessTree({
     command: ['sh', '-c', 'trap "" TERM; echo runs; exec sleep 600'],
     env: process.env,
     onOutput: () => output.dispatchEvent(new Event('data')),
   });
-  await runs;
+  await firstOutput;
   await tree.end(50);
   t.equal(await tree.exited, 137);
 });

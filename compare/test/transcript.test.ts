@@ -77,7 +77,7 @@ t.test('a scenario that fails on both control planes is reported as broken', asy
 
 t.test('a random sequence is shrunk to the steps that reproduce the difference', async (t) => {
   // This fake comparison reports a difference when a Service is patched after its creation.
-  const run = async (scenario: Scenario) => {
+  const runFakeComparison = async (scenario: Scenario) => {
     const expected: Record<string, boolean> = {};
     const actual: Record<string, boolean> = {};
     let [exists, differs] = [false, false];
@@ -98,7 +98,7 @@ t.test('a random sequence is shrunk to the steps that reproduce the difference',
     await scenario.run(session as Session);
     return outcomeOf(scenario, expected, actual);
   };
-  const shrinkSeed = async (seed: number) => (await searchSeed(subjects[0], seed, run)).steps.join('\n');
+  const shrinkSeed = async (seed: number) => (await searchSeed(subjects[0], seed, runFakeComparison)).steps.join('\n');
   const seeds = Array.from({ length: 20 }, (_, index) => index + 1);
   const results = await Promise.all(seeds.map(shrinkSeed));
   const failingSequences = results.filter((text) => text !== '');

@@ -36,7 +36,7 @@ export async function runBehaviours(
   const outcomes = new Map<Behaviour, Outcome>();
   const servers = { connection, webhooks: await WebhookServer.start() };
   let count = 0;
-  const run = async (behaviour: Behaviour) => {
+  const runAttempt = async (behaviour: Behaviour) => {
     count += 1;
     const latest = await runOne(servers, facts, behaviour, `conformance-${runId}-${count}`);
     const outcome = afterRetry(outcomes.get(behaviour), latest);
@@ -47,7 +47,7 @@ export async function runBehaviours(
   const toRetry: Behaviour[] = [];
   const work = async () => {
     for (let nextCheck = waiting.shift(); nextCheck !== undefined; nextCheck = waiting.shift()) {
-      const outcome = await run(nextCheck);
+      const outcome = await runAttempt(nextCheck);
       if (outcome.state === 'fails' && !isKnownFailure(outcome)) {
         toRetry.push(nextCheck);
         reportFirst?.(outcome);
@@ -55,7 +55,7 @@ export async function runBehaviours(
     }
   };
   await Promise.all(Array.from({ length: jobs }, work));
-  for (const behaviour of toRetry) report(await run(behaviour));
+  for (const behaviour of toRetry) report(await runAttempt(behaviour));
   servers.webhooks.stop();
   return behaviours.flatMap((behaviour) => outcomes.get(behaviour) ?? []);
 }

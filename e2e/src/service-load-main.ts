@@ -15,10 +15,10 @@ let answered = 0;
 const nowMs = () => performance.timeOrigin + performance.now();
 const sendToParent = (message: LoadMessage) => process.send?.(message);
 
-process.once('message', (config) => void run(config as LoadConfig));
+process.once('message', (config) => void runClients(config as LoadConfig));
 process.on('disconnect', () => process.exit(isStopping ? 0 : 1));
 
-async function run({ urls, clients, pauseMs }: LoadConfig): Promise<void> {
+async function runClients({ urls, clients, pauseMs }: LoadConfig): Promise<void> {
   process.on('message', () => {
     isStopping = true;
   });

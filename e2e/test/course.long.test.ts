@@ -5,8 +5,8 @@ import { runChapterInTab } from '../src/chapters.js';
 import { chapterFiles, readCourseFile, mustRunLine, type RunLine, tryExercises } from '../src/course.js';
 
 /** Runs the course's exercises and chapters against the simulated browser cluster, in virtual time. */
-const run = await startRun();
-const runCommand: RunLine = (line) => shell(run, line);
+const simulation = await startRun();
+const runCommand: RunLine = (line) => shell(simulation, line);
 const mustSucceed = (line: string) => mustRunLine(runCommand, line);
 
 t.test('each exercise fails its check until its solution is applied', (t) =>

@@ -39,7 +39,7 @@ async function open(path: string, selector: string): Promise<void> {
   await waitForVisible(selector);
 }
 
-async function run(command: string): Promise<void> {
+async function runInTerminal(command: string): Promise<void> {
   const prompt = page.getByLabel('Command', { exact: true });
   await prompt.fill(command);
   await prompt.press('Enter');
@@ -73,11 +73,11 @@ t.test('the topology keeps a failure visible while a client repeats a change', w
   await press('Terminal');
   const create = (name: string, image: string) =>
     `kubectl create deployment ${name} --image=${image} --replicas=3; kubectl expose deployment ${name} --port=80`;
-  await run(`${create('web', 'nginx')}; kubectl rollout status deployment/web; curl web`);
-  await run(`${create('payment-gateway', 'kubelab/missing')}; kubectl create configmap tick`);
+  await runInTerminal(`${create('web', 'nginx')}; kubectl rollout status deployment/web; curl web`);
+  await runInTerminal(`${create('payment-gateway', 'kubelab/missing')}; kubectl create configmap tick`);
   await press('Kill the leader');
   await page.locator('.happenings li', { hasText: 'is back after' }).waitFor();
-  await run('for n in 1 2 3 4; do kubectl label --overwrite configmap tick n=$n; done; curl payment-gateway');
+  await runInTerminal('for n in 1 2 3 4; do kubectl label --overwrite configmap tick n=$n; done; curl payment-gateway');
   await page.locator('.happenings li', { hasText: 'changed ConfigMap default/tick4 times' }).waitFor();
   t.notMatch(await page.locator('.happenings li').first().textContent(), 'ConfigMap');
   await waitForVisible('.connections-strip');

@@ -7,8 +7,8 @@ import { readCourseFile, mustRunLine, type RunLine, tryRepairs } from '../src/co
  * Tests exercises in the simulated browser cluster: alternative solutions, cleanup, permissions and custom
  * exercise files.
  */
-const run = await startRun();
-const runCommand: RunLine = (line) => shell(run, line);
+const simulation = await startRun();
+const runCommand: RunLine = (line) => shell(simulation, line);
 const mustSucceed = (line: string) => mustRunLine(runCommand, line);
 const options = { timeout: 300_000 };
 const [, guideExample = ''] = /```yaml\n(.*?)```/s.exec(readCourseFile('teachers.md')) ?? [];
@@ -16,7 +16,7 @@ const [, guideExample = ''] = /```yaml\n(.*?)```/s.exec(readCourseFile('teachers
 /** Starts the example exercise from teachers.md, with additional setup steps. */
 function startCustom(...steps: readonly string[]) {
   const lines = steps.map((step) => `  - ${step}\n`).join('');
-  run.cluster.user.files.set('closed.yaml', guideExample.replace('check:', `${lines}check:`));
+  simulation.cluster.user.files.set('closed.yaml', guideExample.replace('check:', `${lines}check:`));
   return runCommand('kubelab exercise start ./closed.yaml');
 }
 

@@ -9,22 +9,22 @@ import { expectDocumentedResult, expectNoTemporaryGrant, prompt, stepThroughLab 
  * Tests the labs (guided fault scenarios), their suggested commands and scenario cleanup. They run in virtual
  * time on the simulated browser cluster. chaos-0 is the component that executes scenarios.
  */
-const run = await startRun();
-const runCommand: RunLine = (line) => shell(run, line);
+const simulation = await startRun();
+const runCommand: RunLine = (line) => shell(simulation, line);
 const mustSucceed = (line: string) => mustRunLine(runCommand, line);
-const { labs } = await callComponent<{ labs: LabSummary[] }>(run, 'chaos-0', 'lab.list');
+const { labs } = await callComponent<{ labs: LabSummary[] }>(simulation, 'chaos-0', 'lab.list');
 const options = { timeout: 300_000 };
 const isEndless = (line: string) => / (-w|--follow|logs -f)\b/.test(line);
 
 /** Starts a command, and collects its output. */
 async function startCommand(line: string) {
-  const command: { id: number; output: string; code?: number } = { id: run.marks().length, output: '' };
-  run.shellListeners.add((event) => {
+  const command: { id: number; output: string; code?: number } = { id: simulation.marks().length, output: '' };
+  simulation.shellListeners.add((event) => {
     if (event.id !== command.id) return;
     if (event.type === 'output') command.output += event.text;
     if (event.type === 'exit') command.code = event.code;
   });
-  await run.apply({ type: 'command', line });
+  await simulation.apply({ type: 'command', line });
   return command;
 }
 
@@ -33,7 +33,7 @@ for (const { name, look, show } of labs)
     t.ok(show, 'the lab specifies which parts of the diagram to show');
     const lab = await startCommand(`kubelab scenario run ${name} --step`);
     const waitForPrompt = () =>
-      until(run, () => lab.code !== undefined || (lab.output.endsWith('.\n') && prompt.test(lab.output)));
+      until(simulation, () => lab.code !== undefined || (lab.output.endsWith('.\n') && prompt.test(lab.output)));
     await waitForPrompt();
     const watches = [];
     for (const line of look)
@@ -47,17 +47,17 @@ for (const { name, look, show } of labs)
     };
     await stepThroughLab(
       t,
-      { read, pressEnter: () => run.apply({ type: 'typed', of: lab.id, text: '\n' }) },
+      { read, pressEnter: () => simulation.apply({ type: 'typed', of: lab.id, text: '\n' }) },
       runCommand,
     );
     for (const { line, watch } of watches) {
       t.ok(!watch.code && watch.output.trim().includes('\n'), line, watch);
-      await run.apply({ type: 'cancel', of: watch.id });
+      await simulation.apply({ type: 'cancel', of: watch.id });
     }
   });
 
 t.test("the labs' faults are recorded as resolved incidents", async (t) => {
-  await pass(run, 10_000);
+  await pass(simulation, 10_000);
   const output = await mustSucceed('kubelab incidents');
   t.match(output, /resolved .* disk of leader: full$/m);
   t.notMatch(output, /ongoing/);
@@ -75,7 +75,7 @@ const applyPriorityClass = (metadata: string) =>
 
 /** Writes a scenario file with these steps, and returns the command that runs it. */
 function customScenario(...steps: readonly string[]): string {
-  run.cluster.user.files.set(
+  simulation.cluster.user.files.set(
     'own.yaml',
     `verdict: false\nsteps:\n${steps.map((step) => `  - ${step}\n`).join('')}`,
   );
@@ -95,7 +95,7 @@ for (const end of ['an interruption', 'a crash of chaos-0'])
         'sleep: 1h',
       ),
     );
-    await until(run, () => scenario.output.includes('space exceeded'));
+    await until(simulation, () => scenario.output.includes('space exceeded'));
     const isAllowed = async (request: string) =>
       (await runCommand(`kubectl auth can-i ${request} --as=kubelab:chaos-0`)).code === 0;
     t.ok(await isAllowed('patch priorityclasses/lab-own'));
@@ -106,9 +106,9 @@ for (const end of ['an interruption', 'a crash of chaos-0'])
       'patch clusterroles/kubelab:scenario-loan',
     ])
       t.notOk(await isAllowed(request), request);
-    if (end === 'an interruption') await run.apply({ type: 'cancel', of: scenario.id });
+    if (end === 'an interruption') await simulation.apply({ type: 'cancel', of: scenario.id });
     else await mustSucceed('kubelab kill chaos-0');
-    await pass(run, 12_000);
+    await pass(simulation, 12_000);
     await expectNoTemporaryGrant(t, runCommand);
     t.notMatch(await mustSucceed('kubectl get secrets,nodes --show-labels'), /own/);
     t.match(await runCommand(customScenario('wait: ready', 'expect: writes go on through etcd-raft-0')), {
@@ -117,7 +117,7 @@ for (const end of ['an interruption', 'a crash of chaos-0'])
   });
 
 t.test('a scenario gets no temporary grant for objects that belong to others', options, async (t) => {
-  run.cluster.user.files.set(
+  simulation.cluster.user.files.set(
     'mine.yaml',
     'apiVersion: scheduling.k8s.io/v1\nkind: PriorityClass\nmetadata: { name: mine }\nvalue: 5',
   );
@@ -136,7 +136,7 @@ t.test('a scenario gets no temporary grant for objects that belong to others', o
  * Runs a scenario or exercise with the certificate of an operator, and returns the last event or the refusal.
  */
 async function runAs(commonName: string, method: string, head: object): Promise<string> {
-  const { wire, tls, components } = run.cluster.user;
+  const { wire, tls, components } = simulation.cluster.user;
   const identity = { commonName, organizations: ['kubelab:operators'] };
   const addresses = [components['chaos-0'] ?? []].flat();
   const engine = dialWire(wire, { addresses, tls: { ...tls, identity }, to: 'chaos-0' });
@@ -147,7 +147,7 @@ async function runAs(commonName: string, method: string, head: object): Promise<
     return last;
   };
   return runUntilSettled(
-    run,
+    simulation,
     follow()
       .catch(String)
       .finally(() => engine.close()),
@@ -157,7 +157,7 @@ async function runAs(commonName: string, method: string, head: object): Promise<
 t.test('a scenario file gets no permissions that its user lacks', options, async (t) => {
   await mustSucceed('kubectl create rolebinding learner --clusterrole=admin --user=learner');
   // Each apiserver learns of the binding through its watch.
-  await pass(run, 2_000);
+  await pass(simulation, 2_000);
   const runStep = (step: string, user = 'learner', as?: object) =>
     runAs(user, 'scenario.run', { scenario: `verdict: false\nsteps: [{ ${step} }]`, as });
   const apply = (type: string, namespace: string) =>
@@ -198,11 +198,11 @@ t.test('scenario cleanup keeps the objects and labels that the user created', op
       'sleep: 2s',
     ),
   );
-  await until(run, () => scenario.output.includes('patch configmap'));
+  await until(simulation, () => scenario.output.includes('patch configmap'));
   await mustSucceed(
     'kubectl delete cm replaced && kubectl create configmap replaced && kubectl label cm shared mine=b',
   );
-  await until(run, () => scenario.code !== undefined);
+  await until(simulation, () => scenario.code !== undefined);
   t.equal(scenario.code, 0);
   t.match(
     await mustSucceed('kubectl get namespace/kept cm/replaced cm/shared --show-labels'),
@@ -214,9 +214,9 @@ t.test('a stopped etcd member does not block scenario cleanup', options, async (
   const scenario = await startCommand(
     customScenario('store: leave 0 MiB', 'expect: writes stop through etcd-raft-1', 'sleep: 3s'),
   );
-  await until(run, () => scenario.output.includes('space exceeded'));
+  await until(simulation, () => scenario.output.includes('space exceeded'));
   await mustSucceed('kubelab stop etcd-raft-1');
-  await until(run, () => scenario.code !== undefined);
+  await until(simulation, () => scenario.code !== undefined);
   t.match(scenario.output, 'no response from etcd-raft-1');
   t.match(await runCommand(customScenario('wait: writes go on through etcd-raft-0')), { code: 0 });
 });

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import { root } from '../src/cluster.js';
 
-const run = (program: string, ...args: readonly string[]) =>
+const runProgram = (program: string, ...args: readonly string[]) =>
   spawnSync(process.execPath, [`dist/${program}`, ...args], { cwd: root, encoding: 'utf8' });
 
 t.test('each program in dist prints a usage line with its own name', async (t) => {
@@ -27,7 +27,7 @@ t.test('each program in dist prints a usage line with its own name', async (t) =
   );
   t.ok(programs.includes('apiserver.mjs') && programs.includes('etcd-raft.mjs'));
   for (const program of programs) {
-    const { status, stdout } = run(program, '--help');
+    const { status, stdout } = runProgram(program, '--help');
     t.equal(status, 0, program);
     t.match(stdout, program === 'kubelab.mjs' ? 'Usage: kubelab' : `Usage: node dist/${program} `);
   }
@@ -36,7 +36,7 @@ t.test('each program in dist prints a usage line with its own name', async (t) =
 t.test('stack traces of a bundled program point to the TypeScript sources', async (t) => {
   const common = ['--name', 'x', '--listen', '127.0.0.1:1', '--log-level', 'debug'];
   const tls = ['ca-file', 'cert-file', 'key-file'].flatMap((flag) => [`--${flag}`, '/nowhere']);
-  const { status, stderr } = run('endpoint.mjs', ...common, ...tls, '--forward', '127.0.0.1:2=127.0.0.1:3');
+  const { status, stderr } = runProgram('endpoint.mjs', ...common, ...tls, '--forward', '127.0.0.1:2=127.0.0.1:3');
   t.equal(status, 1);
   t.match(stderr, /cannot start: .*\/nowhere/);
   t.match(stderr, `${join(root, 'packages/pki/src/load.ts')}:`);

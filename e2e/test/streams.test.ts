@@ -141,9 +141,9 @@ t.test('attach: shows new output', async (t) => {
 
 t.test('run -i and run -it: input for a container, and its exit code', async (t) => {
   for (const { name, kubectl } of versions()) {
-    const run = ['run', 'asked', '--rm', '--restart=Never', '--image=busybox'];
+    const runArgs = ['run', 'asked', '--rm', '--restart=Never', '--image=busybox'];
     const attached = await kubectl.result(
-      [...run, '-i', '--', '-c', 'read a; echo "got $a"; exit 4'],
+      [...runArgs, '-i', '--', '-c', 'read a; echo "got $a"; exit 4'],
       'this\n',
     );
     t.match(attached.stdout, /got this/, name);
@@ -151,7 +151,7 @@ t.test('run -i and run -it: input for a container, and its exit code', async (t)
     const script = 'read line; echo "line: $line"; stty size; exit 6';
     const { text, code } = await runInTerminal(
       kubectl,
-      [...run, '-it', '--', '-c', script],
+      [...runArgs, '-it', '--', '-c', script],
       /try pressing enter/,
       'typed\n',
     );

@@ -28,7 +28,7 @@ const site = await serveSite({
 /** Returns the link to a run in Node.js, without the browser bundle and its shims. */
 async function recordRunInNodeJs(): Promise<string> {
   const [, content] = [...site.files].find(([name]) => /site-\w+\.json$/.test(name)) ?? [];
-  const run = await startRun(11, JSON.parse(String(content)));
+  const simulation = await startRun(11, JSON.parse(String(content)));
   const lines = [
     'kubectl create deployment web --image=nginx --replicas=3',
     'kubectl expose deployment web --port=80',
@@ -41,14 +41,14 @@ async function recordRunInNodeJs(): Promise<string> {
     `kubectl logs $(kubectl get pods -o json | jq -r '.items[].metadata.name' | awk 'NR == 2')`,
   ];
   for (const line of lines) {
-    const { code, output } = await shell(run, line);
+    const { code, output } = await shell(simulation, line);
     if (code !== 0) throw new Error(`${line}: ${output}`);
   }
-  await callComponent(run, 'chaos-0', 'verdict.start');
-  const [heartbeat] = (await run.step('all')).pending;
-  await run.apply({ type: 'drop', message: heartbeat?.id ?? 0 });
-  await pass(run, 2_000);
-  return linkOf(run);
+  await callComponent(simulation, 'chaos-0', 'verdict.start');
+  const [heartbeat] = (await simulation.step('all')).pending;
+  await simulation.apply({ type: 'drop', message: heartbeat?.id ?? 0 });
+  await pass(simulation, 2_000);
+  return linkOf(simulation);
 }
 
 async function momentOf(page: Page): Promise<unknown> {

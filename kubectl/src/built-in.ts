@@ -28,7 +28,7 @@ export async function builtInKubectl(
 ): Promise<number> {
   const context = { ...baseContext, verbs: [...ownVerbs, ...moreVerbs] };
   const errors: KubectlError[] = [];
-  await run(context, raw, errors).catch((error: unknown) => errors.push(toKubectlError(error)));
+  await runCommand(context, raw, errors).catch((error: unknown) => errors.push(toKubectlError(error)));
   for (const { text, amongOthers } of errors)
     if (text !== '') context.terminal.progress(errors.length > 1 ? amongOthers : text);
   return errors.at(-1)?.exitCode ?? 0;
@@ -36,7 +36,7 @@ export async function builtInKubectl(
 
 type ContextWithVerbs = KubectlContext & { readonly verbs: readonly Verb[] };
 
-async function run(context: ContextWithVerbs, raw: readonly string[], errors: KubectlError[]): Promise<void> {
+async function runCommand(context: ContextWithVerbs, raw: readonly string[], errors: KubectlError[]): Promise<void> {
   const { verbs } = context;
   const { words, rest } = leadingWords(raw);
   const wantsHelp = words[0] === 'help';

@@ -145,7 +145,7 @@ const parts = new Map();
 function load(module, path, file) {
   parts.set(path, { module });
   const text = readFileSync(file, 'latin1'); // The build escapes all other characters.
-  const run = compiled(path, text).runInThisContext();
+  const moduleWrapper = compiled(path, text).runInThisContext();
   const defaultRequire = createRequire(path);
   const requirePart = (name) => {
     const partPath = join(dirname(path), name);
@@ -155,7 +155,7 @@ function load(module, path, file) {
     return parts.get(partPath).module.exports;
   };
   if (file !== path) closeSync(file);
-  run.call(
+  moduleWrapper.call(
     module.exports,
     module.exports,
     Object.assign(requirePart, defaultRequire),

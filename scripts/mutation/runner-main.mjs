@@ -20,7 +20,7 @@ async function load({ modules, testUrls }) {
   return { outcome: 'passed', names: tests.map(({ name }) => name) };
 }
 
-async function run({ name, body }) {
+async function runTest({ name, body }) {
   const running = runSubtest(name, { timeout: 0, diagnostic: false, silent: true }, body);
   await running;
   return { outcome: running.subtest.passing() ? 'passed' : 'failed' };
@@ -34,7 +34,7 @@ process.on('message', async ({ suite, test, mutant }) => {
   process.channel.unref();
   reached.clear();
   activeMutant = mutant;
-  const result = suite === undefined ? await run(tests[test]) : await load(suite);
+  const result = suite === undefined ? await runTest(tests[test]) : await load(suite);
   process.channel.ref();
   process.send({ reached: [...reached], ...result });
 });

@@ -56,12 +56,12 @@ const tests = candidates.filter(
   (test) => values.time === undefined || virtualTime.test(test) === (values.time === 'virtual'),
 );
 if (values.list) for (const test of tests) console.log(test);
-const failed = values.list ? [] : await run(tests);
+const failed = values.list ? [] : await buildAndRun(tests);
 for (const note of notes) console.log(`# ${note}`);
 process.exit(failed.length === 0 ? 0 : 1);
 
 /** @type {(tests: string[]) => Promise<string[]>} */
-async function run(tests) {
+async function buildAndRun(tests) {
   compile();
   if (tests.length === 0) return [];
   const users = graph.usersOf([bundles]);

@@ -75,12 +75,12 @@ export interface RunResult {
  */
 export async function runSeed(options: RunOptions): Promise<RunResult> {
   const { startEtcdRaft } = await importWith('@kubelab/etcd-raft', options.plantedBug);
-  return new Run(options, startEtcdRaft).run();
+  return new SimulationRun(options, startEtcdRaft).run();
 }
 
 type RunClient = (name: string) => Promise<void>;
 
-class Run {
+class SimulationRun {
   readonly #options: RunOptions;
   readonly #simulation: Simulation;
   readonly #settings: Settings;

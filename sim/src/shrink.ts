@@ -16,7 +16,7 @@ const runsMax = 300;
 export async function shrinkSchedule(
   whole: Schedule,
   fails: (schedule: Schedule) => Promise<boolean>,
-  progress: (schedule: Schedule, runs: number) => void,
+  progress: (schedule: Schedule, runCount: number) => void,
 ): Promise<Schedule> {
   let best = whole;
   let runs = 0;

@@ -8,7 +8,7 @@ import { createGzip } from 'node:zlib';
 import { blobsOf, decompressed, ImageStore, loadImages, machineArchitecture } from '@kubelab/registry';
 import { MockRegistry } from '@kubelab/registry/mock';
 import { createRealWorld } from '@kubelab/world';
-import { run } from './commands.js';
+import { runCommand } from './commands.js';
 
 export const sources = ['archive', 'registry'] as const;
 export type Source = (typeof sources)[number];
@@ -80,13 +80,13 @@ async function publish(folder: string, registry: MockRegistry, options: ImageOpt
   await writeFile(join(workDirectory, 'config.json'), JSON.stringify(config));
   await writeFile(join(workDirectory, 'manifest.json'), JSON.stringify(manifest));
   const archive = join(folder, 'image.tar');
-  await run('tar', ['-cf', archive, '-C', workDirectory, ...layers, 'config.json', 'manifest.json']);
+  await runCommand('tar', ['-cf', archive, '-C', workDirectory, ...layers, 'config.json', 'manifest.json']);
   if (options.sources.includes('registry')) {
     const blobs = layers.map((layer) => buffer(read(layer).pipe(createGzip({ level: 3 }))));
     registry.addImage('kubelab-bench', '1', await Promise.all(blobs), config);
   }
-  await run('rm', ['-rf', workDirectory]);
-  await run('sync', [archive]);
+  await runCommand('rm', ['-rf', workDirectory]);
+  await runCommand('sync', [archive]);
   return { folder, archive, references, sources: options.sources };
 }
 
@@ -113,8 +113,8 @@ async function extractLayers(workDirectory: string, path: string): Promise<strin
  * binary, which compress like the programs in real images.
  */
 async function generateLayers(workDirectory: string, megabytes: number): Promise<string[]> {
-  const libraries = (await run('ldd', ['/bin/sleep'])).match(/\/\S+/g) ?? [];
-  await run('tar', ['-chf', join(workDirectory, '0.tar'), '/bin/sleep', ...libraries]);
+  const libraries = (await runCommand('ldd', ['/bin/sleep'])).match(/\/\S+/g) ?? [];
+  await runCommand('tar', ['-chf', join(workDirectory, '0.tar'), '/bin/sleep', ...libraries]);
   const content = await readFile(process.execPath);
   for (let index = 0; index * fileBytes < megabytes * 1e6; index += 1) {
     const folder = join(workDirectory, 'data', String(Math.floor(index / filesPerFolder)));
@@ -122,7 +122,7 @@ async function generateLayers(workDirectory: string, megabytes: number): Promise
     const start = (index * fileBytes) % (content.length - fileBytes);
     await writeFile(join(folder, String(index)), content.subarray(start, start + fileBytes));
   }
-  await run('tar', [
+  await runCommand('tar', [
     '-cf',
     join(workDirectory, '1.tar'),
     '--owner=0',

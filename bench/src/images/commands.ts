@@ -11,7 +11,7 @@ export type Metrics = Map<string, number>;
  * Runs a command and returns its stdout. It must not block, because this process also serves the mock
  * registry that the command may pull from.
  */
-export async function run(
+export async function runCommand(
   command: string,
   args: readonly string[],
   env: NodeJS.ProcessEnv = {},
@@ -22,7 +22,7 @@ export async function run(
 }
 
 export function kubelab(checkout: string, args: readonly string[], env?: NodeJS.ProcessEnv): Promise<string> {
-  return run(process.execPath, [join(checkout, 'dist/kubelab.mjs'), ...args], env);
+  return runCommand(process.execPath, [join(checkout, 'dist/kubelab.mjs'), ...args], env);
 }
 
 export async function measureSeconds(work: () => Promise<unknown>): Promise<number> {

@@ -9,7 +9,7 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import { createRealWorld } from '@kubelab/world';
 import type { BenchImage } from './bench-image.js';
-import { kubelab, type Metrics, measureSeconds, run } from './commands.js';
+import { kubelab, type Metrics, measureSeconds, runCommand } from './commands.js';
 
 export const lightCluster = { members: 1, apiservers: 1, schedulers: 1, controllerManagers: 1 };
 const pollMs = 50;
@@ -95,6 +95,6 @@ async function readyTransition(api: Client): Promise<string> {
 }
 
 async function kubeletPeakMiB(data: string): Promise<number> {
-  const pid = await run('pgrep', ['--oldest', '--full', `kubelet.mjs .*${data}/node-1`]);
+  const pid = await runCommand('pgrep', ['--oldest', '--full', `kubelet.mjs .*${data}/node-1`]);
   return peakMiB(await readFile(`/proc/${pid.trim()}/status`, 'utf8'));
 }

@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import { machine } from '../machine.js';
 import { median } from '../median.js';
 import { type BenchImage, type ImageOptions, sources, withBenchImage } from './bench-image.js';
-import { kubelab, type Metrics, run } from './commands.js';
+import { kubelab, type Metrics, runCommand } from './commands.js';
 import { measureFirstUse } from './first-use.js';
 import { measureContainerd, measureDocker } from './peers.js';
 import { cacheEnvironment, measureRerun } from './rerun.js';
@@ -64,7 +64,7 @@ async function candidatesOf(
 ): Promise<Candidate[]> {
   if (part === 'docker' || part === 'containerd') {
     const args = part === 'docker' ? ['version', '--format={{.Server.Version}}'] : ['--version'];
-    const version = /\d+\.\d+\.\d+/.exec(await run(part, args));
+    const version = /\d+\.\d+\.\d+/.exec(await runCommand(part, args));
     const measure = part === 'docker' ? measureDocker : measureContainerd;
     return [{ name: `${part} ${version}`, measure: () => measure(image) }];
   }

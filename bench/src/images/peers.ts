@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { mkdtemp, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { BenchImage } from './bench-image.js';
-import { type Metrics, measureSeconds, run } from './commands.js';
+import { type Metrics, measureSeconds, runCommand } from './commands.js';
 
 const container = 'kubelab-bench';
 
@@ -12,7 +12,7 @@ const container = 'kubelab-bench';
  * engine must share this process's network namespace, and must not have the image's layers yet.
  */
 export async function measureDocker({ archive, references, sources }: BenchImage): Promise<Metrics> {
-  const docker = (...args: string[]) => run('docker', args);
+  const docker = (...args: string[]) => runCommand('docker', args);
   const metrics: Metrics = new Map();
   for (const source of sources) {
     const seconds = await measureSeconds(async () => {
@@ -38,7 +38,7 @@ export async function measureContainerd({ folder, archive, references, sources }
   const flags = [address, `--config=${home}/config.toml`, `--root=${home}/root`, `--state=${home}/state`];
   const daemon = spawn('containerd', flags, { stdio: 'ignore' });
   await once(daemon, 'spawn');
-  const ctr = (...args: string[]) => run('ctr', [address, '--connect-timeout=60s', ...args]);
+  const ctr = (...args: string[]) => runCommand('ctr', [address, '--connect-timeout=60s', ...args]);
   const metrics: Metrics = new Map();
   try {
     await ctr('version');

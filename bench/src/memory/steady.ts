@@ -37,9 +37,9 @@ export async function benchSteadyWork(options: Options): Promise<void> {
   const report = new SteadyReport(json);
   if (snapshotDirectory === undefined) return measureCluster(options, report);
   const stopping = new AbortController();
-  const run = { root, seconds, directory: resolve(snapshotDirectory) };
+  const snapshotRun = { root, seconds, directory: resolve(snapshotDirectory) };
   // If the snapshot cluster fails, the error is only reported, so that hours of measurements are not lost.
-  const snapshots = runSnapshotCluster(run, stopping.signal).catch((error: unknown) => {
+  const snapshots = runSnapshotCluster(snapshotRun, stopping.signal).catch((error: unknown) => {
     process.stderr.write(`no heap snapshots: ${messageOf(error)}\n`);
     process.exitCode = 1;
     return [];

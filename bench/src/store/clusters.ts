@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { flagArgs } from '../flags.js';
 import type { DriverReport, DriverTask } from './job.js';
 
-const run = promisify(execFile);
+const execFileAsync = promisify(execFile);
 const members = [0, 1, 2] as const;
 const jobTimeoutMs = 900_000;
 const driverOutputBytesMax = 1 << 20;
@@ -71,7 +71,7 @@ export abstract class BenchCluster {
     const [program = '', ...args] = this.driver();
     const endpoints = members.map((member) => this.endpoint(member));
     const task: DriverTask = { ...job, endpoints, ...this.tlsOf('driver') };
-    const { stdout } = await run(program, [...args, JSON.stringify(task)], {
+    const { stdout } = await execFileAsync(program, [...args, JSON.stringify(task)], {
       timeout: jobTimeoutMs,
       maxBuffer: driverOutputBytesMax,
     });
@@ -91,7 +91,7 @@ export abstract class BenchCluster {
       `--key=${keyFile}`,
     ];
     const startedMs = performance.now();
-    await run('etcdctl', [...connection, 'snapshot', 'save', file], {
+    await execFileAsync('etcdctl', [...connection, 'snapshot', 'save', file], {
       timeout: jobTimeoutMs,
       env: { ...process.env, ETCDCTL_API: '3' },
     });

@@ -22,7 +22,7 @@ export const scenarioCommands =
       .description(
         `run ${runWithTests ? 'a failover test, ' : ''}a lab or your own fault scenario in the running cluster`,
       );
-    const run: Command = withEngineOptions(scenario.command('run'))
+    const runCommand: Command = withEngineOptions(scenario.command('run'))
       .description('run a lab or a scenario file; exits with 1 if an expectation is not met')
       .argument(
         runWithTests === undefined ? '<file-or-lab>' : '[file-or-lab]',
@@ -47,15 +47,15 @@ export const scenarioCommands =
           scenario: string | undefined,
           options: EngineOptions & { output: 'text' | 'json'; step: boolean },
         ) => {
-          requireAppOrScenario(run, scenario);
-          if (runWithTests !== undefined && (scenario ?? run.getOptionValue('app')) !== undefined)
+          requireAppOrScenario(runCommand, scenario);
+          if (runWithTests !== undefined && (scenario ?? runCommand.getOptionValue('app')) !== undefined)
             return withExitCode(runWithTests({ ...options, scenario }));
-          if (scenario === undefined) return run.error("error: missing required argument 'file-or-lab'");
+          if (scenario === undefined) return runCommand.error("error: missing required argument 'file-or-lab'");
           const { runScenario } = host.actions ?? (await import('../actions/faults/scenario.js'));
           await withExitCode(runScenario(host, getDataDirectory(), { ...options, scenario }));
         },
       );
-    if (runWithTests !== undefined) addFailoverOptions(run);
+    if (runWithTests !== undefined) addFailoverOptions(runCommand);
     withEngineOptions(scenario.command('list'))
       .description('list the labs, which are the built-in scenarios in examples/labs')
       .addOption(outputOption('text'))

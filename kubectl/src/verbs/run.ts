@@ -41,7 +41,7 @@ export const run: Verb = {
     const attaches = args.has('attach', args.has('stdin'));
     if (args.has('tty') && !args.has('stdin'))
       throw session.usageError('-i/--stdin is required for containers with -t/--tty=true');
-    if (args.has('expose')) return runExposed(session, pod);
+    if (args.has('expose')) return createPodAndService(session, pod);
     if (args.has('rm') && !attaches)
       throw session.usageError('--rm should only be used for attached containers');
     if (!attaches) return session.create(podKind, pod);
@@ -64,7 +64,7 @@ export const run: Verb = {
   },
 };
 
-async function runExposed(session: Session, pod: KubeObject): Promise<void> {
+async function createPodAndService(session: Session, pod: KubeObject): Promise<void> {
   const { args } = session;
   const port = args.integer('port');
   if (port === undefined) throw session.usageError('--port must be set when exposing a service');

@@ -103,7 +103,7 @@ export async function runControllers<Base extends ControllerBase>(
   const tracerOption = tracer === undefined ? {} : { tracer };
   const informers = new SharedInformers(base);
   let requested: Map<KindInfo, AnyInformer> | undefined;
-  const run: ControllerRun = {
+  const runContext: ControllerRun = {
     informer: <T extends KubeObject>(kind: KindInfo) => {
       const informer = informers.get<T>(kind);
       requested?.set(kind, informer);
@@ -117,7 +117,7 @@ export async function runControllers<Base extends ControllerBase>(
     const queue = new WorkQueue(base.world, base.queueMetrics?.of(controller.name));
     const events = base.events.as(controller.eventSource ?? `${controller.name}-controller`);
     requested = new Map();
-    const reconcile = controller.start({ ...base, ...run, events }, queue);
+    const reconcile = controller.start({ ...base, ...runContext, events }, queue);
     return { controller, queue, reconcile, needs: [...requested] };
   });
   requested = undefined;

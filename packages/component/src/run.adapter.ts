@@ -130,7 +130,7 @@ export async function runComponent<S extends Readonly<Record<string, FlagSpec>>>
     const fromFile = () => (path === '' ? undefined : readPeersFile(path, knownFlags));
     const readVersion = () => versionOf(fromFile()?.['kubernetes-version'] ?? common['kubernetes-version']);
     const readFlags = () => parseFlags(definition.flags, componentArgs, fromFile());
-    await run(definition, common, readFlags, readVersion);
+    await startAndServe(definition, common, readFlags, readVersion);
   } catch (error) {
     if (!(error instanceof FlagError)) throw error;
     process.stderr.write(`${definition.component}: ${error.message} (see --help)\n`);
@@ -199,7 +199,7 @@ function standardOutput(world: World, isReady: () => boolean) {
   return undefined;
 }
 
-async function run<S extends Readonly<Record<string, FlagSpec>>>(
+async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
   definition: ComponentDefinition<S>,
   common: Flags<typeof commonFlags>,
   readFlags: () => Flags<S>,

@@ -67,17 +67,17 @@ for (const { architecture, gnu, node } of machines) {
     const folder = t.testdir();
     writeFileSync(`${folder}/launcher`, launcherExecutable(architecture), { mode: 0o755 });
     writeFileSync(`${folder}/plan`, samplePlan(architecture));
-    const run = (plan: string) => {
+    const runLauncher = (plan: string) => {
       const [program = '', ...args] = [...emulator, `${folder}/launcher`, `${folder}/${plan}`];
       const { status, stdout, stderr } = spawnSync(program, args, { encoding: 'utf8' });
       return [status, stdout, stderr];
     };
-    t.strictSame(run('plan'), [
+    t.strictSame(runLauncher('plan'), [
       128,
       '0 4194304 1024 240 y--y--yy---y-yy mapped é',
       'close nothing: errno 9\n',
     ]);
-    t.strictSame(run('missing'), [127, '', '']);
+    t.strictSame(runLauncher('missing'), [127, '', '']);
   });
 }
 

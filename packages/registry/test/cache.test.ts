@@ -23,7 +23,7 @@ async function setUpCache(t: Test) {
   const directory = join(folder, 'cache');
   const open = (bytesMax = 10_000) => openCache(world.disk, { directory, bytesMax }, world.disk.remove);
   /** Pulls the image into a new store, as a test with a temporary cluster does. */
-  const run = async () => {
+  const pullIntoNewStore = async () => {
     const cache = await open();
     const store = new ImageStore(world, join(folder, world.random.id(8)));
     await store.bindCache(cache.binding);
@@ -36,33 +36,33 @@ async function setUpCache(t: Test) {
   const layer = randomBytes(1_000);
   registry.addImage('app', 'latest', [layer]);
   const downloads = () => registry.count(new RegExp(`GET .*${digestOf(layer)}`));
-  return { folder, directory, root: join(directory, 'layers-1'), registry, layer, open, run, downloads };
+  return { folder, directory, root: join(directory, 'layers-1'), registry, layer, open, run: pullIntoNewStore, downloads };
 }
 
 t.test('a later pull reuses cached layers, but notices a moved tag or revoked credentials', async (t) => {
-  const { registry, layer, run, downloads } = await setUpCache(t);
-  await run();
+  const { registry, layer, run: pullIntoNewStore, downloads } = await setUpCache(t);
+  await pullIntoNewStore();
   const { digest } = registry.addImage('app', 'latest', [layer, randomBytes(10)]);
-  const { image, store, warning } = await run();
+  const { image, store, warning } = await pullIntoNewStore();
   t.strictSame([image.digest, downloads(), warning], [digest, 1, undefined]);
   t.ok(readFileSync(store.blobPath(digestOf(layer))).equals(layer));
   registry.instead = (_, response) => response.writeHead(403).end() !== undefined;
-  await t.rejects(run(), { code: 'denied' });
+  await t.rejects(pullIntoNewStore(), { code: 'denied' });
 });
 
 t.test('a damaged blob is reported and replaced', async (t) => {
-  const { root, layer, run, downloads } = await setUpCache(t);
-  await run();
+  const { root, layer, run: pullIntoNewStore, downloads } = await setUpCache(t);
+  await pullIntoNewStore();
   writeFileSync(`${root}/downloaded/${digestOf(layer).slice(7)}/blob`, randomBytes(layer.length));
-  const { store, warning } = await run();
+  const { store, warning } = await pullIntoNewStore();
   t.match(warning, /discarded: blob .* is damaged/);
   t.ok(readFileSync(store.blobPath(digestOf(layer))).equals(layer));
-  t.strictSame([(await run()).warning, downloads()], [undefined, 2]);
+  t.strictSame([(await pullIntoNewStore()).warning, downloads()], [undefined, 2]);
 });
 
 t.test('concurrent runs share entries, and emptying the cache does not affect their stores', async (t) => {
-  const { directory, root, layer, run, open } = await setUpCache(t);
-  const runs = await Promise.all([run(), run(), run()]);
+  const { directory, root, layer, run: pullIntoNewStore, open } = await setUpCache(t);
+  const runs = await Promise.all([pullIntoNewStore(), pullIntoNewStore(), pullIntoNewStore()]);
   // The layer has 1,000 bytes, and the image configuration, "{}", has 2.
   t.strictSame(await cacheUsage(directory), { downloadedBytes: 1_002, unpackedBytes: 0 });
   writeFileSync(`${directory}/notes`, '');

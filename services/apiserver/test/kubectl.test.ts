@@ -48,7 +48,7 @@ function isExecutable(path: string): boolean {
   }
 }
 
-function run(path: string, args: readonly string[], options: { cwd: string; kubeconfig: string }) {
+function runKubectl(path: string, args: readonly string[], options: { cwd: string; kubeconfig: string }) {
   return new Promise<Result>((resolve, reject) => {
     const env = { ...process.env, KUBECONFIG: options.kubeconfig, HOME: options.cwd };
     const child = spawn(path, args, { cwd: options.cwd, env, timeout: commandTimeoutMs });
@@ -157,7 +157,7 @@ t.test('stock kubectl', async (t) => {
       ? script
       : script.filter(([line]) => shortScriptPattern.test(line))) {
       const args = command.split(' ').map((word) => word.replace('NS', namespace).replace('FILE', file));
-      const { stdout, stderr } = await run(path, ['--cache-dir', cache, ...args], {
+      const { stdout, stderr } = await runKubectl(path, ['--cache-dir', cache, ...args], {
         cwd: server.directory,
         kubeconfig,
       });

@@ -28,7 +28,7 @@ const startupMs = 100;
 const fromCommand = { origin: 'command' } as const;
 
 /** Drives the engine, and tracks the faults that a user would believe to be active. */
-class Run {
+class ModelRun {
   readonly cluster: SimulatedCluster;
   readonly accepted = new Map<string, Sample>();
   readonly stepLog: string[] = [];
@@ -112,8 +112,8 @@ class Run {
 }
 
 /** Runs `body`, heals its faults one by one, and returns a description of the first violation. */
-async function violationOf(seed: number, body: (run: Run) => Promise<void>): Promise<string | undefined> {
-  const run = new Run(seed);
+async function violationOf(seed: number, body: (run: ModelRun) => Promise<void>): Promise<string | undefined> {
+  const run = new ModelRun(seed);
   const { cluster } = run;
   try {
     await cluster.run(async () => {
@@ -134,7 +134,7 @@ async function violationOf(seed: number, body: (run: Run) => Promise<void>): Pro
   }
 }
 
-async function randomStep(run: Run, random: Random): Promise<void> {
+async function randomStep(run: ModelRun, random: Random): Promise<void> {
   const { cluster, accepted, stepLog } = run;
   const pick = <T>(items: readonly T[]): T =>
     items[random.int(items.length)] ?? assert.fail('nothing to pick');

@@ -12,7 +12,7 @@ export class CloudCluster extends SimulatedCluster {
   #stopping = new AbortController();
   #done: Promise<void> = Promise.resolve();
 
-  /** Starts a cluster that is stopped at the end of the test. The controllers start with `run`. */
+  /** Starts a cluster that is stopped at the end of the test. The controllers start with `startControllers`. */
   static async start(t: { teardown(end: () => Promise<void>): unknown }): Promise<CloudCluster> {
     const simulated = await simulateApiserver();
     const cluster = new CloudCluster(simulated);
@@ -25,7 +25,7 @@ export class CloudCluster extends SimulatedCluster {
   }
 
   /** Starts the controllers for the provider's features, and any additional controllers. */
-  run(cloud: CloudProvider, more: readonly CloudController[] = []): void {
+  startControllers(cloud: CloudProvider, more: readonly CloudController[] = []): void {
     const { world } = this;
     const log = this.failureLog('cloud-controller-manager');
     const client = new Client(this.transportOf(user));

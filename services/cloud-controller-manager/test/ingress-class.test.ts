@@ -9,10 +9,10 @@ import { CloudCluster } from './harness.js';
 
 const annotation = 'ingressclass.kubernetes.io/is-default-class';
 
-function run(cluster: CloudCluster, cloud: CloudProvider = { name: 'test' }): void {
+function startIngressController(cluster: CloudCluster, cloud: CloudProvider = { name: 'test' }): void {
   const telemetry = silentTelemetry(cluster.world, 'cloud-controller-manager', 'cloud-controller-manager-0');
   const ingresses = ingressController({ host: '127.0.0.1', certificate: undefined, telemetry });
-  cluster.run(cloud, [ingresses]);
+  cluster.startControllers(cloud, [ingresses]);
 }
 
 async function isDefault(cluster: CloudCluster, name = 'kubelab'): Promise<string | undefined> {
@@ -29,7 +29,7 @@ const nginx = (byDefault: boolean): IngressClass => ({
 
 t.test('the class kubelab is the default until there is another default class', async (t) => {
   const cluster = await CloudCluster.start(t);
-  run(cluster);
+  startIngressController(cluster);
   await cluster.until('the class is there', async () => (await isDefault(cluster)) === 'true');
   await cluster.create(ingressClassKind, nginx(false));
   await cluster.advance(1_000);
@@ -50,7 +50,7 @@ t.test('an Ingress gets an event if port 80 cannot be bound', async (t) => {
   const cluster = await CloudCluster.start(t);
   await cluster.addNode('node-1');
   const tryPort = async (_: string, port: number) => (port < 443 ? 'notAllowed' : undefined);
-  run(cluster, machineProvider({ loadBalancers: { range: '127.160.0.0/16', tryPort } }));
+  startIngressController(cluster, machineProvider({ loadBalancers: { range: '127.160.0.0/16', tryPort } }));
   await import('../src/ingress/front.js'); // Virtual time does not wait for modules to load.
   await cluster.create<Ingress>(ingressKind, {
     apiVersion: 'networking.k8s.io/v1',
@@ -72,13 +72,13 @@ t.test('an Ingress gets an event if port 80 cannot be bound', async (t) => {
 t.test('a deleted kubelab IngressClass is recreated only when the controller restarts', async (t) => {
   const cluster = await CloudCluster.start(t);
   await cluster.create(ingressClassKind, nginx(true));
-  run(cluster);
+  startIngressController(cluster);
   await cluster.until('kubelab is not the default', async () => (await isDefault(cluster)) === 'false');
   await cluster.delete(ingressClassKind, 'kubelab');
   await cluster.advance(60_000);
   t.equal(await isDefault(cluster), undefined);
   await cluster.end();
-  run(cluster);
+  startIngressController(cluster);
   await cluster.until('the class exists again', async () => (await isDefault(cluster)) !== undefined);
   t.strictSame(cluster.errors, []);
 });

@@ -21,9 +21,9 @@ import { CloudCluster, user } from './harness.js';
 
 const serviceName = 'kubelab-ingress';
 
-function run(cluster: CloudCluster, nodePorts?: IngressNodePorts): void {
+function startIngressController(cluster: CloudCluster, nodePorts?: IngressNodePorts): void {
   const telemetry = silentTelemetry(cluster.world, 'cloud-controller-manager', 'test');
-  cluster.run({ name: 'test' }, [
+  cluster.startControllers({ name: 'test' }, [
     ingressController({ host: '127.0.0.1', certificate: undefined, telemetry, nodePorts }),
   ]);
 }
@@ -31,7 +31,7 @@ function run(cluster: CloudCluster, nodePorts?: IngressNodePorts): void {
 t.test('an existing Ingress Service gets the configured NodePorts as soon as they are free', async (t) => {
   const cluster = await CloudCluster.start(t);
   await import('../src/ingress/front.js'); // Virtual time does not wait for modules to load.
-  run(cluster);
+  startIngressController(cluster);
   await cluster.create<Ingress>(ingressKind, {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'Ingress',
@@ -48,7 +48,7 @@ t.test('an existing Ingress Service gets the configured NodePorts as soon as the
   await cluster.until('the Service has no NodePorts', async () => (await nodePorts()) === '0,0,0,0');
   await cluster.end();
   await cluster.balancer('other', { type: 'NodePort', ports: [{ port: 80, nodePort: 31_443 }] });
-  run(cluster, { http: 31_080, https: 31_443 });
+  startIngressController(cluster, { http: 31_080, https: 31_443 });
   await cluster.until('there is an event', async () => (await cluster.events('NodePortTaken')).length > 0);
   await cluster.delete(serviceKind, 'other');
   await cluster.until('the NodePorts are set', async () => (await nodePorts()) === '31080,31443,0,0');

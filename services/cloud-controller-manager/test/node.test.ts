@@ -18,7 +18,7 @@ function markUnreachable(cluster: CloudCluster, name: string): Promise<Node> {
 t.test('a node gets its provider ID, and its other fields are unchanged', async (t) => {
   const cluster = await CloudCluster.start(t);
   const { metadata, spec } = await cluster.addNode('node-1');
-  cluster.run(machineProvider({ loadBalancers, nodes: ['node-1'] }));
+  cluster.startControllers(machineProvider({ loadBalancers, nodes: ['node-1'] }));
   const node = () => cluster.get<Node>(nodeKind, 'node-1');
   await cluster.until('the ID is there', async () => (await node()).spec?.providerID === 'kubelab://node-1');
   t.strictSame((await node()).metadata.labels, metadata.labels);
@@ -42,7 +42,7 @@ t.test(
       name: 'test',
       instances: { metadata: async () => metadata, exists: async () => true },
     };
-    cluster.run(cloud);
+    cluster.startControllers(cloud);
     const node = () => cluster.get<Node>(nodeKind, 'node-1');
     await cluster.until('the node is initialized', async () => (await node()).spec?.taints?.length === 1);
     const { spec, status, metadata: nodeMetadata } = await node();
@@ -61,7 +61,7 @@ t.test(
 t.test("a Node is deleted only if it was removed from the provider's list and is not Ready", async (t) => {
   const cluster = await CloudCluster.start(t);
   for (const name of ['node-1', 'node-2', 'by-hand']) await cluster.addNode(name);
-  cluster.run(machineProvider({ loadBalancers, nodes: ['node-1', 'node-2'] }));
+  cluster.startControllers(machineProvider({ loadBalancers, nodes: ['node-1', 'node-2'] }));
   const listNodeNames = async () => (await cluster.list<Node>(nodeKind)).map(({ metadata }) => metadata.name).sort();
   await cluster.until('both have an ID', async () => {
     const nodes = await cluster.list<Node>(nodeKind);
@@ -69,7 +69,7 @@ t.test("a Node is deleted only if it was removed from the provider's list and is
   });
   for (const name of ['node-1', 'by-hand']) await markUnreachable(cluster, name);
   await cluster.end();
-  cluster.run(machineProvider({ loadBalancers, nodes: ['node-1'] }));
+  cluster.startControllers(machineProvider({ loadBalancers, nodes: ['node-1'] }));
   await cluster.advance(60_000);
   t.strictSame(await listNodeNames(), ['by-hand', 'node-1', 'node-2'], 'node-2 is still ready');
   await markUnreachable(cluster, 'node-2');
@@ -83,7 +83,7 @@ t.test('changes to the node list apply without a restart, and external nodes are
   for (const name of ['node-1', 'node-2', 'joined']) await cluster.addNode(name);
   await markUnreachable(cluster, 'joined');
   const nodes = new Changing<readonly string[]>(['node-1']);
-  cluster.run(machineProvider({ loadBalancers, nodes }));
+  cluster.startControllers(machineProvider({ loadBalancers, nodes }));
   const idOf = async (name: string) => (await cluster.get<Node>(nodeKind, name)).spec?.providerID;
   await cluster.until('node-1 is known', async () => (await idOf('node-1')) !== undefined);
   await markUnreachable(cluster, 'node-1');
@@ -106,7 +106,7 @@ t.test('a taint that is added during initialization stays', async (t) => {
     });
     return response;
   };
-  cluster.run({ name: 'test', instances: { metadata, exists: async () => true } });
+  cluster.startControllers({ name: 'test', instances: { metadata, exists: async () => true } });
   await cluster.until('the provider is called', async () => respond !== undefined);
   await cluster.patch(nodeKind, 'node-1', { spec: { taints: [taint, userTaint] } });
   respond?.({ providerId: 'test://1' });

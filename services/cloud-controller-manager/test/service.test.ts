@@ -12,7 +12,7 @@ t.test(
   async (t) => {
     const cluster = await CloudCluster.start(t);
     await cluster.addNode('node-1');
-    cluster.run(machineProvider({ loadBalancers: { range } }));
+    cluster.startControllers(machineProvider({ loadBalancers: { range } }));
     await cluster.balancer('a');
     await cluster.balancer('b', { ports: [{ port: 53, protocol: 'UDP' }] });
     t.equal(await cluster.published('a'), '127.160.0.1');
@@ -41,14 +41,14 @@ t.test(
   async (t) => {
     const cluster = await CloudCluster.start(t);
     await cluster.addNode('node-1');
-    cluster.run(machineProvider({ loadBalancers: { range: '127.160.0.0/30' } }));
+    cluster.startControllers(machineProvider({ loadBalancers: { range: '127.160.0.0/30' } }));
     for (const name of ['a', 'b']) await cluster.balancer(name);
     const originalAddresses = [await cluster.published('a'), await cluster.published('b')];
     await cluster.end();
     await cluster.patch(serviceKind, 'a', { spec: { type: 'ClusterIP' } });
     await cluster.balancer('c');
     const { resourceVersion } = (await cluster.get(serviceKind, 'b')).metadata;
-    cluster.run(machineProvider({ loadBalancers: { range: '127.160.0.0/30' } }));
+    cluster.startControllers(machineProvider({ loadBalancers: { range: '127.160.0.0/30' } }));
     t.equal(await cluster.published('c'), originalAddresses[0], 'Service c gets the address that Service a released');
     t.equal(await cluster.addressOf('b'), originalAddresses[1]);
     t.equal(
@@ -66,7 +66,7 @@ t.test(
 t.test('an exhausted address range is reported, and the Service gets the next free address', async (t) => {
   const cluster = await CloudCluster.start(t);
   await cluster.addNode('node-1');
-  cluster.run(machineProvider({ loadBalancers: { range: '127.160.0.0/30' } }));
+  cluster.startControllers(machineProvider({ loadBalancers: { range: '127.160.0.0/30' } }));
   for (const name of ['a', 'b', 'c']) await cluster.balancer(name);
   await cluster.until('the Event', async () => (await cluster.events('SyncLoadBalancerFailed')).length > 0);
   t.match(await cluster.events('SyncLoadBalancerFailed'), [
@@ -82,7 +82,7 @@ t.test('an exhausted address range is reported, and the Service gets the next fr
 t.test('loadBalancerIP selects a free address of the range', async (t) => {
   const cluster = await CloudCluster.start(t);
   await cluster.addNode('node-1');
-  cluster.run(machineProvider({ loadBalancers: { range } }));
+  cluster.startControllers(machineProvider({ loadBalancers: { range } }));
   await cluster.balancer('a', { loadBalancerIP: '127.160.9.9' });
   t.equal(await cluster.published('a'), '127.160.9.9');
   await cluster.patch(serviceKind, 'a', { spec: { loadBalancerIP: '127.160.9.10' } });
@@ -101,7 +101,7 @@ t.test('loadBalancerIP selects a free address of the range', async (t) => {
 t.test('Services of other controllers are left alone', async (t) => {
   const cluster = await CloudCluster.start(t);
   await cluster.addNode('node-1');
-  cluster.run(machineProvider({ loadBalancers: { range } }));
+  cluster.startControllers(machineProvider({ loadBalancers: { range } }));
   await cluster.balancer('classed', { loadBalancerClass: 'example.com/other' });
   await cluster.balancer('taken-over');
   await cluster.published('taken-over');
@@ -122,7 +122,7 @@ t.test(
   async (t) => {
     const cluster = await CloudCluster.start(t);
     let problem: PortProblem | undefined = 'notAllowed';
-    cluster.run(machineProvider({ loadBalancers: { range, tryPort: async () => problem } }));
+    cluster.startControllers(machineProvider({ loadBalancers: { range, tryPort: async () => problem } }));
     await cluster.balancer('a');
     await cluster.until(
       'the lack of a ready node is reported',
@@ -163,11 +163,11 @@ t.test('the suggested sysctl command allows all ports of the Service', async (t)
 t.test('after a change of the range, Services get new addresses', async (t) => {
   const cluster = await CloudCluster.start(t);
   await cluster.addNode('node-1');
-  cluster.run(machineProvider({ loadBalancers: { range } }));
+  cluster.startControllers(machineProvider({ loadBalancers: { range } }));
   await cluster.balancer('a');
   await cluster.published('a');
   await cluster.end();
-  cluster.run(machineProvider({ loadBalancers: { range: '127.161.0.0/16' } }));
+  cluster.startControllers(machineProvider({ loadBalancers: { range: '127.161.0.0/16' } }));
   await cluster.until('a has moved', async () => (await cluster.addressOf('a')) === '127.161.0.1');
   t.strictSame(cluster.errors, []);
 });

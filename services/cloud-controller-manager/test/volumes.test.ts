@@ -37,7 +37,7 @@ async function startWithDriver(t: Parameters<typeof CloudCluster.start>[0]) {
     return clientOf(controllerCalls, exchangeOf(controllerCalls, diskController(disks, hasNode)));
   };
   await cluster.addNode('node-1');
-  cluster.run({ name: 'test', disks: { driver, storageClassName: 'disk', connect } });
+  cluster.startControllers({ name: 'test', disks: { driver, storageClassName: 'disk', connect } });
   await cluster.advance(1_000);
   /**
    * Creates a PVC, and stands in for the controller-manager's binder. Returns the name of the volume and of

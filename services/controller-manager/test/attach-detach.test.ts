@@ -61,7 +61,7 @@ async function startCluster(t: Parameters<typeof TestCluster.start>[0], accessMo
     await cluster.advance(1_000);
     return cluster.list<VolumeAttachment>(volumeAttachmentKind);
   };
-  const run = (name: string, nodeName: string) => {
+  const createPod = (name: string, nodeName: string) => {
     const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'c' } }];
     const spec = { nodeName, volumes, containers: [{ name: 'main', image: 'node:1' }] };
     return cluster.create(podKind, {
@@ -79,26 +79,26 @@ async function startCluster(t: Parameters<typeof TestCluster.start>[0], accessMo
   };
   /** Pod `a` runs on node-1 with the volume, and pod `b` on node-2 needs the same volume. */
   const contend = async () => {
-    await run('a', 'node-1');
+    await createPod('a', 'node-1');
     await answer({ attached: true });
     await cluster.patch(nodeKind, 'node-1', { status: { volumesInUse: [uniqueName] } }, 'status');
     const containerStatuses = [
       { name: 'main', image: 'i', imageID: '', ready: true, restartCount: 0, state: { running: {} } },
     ];
     await cluster.patch(podKind, 'a', { status: { phase: 'Running', containerStatuses } }, 'status');
-    await run('b', 'node-2');
+    await createPod('b', 'node-2');
   };
   /** Returns the names of the nodes that have a VolumeAttachment. */
   const holders = async () => (await attachments()).map(({ spec }) => spec.nodeName).sort();
   const reported = async () => (await cluster.get<Node>(nodeKind, 'node-1')).status?.volumesAttached;
-  return { cluster, attachments, run, answer, contend, holders, reported };
+  return { cluster, attachments, createPod, answer, contend, holders, reported };
 }
 
 t.test(
   'a pod gets an attachment, and its node lists the volume once the driver has attached it',
   async (t) => {
-    const { cluster, attachments, run, answer, reported } = await startCluster(t);
-    await run('a', 'node-1');
+    const { cluster, attachments, createPod, answer, reported } = await startCluster(t);
+    await createPod('a', 'node-1');
     t.match(await attachments(), [
       {
         metadata: { name: 'csi-d96f794373285fa3daadb9d1761a48d064749f4a112bf671be8bdbc12c820b3d' },
@@ -121,7 +121,7 @@ t.test(
 );
 
 t.test('a volume that a healthy node uses is never detached', async (t) => {
-  const { cluster, run, contend, holders } = await startCluster(t);
+  const { cluster, createPod, contend, holders } = await startCluster(t);
   await contend();
   t.strictSame(await holders(), ['node-1']);
   await cluster.delete(podKind, 'a', { gracePeriodSeconds: 0 });
@@ -131,7 +131,7 @@ t.test('a volume that a healthy node uses is never detached', async (t) => {
     mayDetach(name, await cluster.get(nodeKind, 'node-1'), 3_600_000),
     'the volume is not detached even after an hour',
   );
-  await run('late', 'node-2');
+  await createPod('late', 'node-2');
   t.strictSame(await holders(), ['node-1']);
   t.strictSame(
     [...new Set(await cluster.events('FailedAttachVolume'))],
@@ -179,7 +179,7 @@ t.test('if two nodes need a volume, ReadWriteOnce attaches once and ReadWriteMan
     ['ReadWriteOnce', 1],
     ['ReadWriteMany', 2],
   ] as const) {
-    const { cluster, run, holders } = await startCluster(t, [mode]);
+    const { cluster, createPod, holders } = await startCluster(t, [mode]);
     const spec = { attachRequired: false };
     const driver = {
       apiVersion: 'storage.k8s.io/v1',
@@ -188,8 +188,8 @@ t.test('if two nodes need a volume, ReadWriteOnce attaches once and ReadWriteMan
       spec,
     };
     await cluster.create(csiDriverKind, driver);
-    await run('a', 'node-1');
-    await run('b', 'node-2');
+    await createPod('a', 'node-1');
+    await createPod('b', 'node-2');
     t.strictSame(await holders(), [], 'this driver needs no attachments');
     await cluster.delete(csiDriverKind, 'disk.example');
     t.equal((await holders()).length, count, mode);

@@ -152,12 +152,12 @@ t.test('podFailurePolicy: an exit code can fail the job immediately', async (t) 
 });
 
 t.test('podFailurePolicy Ignore does not count failures', async (t) => {
-  let runs = 0;
-  const cluster = await startCluster(t, () => ({ readyAfterMs: 200, exitAfterMs: 500, exitCode: runs > 2 ? 0 : 7 }));
+  let attemptCount = 0;
+  const cluster = await startCluster(t, () => ({ readyAfterMs: 200, exitAfterMs: 500, exitCode: attemptCount > 2 ? 0 : 7 }));
   const rules = [{ action: 'Ignore', onExitCodes: { operator: 'In', values: [7] } }];
   await cluster.create(jobKind, job({ backoffLimit: 0, podFailurePolicy: { rules } }));
   await cluster.until('complete', async () => {
-    runs = createdPodCount(cluster);
+    attemptCount = createdPodCount(cluster);
     return (await condition(cluster, 'Complete')) !== undefined;
   });
   t.equal((await status(cluster))?.failed, undefined);

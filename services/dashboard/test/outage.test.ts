@@ -126,19 +126,19 @@ t.test(
     );
     const avoided: string[] = [];
     const live = createLiveData(context, clients, (name) => avoided.push(name));
-    const run = (ms: number) => simulation.run({ untilMs: simulation.nowMs + ms });
-    await run(3_000);
+    const advanceTime = (ms: number) => simulation.run({ untilMs: simulation.nowMs + ms });
+    await advanceTime(3_000);
     const frames: ApiHealth[] = [];
     live.joinApiHealth().opened((frame) => frames.push(JSON.parse(frame)) > 0, t.fail);
     ready.delete('apiserver-1');
-    await run(3_000);
+    await advanceTime(3_000);
     t.strictSame(avoided, ['apiserver-1'], 'watches leave an apiserver that has lost etcd');
     const lostMs = context.world.clock.nowMs();
     simulation.crash('etcd-raft-0');
-    await run(10_000);
+    await advanceTime(10_000);
     simulation.crash('apiserver-1');
     for (const name of ['apiserver-0', 'history-0']) simulation.pause(name);
-    await run(60_000);
+    await advanceTime(60_000);
     t.strictSame(
       frames.map(({ state }) => state),
       ['current', 'cached', 'unreachable'],
@@ -149,7 +149,7 @@ t.test(
       ['down', 'silent', 'down', 'silent'],
     );
     const refused = t.rejects(clients.queryHistory('incidents', {}, tls.identity), /not responding/);
-    await run(1_000);
+    await advanceTime(1_000);
     await refused;
     live.stop();
   },

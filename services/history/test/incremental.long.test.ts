@@ -54,15 +54,15 @@ function createReplay({ arrivals, surroundings }: Schedule) {
 for (const [index, [name, lasting]] of Object.entries(lastingFailures).entries()) {
   t.test(`with ${name}, the work for a new failure does not grow`, async (t) => {
     const schedule = randomSchedule(lasting, { seed: index, count: 100, lateShare: 0 });
-    const run = createReplay(schedule);
+    const replay = createReplay(schedule);
     const counts: number[] = [];
-    for (const second of schedule.startSeconds) counts.push(await run.updateAt(second + 5));
+    for (const second of schedule.startSeconds) counts.push(await replay.updateAt(second + 5));
     const largest = Math.max(...counts);
     t.ok(
       largest < 100 && schedule.arrivals.length > 300,
       `${largest} of ${schedule.arrivals.length} records`,
     );
-    t.strictSame(run.reports(), run.rebuilt());
+    t.strictSame(replay.reports(), replay.rebuilt());
 
     const restarted = createReplay(schedule);
     await restarted.updateAt(2_030);
@@ -72,10 +72,10 @@ for (const [index, [name, lasting]] of Object.entries(lastingFailures).entries()
 
   t.test(`with ${name} and late records, updates equal a full rebuild`, async (t) => {
     for (let seed = index * seeds; seed < (index + 1) * seeds; seed += 1) {
-      const run = createReplay(randomSchedule(lasting, { seed, count: 25, lateShare: 0.05 }));
+      const replay = createReplay(randomSchedule(lasting, { seed, count: 25, lateShare: 0.05 }));
       for (let second = 20; second <= 800; second += 20) {
-        await run.updateAt(second);
-        if (second % 200 === 0) t.strictSame(run.reports(), run.rebuilt(), `seed ${seed}, second ${second}`);
+        await replay.updateAt(second);
+        if (second % 200 === 0) t.strictSame(replay.reports(), replay.rebuilt(), `seed ${seed}, second ${second}`);
       }
     }
   });
@@ -117,19 +117,19 @@ for (const becomesReady of [false, true]) {
     `the work for a crash loop is bounded, if its pods are ${becomesReady ? 'sometimes' : 'never'} ready`,
     async (t) => {
       const schedule = crashLoop(9_000, ['a', 'b', 'c'], becomesReady);
-      const run = createReplay(schedule);
-      await run.updateAt(9_000);
-      const count = await run.updateAt(9_020);
+      const replay = createReplay(schedule);
+      await replay.updateAt(9_000);
+      const count = await replay.updateAt(9_020);
       t.ok(count < 900, `${count} of ${schedule.arrivals.length} records`);
-      await run.updateAt(11_000);
-      const [incident, ...otherIncidents] = run.incidents();
+      await replay.updateAt(11_000);
+      const [incident, ...otherIncidents] = replay.incidents();
       t.equal(otherIncidents.length, 0);
       t.match(incident, {
         startMs: atSecond(0),
         stepCount: schedule.arrivals.length,
         state: becomesReady ? 'resolved' : 'ongoing',
       });
-      t.strictSame(run.incidents().flatMap(brokenInvariants), []);
+      t.strictSame(replay.incidents().flatMap(brokenInvariants), []);
       t.equal(incident?.effect?.noticed.includes('lower bounds'), becomesReady);
     },
   );
@@ -159,11 +159,11 @@ for (const [name, exitSteps] of Object.entries(downtimes)) {
   t.test(`if ${name} exits while history-0 is down, updates equal a full rebuild`, async (t) => {
     const records = [createStep(0.5, 'history-0', 'component.ended'), ...exitSteps];
     for (const seconds of [[4_010], [3_998, 4_010, 4_200]]) {
-      const run = createReplay(
+      const replay = createReplay(
         recordedSchedule({ records, components, services: [], isCompose: true, nowMs: 0 }),
       );
-      for (const second of seconds) await run.updateAt(second);
-      t.strictSame(run.reports(), run.rebuilt());
+      for (const second of seconds) await replay.updateAt(second);
+      t.strictSame(replay.reports(), replay.rebuilt());
     }
   });
 }
@@ -176,9 +176,9 @@ for (const file of readdirSync(recordings).filter((name) => name.endsWith('.json
       JSON.parse(gunzipSync(readFileSync(new URL(file, recordings))).toString()),
     );
     const seconds = schedule.arrivals.map(({ arrivalMs }) => Math.round((arrivalMs - atSecond(0)) / 1_000));
-    const run = createReplay(schedule);
+    const replay = createReplay(schedule);
     for (let second = Math.min(...seconds); second < Math.max(...seconds) + 200; second += 20)
-      await run.updateAt(second);
-    t.strictSame(run.reports(), run.rebuilt());
+      await replay.updateAt(second);
+    t.strictSame(replay.reports(), replay.rebuilt());
   });
 }

@@ -38,13 +38,13 @@ const deny: NetworkPolicy = {
  * of `exitCodes`, or 0.
  */
 function filterWith(policies: NetworkPolicy[], localNode: Node, exitCodes: number[] = []) {
-  const runs: string[] = [];
+  const commands: string[] = [];
   const world: World = {
     ...real,
     processes: {
       ...real.processes,
       run: async ({ command, stdin }) => {
-        runs.push(`${command} ${new TextDecoder().decode(stdin).trim()}`);
+        commands.push(`${command} ${new TextDecoder().decode(stdin).trim()}`);
         const empty = new Uint8Array();
         return {
           exitCode: exitCodes.shift() ?? 0,
@@ -72,9 +72,9 @@ function filterWith(policies: NetworkPolicy[], localNode: Node, exitCodes: numbe
   /** Applies the policies, and returns the commands since the last call. */
   const apply = async (count: number) => {
     filter.soon();
-    for (let turn = 0; turn < 1_000 && runs.length < count; turn += 1) await real.timers.sleep(5);
+    for (let turn = 0; turn < 1_000 && commands.length < count; turn += 1) await real.timers.sleep(5);
     await real.timers.sleep(60);
-    return runs.splice(0);
+    return commands.splice(0);
   };
   return { filter, apply };
 }

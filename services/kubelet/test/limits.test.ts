@@ -113,9 +113,9 @@ t.test('memory limits count the private memory of a container', async (t) => {
   await kubelet.runtime.enforceMemoryLimits();
   for (const name of ['modest', 'free', 'forked']) t.ok(running(name)(), `${name} keeps running`);
 
-  const [run] = await kubelet.runtime.ListContainers('uid-modest');
+  const [modestContainer] = await kubelet.runtime.ListContainers('uid-modest');
   const amounts = { cpuPeriod: 100_000, cpuQuota: 0, cpuShares: 2 };
-  await kubelet.runtime.UpdateContainerResources(run?.id ?? '', { ...amounts, memoryLimitInBytes: mebi });
+  await kubelet.runtime.UpdateContainerResources(modestContainer?.id ?? '', { ...amounts, memoryLimitInBytes: mebi });
   await kubelet.runtime.enforceMemoryLimits();
   t.match(await eventually('killed at the new limit', () => main(api.pod('modest'))?.state?.terminated), {
     reason: 'OOMKilled',
@@ -158,8 +158,8 @@ t.test('the largest container is OOM-killed when a pod exceeds its pod-level mem
   }
   await kubelet.runtime.enforceMemoryLimits();
   t.equal(main(api.pod('shared'))?.state?.terminated?.reason, 'OOMKilled');
-  const runs = await kubelet.runtime.ListContainers('uid-shared');
-  t.equal(runs.find(({ name }) => name === 'small')?.state, 'CONTAINER_RUNNING');
+  const containerStatuses = await kubelet.runtime.ListContainers('uid-shared');
+  t.equal(containerStatuses.find(({ name }) => name === 'small')?.state, 'CONTAINER_RUNNING');
 });
 
 t.test("a pod runs with a volume whose mountPath is an ancestor of the pod's host directory", async (t) => {

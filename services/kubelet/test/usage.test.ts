@@ -12,7 +12,7 @@ import { type Counters, ratesOf, workloadOf } from '../src/stats/usage-rates.js'
 import { UsageSampler } from '../src/stats/usage-sampler.js';
 import { eventually, freshDirectory, log, main, PodApi, shellPod, startKubelet, world } from './cluster.js';
 
-interface Run {
+interface ContainerSample {
   readonly pod: string;
   readonly attempt: number;
   /** Total CPU time. Omitted for a container that has exited. */
@@ -22,8 +22,8 @@ interface Run {
 }
 
 /** Builds a node's cumulative usage counters at the time `seconds`, with one container per pod. */
-function counters(seconds: number, runs: readonly Run[]): Counters {
-  const idOf = ({ pod, attempt }: Run) => `${pod}_main_${attempt}`;
+function counters(seconds: number, samples: readonly ContainerSample[]): Counters {
+  const idOf = ({ pod, attempt }: ContainerSample) => `${pod}_main_${attempt}`;
   const times = { createdAtMs: 1, startedAtMs: 1, finishedAtMs: 0 };
   const named = { name: 'main', image: 'app', ...times };
   const use = (cpuSeconds: number) => ({
@@ -31,30 +31,30 @@ function counters(seconds: number, runs: readonly Run[]): Counters {
     cpuNanoCores: 0,
     memoryBytes: 100,
   });
-  const statusOf = (run: Run): ContainerStatus => ({
+  const statusOf = (sample: ContainerSample): ContainerStatus => ({
     ...named,
-    id: idOf(run),
-    podSandboxId: run.pod,
-    attempt: run.attempt,
-    state: run.cpuSeconds === undefined ? 'CONTAINER_EXITED' : 'CONTAINER_RUNNING',
+    id: idOf(sample),
+    podSandboxId: sample.pod,
+    attempt: sample.attempt,
+    state: sample.cpuSeconds === undefined ? 'CONTAINER_EXITED' : 'CONTAINER_RUNNING',
     exitCode: 0,
     reason: '',
     message: '',
     logPath: '',
   });
-  const pods = runs.map((run) => ({
-    ...namesOf(run.pod),
+  const pods = samples.map((sample) => ({
+    ...namesOf(sample.pod),
     startedAtMs: 0,
     containers:
-      run.cpuSeconds === undefined ? [] : [{ ...named, ...use(run.cpuSeconds), id: idOf(run), processes: 1 }],
+      sample.cpuSeconds === undefined ? [] : [{ ...named, ...use(sample.cpuSeconds), id: idOf(sample), processes: 1 }],
   }));
   const machine = { cpus: 4, memoryBytes: 4_000, availableMemoryBytes: 0, freeDiskBytes: 0 };
   const kubelet = { ...use(seconds / 10), startedAtMs: 5 };
   return {
     atMs: seconds * 1_000,
     snapshot: { nodeName: 'node-1', timeMs: 0, kubelet, machine, pods },
-    containers: runs.map(statusOf),
-    networks: runs.flatMap(({ pod, bytes }) =>
+    containers: samples.map(statusOf),
+    networks: samples.flatMap(({ pod, bytes }) =>
       bytes === undefined
         ? []
         : [

@@ -213,7 +213,7 @@ export class Scheduler {
       this.#nominator.set(info, pod.status?.nominatedNodeName ?? '');
       queue.add(info);
     }
-    await this.#run(queue);
+    await this.#runSchedulingLoop(queue);
     expiry.cancel();
     this.#queue = undefined;
     this.#cache.clear();
@@ -245,7 +245,7 @@ export class Scheduler {
   }
 
   /** Takes pods from the queue and schedules them, one after the other. */
-  async #run(queue: SchedulingQueue): Promise<void> {
+  async #runSchedulingLoop(queue: SchedulingQueue): Promise<void> {
     const { clock, timers } = this.#dependencies.world;
     let sliceStartMs = clock.monotonicMs();
     for (;;) {

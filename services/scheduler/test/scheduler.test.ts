@@ -48,14 +48,14 @@ async function setUp(t: Test, config = defaults, api = new MemoryApi(), kubernet
       ({ type }) => type === 'PodScheduled',
     );
   const put = (added: Pod) => api.put('pods', added);
-  return { api, scheduler, run: advance, on, condition, put, metrics, kept };
+  return { api, scheduler, advance: advance, on, condition, put, metrics, kept };
 }
 
 t.test('pods are spread over nodes, with an event for each', async (t) => {
-  const { api, run, on: nodeOf, put } = await setUp(t);
+  const { api, advance, on: nodeOf, put } = await setUp(t);
   for (const name of ['a', 'b']) api.put('nodes', node(name));
   for (const name of ['p', 'q']) put(makePod(name, withRequests('1', '1Gi')));
-  await run(1_000);
+  await advance(1_000);
   t.strictSame([nodeOf('p'), nodeOf('q')].sort(), ['a', 'b']);
   t.match(
     api.events.find(({ name }) => name === 'p'),
@@ -66,7 +66,7 @@ t.test('pods are spread over nodes, with an event for each', async (t) => {
 t.test(
   'an unschedulable pod waits with a condition and an event until a suitable node is added',
   async (t) => {
-    const { api, run: advance, on, condition, put } = await setUp(t);
+    const { api, advance: advance, on, condition, put } = await setUp(t);
     put(makePod('p', withRequests('2')));
     await advance(500);
     t.match(condition('p'), {
@@ -87,11 +87,11 @@ t.test(
 );
 
 t.test('a burst of pods never overfills a node, even before the watch reports the bindings', async (t) => {
-  const { api, run, on, put } = await setUp(t);
+  const { api, advance, on, put } = await setUp(t);
   for (const name of ['a', 'b', 'c']) api.put('nodes', node(name));
   const podNames = Array.from({ length: 20 }, (_, index) => `p${index}`);
   for (const name of podNames) put(makePod(name, withRequests('1')));
-  await run(2_000);
+  await advance(2_000);
   const used = new Map<string, number>();
   for (const name of podNames) {
     const nodeName = on(name);
@@ -101,7 +101,7 @@ t.test('a burst of pods never overfills a node, even before the watch reports th
 });
 
 t.test('a refused binding releases the reserved resources, and is tried again', async (t) => {
-  const { api, run: advance, on: nodeOf, condition, put } = await setUp(t);
+  const { api, advance: advance, on: nodeOf, condition, put } = await setUp(t);
   api.put('nodes', node('a'));
   api.refuse = (_method, path) => (path.endsWith('/binding') ? 500 : undefined);
   put(makePod('p', withRequests('4')));
@@ -114,7 +114,7 @@ t.test('a refused binding releases the reserved resources, and is tried again', 
 });
 
 t.test('pods whose volumes are never provisioned do not delay others, and can be deleted', async (t) => {
-  const { api, run: advance, on, put, metrics } = await setUp(t);
+  const { api, advance: advance, on, put, metrics } = await setUp(t);
   api.put('nodes', node('a', { cpu: '100' }));
   const late = { provisioner: 'example.com/none', volumeBindingMode: 'WaitForFirstConsumer' };
   api.put('storageclasses', {
@@ -143,7 +143,7 @@ t.test('pods whose volumes are never provisioned do not delay others, and can be
 });
 
 t.test('a deleted pod frees its resources', async (t) => {
-  const { api, run: advance, on: nodeOf, put } = await setUp(t);
+  const { api, advance: advance, on: nodeOf, put } = await setUp(t);
   api.put('nodes', node('a'));
   put(makePod('x', { on: 'a', ...withRequests('4') }));
   put(makePod('p', withRequests('4')));
@@ -155,7 +155,7 @@ t.test('a deleted pod frees its resources', async (t) => {
 });
 
 t.test('a terminated pod frees its resources', async (t) => {
-  const { api, run: advance, on, put } = await setUp(t);
+  const { api, advance: advance, on, put } = await setUp(t);
   api.put('nodes', node('a'));
   const job = makePod('x', { on: 'a', ...withRequests('4') });
   put(job);
@@ -167,7 +167,7 @@ t.test('a terminated pod frees its resources', async (t) => {
 });
 
 t.test('scheduling gates delay a pod; without them it is scheduled', async (t) => {
-  const { api, run: advance, on, condition, put, scheduler } = await setUp(t);
+  const { api, advance: advance, on, condition, put, scheduler } = await setUp(t);
   api.put('nodes', node('a'));
   put(makePod('p', { schedulingGates: [{ name: 'g' }] }));
   await advance(1_000);
@@ -179,7 +179,7 @@ t.test('scheduling gates delay a pod; without them it is scheduled', async (t) =
 });
 
 t.test('preemption: victims are marked, deleted and get an Event; the pod gets its node', async (t) => {
-  const { api, run: advance, on, put } = await setUp(t);
+  const { api, advance: advance, on, put } = await setUp(t);
   api.put('nodes', node('a'));
   put(makePod('low', { on: 'a', priority: 0, ...withRequests('4') }));
   await advance(100);
@@ -194,7 +194,7 @@ t.test('preemption: victims are marked, deleted and get an Event; the pod gets i
 });
 
 t.test('a preemption that failed is repeated after a backoff', async (t) => {
-  const { api, run: advance, on, put } = await setUp(t);
+  const { api, advance: advance, on, put } = await setUp(t);
   api.put('nodes', node('a'));
   put(makePod('low', { on: 'a', ...withRequests('4') }));
   await advance(100);
@@ -208,7 +208,7 @@ t.test('a preemption that failed is repeated after a backoff', async (t) => {
 });
 
 t.test('pods that arrive together get different devices, also after a failed write', async (t) => {
-  const { api, run: advance, on, put } = await setUp(t);
+  const { api, advance: advance, on, put } = await setUp(t);
   const add = (resource: string, kind: string, metadata: Pod['metadata'], spec: object) =>
     api.put(resource, { apiVersion: 'resource.k8s.io/v1', kind, metadata, spec });
   const pool = { name: 'a', generation: 1, resourceSliceCount: 1 };
@@ -243,7 +243,7 @@ t.test('profiles: each schedules its own pods with its own plugins', async (t) =
   - schedulerName: packer
     pluginConfig: [{ name: NodeResourcesFit, args: { scoringStrategy: { type: MostAllocated } } }]
     plugins: { score: { disabled: [{ name: '*' }], enabled: [{ name: NodeResourcesFit }] } }`;
-  const { api, run: advance, on: nodeOf, put } = await setUp(t, config);
+  const { api, advance: advance, on: nodeOf, put } = await setUp(t, config);
   for (const name of ['a', 'b']) api.put('nodes', node(name));
   put(makePod('x', { on: 'a', ...withRequests('1') }));
   put(makePod('spread', withRequests('1')));
@@ -258,7 +258,7 @@ t.test('profiles: each schedules its own pods with its own plugins', async (t) =
 });
 
 t.test('decisions are stored; a what-if request changes nothing', async (t) => {
-  const { api, run: advance, scheduler, put } = await setUp(t);
+  const { api, advance: advance, scheduler, put } = await setUp(t);
   api.put('nodes', node('a'));
   api.put('nodes', node('b', { unschedulable: true }));
   await advance(100);
@@ -284,7 +284,7 @@ t.test('decisions are stored; a what-if request changes nothing', async (t) => {
 });
 
 t.test('the decision that placed a pod goes to the journal, and not into the pod', async (t) => {
-  const { api, run: advance, put, on: nodeOf, kept } = await setUp(t);
+  const { api, advance: advance, put, on: nodeOf, kept } = await setUp(t);
   for (const name of 'abcdefghij') api.put('nodes', node(name, { unschedulable: name === 'c' }));
   await advance(100);
   put(makePod('p', withRequests('1')));
@@ -296,7 +296,7 @@ t.test('the decision that placed a pod goes to the journal, and not into the pod
 });
 
 t.test('repeated failures of an unchanged pod form an event series with a final count', async (t) => {
-  const { api, run: advance, put } = await setUp(t);
+  const { api, advance: advance, put } = await setUp(t);
   api.put('nodes', node('a', { unschedulable: true }));
   put(makePod('p'));
   await advance(1_400_000);
@@ -307,7 +307,7 @@ t.test('repeated failures of an unchanged pod form an event series with a final 
 });
 
 t.test('a decision that an older release stored in a pod annotation is still returned', async (t) => {
-  const { run, scheduler, put } = await setUp(t);
+  const { advance, scheduler, put } = await setUp(t);
   const counts = { timeMs: 1, tookMs: 1, attempt: 1, nodes: 2, looked: 2, feasible: 2 };
   const table = { plugins: [['TaintToleration', 3]], scores: [['a', 300, 100]] };
   const retained = JSON.stringify({
@@ -319,7 +319,7 @@ t.test('a decision that an older release stored in a pod annotation is still ret
   });
   const old = makePod('p', { on: 'a' });
   put({ ...old, metadata: { ...old.metadata, annotations: { [decisionAnnotation]: retained } } });
-  await run(500);
+  await advance(500);
   t.match(scheduler.decisions('default/p'), [
     { node: 'a', scores: [{ plugins: [{ score: 100, weight: 3 }] }] },
   ]);
@@ -339,7 +339,7 @@ t.test('a decision that an older release stored in a pod annotation is still ret
 t.test(
   'metrics have the names of kube-scheduler: attempts by result, waiting pods, preemptions',
   async (t) => {
-    const { api, run: advance, on, put, metrics } = await setUp(t);
+    const { api, advance: advance, on, put, metrics } = await setUp(t);
     api.put('nodes', node('a'));
     put(makePod('p', withRequests('4')));
     await advance(1_000);
@@ -371,7 +371,7 @@ t.test(
 );
 
 t.test('a pod waits for an allocated ResourceClaim, then binds to the node of its devices', async (t) => {
-  const { api, run: advance, on: nodeOf, condition, put } = await setUp(t);
+  const { api, advance: advance, on: nodeOf, condition, put } = await setUp(t);
   for (const name of ['a', 'b', 'c']) api.put('nodes', node(name));
   put(makePod('p', { resourceClaims: [{ name: 'gpu', resourceClaimName: 'gpu' }] }));
   await advance(1_000);
@@ -393,7 +393,7 @@ t.test('a pod waits for an allocated ResourceClaim, then binds to the node of it
 
 t.test('a pod that waits for its volume is nominated to its node, until the binding fails', async (t) => {
   const api = new MemoryApi();
-  const { run: advance } = await setUp(t, defaults, api, newestVersion);
+  const { advance: advance } = await setUp(t, defaults, api, newestVersion);
   const nominated = () => (api.get('pods', 'default/db') as Pod).status?.nominatedNodeName;
   api.put('nodes', node('a'));
   api.put('storageclasses', storageClass('late', 'example.com'));

@@ -66,10 +66,10 @@ export interface ClusterRunResult {
  */
 export async function runClusterSeed(options: ClusterRunOptions): Promise<ClusterRunResult> {
   const { startControllerManager } = await importWith('@kubelab/controller-manager', options.plantedBug);
-  return new Run(options, startControllerManager).run();
+  return new ClusterRun(options, startControllerManager).run();
 }
 
-class Run {
+class ClusterRun {
   readonly #options: ClusterRunOptions;
   readonly #simulation: Simulation;
   readonly #settings: ClusterSettings;

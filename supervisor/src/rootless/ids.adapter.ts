@@ -7,7 +7,7 @@ import { messageOf, propertiesOf } from '@kubelab/world/helpers';
 import { systemPath } from './contract.js';
 import { freeRange, type IdMapping, identityMappings, mappingsOf, type User } from './id-ranges.js';
 
-const run = promisify(execFile);
+const runProgram = promisify(execFile);
 const read = (path: string) => readFile(path, 'utf8').catch(() => '');
 /** The bits of CAP_SETGID and CAP_SETUID (capabilities(7)). */
 const setIdCapabilities = (1n << 6n) | (1n << 7n);
@@ -106,8 +106,8 @@ async function writeMaps(pid: number, { users, groups, single }: Ids): Promise<v
   if (single === undefined && currentUser().id !== 0) {
     const env = { PATH: systemPath };
     const toMapArgs = (mappings: readonly IdMapping[]) => lines(mappings).flatMap((line) => line.split(' '));
-    await run('newuidmap', [String(pid), ...toMapArgs(users)], { env });
-    await run('newgidmap', [String(pid), ...toMapArgs(groups)], { env });
+    await runProgram('newuidmap', [String(pid), ...toMapArgs(users)], { env });
+    await runProgram('newgidmap', [String(pid), ...toMapArgs(groups)], { env });
     return;
   }
   // Without newuidmap and newgidmap, users can map only their own id, and must first deny setgroups(2).

@@ -4,7 +4,7 @@ import { promisify } from 'node:util';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { User } from './id-ranges.js';
 
-const run = promisify(execFile);
+const runProgram = promisify(execFile);
 
 export interface SystemdScope {
   /** A command prefix that makes systemd run the command in its own scope. May be empty. */
@@ -46,7 +46,7 @@ export async function systemdScopeFor({ name, id }: User): Promise<SystemdScope>
   ];
   const [program = '', ...args] = launcher;
   try {
-    await run(program, [...args, 'true'], { timeout: 10_000 });
+    await runProgram(program, [...args, 'true'], { timeout: 10_000 });
     return {
       launcher,
       until: `systemd delegates the memory controller to your user (docs/tasks/runtimes.md#limits-without-root)`,

@@ -61,7 +61,7 @@ export async function testInNewCluster(host: CommandHost, flags: NewClusterFlags
   const progress = createProgressPrinter(host);
   return interruptible(async (signal) => {
     const cluster = new TemporaryCluster(host);
-    const run = new TestRun({
+    const testRun = new TestRun({
       host,
       test,
       signal,
@@ -74,10 +74,10 @@ export async function testInNewCluster(host: CommandHost, flags: NewClusterFlags
     signal.addEventListener('abort', () => progress('interrupted; the cleanup takes a few seconds'));
     try {
       progress('starting a temporary cluster');
-      const report = await run.run((warn) =>
+      const report = await testRun.run((warn) =>
         cluster.start(configured, { parent, cache, signal, progress, warn }),
       );
-      const code = await publishReport(host, report, run, flags);
+      const code = await publishReport(host, report, testRun, flags);
       if (flags.keep && code !== exitCodes.passed && !signal.aborted && cluster.dataDirectory !== undefined) {
         progress(
           `the cluster runs until you press Ctrl-C: ${commandLine(host, ['--data', cluster.dataDirectory, 'dashboard'])}`,

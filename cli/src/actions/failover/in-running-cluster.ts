@@ -58,7 +58,7 @@ export async function runScenarioOrTest(
     ...(flags.strict ? ['--strict'] : []),
   );
   return interruptible(async (signal) => {
-    const run = new TestRun({
+    const testRun = new TestRun({
       host,
       test,
       signal,
@@ -66,6 +66,6 @@ export async function runScenarioOrTest(
       command,
       isTemporary: false,
     });
-    return publishReport(host, await run.run(async () => dataDirectory), run, flags);
+    return publishReport(host, await testRun.run(async () => dataDirectory), testRun, flags);
   });
 }

@@ -39,19 +39,19 @@ export async function down(
   /** The error that tells the user to stop the cluster with Docker Compose. */
   const onlyDocker = new UsageError(options.wipe ? wipeWithDockerAdvice : stopWithDockerAdvice);
   if (dataDirectory === stateDirectory) throw onlyDocker;
-  const composeRuns = (await runningInCompose(world, dataDirectory)) !== undefined;
+  const isComposeRunning = (await runningInCompose(world, dataDirectory)) !== undefined;
   const cluster = await readCluster(world, dataDirectory).catch((error: unknown) => {
     if (!options.wipe || !(error instanceof DamagedClusterFile)) throw error;
     return 'damaged' as const;
   });
   if (cluster === undefined) {
     const hasCompose = await world.disk.exists(clusterPaths(dataDirectory).compose);
-    if (composeRuns || (hasCompose && options.wipe)) throw onlyDocker;
+    if (isComposeRunning || (hasCompose && options.wipe)) throw onlyDocker;
     terminal.print(hasCompose ? stopWithDockerAdvice : `there is no cluster in ${dataDirectory}`);
     if (options.wipe) await requireKubelabDirectory(host, dataDirectory);
     return;
   }
-  const shutdown = { dataDirectory, cluster, composeRuns, onlyDocker };
+  const shutdown = { dataDirectory, cluster, isComposeRunning, onlyDocker };
   await withCommandLock(host, { of: dataDirectory, command: 'down' }, () =>
     uninterrupted(() => stopCluster(host, shutdown, options)),
   );
@@ -60,7 +60,7 @@ export async function down(
 interface ShutdownContext {
   readonly dataDirectory: string;
   readonly cluster: ClusterOptions | 'damaged';
-  readonly composeRuns: boolean;
+  readonly isComposeRunning: boolean;
   readonly onlyDocker: UsageError;
 }
 
@@ -70,14 +70,14 @@ async function stopCluster(
   options: { wipe: boolean },
 ): Promise<void> {
   const { world, terminal } = host;
-  const { dataDirectory, cluster, composeRuns, onlyDocker } = shutdown;
+  const { dataDirectory, cluster, isComposeRunning, onlyDocker } = shutdown;
   const wasStopped =
     cluster !== 'damaged' &&
     (await withOverloadNotice(
       host,
       cluster.byHand ? stopByHandCluster(host, dataDirectory) : stopSupervisor(host, cluster),
     ));
-  if (composeRuns && !wasStopped) throw onlyDocker;
+  if (isComposeRunning && !wasStopped) throw onlyDocker;
   // An unresponsive supervisor may still be running. It then holds this lock, which prevents the removal of
   // its pods and data.
   const lock = await lockCluster(host, dataDirectory, {
@@ -98,13 +98,13 @@ async function stopCluster(
     await unmergeKubeconfig(host, dataDirectory);
     const stateNote = options.wipe ? '' : '; its state is kept';
     terminal.print(wasStopped ? `the cluster is down${stateNote}` : 'no cluster was running');
-    if (composeRuns)
+    if (isComposeRunning)
       terminal.progress("the Docker Compose cluster is still running; stop it with 'docker compose stop'");
     if (!options.wipe) return;
     await removeImageFiles(host, imageStorePath(dataDirectory), placement);
-    for (const path of composeRuns ? await pathsWithoutCompose(host, dataDirectory) : [dataDirectory])
+    for (const path of isComposeRunning ? await pathsWithoutCompose(host, dataDirectory) : [dataDirectory])
       await removeContainerFiles(host, path, placement);
-    terminal.print(`removed ${dataDirectory}${composeRuns ? ', except for the Docker Compose files' : ''}`);
+    terminal.print(`removed ${dataDirectory}${isComposeRunning ? ', except for the Docker Compose files' : ''}`);
   } finally {
     await lock.release();
   }

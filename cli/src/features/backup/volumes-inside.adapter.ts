@@ -22,7 +22,7 @@ export function volumesInUserNamespace(
   host: CommandHost,
   dataDirectory: string,
 ): Omit<VolumeFolders, 'read'> {
-  const run = async (step: string, volume: string, entries?: AsyncIterable<Uint8Array>) => {
+  const runStep = async (step: string, volume: string, entries?: AsyncIterable<Uint8Array>) => {
     const child = await spawnInNamespaces({
       ids: await availableIds(),
       command: [host.node, host.cliEntry, '--data', dataDirectory, 'restore-volumes', step, volume],
@@ -46,10 +46,10 @@ export function volumesInUserNamespace(
     }).finally(() => child.kill('SIGKILL'));
   };
   return {
-    stage: (volume, entries) => run('stage', volume, entries),
-    unstage: async (volume) => void (await run('unstage', volume)),
-    install: async (volume) => void (await run('install', volume)),
-    provide: async (volume) => void (await run('provide', volume)),
+    stage: (volume, entries) => runStep('stage', volume, entries),
+    unstage: async (volume) => void (await runStep('unstage', volume)),
+    install: async (volume) => void (await runStep('install', volume)),
+    provide: async (volume) => void (await runStep('provide', volume)),
   };
 }
 

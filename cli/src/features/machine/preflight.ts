@@ -117,7 +117,7 @@ async function requireWritable(world: World, directory: string): Promise<void> {
 /** Checks every port of the cluster by listening on it for a moment. */
 export async function requireFreePorts(
   cluster: ClusterOptions,
-  composeRuns: () => Promise<boolean>,
+  isComposeRunning: () => Promise<boolean>,
 ): Promise<void> {
   const requiredPorts = [
     ...components(cluster).flatMap((spec) => spec.ports.map((port) => ({ port, name: spec.name }))),
@@ -125,7 +125,7 @@ export async function requireFreePorts(
   ];
   for (const { port, name } of requiredPorts) {
     if (!(await isPortInUse({ host: '127.0.0.1', port }))) continue;
-    const remedy = (await composeRuns())
+    const remedy = (await isComposeRunning())
       ? "The Docker Compose cluster is running; stop it with 'docker compose stop'"
       : "If a cluster is already running, stop it with 'kubelab down'";
     throw new UsageError(

@@ -26,10 +26,10 @@ const mirrorPod = (spec: string, container = '') =>
   `POST v1/pods?dryRun=All ${asNode} ${podYaml(`${spec}, nodeName: $NS`, container, mirrorPodMetadata)}`;
 const cpu = (amount: number) => `resources: {limits: {cpu: ${amount}}}`;
 
-const runAlone = (scenario: Scenario): Scenario => ({ ...scenario, alone: true });
+const asExclusive = (scenario: Scenario): Scenario => ({ ...scenario, alone: true });
 
 export const pluginScenarios: readonly Scenario[] = [
-  runAlone(
+  asExclusive(
     scripted(
       'plugin-default-classes',
       `
@@ -181,7 +181,7 @@ export const pluginScenarios: readonly Scenario[] = [
     ${tryPod('hostUsers: false, securityContext: {runAsUser: 0}')}
     ${tryPod('volumes: [{name: a, nfs: {server: a, path: /a}}]', 'securityContext: {runAsNonRoot: false, capabilities: {drop: [all]}}')}`,
   ),
-  runAlone(
+  asExclusive(
     scripted(
       'plugin-node-restriction',
       `

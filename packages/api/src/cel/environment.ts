@@ -4,7 +4,7 @@ import { type Checked, check } from './checker.js';
 import type { Range } from './cost.js';
 import { estimateCost } from './estimate.js';
 import { type Functions, functionsOf } from './functions.js';
-import { plan, Run, type Evaluator } from './interpreter.js';
+import { plan, Evaluation, type Evaluator } from './interpreter.js';
 import { authorizerLibrary } from './library/authorizer.js';
 import { listLibrary } from './library/lists.js';
 import { mathLibrary } from './library/math.js';
@@ -137,7 +137,7 @@ export class CelProgram {
     variables: (name: string) => Value | undefined,
     { limit, budget = { left: limit } }: { readonly limit: number; readonly budget?: Budget },
   ): Value {
-    const run = new Run(variables, Math.min(limit, budget.left));
+    const run = new Evaluation(variables, Math.min(limit, budget.left));
     resetVisits();
     try {
       return this.#rootStep(run);

@@ -26,7 +26,7 @@ export class BudgetError extends Error {
 }
 
 /** The state of one evaluation. */
-export class Run {
+export class Evaluation {
   readonly variables: (name: string) => Value | undefined;
   readonly locals: Value[] = [];
   readonly #limit: number;
@@ -44,7 +44,7 @@ export class Run {
 }
 
 /** Evaluates one subexpression. */
-export type Evaluator = (run: Run) => Value;
+export type Evaluator = (evaluation: Evaluation) => Value;
 
 /** What cel-go charges for creating a list, a map and a struct. */
 const listCost = 10;
@@ -58,7 +58,7 @@ export function plan(checked: Checked): Evaluator {
 
 class Planner {
   readonly #checked: Checked;
-  /** Variables of comprehensions, in the order of `Run.locals`. */
+  /** Variables of comprehensions, in the order of `Evaluation.locals`. */
   readonly #locals: string[] = [];
   /**
    * Caches the subexpressions that a macro uses several times. The variables in scope are the same each time.
@@ -101,9 +101,9 @@ class Planner {
   #ident(expr: Expr, written: string): Evaluator {
     const slot = this.#locals.lastIndexOf(written);
     if (slot >= 0)
-      return (run) => {
-        run.charge(1);
-        const value = run.locals[slot] ?? null;
+      return (evaluation) => {
+        evaluation.charge(1);
+        const value = evaluation.locals[slot] ?? null;
         if (value instanceof Failure) throw value.error;
         return value;
       };
@@ -112,9 +112,9 @@ class Planner {
       const type = new TypeValue(name);
       return () => type;
     }
-    return (run) => {
-      run.charge(1);
-      const value = run.variables(name);
+    return (evaluation) => {
+      evaluation.charge(1);
+      const value = evaluation.variables(name);
       if (value === undefined) throw new EvaluationError(`no such attribute(s): ${name}`);
       return value;
     };
@@ -125,16 +125,16 @@ class Planner {
     if (this.#checked.nameOf(expr) !== undefined) return this.#ident(expr, '');
     const from = this.evaluatorFor(operand);
     if (isTest)
-      return (run) => {
-        const value = from(run);
+      return (evaluation) => {
+        const value = from(evaluation);
         const fieldValue = fieldOf(value, field);
         return value instanceof Optional
           ? fieldValue instanceof Optional && fieldValue.value !== undefined
           : fieldValue !== undefined;
       };
-    return (run) => {
-      const value = from(run);
-      run.charge(1);
+    return (evaluation) => {
+      const value = from(evaluation);
+      evaluation.charge(1);
       const fieldValue = fieldOf(value, field);
       if (fieldValue === undefined) throw new EvaluationError(`no such key: ${field}`);
       return fieldValue;
@@ -154,7 +154,7 @@ class Planner {
       if (name === '_&&_') return logical(a, b, false);
       if (name === '_||_') return logical(a, b, true);
       if (name === '_?_:_' && c !== undefined) return conditional(a, b, c);
-      if (name === '_?._') return (run) => optionalField(run, a(run), b(run));
+      if (name === '_?._') return (evaluation) => optionalField(evaluation, a(evaluation), b(evaluation));
     }
     const overloads = this.#checked.overloadsOf(expr);
     const isMember = target !== undefined && overloads[0]?.isMember === true;
@@ -179,14 +179,14 @@ class Planner {
   #list({ items }: Expr & { readonly node: 'list' }): Evaluator {
     const evaluators = items.map(({ value, isOptional }) => ({ step: this.evaluatorFor(value), isOptional }));
     const cost = items.every(({ value }) => value.node === 'const') ? 0 : listCost;
-    return (run) => {
+    return (evaluation) => {
       const values: Value[] = [];
       for (const { step, isOptional } of evaluators) {
-        const value = step(run);
+        const value = step(evaluation);
         if (!isOptional) values.push(value);
         else if (unwrapOptional(value) !== undefined) values.push(unwrapOptional(value) ?? null);
       }
-      run.charge(cost);
+      evaluation.charge(cost);
       return values;
     };
   }
@@ -197,16 +197,16 @@ class Planner {
       step: this.evaluatorFor(value),
       isOptional,
     }));
-    return (run) => {
+    return (evaluation) => {
       const map = new EntryMap();
       for (const { key, step, isOptional } of evaluators) {
-        const name = key(run);
-        const value = isOptional ? unwrapOptional(step(run)) : step(run);
+        const name = key(evaluation);
+        const value = isOptional ? unwrapOptional(step(evaluation)) : step(evaluation);
         if (map.get(name) !== undefined)
           throw new EvaluationError(`Failed with repeated key: ${String(name)}`);
         if (value !== undefined) map.set(name, value);
       }
-      run.charge(mapCost);
+      evaluation.charge(mapCost);
       return map;
     };
   }
@@ -217,13 +217,13 @@ class Planner {
       step: this.evaluatorFor(value),
       isOptional,
     }));
-    return (run) => {
+    return (evaluation) => {
       const map = new EntryMap([], name);
       for (const { field, step, isOptional } of evaluators) {
-        const value = isOptional ? unwrapOptional(step(run)) : step(run);
+        const value = isOptional ? unwrapOptional(step(evaluation)) : step(evaluation);
         if (value !== undefined) map.set(field, value);
       }
-      run.charge(structCost);
+      evaluation.charge(structCost);
       return map;
     };
   }
@@ -240,21 +240,21 @@ class Planner {
     this.#locals.length = slot + 1;
     const result = this.evaluatorFor(fold.result);
     this.#locals.length = slot;
-    return (run) => {
-      const elements = elementsOf(range(run), variable2 !== undefined);
-      const { locals } = run;
-      const initialValue = init(run);
+    return (evaluation) => {
+      const elements = elementsOf(range(evaluation), variable2 !== undefined);
+      const { locals } = evaluation;
+      const initialValue = init(evaluation);
       // A list literal is recreated for each evaluation, so it can grow in place.
       locals[slot] = initialValue;
       for (const [element, element2] of elements) {
         locals[slot + 1] = element;
         if (variable2 !== undefined) locals[slot + 2] = element2;
-        if (condition(run) !== true) break;
-        locals[slot] = valueOrFailure(() => loopStep(run));
+        if (condition(evaluation) !== true) break;
+        locals[slot] = valueOrFailure(() => loopStep(evaluation));
       }
       const value = locals[slot];
       if (value instanceof Failure) throw value.error;
-      return result(run);
+      return result(evaluation);
     };
   }
 }
@@ -290,13 +290,13 @@ function valueOrFailure(step: () => Value): Value {
  */
 function invoke(operands: readonly Evaluator[], overloads: readonly Overload[], checked: number): Evaluator {
   const [only] = overloads;
-  return (run) => {
-    const values = operands.map((operand) => operand(run));
+  return (evaluation) => {
+    const values = operands.map((operand) => operand(evaluation));
     const chosen =
       checked === 0 ? only : overloads.find((overload) => matchesOverload(overload, values, checked));
     if (chosen === undefined) throw noOverload();
     const result = chosen.call(values);
-    run.charge(chosen.cost.actual(values, result));
+    evaluation.charge(chosen.cost.actual(values, result));
     return result;
   };
 }
@@ -306,10 +306,10 @@ function matchesOverload({ args }: Overload, values: readonly Value[], checked: 
 }
 
 function append(list: Evaluator, item: Evaluator): Evaluator {
-  return (run) => {
-    const items = list(run);
-    const value = item(run);
-    run.charge(listCost + 1);
+  return (evaluation) => {
+    const items = list(evaluation);
+    const value = item(evaluation);
+    evaluation.charge(listCost + 1);
     (items as Value[]).push(value);
     return items;
   };
@@ -317,10 +317,10 @@ function append(list: Evaluator, item: Evaluator): Evaluator {
 
 /** `false && error` and `error && false` are false. `deciding` is the value that decides the result alone. */
 function logical(left: Evaluator, right: Evaluator, deciding: boolean): Evaluator {
-  return (run) => {
-    const leftValue = valueOrFailure(() => left(run));
+  return (evaluation) => {
+    const leftValue = valueOrFailure(() => left(evaluation));
     if (leftValue === deciding) return deciding;
-    const second = right(run);
+    const second = right(evaluation);
     if (second === deciding) return deciding;
     if (leftValue instanceof Failure) throw leftValue.error;
     if (typeof leftValue !== 'boolean' || typeof second !== 'boolean') throw noOverload();
@@ -329,28 +329,28 @@ function logical(left: Evaluator, right: Evaluator, deciding: boolean): Evaluato
 }
 
 function conditional(condition: Evaluator, yes: Evaluator, no: Evaluator): Evaluator {
-  return (run) => {
-    const value = condition(run);
+  return (evaluation) => {
+    const value = condition(evaluation);
     if (typeof value !== 'boolean') throw noOverload();
-    return value ? yes(run) : no(run);
+    return value ? yes(evaluation) : no(evaluation);
   };
 }
 
 /** Implements `or` and `orValue`. `fallback` is evaluated only if the optional is absent. */
 function alternative(optional: Evaluator, fallback: Evaluator, isValue: boolean): Evaluator {
-  return (run) => {
-    const receiver = optional(run);
-    run.charge(1);
+  return (evaluation) => {
+    const receiver = optional(evaluation);
+    evaluation.charge(1);
     if (!(receiver instanceof Optional)) throw noOverload();
-    if (receiver.value === undefined) return fallback(run);
+    if (receiver.value === undefined) return fallback(evaluation);
     return isValue ? receiver.value : receiver;
   };
 }
 
 function notStrictlyFalse(operand: Evaluator): Evaluator {
-  return (run) => {
-    const value = valueOrFailure(() => operand(run));
-    run.charge(1);
+  return (evaluation) => {
+    const value = valueOrFailure(() => operand(evaluation));
+    evaluation.charge(1);
     return value !== false;
   };
 }
@@ -367,8 +367,8 @@ function fieldOf(value: Value, field: string): Value | undefined {
   return value.value === undefined ? value : new Optional(fieldOf(value.value, field));
 }
 
-function optionalField(run: Run, value: Value, field: Value): Value {
-  run.charge(1);
+function optionalField(evaluation: Evaluation, value: Value, field: Value): Value {
+  evaluation.charge(1);
   if (value instanceof Optional && value.value === undefined) return value;
   const fieldValue = fieldOf(value instanceof Optional ? (value.value ?? null) : value, String(field));
   return fieldValue === undefined ? Optional.none : new Optional(fieldValue);

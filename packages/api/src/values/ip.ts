@@ -65,9 +65,9 @@ export function formatIp({ version, bits }: IpAddress): string {
   const groups = Array.from({ length: 8 }, (_, at) => (bits >> BigInt(112 - 16 * at)) & 0xffffn);
   const text = groups.map((group) => group.toString(16)).join(':');
   // The longest run of zero groups becomes `::`. In a tie, the first run wins.
-  const [run] = [...text.matchAll(/\b0(:0)+\b/g)].sort(([a], [b]) => b.length - a.length);
-  if (run === undefined) return text;
-  const [before, after] = [text.slice(0, run.index), text.slice(run.index + run[0].length)];
+  const [zeroRun] = [...text.matchAll(/\b0(:0)+\b/g)].sort(([a], [b]) => b.length - a.length);
+  if (zeroRun === undefined) return text;
+  const [before, after] = [text.slice(0, zeroRun.index), text.slice(zeroRun.index + zeroRun[0].length)];
   return `${before.replace(/:$/, '')}::${after.replace(/^:/, '')}`;
 }
 

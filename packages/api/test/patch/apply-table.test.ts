@@ -57,9 +57,9 @@ const orderRows: readonly Row[] = orders.flatMap(([live, intent, result]): Row[]
   ];
 });
 
-for (const row of [...leafRows, ...listRows, ...orderRows]) t.test(row.name, async (t) => run(t, row));
+for (const row of [...leafRows, ...listRows, ...orderRows]) t.test(row.name, async (t) => runCase(t, row));
 
-function run(t: Test, row: Row): void {
+function runCase(t: Test, row: Row): void {
   const { kind = configMapKind, steps, becomes, owners } = row;
   let live: KubeObject | undefined;
   for (const [stepIndex, step] of steps.entries()) {

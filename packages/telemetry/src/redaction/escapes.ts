@@ -107,26 +107,26 @@ export interface Block {
  * because their first characters may have been cut off.
  */
 export function* blocksIn(text: string): Generator<Block> {
-  for (const { 0: run, index: start } of text.matchAll(/-?\d{1,3}(?:[,\s]{1,8}-?\d{1,3}){2,}/g)) {
-    const bytes = run.split(/[,\s]+/).map((byte) => String.fromCharCode(Number(byte) & 0xff));
-    yield { start, end: start + run.length, bytes: bytes.join('') };
+  for (const { 0: encodedText, index: start } of text.matchAll(/-?\d{1,3}(?:[,\s]{1,8}-?\d{1,3}){2,}/g)) {
+    const bytes = encodedText.split(/[,\s]+/).map((byte) => String.fromCharCode(Number(byte) & 0xff));
+    yield { start, end: start + encodedText.length, bytes: bytes.join('') };
   }
-  for (const { 0: run, index: start } of text.matchAll(/[\w+/-]+(?:\r?\n[\w+/-]+)*={0,2}/g)) {
-    const digits = run.replace(/[\s=]/g, '').replaceAll('-', '+').replaceAll('_', '/');
+  for (const { 0: encodedText, index: start } of text.matchAll(/[\w+/-]+(?:\r?\n[\w+/-]+)*={0,2}/g)) {
+    const digits = encodedText.replace(/[\s=]/g, '').replaceAll('-', '+').replaceAll('_', '/');
     for (let offset = 0; offset < 4 && offset + 4 <= digits.length; offset += 1) {
       const aligned = digits.slice(offset);
       yield {
         start,
-        end: start + run.length,
+        end: start + encodedText.length,
         bytes: atob(aligned.length % 4 === 1 ? aligned.slice(0, -1) : aligned),
       };
     }
   }
-  for (const { 0: run, index: start } of text.matchAll(/[\da-f](?:[ :-]?[\da-f]){5,}/gi)) {
+  for (const { 0: encodedText, index: start } of text.matchAll(/[\da-f](?:[ :-]?[\da-f]){5,}/gi)) {
     for (const offset of [0, 1]) {
-      const pairs = run.replace(/\W/g, '').slice(offset).match(/../g) ?? [];
+      const pairs = encodedText.replace(/\W/g, '').slice(offset).match(/../g) ?? [];
       const bytes = pairs.map((pair) => String.fromCharCode(Number(`0x${pair}`))).join('');
-      yield { start, end: start + run.length, bytes };
+      yield { start, end: start + encodedText.length, bytes };
     }
   }
 }

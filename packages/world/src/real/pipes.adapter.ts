@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
 const { O_NONBLOCK, O_RDONLY, O_RDWR, O_WRONLY } = constants;
-const run = promisify(execFile);
+const execFileAsync = promisify(execFile);
 
 /**
  * Pipes for a child's stdin, stdout and stderr: the child's descriptors, and this process's ends of the same
@@ -75,7 +75,7 @@ async function namedPipes(): Promise<ChildPipes> {
   const paths = ['0', '1', '2'].map((name) => join(folder, name));
   const open: number[] = [];
   try {
-    await run('mkfifo', ['-m', '600', ...paths]);
+    await execFileAsync('mkfifo', ['-m', '600', ...paths]);
     // Opening a FIFO for both reading and writing never blocks, and while it is open,
     // other opens do not block either.
     for (const path of paths) open.push(openSync(path, O_RDWR | O_NONBLOCK));

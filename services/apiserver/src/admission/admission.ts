@@ -48,7 +48,7 @@ export class Admission {
   async admit(attributes: Attributes): Promise<void> {
     const { tracer, trace } = attributes.scope;
     const span = tracer?.start('admission mutate', 'internal', trace);
-    const admit = (passAttributes: Attributes) => this.#run('admit', passAttributes, (plugin) => plugin.admit?.(passAttributes));
+    const admit = (passAttributes: Attributes) => this.#runPhase('admit', passAttributes, (plugin) => plugin.admit?.(passAttributes));
     try {
       // Like in Kubernetes, all plugins run again after a policy or webhook has changed the object, to
       // default and check the added fields.
@@ -64,7 +64,7 @@ export class Admission {
     const { tracer, trace } = attributes.scope;
     const span = tracer?.start('admission validate', 'internal', trace);
     try {
-      await this.#run('validate', attributes, (plugin) => plugin.validate?.(attributes));
+      await this.#runPhase('validate', attributes, (plugin) => plugin.validate?.(attributes));
     } catch (error) {
       span?.end(errorOfSpan(attributes, error));
       throw error;
@@ -73,11 +73,11 @@ export class Admission {
   }
 
   async connect(attributes: ConnectAttributes): Promise<void> {
-    await this.#run('connect', attributes, (plugin) => plugin.connect?.(attributes));
+    await this.#runPhase('connect', attributes, (plugin) => plugin.connect?.(attributes));
   }
 
   /** Returns whether a plugin requested that all plugins run again. */
-  async #run(
+  async #runPhase(
     method: Method,
     attributes: ReviewedAttributes,
     callPlugin: (plugin: AdmissionPlugin) => AdmitResult | undefined | Promise<AdmitResult>,

@@ -66,7 +66,7 @@ export async function watch(
   const headers = { 'content-type': watchType(form), 'transfer-encoding': 'chunked' };
   try {
     const start = await resolveStart(dependencies, kind, options, call.signal);
-    const stream = run(dependencies, call, options, { ...start, selects, encode });
+    const stream = startStream(dependencies, call, options, { ...start, selects, encode });
     return { code: 200, headers, messages: 'events', ...stream };
   } catch (error) {
     if (!(error instanceof ApiError) || !['Expired', 'Timeout'].includes(error.reason)) throw error;
@@ -110,7 +110,7 @@ interface ActiveWatch extends WatchStart {
 }
 
 /** Subscribes to the cache. Returns the response's body: the initial state, then an event per change. */
-function run(
+function startStream(
   dependencies: WatchDependencies,
   call: ApiCall,
   options: ListOptions,

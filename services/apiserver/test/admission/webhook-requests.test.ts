@@ -74,9 +74,9 @@ t.test('a policy can forbid exec', async (t) => {
   await create(server, 'validatingadmissionpolicies', { metadata: { name: 'no-rm' }, spec });
   const binding = { policyName: 'no-rm', validationActions: ['Deny'] };
   await create(server, 'validatingadmissionpolicybindings', { metadata: { name: 'no-rm' }, spec: binding });
-  const run = (command: string) => call('GET', `${podsPath}/web/exec`, { query: { command, stdout: '1' } });
-  await eventually('exec is forbidden', async () => /denied request: no rm$/.test(failed(await run('rm'))));
-  t.equal((await run('ls')).code, 404);
+  const execInPod = (command: string) => call('GET', `${podsPath}/web/exec`, { query: { command, stdout: '1' } });
+  await eventually('exec is forbidden', async () => /denied request: no rm$/.test(failed(await execInPod('rm'))));
+  t.equal((await execInPod('ls')).code, 404);
   await call('DELETE', `${registration}/validatingadmissionpolicybindings/no-rm`);
 });
 

@@ -13,7 +13,7 @@ import { readyServerWithVersion } from '../harness.js';
 import { samples } from '../samples.js';
 import { checkProperty, send } from './fuzz-support.js';
 
-const runs = 200;
+const runCount = 200;
 const server = await readyServerWithVersion();
 t.teardown(() => server.stop());
 
@@ -98,7 +98,7 @@ t.test('mutated bodies cause no unexpected server error', async (t) => {
       });
     },
   );
-  await checkProperty(t, 'a body', property, runs * 2);
+  await checkProperty(t, 'a body', property, runCount * 2);
 });
 
 t.test('protobuf bytes result in an object or a ProtobufError', async (t) => {
@@ -114,7 +114,7 @@ t.test('protobuf bytes result in an object or a ProtobufError', async (t) => {
       }
     },
   );
-  await checkProperty(t, 'bytes', property, runs * 20);
+  await checkProperty(t, 'bytes', property, runCount * 20);
 });
 
 t.test('random bodies of each content type cause no unexpected server error', async (t) => {
@@ -134,7 +134,7 @@ t.test('random bodies of each content type cause no unexpected server error', as
       });
     },
   );
-  await checkProperty(t, 'a body', property, runs);
+  await checkProperty(t, 'a body', property, runCount);
 });
 
 /** Small bodies that would need much time or memory if they were parsed carelessly. */

@@ -18,7 +18,7 @@ import { samples } from '../samples.js';
 import { checkProperty, send } from './fuzz-support.js';
 import { object } from './random-objects.js';
 
-const runs = 12;
+const runCount = 12;
 const server = await readyServerWithVersion();
 t.teardown(() => server.stop());
 
@@ -109,7 +109,7 @@ for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) 
         if (losses.length > 0) throw new Error(losses.join('\n'));
       }
     });
-    await checkProperty(t, 'a field', property, runs);
+    await checkProperty(t, 'a field', property, runCount);
   });
 
   t.test(`${groupVersionOf(kind)} ${kind.kind}: a protobuf round trip keeps every field`, async (t) => {
@@ -126,7 +126,7 @@ for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) 
     const property = fc.asyncProperty(fc.gen(), async (draw) => {
       assertRoundTrip(bodyOf(kind, object(draw, kind.schema, 0)));
     });
-    await checkProperty(t, 'a field', property, runs);
+    await checkProperty(t, 'a field', property, runCount);
   });
 }
 

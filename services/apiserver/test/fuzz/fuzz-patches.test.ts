@@ -8,7 +8,7 @@ import { readyServer } from '../harness.js';
 import { checkProperty, send } from './fuzz-support.js';
 import { object } from './random-objects.js';
 
-const runs = 60;
+const runCount = 60;
 const server = await readyServer();
 t.teardown(() => server.stop());
 
@@ -168,7 +168,7 @@ for (const { kind, path, body } of targets) {
             });
         },
       );
-      await checkProperty(t, 'a patch', property, runs);
+      await checkProperty(t, 'a patch', property, runCount);
     });
   }
   t.test(`${kind.kind}: several managers apply and merge random partial objects`, async (t) => {
@@ -196,6 +196,6 @@ for (const { kind, path, body } of targets) {
         );
       },
     );
-    await checkProperty(t, 'a patch', property, runs);
+    await checkProperty(t, 'a patch', property, runCount);
   });
 }

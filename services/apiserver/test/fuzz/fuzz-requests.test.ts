@@ -5,7 +5,7 @@ import t from 'tap';
 import { readyServer } from '../harness.js';
 import { checkProperty, type FuzzRequest, send } from './fuzz-support.js';
 
-const runs = 250;
+const runCount = 250;
 
 const server = await readyServer();
 t.teardown(() => server.stop());
@@ -221,7 +221,7 @@ t.test('reads with random parameters and headers cause no unexpected server erro
   const property = fc.asyncProperty(path, query, headers, async (request, parameters, sent) => {
     await send(server, { method: 'GET', path: request, query: parameters, headers: sent });
   });
-  await checkProperty(t, 'a read', property, runs);
+  await checkProperty(t, 'a read', property, runCount);
 });
 
 t.test('watches with random parameters cause no unexpected server error', async (t) => {
@@ -235,7 +235,7 @@ t.test('watches with random parameters cause no unexpected server error', async 
     const timed = { timeoutSeconds: '1', ...parameters, watch: 'true' };
     await send(server, { method: 'GET', path: request, query: timed, headers: { accept: form } });
   });
-  await checkProperty(t, 'a watch', property, runs / 2);
+  await checkProperty(t, 'a watch', property, runCount / 2);
 });
 
 t.test('random methods, paths and bodies cause no unexpected server error', async (t) => {
@@ -260,7 +260,7 @@ t.test('random methods, paths and bodies cause no unexpected server error', asyn
       });
     },
   );
-  await checkProperty(t, 'a request', property, runs);
+  await checkProperty(t, 'a request', property, runCount);
 });
 
 t.test('deletions with any options delete only the named objects', async (t) => {
@@ -291,7 +291,7 @@ t.test('deletions with any options delete only the named objects', async (t) => 
       body: options,
     });
   });
-  await checkProperty(t, 'a deletion', property, runs / 2);
+  await checkProperty(t, 'a deletion', property, runCount / 2);
   t.equal(await count(), 12);
 });
 

@@ -85,10 +85,10 @@ export async function checkProperty<T extends unknown[]>(
   t: Test,
   name: string,
   property: fc.IAsyncProperty<T>,
-  runs: number,
+  runCount: number,
 ): Promise<void> {
   const seed = fixedSeed === undefined ? {} : { seed: Number(fixedSeed) };
-  const result = await fc.check(property, { numRuns: runs * factor, ...seed, endOnFailure: false });
+  const result = await fc.check(property, { numRuns: runCount * factor, ...seed, endOnFailure: false });
   const error = result.errorInstance instanceof Error ? result.errorInstance.stack : result.errorInstance;
   const why = result.failed
     ? `KUBELAB_FUZZ_SEED=${result.seed} path ${result.counterexamplePath}: ${error}\nby ${fc.stringify(result.counterexample)}`

@@ -70,7 +70,7 @@ export class Scenarios {
         },
       },
       stream: {
-        [liveMethods.run]: (stream, { head }, { peer }) => this.#run(stream, head, userOf(peer, head)),
+        [liveMethods.run]: (stream, { head }, { peer }) => this.#runScenario(stream, head, userOf(peer, head)),
       },
     };
   }
@@ -80,7 +80,7 @@ export class Scenarios {
     this.#timer?.cancel();
   }
 
-  async #run(stream: WireStream, head: unknown, user: Identity): Promise<void> {
+  async #runScenario(stream: WireStream, head: unknown, user: Identity): Promise<void> {
     const scenario = await readScenario(head, this.#labs);
     const { dependencies, close } = this.#dependencies.surroundings();
     try {

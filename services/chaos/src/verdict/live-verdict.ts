@@ -318,8 +318,8 @@ export class LiveVerdict {
     const hasNoFaults = this.#active.size === 0;
     const { converged } = report.controllers;
     if (hasNoFaults && isJudged && converged && isServed && report.watch.events > 0) return 'clean';
-    const runsSinceMs = clock.nowMs() - report.sinceMs;
-    const waitedMs = Math.min(sinceFaultMs, runsSinceMs);
+    const runningForMs = clock.nowMs() - report.sinceMs;
+    const waitedMs = Math.min(sinceFaultMs, runningForMs);
     return hasNoFaults && !converged && waitedMs > convergenceMaxMs ? 'undecided' : 'watching';
   }
 

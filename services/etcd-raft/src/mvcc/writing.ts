@@ -244,7 +244,7 @@ function execute(
   transaction: Transaction,
   reads: TxnReader,
 ): { readonly succeeded: boolean; readonly responses: readonly OperationResponse[] } {
-  const run = (operation: Operation): OperationResponse => {
+  const runOperation = (operation: Operation): OperationResponse => {
     switch (operation.type) {
       case 'put': {
         const prevKv = transaction.put(operation);
@@ -260,5 +260,5 @@ function execute(
         return operation satisfies never;
     }
   };
-  return { succeeded: branches.get(request) === true, responses: takenBranch(request, branches).map(run) };
+  return { succeeded: branches.get(request) === true, responses: takenBranch(request, branches).map(runOperation) };
 }

@@ -51,7 +51,7 @@ export function encodeMessage(message: RaftMessage): EncodedMessage {
       break;
     case 'appendEntries':
       writer.uint(message.prevIndex).uint(message.prevTerm).uint(message.commit).uint(message.entries.length);
-      entries = concatRuns(encodedRuns(message.entries));
+      entries = concatBuffers(encodedRuns(message.entries));
       break;
     case 'appendReply':
       if (message.ok) writer.u8(1).uint(message.matchIndex);
@@ -80,10 +80,10 @@ export function encodeMessage(message: RaftMessage): EncodedMessage {
   return { fields: writer.finish(), entries };
 }
 
-function concatRuns(runs: readonly Uint8Array[]): Uint8Array {
-  const [first] = runs;
+function concatBuffers(buffers: readonly Uint8Array[]): Uint8Array {
+  const [first] = buffers;
   if (first === undefined) return noBytes;
-  return runs.length === 1 ? first : Buffer.concat(runs);
+  return buffers.length === 1 ? first : Buffer.concat(buffers);
 }
 
 /** Throws BytesError for input that encodeMessage does not write. */

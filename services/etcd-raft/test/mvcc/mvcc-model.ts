@@ -62,7 +62,7 @@ export class Model {
     try {
       const initialState = this.stateAt(this.revision);
       this.#check(request, initialState);
-      const { succeeded, responses } = this.#run(request, initialState);
+      const { succeeded, responses } = this.#runTxn(request, initialState);
       this.#commit();
       return { revision: this.revision, succeeded, responses };
     } catch (error) {
@@ -135,12 +135,12 @@ export class Model {
       else yield operation;
   }
 
-  #run(request: TxnRequest, initialState: State): { succeeded: boolean; responses: OperationResponse[] } {
+  #runTxn(request: TxnRequest, initialState: State): { succeeded: boolean; responses: OperationResponse[] } {
     const succeeded = holdsAll(request, initialState);
     const responses = (succeeded ? request.success : request.failure).map((operation): OperationResponse => {
       switch (operation.type) {
         case 'txn':
-          return { type: 'txn', ...this.#run(operation, initialState) };
+          return { type: 'txn', ...this.#runTxn(operation, initialState) };
         case 'range':
           return this.#range(operation);
         case 'deleteRange': {

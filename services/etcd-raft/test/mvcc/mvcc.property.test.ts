@@ -81,7 +81,7 @@ function assertSameHistory({ store, leases }: TestStore, model: Model): void {
   );
 }
 
-async function run(kind: BackendKind, steps: readonly Step[]): Promise<void> {
+async function checkAgainstModel(kind: BackendKind, steps: readonly Step[]): Promise<void> {
   let opened = kind.open();
   try {
     const model = new Model();
@@ -109,7 +109,7 @@ async function run(kind: BackendKind, steps: readonly Step[]): Promise<void> {
 for (const kind of kinds)
   t.test(`${kind.name}: responses, history and events match a naive model`, async (t) => {
     const property = fc.asyncProperty(fc.array(stepArbitrary, { minLength: 10, maxLength: 60 }), (steps) =>
-      run(kind, steps),
+      checkAgainstModel(kind, steps),
     );
     await t.resolves(fc.assert(property, { numRuns: kind.isDurable ? 40 : 300 }));
   });

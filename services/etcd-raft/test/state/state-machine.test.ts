@@ -151,7 +151,7 @@ t.test('a reopened LMDB state reports its applied index and the configuration at
 t.test('alarms block the affected operations until they are deactivated', async (t) => {
   const state = open();
   bootstrap(state);
-  const run = (index: number, command: Command) => {
+  const applyCommand = (index: number, command: Command) => {
     const result = state.apply(index, encodeEntry(command, anonymous));
     state.finishBatch(index);
     return result.type === 'refused' ? result.error.message : result.type;
@@ -170,14 +170,14 @@ t.test('alarms block the affected operations until they are deactivated', async 
     alarm: type,
     memberId: action === 'activate' ? (ids[0] ?? '') : '0'.repeat(16),
   });
-  t.equal(run(2, put('a')), 'txn');
-  run(3, alarm('activate', 'noSpace'));
-  t.equal(run(4, put('a')), 'etcdserver: mvcc: database space exceeded');
-  t.equal(run(5, { type: 'leaseGrant', id: 1n, ttl: 5 }), 'etcdserver: mvcc: database space exceeded');
-  t.equal(run(6, { type: 'compact', revision: 2 }), 'done');
-  run(7, alarm('activate', 'corrupt'));
-  t.equal(run(8, { type: 'compact', revision: 3 }), 'etcdserver: corrupt cluster');
-  run(9, alarm('deactivate', 'none'));
+  t.equal(applyCommand(2, put('a')), 'txn');
+  applyCommand(3, alarm('activate', 'noSpace'));
+  t.equal(applyCommand(4, put('a')), 'etcdserver: mvcc: database space exceeded');
+  t.equal(applyCommand(5, { type: 'leaseGrant', id: 1n, ttl: 5 }), 'etcdserver: mvcc: database space exceeded');
+  t.equal(applyCommand(6, { type: 'compact', revision: 2 }), 'done');
+  applyCommand(7, alarm('activate', 'corrupt'));
+  t.equal(applyCommand(8, { type: 'compact', revision: 3 }), 'etcdserver: corrupt cluster');
+  applyCommand(9, alarm('deactivate', 'none'));
   t.strictSame(state.alarms.list(), []);
-  t.equal(run(10, put('a')), 'txn');
+  t.equal(applyCommand(10, put('a')), 'txn');
 });

@@ -98,8 +98,8 @@ async function diagnoseTermination(context: ContainerCase): Promise<Finding> {
   const ref = refOf(pod);
   const sinceMs = timeOf(startedAt);
   // finishedAt is rounded down to seconds.
-  const run = { container: container.name, sinceMs, untilMs: timeOf(finishedAt) + 1_000 };
-  const line = sinceMs > 0 && run.untilMs > 0 ? await evidence.lastLogLine(pod, run) : undefined;
+  const logQuery = { container: container.name, sinceMs, untilMs: timeOf(finishedAt) + 1_000 };
+  const line = sinceMs > 0 && logQuery.untilMs > 0 ? await evidence.lastLogLine(pod, logQuery) : undefined;
   const output = line === undefined ? '' : await evidence.redactOutput(pod, line);
   const failureFinding = async (text: string, ...suspects: Suspect[]): Promise<Finding> => ({
     ...finding(

@@ -23,7 +23,7 @@ export class Downtime {
   readonly #exits = new Map<string, Step>();
   #hasClusterStopped = false;
   /** Whether the cluster kept running while history-0 was down. */
-  hasClusterRunOn = false;
+  hasClusterKeptRunning = false;
 
   constructor(context: RecorderContext, last: LastRun, record: RecordStep) {
     this.#context = context;
@@ -56,16 +56,16 @@ export class Downtime {
    * Call this when a component's journal is first opened. `run` is the start time of its current process, and
    * `earlierRun` identifies the process that was seen before the downtime.
    */
-  onJournalOpened(name: string, run: number, earlierRun: number | string | undefined): void {
+  onJournalOpened(name: string, startedAtMs: number, earlierRun: number | string | undefined): void {
     const { telemetry, sources } = this.#context;
     const { aliveMs, isWithoutDown } = this.#lastRun;
-    if (run === earlierRun || run < (aliveMs ?? 0)) {
+    if (startedAtMs === earlierRun || startedAtMs < (aliveMs ?? 0)) {
       const step = { subject: `component/${telemetry.instance}`, text: 'finds the cluster running' } as const;
-      if (!this.hasClusterRunOn) void this.#record(telemetry.instance, { kind: 'history.resumed', ...step });
-      this.hasClusterRunOn = true;
+      if (!this.hasClusterKeptRunning) void this.#record(telemetry.instance, { kind: 'history.resumed', ...step });
+      this.hasClusterKeptRunning = true;
     } else if (earlierRun !== undefined && aliveMs !== undefined && componentKindOf(name) !== undefined)
-      this.#exits.set(name, this.unobservedExit(name, Math.min(run, telemetry.journal.run)));
-    if (!this.hasClusterRunOn && !this.#hasClusterStopped) {
+      this.#exits.set(name, this.unobservedExit(name, Math.min(startedAtMs, telemetry.journal.run)));
+    if (!this.hasClusterKeptRunning && !this.#hasClusterStopped) {
       // Infer a whole-cluster crash only if `kubelab down` was not used and most components have restarted.
       if (!isWithoutDown || this.#exits.size <= sources.list().length / 2) return;
       this.#recordClusterCrash();

@@ -16,7 +16,7 @@ export class FreshnessMeter {
   readonly #resumedFromMs: number;
   /** The known components whose journals have not been opened since this process started. */
   readonly #awaited: Set<string>;
-  #oldestRunMs = Number.POSITIVE_INFINITY;
+  #oldestSourceStartMs = Number.POSITIVE_INFINITY;
 
   constructor(context: RecorderContext, steps: SegmentLog, archive: Archive) {
     this.#context = context;
@@ -31,10 +31,10 @@ export class FreshnessMeter {
     );
   }
 
-  /** `run` is the time at which the source's process started. */
-  opened(source: string, run: number): void {
+  /** `sourceStartedMs` is the time at which the source's process started. */
+  opened(source: string, sourceStartedMs: number): void {
     this.#awaited.delete(source);
-    this.#oldestRunMs = Math.min(this.#oldestRunMs, run);
+    this.#oldestSourceStartMs = Math.min(this.#oldestSourceStartMs, sourceStartedMs);
   }
 
   /** `updatedMs` is the time up to which the reports reflect the stored steps. */
@@ -57,7 +57,7 @@ export class FreshnessMeter {
     const { createdMs = 0, limits } = folder;
     // In a new cluster, other components may start a little earlier than history-0.
     const isClusterOlder =
-      this.#oldestRunMs < createdMs - longestTimeoutMs && nowMs - createdMs < limits.ageMaxMs;
+      this.#oldestSourceStartMs < createdMs - longestTimeoutMs && nowMs - createdMs < limits.ageMaxMs;
     if (isClusterOlder || this.#archive.entries().some(({ summary }) => summary.isPartial)) {
       incomplete.push({ reason: 'data-lost', timeMs: createdMs });
     }

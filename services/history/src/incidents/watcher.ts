@@ -75,23 +75,23 @@ export async function watchSources(
   const initialWatches = [...watches].filter(({ name }) => !isExitKnown(name));
   const missingChecks = Object.values(missingMs).map((afterMs) =>
     world.timers.setTimeout(() => {
-      if (!downtime.hasClusterRunOn && afterMs < missingMs.starting) return;
+      if (!downtime.hasClusterKeptRunning && afterMs < missingMs.starting) return;
       for (const watch of initialWatches) {
         if (!watches.has(watch) || earlierRun(watch.name) === undefined || !watch.isMissing) continue;
-        if (watch.isRefusing && downtime.hasClusterRunOn)
+        if (watch.isRefusing && downtime.hasClusterKeptRunning)
           watch.recordUnobservedExit(downtime.unobservedExit(watch.name));
         else if (afterMs > missingMs.refusing) watch.recordMissing();
       }
     }, afterMs),
   );
-  const runs = new Map<string, number>();
+  const runBySource = new Map<string, number>();
   return {
     opened: (name, number) => {
-      const isAlreadyKnown = downtime.hasClusterRunOn && isExitKnown(name);
-      if (!runs.has(name) && name !== self && !isAlreadyKnown) downtime.onJournalOpened(name, number, earlierRun(name));
-      if (runs.has(name) && runs.get(name) !== number)
+      const isAlreadyKnown = downtime.hasClusterKeptRunning && isExitKnown(name);
+      if (!runBySource.has(name) && name !== self && !isAlreadyKnown) downtime.onJournalOpened(name, number, earlierRun(name));
+      if (runBySource.has(name) && runBySource.get(name) !== number)
         for (const watch of watches) if (watch.name === name) watch.restarted(number);
-      runs.set(name, number);
+      runBySource.set(name, number);
     },
     stop: async () => {
       for (const timer of missingChecks) timer.cancel();

@@ -52,7 +52,7 @@ export class Automaton {
   async search(body: Buffer, from: number, pace: Pace): Promise<number[]> {
     const scan: Scan = { body, matchStarts: [], lineStart: from, offset: from + linePrefixBytes, state: startState };
     for (;;) {
-      run(this.#table, scan);
+      scanWithTable(this.#table, scan);
       if (scan.offset >= body.length) return scan.matchStarts;
       this.#step(scan);
       if (pace.isDue) await pace.pause();
@@ -103,7 +103,7 @@ export class Automaton {
 }
 
 /** Advances to the end of the body, or to the first transition that the table lacks. */
-function run(table: Int16Array, scan: Scan): void {
+function scanWithTable(table: Int16Array, scan: Scan): void {
   const { body } = scan;
   const { length } = body;
   while (scan.offset < length) {

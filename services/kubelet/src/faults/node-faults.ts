@@ -188,7 +188,7 @@ export class NodeFaults implements FaultableNode {
         warnings.push('a selected pod was deleted, and the fault does not affect its replacement');
       } else if (fault.action === 'freeze') {
         const unfrozen = (await this.#runningContainers([uid])).filter(
-          (run) => this.#frozen.get(id)?.includes(run.id) === false,
+          (container) => this.#frozen.get(id)?.includes(container.id) === false,
         );
         const pod = `${sandbox.namespace}/${sandbox.name}`;
         warnings.push(

@@ -18,15 +18,15 @@ export function hollowLogs(world: World, nodeOf: NodeLookup): StreamHandler {
     const node = nodeOf(`${options.namespace}/${options.pod}`);
     if (node === undefined) throw new WireError('notFound', `pod "${options.pod}" does not exist`);
     const { runtime, manager } = node;
-    const run = await selectRun({ world, runtime, waitingOf: manager.waitingOf.bind(manager) }, options);
+    const containerRun = await selectRun({ world, runtime, waitingOf: manager.waitingOf.bind(manager) }, options);
     stream.send({ head: { code: 200, headers: { 'content-type': 'text/plain' } }, payload: noBytes });
     const formatter = new LogFormatter(options);
     let leftBytes = options.limitBytes;
     let nextLine: number | undefined;
     while (!signal.aborted) {
       // Read the state first, so that the last read includes everything written before the container exited.
-      const hasExited = (await runtime.ContainerStatus(run.id))?.state !== 'CONTAINER_RUNNING';
-      const { dropped, lines } = runtime.logOf(run.id);
+      const hasExited = (await runtime.ContainerStatus(containerRun.id))?.state !== 'CONTAINER_RUNNING';
+      const { dropped, lines } = runtime.logOf(containerRun.id);
       nextLine ??= dropped + lines.length - (options.tailLines ?? lines.length);
       const payload = formatter
         .of(lines.slice(Math.max(0, nextLine - dropped)).map(entryOf))

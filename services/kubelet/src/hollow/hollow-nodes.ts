@@ -114,15 +114,15 @@ export class HollowNodes {
     );
   }
 
-  #enqueue(run: () => Promise<void>): void {
+  #enqueue(sendRequest: () => Promise<void>): void {
     if (this.#stopped) return;
     if (this.#activeCalls >= concurrentCallsMax) {
       // At most three calls wait per node: its lease, its status, and a reaction to a change.
-      this.#waiting.push(run);
+      this.#waiting.push(sendRequest);
       return;
     }
     this.#activeCalls += 1;
-    void run().finally(() => {
+    void sendRequest().finally(() => {
       this.#activeCalls -= 1;
       const next = this.#waiting.shift();
       if (next !== undefined) this.#enqueue(next);
@@ -130,9 +130,9 @@ export class HollowNodes {
   }
 
   /** Returns whether the call succeeded. If not, the caller retries. */
-  async #try(name: string, run: () => Promise<unknown>): Promise<boolean> {
+  async #try(name: string, sendRequest: () => Promise<unknown>): Promise<boolean> {
     try {
-      await run();
+      await sendRequest();
       return true;
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;

@@ -17,7 +17,7 @@ export class ContainerEvents {
   }
 
   /** Whether the container is known to be running. False may also mean that it is untracked. */
-  runs(containerId: string): boolean {
+  isKnownRunning(containerId: string): boolean {
     return this.#running.has(containerId);
   }
 

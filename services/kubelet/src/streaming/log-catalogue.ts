@@ -52,15 +52,15 @@ export class LogCatalogue {
     });
     this.runtime = withOverrides(runtime, {
       ListContainers: async (podSandboxId) => {
-        const runs = await runtime.ListContainers(podSandboxId);
-        this.#observe(runs);
-        return runs;
+        const containers = await runtime.ListContainers(podSandboxId);
+        this.#observe(containers);
+        return containers;
       },
       RemoveContainer: async (id) => {
         await runtime.StopContainer(id, 0);
-        const run = await runtime.ContainerStatus(id);
+        const container = await runtime.ContainerStatus(id);
         await this.#remove(
-          run === undefined ? [] : [run],
+          container === undefined ? [] : [container],
           (containerId) => containerId === id,
           () => runtime.RemoveContainer(id),
         );
@@ -105,32 +105,32 @@ export class LogCatalogue {
     await this.#trimming;
   }
 
-  #observe(runs: readonly ContainerStatus[]): void {
-    for (const { id, state } of runs) {
+  #observe(containers: readonly ContainerStatus[]): void {
+    for (const { id, state } of containers) {
       const log = this.#logsByContainerId.get(id);
       if (log?.state !== 'running' || state !== 'CONTAINER_EXITED') continue;
       log.state = 'ended';
       this.#notify(log);
     }
-    if (runs.some((run) => this.#isNew(run))) void this.#enqueue(() => this.#add(runs));
+    if (containers.some((container) => this.#isNew(container))) void this.#enqueue(() => this.#add(containers));
   }
 
   #isNew({ id, state, logPath }: ContainerStatus): boolean {
     return state !== 'CONTAINER_CREATED' && logPath !== '' && !this.#logsByContainerId.has(id);
   }
 
-  async #add(runs: readonly ContainerStatus[]): Promise<void> {
+  async #add(containers: readonly ContainerStatus[]): Promise<void> {
     const { world, runtime, nodeName } = this.#options;
-    const added = runs.filter((run) => this.#isNew(run));
+    const added = containers.filter((container) => this.#isNew(container));
     const sandboxes = added.length === 0 ? [] : await runtime.ListPodSandbox();
-    for (const run of added) {
-      const sandbox = sandboxes.find(({ id }) => id === run.podSandboxId);
+    for (const container of added) {
+      const sandbox = sandboxes.find(({ id }) => id === container.podSandboxId);
       // Skip a container that was removed after it was listed.
-      if (sandbox === undefined || !(await world.disk.exists(dirname(run.logPath)))) continue;
+      if (sandbox === undefined || !(await world.disk.exists(dirname(container.logPath)))) continue;
       // The log's id includes the creation time, because a static pod that is created again has the same uid
       // and container ids.
       const id = createHash('sha256')
-        .update(`${nodeName} ${run.id} ${run.createdAtMs}`)
+        .update(`${nodeName} ${container.id} ${container.createdAtMs}`)
         .digest('hex')
         .slice(0, 20);
       const { namespace, name: pod, uid } = sandbox;
@@ -138,32 +138,32 @@ export class LogCatalogue {
         namespace,
         pod,
         uid,
-        container: run.name,
-        restarts: run.attempt,
+        container: container.name,
+        restarts: container.attempt,
         labels: {},
         owners: [],
       };
-      const recorded = await readRecord<ContainerOrigin>(world, originPath(run.logPath));
+      const recorded = await readRecord<ContainerOrigin>(world, originPath(container.logPath));
       const log: ContainerLog = this.#removed.list().find((removed) => removed.id === id) ?? {
         id,
-        path: run.logPath,
+        path: container.logPath,
         origin: recorded ?? defaultOrigin,
-        state: run.state === 'CONTAINER_EXITED' ? 'ended' : 'running',
+        state: container.state === 'CONTAINER_EXITED' ? 'ended' : 'running',
       };
-      this.#logsByContainerId.set(run.id, log);
+      this.#logsByContainerId.set(container.id, log);
       this.originOf(log);
       this.#notify(log);
     }
   }
 
   async #remove(
-    runs: readonly ContainerStatus[],
+    containers: readonly ContainerStatus[],
     isRemoved: (containerId: string) => boolean,
     remove: () => Promise<void>,
   ): Promise<void> {
     const removed = () => [...this.#logsByContainerId].filter(([id]) => isRemoved(id));
     await this.#enqueue(async () => {
-      await this.#add(runs);
+      await this.#add(containers);
       for (const [, log] of removed()) if (log.state !== 'removed') await this.#removed.add(log);
     });
     for (const [, log] of removed()) {

@@ -65,7 +65,7 @@ function simulatedNode({ isWatched = true } = {}) {
       return () => void watches.delete(path);
     },
   };
-  const run = async <T>(work: Promise<T>): Promise<T> => {
+  const runToCompletion = async <T>(work: Promise<T>): Promise<T> => {
     let isDone = false;
     const done = work.finally(() => {
       isDone = true;
@@ -92,11 +92,11 @@ function simulatedNode({ isWatched = true } = {}) {
     logs,
     watches,
     counts,
-    run,
+    runToCompletion,
     setState,
-    wait: (delayMs: number) => run(nodeWorld.timers.sleep(delayMs)),
+    wait: (delayMs: number) => runToCompletion(nodeWorld.timers.sleep(delayMs)),
     write: (pod: string, text: string, part = 0) =>
-      run(append(pod, entries('stdout', text, nodeWorld.clock.nowMs()), part)),
+      runToCompletion(append(pod, entries('stdout', text, nodeWorld.clock.nowMs()), part)),
   };
 }
 
@@ -168,7 +168,7 @@ t.test('lines arrive within 300 ms, and quiet logs are not read', async (t) => {
   await node.wait(300);
   t.strictSame(collector.lines('pod-7'), ['o started', 'o awake']);
   t.equal(node.counts.reads, 1);
-  await node.run(disconnect());
+  await node.runToCompletion(disconnect());
   t.equal(node.watches.size, 0);
 });
 
@@ -196,10 +196,10 @@ t.test(
     await node.write('web', '1\n2\n');
     const disconnect = collector.connect(node.parts);
     await node.wait(300);
-    await node.run(disconnect());
+    await node.runToCompletion(disconnect());
     for (const [part, text] of ['3\n', '4\n5\n6\n', '7\nsplit', ' over files\n'].entries())
       await node.write('web', text, part);
-    for (const part of [0, 1]) await node.run(removePart(node.world, '/web/log', part));
+    for (const part of [0, 1]) await node.runToCompletion(removePart(node.world, '/web/log', part));
     node.setState('web', 'removed');
     collector.connect(node.parts);
     await node.wait(300);

@@ -41,7 +41,7 @@ async function startWriter(t: Test) {
   });
   let count = 0;
   /** Starts a container's command in the same way as the runtimes. */
-  const run = (script: string, env: NodeJS.ProcessEnv = { PATH: process.env.PATH }) => {
+  const runContainer = (script: string, env: NodeJS.ProcessEnv = { PATH: process.env.PATH }) => {
     count += 1;
     const directory = `${dataDirectory}/pods/p/containers/c_${count}`;
     mkdirSync(directory, { recursive: true });
@@ -54,12 +54,12 @@ async function startWriter(t: Test) {
     const ended = new Promise<void>((resolve) => child.once('exit', () => resolve()));
     return { directory, ended };
   };
-  return { dataDirectory, writer, run };
+  return { dataDirectory, writer, runContainer };
 }
 
 t.test('after a container exits, its log has the complete output, separated by stream', async (t) => {
-  const { run } = await startWriter(t);
-  const { directory, ended } = run('echo one; echo two >/dev/stderr; echo three >/dev/stdout; printf four');
+  const { runContainer } = await startWriter(t);
+  const { directory, ended } = runContainer('echo one; echo two >/dev/stderr; echo three >/dev/stdout; printf four');
   await ended;
   await waitUntilDrained(directory);
   const reader = new LogReader(world, `${directory}/log`);
@@ -78,8 +78,8 @@ t.test('after a container exits, its log has the complete output, separated by s
 });
 
 t.test('environment variables of the container and its shim are separate', async (t) => {
-  const { run } = await startWriter(t);
-  const { directory, ended } = run('echo "$PATH $shim $dir"; exit 3', { PATH: '/nowhere', dir: 'mine' });
+  const { runContainer } = await startWriter(t);
+  const { directory, ended } = runContainer('echo "$PATH $shim $dir"; exit 3', { PATH: '/nowhere', dir: 'mine' });
   await ended;
   t.equal(Buffer.from(await world.disk.readFile(`${directory}/exit`)).toString(), '3');
   await waitUntilDrained(directory);
@@ -87,15 +87,15 @@ t.test('environment variables of the container and its shim are separate', async
 });
 
 t.test('when a log writer is killed, another one continues without losing lines', async (t) => {
-  const { dataDirectory, writer, run } = await startWriter(t);
+  const { dataDirectory, writer, runContainer } = await startWriter(t);
   const triggerFile = `${dataDirectory}/go`;
-  const { directory, ended } = run(
+  const { directory, ended } = runContainer(
     `echo before; while [ ! -e ${triggerFile} ]; do sleep 0.02; done; echo after`,
   );
   const readLog = () => logTail(world, `${directory}/log`, 10);
   while ((await readLog()) !== 'before\n') await world.timers.sleep(10);
   await killWriter(dataDirectory);
-  const second = run('echo said while nobody wrote');
+  const second = runContainer('echo said while nobody wrote');
   appendFileSync(triggerFile, '');
   await world.timers.sleep(200);
   await writer.ensure();
@@ -118,9 +118,9 @@ t.test('a new log writer removes the pipes of a container that exited as the old
 });
 
 t.test('a full log is rotated; readers follow, and the oldest files are deleted', async (t) => {
-  const { run } = await startWriter(t);
+  const { runContainer } = await startWriter(t);
   const lines = 130_000;
-  const { directory, ended } = run(`seq -f '%099g' ${lines}`);
+  const { directory, ended } = runContainer(`seq -f '%099g' ${lines}`);
   await ended;
   await waitUntilDrained(directory);
   t.strictSame(readdirSync(`${directory}/log`), ['0', '1']);
@@ -137,7 +137,7 @@ t.test('a full log is rotated; readers follow, and the oldest files are deleted'
   const last = (await logTail(world, `${directory}/log`, lines - 1)).split('\n');
   t.strictSame([Number(last[0]), last.length], [2, lines]);
   const written = 4_000;
-  const more = run(`seq -f '%016000g' ${written}`);
+  const more = runContainer(`seq -f '%016000g' ${written}`);
   await more.ended;
   await waitUntilDrained(more.directory);
   const retained = readdirSync(`${more.directory}/log`).map((name) =>

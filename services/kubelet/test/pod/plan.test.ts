@@ -12,10 +12,10 @@ const states = {
   running: 'CONTAINER_RUNNING',
   exited: 'CONTAINER_EXITED',
 } as const;
-type Run = `${string} ${number} ${keyof typeof states}` | `${string} ${number} exited ${number}`;
+type RunText = `${string} ${number} ${keyof typeof states}` | `${string} ${number} exited ${number}`;
 
 /** A run as text: `main 2 exited 1` is the third run of `main`, which exited with exit code 1. */
-function parseRun(text: Run): ContainerStatus {
+function parseRun(text: RunText): ContainerStatus {
   const [name = '', attempt = '', state = '', exitCode = '0'] = text.split(' ');
   return {
     id: text,
@@ -50,7 +50,7 @@ const formatAction = (action: PodAction): string => {
  */
 function planAsText(
   spec: Partial<PodSpec>,
-  runs: readonly Run[],
+  runs: readonly RunText[],
   notStarted: readonly string[] = [],
 ): string[] {
   const metadata = { name: 'p', uid: 'u' };
@@ -67,7 +67,7 @@ t.test('the plan of a pod follows from its spec and the runs of its containers',
   const never = { restartPolicy: 'Never' };
   const onFailure = { restartPolicy: 'OnFailure' };
   const init = { initContainers: [{ name: 'one' }, sidecar('side'), { name: 'two' }] };
-  const rows: [name: string, spec: Partial<PodSpec>, runs: Run[], plan: string[]][] = [
+  const rows: [name: string, spec: Partial<PodSpec>, runs: RunText[], plan: string[]][] = [
     ['a new pod', {}, [], ['start main 0']],
     ['two containers', { containers: named('a', 'b') }, ['a 0 running'], ['check a', 'start b 0']],
     ['created, but not started', {}, ['main 3 created'], ['start main 3']],

@@ -189,7 +189,7 @@ async function startManager(t: Test) {
   const directory = freshDirectory();
   await writeImageCatalogue(world, `${directory}/images`);
   const runtime = await openProcessRuntime(directory);
-  const run = world.random.id(8).replaceAll('_', '-');
+  const runId = world.random.id(8).replaceAll('_', '-');
   const api = new PodApi();
   const pods = new Map<string, Pod>();
   const events = new Map<string, string[]>();
@@ -220,7 +220,7 @@ async function startManager(t: Test) {
     await world.disk.remove(directory);
   });
   const reconcile = (name: string, spec: PodSpec) => {
-    const metadata = { name, namespace: 'default', uid: `${run}-${name}` };
+    const metadata = { name, namespace: 'default', uid: `${runId}-${name}` };
     pods.set(`default/${name}`, { apiVersion: 'v1', kind: 'Pod', metadata, spec });
     return manager.reconcile(`default/${name}`, { trace: undefined });
   };

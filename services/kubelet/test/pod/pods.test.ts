@@ -102,8 +102,8 @@ t.test('hooks, deadlines and pull policies', async (t) => {
     api.putPod(pod);
     await eventually('it runs', () => main(api.pod('hooked'))?.ready);
     const [sandbox] = (await kubelet.runtime.ListPodSandbox()).filter(({ name }) => name === 'hooked');
-    const [run] = await kubelet.runtime.ListContainers('uid-hooked');
-    t.ok(sandbox && run);
+    const [container] = await kubelet.runtime.ListContainers('uid-hooked');
+    t.ok(sandbox && container);
     t.equal(new TextDecoder().decode(await world.disk.readFile(`${sandbox?.directory}/post`)), 'started\n');
     const current = api.pod('hooked') ?? pod;
     api.putPod({

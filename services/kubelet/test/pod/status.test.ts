@@ -23,7 +23,7 @@ function makePod(spec: { policy?: string; init?: readonly Container[]; container
 }
 
 /** The runtime's status of one instance of a container: running, or exited if `exitCode` is given. */
-function run(name: string, attempt: number, exitCode?: number): ContainerStatus {
+function makeContainerRun(name: string, attempt: number, exitCode?: number): ContainerStatus {
   return {
     id: `u_${name}_${attempt}`,
     podSandboxId: 'u',
@@ -126,7 +126,7 @@ t.test('in a cluster with both IP families, the status has both addresses', asyn
 });
 
 t.test('the status of a running pod', async (t) => {
-  const result = status(makePod(), { c: { ...startedAndReady, runs: [run('c', 0)] } });
+  const result = status(makePod(), { c: { ...startedAndReady, runs: [makeContainerRun('c', 0)] } });
   t.strictSame(result, {
     qosClass: 'BestEffort',
     phase: 'Running',
@@ -156,7 +156,7 @@ t.test('the status of a running pod', async (t) => {
 });
 
 t.test('after a restart, the previous run is lastState', async (t) => {
-  const result = status(makePod(), { c: { ...startedAndReady, runs: [run('c', 1), run('c', 0, 1)] } });
+  const result = status(makePod(), { c: { ...startedAndReady, runs: [makeContainerRun('c', 1), makeContainerRun('c', 0, 1)] } });
   t.match(result.containerStatuses?.[0], {
     ready: true,
     restartCount: 1,
@@ -168,7 +168,7 @@ t.test('after a restart, the previous run is lastState', async (t) => {
 t.test('the status of a container in CrashLoopBackOff', async (t) => {
   const message = 'back-off 10s restarting failed container=c pod=p_default(u)';
   const waiting = { reason: 'CrashLoopBackOff', message };
-  const result = status(makePod(), { c: { runs: [run('c', 2, 1), run('c', 1, 1)], waiting } });
+  const result = status(makePod(), { c: { runs: [makeContainerRun('c', 2, 1), makeContainerRun('c', 1, 1)], waiting } });
   t.equal(result.phase, 'Running');
   t.strictSame(conditionLines(result), unreadyConditions('c'));
   t.match(result.containerStatuses?.[0], {
@@ -202,7 +202,7 @@ t.test('the status of exited containers depends on the restart policy', async (t
     ['Always', 0, 'Running', unreadyConditions('c')],
   ] as const;
   for (const [policy, exitCode, phase, conditions] of table) {
-    const result = status(makePod({ policy }), { c: { runs: [run('c', 0, exitCode)] } });
+    const result = status(makePod({ policy }), { c: { runs: [makeContainerRun('c', 0, exitCode)] } });
     t.equal(result.phase, phase, `${policy} ${exitCode}`);
     t.strictSame(conditionLines(result), conditions, `${policy} ${exitCode}`);
     t.strictSame(result.containerStatuses?.[0]?.state, terminated('c', 0, exitCode));
@@ -213,8 +213,8 @@ t.test('the status of exited containers depends on the restart policy', async (t
 t.test('a pod is Running but not ready after one of its two containers exits', async (t) => {
   const both = makePod({ policy: 'Never', containerNames: ['a', 'b'] });
   const result = status(both, {
-    a: { runs: [run('a', 0, 1)] },
-    b: { ...startedAndReady, runs: [run('b', 0)] },
+    a: { runs: [makeContainerRun('a', 0, 1)] },
+    b: { ...startedAndReady, runs: [makeContainerRun('b', 0)] },
   });
   t.equal(result.phase, 'Running');
   t.strictSame(conditionLines(result), unreadyConditions('a'));
@@ -226,8 +226,8 @@ t.test('init containers run first', async (t) => {
     { name: 'j', image: 'busybox' },
   ];
   const result = status(makePod({ init }), {
-    i: { runs: [run('i', 0, 0)] },
-    j: { runs: [run('j', 0)], started: true },
+    i: { runs: [makeContainerRun('i', 0, 0)] },
+    j: { runs: [makeContainerRun('j', 0)], started: true },
   });
   t.equal(result.phase, 'Pending');
   t.equal(
@@ -236,19 +236,19 @@ t.test('init containers run first', async (t) => {
   );
   t.match(result.initContainerStatuses?.[0], { ready: true, state: terminated('i', 0, 0) });
   t.strictSame(result.containerStatuses?.[0]?.state, { waiting: { reason: 'PodInitializing' } });
-  const failed = status(makePod({ init, policy: 'Never' }), { i: { runs: [run('i', 0, 1)] } });
+  const failed = status(makePod({ init, policy: 'Never' }), { i: { runs: [makeContainerRun('i', 0, 1)] } });
   t.equal(failed.phase, 'Failed');
 });
 
 t.test('a sidecar that exits later makes the pod unready, not uninitialized', async (t) => {
   const init = [{ name: 's', image: 'busybox', restartPolicy: 'Always' }];
-  const c = { ...startedAndReady, runs: [run('c', 0)] };
+  const c = { ...startedAndReady, runs: [makeContainerRun('c', 0)] };
   t.strictSame(
-    conditionLines(status(makePod({ init }), { s: { ...startedAndReady, runs: [run('s', 0)] }, c })),
+    conditionLines(status(makePod({ init }), { s: { ...startedAndReady, runs: [makeContainerRun('s', 0)] }, c })),
     healthyConditions,
   );
   for (const policy of ['Always', 'Never']) {
-    const result = status(makePod({ init, policy }), { s: { runs: [run('s', 0, 1)] }, c });
+    const result = status(makePod({ init, policy }), { s: { runs: [makeContainerRun('s', 0, 1)] }, c });
     t.equal(result.phase, 'Running', policy);
     t.strictSame(conditionLines(result), unreadyConditions('s'), policy);
   }
@@ -256,15 +256,15 @@ t.test('a sidecar that exits later makes the pod unready, not uninitialized', as
 
 t.test('the status of a pod that its kubelet has terminated', async (t) => {
   const failed = { reason: 'DeadlineExceeded', message: 'too long' };
-  const result = status(makePod(), { c: { runs: [run('c', 0, 143)] } }, { failed });
+  const result = status(makePod(), { c: { runs: [makeContainerRun('c', 0, 143)] } }, { failed });
   t.match(result, { phase: 'Failed', reason: 'DeadlineExceeded', message: 'too long' });
   t.strictSame(conditionLines(result), finishedConditions('PodFailed'));
 });
 
 t.test('a condition keeps its transition time while its status stays the same', async (t) => {
-  const firstStatus = status(makePod(), { c: { runs: [run('c', 0)], started: true } });
+  const firstStatus = status(makePod(), { c: { runs: [makeContainerRun('c', 0)], started: true } });
   const storedPod = { ...makePod(), status: firstStatus };
-  const result = status(storedPod, { c: { ...startedAndReady, runs: [run('c', 0)] } }, { nowMs: msAt(40) });
+  const result = status(storedPod, { c: { ...startedAndReady, runs: [makeContainerRun('c', 0)] } }, { nowMs: msAt(40) });
   const times = Object.fromEntries(
     (result.conditions ?? []).map(({ type, lastTransitionTime }) => [type, lastTransitionTime]),
   );
@@ -288,7 +288,7 @@ t.test(
     const storedPod = {
       status: { conditions: storedConditions, podIPs: [{ ip: '10.0.0.9' }], hostIPs: [{ ip: '10.9.9.9' }] },
     };
-    const result = status(makePod(), { c: { ...startedAndReady, runs: [run('c', 0)] } });
+    const result = status(makePod(), { c: { ...startedAndReady, runs: [makeContainerRun('c', 0)] } });
     const patched = strategicMergePatch(podKind.schema, storedPod, { status: statusPatch(result) });
     const { conditions, podIPs, hostIPs } = (patched as { status: PodStatus }).status;
     t.strictSame(podIPs, result.podIPs);

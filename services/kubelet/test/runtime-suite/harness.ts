@@ -257,18 +257,18 @@ export class TestPod {
   }
 
   async log(container = 'main', attempt?: number): Promise<string> {
-    const runs = (await this.node.kubelet.runtime.ListContainers(`uid-${this.name}`))
+    const instances = (await this.node.kubelet.runtime.ListContainers(`uid-${this.name}`))
       .filter(({ name }) => name === container)
       .sort((a, b) => b.attempt - a.attempt);
-    const run = attempt === undefined ? runs[0] : runs.find((container) => container.attempt === attempt);
-    return run === undefined ? '' : logTail(world, run.logPath, Number.POSITIVE_INFINITY);
+    const instance = attempt === undefined ? instances[0] : instances.find((container) => container.attempt === attempt);
+    return instance === undefined ? '' : logTail(world, instance.logPath, Number.POSITIVE_INFINITY);
   }
 
   async containerId(container = 'main'): Promise<string> {
-    const runs = await this.node.kubelet.runtime.ListContainers(`uid-${this.name}`);
-    const run = runs.find(({ name, state }) => name === container && state === 'CONTAINER_RUNNING');
-    assert.ok(run, `${this.name}/${container} runs`);
-    return run.id;
+    const instances = await this.node.kubelet.runtime.ListContainers(`uid-${this.name}`);
+    const instance = instances.find(({ name, state }) => name === container && state === 'CONTAINER_RUNNING');
+    assert.ok(instance, `${this.name}/${container} runs`);
+    return instance.id;
   }
 
   /** Returns the output of a command in the container. */

@@ -51,7 +51,7 @@ async function setUp(t: Test, cacheParent: string) {
     utimesSync(path, 1, 1);
   };
   /** Loads and unpacks the archive in a new image store that uses the shared cache. */
-  const run = async (afterLoad?: (store: ImageStore) => void) => {
+  const loadImage = async (afterLoad?: (store: ImageStore) => void) => {
     const cache = await openCache(world.disk, { directory, bytesMax: 1e8 }, world.disk.remove);
     const imageStore = mkdtempSync(join(folder, 'store-'));
     const store = new ImageStore(world, imageStore);
@@ -69,7 +69,7 @@ async function setUp(t: Test, cacheParent: string) {
     return { warning: await cache.close(), root: (await image)?.rootfs ?? '' };
   };
   build([baseLayer, topLayer('one')]);
-  return { build, run, trees: join(directory, 'layers-1/unpacked') };
+  return { build, loadImage, trees: join(directory, 'layers-1/unpacked') };
 }
 
 function test(
@@ -94,14 +94,14 @@ const inspectRootfs = (root: string) => [
 for (const parent of [tmpdir(), '/dev/shm']) {
   test(
     `a cache in ${parent} spares unchanged layers, and never hides a changed one`,
-    async (t, { build, run, trees }) => {
-      await run();
-      const again = await run(removeBase);
+    async (t, { build, loadImage, trees }) => {
+      await loadImage();
+      const again = await loadImage(removeBase);
       build([baseLayer, topLayer('two')]);
-      const changed = await run(removeBase);
+      const changed = await loadImage(removeBase);
       t.strictSame([again.warning, changed.warning], [undefined, undefined]);
       build([baseLayer, topLayer('six')], [baseLayer, topLayer('one')].map(digestOf));
-      await t.rejects(run(), /does not match the image configuration/);
+      await t.rejects(loadImage(), /does not match the image configuration/);
       rmSync(trees, { recursive: true });
       t.strictSame(
         inspectRootfs(again.root),
@@ -115,10 +115,10 @@ for (const parent of [tmpdir(), '/dev/shm']) {
 }
 
 test('a tree that a process has modified, or that CI has restored badly, is replaced', async (t, {
-  run,
+  loadImage,
   trees,
 }) => {
-  await run();
+  await loadImage();
   const changes = {
     content: 'printf owe >app; touch -r large app',
     owner: 'chown 0 data/owned',
@@ -131,32 +131,32 @@ test('a tree that a process has modified, or that CI has restored badly, is repl
   for (const [name, change] of Object.entries(changes)) {
     const entry = readdirSync(trees).find((key) => existsSync(`${trees}/${key}/rootfs/app`));
     execFileSync('sh', ['-ec', change], { cwd: `${trees}/${entry}/rootfs` });
-    const { root, warning } = await run();
+    const { root, warning } = await loadImage();
     t.match(warning, /discarded: its files, owners or attributes have changed/, name);
     t.strictSame(inspectRootfs(root), ['one', 70, false]);
   }
-  t.equal((await run(removeBase)).warning, undefined);
+  t.equal((await loadImage(removeBase)).warning, undefined);
 });
 
 test('stored blobs are verified, also those of earlier releases, which have no checksum', async (t, {
   build,
-  run,
+  loadImage,
 }) => {
   const damage = (store: ImageStore) =>
     writeFileSync(store.blobPath(digestOf(baseLayer)), Buffer.from(baseLayer).fill('y', 600, 601));
   const downgrade = (store: ImageStore) => rmSync(`${store.directory}/checksums`, { recursive: true });
-  await t.rejects(run(damage), /its blob is damaged/);
+  await t.rejects(loadImage(damage), /its blob is damaged/);
   await t.rejects(
-    run((store) => {
+    loadImage((store) => {
       downgrade(store);
       damage(store);
     }),
     /its blob is damaged/,
   );
-  t.strictSame(inspectRootfs((await run(downgrade)).root), ['one', 70, false]);
+  t.strictSame(inspectRootfs((await loadImage(downgrade)).root), ['one', 70, false]);
   build([gzipSync(baseLayer)]);
   await t.rejects(
-    run(),
+    loadImage(),
     /does not match the image configuration/,
     'the digest of gzip data is not a valid diff ID',
   );

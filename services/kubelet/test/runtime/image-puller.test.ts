@@ -171,7 +171,7 @@ t.test('durations are printed in Go format', async (t) => {
 t.test('a cached private image needs credentials if the user chose Kubernetes 1.35 or later', async (t) => {
   const auth = { username: 'ann', password: 'p' };
   const data = { '.dockerconfigjson': btoa(JSON.stringify({ auths: { 'r.io': auth } })) };
-  for (const [minor, isStrict, runs, warns] of [
+  for (const [minor, isStrict, runsWithoutSecret, warns] of [
     [34, true, true, false],
     [35, false, true, true],
     [35, true, false, false],
@@ -190,7 +190,7 @@ t.test('a cached private image needs credentials if the user chose Kubernetes 1.
     kubelet.add('other', image('r.io/app'));
     await kubelet.pass(3_000);
     const ready = ['owner', 'other'].map((name) => main(kubelet.pod(name))?.ready);
-    t.strictSame([...ready, kubelet.api.reasons().includes('NotEnforced')], [true, runs, warns]);
+    t.strictSame([...ready, kubelet.api.reasons().includes('NotEnforced')], [true, runsWithoutSecret, warns]);
     kubelet.stop();
   }
 });

@@ -13,7 +13,7 @@ import { podFiles } from '../../src/runtime/namespace/pod-files.js';
 import { PodDnsSetup } from '../../src/runtime/process/names.js';
 
 const world = createRealWorld({ host: 'names-test' });
-const run = promisify(execFile);
+const execFileAsync = promisify(execFile);
 const dnsConfig: DnsConfig = {
   servers: ['10.96.0.10'],
   searches: ['shop.svc.cluster.local', 'svc.cluster.local', 'cluster.local', 'lan'],
@@ -65,12 +65,12 @@ t.test('every program uses the resolv.conf of the pod, if mount namespaces are a
   await dnsSetup.prepare(pod);
   const [program = '', ...args] = await dnsSetup.command(pod, ['cat', '/etc/resolv.conf']);
   const bind = 'mount --bind /etc/resolv.conf /etc/resolv.conf';
-  const isAllowed = await run('unshare', ['--mount', '--propagation', 'slave', 'sh', '-c', bind]).then(
+  const isAllowed = await execFileAsync('unshare', ['--mount', '--propagation', 'slave', 'sh', '-c', bind]).then(
     () => true,
     () => false,
   );
   t.equal(program, isAllowed ? '/usr/bin/unshare' : 'cat');
-  const { stdout } = await run(program, args);
+  const { stdout } = await execFileAsync(program, args);
   t.equal(stdout.startsWith('nameserver 10.96.0.10\nsearch shop.svc.cluster.local '), isAllowed);
 });
 
@@ -112,7 +112,7 @@ t.test('Node.js programs find cluster names with the search list', async (t) => 
     KUBELAB_DNS: JSON.stringify({ ...dnsConfig, servers: [server] }),
     POD_IP: '127.0.0.1',
   };
-  const { stdout } = await run(process.execPath, ['--require', preload, '--input-type=module', '-e', code], {
+  const { stdout } = await execFileAsync(process.execPath, ['--require', preload, '--input-type=module', '-e', code], {
     env,
   });
   const address = { address: '127.0.0.77', family: 4 };
@@ -145,7 +145,7 @@ t.test('names with many dots are tried as they are first, then with the search l
     for (const name of ['db.shop.svc', 'a.example', 'b.example'])
       lookup(name, (error, address) => console.log(name, error?.message ?? address));`;
   const args = ['--require', `${directory}/machine.cjs`, '--require', preload, '-e', code];
-  const { stdout } = await run(process.execPath, args, { env });
+  const { stdout } = await execFileAsync(process.execPath, args, { env });
   t.strictSame(stdout.trim().split('\n').sort(), [
     'a.example 127.0.0.78',
     'b.example not found: b.example',
@@ -158,6 +158,6 @@ t.test('Node.js programs get EAI_AGAIN if the DNS server is unreachable', async 
   // Nothing listens on port 1.
   const env = { ...process.env, KUBELAB_DNS: JSON.stringify({ ...dnsConfig, servers: ['127.0.0.1:1'] }) };
   const code = "require('dns').lookup('db', (error) => console.log(error.message))";
-  const { stdout } = await run(process.execPath, ['--require', preload, '-e', code], { env });
+  const { stdout } = await execFileAsync(process.execPath, ['--require', preload, '-e', code], { env });
   t.equal(stdout, 'getaddrinfo EAI_AGAIN db\n');
 });

@@ -32,9 +32,9 @@ const container = {
 };
 
 const world = createRealWorld({ host: 'remote-test' });
-const run = promisify(execFile);
+const execFileAsync = promisify(execFile);
 const inNamespaces = (program: string, ...args: readonly string[]) =>
-  run('unshare', ['--user', '--map-root-user', '--mount', '--', program, ...args]);
+  execFileAsync('unshare', ['--user', '--map-root-user', '--mount', '--', program, ...args]);
 
 /**
  * Runs JavaScript in new user and mount namespaces, where it is allowed to mount. Returns its stderr, which

@@ -63,15 +63,15 @@ export function splitFields(pieces: readonly Piece[], separators: string): Field
 
 /** Yields each separator by itself, and the texts between them. */
 function* isolateSeparators(text: string, separators: string): Generator<string> {
-  let run = '';
+  let segment = '';
   for (const character of text) {
     if (separators.includes(character)) {
-      if (run !== '') yield run;
+      if (segment !== '') yield segment;
       yield character;
-      run = '';
+      segment = '';
     } else {
-      run += character;
+      segment += character;
     }
   }
-  if (run !== '') yield run;
+  if (segment !== '') yield segment;
 }

@@ -13,7 +13,7 @@ export interface TrialCluster {
   /** Replaces the application. */
   install(objects: readonly KubeObject[]): Promise<void>;
   /** Runs a test case against the application that was installed last, and diagnoses a failure. */
-  run(id: string): Promise<CaseResult>;
+  runCase(id: string): Promise<CaseResult>;
   progress(text: string): void;
 }
 
@@ -44,7 +44,7 @@ export async function tryFixes(
     cluster.progress(`reinstalling with ${patches.map(({ file }) => file).join(', ')}`);
     await cluster.install(applyPatches(test, patches));
     for (const id of queue) {
-      const result = await cluster.run(id);
+      const result = await cluster.runCase(id);
       const nextPatches = suggestFixes(test, [...results, ...masked, result]).patches;
       if (!isLast && JSON.stringify(nextPatches) !== JSON.stringify(patches)) {
         masked.push(result);

@@ -65,7 +65,7 @@ export function trialCluster(context: RowContext, original: Installation): Trial
       installation = new Installation(session);
       await context.evidence.record(session, `patched-${count}-setup`, () => installation.install());
     },
-    run: async (id) => {
+    runCase: async (id) => {
       const testCase = session.test.cases.find((known) => known.id === id);
       if (testCase === undefined) throw new Error(`expected the test to have a row ${id}`);
       if (previous !== undefined && !(await previous.prepareNext(installation)))

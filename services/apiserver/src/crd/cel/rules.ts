@@ -87,16 +87,16 @@ export function compileRules(schema: Schema, path: string): CompiledRules {
     errors,
     costErrors: compiler.costs.finish(path),
     defaultErrors: () => {
-      const run = new RuleEvaluator();
-      if (root !== undefined) run.defaults(root, path);
-      return run.errors;
+      const evaluator = new RuleEvaluator();
+      if (root !== undefined) evaluator.defaults(root, path);
+      return evaluator.errors;
     },
     isEmpty: root === undefined,
     validate: (object, old, warn = () => undefined) => {
       if (root === undefined || errors.length > 0) return [];
-      const run = new RuleEvaluator(warn);
-      run.node(root, { value: object, old, path: '' });
-      return run.errors;
+      const evaluator = new RuleEvaluator(warn);
+      evaluator.node(root, { value: object, old, path: '' });
+      return evaluator.errors;
     },
   };
 }

@@ -27,7 +27,7 @@ export function healthChecks(ready: Readonly<Record<string, () => boolean>>): He
   const results = new Metrics();
   const labels = ['name', 'type'];
   const latest = results.gauge('kubernetes_healthcheck', '1 if the last run of a check passed.', labels);
-  const runs = results.counter('kubernetes_healthchecks_total', 'Runs of checks.', [...labels, 'status']);
+  const runCounter = results.counter('kubernetes_healthchecks_total', 'Runs of checks.', [...labels, 'status']);
   return {
     live: [alwaysPassing('ping'), alwaysPassing('log'), ...readinessChecks.filter(({ name }) => name === 'etcd')],
     ready: [alwaysPassing('ping'), ...readinessChecks],
@@ -35,7 +35,7 @@ export function healthChecks(ready: Readonly<Record<string, () => boolean>>): He
     run: ({ name, holds }, type) => {
       const passed = holds();
       latest.set({ name, type }, Number(passed));
-      runs.add({ name, type, status: passed ? 'success' : 'error' });
+      runCounter.add({ name, type, status: passed ? 'success' : 'error' });
       return passed;
     },
   };

@@ -68,7 +68,7 @@ async function reconcile(
   }
   const schedule = deletionTimestamp === undefined ? scheduleOf(context, cronJob) : undefined;
   const started =
-    schedule === undefined ? undefined : await runDue(context, { cronJob, jobs, status, schedule }, callContext);
+    schedule === undefined ? undefined : await startDueJob(context, { cronJob, jobs, status, schedule }, callContext);
   const newStatus = started ?? status;
   if (!deepEqual(newStatus, cronJob.status ?? {})) {
     await context.client.for<CronJob>(cronJobKind).updateStatus({ ...cronJob, status: newStatus }, callContext);
@@ -164,8 +164,8 @@ function computeStatus(
     const listed = oldStatus.active?.find((reference) => reference.uid === uid);
     // A Job is missing from `status.active` if the controller crashed before the status write. The annotation
     // still identifies the Job as scheduled.
-    const isRun = listed !== undefined || annotations?.[scheduledAnnotation] !== undefined;
-    if (type === undefined && isRun) active.push(listed ?? referenceTo(job));
+    const isScheduledJob = listed !== undefined || annotations?.[scheduledAnnotation] !== undefined;
+    if (type === undefined && isScheduledJob) active.push(listed ?? referenceTo(job));
     else if (type === undefined) unexpected.push(job);
     else if (listed !== undefined && !removed.includes(job))
       ended.push(['SawCompletedJob', `Saw completed job: ${name}, condition: ${type}`]);
@@ -252,7 +252,7 @@ function findLatestRun(schedule: Schedule, fromMs: number, nowMs: number): numbe
   return latestRunMs;
 }
 
-async function runDue(
+async function startDueJob(
   context: ControllerContext,
   input: ScheduleInput,
   callContext: CallContext,
@@ -285,7 +285,7 @@ async function runDue(
     );
     return undefined;
   }
-  if (jobs.some((job) => job.metadata.name === nameOfRun(cronJob, atMs)))
+  if (jobs.some((job) => job.metadata.name === jobNameFor(cronJob, atMs)))
     return withLastScheduleTime(input, atMs);
   const running = jobs.filter(({ metadata }) => status.active?.some(({ uid }) => uid === metadata.uid));
   if (concurrencyPolicy === 'Forbid' && running.length > 0) {
@@ -296,7 +296,7 @@ async function runDue(
   if (concurrencyPolicy === 'Replace') {
     for (const job of running) await removeJob(context, cronJob, job, callContext);
   }
-  const created = await createRun(context, cronJob, atMs, callContext);
+  const created = await createJob(context, cronJob, atMs, callContext);
   if (created === undefined) return undefined;
   const retained = concurrencyPolicy === 'Replace' ? [] : (status.active ?? []);
   return { ...withLastScheduleTime(input, atMs), active: [...retained, referenceTo(created)] };
@@ -307,11 +307,11 @@ function withLastScheduleTime({ status }: ScheduleInput, atMs: number): CronJobS
 }
 
 /** The name contains the minute of the run, so it is the same whichever controller creates it. */
-function nameOfRun(cronJob: CronJob, atMs: number): string {
+function jobNameFor(cronJob: CronJob, atMs: number): string {
   return `${cronJob.metadata.name}-${Math.floor(atMs / 60_000)}`;
 }
 
-async function createRun(
+async function createJob(
   context: ControllerContext,
   cronJob: CronJob,
   atMs: number,
@@ -319,7 +319,7 @@ async function createRun(
 ): Promise<Job | undefined> {
   const { namespace } = cronJob.metadata;
   const { jobTemplate, timeZone } = cronJob.spec ?? {};
-  const name = nameOfRun(cronJob, atMs);
+  const name = jobNameFor(cronJob, atMs);
   const job: Job = {
     apiVersion: 'batch/v1',
     kind: 'Job',

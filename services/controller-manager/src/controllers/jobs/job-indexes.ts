@@ -21,13 +21,13 @@ export function parseIndexes(text: string | undefined, end: number): Set<number>
 /** Formats indexes like Kubernetes: `1,2` for two consecutive ones, `1-3` for more. */
 export function formatIndexes(indexes: Iterable<number>): string {
   const sorted = [...indexes].sort((a, b) => a - b);
-  const runs: [number, number][] = [];
+  const ranges: [number, number][] = [];
   for (const index of sorted) {
-    const last = runs.at(-1);
+    const last = ranges.at(-1);
     if (last !== undefined && last[1] === index - 1) last[1] = index;
-    else runs.push([index, index]);
+    else ranges.push([index, index]);
   }
-  return runs
+  return ranges
     .map(([first, last]) =>
       first === last ? `${first}` : last === first + 1 ? `${first},${last}` : `${first}-${last}`,
     )

@@ -152,14 +152,14 @@ class JobManager {
     const counted = countPods(job, pods);
     const verdict = outcomeOf(job, pods, counted, nowMs);
     const failure = await (verdict === undefined
-      ? this.#run(snapshot, counted, callContext)
+      ? this.#syncRunningJob(snapshot, counted, callContext)
       : this.#finish(snapshot, verdict, callContext));
     if (failure !== undefined) throw failure;
     return undefined;
   }
 
   /** Creates or deletes pods, and writes a status that includes these changes. */
-  async #run(
+  async #syncRunningJob(
     snapshot: JobSnapshot,
     counted: PodAccounting,
     callContext: CallContext,

@@ -70,7 +70,7 @@ function RunButton({ page, text }: Step) {
   useLayoutEffect(() => {
     if (wasClicked.current) output.current?.scrollIntoView({ block: 'nearest' });
   }, [state]);
-  const run = () => {
+  const runCommand = () => {
     wasClicked.current = true;
     clickedSteps.add(step);
     tools.value?.run(splitComment(text).line);
@@ -82,7 +82,7 @@ function RunButton({ page, text }: Step) {
         class="command"
         data-state={state}
         disabled={tools.value === undefined}
-        onClick={run}
+        onClick={runCommand}
       >
         <Label text={text} action={actions[state]} />
       </button>

@@ -34,11 +34,11 @@ const draft = storedList(sessionStorage, 'kubelab-draft');
  * text. Otherwise edits the files of the in-browser shell.
  */
 export function Editor() {
-  const run = running.value;
-  return run?.edit === undefined ? (
+  const command = running.value;
+  return command?.edit === undefined ? (
     <FileEditor />
   ) : (
-    <CommandEditor key={run.edit} id={run.id} line={run.line} edit={run.edit} />
+    <CommandEditor key={command.edit} id={command.id} line={command.line} edit={command.edit} />
   );
 }
 

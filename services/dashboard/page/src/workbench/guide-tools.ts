@@ -11,7 +11,7 @@ guidePath.subscribe(() => {
   if (pane.peek() === 'Messages') showPane(undefined);
 });
 
-function run(line: string): void {
+function runGuideCommand(line: string): void {
   runCommand(line);
   if (isPaused.value) attempt(cluster().resume());
   // On a narrow screen the guide shows the output, so hide the terminal unless the command is interactive.
@@ -23,7 +23,7 @@ function run(line: string): void {
  * embed buttons.
  */
 export const guideTools = {
-  run,
+  run: runGuideCommand,
   transcript,
   buttons: new Map([
     ['election', { label: 'Kill the leader, and stop time', press: stepIntoElection }],

@@ -30,8 +30,8 @@ export function Terminal() {
   useLayoutEffect(() => {
     const box = screen.current;
     if (box === null || last?.code === undefined || performance.now() - outputSinceMs > burstMs) return;
-    const run = box.querySelector('.transcript-run:last-of-type') ?? box;
-    const top = run.getBoundingClientRect().top - box.getBoundingClientRect().top;
+    const lastRunElement = box.querySelector('.transcript-run:last-of-type') ?? box;
+    const top = lastRunElement.getBoundingClientRect().top - box.getBoundingClientRect().top;
     if (top >= 0) return;
     box.scrollBy({ top });
     isAtEnd.current = false;

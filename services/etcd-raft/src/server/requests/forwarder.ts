@@ -60,9 +60,9 @@ export class Forwarder {
 
   /** Serves requests from other members, which consider this one the leader. It does not forward them. */
   get asLeader(): PeerCalls {
-    const withStoreErrors = async <T>(run: () => Promise<T>): Promise<T> => {
+    const withStoreErrors = async <T>(sendRequest: () => Promise<T>): Promise<T> => {
       try {
-        return await run();
+        return await sendRequest();
       } catch (error) {
         throw storeErrorOf(error);
       }
@@ -121,8 +121,8 @@ export class Forwarder {
   }
 
   /** Runs the request on the leader, then waits until this member has applied its entry too. */
-  async #runAndWaitForApply(run: (leader: PeerCalls) => Promise<Applied>): Promise<Applied> {
-    const applied = await this.#runOnLeader(run);
+  async #runAndWaitForApply(sendRequest: (leader: PeerCalls) => Promise<Applied>): Promise<Applied> {
+    const applied = await this.#runOnLeader(sendRequest);
     if (applied.index > this.#options.state.appliedIndex) await this.#untilAppliedHere(applied.index);
     return applied;
   }
@@ -131,13 +131,13 @@ export class Forwarder {
    * Runs the request on the leader. Retries while there is no leader, or if the leader certainly did not
    * append the entry.
    */
-  async #runOnLeader<T>(run: (leader: PeerCalls) => Promise<T>): Promise<T> {
+  async #runOnLeader<T>(sendRequest: (leader: PeerCalls) => Promise<T>): Promise<T> {
     const { world, node, leaderWaitMs } = this.#options;
     let untilMs: number | undefined;
     for (;;) {
       const remoteLeader = this.#remoteLeader;
       const outcome =
-        remoteLeader === undefined ? await this.#runHere(run) : await this.#runRemotely(remoteLeader, run);
+        remoteLeader === undefined ? await this.#runHere(sendRequest) : await this.#runRemotely(remoteLeader, sendRequest);
       if (!(outcome instanceof Error)) return outcome.result;
       const nowMs = world.clock.monotonicMs();
       untilMs ??= nowMs + leaderWaitMs;
@@ -160,9 +160,9 @@ export class Forwarder {
   }
 
   /** Returns the error if a retry is allowed. */
-  async #runHere<T>(run: (leader: PeerCalls) => Promise<T>): Promise<{ readonly result: T } | StoreError> {
+  async #runHere<T>(sendRequest: (leader: PeerCalls) => Promise<T>): Promise<{ readonly result: T } | StoreError> {
     try {
-      return { result: await run(this.#localHandlers) };
+      return { result: await sendRequest(this.#localHandlers) };
     } catch (error) {
       if (isMisdirected(error)) return unavailable(error);
       throw storeErrorOf(error);
@@ -172,10 +172,10 @@ export class Forwarder {
   /** Returns the error if a retry is allowed. */
   async #runRemotely<T>(
     leader: MemberId,
-    run: (leader: PeerCalls) => Promise<T>,
+    sendRequest: (leader: PeerCalls) => Promise<T>,
   ): Promise<{ readonly result: T } | StoreError> {
     try {
-      return { result: await run(this.#options.links.clientFor(leader, this.#options.requestTimeoutMs)) };
+      return { result: await sendRequest(this.#options.links.clientFor(leader, this.#options.requestTimeoutMs)) };
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
       if (error.code === 'noLeader' || (error.code === 'unavailable' && error.retryable)) return error;

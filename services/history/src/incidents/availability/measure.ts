@@ -3,7 +3,7 @@ import type { ClusterModel } from '../model/cluster-model.js';
 import { is } from '../model/events.js';
 import { membershipsOf } from '../model/membership.js';
 import { Multimap } from '../model/multimap.js';
-import { failedPeriod, runsOf } from '../model/samples.js';
+import { failedPeriod, mergeSamples } from '../model/samples.js';
 import { forever, type Span, sharedBy, widened, without } from '../model/spans.js';
 import { type BackendHealth, backendHealthOf, podDisturbancesIn } from './backends.js';
 import { type BlindSpot, blindSpotsIn } from './blind-spots.js';
@@ -123,7 +123,7 @@ function sampleObservations(
 ): StateObservation[] {
   const { hidden, disturbed, allDisturbed, stopped, nowMs } = context;
   const failuresIn = (list: readonly ConnectionCount[]) =>
-    runsOf(list.filter(({ failed }) => failed > 0).map(failedPeriod), nowMs);
+    mergeSamples(list.filter(({ failed }) => failed > 0).map(failedPeriod), nowMs);
   // The kernel accepts connections for a frozen pod. Only a client can tell whether such a pod responds.
   const doubtful = [...without([...hidden, ...disturbed], failuresIn(samples)), ...stopped];
   const byMethod = Multimap.of(samples, ({ method }) => [method ?? ('connections' as const)]);
@@ -136,13 +136,13 @@ function sampleObservations(
     );
     // kube-proxy may accept a connection for a pod that is unreachable.
     const unproven = method === 'connections' ? allDisturbed : [];
-    const runs = runsOf(successes, nowMs).map((run) => widened(run, 0, 1));
+    const successSpans = mergeSamples(successes, nowMs).map((run) => widened(run, 0, 1));
     return [
       { state: 'down', method, spans: failures },
       {
         state: 'up',
         method,
-        spans: without(runs, method === 'client' ? total : [...total, ...doubtful, ...unproven]),
+        spans: without(successSpans, method === 'client' ? total : [...total, ...doubtful, ...unproven]),
       },
     ];
   });

@@ -5,7 +5,7 @@ import { pointsIn, readinessIn } from '../availability/readiness.js';
 import { createEvent, type Event, is, isAbout } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
 import { isOneOf } from '../model/names.js';
-import { failedPeriod, runsOf } from '../model/samples.js';
+import { failedPeriod, mergeSamples } from '../model/samples.js';
 import { covers, forever, mergeSpans, type Span, widened, without } from '../model/spans.js';
 import { detectionMs, inFlightMs, sampleGapMs, simultaneousMs } from '../model/tolerances.js';
 import type { IncidentGraph, Incidents } from './graph.js';
@@ -58,10 +58,10 @@ export function attributeServiceOutages(
       attributeSpan(span, measured, context),
     );
     const threats = failures.length === 0 ? [] : threatsTo(measured, failures, context);
-    const runs = mergeSpans(failures.map(failedPeriod), sampleGapMs);
+    const failurePeriods = mergeSpans(failures.map(failedPeriod), sampleGapMs);
     const byOwner = Multimap.of(failures, (sample) => {
       const period = failedPeriod(sample);
-      const run = runs.find((span) => touch(span, period)) ?? period;
+      const run = failurePeriods.find((span) => touch(span, period)) ?? period;
       // Proxies follow a new endpoint with a delay, and a pod without a probe is ready before it listens.
       const attributed =
         podless.find((span) => touch(span, period)) ??
@@ -150,7 +150,7 @@ function impactOn(
     nowMs,
   }: Context & { podless: readonly Span[]; failures: readonly ConnectionCount[] },
 ): ServiceImpact {
-  const failing = runsOf(failures.map(failedPeriod), nowMs);
+  const failing = mergeSamples(failures.map(failedPeriod), nowMs);
   const failedPorts = new Set(failures.map(({ port }) => port || undefined));
   const isRelevant = ({ port }: ConnectionCount) =>
     !port || failures.length === 0 || failedPorts.has(undefined) || failedPorts.has(port);

@@ -11,8 +11,8 @@ export function failedPeriod(sample: ConnectionCount): Span {
  * Merges closely spaced samples into continuous periods. A period is open-ended if it is so recent that
  * another sample may still extend it.
  */
-export function runsOf(samples: readonly Span[], nowMs: number): Span[] {
-  return mergeSpans(samples, sampleGapMs).map((run) =>
-    nowMs - run.toMs < sampleGapMs ? { ...run, toMs: forever } : run,
+export function mergeSamples(samples: readonly Span[], nowMs: number): Span[] {
+  return mergeSpans(samples, sampleGapMs).map((period) =>
+    nowMs - period.toMs < sampleGapMs ? { ...period, toMs: forever } : period,
   );
 }

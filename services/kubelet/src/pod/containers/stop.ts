@@ -38,17 +38,17 @@ export class PodStopper {
     const { world, runtime } = this.#dependencies;
     const containerStatuses = await runtime.ListContainers(sandbox.id);
     const running = new Map(
-      containerStatuses.filter(({ state }) => state === 'CONTAINER_RUNNING').map((run) => [run.name, run]),
+      containerStatuses.filter(({ state }) => state === 'CONTAINER_RUNNING').map((containerRun) => [containerRun.name, containerRun]),
     );
     const deadlineMs = world.clock.monotonicMs() + graceMs;
     const leftMs = () =>
       graceMs === 0 ? 0 : Math.max(graceLeftMinMs, deadlineMs - world.clock.monotonicMs());
     const sidecars = (pod.spec?.initContainers ?? []).filter(isSidecar).map(({ name }) => name);
     const regular = [...running.values()].filter(({ name }) => !sidecars.includes(name));
-    await Promise.all(regular.map((run) => this.stop(pod, run, sandbox, graceMs)));
+    await Promise.all(regular.map((containerRun) => this.stop(pod, containerRun, sandbox, graceMs)));
     for (const name of sidecars.reverse()) {
-      const run = running.get(name);
-      if (run !== undefined) await this.stop(pod, run, sandbox, leftMs());
+      const containerRun = running.get(name);
+      if (containerRun !== undefined) await this.stop(pod, containerRun, sandbox, leftMs());
     }
   }
 
@@ -56,24 +56,24 @@ export class PodStopper {
    * Runs one container's preStop hook, then stops the container. The time of the preStop hook counts as part
    * of the grace period.
    */
-  async stop(pod: Pod, run: ContainerStatus, sandbox: PodSandbox, graceMs: number): Promise<void> {
+  async stop(pod: Pod, containerRun: ContainerStatus, sandbox: PodSandbox, graceMs: number): Promise<void> {
     const { world, runtime, log, event } = this.#dependencies;
-    const container = containersOf(pod).find(({ name }) => name === run.name);
+    const container = containersOf(pod).find(({ name }) => name === containerRun.name);
     const hook = container?.lifecycle?.preStop;
     const startedMs = world.clock.monotonicMs();
     if (container !== undefined && hook !== undefined && graceMs > 0) {
-      const target = { container, containerId: run.id, podIp: sandbox.ip };
+      const target = { container, containerId: containerRun.id, podIp: sandbox.ip };
       const hookError = await runHook(this.#dependencies, hook, target, graceMs);
       if (hookError !== undefined) {
         event(pod, 'Warning', 'FailedPreStopHook', 'PreStopHook failed', container);
         log.warn(
-          { pod: pod.metadata.name, container: run.name, wrong: redactOutput(hookError, { pod }) },
+          { pod: pod.metadata.name, container: containerRun.name, wrong: redactOutput(hookError, { pod }) },
           'preStop hook failed',
         );
       }
     }
     const leftMs = graceMs - (world.clock.monotonicMs() - startedMs);
     const ranHook = hook !== undefined && graceMs > 0;
-    await runtime.StopContainer(run.id, ranHook ? Math.max(graceLeftMinMs, leftMs) : graceMs);
+    await runtime.StopContainer(containerRun.id, ranHook ? Math.max(graceLeftMinMs, leftMs) : graceMs);
   }
 }

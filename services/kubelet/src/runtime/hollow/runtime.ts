@@ -76,7 +76,7 @@ export class HollowRuntime implements SimulatedRuntime {
       if (status.state !== 'CONTAINER_RUNNING') continue;
       container.life = lifecycleOf(annotations, status.name, status.attempt);
       container.end?.cancel();
-      this.#run(container, status, this.#options.world.clock.monotonicMs() - startedMs);
+      this.#markRunning(container, status, this.#options.world.clock.monotonicMs() - startedMs);
     }
   }
 
@@ -150,11 +150,11 @@ export class HollowRuntime implements SimulatedRuntime {
   async StartContainer(containerId: string): Promise<void> {
     const container = this.#container(containerId);
     const startedAtMs = this.#options.world.clock.nowMs();
-    this.#run(container, { ...container.status, state: 'CONTAINER_RUNNING', startedAtMs }, 0);
+    this.#markRunning(container, { ...container.status, state: 'CONTAINER_RUNNING', startedAtMs }, 0);
   }
 
   /** Runs the container as if it had started `elapsedMs` ago, and schedules its exit. */
-  #run(container: HollowContainer, status: ContainerStatus, elapsedMs: number): void {
+  #markRunning(container: HollowContainer, status: ContainerStatus, elapsedMs: number): void {
     const { wheel, world } = this.#options;
     container.status = status;
     container.startedMs = world.clock.monotonicMs() - elapsedMs;
@@ -324,7 +324,7 @@ export class HollowRuntime implements SimulatedRuntime {
     if (state?.running !== undefined) {
       const status: ContainerStatus = { ...common, id, attempt, state: 'CONTAINER_RUNNING' };
       const elapsedMs = Math.max(0, this.#options.world.clock.nowMs() - startedAtMs);
-      this.#run(this.#addContainer(status), status, elapsedMs);
+      this.#markRunning(this.#addContainer(status), status, elapsedMs);
     } else if (terminated !== undefined) {
       const finishedAtMs = Date.parse(terminated.finishedAt ?? startedAt);
       const { exitCode = 0, reason = '' } = terminated;

@@ -27,7 +27,7 @@ export class TimingWheel {
     this.#lastTick = this.#currentTick();
   }
 
-  schedule(delayMs: number, run: () => void): WheelEntry {
+  schedule(delayMs: number, callback: () => void): WheelEntry {
     if (this.#stopped) return { cancel: () => {} };
     if (this.#spokes.size === 0) this.#lastTick = this.#currentTick();
     const dueMs = this.#world.clock.monotonicMs() + Math.max(0, delayMs);
@@ -35,7 +35,7 @@ export class TimingWheel {
     const spoke = this.#spokes.get(tick) ?? new Set();
     this.#spokes.set(tick, spoke);
     // Wrap the callback, so that the same function can be scheduled twice for one tick.
-    const entry = () => run();
+    const entry = () => callback();
     spoke.add(entry);
     this.#timer ??= this.#world.timers.setInterval(() => this.#runDue(), tickMs);
     return { cancel: () => void spoke.delete(entry) };
@@ -62,7 +62,7 @@ export class TimingWheel {
       this.#lastTick += 1;
       const spoke = this.#spokes.get(this.#lastTick);
       this.#spokes.delete(this.#lastTick);
-      for (const run of spoke ?? []) run();
+      for (const callback of spoke ?? []) callback();
     }
     if (this.#spokes.size > 0) return;
     this.#timer?.cancel();

@@ -427,7 +427,7 @@ export class NamespaceRuntime implements ContainerRuntime {
   /** Returns the current state of a container. */
   async #observe(id: string, file: ContainerFile): Promise<ContainerFile> {
     if (file.startedAtMs === 0 || file.exitCode !== undefined) return file;
-    return file.process !== undefined && this.#events.runs(id)
+    return file.process !== undefined && this.#events.isKnownRunning(id)
       ? file
       : observeExit(this.#exitDependencies, id, file);
   }

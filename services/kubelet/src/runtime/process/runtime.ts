@@ -388,7 +388,7 @@ export class ProcessRuntime implements ContainerRuntime {
     if (file.startedAtMs === 0 || file.exitCode !== undefined) return file;
     const { world } = this.#options;
     const { process } = file;
-    if (process !== undefined && this.#events.runs(id)) return file;
+    if (process !== undefined && this.#events.isKnownRunning(id)) return file;
     // `process` is undefined if the command exited before its reference could be read.
     const alive = process !== undefined && (await world.processes.isAlive(process));
     const text = await readText(world, `${this.#inventory.directory(id)}/exit`);

@@ -58,15 +58,15 @@ export const confinement: readonly Behaviour[] = [
       const withSeccomp = (type: string, add: readonly string[]) => ({
         securityContext: { seccompProfile: { type }, capabilities: { add: [...add] } },
       });
-      const run = (name: string, type: string, add: readonly string[]) =>
+      const runCheckScript = (name: string, type: string, add: readonly string[]) =>
         create(node, name, {
           ...neverRestart,
           containers: [script(inspection, withSeccomp(type, add))],
         }).output();
       const [filtered, admin, unconfined] = await Promise.all([
-        run('filtered', 'RuntimeDefault', []),
-        run('admin', 'RuntimeDefault', ['SYS_ADMIN']),
-        run('free', 'Unconfined', ['SYS_ADMIN']),
+        runCheckScript('filtered', 'RuntimeDefault', []),
+        runCheckScript('admin', 'RuntimeDefault', ['SYS_ADMIN']),
+        runCheckScript('free', 'Unconfined', ['SYS_ADMIN']),
       ]);
       assert.match(filtered, /Seccomp:\s+2/);
       assert.doesNotMatch(filtered, /unshared/);

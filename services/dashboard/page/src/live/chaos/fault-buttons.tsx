@@ -66,7 +66,7 @@ export function FaultButtons(props: {
   useLayoutEffect(() => {
     chaosMessage.value = '';
   }, [props.name]);
-  const run = async ({ title, fault }: FaultButton) => {
+  const injectButtonFault = async ({ title, fault }: FaultButton) => {
     busy.value = true;
     await inject(fault, `${title} ${props.name}`);
     busy.value = false;
@@ -81,7 +81,7 @@ export function FaultButtons(props: {
             class="button button-danger"
             title={button.hint}
             disabled={busy.value || chaosError.value !== ''}
-            onClick={() => void run(button)}
+            onClick={() => void injectButtonFault(button)}
           >
             {button.title}
           </button>

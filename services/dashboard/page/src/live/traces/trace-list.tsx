@@ -205,7 +205,7 @@ function TraceRow({
 function TraceApply() {
   const busy = useSignal(false);
   const error = useSignal('');
-  const run = async () => {
+  const applyExample = async () => {
     busy.value = true;
     const { traceparent, traceId } = sampledTraceparent();
     try {
@@ -229,7 +229,7 @@ function TraceApply() {
   };
   return (
     <>
-      <button type="button" class="button button-primary" disabled={busy.value} onClick={() => void run()}>
+      <button type="button" class="button button-primary" disabled={busy.value} onClick={() => void applyExample()}>
         Trace a Deployment
       </button>
       {error.value === '' ? null : (

@@ -14,7 +14,7 @@ export function TerminalTab({ pod }: { readonly pod: JsonObject }) {
   const [chosen, setChosen] = useState('');
   const container = containers.includes(chosen) ? chosen : (containers[0] ?? '');
   const [command, setCommand] = useState('/bin/sh');
-  const [run, setRun] = useState<{ readonly container: string; readonly command: string } | undefined>(
+  const [execRequest, setExecRequest] = useState<{ readonly container: string; readonly command: string } | undefined>(
     undefined,
   );
   const [exitMessage, setExitMessage] = useState<string | undefined>(undefined);
@@ -34,7 +34,7 @@ export function TerminalTab({ pod }: { readonly pod: JsonObject }) {
         onSubmit={(event) => {
           event.preventDefault();
           setExitMessage(undefined);
-          setRun({ container, command });
+          setExecRequest({ container, command });
         }}
       >
         <label class="o-inline">
@@ -57,7 +57,7 @@ export function TerminalTab({ pod }: { readonly pod: JsonObject }) {
           />
         </label>
         <button type="submit" class="button button-primary" disabled={!isRunning || command.trim() === ''}>
-          {run === undefined ? 'Open' : 'Open again'}
+          {execRequest === undefined ? 'Open' : 'Open again'}
         </button>
         {exitMessage === undefined ? null : (
           <p class="muted" role="status">
@@ -70,23 +70,23 @@ export function TerminalTab({ pod }: { readonly pod: JsonObject }) {
           Commands need a running container. The pod's phase is {String(status.phase)}.
         </Notice>
       )}
-      {isRunning && run === undefined ? (
+      {isRunning && execRequest === undefined ? (
         <Notice title="Run a command in the container">
           The default is a shell. Ctrl+D exits it. To leave the terminal with the keyboard, press Escape, then
           Tab.
         </Notice>
       ) : null}
-      {run === undefined ? null : <Screen pod={pod} run={run} onEnd={setExitMessage} />}
+      {execRequest === undefined ? null : <Screen pod={pod} execRequest={execRequest} onEnd={setExitMessage} />}
     </div>
   );
 }
 
 function Screen(props: {
   readonly pod: JsonObject;
-  readonly run: { readonly container: string; readonly command: string };
+  readonly execRequest: { readonly container: string; readonly command: string };
   readonly onEnd: (message: string) => void;
 }) {
-  const { pod, run } = props;
+  const { pod, execRequest } = props;
   const box = useRef<HTMLDivElement>(null);
   const terminal = useRef<TerminalHandle | undefined>(undefined);
   const metadata = isObject(pod.metadata) ? pod.metadata : {};
@@ -96,10 +96,10 @@ function Screen(props: {
     const open = async () => {
       const { openTerminal } = await import('./terminal.js');
       if (isUnmounted || box.current === null) return;
-      const command = run.command.trim().split(/\s+/);
+      const command = execRequest.command.trim().split(/\s+/);
       terminal.current = openTerminal(box.current, {
         path,
-        container: run.container,
+        container: execRequest.container,
         command,
         onEnd: props.onEnd,
       });
@@ -110,7 +110,7 @@ function Screen(props: {
       terminal.current?.close();
       terminal.current = undefined;
     };
-  }, [run]);
+  }, [execRequest]);
   useEffect(() => shownTheme.subscribe(() => terminal.current?.setTheme()), []);
   return <div class="o-terminal" ref={box} />;
 }

@@ -254,12 +254,12 @@ async function mockCliContainer(t: Test, variables: object = {}) {
     places,
     terminal,
     open: () => dockerStepsFor({ world: { ...world, network, clock }, terminal, env }, knownCluster, places),
-    read: (path: string) => readFileSync(`${places.checkout}/${path}`, 'utf8'),
+    readCheckoutFile: (path: string) => readFileSync(`${places.checkout}/${path}`, 'utf8'),
   };
 }
 
 t.test('the steps for Docker are repeated until the wrapper has run them', async (t) => {
-  const { cluster, places, open, read } = await mockCliContainer(t);
+  const { cluster, places, open, readCheckoutFile } = await mockCliContainer(t);
   const docker = await open();
   await t.rejects(docker.noting(() => Promise.reject(new Error('refused'))));
   t.strictSame(readdirSync(places.machineCopy), ['pki'], 'a refused change leaves no file of pending work');
@@ -267,7 +267,7 @@ t.test('the steps for Docker are repeated until the wrapper has run them', async
   await writeCluster(world, applyChanges(cluster, add('kubelet'), remove('node-1')));
   for (const attempt of ['first', 'second']) {
     t.ok(await (await open()).accepted(attempt));
-    t.strictSame(read('.compose/steps').split('\n'), [
+    t.strictSame(readCheckoutFile('.compose/steps').split('\n'), [
       'compose rm --stop --force machine-1 cloud-controller-manager-0 node-1 kube-proxy-1',
       'volume rm --force my_lab_node-1',
       'compose up --detach --no-deps supervisor machine-3 cloud-controller-manager-2 node-3 kube-proxy-3',
@@ -275,10 +275,10 @@ t.test('the steps for Docker are repeated until the wrapper has run them', async
       '',
     ]);
   }
-  t.match(read('.env'), /^A=1\n#.*\nCOMPOSE_FILE=docker-compose.yml:.*\n$/);
-  t.match(read('.compose/shape2.yml'), '  node-3:');
+  t.match(readCheckoutFile('.env'), /^A=1\n#.*\nCOMPOSE_FILE=docker-compose.yml:.*\n$/);
+  t.match(readCheckoutFile('.compose/shape2.yml'), '  node-3:');
   t.strictSame(
-    parseCompose(read('.compose/shape.yml')),
+    parseCompose(readCheckoutFile('.compose/shape.yml')),
     { services: {} },
     'other projects keep their topology',
   );
@@ -304,29 +304,29 @@ t.test('a node that Docker has failed to start can be removed without another at
 });
 
 t.test('finishing a change starts a stopped cluster, without its removed containers', async (t) => {
-  const { cluster, open, read } = await mockCliContainer(t);
+  const { cluster, open, readCheckoutFile } = await mockCliContainer(t);
   await writeCluster(world, applyChanges(cluster, remove('scheduler-0')));
   const docker = await open();
   await docker.accepted('first');
   await docker.interrupted('again');
   t.equal(
-    read('.compose/steps'),
+    readCheckoutFile('.compose/steps'),
     'compose rm --stop --force scheduler-0\ncompose up --detach\nresume again\n',
   );
 });
 
 t.test('a COMPOSE_FILE set in the shell is extended for the steps, and .env is unchanged', async (t) => {
-  const { cluster, open, read } = await mockCliContainer(t, {
+  const { cluster, open, readCheckoutFile } = await mockCliContainer(t, {
     KUBELAB_COMPOSE_FILE: 'C:/lab/a.yml;b.yml',
     KUBELAB_HOST_DIRECTORY: 'C:/lab',
   });
   await writeCluster(world, beginChange(cluster, add('scheduler')).cluster);
   await (await open()).accepted('x');
   t.match(
-    read('.compose/steps'),
+    readCheckoutFile('.compose/steps'),
     /^files C:\/lab\/a.yml;C:\/lab\/.compose\/shape2.yml;b.yml\ncompose up .* scheduler-2\n/,
   );
-  t.equal(read('.env'), 'A=1\n');
+  t.equal(readCheckoutFile('.env'), 'A=1\n');
 });
 
 t.test('a Swarm stack is refused', async (t) => {

@@ -184,8 +184,8 @@ t.test('the command prefers an installed kubectl, and overwrites no other progra
 t.test('flags are parsed in the same way as by the upstream kube-apiserver', async (t) => {
   const warnings: string[] = [];
   const warn = (message: string) => void warnings.push(message);
-  const read = (line: string) => new GoFlags(apiserverFlags, line.split(' '), warn);
-  const flags = read(
+  const parseFlags = (line: string) => new GoFlags(apiserverFlags, line.split(' '), warn);
+  const flags = parseFlags(
     '--cert_dir a  -v=4 --constructor x --api-audiences=a,b --api-audiences c --allow-privileged',
   );
   t.strictSame(
@@ -193,10 +193,10 @@ t.test('flags are parsed in the same way as by the upstream kube-apiserver', asy
     ['a', 4, ['a', 'b', 'c']],
   );
   t.equal(flags.boolean('allow-privileged', false), true);
-  t.throws(() => read('--allow-privileged false'), /'false' is not a flag/);
-  t.throws(() => read('--cert-dir'), /needs a value/);
+  t.throws(() => parseFlags('--allow-privileged false'), /'false' is not a flag/);
+  t.throws(() => parseFlags('--cert-dir'), /needs a value/);
   const plugins = (line: string) =>
-    [...readPlugins(read(line), warn)].flatMap(([name, isOn]) => (isOn ? [name] : []));
+    [...readPlugins(parseFlags(line), warn)].flatMap(([name, isOn]) => (isOn ? [name] : []));
   t.strictSame(plugins('--admission-control=Priority,AlwaysPullImages --allow-privileged'), ['Priority']);
   t.notOk(plugins('').includes('NodeRestriction'));
   t.throws(() => plugins('--allow-privileged=yes'), /true or false/);

@@ -16,7 +16,7 @@ const world = createRealWorld({ host: 'test' });
 const machine = { labels: { 'kubernetes.io/os': 'linux' }, cpus: 2, memoryBytes: 2 ** 32 };
 const [hostname, zone] = ['kubernetes.io/hostname', 'topology.kubernetes.io/zone'];
 
-const read = (manifests: readonly object[], fields: object = {}) => {
+const readTest = (manifests: readonly object[], fields: object = {}) => {
   const scenario = {
     strict: true,
     manifests,
@@ -50,7 +50,7 @@ const withNodeAffinity = (key: string, operator: string, values: readonly string
 });
 /** Returns the planned nodes, without the last node, which is reserved for the test client. */
 const workersOf = async (...manifests: object[]) =>
-  listOf(strictConfig(await read(manifests), machine).nodes).slice(0, -1);
+  listOf(strictConfig(await readTest(manifests), machine).nodes).slice(0, -1);
 
 t.test('a temporary cluster has the nodes that the placement rules need, and a spare', async (t) => {
   const cases: [string, number, ...object[]][] = [
@@ -78,7 +78,7 @@ t.test('a temporary cluster has the nodes that the placement rules need, and a s
   for (const [name, count, ...manifests] of cases)
     t.equal((await workersOf(...manifests)).length, count, name);
   for (const nodes of [1, [{}, clientNode]])
-    t.strictSame(strictConfig(await read([workload(3)], { cluster: { nodes } }), machine).nodes, [
+    t.strictSame(strictConfig(await readTest([workload(3)], { cluster: { nodes } }), machine).nodes, [
       {},
       clientNode,
     ]);
@@ -127,7 +127,7 @@ t.test('a substitute StorageClass is planned for each class name that the manife
   });
   const existing = ['standard', 'mine'].map((name) => storageClass(name, 'kubelab.dev/local'));
   const plan = async (manifests: object[], fields?: object) =>
-    planStorage(await read(manifests, fields), existing, true);
+    planStorage(await readTest(manifests, fields), existing, true);
   const types = async (manifests: object[], fields?: object) =>
     (await plan(manifests, fields)).classes
       .map(({ metadata, provisioner }) => `${metadata.name}=${/disk|local/.exec(provisioner)}`)
@@ -162,11 +162,11 @@ t.test('a substitute StorageClass is planned for each class name that the manife
 });
 
 t.test('settings that contradict strict mode are refused', async (t) => {
-  await t.rejects(read([], { cluster: { timings: 'kubelab' } }), /Kubernetes' timings/);
-  await t.rejects(read([], { cluster: { strict: false } }), /needs a strict cluster/);
-  await t.rejects(read([], { cluster: { endpointDelay: '2m' } }), /at most 60s/);
-  await t.rejects(read([], { storage: { default: 'gp3' } }), /disk, local/);
-  const test = await read([]);
+  await t.rejects(readTest([], { cluster: { timings: 'kubelab' } }), /Kubernetes' timings/);
+  await t.rejects(readTest([], { cluster: { strict: false } }), /needs a strict cluster/);
+  await t.rejects(readTest([], { cluster: { endpointDelay: '2m' } }), /at most 60s/);
+  await t.rejects(readTest([], { storage: { default: 'gp3' } }), /disk, local/);
+  const test = await readTest([]);
   t.throws(() => withOverrides(test, { timings: 'kubelab' }), { message: /omit --timings/, exitCode: 2 });
 });
 
@@ -192,7 +192,7 @@ t.test('the machine is checked for what the chosen faults need', async (t) => {
       });
     return requireMachine(
       { uid: 1000, world: { ...world, disk, processes: { ...world.processes, run } } },
-      await read([], fields),
+      await readTest([], fields),
     );
   };
   await t.rejects(

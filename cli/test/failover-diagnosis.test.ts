@@ -45,13 +45,13 @@ const crashLoop: Scene = {
   pods: [makePod('web-a', '0 ready, 10.5 exit=137, 12 restarts=1 exit=1', { logs: [crashLog] }), makePod('web-b')],
 };
 const losesWritesFrom = (from: number): Scene => {
-  const read = Array.from({ length: 999 }, (_, tick) => tick / 10).filter(
+  const survivingValues = Array.from({ length: 999 }, (_, tick) => tick / 10).filter(
     (value) => value < from || value > 10,
   );
   return {
     fault: 'crash',
     rule: 'keeps-data',
-    client: (seconds) => (seconds === 99.9 ? `read ${read.join(' ')}` : `ok write=${seconds}`),
+    client: (seconds) => (seconds === 99.9 ? `read ${survivingValues.join(' ')}` : `ok write=${seconds}`),
   };
 };
 

@@ -72,8 +72,8 @@ t.test('the report waits for history-0 only while records may be missing', async
     inSession({ objects: [] }, async (session) => {
       const { clock } = session.host.world;
       const toMs = clock.nowMs();
-      const read = async () => ({ incidents: states.map((state) => ({ state })), atMs: clock.nowMs() });
-      const { atMs } = await settledIncidents(session, { toMs, faults: [{ toMs: toMs - faultAgeMs }] }, read);
+      const readIncidents = async () => ({ incidents: states.map((state) => ({ state })), atMs: clock.nowMs() });
+      const { atMs } = await settledIncidents(session, { toMs, faults: [{ toMs: toMs - faultAgeMs }] }, readIncidents);
       return Math.round((atMs - toMs) / 100) * 100;
     });
   t.equal(await waitedMs(5_000, 'resolved'), 0);

@@ -2,18 +2,18 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, readFileSync } from 'node:fs';
 import t from 'tap';
 
-const read = (path: string) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
+const readRepoFile = (path: string) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 
 t.test('the package requires the versions of Node.js that its bundler needs', async (t) => {
-  const { packages } = JSON.parse(read('package-lock.json'));
-  t.strictSame(JSON.parse(read('package.json')).engines, packages['node_modules/rolldown'].engines);
+  const { packages } = JSON.parse(readRepoFile('package-lock.json'));
+  t.strictSame(JSON.parse(readRepoFile('package.json')).engines, packages['node_modules/rolldown'].engines);
 });
 
 t.test(
   'an unsupported Node.js is rejected, and a new version or architecture triggers a reinstall',
   async (t) => {
     const cwd = t.testdir({
-      scripts: { 'prepare.mjs': read('scripts/prepare.mjs') },
+      scripts: { 'prepare.mjs': readRepoFile('scripts/prepare.mjs') },
       'package-lock.json': '{ "packages": { "": {} } }',
       node_modules: {},
       npm: '#!/bin/sh\necho installed\n',
@@ -41,7 +41,7 @@ t.test(
       (name) => `export const ${name} = () => console.log('${name}');`,
     );
     const cwd = t.testdir({
-      'package.mjs': read('scripts/package.mjs'),
+      'package.mjs': readRepoFile('scripts/package.mjs'),
       'prepare.mjs': ["export const root = '.';", ...stubExports].join('\n'),
     });
     const stepsOf = (command: string) =>

@@ -18,11 +18,11 @@ const commentsOf = (text: string) => text.match(/# note.*/g);
  * final text.
  */
 function roundTrip(text: string, assertSame: (actual: unknown, expected: unknown) => void): string {
-  const read = (yaml: string) => parse(yaml, { merge: true }) ?? {};
-  const originalConfig = read(text);
+  const parseConfig = (yaml: string) => parse(yaml, { merge: true }) ?? {};
+  const originalConfig = parseConfig(text);
   const [clusters, users, contexts] = ['clusters', 'users', 'contexts'].map((key) => originalConfig[key] ?? []);
   const merged = addContext(text, entry);
-  assertSame(read(merged), {
+  assertSame(parseConfig(merged), {
     ...originalConfig,
     clusters: [...clusters, { name, cluster: entry.cluster }],
     users: [...users, { name, user: entry.user }],
@@ -30,7 +30,7 @@ function roundTrip(text: string, assertSame: (actual: unknown, expected: unknown
     'current-context': name,
   });
   const after = withoutContext(merged);
-  assertSame(read(after), {
+  assertSame(parseConfig(after), {
     ...originalConfig,
     clusters,
     users,

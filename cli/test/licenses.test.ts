@@ -3,13 +3,13 @@ import { fileURLToPath } from 'node:url';
 import t from 'tap';
 
 const repoPath = (path: string) => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
-const read = (path: string) => readFileSync(repoPath(path), 'utf8');
+const readRepoFile = (path: string) => readFileSync(repoPath(path), 'utf8');
 const file = 'THIRD_PARTY_LICENSES.txt';
 /** Licences that only require their text to be included. */
 const permissive = ['0BSD', 'Apache-2.0', 'BSD-2-Clause', 'BSD-3-Clause', 'ISC', 'MIT', 'OFL-1.1'];
 
 t.test('the bundled programs include the licences of all their npm dependencies', async (t) => {
-  const text = read(`dist/${file}`);
+  const text = readRepoFile(`dist/${file}`);
   const maps = readdirSync(repoPath('dist'), { encoding: 'utf8', recursive: true }).filter((name) =>
     /\.[cm]js\.map$/.test(name),
   );
@@ -17,7 +17,7 @@ t.test('the bundled programs include the licences of all their npm dependencies'
   const bundled = new Set<string>();
   // Source maps list the files that were really bundled, independent of how the licences were collected.
   for (const name of maps) {
-    const { sources } = JSON.parse(read(`dist/${name}`));
+    const { sources } = JSON.parse(readRepoFile(`dist/${name}`));
     for (const source of sources) {
       const [, folder] = /^(?:\.\.\/)+(.*node_modules\/(?:@[^/]+\/)?[^/]+)\//.exec(source) ?? [];
       if (folder !== undefined) bundled.add(folder);
@@ -25,7 +25,7 @@ t.test('the bundled programs include the licences of all their npm dependencies'
   }
   t.ok(bundled.size > 20, `${bundled.size} packages`);
   for (const folder of bundled) {
-    const { name, version, license } = JSON.parse(read(`${folder}/package.json`));
+    const { name, version, license } = JSON.parse(readRepoFile(`${folder}/package.json`));
     t.ok(text.includes(`\n${name} ${version} (${license})\n`), name);
     t.ok(permissive.includes(license), `${name}: ${license}`);
   }
@@ -33,20 +33,20 @@ t.test('the bundled programs include the licences of all their npm dependencies'
 });
 
 t.test('the dashboard includes the licences of its packages and its font', async (t) => {
-  const text = read(`services/dashboard/dist/site/${file}`);
+  const text = readRepoFile(`services/dashboard/dist/site/${file}`);
   t.match(text, /SIL OPEN FONT LICENSE/i);
-  for (const name of Object.keys(JSON.parse(read('services/dashboard/package.json')).dependencies))
+  for (const name of Object.keys(JSON.parse(readRepoFile('services/dashboard/package.json')).dependencies))
     if (!name.startsWith('@kubelab/') && name !== 'ws') t.ok(text.includes(`\n${name} `), name);
-  t.match(read('services/dashboard/dist/site/index.html'), `href="./${file}"`);
+  t.match(readRepoFile('services/dashboard/dist/site/index.html'), `href="./${file}"`);
 });
 
 t.test('the web worker of the in-browser cluster includes the licences of its packages', async (t) => {
-  const licenses = [...read(`tab/dist/worker/${file}`).matchAll(/^=+\n\S+ \S+ \((.+)\)\n=+$/gm)];
+  const licenses = [...readRepoFile(`tab/dist/worker/${file}`).matchAll(/^=+\n\S+ \S+ \((.+)\)\n=+$/gm)];
   t.ok(licenses.length > 5);
   for (const [title, license = ''] of licenses) t.ok(permissive.includes(license), title);
 });
 
 t.test('the project is licensed under Apache-2.0', async (t) => {
-  t.match(read('LICENSE'), /Apache License\s+Version 2\.0/);
-  t.equal(JSON.parse(read('package.json')).license, 'Apache-2.0');
+  t.match(readRepoFile('LICENSE'), /Apache License\s+Version 2\.0/);
+  t.equal(JSON.parse(readRepoFile('package.json')).license, 'Apache-2.0');
 });

@@ -29,7 +29,7 @@ function record(revision: number, previous: number, more: Partial<ChangeRecord> 
 /**
  * `retained` lists the [revision, version] pairs that etcd still has. It is null if the object was deleted.
  */
-async function read(records: ChangeRecord[], retained?: readonly (readonly [number, number])[] | null) {
+async function readStates(records: ChangeRecord[], retained?: readonly (readonly [number, number])[] | null) {
   const kvs = (retained ?? []).map(([modRevision, version]): KeyValue => {
     const value = Buffer.from(JSON.stringify({ step: modRevision }));
     return { key: value, value, modRevision, version, createRevision: 1, lease: 0n };
@@ -42,13 +42,13 @@ async function read(records: ChangeRecord[], retained?: readonly (readonly [numb
   return statesOf({ kept: { records, hasOlder: false }, current, store });
 }
 
-const linesOf = ({ states }: Awaited<ReturnType<typeof read>>, spans: SpanRecord[] = []) =>
+const linesOf = ({ states }: Awaited<ReturnType<typeof readStates>>, spans: SpanRecord[] = []) =>
   historyLines(terminal, historyOf(states, spans, false), 0).map((line) => line.trim().replace(/ +/g, ' '));
 
 t.test('without etcd, deletion and recreation are shown, and unreported writes are marked', async (t) => {
   const records = [record(1, 0), record(3, 2), record(4, 3, { type: 'deleted' }), record(5, 0)];
   t.strictSame(
-    linesOf(await read(records)).filter((line) => line !== 'by ada'),
+    linesOf(await readStates(records)).filter((line) => line !== 'by ada'),
     [
       '1 00:00:01.001 kubectl created',
       '(writes are missing here: no apiserver has reported them)',
@@ -57,12 +57,12 @@ t.test('without etcd, deletion and recreation are shown, and unreported writes a
       '5 00:00:05.001 kubectl created',
     ],
   );
-  t.match((await read([record(1, 0)], null)).after, 'no apiserver has reported its deletion');
+  t.match((await readStates([record(1, 0)], null)).after, 'no apiserver has reported its deletion');
 });
 
 t.test('etcd supplies the writes that history-0 lacks, without a time or an author', async (t) => {
   const retained = [2, 3, 4, 5, 6].map((revision) => [revision, revision] as const);
-  const objectStates = await read([record(3, 2), record(5, 4)], retained);
+  const objectStates = await readStates([record(3, 2), record(5, 4)], retained);
   t.strictSame(linesOf(objectStates), [
     '2 time unknown ? the oldest known state',
     '3 00:00:03.001 kubectl step 2 -> 3',
@@ -72,11 +72,11 @@ t.test('etcd supplies the writes that history-0 lacks, without a time or an auth
     'by ada',
     '6 time unknown ? step 5 -> 6',
   ]);
-  t.equal((await read([], retained)).before, 'compacted');
+  t.equal((await readStates([], retained)).before, 'compacted');
 });
 
 t.test('heartbeats are not shown and are not gaps, but count for the version', async (t) => {
-  const { states } = await read([record(2, 1), record(7, 2, { heartbeats: 3 }), record(8, 7)], [[8, 10]]);
+  const { states } = await readStates([record(2, 1), record(7, 2, { heartbeats: 3 }), record(8, 7)], [[8, 10]]);
   t.has(states, [
     { revision: 2, version: 6 },
     { revision: 8, version: 10, followsGap: false },
@@ -110,7 +110,7 @@ t.test('a failover names its root cause, and a binding names the custom schedule
     };
   });
   const traced = (id: number) => ({ trace: `00-${traceId}-${spanId(id)}-01` });
-  const objectStates = await read([record(1, 0, traced(4)), record(2, 1, traced(6))]);
+  const objectStates = await readStates([record(1, 0, traced(4)), record(2, 1, traced(6))]);
   t.strictSame(linesOf(objectStates, spans), [
     '1 00:00:01.001 kubectl created',
     'controller-manager-0: reconcile replicaset, after pods default/old changed',

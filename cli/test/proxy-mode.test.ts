@@ -22,13 +22,13 @@ const cluster: ClusterOptions = {
 t.test('kube-proxy gets the mode, and the next start remembers it', async (t) => {
   const dataDirectory = t.testdir();
   await writeCluster(world, { ...cluster, dataDirectory });
-  const read = await readCluster(world, dataDirectory);
+  const storedCluster = await readCluster(world, dataDirectory);
   const argsOf = (options: ClusterOptions | undefined) =>
     options &&
     components(options)
       .find(({ kind }) => kind === 'kube-proxy')
       ?.args.join(' ');
-  t.match(argsOf(read), / --proxy-mode nftables /);
+  t.match(argsOf(storedCluster), / --proxy-mode nftables /);
   const { proxyMode: _, ...withoutProxyMode } = cluster;
   t.notMatch(argsOf(withoutProxyMode), '--proxy-mode');
 });

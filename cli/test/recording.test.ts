@@ -70,9 +70,9 @@ async function write(name: string): Promise<string> {
 
 t.test('a recording can be saved and opened, compressed or not', async (t) => {
   for (const name of ['plain.ndjson', 'small.ndjson.gz']) {
-    const { header, entries: read, truncated } = await readRecordingFile(disk, await write(name));
+    const { header, entries: readEntries, truncated } = await readRecordingFile(disk, await write(name));
     t.equal(header.startedAtMs, startedAtMs);
-    t.strictSame(read, JSON.parse(JSON.stringify(entries)), name);
+    t.strictSame(readEntries, JSON.parse(JSON.stringify(entries)), name);
     t.equal(truncated, false);
   }
 });
@@ -81,8 +81,8 @@ t.test('flushed output survives when the writer is killed', async (t) => {
   const path = await write('whole.ndjson.gz');
   const cut = join(directory, 'cut.ndjson.gz');
   writeFileSync(cut, readFileSync(path).subarray(0, statSync(path).size - 40));
-  const { entries: read } = await readRecordingFile(disk, cut);
-  t.ok(read.length >= entries.length - 2, `${read.length} of ${entries.length}`);
+  const { entries: readEntries } = await readRecordingFile(disk, cut);
+  t.ok(readEntries.length >= entries.length - 2, `${readEntries.length} of ${entries.length}`);
 });
 
 t.test('for an invalid recording, the error includes the line number', async (t) => {

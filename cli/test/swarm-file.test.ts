@@ -70,9 +70,9 @@ t.test('each /pki file that a flag names is a Swarm secret, and the CA key is le
 });
 
 t.test('for pods as containers, each node gets the capabilities that it has in docker compose', async (t) => {
-  const read = (path: string) => parse(readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8'));
-  const composeCapabilities = read('deploy/compose/rights.yml').services.namespace.cap_add;
-  const { services } = read('deploy/swarm/namespace.yml');
+  const readYaml = (path: string) => parse(readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8'));
+  const composeCapabilities = readYaml('deploy/compose/rights.yml').services.namespace.cap_add;
+  const { services } = readYaml('deploy/swarm/namespace.yml');
   for (const machine of machines) t.strictSame(services[`machine-${machine}`].cap_add, composeCapabilities);
 });
 

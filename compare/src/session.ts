@@ -59,9 +59,9 @@ export class RecordingSession implements Session {
   }
 
   /** Rereads the objects that the scenario wrote, and records how they have changed since. */
-  async readAgain(): Promise<void> {
+  async recordFinalState(): Promise<void> {
     await this.settle();
-    for (const [title, changes] of await this.#writes.readAgain())
+    for (const [title, changes] of await this.#writes.rereadObjects())
       this.record(`at the end, ${title}`, changes);
   }
 

@@ -79,7 +79,7 @@ export class Side {
     });
     const fail = (error: unknown) => session.record(failureLabel, String(error));
     await scenario.run(session).catch(fail);
-    await session.readAgain().catch(fail);
+    await session.recordFinalState().catch(fail);
     await stopAllocating?.();
     if (this.#kubelet.failures.has(namespace)) fail(this.#kubelet.failures.get(namespace));
     await this.#purge((object) => owns(object) && !needsNoPurge(object)).catch(fail);

@@ -45,7 +45,7 @@ export class WriteTracker {
    * Reads each written object again, in the preferred version if the written API version is no longer served.
    * Returns the fields that differ from the response to its last write, or an error code.
    */
-  async readAgain(): Promise<Map<string, unknown>> {
+  async rereadObjects(): Promise<Map<string, unknown>> {
     const resources = await this.#api.discover();
     const changesByKey = new Map<string, unknown>();
     for (const [title, written] of this.#written) {

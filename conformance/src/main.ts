@@ -16,7 +16,7 @@ import {
   countsByArea,
   findOutcome,
   kubernetesRecordText,
-  readRecord,
+  parseRecord,
   recordJson,
   recordText,
   regressions,
@@ -109,7 +109,7 @@ else
   );
 
 function recordedOutcomes(): Outcome[] {
-  return existsSync(recordPath) ? readRecord(readFileSync(recordPath, 'utf8')) : [];
+  return existsSync(recordPath) ? parseRecord(readFileSync(recordPath, 'utf8')) : [];
 }
 
 interface Result {

@@ -102,7 +102,7 @@ export function recordJson(outcomes: readonly Outcome[]): string {
 }
 
 /** Reads the text that recordJson() wrote. */
-export function readRecord(text: string): Outcome[] {
+export function parseRecord(text: string): Outcome[] {
   const file: RecordFile = JSON.parse(text);
   return Object.entries(file).flatMap(([area, results]) =>
     Object.entries(results).map(([title, result]) => {

@@ -5,10 +5,10 @@ import { startCluster } from 'kubelab';
 import t from 'tap';
 import { behaviours } from '../src/areas/index.js';
 import { detectClusterFacts } from '../src/needs.js';
-import { findOutcome, readRecord, regressions } from '../src/record.js';
+import { findOutcome, parseRecord, regressions } from '../src/record.js';
 import { runBehaviours } from '../src/run.js';
 
-const record = readRecord(readFileSync(new URL('../../record.json', import.meta.url), 'utf8'));
+const record = parseRecord(readFileSync(new URL('../../record.json', import.meta.url), 'utf8'));
 
 t.test('conformance checks that need no nodes have the results recorded in record.json', async (t) => {
   const cluster = await startCluster({ kubernetesVersion: versionText(newestVersion) });

@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { Outcome } from '../src/contract.js';
 import { absent, difference, including } from '../src/match.js';
-import { countsByArea, readRecord, recordJson, recordText, regressions } from '../src/record.js';
+import { countsByArea, parseRecord, recordJson, recordText, regressions } from '../src/record.js';
 import { afterRetry } from '../src/run.js';
 
 const outcome = (title: string, state: Outcome['state'], note = ''): Outcome => ({
@@ -20,8 +20,8 @@ t.test('conformance results round-trip through record.json, and are rendered as 
     { ...outcome('names', 'not run', 'needs cluster DNS'), area: 'network' },
   ];
   const markdown = recordText(outcomes, 'v1.33.0');
-  t.strictSame(readRecord(recordJson(outcomes)), outcomes);
-  t.strictSame(readRecord(recordJson(outcomes).replaceAll('\n', '\r\n')), outcomes, 'with CRLF');
+  t.strictSame(parseRecord(recordJson(outcomes)), outcomes);
+  t.strictSame(parseRecord(recordJson(outcomes).replaceAll('\n', '\r\n')), outcomes, 'with CRLF');
   t.notMatch(markdown, 'pods \\| run', 'the Markdown report has no row for a check that passes');
   t.match(markdown, '| pods end | fails | status is "a\\|b" &lt;none> |');
   t.match(markdown, /\| apps \| 1 \| 0 \| 1 \| 0 \| 1 \|/);
@@ -37,7 +37,7 @@ t.test('a behaviour that passed before and fails now is a regression', async (t)
 t.test('a check that passes only when it is repeated is recorded with its first failure', async (t) => {
   const failure = outcome('a', 'fails', 'too slow');
   const repeated = afterRetry(failure, outcome('a', 'passes'));
-  t.strictSame(readRecord(recordJson([repeated])), [outcome('a', 'second try', 'too slow')]);
+  t.strictSame(parseRecord(recordJson([repeated])), [outcome('a', 'second try', 'too slow')]);
   t.strictSame(afterRetry(failure, failure), failure);
   t.strictSame(regressions([repeated], [failure]), [failure]);
 });

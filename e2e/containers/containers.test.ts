@@ -190,8 +190,8 @@ t.test('the state is the same after all containers have exited and started', asy
     await untilEchoRuns(cluster);
     const responds = async () => (await curl('http://127.0.0.1:30080/')).code === 200;
     await until('the NodePort answers', responds, { timeoutMs: waitTimeoutMs });
-    const read = () => nodeLossRecords(cluster, loss?.id ?? 0);
-    const traces = await until('history-0 has read its archive', read, { timeoutMs: waitTimeoutMs });
+    const readLossRecords = () => nodeLossRecords(cluster, loss?.id ?? 0);
+    const traces = await until('history-0 has read its archive', readLossRecords, { timeoutMs: waitTimeoutMs });
     t.has(traces, loss?.traces, 'the history of the lost node is kept');
     const after = await lastIncident();
     t.equal(

@@ -31,7 +31,7 @@ export function startClients(cluster: ComposeCluster): Client[] {
     });
     return responseTo(request.end(JSON.stringify(body)), url);
   };
-  const read = (agent: http.Agent) => {
+  const requestEcho = (agent: http.Agent) => {
     const url = `http://127.0.0.1:${cluster.port(30_080)}/`;
     return responseTo(http.get(url, { agent, signal: AbortSignal.timeout(timeoutMs) }), url);
   };
@@ -41,7 +41,7 @@ export function startClients(cluster: ComposeCluster): Client[] {
       startClient({ target: 'api', connections }, new https.Agent({ keepAlive, ...tls }), (agent) =>
         write(agent, connections),
       ),
-      startClient({ target: 'service/default/echo', connections }, new http.Agent({ keepAlive }), read),
+      startClient({ target: 'service/default/echo', connections }, new http.Agent({ keepAlive }), requestEcho),
     ];
   });
 }

@@ -74,8 +74,8 @@ function checkMetrics(t: Test, { faults, figures }: ReportedCase, log: string): 
   const errors = captures(/^(\S+) kubelab (?:fail|unknown)/gm).filter((time) => Date.parse(time) >= faultMs);
   const successes = captures(/^(\S+) kubelab ok/gm).map(Date.parse);
   const gaps = successes.map((ms, index) => (ms < faultMs ? 0 : ms - (successes[index - 1] ?? ms)));
-  const read = new Set(captures(/kubelab read (.*)/g).flatMap((values) => values.split(' ')));
-  const lost = captures(/kubelab ok write=(\S+)/g).filter((value) => !read.has(value));
+  const valuesRead = new Set(captures(/kubelab read (.*)/g).flatMap((values) => values.split(' ')));
+  const lost = captures(/kubelab ok write=(\S+)/g).filter((value) => !valuesRead.has(value));
   t.strictSame(
     figures && {
       errors: figures.failed + figures.unknown,

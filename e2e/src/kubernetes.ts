@@ -139,7 +139,7 @@ async function writeCredentials(
   server: string,
   hosts: readonly string[],
 ): Promise<Client> {
-  const read = (name: string) => readFileSync(join(directory, name), 'utf8');
+  const readPem = (name: string) => readFileSync(join(directory, name), 'utf8');
   const requests = [...users, 'apiserver'].map((name) => ({
     name,
     commonName: name === 'admin' ? 'kubernetes-admin' : name,
@@ -150,11 +150,11 @@ async function writeCredentials(
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
   writeFileSync(join(directory, 'tokens.key'), privateKey.export({ type: 'pkcs1', format: 'pem' }));
   for (const userName of users) {
-    const pems = { caPem: read('ca.crt'), certPem: read(`${userName}.crt`), keyPem: read(`${userName}.key`) };
+    const pems = { caPem: readPem('ca.crt'), certPem: readPem(`${userName}.crt`), keyPem: readPem(`${userName}.key`) };
     const text = kubeconfig({ ...pems, server, clusterName: 'kubernetes', userName });
     writeFileSync(join(directory, `${userName}.conf`), text);
   }
-  const tls = { ca: read('ca.crt'), cert: read('admin.crt'), key: read('admin.key') };
+  const tls = { ca: readPem('ca.crt'), cert: readPem('admin.crt'), key: readPem('admin.key') };
   return new Client(httpsTransport({ url: server, tls, userAgent: 'e2e', broken: (error) => error }));
 }
 

@@ -9,21 +9,21 @@ import { programsFolder } from './paths.js';
 import { type Session, timeoutMs } from './session.js';
 import type { System, Trait } from './table.js';
 
-const read = (path: string) => readFileSync(path, 'utf8');
+const readText = (path: string) => readFileSync(path, 'utf8');
 
 /** Checks that the system matches its row in table.ts. Otherwise the test could pass and prove nothing. */
 export async function assertSystem(t: Test, system: System): Promise<void> {
   const has: Record<Trait, boolean> = {
     'bash-as-sh': (await mustRun('/bin/sh', ['-c', 'echo "$BASH_VERSION"'])).trim() !== '',
     'rust-coreutils': !(await mustRun('env', ['--version'])).includes('GNU coreutils'),
-    'mounts-below-usr': read('/proc/self/mounts').includes(' /usr/'),
-    'umask-077': /^Umask:\s+0077$/m.test(read('/proc/self/status')),
+    'mounts-below-usr': readText('/proc/self/mounts').includes(' /usr/'),
+    'umask-077': /^Umask:\s+0077$/m.test(readText('/proc/self/status')),
     'no-cgroups': readdirSync('/sys/fs/cgroup').length === 0,
-    'no-forwarding': read('/proc/sys/net/ipv4/ip_forward') === '0\n',
+    'no-forwarding': readText('/proc/sys/net/ipv4/ip_forward') === '0\n',
   };
   const traits = Object.entries(has).flatMap(([trait, isPresent]) => (isPresent ? [trait] : []));
   t.strictSame(
-    [parseInt(read('/etc/debian_version'), 10), parseInt(process.versions.node, 10), traits.sort()],
+    [parseInt(readText('/etc/debian_version'), 10), parseInt(process.versions.node, 10), traits.sort()],
     [system.debian, system.node, [...system.traits].sort()],
     'the system is as described',
   );
@@ -97,13 +97,13 @@ export async function assertNothingIsLeft(t: Test, { kubeconfig }: Session): Pro
     const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
     const otherPids = pids.filter((pid) => ![1, process.ppid, process.pid].includes(Number(pid)));
     if (otherPids.length === 0) return true;
-    throw new Error(otherPids.map((pid) => read(`/proc/${pid}/cmdline`).replaceAll('\0', ' ')).join('\n'));
+    throw new Error(otherPids.map((pid) => readText(`/proc/${pid}/cmdline`).replaceAll('\0', ' ')).join('\n'));
   };
   t.ok(
     await until('all processes have ended', hasNoOtherProcess, { timeoutMs: 30_000 }),
     'down leaves no process',
   );
   t.notOk(existsSync(dirname(kubeconfig)), 'down leaves no file');
-  t.notMatch(read('/proc/self/mounts'), 'kubelab', 'down leaves no mount');
-  t.notMatch(read('/proc/net/dev'), /kl|veth/, 'down leaves no network interface');
+  t.notMatch(readText('/proc/self/mounts'), 'kubelab', 'down leaves no mount');
+  t.notMatch(readText('/proc/net/dev'), /kl|veth/, 'down leaves no network interface');
 }

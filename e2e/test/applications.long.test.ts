@@ -136,8 +136,8 @@ t.test('the guestbook finds the Redis leader and followers by Service name', asy
     await kubectl('rollout', 'status', `deployment/${name}`, '--timeout=50s');
   const url = `http://127.0.0.1:${nodePort}`;
   t.strictSame(await curl(`${url}/set/message/hello`, 10_000), { code: 200, body: '+OK\r\n' });
-  const read = async () => (await curl(`${url}/get/message`, 10_000)).body === '$5\r\nhello\r\n';
-  await until('a follower has the message', read, { timeoutMs });
-  const responses = await Promise.all(Array.from({ length: 12 }, read));
+  const hasMessage = async () => (await curl(`${url}/get/message`, 10_000)).body === '$5\r\nhello\r\n';
+  await until('a follower has the message', hasMessage, { timeoutMs });
+  const responses = await Promise.all(Array.from({ length: 12 }, hasMessage));
   t.ok(responses.every(Boolean), 'every read returns the message');
 });

@@ -39,7 +39,7 @@ for (const { name, look, show } of labs)
     for (const line of look)
       if (isEndless(line)) watches.push({ line, watch: await startCommand(splitComment(line).line) });
       else await expectDocumentedResult(t, runCommand, line);
-    const read = async () => {
+    const readUntilPrompt = async () => {
       await waitForPrompt();
       const { output, code } = lab;
       lab.output = '';
@@ -47,7 +47,7 @@ for (const { name, look, show } of labs)
     };
     await stepThroughLab(
       t,
-      { read, pressEnter: () => simulation.apply({ type: 'typed', of: lab.id, text: '\n' }) },
+      { read: readUntilPrompt, pressEnter: () => simulation.apply({ type: 'typed', of: lab.id, text: '\n' }) },
       runCommand,
     );
     for (const { line, watch } of watches) {

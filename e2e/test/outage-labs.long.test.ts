@@ -26,7 +26,7 @@ for (const name of outageLabs)
     });
     const exited = once(lab, 'exit');
     const parts = lab.stdout.setEncoding('utf8')[Symbol.asyncIterator]();
-    const read = async () => {
+    const readUntilPrompt = async () => {
       let output = '';
       while (!prompt.test(output)) {
         const part = await parts.next();
@@ -35,5 +35,5 @@ for (const name of outageLabs)
       }
       return { output, code: undefined };
     };
-    await stepThroughLab(t, { read, pressEnter: () => lab.stdin.write('\n') }, shell.type);
+    await stepThroughLab(t, { read: readUntilPrompt, pressEnter: () => lab.stdin.write('\n') }, shell.type);
   });

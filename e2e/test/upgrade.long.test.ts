@@ -18,7 +18,7 @@ await mustRun('tar', ['xzf', join(released, 'data.tar.gz'), '--no-same-owner', '
 const flags = ['--timings=kubernetes', `--audit-policy-file=${join(root, 'examples/audit/policy.yaml')}`];
 await cluster.up(...flags);
 
-const read = (target: string, path: string) => kubectl('get', target, `-o=jsonpath={${path}}`);
+const readField = (target: string, path: string) => kubectl('get', target, `-o=jsonpath={${path}}`);
 const auditLines = () =>
   [0, 1].flatMap((index) =>
     readFileSync(join(cluster.dataDirectory, `apiserver-${index}/audit.log`), 'utf8').split('\n'),
@@ -47,7 +47,7 @@ t.test('fields keep their managers, and components use the field manager names o
 async function expectNoRollout(t: Test, generation: number): Promise<void> {
   await kubectl(...apply, join(released, 'objects.yaml'), '--field-manager=installer');
   for (const workload of workloads) {
-    t.equal(await read(workload, '.metadata.generation'), String(generation), workload);
+    t.equal(await readField(workload, '.metadata.generation'), String(generation), workload);
     // The new generation shows that the controller has seen the workload.
     await kubectl(
       'patch',
@@ -57,12 +57,12 @@ async function expectNoRollout(t: Test, generation: number): Promise<void> {
     );
     await until(
       `${workload} is observed`,
-      async () => (await read(workload, '.status.observedGeneration')) === String(generation + 1),
+      async () => (await readField(workload, '.status.observedGeneration')) === String(generation + 1),
       waitOptions,
     );
   }
   await sleep(1_000);
-  t.strictSame((await read('pods,replicasets,controllerrevisions', '.items[*].metadata.name')).split(' '), [
+  t.strictSame((await readField('pods,replicasets,controllerrevisions', '.items[*].metadata.name')).split(' '), [
     'agent-sthqw',
     'agent-w7qhs',
     'db-0',
@@ -76,7 +76,7 @@ async function expectNoRollout(t: Test, generation: number): Promise<void> {
     'db-fkrttpfkfk',
     'db-hrpmthhrth',
   ]);
-  t.equal(await read('pods', '..restartCount'), '0 0 0 0 0 0');
+  t.equal(await readField('pods', '..restartCount'), '0 0 0 0 0 0');
   t.strictSame(
     auditLines().filter((line) => /"verb":"(create|delete)".*"resource":"pods"/.test(line)),
     [],
@@ -86,7 +86,7 @@ async function expectNoRollout(t: Test, generation: number): Promise<void> {
 t.test('without --kubernetes-version, the cluster stays at 1.34 and nothing rolls out', async (t) => {
   t.match(JSON.parse(await kubectl('get', '--raw', '/version')), { minor: '34' });
   await expectNoRollout(t, 2);
-  t.match(await read('nodes', '..kubeletVersion'), /^(v1\.34\S* ?)+$/);
+  t.match(await readField('nodes', '..kubeletVersion'), /^(v1\.34\S* ?)+$/);
 });
 
 t.test(
@@ -101,21 +101,21 @@ t.test(
 );
 
 t.test('the nodes have the new version', async (t) => {
-  const areUpgraded = async () => !(await read('nodes', '..kubeletVersion')).includes('v1.34');
+  const areUpgraded = async () => !(await readField('nodes', '..kubeletVersion')).includes('v1.34');
   await until('the nodes report', areUpgraded, waitOptions);
-  t.match(await read('nodes', '..kubeletVersion'), 'v1.37');
+  t.match(await readField('nodes', '..kubeletVersion'), 'v1.37');
 });
 
 t.test('a Service gets its IPAddress', async (t) => {
   t.equal(
-    await read(`ipaddress/${await read('service/web', '.spec.clusterIP')}`, '.spec.parentRef.name'),
+    await readField(`ipaddress/${await readField('service/web', '.spec.clusterIP')}`, '.spec.parentRef.name'),
     'web',
   );
 });
 
 t.test('a rollback finds the earlier ReplicaSet, and the current startup flags apply', async (t) => {
   await kubectl('rollout', 'undo', 'deployment/web');
-  const isBack = async () => (await read('replicaset/web-khkmhzmcwk', '.status.readyReplicas')) === '2';
+  const isBack = async () => (await readField('replicaset/web-khkmhzmcwk', '.status.readyReplicas')) === '2';
   await until('the first revision runs', isBack, waitOptions);
   t.ok(
     auditLines().some((line) => /"verb":"create".*"kube-controller-manager\/.*"resource":"pods"/.test(line)),

@@ -73,7 +73,7 @@ export async function bootGuest({ work, image }: { work: string; image: string }
   const consoleLog = join(work, 'console.log');
   const boot = 'exec bash "$0" "$1" "$2" >"$3" 2>&1';
   const machine = runInBackground('sh', ['-c', boot, join(scripts, 'boot.sh'), debian, work, consoleLog]);
-  const read = (path: string) => (existsSync(path) ? readFileSync(path, 'utf8') : '');
+  const readIfExists = (path: string) => (existsSync(path) ? readFileSync(path, 'utf8') : '');
   let jobs = 0;
   return {
     stop: machine.stop,
@@ -86,12 +86,12 @@ export async function bootGuest({ work, image }: { work: string; image: string }
         const job = join(work, `shared/${jobs}.${user}`);
         writeFileSync(job, ['set -e -o pipefail', `cd ${checkout}`, prelude, script].join('\n'));
         renameSync(job, `${job}.job`);
-        const exitCode = async () => read(`${job}.code`).trim() || undefined;
+        const exitCode = async () => readIfExists(`${job}.code`).trim() || undefined;
         const code = await until('the script exits', exitCode, waitOptions).catch(
-          () => `a timeout. The console shows:\n${read(consoleLog).slice(-3_000)}`,
+          () => `a timeout. The console shows:\n${readIfExists(consoleLog).slice(-3_000)}`,
         );
-        if (code !== '0') throw new Error(`${script}\nfailed with ${code}\n${read(`${job}.out`)}`);
-        return read(`${job}.out`);
+        if (code !== '0') throw new Error(`${script}\nfailed with ${code}\n${readIfExists(`${job}.out`)}`);
+        return readIfExists(`${job}.out`);
       },
   };
 }

@@ -24,9 +24,9 @@ interface Discovery {
 const accept = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
 
 async function servedGroups(session: Session): Promise<Discovery['items']> {
-  const read = (path: string) => session.send({ method: 'GET', path, headers: { accept } });
+  const fetchDiscovery = (path: string) => session.send({ method: 'GET', path, headers: { accept } });
   const isDiscovery = (value: unknown): value is Discovery => isObject(value) && Array.isArray(value.items);
-  return (await Promise.all(['/api', '/apis'].map(read))).filter(isDiscovery).flatMap(({ items }) => items);
+  return (await Promise.all(['/api', '/apis'].map(fetchDiscovery))).filter(isDiscovery).flatMap(({ items }) => items);
 }
 
 export async function canScale(session: Session, kind: KindInfo): Promise<boolean> {

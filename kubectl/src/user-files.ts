@@ -8,7 +8,7 @@ const depthMax = 32;
 
 /** Implements `readFiles` of KubectlContext over a disk. `resolve` makes the user's path absolute. */
 export function userFiles(disk: Disk, resolve: (path: string) => string): KubectlContext['readFiles'] {
-  const read = async (path: string) => ({ path, bytes: await readUserBytes(disk, resolve(path)) });
+  const readFile = async (path: string) => ({ path, bytes: await readUserBytes(disk, resolve(path)) });
   const ignoreCode = (code: string | undefined) => (error: unknown) => {
     if (error instanceof DiskError && error.code === code) return undefined;
     throw error;
@@ -27,7 +27,7 @@ export function userFiles(disk: Disk, resolve: (path: string) => string): Kubect
     let path = rootPath;
     try {
       const names = await namesIn(rootPath);
-      if (names === undefined) return [await read(rootPath)];
+      if (names === undefined) return [await readFile(rootPath)];
       const files: UserFile[] = [];
       const paths = await pathsIn(rootPath, names, isRecursive ? depthMax : 0);
       for (path of paths.filter((candidate) => namePattern?.test(candidate) ?? true)) {
@@ -35,7 +35,7 @@ export function userFiles(disk: Disk, resolve: (path: string) => string): Kubect
         const size = await disk
           .fileSize(resolve(path))
           .catch(ignoreCode(namePattern ? undefined : 'notFound'));
-        if (size !== undefined) files.push(await read(path));
+        if (size !== undefined) files.push(await readFile(path));
       }
       return files;
     } catch (error) {

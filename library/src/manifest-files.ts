@@ -42,10 +42,10 @@ async function readSources(
   sources: readonly (string | object)[],
   warn: Warn,
 ): Promise<SourcedObject[]> {
-  const read: SourcedObject[] = [];
+  const objects: SourcedObject[] = [];
   for (const source of sources) {
-    if (typeof source === 'string') read.push(...(await readPath(disk, option, source, warn)));
-    else if (isKubeObject(source)) read.push({ object: source, file: undefined });
+    if (typeof source === 'string') objects.push(...(await readPath(disk, option, source, warn)));
+    else if (isKubeObject(source)) objects.push({ object: source, file: undefined });
     else
       throw new NamedOptionError(
         option,
@@ -53,20 +53,20 @@ async function readSources(
           `${name} holds an object without apiVersion, kind and metadata.name: ${JSON.stringify(source).slice(0, 80)}`,
       );
   }
-  return read;
+  return objects;
 }
 
 async function readPath(disk: Disk, option: string, path: string, warn: Warn): Promise<SourcedObject[]> {
-  const read = async (source: string) => {
+  const readSource = async (source: string) => {
     const files = await filesOf(disk, source);
     return { files, objects: (await Promise.all(files.map((file) => readFile(disk, option, file)))).flat() };
   };
   try {
-    const fileObjects = await read(path);
+    const fileObjects = await readSource(path);
     // kubebuilder's config/crd has only kustomize's files, and the CRDs are in bases/.
     const usesBases =
       option === 'crds' && fileObjects.objects.length === 0 && (await disk.exists(`${path}/bases`));
-    const { files, objects } = usesBases ? await read(`${path}/bases`) : fileObjects;
+    const { files, objects } = usesBases ? await readSource(`${path}/bases`) : fileObjects;
     if (fileObjects.files.length + files.length === 0)
       throw new NamedOptionError(
         option,

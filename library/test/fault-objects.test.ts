@@ -38,7 +38,7 @@ t.test('an embedded cluster applies Fault objects', async (t) => {
     faultObjects: true,
     manifests: [example],
   });
-  const read = () => client.for(configMapKind).list({ namespace: 'default' });
+  const listConfigMaps = () => client.for(configMapKind).list({ namespace: 'default' });
   t.match(
     await statusOf('api-conflicts'),
     { phase: 'Injected' },
@@ -48,14 +48,14 @@ t.test('an embedded cluster applies Fault objects', async (t) => {
   await eventually(async () => (await statusOf('api-conflicts')).phase === 'Healed');
 
   t.match(await create('all', failAll, 'Injected'), { target: 'all clients', hits: 0, conditions });
-  await t.rejects(read(), { code: 500 });
+  await t.rejects(listConfigMaps(), { code: 500 });
   await eventually(async () => (await statusOf('all')).hits === 1);
   await faults.delete({ name: 'all' });
   await eventually(async () => (await faults.list()).items.length === 1);
-  await t.resolves(read(), 'a Fault that fails all requests can still be deleted');
+  await t.resolves(listConfigMaps(), 'a Fault that fails all requests can still be deleted');
 
   t.match(await create('short', { ...failAll, duration: '1ms' }, 'Healed'), { conditions });
-  await t.resolves(read());
+  await t.resolves(listConfigMaps());
 
   const failureMessage = async (name: string, spec: object) => (await create(name, spec, 'Failed')).message;
   t.match(

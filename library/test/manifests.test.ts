@@ -62,7 +62,7 @@ spec: { containers: [{ name: web, image: pause }] }
   return (name: string) => join(folder, name);
 }
 
-function read(cluster: Cluster, object: { apiVersion: string; kind: string; name: string }) {
+function readObject(cluster: Cluster, object: { apiVersion: string; kind: string; name: string }) {
   const config = new KubeConfig();
   config.loadFromString(cluster.kubeconfig.text);
   const { name, ...kind } = object;
@@ -96,10 +96,10 @@ t.test('CRDs and manifests exist when startCluster() resolves', async (t) => {
     { apiVersion: 'v1', kind: 'Pod', name: 'web' },
     { apiVersion: 'v1', kind: 'ConfigMap', name: 'settings' },
   ])
-    t.match(await read(cluster, expectedObject), { metadata: { name: expectedObject.name, namespace: 'shop' } }, expectedObject.kind);
-  t.notMatch(JSON.stringify(await read(cluster, { ...extra, name: 'settings' })), 'dropped');
+    t.match(await readObject(cluster, expectedObject), { metadata: { name: expectedObject.name, namespace: 'shop' } }, expectedObject.kind);
+  t.notMatch(JSON.stringify(await readObject(cluster, { ...extra, name: 'settings' })), 'dropped');
   t.has(
-    await read(cluster, { apiVersion: 'v1', kind: 'PodTemplate', name: 'settings' }),
+    await readObject(cluster, { apiVersion: 'v1', kind: 'PodTemplate', name: 'settings' }),
     { template },
     'duplicate environment variable names are kept',
   );

@@ -31,10 +31,10 @@ export function readSources(folder, commits) {
   const aliases = ['UID', 'NodeName'].map((name) => [`io.k8s.apimachinery.pkg.types.${name}`, 'string']);
   const sources = { structs: new Map(), aliases: new Map(aliases), groups: new Map() };
   for (const [name, commit] of Object.entries(commits)) {
-    const read = (...args) => git(join(folder, name), ...args).toString();
-    for (const path of read('ls-tree', '-r', '--name-only', commit).split('\n'))
+    const readGitOutput = (...args) => git(join(folder, name), ...args).toString();
+    for (const path of readGitOutput('ls-tree', '-r', '--name-only', commit).split('\n'))
       if (typeFile.test(path))
-        addFile(sources, dotted(`k8s.io/${name}/${dirname(path)}`), read('show', `${commit}:${path}`));
+        addFile(sources, dotted(`k8s.io/${name}/${dirname(path)}`), readGitOutput('show', `${commit}:${path}`));
   }
   return sources;
 }

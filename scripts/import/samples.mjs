@@ -21,12 +21,12 @@ const { commits } = JSON.parse(readFileSync(new URL('inputs.json', import.meta.u
 const leftOut =
   /\.(workloadRef|nodeAllocatableResourceMappings|nodeAllocatableResourceClaimStatuses\[0\]\.resources|spec\.scheduling\.\w+)$/;
 
-function check(kind, cluster, read) {
+function check(kind, cluster, readFormat) {
   const decode = (value) => api.decodeObject(kind, value, cluster);
-  const { object, unknownFields } = decode(JSON.parse(read('json')));
-  const protobuf = read('pb');
+  const { object, unknownFields } = decode(JSON.parse(readFormat('json')));
+  const protobuf = readFormat('pb');
   const valuesByFormat = {
-    YAML: api.parseFirstDocument(read('yaml').toString()),
+    YAML: api.parseFirstDocument(readFormat('yaml').toString()),
     'decoded protobuf': decodeProtobuf(protobuf),
     'encoded protobuf': decodeProtobuf(encodeProtobuf(object)),
   };

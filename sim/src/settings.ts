@@ -40,9 +40,9 @@ export function drawSettings(random: Random): Settings {
 }
 
 export function describeSettings(settings: Settings): string {
-  const reads = settings.leaseReads ? 'reads by the lease' : 'reads by ReadIndex';
+  const readsText = settings.leaseReads ? 'reads by the lease' : 'reads by ReadIndex';
   const { snapshotEntries, snapshotKeepEntries, faultEveryMsMax } = settings;
   const snapshot = `a snapshot every ${snapshotEntries} entries, ${snapshotKeepEntries} kept behind it`;
   const state = settings.durableState ? 'state in a database' : 'state in memory';
-  return `${reads}, ${state}, ${snapshot}, a fault every ${faultEveryMsMax / 2} ms`;
+  return `${readsText}, ${state}, ${snapshot}, a fault every ${faultEveryMsMax / 2} ms`;
 }

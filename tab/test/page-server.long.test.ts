@@ -24,7 +24,7 @@ function openDashboard(t: Test, moment?: string): FakeDashboard {
   return page;
 }
 
-const reads: readonly (readonly [string, object?])[] = [
+const readRequests: readonly (readonly [string, object?])[] = [
   ['/apis'],
   ['/api/v1/pods'],
   ['/api/v1/namespaces/default/pods/solo'],
@@ -48,7 +48,7 @@ async function readEverything(page: FakeDashboard): Promise<string[]> {
     wireCall(name, 'debug.decisions', { pod: 'default/solo' }),
   ]);
   await Promise.all([page.call('complete', 'kubectl get pods s'), page.call('pending', 'all')]);
-  const responses = await Promise.all([...reads, ...queries].map(([url, body]) => page.fetch(url, body)));
+  const responses = await Promise.all([...readRequests, ...queries].map(([url, body]) => page.fetch(url, body)));
   // The standby scheduler is expected to refuse.
   return responses
     .filter(({ status, text }) => status !== 200 && !text.includes('stands by'))

@@ -62,13 +62,13 @@ export class ApiCluster {
         hosts,
       })),
     ]);
-    const read = (name: string) => readFileSync(join(pki, name), 'utf8');
+    const readPkiFile = (name: string) => readFileSync(join(pki, name), 'utf8');
     for (const kind of controllerKinds) {
-      const pems = { caPem: read('ca.crt'), certPem: read(`${kind}-0.crt`), keyPem: read(`${kind}-0.key`) };
+      const pems = { caPem: readPkiFile('ca.crt'), certPem: readPkiFile(`${kind}-0.crt`), keyPem: readPkiFile(`${kind}-0.key`) };
       const contextFields = { server: `https://127.0.0.1:${httpsPort}`, clusterName: 'bench', userName: kind };
       writeFileSync(join(pki, `${kind}.conf`), kubeconfig({ ...pems, ...contextFields }));
     }
-    const tls = { ca: read('ca.crt'), cert: read('driver.crt'), key: read('driver.key') };
+    const tls = { ca: readPkiFile('ca.crt'), cert: readPkiFile('driver.crt'), key: readPkiFile('driver.key') };
     return new ApiCluster(options, tls);
   }
 

@@ -18,7 +18,7 @@ export function secondsUntilDashboardLink({ program, args, cwd, env }: Command):
   const child = spawn(program, args, { cwd, env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
   let output = '';
   let seconds: number | undefined;
-  const read = (chunk: Buffer) => {
+  const onOutput = (chunk: Buffer) => {
     output += chunk;
     if (seconds !== undefined || !output.includes('/login?token=')) return;
     seconds = (performance.now() - startedMs) / 1000;
@@ -29,8 +29,8 @@ export function secondsUntilDashboardLink({ program, args, cwd, env }: Command):
     if (child.pid !== undefined && child.exitCode === null) process.kill(-child.pid, 'SIGKILL');
   };
   const timeout = setTimeout(killGroup, timeoutMs);
-  child.stdout.on('data', read);
-  child.stderr.on('data', read);
+  child.stdout.on('data', onOutput);
+  child.stderr.on('data', onOutput);
   return new Promise((resolve, reject) => {
     child.once('error', reject);
     child.once('close', () => {

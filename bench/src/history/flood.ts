@@ -7,7 +7,7 @@ import type { HistoryClient } from './history.js';
 
 const linesPerSecond = 5_000;
 const pollMs = 50;
-/** `readBack` gives up if the history service (history-0) returns no new log line for this long. */
+/** `countStoredLines` gives up if the history service (history-0) returns no new log line for this long. */
 const silenceMaxMs = 30_000;
 
 export interface FloodMetrics {
@@ -73,7 +73,7 @@ export async function measureFlood(
     ]),
   );
   const quietDelayMs = { median: median(delaysMs), max: Math.max(...delaysMs) };
-  return { written, ...(await readBack(history, position, written)), quietDelayMs, cpuPercent };
+  return { written, ...(await countStoredLines(history, position, written)), quietDelayMs, cpuPercent };
 }
 
 async function quietDelaysMs(history: HistoryClient, seconds: number): Promise<number[]> {
@@ -87,7 +87,7 @@ async function quietDelaysMs(history: HistoryClient, seconds: number): Promise<n
   return delaysMs;
 }
 
-async function readBack(history: HistoryClient, startPosition: string, written: number) {
+async function countStoredLines(history: HistoryClient, startPosition: string, written: number) {
   let [position, stored, outOfOrder, last] = [startPosition, 0, 0, -1];
   for (let idleMs = 0; last < written - 1 && idleMs < silenceMaxMs; await sleep(pollMs)) {
     const response = await history.logs({ pod: 'flood', after: position, limit: 10_000 });

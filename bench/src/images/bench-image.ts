@@ -59,10 +59,10 @@ async function publish(folder: string, registry: MockRegistry, options: ImageOpt
   const layers = await (options.archive === undefined
     ? generateLayers(workDirectory, options.megabytes)
     : extractLayers(workDirectory, options.archive));
-  const read = (layer: string) => createReadStream(join(workDirectory, layer), { highWaterMark: 2 ** 20 });
+  const openLayer = (layer: string) => createReadStream(join(workDirectory, layer), { highWaterMark: 2 ** 20 });
   const diffIds = layers.map(async (layer) => {
     const hash = createHash('sha256');
-    for await (const chunk of read(layer)) hash.update(chunk);
+    for await (const chunk of openLayer(layer)) hash.update(chunk);
     return `sha256:${hash.digest('hex')}`;
   });
   const rootfs = { type: 'layers', diff_ids: await Promise.all(diffIds) };
@@ -82,7 +82,7 @@ async function publish(folder: string, registry: MockRegistry, options: ImageOpt
   const archive = join(folder, 'image.tar');
   await runCommand('tar', ['-cf', archive, '-C', workDirectory, ...layers, 'config.json', 'manifest.json']);
   if (options.sources.includes('registry')) {
-    const blobs = layers.map((layer) => buffer(read(layer).pipe(createGzip({ level: 3 }))));
+    const blobs = layers.map((layer) => buffer(openLayer(layer).pipe(createGzip({ level: 3 }))));
     registry.addImage('kubelab-bench', '1', await Promise.all(blobs), config);
   }
   await runCommand('rm', ['-rf', workDirectory]);

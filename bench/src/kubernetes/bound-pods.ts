@@ -12,7 +12,7 @@ export async function watchBoundPods(
   let resourceVersion = '0';
   let partialLine = '';
   let isFinished = false;
-  const read = (piece: Buffer) => {
+  const onChunk = (piece: Buffer) => {
     const lines = (partialLine + piece.toString('latin1')).split('\n');
     partialLine = lines.pop() ?? '';
     for (const line of lines) {
@@ -27,7 +27,7 @@ export async function watchBoundPods(
     isFinished = false;
     const selectors = { labelSelector: `app=${app}`, fieldSelector: 'spec.nodeName!=' };
     const query = new URLSearchParams({ watch: '1', resourceVersion, ...selectors });
-    return cluster.watch(`/api/v1/pods?${query}`, read, () => {
+    return cluster.watch(`/api/v1/pods?${query}`, onChunk, () => {
       isFinished = true;
     });
   };

@@ -78,8 +78,8 @@ async function measureProcessCluster(options: LoadOptions): Promise<Metrics> {
   const cluster = new BenchCluster(options.root);
   try {
     await cluster.up(2, 0);
-    const read = (file: string) => readFileSync(join(cluster.processes.dataDirectory, 'pki', file), 'utf8');
-    const access = { url: cluster.url, ca: read('ca.crt'), cert: read('admin.crt'), key: read('admin.key') };
+    const readPkiFile = (file: string) => readFileSync(join(cluster.processes.dataDirectory, 'pki', file), 'utf8');
+    const access = { url: cluster.url, ca: readPkiFile('ca.crt'), cert: readPkiFile('admin.crt'), key: readPkiFile('admin.key') };
     return await measure(access, options);
   } finally {
     await cluster.remove();

@@ -32,8 +32,8 @@ export class HeapProbe {
    * report of a new process.
    */
   usage(pid: number): Promise<NodeJS.MemoryUsage> {
-    const read = async () => JSON.parse(readFileSync(`${this.#directory}/${pid}.json`, 'utf8'));
-    return until(`process ${pid} has reported its heap`, read, { timeoutMs: reportTimeoutMs });
+    const readReport = async () => JSON.parse(readFileSync(`${this.#directory}/${pid}.json`, 'utf8'));
+    return until(`process ${pid} has reported its heap`, readReport, { timeoutMs: reportTimeoutMs });
   }
 
   async writeSnapshot(pid: number, destination: string): Promise<void> {

@@ -5,7 +5,7 @@ import { applicationOf, patched } from '@kubelab/e2e/corpus';
 import { until } from '@kubelab/e2e/run';
 import type { Side } from './contract.js';
 
-const read = (path: string) => readFileSync(new URL(`../../../../${path}`, import.meta.url), 'utf8');
+const readRepoFile = (path: string) => readFileSync(new URL(`../../../../${path}`, import.meta.url), 'utf8');
 export const polling = { timeoutMs: 180_000, everyMs: 1_000 };
 
 export function isReady({ status }: Pod | Node): boolean {
@@ -72,8 +72,8 @@ export class Application {
       kind: 'ConfigMap',
       metadata: { name },
       data: {
-        'probe.mjs': read('images/kubelab/probe/probe.mjs'),
-        'ports.mjs': read('compare/source-ports.mjs'),
+        'probe.mjs': readRepoFile('images/kubelab/probe/probe.mjs'),
+        'ports.mjs': readRepoFile('compare/source-ports.mjs'),
       },
     });
     await this.#create({

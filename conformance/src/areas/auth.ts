@@ -136,10 +136,10 @@ export const auth: readonly Behaviour[] = [
     async (lab) => {
       await startPod(lab);
       await untilRunning(lab);
-      const read = async (file: string) => (await exec(lab, ['cat', `${tokenFolder}/${file}`])).out;
-      expect(await read('namespace'), lab.id);
-      expect(await read('ca.crt'), /BEGIN CERTIFICATE/);
-      expect(decodeJwtPart(await read('token'), 1), { sub: `system:serviceaccount:${lab.id}:default` });
+      const readMountedFile = async (file: string) => (await exec(lab, ['cat', `${tokenFolder}/${file}`])).out;
+      expect(await readMountedFile('namespace'), lab.id);
+      expect(await readMountedFile('ca.crt'), /BEGIN CERTIFICATE/);
+      expect(decodeJwtPart(await readMountedFile('token'), 1), { sub: `system:serviceaccount:${lab.id}:default` });
     },
     { needs },
   ),

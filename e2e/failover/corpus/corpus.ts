@@ -36,14 +36,14 @@ export interface Application {
 }
 
 const folder = fileURLToPath(new URL('../../../failover/corpus', import.meta.url));
-const read = (...path: string[]) => readFileSync(join(folder, ...path), 'utf8');
-const programs = (...names: string[]) => names.map((name) => [name, read('programs', name)] as const);
-const bases: Readonly<Record<string, { tiers?: string[]; patch?: Patch }>> = parse(read('bases.yaml'), {
+const readCorpusFile = (...path: string[]) => readFileSync(join(folder, ...path), 'utf8');
+const programs = (...names: string[]) => names.map((name) => [name, readCorpusFile('programs', name)] as const);
+const bases: Readonly<Record<string, { tiers?: string[]; patch?: Patch }>> = parse(readCorpusFile('bases.yaml'), {
   merge: true,
 });
 
 export const mistakes: readonly Mistake[] = readdirSync(join(folder, 'mistakes')).flatMap((file) =>
-  Object.entries<Omit<Mistake, 'name'>>(parse(read('mistakes', file))).map(([name, entry]) => ({
+  Object.entries<Omit<Mistake, 'name'>>(parse(readCorpusFile('mistakes', file))).map(([name, entry]) => ({
     name,
     ...entry,
   })),
@@ -62,7 +62,7 @@ export function applicationOf(name: string): Application {
   const objects = [
     { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'programs' }, data },
     ...tiers.flatMap((tier) =>
-      parseAllDocuments(read('web.yaml').replaceAll('web', tier)).map((document) => document.toJS()),
+      parseAllDocuments(readCorpusFile('web.yaml').replaceAll('web', tier)).map((document) => document.toJS()),
     ),
   ];
   const scenario = {

@@ -25,9 +25,9 @@ const shell = (host: ChildProcess, script: string) =>
 export async function observeOnHosts(row: ContractRow): Promise<PeerView | undefined> {
   const started: ChildProcess[] = [];
   const startProcess = async (...command: string[]) => {
-    const { child, read } = startPeer(command);
+    const { child, readLine } = startPeer(command);
     started.push(child);
-    await read();
+    await readLine();
     return child;
   };
   const boot = () => startProcess('unshare', '--net', 'sh', '-c', 'ip link set lo up; echo 0; exec cat');

@@ -16,12 +16,12 @@ export const peerArgs = [
 export function startPeer([command = '', ...args]: readonly string[]) {
   const child = spawn(command, args, { stdio: ['pipe', 'pipe', 'inherit'] });
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
-  const read = async () => {
+  const readLine = async () => {
     const { value, done } = await lines.next();
     if (done) throw new Error(`${command} exited without an answer`);
     return JSON.parse(value);
   };
-  return { child, read };
+  return { child, readLine };
 }
 
 interface Experiment {
@@ -39,14 +39,14 @@ export async function observe(
   { peer }: ContractRow,
   { client, inject, heal }: Experiment,
 ): Promise<PeerView[]> {
-  const { child, read } = startPeer(client);
+  const { child, readLine } = startPeer(client);
   try {
-    await read();
+    await readLine();
     await inject();
     child.stdin.write('injected\n');
-    const views: PeerView[] = await read().finally(heal);
+    const views: PeerView[] = await readLine().finally(heal);
     child.stdin.write('healed\n');
-    const healed: Outcome[] = await read();
+    const healed: Outcome[] = await readLine();
     return views.map((view, index) => ({
       ...view,
       // Linux closes the socket of a killed process with a reset if it happens to have unread data.

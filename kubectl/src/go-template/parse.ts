@@ -43,7 +43,7 @@ export function parseTemplate(text: string): TemplateNode[] {
     if (openBlocks.push({ action: piece, pieces: piece.body }) > depthMax)
       throw badTemplate('it is nested too deeply');
   };
-  const read = (tokens: string[]) => {
+  const handleAction = (tokens: string[]) => {
     if (tokens[0] !== 'end' && tokens[0] !== 'else') return add(parseAction(tokens));
     const block = openBlocks.pop();
     if (block === undefined) throw badTemplate(`unexpected {{${tokens[0]}}}`);
@@ -55,7 +55,7 @@ export function parseTemplate(text: string): TemplateNode[] {
   const parts = text.split(action);
   for (const [index, part] of parts.entries())
     if (index % 2 === 0) add(applyTrimMarkers(part, parts[index - 1], parts[index + 1]));
-    else if (!/^(-\s)?\/\*/.test(part)) read(part.replace(/^-\s|\s-$/g, '').match(token) ?? []);
+    else if (!/^(-\s)?\/\*/.test(part)) handleAction(part.replace(/^-\s|\s-$/g, '').match(token) ?? []);
   if (openBlocks.length > 0) throw badTemplate('an {{end}} is missing');
   return top;
 }

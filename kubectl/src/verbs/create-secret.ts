@@ -64,14 +64,14 @@ export const createTlsSecret: Verb = {
   usage: 'NAME --cert=FILE --key=FILE',
   flags: ['--cert=FILE', '--key=FILE', ...writeFlags],
   async run(session) {
-    const read = async (flag: string, title: string) => {
+    const readPemFile = async (flag: string, title: string) => {
       const { path, bytes } = await readOneFile(session.context, session.args.required(flag));
       if (Buffer.from(bytes).toString().includes(`${title}-----`)) return bytes;
       throw new RefusedError(`${path}, which has no ${title} in the PEM format`);
     };
     const data = toBase64Data([
-      ['tls.crt', await read('cert', 'CERTIFICATE')],
-      ['tls.key', await read('key', 'PRIVATE KEY')],
+      ['tls.crt', await readPemFile('cert', 'CERTIFICATE')],
+      ['tls.key', await readPemFile('key', 'PRIVATE KEY')],
     ]);
     await session
       .createNamed(secretKind, { type: 'kubernetes.io/tls', data })

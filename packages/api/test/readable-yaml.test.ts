@@ -32,8 +32,8 @@ t.test('any string survives a YAML round trip, as a key and as a value', async (
   const stringArbitrary = fc.string({ unit: fc.constantFrom(...'a1 \n\t\r:#-,[\'"\\\u0085') });
   const property = fc.property(stringArbitrary, fc.boolean(), (text, isOneLine) => {
     const value = { list: [{ [text]: text }] };
-    const [read] = parseDocuments(readableYaml(value, { isOneLine: () => isOneLine }));
-    return JSON.stringify(read) === JSON.stringify(value);
+    const [parsedValue] = parseDocuments(readableYaml(value, { isOneLine: () => isOneLine }));
+    return JSON.stringify(parsedValue) === JSON.stringify(value);
   });
   t.doesNotThrow(() => fc.assert(property, { numRuns: 1_000, seed: 1 }));
 });

@@ -20,16 +20,16 @@ import {
 } from '../src/index.js';
 import { decodeWithDefaults } from './support.js';
 
-const read = (path: string) =>
+const readRepoFile = (path: string) =>
   readFileSync(new URL(`../../../../${path}`, import.meta.url), 'utf8').replaceAll('\r\n', '\n');
 const cluster = (text: string) => ({ kubernetesVersion: parseVersion(text) });
 
 t.test('the generated API tables match the pinned inputs and have no manual edits', async (t) => {
-  const inputs = JSON.stringify(JSON.parse(read('scripts/import/inputs.json')));
+  const inputs = JSON.stringify(JSON.parse(readRepoFile('scripts/import/inputs.json')));
   const tableNames = ['go-fields', 'go-names', 'minors', 'resources', 'schema', 'types'];
   const paths = tableNames.map((name) => `packages/api/src/generated/${name}.ts`);
   for (const path of [...paths, 'services/apiserver/src/protobuf/generated/messages.ts']) {
-    const [head, ...lines] = read(path).split('\n');
+    const [head, ...lines] = readRepoFile(path).split('\n');
     const sum = createHash('sha256')
       .update(inputs + lines.join('\n'))
       .digest('hex');

@@ -13,7 +13,7 @@ export interface FaultField {
    * Converts the entered text to fields of the fault spec. By default, the text sets the spec field with the
    * same name.
    */
-  readonly read?: (text: string) => object;
+  readonly toFaultFields?: (text: string) => object;
 }
 
 /** The dashboard form with which a user injects one kind of fault. */

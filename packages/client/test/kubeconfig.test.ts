@@ -8,7 +8,7 @@ const pem = (name: string) => `-----BEGIN ${name}-----`;
  * Writes a kubeconfig to a simulated disk and parses it. The options override fields of the cluster, of the
  * user, and at the top level.
  */
-async function read({ cluster = {}, user = {}, top = {} }) {
+async function writeAndReadKubeconfig({ cluster = {}, user = {}, top = {} }) {
   const { world, finish } = simulatedHost();
   const config = {
     'current-context': 'lab',
@@ -30,7 +30,7 @@ t.test('file paths are relative to the kubeconfig, and inline *-data fields take
     'client-key-data': btoa(pem('DATA')),
     tokenFile: 'token',
   };
-  t.strictSame(await read({ user, cluster: { 'tls-server-name': 'api' } }), {
+  t.strictSame(await writeAndReadKubeconfig({ user, cluster: { 'tls-server-name': 'api' } }), {
     server: 'https://127.0.0.1:6443',
     serverName: 'api',
     skipsVerification: false,
@@ -41,7 +41,7 @@ t.test('file paths are relative to the kubeconfig, and inline *-data fields take
     tokenFile: '/kube/token',
   });
   const top = { contexts: [{ name: 'lab', context: { cluster: 'c' } }] };
-  t.hasStrict(await read({ top, user, cluster: { 'insecure-skip-tls-verify': true } }), {
+  t.hasStrict(await writeAndReadKubeconfig({ top, user, cluster: { 'insecure-skip-tls-verify': true } }), {
     skipsVerification: true,
     keyPem: undefined,
   });
@@ -61,5 +61,5 @@ t.test('the error for an invalid kubeconfig names the problem and the file', asy
     [{ user: { 'client-key': 'missing.pem' } }, 'missing.pem'],
     [{ user: { token: 5 } }, 'must be a text'],
   ] as const)
-    await t.rejects(read(config), { message: new RegExp(`^/kube/.*${reason}`) });
+    await t.rejects(writeAndReadKubeconfig(config), { message: new RegExp(`^/kube/.*${reason}`) });
 });

@@ -94,12 +94,12 @@ t.test('a response without a code is an ApiError', async (t) => {
 });
 
 t.test('a stream yields its chunks, and throws an ApiError if it fails', async (t) => {
-  const read = async (handler: StreamHandler) => {
+  const readStream = async (handler: StreamHandler) => {
     const { transport, finish } = await connected(() => message(''), handler);
     return finish(readAll(transport.stream(get)));
   };
-  t.strictSame(await read(sending(['', 'a', 'b'])), ['a', 'b']);
+  t.strictSame(await readStream(sending(['', 'a', 'b'])), ['a', 'b']);
   const error = new WireError('unavailable', 'stopping');
   for (const handler of [sending([]), sending([], error), sending(['a'], error)])
-    await t.rejects(read(handler), { code: 503 });
+    await t.rejects(readStream(handler), { code: 503 });
 });

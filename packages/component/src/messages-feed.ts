@@ -50,10 +50,10 @@ export function messagesFeed(
   return {
     recent: messages.recent().filter((record) => record.timeMs > sinceMs && isClusterTraffic(record)),
     follow: (listener) => {
-      const onMessage: MessageListener = (record, read) => {
+      const onMessage: MessageListener = (record, readContent) => {
         if (!isClusterTraffic(record)) return;
         const includesContent = senders !== undefined && (record.direction === 'send' || !senders.has(record.from));
-        listener(includesContent ? { content: budget.capture(record, read), ...record } : record);
+        listener(includesContent ? { content: budget.capture(record, readContent), ...record } : record);
       };
       const stop = messages.follow(onMessage, { wantsContents: senders !== undefined });
       messages.watchers.add(listener);

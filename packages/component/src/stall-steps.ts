@@ -32,13 +32,13 @@ export function watchOwnStalls(
 ): { cancel(): void } {
   const subject = `component/${instance}` as const;
   const tickMs = ticksMs[component] ?? tickDefaultMs;
-  const read = () => ({ atMs: clock.monotonicMs(), ...cpuTimes() });
-  let previousSample = read();
+  const takeSample = () => ({ atMs: clock.monotonicMs(), ...cpuTimes() });
+  let previousSample = takeSample();
   let shortageAtMs = Number.NEGATIVE_INFINITY;
   let reportedLimit: number | undefined;
   let timer: Timer;
   const tick = () => {
-    const now = read();
+    const now = takeSample();
     const elapsedMs = now.atMs - previousSample.atMs;
     const throttledMs = (now.throttledMs ?? 0) - (previousSample.throttledMs ?? 0);
     const cpuLimit = throttledMs > elapsedMs / 2 ? (now.cpuLimit ?? previousSample.cpuLimit) : undefined;

@@ -56,9 +56,9 @@ t.test('a replaced file is reloaded; if it is invalid, the previous values stay'
     destination: { write: (line) => logged(line) },
   });
   replace('a:1');
-  const read = () => parseFlags(specs, [], readPeersFile(path, knownFlags));
-  const flags = read();
-  followPeersFile(path, log, () => updateFlags(flags, read()));
+  const readFlags = () => parseFlags(specs, [], readPeersFile(path, knownFlags));
+  const flags = readFlags();
+  followPeersFile(path, log, () => updateFlags(flags, readFlags()));
   replace('no port');
   t.match(
     await new Promise((resolve) => (logged = resolve)),

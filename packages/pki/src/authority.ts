@@ -87,8 +87,8 @@ export function isUsable(
   pair: AuthorityPem,
   expectedSubject: CertificateSubject & { readonly untilMs: number },
 ): boolean {
-  const parsed = readPair(pair);
-  const issuer = readPair(authority);
+  const parsed = parsePair(pair);
+  const issuer = parsePair(authority);
   if (parsed === undefined || issuer === undefined) return false;
   const { certificate } = parsed;
   if (Date.parse(certificate.validTo) < expectedSubject.untilMs) return false;
@@ -111,14 +111,14 @@ export function isUsable(
  * issue certificates until `untilMs`.
  */
 export function authorityProblem(authority: AuthorityPem, untilMs: number): string | undefined {
-  const parsed = readPair(authority);
+  const parsed = parsePair(authority);
   if (parsed === undefined) return 'its certificate and key cannot be read or do not belong together';
   if (!parsed.certificate.ca) return 'its certificate is not one of an authority';
   const { validTo } = parsed.certificate;
   return Date.parse(validTo) < untilMs ? `it expires on ${validTo}` : undefined;
 }
 
-function readPair({ certPem, keyPem }: AuthorityPem): { readonly certificate: X509Certificate } | undefined {
+function parsePair({ certPem, keyPem }: AuthorityPem): { readonly certificate: X509Certificate } | undefined {
   try {
     const certificate = new X509Certificate(certPem);
     return certificate.checkPrivateKey(createPrivateKey(keyPem)) ? { certificate } : undefined;

@@ -41,15 +41,15 @@ async function inWorld(
   await done;
 }
 
-async function read(world: World, name: string): Promise<string> {
+async function readPkiFile(world: World, name: string): Promise<string> {
   return Buffer.from(await world.disk.readFile(`${directory}/${name}`)).toString();
 }
 
 t.test('a certificate contains its owner, groups and hosts, and works for servers and clients', async (t) => {
   await inWorld(async (world) => {
     await ensurePki(world, directory, [request]);
-    const certificate = new X509Certificate(await read(world, 'node-1.crt'));
-    const authority = new X509Certificate(await read(world, 'ca.crt'));
+    const certificate = new X509Certificate(await readPkiFile(world, 'node-1.crt'));
+    const authority = new X509Certificate(await readPkiFile(world, 'ca.crt'));
     t.ok(certificate.verify(authority.publicKey));
     t.match(certificate.subject, /CN=system:node:node-1/);
     t.match(certificate.subject, /O=system:nodes/);
@@ -69,7 +69,7 @@ t.test('a certificate is reissued if its subject or hosts change, or if it is ab
   await inWorld(async (world, skewClock) => {
     const ensure = async (changed: Partial<CertificateRequest> = {}) => {
       await ensurePki(world, directory, [{ ...request, ...changed }]);
-      return read(world, 'node-1.crt');
+      return readPkiFile(world, 'node-1.crt');
     };
     const originalPem = await ensure();
     t.equal(await ensure(), originalPem, 'kept');
@@ -88,21 +88,21 @@ t.test('a certificate is reissued if its subject or hosts change, or if it is ab
 t.test('certificates and keys that do not match, or are not PEM, are replaced', async (t) => {
   await inWorld(async (world) => {
     await ensurePki(world, directory, [request, { ...request, name: 'node-2' }]);
-    const originalPem = await read(world, 'node-1.crt');
-    await world.disk.writeFileAtomic(`${directory}/node-1.key`, await read(world, 'node-2.key'));
+    const originalPem = await readPkiFile(world, 'node-1.crt');
+    await world.disk.writeFileAtomic(`${directory}/node-1.key`, await readPkiFile(world, 'node-2.key'));
     await ensurePki(world, directory, [request]);
-    t.not(await read(world, 'node-1.crt'), originalPem);
+    t.not(await readPkiFile(world, 'node-1.crt'), originalPem);
     await world.disk.writeFileAtomic(`${directory}/node-1.crt`, 'garbage');
     await ensurePki(world, directory, [request]);
-    t.match(await read(world, 'node-1.crt'), /BEGIN CERTIFICATE/);
+    t.match(await readPkiFile(world, 'node-1.crt'), /BEGIN CERTIFICATE/);
   });
 });
 
 t.test('ensurePki rejects a mismatched, expiring or incomplete CA, and says what to do', async (t) => {
   await inWorld(async (world, skewClock) => {
     await ensurePki(world, directory, [request]);
-    const key = await read(world, 'ca.key');
-    await world.disk.writeFileAtomic(`${directory}/ca.key`, await read(world, 'node-1.key'));
+    const key = await readPkiFile(world, 'ca.key');
+    await world.disk.writeFileAtomic(`${directory}/ca.key`, await readPkiFile(world, 'node-1.key'));
     await t.rejects(ensurePki(world, directory, [request]), /do not belong together.*remove \/pki/s);
     await world.disk.writeFileAtomic(`${directory}/ca.key`, key);
     skewClock(3_640 * dayMs);
@@ -161,14 +161,14 @@ t.test('a certificate can be replaced by an expired one, and the next start rene
     await ensurePki(world, directory, [request]);
     await reissueCertificate(world, directory, request, { expired: true });
     const nowMs = world.clock.nowMs();
-    const expired = new X509Certificate(await read(world, 'node-1.crt'));
+    const expired = new X509Certificate(await readPkiFile(world, 'node-1.crt'));
     t.ok(Date.parse(expired.validTo) < nowMs && Date.parse(expired.validTo) > nowMs - 120_000);
-    t.ok(expired.verify(new X509Certificate(await read(world, 'ca.crt')).publicKey), 'signed by the same CA');
+    t.ok(expired.verify(new X509Certificate(await readPkiFile(world, 'ca.crt')).publicKey), 'signed by the same CA');
     await ensurePki(world, directory, [request]);
-    t.ok(Date.parse(new X509Certificate(await read(world, 'node-1.crt')).validTo) > nowMs + 300 * dayMs);
-    const previousPem = await read(world, 'node-1.crt');
+    t.ok(Date.parse(new X509Certificate(await readPkiFile(world, 'node-1.crt')).validTo) > nowMs + 300 * dayMs);
+    const previousPem = await readPkiFile(world, 'node-1.crt');
     await reissueCertificate(world, directory, request);
-    t.not(await read(world, 'node-1.crt'), previousPem, 'a valid certificate is replaced too');
+    t.not(await readPkiFile(world, 'node-1.crt'), previousPem, 'a valid certificate is replaced too');
   });
 });
 

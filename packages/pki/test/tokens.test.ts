@@ -58,8 +58,8 @@ t.test('service account token claims survive signing and parsing, and invalid cl
 
 t.test('after a key rotation, tokens of the previous key are still accepted', async (t) => {
   await inWorld(async (world) => {
-    const read = async (name: string) => Buffer.from(await world.disk.readFile(`/pki/${name}`)).toString();
-    const keys = async () => serviceAccountKeys(await read('sa.key'), await read('sa.pub'));
+    const readPkiFile = async (name: string) => Buffer.from(await world.disk.readFile(`/pki/${name}`)).toString();
+    const keys = async () => serviceAccountKeys(await readPkiFile('sa.key'), await readPkiFile('sa.pub'));
     await ensurePki(world, '/pki', []);
     const originalKeys = await keys();
     const token = signToken(originalKeys.signingKey, 'i', claims);
@@ -78,7 +78,7 @@ t.test('after a key rotation, tokens of the previous key are still accepted', as
       [second.signingKey.kid, originalKeys.signingKey.kid],
     );
     t.ok(verifyJwt(second.publicKeys, token), 'a token of the previous key still verifies');
-    t.match(await read('sa.pub'), /^-----BEGIN PUBLIC KEY-----/);
+    t.match(await readPkiFile('sa.pub'), /^-----BEGIN PUBLIC KEY-----/);
   });
 });
 

@@ -82,7 +82,7 @@ export class RegistryClient {
       { headers: { accept: manifestTypes } },
       ({ resolves }) => byDigest || resolves,
     );
-    const bytes = await this.#read(response);
+    const bytes = await this.#readManifestBody(response);
     const claimed = byDigest ? tagOrDigest : (response.headers['docker-content-digest'] ?? '');
     const algorithm = isDigest(claimed) ? (claimed.split(':')[0] ?? '') : 'sha256';
     const digest = `${algorithm}:${createHash(algorithm).update(bytes).digest('hex')}`;
@@ -92,7 +92,7 @@ export class RegistryClient {
     return { descriptor: { mediaType, digest, size: bytes.length }, bytes };
   }
 
-  async #read(response: HttpResponse): Promise<Buffer> {
+  async #readManifestBody(response: HttpResponse): Promise<Buffer> {
     try {
       return await readBody(response, manifestBytesMax);
     } catch (error) {

@@ -402,12 +402,12 @@ export class ImageStore {
     },
   ): Promise<(readonly [path: string, record: T])[]> {
     const paths = (await this.#listFolder(folder)).filter((name) => name.endsWith('.json'));
-    const read = paths.map(async (name) => {
+    const reads = paths.map(async (name) => {
       const path = `${this.directory}/${folder}/${name}`;
       const record = await this.#readRecord<T>(path).catch(onReadError);
       return record === undefined ? [] : [[path, record] as const];
     });
-    return (await Promise.all(read)).flat();
+    return (await Promise.all(reads)).flat();
   }
 
   async #readRecord<T extends object>(path: string): Promise<T | undefined> {

@@ -67,7 +67,7 @@ export class ResumingWatch implements StoreWatch {
     try {
       while (!this.#closed) {
         try {
-          for await (const response of this.#read()) {
+          for await (const response of this.#readStream()) {
             delayMs = retryDelayMinMs;
             yield response;
           }
@@ -87,7 +87,7 @@ export class ResumingWatch implements StoreWatch {
     }
   }
 
-  async *#read(): AsyncGenerator<WatchResponse> {
+  async *#readStream(): AsyncGenerator<WatchResponse> {
     const request = { ...this.#request, startRevision: this.#nextRevision };
     const stream = await this.#source.open({ head: null, payload: encodeWatch(request) });
     if (this.#closed) {

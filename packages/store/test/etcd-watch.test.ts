@@ -279,7 +279,7 @@ t.test('a paged read uses a single revision, and starts over if that revision is
   const requests: RangeRequest[] = [];
   let revision = 10;
   let compactAt = 0;
-  const read = async (request: RangeRequest): Promise<RangeResponse> => {
+  const readRange = async (request: RangeRequest): Promise<RangeResponse> => {
     requests.push(request);
     if (requests.length === compactAt) throw storeError('compacted');
     const inside = keys.filter((key) => inRange(key, request)).sort(compareKeys);
@@ -288,7 +288,7 @@ t.test('a paged read uses a single revision, and starts over if that revision is
     return { header: header(revision - 1), kvs, more: inside.length > kvs.length, count: inside.length };
   };
   const range = { key: bytes('/k/'), rangeEnd: prefixEnd(bytes('/k/')) };
-  const whole = await readInPages(range, read);
+  const whole = await readInPages(range, readRange);
   t.strictSame(
     [whole.kvs.length, whole.count, whole.more, whole.header.revision],
     [25_000, 25_000, false, 10],
@@ -305,14 +305,14 @@ t.test('a paged read uses a single revision, and starts over if that revision is
     whole.kvs.map(({ key }) => toText(key)),
     keys.map(toText),
   );
-  const some = await readInPages({ ...range, limit: 12_000 }, read);
+  const some = await readInPages({ ...range, limit: 12_000 }, readRange);
   t.strictSame([some.kvs.length, some.count, some.more], [12_000, 25_000, true]);
   compactAt = requests.length + 2;
-  t.equal((await readInPages(range, read)).kvs.length, 25_000);
+  t.equal((await readInPages(range, readRange)).kvs.length, 25_000);
   compactAt = requests.length + 2;
-  await t.rejects(readInPages({ ...range, revision: 3 }, read), { code: 'compacted' });
+  await t.rejects(readInPages({ ...range, revision: 3 }, readRange), { code: 'compacted' });
   requests.length = 0;
   compactAt = 0;
-  await readInPages({ ...range, sortTarget: 'value', sortOrder: 'descend' }, read);
+  await readInPages({ ...range, sortTarget: 'value', sortOrder: 'descend' }, readRange);
   t.equal(requests.length, 1, 'a range that is not sorted by key takes a single request');
 });

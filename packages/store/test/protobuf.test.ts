@@ -95,8 +95,8 @@ t.test('a range request has the bytes that the protobuf specification prescribes
 
 t.test('a response of etcd 3.4 is decoded, and encoded to the same bytes', async (t) => {
   for (const [type, golden] of recorded) {
-    const read = type.decode(fromHex(golden));
-    t.equal(hexOf(type.encode(read)), golden.replaceAll(' ', ''));
+    const decoded = type.decode(fromHex(golden));
+    t.equal(hexOf(type.encode(decoded)), golden.replaceAll(' ', ''));
   }
 });
 

@@ -98,7 +98,7 @@ export interface WriteDifference {
  */
 export type ReadContent = () => MessageContent | undefined;
 
-export type MessageListener = (message: MessageRecord, read?: ReadContent) => void;
+export type MessageListener = (message: MessageRecord, readContent?: ReadContent) => void;
 
 /**
  * Keeps a component's latest messages, and passes new messages to followers: the listeners registered with
@@ -116,7 +116,7 @@ export interface MessageCollector {
    */
   readonly watchers: Set<object>;
   /** Uses one slot of a ring buffer, so it is cheap if nobody follows. */
-  record(message: MessageRecord, read?: ReadContent): void;
+  record(message: MessageRecord, readContent?: ReadContent): void;
   /** Whether a follower wants contents. Otherwise `read` is never called. */
   isCapturing(): boolean;
   /** The latest records, oldest first; at most `messagesMax` (4,096 by default) and 2 MiB. */

@@ -29,10 +29,10 @@ export function createMessageCollector(
     followers.delete(follower);
     capturing.delete(follower);
   };
-  const notifyFollowers = (message: MessageRecord, read: ReadContent | undefined) => {
+  const notifyFollowers = (message: MessageRecord, readContent: ReadContent | undefined) => {
     for (const follower of followers) {
       try {
-        follower(message, read && capturing.has(follower) ? read : undefined);
+        follower(message, readContent && capturing.has(follower) ? readContent : undefined);
       } catch {
         // A listener that throws is removed, so that tracing never affects the component.
         remove(follower);
@@ -43,14 +43,14 @@ export function createMessageCollector(
     watchers: new Set(),
     nowMs: () => clock.nowMs(),
     isCapturing: () => capturing.size > 0,
-    record: (received, read) => {
+    record: (received, readContent) => {
       const message = truncateMessage(received);
       count += 1;
       latest.add(
         message,
         recordBytes + (message.hop ? hopBytes : 0) + message.kind.length + message.key.length,
       );
-      if (followers.size > 0) notifyFollowers(message, read);
+      if (followers.size > 0) notifyFollowers(message, readContent);
     },
     recent: () => latest.all(),
     log: () => {

@@ -237,7 +237,7 @@ export class RecordingReader {
       throw new RecordingError(this.#line + 1, `a recording has at most ${recordingBytesMax} bytes`);
     const lines = (this.#rest + text).split('\n');
     this.#rest = lines.pop() ?? '';
-    const entries = lines.flatMap((line) => this.#read(line));
+    const entries = lines.flatMap((line) => this.#parseLine(line));
     if (this.#rest.length > lineBytesMax)
       throw new RecordingError(this.#line + 1, `a line has at most ${lineBytesMax} bytes`);
     return entries;
@@ -248,12 +248,12 @@ export class RecordingReader {
     const last = this.#rest;
     this.#rest = '';
     const isTruncated = last.trim() !== '' && this.#header !== undefined && tryParseJson(last) === undefined;
-    const entries = isTruncated ? [] : this.#read(last);
+    const entries = isTruncated ? [] : this.#parseLine(last);
     if (this.#header === undefined) throw new RecordingError(1, 'the file is empty, not a recording');
     return { entries, truncated: isTruncated };
   }
 
-  #read(line: string): RecordingEntry[] {
+  #parseLine(line: string): RecordingEntry[] {
     this.#line += 1;
     if (line.trim() === '') return [];
     const value = tryParseJson(line);

@@ -132,9 +132,9 @@ t.test('the archive pairs requests with responses, and keeps writes in a flood o
   for (let timeMs = 0; timeMs < 150; timeMs += 1) archive.add(record({ timeMs, content }));
   t.has(archive.open(request), { body: 'asked', answer: { afterMs: 5, body: 'done' } });
   t.strictSame(archive.open(response), archive.open(request));
-  const reads = archive.select(({ kind }) => kind === 'GET').map((read) => archive.open(read));
+  const openedReads = archive.select(({ kind }) => kind === 'GET').map((read) => archive.open(read));
   t.strictSame(
-    [reads.length, reads[0]?.timeMs, reads[0]?.body, typeof reads[99]?.body],
+    [openedReads.length, openedReads[0]?.timeMs, openedReads[0]?.body, typeof openedReads[99]?.body],
     [100, 50, undefined, 'string'],
   );
   archive.forgetContents();

@@ -95,9 +95,9 @@ t.test('entries of every kind are read back, even if the text arrives in chunks'
   t.strictSame(parseRecording(text), plain);
   t.strictSame(parseRecording(text.trimEnd()), plain, 'the final line feed is optional');
   const reader = new RecordingReader();
-  const read = [...text].flatMap((character) => reader.push(character));
+  const chunkedEntries = [...text].flatMap((character) => reader.push(character));
   t.strictSame(
-    [...read, ...reader.end().entries],
+    [...chunkedEntries, ...reader.end().entries],
     entries.map((entry) => JSON.parse(JSON.stringify(entry))),
   );
   t.strictSame(reader.header, header);
@@ -105,9 +105,9 @@ t.test('entries of every kind are read back, even if the text arrives in chunks'
 
 t.test('late entries are sorted by time, and equal times keep their order', async (t) => {
   const notes = [5, 3, 4, 3].map((timeMs, n) => ({ t: timeMs, note: String(n) }));
-  const read = parseRecording(serialize(notes)).entries;
+  const sortedEntries = parseRecording(serialize(notes)).entries;
   t.strictSame(
-    read.map((entry) => ('note' in entry ? entry.note : '')),
+    sortedEntries.map((entry) => ('note' in entry ? entry.note : '')),
     ['1', '3', '2', '0'],
   );
 });
@@ -129,9 +129,9 @@ t.test('a full recording ends with a line that says so, and is valid', async (t)
   t.equal(writer.leftOut, accepted.filter((isAccepted) => !isAccepted).length);
   const text = lines.join('');
   t.ok(Buffer.byteLength(text) <= 900, `${text.length} bytes`);
-  const read = parseRecording(text);
-  t.equal(read.entries.length, writer.entries + 1);
-  t.match(read.entries.at(-1), { note: /full \(900 bytes\)/ });
+  const recording = parseRecording(text);
+  t.equal(recording.entries.length, writer.entries + 1);
+  t.match(recording.entries.at(-1), { note: /full \(900 bytes\)/ });
 });
 
 const headerLine = serialize([]);

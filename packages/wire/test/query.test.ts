@@ -3,7 +3,7 @@ import { noBytes, type QueryWork, queryComponent, queryComponents, withQueryTime
 import { Hosts } from './two-hosts.js';
 
 const empty = { head: {}, payload: noBytes };
-const read: QueryWork<unknown> = async (client, callOptions) => (await client.request('read', empty, callOptions)).head;
+const sendRead: QueryWork<unknown> = async (client, callOptions) => (await client.request('read', empty, callOptions)).head;
 
 /**
  * Simulates a caller on a machine with two CPUs, whose /proc files report `runnable` other runnable
@@ -35,7 +35,7 @@ t.test('a query returns the responses that arrived, and a reason for each missin
     await serve('slow', 2_000);
     hosts.host('dead');
     const { result, tookMs } = await timed(
-      queryComponents(world, ['quick', 'slow', 'dead'].map(target), read),
+      queryComponents(world, ['quick', 'slow', 'dead'].map(target), sendRead),
     );
     t.strictSame(result, {
       values: [{ name: 'quick', value: 'quick' }],
@@ -54,10 +54,10 @@ t.test('a dead component is reported as down immediately, and responds right aft
     hosts.host('a');
     const a = target('a');
     await world.timers.sleep(60_000);
-    const { result, tookMs } = await timed(queryComponent(world, a, read));
+    const { result, tookMs } = await timed(queryComponent(world, a, sendRead));
     t.strictSame([result, tookMs <= 100], [{ name: 'a', reason: 'down' }, true]);
     await serve('a', 5);
-    t.strictSame(await queryComponent(world, a, read), { name: 'a', value: 'a' });
+    t.strictSame(await queryComponent(world, a, sendRead), { name: 'a', value: 'a' });
   });
 });
 
@@ -66,11 +66,11 @@ t.test('load extends the timeout, and a component that still times out is report
   await hosts.run(async () => {
     await serve('slow', 2_000);
     await serve('slower', 30_000);
-    t.strictSame(await queryComponents(world, ['slow', 'slower'].map(target), read), {
+    t.strictSame(await queryComponents(world, ['slow', 'slower'].map(target), sendRead), {
       values: [{ name: 'slow', value: 'slow' }],
       missing: [{ name: 'slower', reason: 'busy' }],
     });
-    t.strictSame(await queryComponent(world, target('slower'), read, { busyTimeoutMs: 40_000 }), {
+    t.strictSame(await queryComponent(world, target('slower'), sendRead, { busyTimeoutMs: 40_000 }), {
       name: 'slower',
       value: 'slower',
     });
@@ -93,11 +93,11 @@ t.test(
     await hosts.run(async () => {
       await serve('a', 5);
       const cut = { name: 'cut', client: hosts.dial(from, ['cut']) };
-      const downQuery = await timed(queryComponent(world, cut, read, { isDown: async () => true }));
+      const downQuery = await timed(queryComponent(world, cut, sendRead, { isDown: async () => true }));
       t.strictSame([downQuery.result, downQuery.tookMs <= 250], [{ name: 'cut', reason: 'down' }, true]);
       for (let attempt = 0; attempt < 8; attempt += 1) {
         const client = hosts.dial(from, ['cut', 'a'], { overlapsAttempts: true });
-        t.strictSame(await queryComponent(world, { name: 'any', client }, read), { name: 'any', value: 'a' });
+        t.strictSame(await queryComponent(world, { name: 'any', client }, sendRead), { name: 'any', value: 'a' });
       }
     });
   },

@@ -307,22 +307,22 @@ t.test('a slow reader is disconnected with a clear error, and memory stays bound
     const client = hosts.dial(b, ['a']);
     const flow = client.openStream('flow', message(null));
     await b.world.timers.sleep(2_000);
-    let read = 0;
+    let readCount = 0;
     await t.rejects(
       async () => {
         for await (const { head } of flow) {
-          t.equal(head, read);
-          read += 1;
+          t.equal(head, readCount);
+          readCount += 1;
         }
       },
       { code: 'resourceExhausted', retryable: true },
     );
     t.ok(
-      read >= limits.streamWindowBytes / (chunk.byteLength + 64) - 1,
+      readCount >= limits.streamWindowBytes / (chunk.byteLength + 64) - 1,
       "the data within the stream's window arrives first",
     );
     t.ok(queuedMax <= limits.streamQueueBytesMax + chunk.byteLength + 64);
-    t.ok(read < sent);
+    t.ok(readCount < sent);
   });
 });
 

@@ -26,6 +26,6 @@ const closeReasonBytesMax = 123;
  * if the reason is longer.
  */
 export function closeReason(text: string): string {
-  const { read } = new TextEncoder().encodeInto(text, new Uint8Array(closeReasonBytesMax));
-  return text.slice(0, read);
+  const { read: charactersRead } = new TextEncoder().encodeInto(text, new Uint8Array(closeReasonBytesMax));
+  return text.slice(0, charactersRead);
 }

@@ -28,7 +28,7 @@ async function afterCrash<T>(prepare: (disk: Disk) => Promise<unknown>, inspect:
   return outcomes;
 }
 
-const read = async (disk: Disk) => new TextDecoder().decode(await disk.readFile('d/file'));
+const readTestFile = async (disk: Disk) => new TextDecoder().decode(await disk.readFile('d/file'));
 
 async function createSynced(disk: Disk, content: string) {
   const file = await disk.open('d/file', { create: true });
@@ -39,7 +39,7 @@ async function createSynced(disk: Disk, content: string) {
 }
 
 t.test('synced data survive a power cut', async (t) => {
-  const outcomes = await afterCrash((disk) => createSynced(disk, 'safe'), read);
+  const outcomes = await afterCrash((disk) => createSynced(disk, 'safe'), readTestFile);
   t.strictSame(new Set(outcomes), new Set(['safe']));
 });
 
@@ -49,7 +49,7 @@ t.test('a power cut may keep, lose or tear unsynced writes, but never changes sy
   const outcomes = await afterCrash(async (disk) => {
     const file = await createSynced(disk, head);
     await file.write(512, [bytes(tail)]);
-  }, read);
+  }, readTestFile);
   for (const content of outcomes) t.ok(content.startsWith(head));
   t.ok(outcomes.includes(head), 'lost');
   t.ok(outcomes.includes(head + tail), 'kept');
@@ -87,7 +87,7 @@ t.test('after a power cut, an atomic write is there completely or not at all', a
     disk.writeFileAtomic('d/file', 'new').catch(() => undefined);
     await simulation.run({ untilMs: simulation.nowMs + seed / 20 });
     simulation.crash('a');
-    outcomes.add(await drive(simulation, read));
+    outcomes.add(await drive(simulation, readTestFile));
   }
   t.strictSame(outcomes, new Set(['old', 'new']));
 });
@@ -118,13 +118,13 @@ t.test(
       t.equal(await disk.freeBytes('d'), 0);
       await t.rejects(file.write(4, [bytes('more')]), { code: 'noSpace' });
       await t.rejects(disk.writeFileAtomic('d/other', 'x'), { code: 'noSpace' });
-      t.equal(await read(disk), 'here');
+      t.equal(await readTestFile(disk), 'here');
       faults.full = false;
       faults.failing = true;
       await t.rejects(file.sync(), { code: 'io' });
       faults.failing = false;
       await file.write(4, [bytes(' and more')]);
-      t.equal(await read(disk), 'here and more');
+      t.equal(await readTestFile(disk), 'here and more');
       await t.rejects(disk.open('d/absent'), { code: 'notFound' });
     });
   },

@@ -8,20 +8,20 @@ import {
 } from '../src/user-file.js';
 
 const sampleText = 'first\r\ncrème\r\n';
-const read = (bytes: Uint8Array) => parseUserFile('a.txt', bytes, (decoded) => decoded);
+const decodeFile = (bytes: Uint8Array) => parseUserFile('a.txt', bytes, (decoded) => decoded);
 
 t.test('UTF-8 and UTF-16 are read, without their byte order mark', async (t) => {
   const utf16 = () => Buffer.from(`\uFEFF${sampleText}`, 'utf16le');
   for (const bytes of [Buffer.from(sampleText), Buffer.from(`\uFEFF${sampleText}`), utf16(), utf16().swap16()])
-    t.equal(read(bytes), sampleText);
+    t.equal(decodeFile(bytes), sampleText);
 });
 
 t.test('other encodings and huge files are refused with the cause', async (t) => {
-  t.throws(() => read(Buffer.from(sampleText, 'latin1')), { message: /^a\.txt, line 2: .* Windows-1252/ });
-  t.throws(() => read(Buffer.from('plain', 'utf16le')), {
+  t.throws(() => decodeFile(Buffer.from(sampleText, 'latin1')), { message: /^a\.txt, line 2: .* Windows-1252/ });
+  t.throws(() => decodeFile(Buffer.from('plain', 'utf16le')), {
     message: /^a\.txt, line 1: .* without a byte order/,
   });
-  t.throws(() => read(new Uint8Array(userFileBytesMax + 1)), {
+  t.throws(() => decodeFile(new Uint8Array(userFileBytesMax + 1)), {
     message: 'a.txt: the file is larger than 64 MiB',
   });
 });

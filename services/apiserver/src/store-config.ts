@@ -34,8 +34,8 @@ export async function readStoreFlags(
   if (type !== 'kubelab' && type !== 'etcd') throw new FlagError(`--store is kubelab or etcd, not '${type}'`);
   if ((certFile === '') !== (keyFile === ''))
     throw new FlagError('--etcd-certfile and --etcd-keyfile go together: one is missing');
-  const parsedServers = readServers(currentOf(flags.servers));
-  const servers = derived(flags.servers, (texts) => readServers(texts).map(({ address }) => address));
+  const parsedServers = parseServers(currentOf(flags.servers));
+  const servers = derived(flags.servers, (texts) => parseServers(texts).map(({ address }) => address));
   const plain = parsedServers.filter(({ scheme }) => scheme === 'http').length;
   if (plain === 0) return { type, servers, tls: await readTls(world, flags, componentTls) };
   if (plain < parsedServers.length) throw new FlagError('--etcd-servers are all http:// or all https://');
@@ -43,13 +43,13 @@ export async function readStoreFlags(
   throw new FlagError("kubelab's own store is never http://: it speaks mutual TLS only");
 }
 
-function readServers(texts: readonly string[]) {
+function parseServers(texts: readonly string[]) {
   if (texts.length === 0) throw new FlagError('--etcd-servers names no server');
-  return texts.map(readServer);
+  return texts.map(parseServer);
 }
 
 /** Parses `scheme://HOST:PORT` like kube-apiserver. HOST:PORT stands for https. */
-function readServer(text: string): { readonly scheme: string; readonly address: Address } {
+function parseServer(text: string): { readonly scheme: string; readonly address: Address } {
   const match = /^(?:(https?):\/\/)?(?:\[([^\]]+)\]|([^:/[\]]+)):(\d{1,5})\/?$/.exec(text);
   const [, scheme = 'https', bracketed, plain, port] = match ?? [];
   const host = bracketed ?? plain;

@@ -24,14 +24,14 @@ export async function readTokenFlags(world: Pick<World, 'disk'>, flags: TokenFla
     throw new FlagError(`--service-account-issuer is an https URL without query, not '${issuer}'`);
   if (flags.signingKeyFile === '' && flags.keyFile !== '')
     throw new FlagError('--service-account-key-file needs --service-account-signing-key-file, too');
-  const read = async (path: string) => (path === '' ? '' : readPemFile(world.disk, path));
+  const readOptionalPem = async (path: string) => (path === '' ? '' : readPemFile(world.disk, path));
   const defaults = defaultTokenConfig();
   const effectiveIssuer = issuer === '' ? defaultIssuer : issuer;
   return {
     keys:
       flags.signingKeyFile === ''
         ? defaults.keys
-        : serviceAccountKeys(await read(flags.signingKeyFile), await read(flags.keyFile)),
+        : serviceAccountKeys(await readOptionalPem(flags.signingKeyFile), await readOptionalPem(flags.keyFile)),
     issuer: effectiveIssuer,
     audiences: flags.audiences.length === 0 ? [effectiveIssuer] : flags.audiences,
     staticTokens:

@@ -104,12 +104,12 @@ export async function startServer(
     directory,
     Object.entries(subjects).map(([file, subject]) => ({ name: file, hosts, ...subject })),
   );
-  const read = (file: string) => readFileSync(join(directory, file), 'utf8');
-  const caPem = read('ca.crt');
+  const readPem = (file: string) => readFileSync(join(directory, file), 'utf8');
+  const caPem = readPem('ca.crt');
   const identities = Object.fromEntries(
     Object.entries(subjects).map(([file, identity]) => [
       file,
-      { caPem, certPem: read(`${file}.crt`), keyPem: read(`${file}.key`), identity },
+      { caPem, certPem: readPem(`${file}.crt`), keyPem: readPem(`${file}.key`), identity },
     ]),
   );
   const tls = identities[name];
@@ -123,7 +123,7 @@ export async function startServer(
     advertise: { host: '127.0.0.1', port: 6443 },
     tls,
   };
-  const keys = serviceAccountKeys(read('sa.key'), read('sa.pub'));
+  const keys = serviceAccountKeys(readPem('sa.key'), readPem('sa.pub'));
   const tokens = sharedTokens ?? { ...defaultTokenConfig(), keys };
   const rest = { telemetry, links: createLinks(), debug: {}, serviceCidr: '127.96.0.0/16', tokens };
   const apiserver = await serveApiserver(

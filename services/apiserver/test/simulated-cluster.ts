@@ -32,11 +32,11 @@ async function testTls(): Promise<TlsMaterial> {
   const subject = { commonName: 'apiserver-0', organizations: ['kubelab:apiservers'] };
   const world = createRealWorld({ host: 'apiserver-0' });
   await ensurePki(world, directory, [{ name: 'apiserver-0', hosts: ['127.0.0.1'], ...subject }]);
-  const read = (file: string) => readFileSync(join(directory, file), 'utf8');
+  const readPem = (file: string) => readFileSync(join(directory, file), 'utf8');
   const tls = {
-    caPem: read('ca.crt'),
-    certPem: read('apiserver-0.crt'),
-    keyPem: read('apiserver-0.key'),
+    caPem: readPem('ca.crt'),
+    certPem: readPem('apiserver-0.crt'),
+    keyPem: readPem('apiserver-0.key'),
     identity: subject,
   };
   rmSync(directory, { recursive: true, force: true });

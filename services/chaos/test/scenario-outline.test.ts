@@ -43,9 +43,9 @@ t.test('no step of a built-in lab shows scenario syntax', async (t) => {
   const root = new URL('../../../../examples/labs/', import.meta.url);
   const labs = readdirSync(root, { withFileTypes: true }).filter((entry) => entry.isDirectory());
   const sentences = labs.flatMap(({ name }) => {
-    const read = (file: string) => readFileSync(new URL(`${name}/${file}`, root), 'utf8');
-    const labYaml = read('lab.yaml');
-    const files = Object.fromEntries(filesOf(labYaml).map((file) => [file, read(file)]));
+    const readLabFile = (file: string) => readFileSync(new URL(`${name}/${file}`, root), 'utf8');
+    const labYaml = readLabFile('lab.yaml');
+    const files = Object.fromEntries(filesOf(labYaml).map((file) => [file, readLabFile(file)]));
     return parseScenario(labYaml, files).steps.map((step) => outlineOf(step).sentence);
   });
   t.ok(sentences.length > labs.length);

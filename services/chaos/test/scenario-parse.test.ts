@@ -259,19 +259,19 @@ t.test('a scenario and its files are read in UTF-16, and errors name the file an
     'applies-nothing.yaml': applying('absent.yaml'),
   });
   const { disk } = createRealWorld({ host: 'test' });
-  const read = (name: string) => readScenarioFile(disk, join(folder, name));
-  t.match((await read('good.yaml')).scenario, {
+  const readScenario = (name: string) => readScenarioFile(disk, join(folder, name));
+  t.match((await readScenario('good.yaml')).scenario, {
     title: 'crème',
     steps: [{ objects: [{ data: { dessert: 'crème' } }] }],
   });
-  await t.rejects(read('latin.yaml'), /latin\.yaml, line 1: the text is not valid UTF-8/);
-  await t.rejects(read('applies-latin.yaml'), /latin-map\.yaml, line 4: the text is not valid UTF-8/);
+  await t.rejects(readScenario('latin.yaml'), /latin\.yaml, line 1: the text is not valid UTF-8/);
+  await t.rejects(readScenario('applies-latin.yaml'), /latin-map\.yaml, line 4: the text is not valid UTF-8/);
   await t.rejects(
-    read('applies-wrong.yaml'),
+    readScenario('applies-wrong.yaml'),
     /wrong\.yaml, line 3: apply: wrong-map\.yaml, line 6: a manifest needs/,
   );
   await t.rejects(
-    read('applies-nothing.yaml'),
+    readScenario('applies-nothing.yaml'),
     /nothing\.yaml, line 3: apply: the file absent\.yaml does not exist/,
   );
 });

@@ -74,7 +74,7 @@ void runComponent({
           ? undefined
           : { world, directory: resolve(flags['disk-dir']), instance: config.name },
       ingressHost: flags['ingress-host'],
-      ingressNodePorts: readNodePorts(flags['ingress-node-ports']),
+      ingressNodePorts: parseNodePorts(flags['ingress-node-ports']),
       // Node health checks are needed only if each node has a separate network, and can therefore be
       // partitioned.
       checksNodes: network === 'interface',
@@ -83,7 +83,7 @@ void runComponent({
   },
 });
 
-function readNodePorts(flagValues: readonly string[]): IngressNodePorts | undefined {
+function parseNodePorts(flagValues: readonly string[]): IngressNodePorts | undefined {
   if (flagValues.length === 0) return undefined;
   if (!/^\d{5},\d{5}$/.test(flagValues.join(',')))
     throw new FlagError(`--ingress-node-ports must be two ports like 31080,31443, not '${flagValues.join(',')}'`);

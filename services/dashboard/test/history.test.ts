@@ -79,9 +79,9 @@ t.test('last known objects have the columns and selectors of the API', async (t)
   const { sources, requests } = open(t, {
     objects: { items: [buildPod('db'), buildPod('web')], asOfMs: 7, isComplete: true },
   });
-  const read = (more: object) =>
+  const readTable = (more: object) =>
     handleLastKnown(sources.query, 'table', { path: '/api/v1/namespaces/shop/pods', ...more });
-  const response = await read({ labelSelector: 'app=web' });
+  const response = await readTable({ labelSelector: 'app=web' });
   t.has(response, { asOfMs: 7, isComplete: true });
   t.strictSame(requests, [{ group: '', resource: 'pods', namespace: 'shop' }]);
   const { columns = [], rows = [] } = parseTable(response) ?? {};
@@ -93,7 +93,7 @@ t.test('last known objects have the columns and selectors of the API', async (t)
     );
   t.strictSame(shown(false), ['shop web 0/1 Running 0 <unknown> node-1']);
   t.strictSame(shown(true), ['web Running 0/1 shop 0 <unknown> node-1'], 'a phone shows the status first');
-  t.equal(parseTable(await read({ fieldSelector: 'metadata.name=none' }))?.rows.length, 0);
+  t.equal(parseTable(await readTable({ fieldSelector: 'metadata.name=none' }))?.rows.length, 0);
   for (const wrong of [{ path: '/version' }, { path: 1 }, { labelSelector: '==' }])
-    await t.rejects(read(wrong), { code: 'invalidArgument' });
+    await t.rejects(readTable(wrong), { code: 'invalidArgument' });
 });

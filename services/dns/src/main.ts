@@ -2,7 +2,7 @@ import { FlagError, runComponent } from '@kubelab/component';
 import { parseServer } from './forward/resolv-conf.js';
 import { startDns } from './start.js';
 
-function readServers(texts: readonly string[]) {
+function parseUpstreamFlag(texts: readonly string[]) {
   if (texts.length === 1 && texts[0] === 'none') return [];
   return texts.map((text) => {
     const server = parseServer(text);
@@ -62,7 +62,7 @@ void runComponent({
       clusterDomain: flags['cluster-domain'],
       peers: flags.peers,
       upstreams:
-        flags.upstream.length > 0 ? readServers(flags.upstream) : { resolvConf: flags['resolv-conf'] },
+        flags.upstream.length > 0 ? parseUpstreamFlag(flags.upstream) : { resolvConf: flags['resolv-conf'] },
       egressSocket: flags['egress-socket'] || undefined,
     }),
 });

@@ -5,7 +5,7 @@ import { startGuardedMember } from './backup/guarded-start.js';
 import type { Backend } from './mvcc/backend.js';
 import { initialClusterTokenDefault } from './server/bootstrap/new-cluster.js';
 import { serverDefaults } from './server/bootstrap/open-state.js';
-import { readAutoCompaction } from './server/requests/auto-compaction.js';
+import { parseAutoCompaction } from './server/requests/auto-compaction.js';
 
 void runComponent({
   component: 'etcd-raft',
@@ -115,7 +115,7 @@ void runComponent({
       leaseReads: flags['lease-reads'],
       quotaBackendBytes: flags['quota-backend-bytes'],
       maxRequestBytes: flags['max-request-bytes'],
-      autoCompaction: readAutoCompaction(flags['auto-compaction-mode'], flags['auto-compaction-retention']),
+      autoCompaction: parseAutoCompaction(flags['auto-compaction-mode'], flags['auto-compaction-retention']),
       watchProgressNotifyIntervalMs: parseDurationMs(
         'watch-progress-notify-interval',
         flags['watch-progress-notify-interval'],

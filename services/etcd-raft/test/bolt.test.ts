@@ -30,7 +30,7 @@ const file = (bytes: Buffer): Pick<DiskFile, 'path' | 'read'> => ({
   read: async (position, length) => new Uint8Array(bytes.subarray(position, position + length)),
 });
 
-async function read(bytes: Buffer): Promise<Content> {
+async function readDatabase(bytes: Buffer): Promise<Content> {
   const database = await openBolt(file(bytes), bytes.byteLength);
   const content: Record<string, (readonly [string, string])[]> = {};
   for (const name of await database.bucketNames()) {
@@ -52,7 +52,7 @@ function buckets(content: Content): readonly BoltBucket[] {
 }
 
 async function roundTrip(content: Content): Promise<Content> {
-  return read(await writeDatabase(buckets(content)));
+  return readDatabase(await writeDatabase(buckets(content)));
 }
 
 t.test('empty buckets and a file without buckets survive a round trip', async (t) => {
@@ -143,12 +143,12 @@ t.test('truncated and corrupted files are rejected; one valid meta page is enoug
   const readCorrupted = (change: (bytes: Buffer) => void) => {
     const copy = Buffer.from(good);
     change(copy);
-    return read(copy);
+    return readDatabase(copy);
   };
-  await t.rejects(read(good.subarray(0, good.byteLength - pageBytes)), /cut off/);
-  await t.rejects(read(good.subarray(0, 100)), /cut off/);
-  await t.rejects(read(good.subarray(0, 50)), /no bbolt database/);
-  await t.rejects(read(Buffer.alloc(20_000)), /no bbolt database/);
+  await t.rejects(readDatabase(good.subarray(0, good.byteLength - pageBytes)), /cut off/);
+  await t.rejects(readDatabase(good.subarray(0, 100)), /cut off/);
+  await t.rejects(readDatabase(good.subarray(0, 50)), /no bbolt database/);
+  await t.rejects(readDatabase(Buffer.alloc(20_000)), /no bbolt database/);
   t.strictSame(
     await readCorrupted((bytes) => bytes.fill(0, 0, 200)),
     { many },

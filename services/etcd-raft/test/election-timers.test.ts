@@ -62,10 +62,10 @@ t.test('without elections on disconnect, a killed leader is noticed after the ti
 t.test("heartbeats reset a follower's reported election timer, and a leader reports no timer", async (t) => {
   await withCluster({}, async (cluster, leader) => {
     t.equal((await statusReader(cluster, leader)()).electionTimer, undefined);
-    const read = statusReader(cluster, memberNames.find((name) => name !== leader) ?? '');
+    const readStatus = statusReader(cluster, memberNames.find((name) => name !== leader) ?? '');
     const elapsed: number[] = [];
     for (let sample = 0; sample < 30; sample += 1) {
-      const { timeoutMs = 0, leftMs = 0 } = (await read()).electionTimer ?? {};
+      const { timeoutMs = 0, leftMs = 0 } = (await readStatus()).electionTimer ?? {};
       t.ok(timeoutMs >= electionTimeoutMs && timeoutMs < 2 * electionTimeoutMs, `${timeoutMs} ms`);
       elapsed.push(timeoutMs - leftMs);
       await cluster.wait(40);
@@ -80,7 +80,7 @@ t.test(
   async (t) => {
     await withCluster({ electOnDisconnect: false }, async (cluster, leader) => {
       const readers = memberNames.filter((name) => name !== leader).map((name) => statusReader(cluster, name));
-      const readAll = () => Promise.all(readers.map((read) => read()));
+      const readAll = () => Promise.all(readers.map((readStatus) => readStatus()));
       await readAll();
       cluster.crash(leader);
       await cluster.wait(100);

@@ -155,13 +155,13 @@ t.test('a commit can omit a follower if enough other voters are at least as up t
 
 t.test('a read needs a commit of this term, and a heartbeat sent after it (dissertation, 6.4)', async (t) => {
   const raft = leader('');
-  const read = (context: number) => receive(raft, 'c', { type: 'readIndex', context });
+  const requestRead = (context: number) => receive(raft, 'c', { type: 'readIndex', context });
   const confirm = (round: number) => receive(raft, 'b', { type: 'heartbeatReply', round });
-  t.strictSame(read(1), []);
+  t.strictSame(requestRead(1), []);
   acknowledge(raft, 'b', 1);
   propose(raft);
   acknowledge(raft, 'b', 2);
-  read(2);
+  requestRead(2);
   t.strictSame(confirm(1), ['a -> c readIndexReply term=1 read=1 index=1']);
   t.strictSame(confirm(1), []);
   t.strictSame(confirm(2), ['a -> c readIndexReply term=1 read=2 index=2']);

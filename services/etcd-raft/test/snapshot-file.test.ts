@@ -14,7 +14,7 @@ t.test(
     const world = simulation.world('a');
     const store = () => new SnapshotStore(world.disk, '/snapshots', silentTelemetry(world, 'test', 'a').log);
     const attempts: string[][] = [];
-    const read = async (chunks: AsyncIterable<Uint8Array>) => {
+    const recordChunks = async (chunks: AsyncIterable<Uint8Array>) => {
       const received: string[] = [];
       attempts.push(received);
       for await (const chunk of chunks) received.push(text(chunk));
@@ -27,7 +27,7 @@ t.test(
         await written.write({ index, term: 1, configuration }, chunks);
       }
       t.equal(written.latest?.metadata.index, 20);
-      const loaded = await store().load(read);
+      const loaded = await store().load(recordChunks);
       t.match(loaded, {
         metadata: { index: 20, term: 1, configuration },
         checksum: written.latest?.checksum,
@@ -40,7 +40,7 @@ t.test(
       await file.write(bytes.indexOf('two'), [Buffer.from('owt')]);
       attempts.length = 0;
       const restarted = store();
-      t.equal((await restarted.load(read))?.metadata.index, 10);
+      t.equal((await restarted.load(recordChunks))?.metadata.index, 10);
       t.strictSame(attempts, [['one of 20'], ['one of 10', 'two of 10']]);
       t.equal(restarted.latest?.metadata.index, 10);
       t.equal((await restarted.newest())?.metadata.index, 10);

@@ -98,14 +98,14 @@ t.test('paging backward returns all lines in time order, including lines that ar
   // over all parts of the store.
   for (const [index, texts] of batches.entries()) await write(originOf('loud'), 10 + (index >> 1), texts);
   await write(originOf('partitioned'), 5, ['late']);
-  const read: string[] = [];
+  const readLines: string[] = [];
   let before: string | undefined;
   do {
     const response = await queryHistory({ limit: 77, before });
-    read.unshift(...textsOf(response));
+    readLines.unshift(...textsOf(response));
     before = response.older;
   } while (before !== undefined);
-  t.equal(read.join(), ['late', ...batches.flat()].join());
+  t.equal(readLines.join(), ['late', ...batches.flat()].join());
   t.equal((await queryHistory({ pod: 'partitioned', limit: 1 })).older, undefined);
 });
 
@@ -114,12 +114,12 @@ t.test('following the logs page by page returns each line exactly once', async (
   await write(originOf('loud'), 1, ['earlier']);
   let { position } = await queryHistory({ limit: 0 });
   const batches = numbered(30, 'batch').map((batch) => numbered(30, `${'x'.repeat(300)} ${batch}`));
-  const read: string[] = [];
+  const readLines: string[] = [];
   const readMore = async () => {
     const response = await queryHistory({ after: position, limit: 23, pod: 'loud' });
     position = response.position;
     // True if the page had any lines.
-    return read.length < read.push(...textsOf(response));
+    return readLines.length < readLines.push(...textsOf(response));
   };
   for (const texts of batches) {
     await write(originOf('loud'), 2, texts);
@@ -127,7 +127,7 @@ t.test('following the logs page by page returns each line exactly once', async (
     await readMore();
   }
   while (await readMore());
-  t.equal(read.join(), batches.flat().join());
+  t.equal(readLines.join(), batches.flat().join());
 });
 
 t.test('a response is limited to 4 MiB of JSON', async (t) => {

@@ -37,7 +37,7 @@ export class ServiceFeed {
     this.services = new Informer<Service>(client, serviceKind, { world, log });
     this.slices = new Informer<EndpointSlice>(client, endpointSliceKind, { world, log });
     this.#pacer = EndpointPacer.of(world, () => {
-      const snapshot = this.#read();
+      const snapshot = this.#takeSnapshot();
       const recorders = this.#recorders.splice(0);
       return () => {
         this.#snapshot = snapshot;
@@ -71,8 +71,8 @@ export class ServiceFeed {
 
   /** Call it only when the feed is synced. The first result is never delayed. */
   current(): Snapshot {
-    if (this.#pacer === undefined) return this.#read();
-    this.#snapshot ??= this.#read();
+    if (this.#pacer === undefined) return this.#takeSnapshot();
+    this.#snapshot ??= this.#takeSnapshot();
     return this.#snapshot;
   }
 
@@ -80,7 +80,7 @@ export class ServiceFeed {
     for (const source of [this.services, this.slices, this.#pacer]) source?.stop();
   }
 
-  #read(): Snapshot {
+  #takeSnapshot(): Snapshot {
     return { services: this.services.list(), slices: this.slices.list() };
   }
 

@@ -35,16 +35,16 @@ t.test('a read without a full scan still updates listeners and known connections
     client.destroy();
     table.close();
   });
-  const read = async () =>
+  const readSocketStates = async () =>
     (await reader.read({ scan: false })).tcp
       .filter(({ local }) => local.address === podIp && local.port === port)
       .map(({ state, receivedBytes }) => `${state} ${receivedBytes}`);
   await once(server, 'connection');
-  t.strictSame(await read(), ['listening 0', 'connected 0']);
+  t.strictSame(await readSocketStates(), ['listening 0', 'connected 0']);
   server.close();
   client.write('hello');
   await once(client, 'data');
-  t.strictSame(await read(), ['connected 5']);
+  t.strictSame(await readSocketStates(), ['connected 5']);
 });
 
 t.test("a pod's listeners, flows and stalls come from the kernel", async (t) => {

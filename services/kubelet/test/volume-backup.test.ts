@@ -18,7 +18,7 @@ const foldersIn = (root: string) => volumeFolders({ volumes: `${root}/volumes`, 
  * Returns the tar stream of the volume, and `gaps`: warnings about data that was not backed up reliably.
  * `afterChunk` is called after each chunk, with the number of chunks so far.
  */
-async function read(root: string, afterChunk?: (pieces: number) => unknown, recordedPath?: string) {
+async function backUpVolume(root: string, afterChunk?: (pieces: number) => unknown, recordedPath?: string) {
   const pieces: Uint8Array[] = [];
   const gaps: string[] = [];
   for await (const part of foldersIn(root).read(volume, recordedPath))
@@ -53,7 +53,7 @@ function writeSampleTree(folder: string): void {
 t.test('a volume comes back with its modes, owners, times and links, also by tar', async (t) => {
   const root = t.testdir({ a: { volumes: { v: {} } }, b: { volumes: { v: { later: 'x' } } }, c: {} });
   writeSampleTree(`${root}/a/${volume}`);
-  const { entries, gaps } = await read(`${root}/a`);
+  const { entries, gaps } = await backUpVolume(`${root}/a`);
   t.strictSame(gaps, []);
   const target = foldersIn(`${root}/b`);
   t.equal(await target.stage(volume, Readable.from([entries])), 0);
@@ -68,8 +68,8 @@ t.test('a volume comes back with its modes, owners, times and links, also by tar
   }
   await t.rejects(target.install(volume), { code: 'ENOENT' }, 'nothing is staged');
   t.ok(fs.existsSync(`${root}/b/${volume}/second name`));
-  t.strictSame(await read(`${root}/unused`), { entries: Buffer.of(), gaps: [] });
-  t.match((await read(`${root}/unused`, undefined, root)).gaps, [/outside the cluster's directories/]);
+  t.strictSame(await backUpVolume(`${root}/unused`), { entries: Buffer.of(), gaps: [] });
+  t.match((await backUpVolume(`${root}/unused`, undefined, root)).gaps, [/outside the cluster's directories/]);
   execFileSync('rm', ['-rf', `${root}/a`, `${root}/b`, `${root}/c`]);
 });
 
@@ -108,7 +108,7 @@ t.test(
     const root = `${t.testdir()}/trees`;
     for (let seed = 1; seed <= Number(process.env.KUBELAB_BACKUP_SEEDS ?? 3); seed += 1) {
       writeRandomTree(`${root}/a/${volume}`, seed);
-      const { entries, gaps } = await read(`${root}/a`);
+      const { entries, gaps } = await backUpVolume(`${root}/a`);
       t.strictSame(
         [gaps, entries.length < 4 * 2 ** 20],
         [[], true],
@@ -145,7 +145,7 @@ t.test('files that change during a backup are reported, and the rest can be rest
     fs.mkdirSync(`${top}/d`, { recursive: true });
     fs.writeFileSync(file, Buffer.alloc(2_000_000, 1));
     // Sleep before the change, because file timestamps can be as coarse as 10 ms.
-    const { entries, gaps } = await read(root, (pieces) => pieces === changeAfterChunk && sleep(25).then(change));
+    const { entries, gaps } = await backUpVolume(root, (pieces) => pieces === changeAfterChunk && sleep(25).then(change));
     t.match(gaps, [gap]);
     await foldersIn(root).stage(volume, Readable.from([entries]));
     await t.rejects(foldersIn(root).stage(volume, Readable.from([entries.subarray(0, 700)])));

@@ -6,8 +6,8 @@ const fieldsOf = (value: unknown): Fields =>
   typeof value === 'object' && value !== null ? { ...value } : {};
 const toStrings = (value: unknown): string[] => (Array.isArray(value) ? value.map(String) : []);
 
-function mapValues<T>(value: unknown, read: (field: unknown) => T): Record<string, T> {
-  return Object.fromEntries(Object.entries(fieldsOf(value)).map(([key, field]) => [key, read(field)]));
+function mapValues<T>(value: unknown, parseField: (field: unknown) => T): Record<string, T> {
+  return Object.fromEntries(Object.entries(fieldsOf(value)).map(([key, field]) => [key, parseField(field)]));
 }
 
 /**

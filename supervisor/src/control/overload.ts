@@ -7,10 +7,10 @@ const slowdownMax = 20;
 
 /** Returns the one-minute load average and the number of CPUs, or undefined without Linux's /proc. */
 async function machineLoad({ disk }: Pick<World, 'disk'>) {
-  const read = async (path: string) => new TextDecoder().decode(await disk.readFile(path));
+  const readText = async (path: string) => new TextDecoder().decode(await disk.readFile(path));
   try {
-    const load = Number.parseFloat(await read('/proc/loadavg')) || 0;
-    const cpus = (await read('/proc/stat')).match(/^cpu\d/gm)?.length ?? 1;
+    const load = Number.parseFloat(await readText('/proc/loadavg')) || 0;
+    const cpus = (await readText('/proc/stat')).match(/^cpu\d/gm)?.length ?? 1;
     return { load, cpus };
   } catch (error) {
     if (error instanceof DiskError) return undefined;

@@ -8,7 +8,7 @@ import { systemPath } from './contract.js';
 import { freeRange, type IdMapping, identityMappings, mappingsOf, type User } from './id-ranges.js';
 
 const runProgram = promisify(execFile);
-const read = (path: string) => readFile(path, 'utf8').catch(() => '');
+const readTextOrEmpty = (path: string) => readFile(path, 'utf8').catch(() => '');
 /** The bits of CAP_SETGID and CAP_SETUID (capabilities(7)). */
 const setIdCapabilities = (1n << 6n) | (1n << 7n);
 
@@ -24,7 +24,7 @@ export async function availableIds(): Promise<Ids> {
   const user = currentUser();
   if (user.id === 0) return idsOfRoot();
   const gid = process.getgid?.() ?? 0;
-  const [subuid, subgid] = [await read('/etc/subuid'), await read('/etc/subgid')];
+  const [subuid, subgid] = [await readTextOrEmpty('/etc/subuid'), await readTextOrEmpty('/etc/subgid')];
   const users = mappingsOf(subuid, user);
   // /etc/subgid is keyed by user, not by group.
   const groups = mappingsOf(subgid, user).map((range) =>
@@ -38,7 +38,7 @@ export async function availableIds(): Promise<Ids> {
 
 /** Root needs no ranges: with the capabilities SETUID and SETGID it can map the ids that it has itself. */
 async function idsOfRoot(): Promise<Ids> {
-  const [, effective = '0'] = /^CapEff:\s*(\w+)$/m.exec(await read('/proc/self/status')) ?? [];
+  const [, effective = '0'] = /^CapEff:\s*(\w+)$/m.exec(await readTextOrEmpty('/proc/self/status')) ?? [];
   if ((BigInt(`0x${effective}`) & setIdCapabilities) !== setIdCapabilities)
     return {
       users: [{ inside: 0, outside: 0, count: 1 }],
@@ -46,8 +46,8 @@ async function idsOfRoot(): Promise<Ids> {
       single: 'give root the capabilities SETUID and SETGID (docker: --cap-add SETUID --cap-add SETGID)',
     };
   const [users, groups] = [
-    identityMappings(await read('/proc/self/uid_map')),
-    identityMappings(await read('/proc/self/gid_map')),
+    identityMappings(await readTextOrEmpty('/proc/self/uid_map')),
+    identityMappings(await readTextOrEmpty('/proc/self/gid_map')),
   ];
   const isRange = users.reduce((sum, { count }) => sum + count, 0) > 1;
   return { users, groups, single: isRange ? undefined : 'start kubelab outside of this user namespace' };

@@ -51,11 +51,11 @@ export async function withAddonLock(
 
 /** Fetches the live version of each given object, in order. Objects that do not exist are omitted. */
 export async function fetchExisting(client: Client, objects: readonly KubeObject[]): Promise<KubeObject[]> {
-  const read = async (object: KubeObject) => {
+  const fetchObject = async (object: KubeObject) => {
     const { namespace, name } = object.metadata;
     return client.for(await kindOf(client, object)).get(namespace, name);
   };
-  const liveObjects = await Promise.all(objects.map((object) => read(object).catch(ignoreNotFound)));
+  const liveObjects = await Promise.all(objects.map((object) => fetchObject(object).catch(ignoreNotFound)));
   return liveObjects.filter((object) => object !== undefined);
 }
 

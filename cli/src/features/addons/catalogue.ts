@@ -54,14 +54,14 @@ export const catalogue: Readonly<Record<AddonName, Addon>> = {
 
 /** Returns an add-on's objects in the order in which they are applied. `root` is the package's folder. */
 export async function readAddonObjects(disk: Disk, root: string, name: AddonName): Promise<KubeObject[]> {
-  const read = async <T>(path: string, parse: (text: string) => T) =>
+  const readDeployFile = async <T>(path: string, parse: (text: string) => T) =>
     parseUserFile(`deploy/${path}`, await disk.readFile(`${root}/deploy/${path}`), parse);
   const configMaps: ConfigMap[] = [];
   for (const [configMap, paths] of Object.entries(catalogue[name].configMaps ?? {})) {
     const data: Record<string, string> = {};
-    for (const path of paths) data[path.slice(path.lastIndexOf('/') + 1)] = await read(path, String);
+    for (const path of paths) data[path.slice(path.lastIndexOf('/') + 1)] = await readDeployFile(path, String);
     const metadata = { name: configMap, namespace: addonNamespace, labels: { [addonLabel]: name } };
     configMaps.push({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data });
   }
-  return [...configMaps, ...(await read(`addons/${name}.yaml`, parseManifests))];
+  return [...configMaps, ...(await readDeployFile(`addons/${name}.yaml`, parseManifests))];
 }

@@ -31,7 +31,7 @@ export class CheckoutFiles {
   }
 
   readTopologyFile(): Promise<string> {
-    return this.#read(this.#topologyFile);
+    return this.#readOrEmpty(this.#topologyFile);
   }
 
   /** Writes the topology file, and makes Compose read it. */
@@ -42,7 +42,7 @@ export class CheckoutFiles {
       if (!(await disk.exists(`${this.#checkout}/${path}`))) await this.write(path, emptyTopologyFile);
     if (this.#shellComposeFiles() !== '') return;
     const present = await disk.list(this.#checkout);
-    const addition = envAddition(await this.#read('.env'), await this.#separator(), present);
+    const addition = envAddition(await this.#readOrEmpty('.env'), await this.#separator(), present);
     if (addition === '') return;
     // Appending, unlike replacing, preserves the file's owner, mode and links.
     const file = await disk.open(`${this.#checkout}/.env`, { create: true, mode: 0o644 });
@@ -93,11 +93,11 @@ export class CheckoutFiles {
   async #separator(): Promise<string> {
     const { KUBELAB_COMPOSE_PATH_SEPARATOR: fromShell, KUBELAB_HOST_DIRECTORY: checkout = '' } =
       this.#host.env;
-    const fromEnvFile = findEnvSetting(await this.#read('.env'), 'COMPOSE_PATH_SEPARATOR')?.value;
+    const fromEnvFile = findEnvSetting(await this.#readOrEmpty('.env'), 'COMPOSE_PATH_SEPARATOR')?.value;
     return fromShell || fromEnvFile || (/^[a-z]:/i.test(checkout) ? ';' : ':');
   }
 
-  async #read(name: string): Promise<string> {
+  async #readOrEmpty(name: string): Promise<string> {
     const { disk } = this.#host.world;
     const path = `${this.#checkout}/${name}`;
     return (await disk.exists(path)) ? new TextDecoder().decode(await disk.readFile(path)) : '';

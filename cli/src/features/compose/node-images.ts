@@ -63,9 +63,9 @@ function remoteImageManager(client: WireClient): ImageManager {
         { deadlineMs: operationTimeoutMs },
       );
       for await (const message of stream) {
-        const { read, names } = propertiesOf(message.head);
+        const { read: requestedPath, names } = propertiesOf(message.head);
         if (names !== undefined) return listOf(names).map(String);
-        await sendFile(stream, file, String(read));
+        await sendFile(stream, file, String(requestedPath));
       }
       throw new UsageError('the node closed the connection before the image was loaded');
     },

@@ -11,21 +11,21 @@ type Components = Pick<StartOptions, 'controllers' | 'scheduler' | 'simulatedNod
 
 /** Reads the variables KUBELAB_ENVTEST_*. Throws UsageError. */
 export async function readVariables(env: Environment): Promise<Components> {
-  const simulatedNodes = readNodes(env.KUBELAB_ENVTEST_NODES || '0');
+  const simulatedNodes = parseNodeCount(env.KUBELAB_ENVTEST_NODES || '0');
   // Simulated nodes turn on the controllers and the scheduler by default, because otherwise no pod would be
   // scheduled to the nodes.
   const chosen = await readControllers(
     env.KUBELAB_ENVTEST_CONTROLLERS || (simulatedNodes > 0 ? 'all' : 'none'),
   );
-  return { ...chosen, simulatedNodes, faultObjects: readFaults(env.KUBELAB_ENVTEST_FAULTS || 'false') };
+  return { ...chosen, simulatedNodes, faultObjects: parseFaultsFlag(env.KUBELAB_ENVTEST_FAULTS || 'false') };
 }
 
-function readFaults(text: string): boolean {
+function parseFaultsFlag(text: string): boolean {
   if (['true', '1', 'false', '0'].includes(text)) return text === 'true' || text === '1';
   throw new UsageError(`KUBELAB_ENVTEST_FAULTS must be true or false, not '${text}'`, 2);
 }
 
-function readNodes(text: string): number {
+function parseNodeCount(text: string): number {
   if (/^\d+$/.test(text) && Number(text) <= simulatedNodesMax) return Number(text);
   throw new UsageError(`KUBELAB_ENVTEST_NODES must be from 0 to ${simulatedNodesMax}, not '${text}'`, 2);
 }

@@ -10,7 +10,7 @@ import type { CommandHost } from '../../host/command-host.js';
  */
 export async function contextNamespace(host: CommandHost, dataDirectory: string): Promise<string> {
   const { KUBECONFIG, HOME } = host.env;
-  const read = async (path: string): Promise<unknown> => {
+  const readConfig = async (path: string): Promise<unknown> => {
     try {
       return parseUserFile(path, await host.world.disk.readFile(host.resolvePath(path)), parseFirstDocument);
     } catch (error) {
@@ -24,8 +24,8 @@ export async function contextNamespace(host: CommandHost, dataDirectory: string)
   };
   const paths = (KUBECONFIG || (HOME ? `${HOME}/.kube/config` : '')).split(':').filter(Boolean);
   return selectNamespace(
-    await Promise.all(paths.map(read)),
-    await read(clusterPaths(dataDirectory).kubeconfig),
+    await Promise.all(paths.map(readConfig)),
+    await readConfig(clusterPaths(dataDirectory).kubeconfig),
   );
 }
 

@@ -43,11 +43,11 @@ export function probeApi(
   status: Promise<{ readonly components: readonly Component[] }>,
 ): Promise<string[] | undefined> {
   return withApiClient(host.wireContext('kubelab'), cluster, async (client) => {
-    const read = async (signal: AbortSignal) => {
+    const readServices = async (signal: AbortSignal) => {
       const { items } = await client.for<Service>(serviceKind).list({}, { signal });
       return servicesWithoutEndpoints(client, items, { signal });
     };
-    const reading = withQueryTimeout(host.world, read, timeoutMs).then(
+    const reading = withQueryTimeout(host.world, readServices, timeoutMs).then(
       (result) => ('value' in result ? result.value : undefined),
       (error: unknown) => {
         if (!(error instanceof ApiError)) throw error;

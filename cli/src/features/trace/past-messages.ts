@@ -37,14 +37,14 @@ export async function pastMessages(
       specs.filter((spec) => spec.kind === 'history'),
       readStored,
     ),
-    queries.queryAll(specs, readLog(kind)),
+    queries.queryAll(specs, createLogQuery(kind)),
   ]);
   const logs = new Map(values.map(({ name, value }) => [name, value]));
   const stored = history.values[0]?.value;
   return { records: mergeLogs(logs, stored?.records ?? []), logs, missing, stored };
 }
 
-function readLog(kind: string | undefined): QueryWork<MessageLog> {
+function createLogQuery(kind: string | undefined): QueryWork<MessageLog> {
   const head = { follow: false, asLog: true, kind: kind ?? null };
   return async (client, callOptions) => {
     // Components of kubelab 0.14 ignore `asLog`, and send batches of records in `message.head` instead of one

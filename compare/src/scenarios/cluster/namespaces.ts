@@ -24,7 +24,7 @@ export const namespaceScenarios: readonly Scenario[] = [
     name: 'namespace-defaults',
     covers: ['serviceaccount', 'root-ca-publisher'],
     async run(session) {
-      const read = async () => {
+      const recordDefaults = async () => {
         await session.settle();
         for (const target of ['serviceaccounts/default', 'configmaps/kube-root-ca.crt'])
           await session.request({
@@ -32,15 +32,15 @@ export const namespaceScenarios: readonly Scenario[] = [
             select: ({ body }) => propertiesOf(body).metadata,
           });
       };
-      await read();
+      await recordDefaults();
       await session.delete('serviceaccounts/default');
       await session.patch('configmaps/kube-root-ca.crt', {
         metadata: { annotations: null },
         data: { more: 'x' },
       });
-      await read();
+      await recordDefaults();
       await session.delete('configmaps/kube-root-ca.crt');
-      await read();
+      await recordDefaults();
     },
   },
   {

@@ -81,15 +81,15 @@ function parseField(text: string, bounds: Bounds): CronField {
 /** Parses `*`, `?`, `5` or `mon-fri`, with an optional step. `5/15` runs from 5 to the maximum. */
 function parseRange(part: string, { min, max, names = [] }: Bounds) {
   const rangeError = (why: string) => new ScheduleError(`${why}: ${part}`);
-  const read = (word: string) =>
+  const parseValue = (word: string) =>
     names.includes(word.toLowerCase()) ? min + names.indexOf(word.toLowerCase()) : parseNumber(word);
   const [range = '', stepText, extraStep] = part.split('/');
   const [low = '', high, extraEnd] = range.split('-');
   const isWildcard = low === '*' || low === '?';
-  const first = isWildcard ? min : read(low);
+  const first = isWildcard ? min : parseValue(low);
   if (!isWildcard && extraEnd !== undefined) throw rangeError('too many hyphens');
   const isOpen = isWildcard || (high === undefined && stepText !== undefined);
-  const last = isOpen ? max : read(high ?? low);
+  const last = isOpen ? max : parseValue(high ?? low);
   if (extraStep !== undefined) throw rangeError('too many slashes');
   const step = parseNumber(stepText ?? '1');
   if (first < min) throw rangeError(`beginning of range (${first}) below minimum (${min})`);

@@ -102,7 +102,7 @@ export const api: FaultType<ApiFault> = {
       input.text('userAgent', 'User agent', 'kubectl'),
       {
         ...input.text('verbs', 'Verbs', 'update, patch'),
-        read: (typed) => ({ verbs: typed.match(/[^\s,]+/g) }),
+        toFaultFields: (typed) => ({ verbs: typed.match(/[^\s,]+/g) }),
       },
       input.text('resource', 'Resource', 'pods/status', 'configmaps'),
       input.text('namespace', 'Namespace', '', 'default'),
@@ -111,7 +111,7 @@ export const api: FaultType<ApiFault> = {
       {
         ...input.choice('code', 'Status', apiFaultCodes.map(String)),
         effects: ['fail'],
-        read: (typed) => ({ code: Number(typed) }),
+        toFaultFields: (typed) => ({ code: Number(typed) }),
       },
       { ...input.number('delayMs', 'Time', 'ms', '2000'), effects: ['delay', 'lagWatch', 'holdWatch'] },
       { ...input.number('revision', 'Revision', ''), effects: ['staleList'] },

@@ -54,7 +54,7 @@ export const disk: FaultType<DiskFault> = {
     fields: [
       input.target('etcd-raft-1'),
       input.number('fsyncDelayMs', 'fsync takes longer by', 'ms', '200'),
-      { ...input.flag('full', 'Disk full'), read: () => ({ full: true, fsyncDelayMs: undefined }) },
+      { ...input.flag('full', 'Disk full'), toFaultFields: () => ({ full: true, fsyncDelayMs: undefined }) },
     ],
     submitText: ({ target }) => `Break the disk of ${target}`,
   },

@@ -88,11 +88,11 @@ export const dns: FaultType<DnsFault> = {
       input.number('delayMs', 'Later by', 'ms'),
       {
         ...input.choice('answer', 'Answer', ['right', ...dnsAnswers], 'none'),
-        read: (typed) => ({ answer: dnsAnswers.find((candidate) => candidate === typed) }),
+        toFaultFields: (typed) => ({ answer: dnsAnswers.find((candidate) => candidate === typed) }),
       },
       {
         ...input.text('names', 'Only for these names', 'db, api.example.com'),
-        read: (typed) => ({ names: commaList(typed) }),
+        toFaultFields: (typed) => ({ names: commaList(typed) }),
       },
     ],
     submitText: () => 'Break DNS',

@@ -62,7 +62,7 @@ export const isolate: FaultType<IsolateFault> = {
     about: 'The node or pod keeps running, but no traffic enters or leaves it.',
     fields: [
       input.text('target', 'Node or pods', 'node-1, zone=a, pod/db-0 or role=primary', 'node-1'),
-      { ...input.flag('fromApi', 'Only from the API'), read: () => ({ from: 'api' }) },
+      { ...input.flag('fromApi', 'Only from the API'), toFaultFields: () => ({ from: 'api' }) },
       input.flag('oneWay', 'Only outgoing packets'),
     ],
     submitText: ({ target }) => `Isolate ${target}`,

@@ -118,14 +118,14 @@ export const link: FaultType<LinkFault> = {
       { name: 'to', label: 'To', type: 'link-end', initial: '*' },
       input.number('delayMs', 'Delay', 'ms'),
       input.number('jitterMs', 'Jitter', 'ms'),
-      { ...input.number('lossPercent', 'Loss', '%'), read: (typed) => ({ lossRate: Number(typed) * 0.01 }) },
+      { ...input.number('lossPercent', 'Loss', '%'), toFaultFields: (typed) => ({ lossRate: Number(typed) * 0.01 }) },
       {
         ...input.number('bandwidthKib', 'Bandwidth', 'KiB/s'),
-        read: (typed) => ({ bandwidthBytesPerSecond: Number(typed) * 1_024 }),
+        toFaultFields: (typed) => ({ bandwidthBytesPerSecond: Number(typed) * 1_024 }),
       },
       {
         ...input.text('messages', 'Only these messages', 'AppendEntries, watch pods'),
-        read: (typed) => ({ messages: commaList(typed) }),
+        toFaultFields: (typed) => ({ messages: commaList(typed) }),
       },
       input.flag('blocked', 'Block'),
     ],

@@ -119,7 +119,7 @@ export const partition: FaultType<PartitionFault> = {
           'commas between names, / between groups',
           'etcd-raft-0 / etcd-raft-1, etcd-raft-2',
         ),
-        read: (typed) => ({ groups: splitAtSlashes(typed).map(parseGroup) }),
+        toFaultFields: (typed) => ({ groups: splitAtSlashes(typed).map(parseGroup) }),
       },
       input.flag('oneWay', 'Only messages from the first group'),
       input.flag('wholeNode', 'Whole nodes, with their pods'),

@@ -131,7 +131,7 @@ export const podLink: FaultType<PodNetworkFault> = {
       'Packets between two sets of pods are dropped, delayed or throttled, or their connections are reset.',
     fields: [
       ...podEnds,
-      { ...input.number('lossPercent', 'Loss', '%', '10'), read: (typed) => ({ lossRate: `${typed}%` }) },
+      { ...input.number('lossPercent', 'Loss', '%', '10'), toFaultFields: (typed) => ({ lossRate: `${typed}%` }) },
       input.number('delayMs', 'Delay', 'ms'),
       input.number('jitterMs', 'Jitter', 'ms'),
       input.text('bandwidth', 'Bandwidth', '64KB/s'),

@@ -59,7 +59,7 @@ export class MonotonicReads {
    * `reader` identifies a client together with the member process that serves it, so a restarted member
    * counts as a new reader. Returns a description of the violation, or undefined.
    */
-  read(reader: string, revision: number): string | undefined {
+  check(reader: string, revision: number): string | undefined {
     const lastRevision = this.#seen.get(reader) ?? 0;
     if (revision < lastRevision) return `${reader} read revision ${revision} after ${lastRevision}`;
     this.#seen.set(reader, revision);

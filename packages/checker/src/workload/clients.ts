@@ -267,7 +267,7 @@ class Client {
     const { answer } = outcome;
     const matches = (otherKey: string) => (isPrefix ? otherKey.startsWith(key) : otherKey === key);
     const isOneSession = sessionBefore !== undefined && session?.() === sessionBefore;
-    recorder.read(name, matches, answer, isOneSession ? sessionBefore : undefined);
+    recorder.recordRead(name, matches, answer, isOneSession ? sessionBefore : undefined);
     const times = { calledAtMs, returnedAtMs: world.clock.monotonicMs() };
     if (!serializable) recorder.answer(name, `read ${key}`, times, answer.header, false);
     return new Map(answer.kvs.map((kv) => [decoder.decode(kv.key), decoder.decode(kv.value)]));

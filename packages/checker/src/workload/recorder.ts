@@ -48,7 +48,7 @@ export class Recorder {
    * Records a range read. If `session`, the ID of the responding member process, is known, also checks that
    * the client's revisions from that process never decrease.
    */
-  read(
+  recordRead(
     client: string,
     matches: (key: string) => boolean,
     response: RangeResponse,
@@ -62,7 +62,7 @@ export class Recorder {
     const { revision } = response.header;
     this.reads.push({ client, matches, revision, found });
     if (session === undefined) return;
-    const violation = this.#monotonic.read(`${client} at ${session}`, revision);
+    const violation = this.#monotonic.check(`${client} at ${session}`, revision);
     if (violation !== undefined) this.fail('monotonic reads', violation);
   }
 

@@ -139,7 +139,7 @@ export async function runCompactor(dependencies: CompactorDependencies): Promise
       await store.compact(revision, { deadlineMs: 3_000 });
       const response = await store.range({ ...range, revision }, { deadlineMs: 3_000 });
       // The header contains the current revision, but the response shows the requested one.
-      recorder.read(
+      recorder.recordRead(
         name,
         (otherKey) => otherKey.startsWith(prefix),
         { ...response, header: { ...response.header, revision } },

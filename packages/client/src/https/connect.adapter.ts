@@ -84,14 +84,14 @@ function validateToken(text: string): string {
  * previous token if that fails.
  */
 async function tokenFileReader({ disk, clock }: World, path: string, warn: (problem: string) => void) {
-  const read = async () => validateToken(await readPemFile(disk, path));
-  let token = await read();
+  const readTokenFile = async () => validateToken(await readPemFile(disk, path));
+  let token = await readTokenFile();
   let readMs = clock.monotonicMs();
   return async () => {
     if (clock.monotonicMs() - readMs < tokenReloadMs) return token;
     readMs = clock.monotonicMs();
     try {
-      token = await read();
+      token = await readTokenFile();
     } catch (error) {
       if (!(error instanceof Error)) throw error;
       warn(`the token cannot be read again: ${error.message}`);

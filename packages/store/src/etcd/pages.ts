@@ -14,12 +14,12 @@ const attemptsMax = 3;
  */
 export async function readInPages(
   request: RangeRequest,
-  read: (request: RangeRequest) => Promise<RangeResponse>,
+  readRange: (request: RangeRequest) => Promise<RangeResponse>,
 ): Promise<RangeResponse> {
-  if (!canPage(request)) return read(request);
+  if (!canPage(request)) return readRange(request);
   for (let attempt = 1; ; attempt += 1) {
     try {
-      return await readAllPages(request, read);
+      return await readAllPages(request, readRange);
     } catch (error) {
       const canRetry =
         error instanceof StoreError && error.code === 'compacted' && (request.revision ?? 0) === 0;
@@ -30,11 +30,11 @@ export async function readInPages(
 
 async function readAllPages(
   request: RangeRequest,
-  read: (request: RangeRequest) => Promise<RangeResponse>,
+  readRange: (request: RangeRequest) => Promise<RangeResponse>,
 ): Promise<RangeResponse> {
   const keysMax = (request.limit ?? 0) === 0 ? Number.POSITIVE_INFINITY : (request.limit ?? 0);
   const limit = Math.min(keysMax, pageKeys);
-  const firstPage = await read({ ...request, limit });
+  const firstPage = await readRange({ ...request, limit });
   const revision = (request.revision ?? 0) === 0 ? firstPage.header.revision : request.revision;
   const pages: (readonly KeyValue[])[] = [firstPage.kvs];
   let received = firstPage.kvs.length;
@@ -43,7 +43,7 @@ async function readAllPages(
     const last = pages.at(-1)?.at(-1);
     if (last === undefined) break;
     const key = keyAfter(last.key);
-    const page = await read({ ...request, key, revision, limit: Math.min(keysMax - received, pageKeys) });
+    const page = await readRange({ ...request, key, revision, limit: Math.min(keysMax - received, pageKeys) });
     pages.push(page.kvs);
     received += page.kvs.length;
     more = page.more;

@@ -83,7 +83,7 @@ export class EtcdWatch implements StoreWatch {
     try {
       while (!this.#closed) {
         try {
-          for await (const response of this.#read()) {
+          for await (const response of this.#readStream()) {
             delayMs = retryDelayMinMs;
             yield response;
             if (this.#closed) return;
@@ -102,7 +102,7 @@ export class EtcdWatch implements StoreWatch {
     }
   }
 
-  async *#read(): AsyncGenerator<WatchResponse> {
+  async *#readStream(): AsyncGenerator<WatchResponse> {
     const { stream, progress } = await this.#source.open();
     try {
       if (this.#closed) return;

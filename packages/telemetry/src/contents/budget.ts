@@ -27,10 +27,10 @@ export class ContentBudget {
   }
 
   /** Returns the JSON of a MessageContent. Its body is a placeholder text if there is nothing to show. */
-  capture(record: MessageRecord, read: ReadContent | undefined): string {
-    if (read === undefined) return neverCaptured;
+  capture(record: MessageRecord, readContent: ReadContent | undefined): string {
+    if (readContent === undefined) return neverCaptured;
     if (this.#leftBytes <= reserves[rankOf(record)]) return skipped;
-    const text = textOf(read);
+    const text = textOf(readContent);
     if (text !== neverCaptured)
       this.#leftBytes -= Math.max(costs.bytesMin, text.length, Math.min(costs.bytesMax, record.bytes));
     return text;
@@ -41,9 +41,9 @@ const note = (text: string) => JSON.stringify({ body: `(${text})` });
 const neverCaptured = note('the content of such a message is never captured');
 const skipped = note('skipped: there were too many messages');
 
-function textOf(read: ReadContent): string {
+function textOf(readContent: ReadContent): string {
   try {
-    const content = read();
+    const content = readContent();
     if (content === undefined) return neverCaptured;
     const { body, request, writes, revisions } = content;
     // The archive expects `writes` as the first field.

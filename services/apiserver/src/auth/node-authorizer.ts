@@ -46,9 +46,9 @@ export class NodeAuthorizer {
   #decidePerNode(node: string, attributes: ResourceAttributes): Decision | undefined {
     switch (`${attributes.group}/${attributes.resource}`) {
       case '/secrets':
-        return this.#read(node, 'secrets', attributes);
+        return this.#authorizeRead(node, 'secrets', attributes);
       case '/configmaps':
-        return this.#read(node, 'configmaps', attributes);
+        return this.#authorizeRead(node, 'configmaps', attributes);
       case '/persistentvolumeclaims':
         return attributes.subresource === 'status'
           ? this.#updateStatus(node, 'persistentvolumeclaims', attributes)
@@ -78,7 +78,7 @@ export class NodeAuthorizer {
     }
   }
 
-  #read(node: string, vertex: Vertex, attributes: ResourceAttributes): Decision {
+  #authorizeRead(node: string, vertex: Vertex, attributes: ResourceAttributes): Decision {
     if (!['get', 'list', 'watch'].includes(attributes.verb))
       return abstain('can only read resources of this type');
     if (attributes.subresource !== '') return abstain('cannot read subresource');

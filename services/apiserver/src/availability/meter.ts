@@ -41,7 +41,7 @@ export class AvailabilityMeter {
   readonly #world: Pick<World, 'timers'>;
   readonly #telemetry: Telemetry;
   readonly #store: Store;
-  readonly #reads: Stall;
+  readonly #readStall: Stall;
   readonly #writes: Stall;
   #timer: Timer | undefined;
   #nextCheckAtMs = Number.POSITIVE_INFINITY;
@@ -54,7 +54,7 @@ export class AvailabilityMeter {
     this.#telemetry = telemetry;
     this.#store = store;
     this.#recordWriteDuration = slowRequests(telemetry, 'writes');
-    this.#reads = new Stall(telemetry.tracer, telemetry.instance, 'reads');
+    this.#readStall = new Stall(telemetry.tracer, telemetry.instance, 'reads');
     this.#writes = new Stall(telemetry.tracer, telemetry.instance, 'writes');
     this.#checkWithin(probeEveryMs, telemetry.tracer.nowMs());
   }
@@ -66,10 +66,10 @@ export class AvailabilityMeter {
       range: (request, options) =>
         request.serializable === true
           ? store.range(request, options)
-          : this.#observe(this.#reads, store.range(request, options)),
+          : this.#observe(this.#readStall, store.range(request, options)),
       txn: (request, options) => {
         const isWrite = request.success.some(({ type }) => type !== 'range');
-        return this.#observe(isWrite ? this.#writes : this.#reads, store.txn(request, options));
+        return this.#observe(isWrite ? this.#writes : this.#readStall, store.txn(request, options));
       },
       watch: (request, options) => store.watch(request, options),
       compact: (revision, options) => store.compact(revision, options),
@@ -93,7 +93,7 @@ export class AvailabilityMeter {
    */
   memberLost(): void {
     const nowMs = this.#telemetry.tracer.nowMs();
-    this.#reads.suspect(nowMs);
+    this.#readStall.suspect(nowMs);
     this.#writes.suspect(nowMs);
     this.#checkWithin(0, nowMs);
   }
@@ -108,7 +108,7 @@ export class AvailabilityMeter {
       if (stall === this.#writes) this.#recordWriteDuration(nowMs - startedAtMs);
       if (!hasResponse) return;
       this.#recordStalls(nowMs);
-      this.#reads.succeed(nowMs);
+      this.#readStall.succeed(nowMs);
       if (stall === this.#writes) stall.succeed(nowMs);
     };
     response.then(
@@ -120,7 +120,7 @@ export class AvailabilityMeter {
 
   /** A read needs the leader and a majority, so writes cannot succeed while reads stall. */
   #recordStalls(nowMs: number): void {
-    if (this.#reads.look(nowMs)) this.#writes.begin(this.#reads.sinceMs ?? nowMs);
+    if (this.#readStall.look(nowMs)) this.#writes.begin(this.#readStall.sinceMs ?? nowMs);
     this.#writes.look(nowMs);
   }
 
@@ -134,8 +134,8 @@ export class AvailabilityMeter {
   #check(): void {
     const nowMs = this.#telemetry.tracer.nowMs();
     this.#recordStalls(nowMs);
-    const sinceMs = this.#writes.sinceMs ?? this.#reads.sinceMs;
-    const dueMs = sinceMs === undefined ? this.#reads.succeededMs + quietMs : sinceMs + probeEveryMs;
+    const sinceMs = this.#writes.sinceMs ?? this.#readStall.sinceMs;
+    const dueMs = sinceMs === undefined ? this.#readStall.succeededMs + quietMs : sinceMs + probeEveryMs;
     const isDue = this.#writes.isSuspected || dueMs <= nowMs + 1;
     if (isDue) void this.#probe();
     const pauseMs = nowMs - (sinceMs ?? nowMs) > longMs ? 2 * probeEveryMs : probeEveryMs;
@@ -145,7 +145,7 @@ export class AvailabilityMeter {
 
   async #probe(): Promise<void> {
     try {
-      await this.#observe(this.#reads, this.#store.range({ key }, probeOptions));
+      await this.#observe(this.#readStall, this.#store.range({ key }, probeOptions));
       if (!this.#writes.isSuspected || this.#isProbingWrite || this.#isClosed) return;
       this.#isProbingWrite = true;
       await this.#observe(this.#writes, this.#store.txn(emptyWrite, probeOptions)).finally(() => {

@@ -24,7 +24,7 @@ export function seatsOf(
   const limit = Number(readParameter('limit')) || stored;
   const isPage = readParameter('continue') !== '' || (limit < stored && readParameter('resourceVersion') !== '0');
   const isSelected = readParameter('labelSelector') !== '' || readParameter('fieldSelector') !== '';
-  const read = !isPage ? stored : isSelected ? stored + limit : 2 * limit;
+  const objectsRead = !isPage ? stored : isSelected ? stored + limit : 2 * limit;
   const most = Math.max(1, Math.floor(levelSeats * shareMax));
-  return Math.min(most, Math.max(1, Math.ceil(read / objectsPerSeat)));
+  return Math.min(most, Math.max(1, Math.ceil(objectsRead / objectsPerSeat)));
 }

@@ -274,12 +274,12 @@ function varyWithEncoding(vary: string | undefined): string {
 export function report(
   { name, messages }: HttpsOptions,
   message: Omit<MessageRecord, 'timeMs' | 'from' | 'to' | 'key'>,
-  read: ReadContent,
+  readContent: ReadContent,
 ): void {
   const { direction, kind, bytes, trace, requestId, answerTo } = message;
   const [from, to] = direction === 'receive' ? ['client', name] : [name, 'client'];
   messages.record(
     { timeMs: messages.nowMs(), direction, from, to, kind, key: '', bytes, trace, requestId, answerTo },
-    read,
+    readContent,
   );
 }

@@ -209,14 +209,14 @@ t.test('expressions are type-checked against the schemas of the matched kinds', 
   };
   const created = await call('POST', policies, { body: { metadata: { name: 'typed' }, spec } });
   t.equal(created.code, 201, codeAndMessage(created));
-  const read = async () => (await call('GET', `${policies}/typed`)).at('status');
-  await eventually('the policy is type-checked', async () => pick(await read(), 'observedGeneration') === 1);
+  const readStatus = async () => (await call('GET', `${policies}/typed`)).at('status');
+  await eventually('the policy is type-checked', async () => pick(await readStatus(), 'observedGeneration') === 1);
   const caretLine = (column: number) => `\n | ${'.'.repeat(column - 1)}^\n`;
   const warning = (index: number, column: number, text: string) => ({
     fieldRef: `spec.validations[${index}].expression`,
     warning: `apps/v1, Kind=Deployment: ERROR: <input>:1:${column}: ${text}\n | ${expressions[index]}${caretLine(column)}`,
   });
-  t.strictSame(await read(), {
+  t.strictSame(await readStatus(), {
     observedGeneration: 1,
     typeChecking: {
       expressionWarnings: [
@@ -231,7 +231,7 @@ t.test('expressions are type-checked against the schemas of the matched kinds', 
     body: { spec: { validations: [{ expression: 'object.spec.replicas > 1' }] } },
   });
   await eventually('the new version is checked', async () => {
-    const status = await read();
+    const status = await readStatus();
     return JSON.stringify(status) === '{"observedGeneration":2,"typeChecking":{}}';
   });
 });

@@ -143,13 +143,13 @@ t.test('two apiservers and many writers never exceed a quota', async (t) => {
   // resourceVersion that it read.
   const runController = async () => {
     while (counting) {
-      const read = await second.call('GET', `${base}/resourcequotas/q`);
+      const quotaResponse = await second.call('GET', `${base}/resourcequotas/q`);
       const items = (await second.call('GET', podsPath)).at('items');
       const status = {
         hard: { pods: '20' },
         used: { pods: String(Array.isArray(items) ? items.length : -1) },
       };
-      const body = { ...(read.json as object), status };
+      const body = { ...(quotaResponse.json as object), status };
       await second.call('PUT', `${base}/resourcequotas/q/status`, { body });
       await new Promise((resolve) => setTimeout(resolve, 5));
     }

@@ -21,14 +21,14 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
   const subject = { name: 'hook', hosts: ['hook.default.svc'], commonName: 'hook', organizations: [] };
   await ensurePki(world, directory, [subject]);
   await ensurePki(world, otherCaDirectory, [subject]);
-  const read = (folder: string, file: string) => readFileSync(join(folder, file), 'utf8');
+  const readPem = (folder: string, file: string) => readFileSync(join(folder, file), 'utf8');
   const seen: {
     readonly path: string | undefined;
     readonly host: string | undefined;
     readonly body: string;
   }[] = [];
   const server = createServer(
-    { key: read(directory, 'hook.key'), cert: read(directory, 'hook.crt') },
+    { key: readPem(directory, 'hook.key'), cert: readPem(directory, 'hook.crt') },
     (request, response) => {
       let body = '';
       request.on('data', (piece) => {
@@ -49,7 +49,7 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
   });
   const address = server.address();
   const port = typeof address === 'object' && address !== null ? address.port : 0;
-  const caPem = read(directory, 'ca.crt');
+  const caPem = readPem(directory, 'ca.crt');
   const target = (path: string, more: object = {}) => ({
     url: `https://hook.default.svc:443${path}`,
     connectTo: { host: '127.0.0.1', port },
@@ -74,7 +74,7 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
     { code: 200 },
     'a connection that was just closed is replaced',
   );
-  await callWebhook(target('//check', { caPem: read(directory, 'hook.crt') }), '{}');
+  await callWebhook(target('//check', { caPem: readPem(directory, 'hook.crt') }), '{}');
   t.equal(
     seen.at(-1)?.path,
     '/check',
@@ -84,13 +84,13 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
     message: /^tls: failed to verify certificate: x509: certificate signed by unknown authority/,
   };
   await t.rejects(
-    callWebhook(target('/', { caPem: read(otherCaDirectory, 'hook.crt') }), '{}'),
+    callWebhook(target('/', { caPem: readPem(otherCaDirectory, 'hook.crt') }), '{}'),
     untrusted,
     'the certificate of another server is not accepted as the CA',
   );
   t.equal((await callWebhook(target('/moved'), '{}')).code, 302, 'redirects are not followed');
   await t.rejects(
-    callWebhook(target('/', { caPem: read(otherCaDirectory, 'ca.crt') }), '{}'),
+    callWebhook(target('/', { caPem: readPem(otherCaDirectory, 'ca.crt') }), '{}'),
     untrusted,
     'verification fails with an unrelated CA',
   );

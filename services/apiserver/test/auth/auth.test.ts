@@ -255,10 +255,10 @@ t.test('authorization', async (t) => {
     await call('POST', `${rbac}/clusterrolebindings`, {
       body: { metadata: { name: 'lost' }, roleRef, subjects },
     });
-    const read = () => call('GET', '/api/v1/nodes', { user: user('lost') });
-    await eventually('bound', async () => /RBAC/.test(String((await read()).at('message'))));
+    const listNodes = () => call('GET', '/api/v1/nodes', { user: user('lost') });
+    await eventually('bound', async () => /RBAC/.test(String((await listNodes()).at('message'))));
     t.equal(
-      (await read()).at('message'),
+      (await listNodes()).at('message'),
       'nodes is forbidden: User "lost" cannot list resource "nodes" in API group "" at the cluster scope: ' +
         'RBAC: clusterrole.rbac.authorization.k8s.io "missing" not found',
     );
@@ -272,9 +272,9 @@ t.test('authorization', async (t) => {
     const podsPath = '/api/v1/namespaces/default/pods';
     await call('POST', podsPath, { body: makePod('p', { volumes }) });
     await call('POST', `${podsPath}/p/binding`, { body: { target: { kind: 'Node', name: 'node-1' } } });
-    const read = (who: UserInfo) => call('GET', '/api/v1/namespaces/default/secrets/hidden', { user: who });
-    await eventually('the pod is known', async () => (await read(node)).code === 200);
-    t.equal((await read(otherNode)).code, 403);
+    const readSecret = (who: UserInfo) => call('GET', '/api/v1/namespaces/default/secrets/hidden', { user: who });
+    await eventually('the pod is known', async () => (await readSecret(node)).code === 200);
+    t.equal((await readSecret(otherNode)).code, 403);
     t.equal((await call('DELETE', `${podsPath}/p`, { user: otherNode })).code, 403);
     const register = { metadata: { name: 'node-1' } };
     t.equal((await call('POST', '/api/v1/nodes', { user: otherNode, body: register })).code, 403);

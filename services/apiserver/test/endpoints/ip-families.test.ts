@@ -186,9 +186,9 @@ t.test('the default ServiceCIDR describes the ranges', async (t) => {
   const serviceCidr = '10.96.0.0/16,fd00::/112';
   const server = await readyServer(undefined, undefined, undefined, { serviceCidr });
   t.teardown(() => server.stop());
-  const read = () => server.call('GET', '/apis/networking.k8s.io/v1/servicecidrs/kubernetes');
-  await eventually('a condition is set', async () => (await read()).at('status.conditions') !== undefined);
-  const { json } = await read();
+  const readServiceCidr = () => server.call('GET', '/apis/networking.k8s.io/v1/servicecidrs/kubernetes');
+  await eventually('a condition is set', async () => (await readServiceCidr()).at('status.conditions') !== undefined);
+  const { json } = await readServiceCidr();
   t.match(json, {
     spec: { cidrs: serviceCidr.split(',') },
     status: {

@@ -286,9 +286,9 @@ t.test('a conversion webhook cannot change metadata except labels and annotation
   const get = () => call('GET', `${beta}/a`);
   const metadata = { labels: { is: 'new' }, annotations: { a: 'b' }, finalizers: ['x/y'], generation: 9 };
   change((object) => ({ ...object, metadata: { ...object.metadata, ...metadata } }));
-  const read = await get();
-  t.match(read.json, { metadata: { labels: { is: 'new' }, annotations: { a: 'b' }, generation: 1 } });
-  t.equal(read.at('metadata.finalizers'), undefined);
+  const convertedObject = await get();
+  t.match(convertedObject.json, { metadata: { labels: { is: 'new' }, annotations: { a: 'b' }, generation: 1 } });
+  t.equal(convertedObject.at('metadata.finalizers'), undefined);
 
   const errorPrefix = '500 conversion webhook for stable.example.com/v1, Kind=CronTab';
   const wrong: [(object: Item) => unknown, string][] = [

@@ -74,7 +74,7 @@ export async function startExtension(
 ): Promise<TestExtension> {
   const hosts = ['wardle.default.svc'];
   await ensurePki(world, directory, [{ name: 'wardle', hosts, commonName: 'wardle', organizations: [] }]);
-  const read = (file: string) => readFileSync(join(directory, file), 'utf8');
+  const readPem = (file: string) => readFileSync(join(directory, file), 'utf8');
   const seen: SeenRequest[] = [];
   const state = { discoveryCode: 200, lateClosed: 0 };
   const respond = async (request: IncomingMessage, response: ServerResponse) => {
@@ -102,8 +102,8 @@ export async function startExtension(
   };
   const server = createServer(
     {
-      key: read('wardle.key'),
-      cert: read('wardle.crt'),
+      key: readPem('wardle.key'),
+      cert: readPem('wardle.crt'),
       ca: requestHeaderCa,
       requestCert: true,
       rejectUnauthorized: false,
@@ -118,7 +118,7 @@ export async function startExtension(
   const address = server.address();
   return {
     port: typeof address === 'object' && address !== null ? address.port : 0,
-    caBundle: Buffer.from(read('ca.crt')).toString('base64'),
+    caBundle: Buffer.from(readPem('ca.crt')).toString('base64'),
     seen,
     lateClosed: () => state.lateClosed,
     get discoveryCode() {

@@ -19,16 +19,16 @@ t.test('an update of a cached object reads nothing from the store', async (t) =>
   await create(server, 'known');
   await server.call('GET', path); // The list waits until the cache contains the object.
   const { store } = server;
-  const read: string[] = [];
+  const readKeys: string[] = [];
   const range = store.range.bind(store);
   store.range = (request: RangeRequest, options) => {
-    read.push(Buffer.from(request.key).toString());
+    readKeys.push(Buffer.from(request.key).toString());
     return range(request, options);
   };
   const patched = await server.call('PATCH', `${path}/known`, { body: { data: { b: '2' } }, headers: merge });
   t.strictSame(patched.at('data'), { a: '1', b: '2' });
   t.strictSame(
-    read.filter((key) => key.includes('known')),
+    readKeys.filter((key) => key.includes('known')),
     [],
   );
 });

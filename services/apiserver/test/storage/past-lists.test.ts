@@ -33,10 +33,10 @@ t.test('a list at a past revision has the objects of that time, without reading 
   const server = await readyServer();
   t.teardown(() => server.stop());
   const states = await writeHistory(server);
-  const read: string[] = [];
+  const readKeys: string[] = [];
   const range = server.store.range.bind(server.store);
   server.store.range = (request: RangeRequest, options) => {
-    read.push(Buffer.from(request.key).toString());
+    readKeys.push(Buffer.from(request.key).toString());
     return range(request, options);
   };
   for (const { revision, items } of states) {
@@ -53,7 +53,7 @@ t.test('a list at a past revision has the objects of that time, without reading 
     );
   }
   t.strictSame(
-    read.filter((key) => key.includes('configmaps')),
+    readKeys.filter((key) => key.includes('configmaps')),
     [],
   );
 });

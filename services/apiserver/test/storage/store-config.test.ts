@@ -25,31 +25,31 @@ async function certificate(directory: string, name: string) {
 
 t.test('flags of the store', async (t) => {
   const componentTls = await loadTls(world, await certificate(t.testdir(), 'apiserver-0'));
-  const read = (flags: Partial<StoreFlags>) =>
+  const readConfig = (flags: Partial<StoreFlags>) =>
     readStoreFlags(world, { ...defaultFlags, ...flags }, componentTls);
   const a = { host: 'a', port: 1 };
 
   t.test("the built-in store is used with the apiserver's certificate", async (t) => {
-    t.strictSame(await read({}), { type: 'kubelab', servers: [a], tls: componentTls });
+    t.strictSame(await readConfig({}), { type: 'kubelab', servers: [a], tls: componentTls });
   });
 
   t.test('an external etcd can be given by URL, with separate client certificates', async (t) => {
     const files = await certificate(t.testdir(), 'etcd-client');
     const servers = ['https://a:1', '[::1]:2379', 'https://127.0.0.1:2379/'];
     const tls: TlsMaterial = await loadTls(world, files);
-    t.strictSame(await read({ store: 'etcd', servers, ...files }), {
+    t.strictSame(await readConfig({ store: 'etcd', servers, ...files }), {
       type: 'etcd',
       servers: [a, { host: '::1', port: 2379 }, { host: '127.0.0.1', port: 2379 }],
       tls,
     });
     t.equal(tls.identity.commonName, identityOf(tls.certPem).commonName);
     const { caFile } = files;
-    const caOnlyConfig = await read({ store: 'etcd', caFile });
+    const caOnlyConfig = await readConfig({ store: 'etcd', caFile });
     t.match(caOnlyConfig, { tls: { caPem: tls.caPem, certPem: componentTls.certPem } });
   });
 
   t.test('an http:// URL connects to etcd without TLS', async (t) => {
-    const config = await read({ store: 'etcd', servers: ['http://a:1'] });
+    const config = await readConfig({ store: 'etcd', servers: ['http://a:1'] });
     t.strictSame(config, { type: 'etcd', servers: [a], plain: true });
   });
 
@@ -64,8 +64,8 @@ t.test('flags of the store', async (t) => {
       [{ store: 'etcd', servers: ['http://a:1', 'https://a:1'] }, /all http/],
       [{ certFile: 'x' }, /go together/],
     ];
-    for (const [flags, message] of wrong) await t.rejects(read(flags), { name: 'FlagError', message });
-    await t.rejects(read({ caFile: '/absent' }), { code: 'notFound' });
+    for (const [flags, message] of wrong) await t.rejects(readConfig(flags), { name: 'FlagError', message });
+    await t.rejects(readConfig({ caFile: '/absent' }), { code: 'notFound' });
   });
 });
 

@@ -37,8 +37,8 @@ t.test('the response to a write equals the object that a read returns', async (t
   const maps = '/api/v1/namespaces/default/configmaps';
   const body = { data: { b: 'ü\n"' }, metadata: { labels: { a: 'b' }, name: 'a' } };
   const made = await call('POST', maps, { body });
-  const read = await call('GET', `${maps}/a`);
-  t.strictSame(made.json, read.json);
+  const getResponse = await call('GET', `${maps}/a`);
+  t.strictSame(made.json, getResponse.json);
   t.match(made.text, /\}\n$/);
   const changed = await call('PATCH', `${maps}/a`, {
     body: { data: { c: 'd' } },

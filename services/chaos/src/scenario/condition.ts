@@ -230,9 +230,9 @@ export function parseCondition(text: string, defaultNamespace = 'default'): Pars
   const forMs = during === undefined ? undefined : parseDuration(during);
   if ((within !== undefined && withinMs === undefined) || (during !== undefined && forMs === undefined))
     return undefined;
-  for (const [form, read] of forms) {
+  for (const [form, parse] of forms) {
     const match = form.exec(rest);
-    const condition = match === null ? undefined : read(match, defaultNamespace);
+    const condition = match === null ? undefined : parse(match, defaultNamespace);
     if (condition !== undefined) return { condition, withinMs, forMs };
   }
   return undefined;

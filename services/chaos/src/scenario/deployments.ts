@@ -53,7 +53,7 @@ export async function checkVariable(
   client: Client,
 ): Promise<ConditionResult> {
   const { spec } = await client.for<Deployment>(deploymentKind).get(namespace, name);
-  const read = async (configMap: string | undefined, key = '') =>
+  const readConfigMapKey = async (configMap: string | undefined, key = '') =>
     configMap
       ? (await client.for<ConfigMap>(configMapKind).get(namespace, configMap).catch(ignoreNotFound))?.data?.[
           key
@@ -62,10 +62,10 @@ export async function checkVariable(
   const valueIn = async ({ env = [], envFrom = [] }: Container) => {
     const envEntry = env.findLast((entry) => entry.name === variable);
     const reference = envEntry?.valueFrom?.configMapKeyRef;
-    if (envEntry !== undefined) return envEntry.value ?? read(reference?.name, reference?.key);
+    if (envEntry !== undefined) return envEntry.value ?? readConfigMapKey(reference?.name, reference?.key);
     const sources = envFrom.filter(({ prefix = '' }) => variable.startsWith(prefix));
     const values = await Promise.all(
-      sources.map(({ configMapRef, prefix = '' }) => read(configMapRef?.name, variable.slice(prefix.length))),
+      sources.map(({ configMapRef, prefix = '' }) => readConfigMapKey(configMapRef?.name, variable.slice(prefix.length))),
     );
     return values.findLast((value) => value !== undefined);
   };

@@ -17,7 +17,7 @@ export function certificatesOf(
   const certificates = new Map<string, Certificate>();
   for (const { metadata, spec } of ingresses)
     for (const { hosts = [], secretName = '' } of spec?.tls ?? []) {
-      const certificate = read(secretOf(`${metadata.namespace}/${secretName}`));
+      const certificate = decodeCertificate(secretOf(`${metadata.namespace}/${secretName}`));
       if (certificate === undefined) continue;
       const hostNames = hosts.length > 0 ? hosts : (spec?.rules ?? []).map(({ host = '' }) => host);
       for (const name of hostNames.length > 0 ? hostNames : [''])
@@ -37,7 +37,7 @@ export function certificateFor(
   return certificates.get(host) ?? certificates.get(wildcardOf(host)) ?? certificates.get('');
 }
 
-function read(secret: Secret | undefined): Certificate | undefined {
+function decodeCertificate(secret: Secret | undefined): Certificate | undefined {
   const { 'tls.crt': cert = '', 'tls.key': key = '' } = secret?.data ?? {};
   if (cert === '' || key === '') return undefined;
   const decode = (base64: string) => Buffer.from(base64, 'base64').toString();

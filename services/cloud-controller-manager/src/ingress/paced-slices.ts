@@ -21,7 +21,7 @@ export class PacedSlices {
     this.#slices = slices;
     this.#index = slices.index((slice) => [serviceOf(slice)]);
     this.#pacer = EndpointPacer.of(world, () => {
-      const snapshot = this.#read();
+      const snapshot = this.#takeSnapshot();
       return () => {
         this.#snapshot = snapshot;
       };
@@ -31,7 +31,7 @@ export class PacedSlices {
   /** Must be called after the informer has synced. */
   start(): void {
     if (this.#pacer === undefined) return;
-    this.#snapshot = this.#read();
+    this.#snapshot = this.#takeSnapshot();
     const changed = () => this.#pacer?.changed();
     this.#slices.handle({ changed, deleted: changed });
   }
@@ -45,7 +45,7 @@ export class PacedSlices {
     this.#pacer?.stop();
   }
 
-  #read(): Snapshot {
+  #takeSnapshot(): Snapshot {
     const services = this.#slices.list().map(serviceOf);
     return new Map(services.map((service) => [service, [...this.#index.get(service)]]));
   }

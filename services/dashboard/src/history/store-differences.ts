@@ -34,7 +34,7 @@ async function revisionsOf(
 ): Promise<ObjectRevisions> {
   const revisionsByObject = new Map<string, { place: ObjectLocation; modRevision: number }>();
   let key: Uint8Array = prefix;
-  for (let read = 0; read < keysMax; ) {
+  for (let keysRead = 0; keysRead < keysMax; ) {
     const { kvs, more } = await store.range(
       {
         key,
@@ -52,7 +52,7 @@ async function revisionsOf(
     }
     const last = kvs.at(-1);
     if (!more || last === undefined) return revisionsByObject;
-    read += kvs.length;
+    keysRead += kvs.length;
     key = Uint8Array.from([...last.key, 0]);
   }
   throw new StoreError('requestTooLarge', `more than ${keysMax} objects: choose a namespace or an object`);

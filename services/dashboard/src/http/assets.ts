@@ -32,11 +32,11 @@ export async function loadAssets(world: World, site: string): Promise<ReadonlyMa
     for (const name of fileNames) {
       const type = types[name.split('.').at(-1) ?? ''];
       if (type === undefined) continue;
-      const read = async (suffix: string) =>
+      const readVariant = async (suffix: string) =>
         fileNames.includes(`${name}${suffix}`)
           ? world.disk.readFile(`${site}/${folder}${name}${suffix}`)
           : undefined;
-      const [identity, br, gzip] = [await read(''), await read('.br'), await read('.gz')];
+      const [identity, br, gzip] = [await readVariant(''), await readVariant('.br'), await readVariant('.gz')];
       if (identity === undefined) continue;
       const etag = `"${createHash('sha256').update(identity).digest('base64url').slice(0, 22)}"`;
       const bytes = {

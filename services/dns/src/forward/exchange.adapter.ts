@@ -123,7 +123,7 @@ function tunnel(
 ): void {
   const hostText = server.host.includes(':') ? `[${server.host}]` : server.host;
   let head: Buffer = Buffer.alloc(0);
-  const read = (data: Buffer) => {
+  const readHeaders = (data: Buffer) => {
     head = Buffer.concat([head, data]);
     const end = head.indexOf('\r\n\r\n');
     if (end < 0) {
@@ -136,12 +136,12 @@ function tunnel(
       handlers.failed(new Error(`the egress socket refused ${hostText}: ${status}`));
       return;
     }
-    socket.off('data', read);
+    socket.off('data', readHeaders);
     socket.on('data', handlers.data);
     handlers.ready();
     if (head.length > end + 4) handlers.data(head.subarray(end + 4));
   };
-  socket.on('data', read);
+  socket.on('data', readHeaders);
   const protocol = transport === 'udp' ? 'Kubelab-Protocol: UDP\r\n' : '';
   socket.write(`CONNECT ${hostText}:${server.port} HTTP/1.1\r\nHost: ${hostText}:${server.port}\r\n${protocol}\r\n`);
 }

@@ -100,10 +100,10 @@ async function checkHash(
   const bytes = hasHash ? size - hashBytes : size;
   const hash = createHash('sha256');
   for (let offset = 0; offset < bytes; ) {
-    const read = await file.read(offset, Math.min(readBytes, bytes - offset));
-    if (read.byteLength === 0) throw new BoltError(`${file.path} became shorter while it was read`);
-    hash.update(read);
-    offset += read.byteLength;
+    const chunk = await file.read(offset, Math.min(readBytes, bytes - offset));
+    if (chunk.byteLength === 0) throw new BoltError(`${file.path} became shorter while it was read`);
+    hash.update(chunk);
+    offset += chunk.byteLength;
   }
   const digest = hash.digest();
   if (hasHash && !skip && !digest.equals(await file.read(bytes, hashBytes)))
@@ -172,7 +172,7 @@ async function readBucket(database: BoltReader, bucket: string): Promise<Entries
 /** Loads users and roles. Returns the users whose passwords cannot be checked here. */
 function loadAuth(
   { auth }: StoreState,
-  read: {
+  authData: {
     readonly auth: ReadonlyMap<string, Buffer>;
     readonly roles: Entries;
     readonly users: Entries;
@@ -180,7 +180,7 @@ function loadAuth(
   },
 ): readonly string[] {
   const foreign: string[] = [];
-  for (const [, value] of read.roles) {
+  for (const [, value] of authData.roles) {
     const { name, permissions } = role.decode(value);
     throwIfRefused(auth.apply({ type: 'roleAdd', role: name }), `role ${name}`);
     for (const { rangeEnd, ...point } of permissions) {
@@ -190,18 +190,18 @@ function loadAuth(
       throwIfRefused(auth.apply({ type: 'roleGrantPermission', role: name, permission }), `role ${name}`);
     }
   }
-  for (const [, value] of read.users) {
+  for (const [, value] of authData.users) {
     const { name, password, roles } = user.decode(value);
     throwIfRefused(auth.apply({ type: 'userAdd', user: name, passwordHash: password }), `user ${name}`);
     for (const granted of roles)
       throwIfRefused(auth.apply({ type: 'userGrantRole', user: name, role: granted }), `user ${name}`);
     if (!supportedHash.test(password)) foreign.push(name);
   }
-  const revision = read.auth.get(authKeys.revision);
+  const revision = authData.auth.get(authKeys.revision);
   auth.begin({
-    enabled: read.auth.get(authKeys.enabled)?.[0] === 1,
+    enabled: authData.auth.get(authKeys.enabled)?.[0] === 1,
     revision: revision?.byteLength === 8 ? Number(revision.readBigUInt64BE()) : auth.revision,
-    tokenKey: read.tokenKey,
+    tokenKey: authData.tokenKey,
   });
   return foreign;
 }

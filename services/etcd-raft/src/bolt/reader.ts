@@ -61,8 +61,8 @@ async function metaAt(
   bytes: number,
 ): Promise<Meta | undefined> {
   if (position + pageHeadBytes + metaBytes > bytes) return undefined;
-  const read = asBuffer(await file.read(position, pageHeadBytes + metaBytes));
-  const meta = readMeta(read.subarray(pageHeadBytes));
+  const buffer = asBuffer(await file.read(position, pageHeadBytes + metaBytes));
+  const meta = readMeta(buffer.subarray(pageHeadBytes));
   const size = meta?.pageBytes ?? 0;
   return size < pageBytesMin || size > pageBytesMax ? undefined : meta;
 }
@@ -171,10 +171,10 @@ export class BoltReader {
     const { position: from, bytes: window } = this.#window;
     const offset = position - from;
     if (offset >= 0 && offset + bytes <= window.byteLength) return window.subarray(offset, offset + bytes);
-    const read = asBuffer(await this.#file.read(position, Math.max(bytes, windowBytes)));
-    if (read.byteLength < bytes) throw this.#damaged(`cut off at byte ${position + read.byteLength}`);
-    this.#window = { position, bytes: read };
-    return read.subarray(0, bytes);
+    const buffer = asBuffer(await this.#file.read(position, Math.max(bytes, windowBytes)));
+    if (buffer.byteLength < bytes) throw this.#damaged(`cut off at byte ${position + buffer.byteLength}`);
+    this.#window = { position, bytes: buffer };
+    return buffer.subarray(0, bytes);
   }
 
   #damaged(how: string): BoltError {

@@ -67,7 +67,7 @@ export class MvccStore {
   readonly #readers: Readers;
   /** The state that transactions read and write. */
   readonly #target: TxnTarget;
-  readonly #reads: TxnReader;
+  readonly #txnReader: TxnReader;
   readonly #index = new KeyIndex();
   readonly #log = new VersionLog();
   #revision: number;
@@ -99,7 +99,7 @@ export class MvccStore {
         this.#addToIndexAndLog(version);
       },
     };
-    this.#reads = { refuse: (range) => this.#checkRange(range), read: (range) => this.#read(range) };
+    this.#txnReader = { refuse: (range) => this.#checkRange(range), read: (range) => this.#readRange(range) };
     const { state, versions } = options.backend.load();
     for (const version of versions) this.#addToIndexAndLog(version);
     this.#revision = state.revision;
@@ -168,7 +168,7 @@ export class MvccStore {
    */
   txn(request: TxnRequest, trace: Traceparent | undefined): TxnResult | StoreError {
     const transaction = new Transaction(this.#revision, trace, this.#target);
-    const result = runTxn(request, transaction, this.#reads);
+    const result = runTxn(request, transaction, this.#txnReader);
     this.#revision = transaction.revision;
     return result;
   }
@@ -215,7 +215,7 @@ export class MvccStore {
 
   range(request: RangeRequest): RangeResult | StoreError {
     return (
-      this.#checkNotRestoring() ?? validateRange(request) ?? this.#checkRange(request) ?? this.#read(request)
+      this.#checkNotRestoring() ?? validateRange(request) ?? this.#checkRange(request) ?? this.#readRange(request)
     );
   }
 
@@ -373,7 +373,7 @@ export class MvccStore {
     this.#log.push(version);
   }
 
-  #read(request: RangeRequest): RangeResult {
+  #readRange(request: RangeRequest): RangeResult {
     const { revision = 0 } = request;
     return readRange(this.#index, request, revision <= 0 ? now : revision, this.#toKv);
   }

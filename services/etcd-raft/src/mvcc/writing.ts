@@ -188,7 +188,7 @@ export interface TxnReader {
 export function runTxn(
   request: TxnRequest,
   transaction: Transaction,
-  reads: TxnReader,
+  reader: TxnReader,
 ): TxnResult | StoreError {
   const branches: TakenBranches = new Map();
   chooseBranches(request, transaction, branches);
@@ -197,10 +197,10 @@ export function runTxn(
       operation.type === 'put' ? transaction.refuse(operation) : undefined,
     ) ??
     findError(request, branches, (operation) =>
-      operation.type === 'range' ? reads.refuse(operation) : undefined,
+      operation.type === 'range' ? reader.refuse(operation) : undefined,
     );
   if (error !== undefined) return error;
-  const { succeeded, responses } = execute(request, branches, transaction, reads);
+  const { succeeded, responses } = execute(request, branches, transaction, reader);
   return { revision: transaction.revision, succeeded, responses };
 }
 
@@ -242,7 +242,7 @@ function execute(
   request: TxnRequest,
   branches: TakenBranches,
   transaction: Transaction,
-  reads: TxnReader,
+  reader: TxnReader,
 ): { readonly succeeded: boolean; readonly responses: readonly OperationResponse[] } {
   const runOperation = (operation: Operation): OperationResponse => {
     switch (operation.type) {
@@ -253,9 +253,9 @@ function execute(
       case 'deleteRange':
         return transaction.deleteRange(operation);
       case 'range':
-        return { type: 'range', ...reads.read(operation) };
+        return { type: 'range', ...reader.read(operation) };
       case 'txn':
-        return { type: 'txn', ...execute(operation, branches, transaction, reads) };
+        return { type: 'txn', ...execute(operation, branches, transaction, reader) };
       default:
         return operation satisfies never;
     }

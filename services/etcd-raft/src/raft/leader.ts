@@ -374,7 +374,7 @@ export class Leader {
 
   /* ------------------------------------------------------------ reads (dissertation, 6.4) */
 
-  read(context: number, from: MemberId): boolean {
+  requestRead(context: number, from: MemberId): boolean {
     const taken = this.#reads.add(context, from);
     this.releaseReads();
     return taken;

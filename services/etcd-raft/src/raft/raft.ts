@@ -175,7 +175,7 @@ export class Raft {
 
   /** Requests a read barrier, answered by a ReadState with this context. False if that is impossible now. */
   readIndex(context: number): boolean {
-    if (this.#leading !== undefined) return this.#leading.read(context, this.id);
+    if (this.#leading !== undefined) return this.#leading.requestRead(context, this.id);
     if (this.leader === undefined) return false;
     this.#core.send(this.leader, { type: 'readIndex', context });
     return true;
@@ -380,7 +380,7 @@ export class Raft {
         this.#leading?.heartbeatReply(message);
         break;
       case 'readIndex':
-        this.#leading?.read(message.context, message.from);
+        this.#leading?.requestRead(message.context, message.from);
         break;
       case 'readIndexReply':
         this.#core.outbox.readState({ context: message.context, index: message.index });

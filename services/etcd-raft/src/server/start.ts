@@ -367,7 +367,7 @@ async function joinCluster(
 function peersOf(members: readonly InitialMember[]): ReadonlyMap<MemberId, Peer> {
   return new Map(
     members.flatMap(({ id, name, peerUrls }): [MemberId, Peer][] => {
-      const address = peerUrls.map(addressOf).find((read) => read !== undefined);
+      const address = peerUrls.map(addressOf).find((parsedAddress) => parsedAddress !== undefined);
       if (address === undefined) return [];
       return [[id, { name: name === '' ? `${address.host}:${address.port}` : name, address }]];
     }),

@@ -79,8 +79,8 @@ function hasherOf(parameters: Parameters, derive: Derive): PasswordHasher {
         await format(password, new Uint8Array(16), signal);
         return false;
       }
-      const read = { N: Number(N), r: Number(r), p: Number(p) };
-      const derived = await derive(password, Buffer.from(salt, 'base64url'), read, signal);
+      const storedParameters = { N: Number(N), r: Number(r), p: Number(p) };
+      const derived = await derive(password, Buffer.from(salt, 'base64url'), storedParameters, signal);
       const expected = Buffer.from(encodedKey, 'base64url');
       return expected.byteLength === derived.byteLength && timingSafeEqual(expected, derived);
     },

@@ -46,7 +46,7 @@ export class Tokens {
       this.#verified.clear();
       this.#key = this.#auth.tokenKey;
     }
-    const claims = this.#verified.get(token) ?? this.#read(token);
+    const claims = this.#verified.get(token) ?? this.#parseAndVerify(token);
     if (claims === undefined || claims.expiresAtMs <= nowMs) return undefined;
     const user = this.#auth.user(claims.user);
     if (user === undefined || user.passwordRevision !== claims.passwordRevision) return undefined;
@@ -57,7 +57,7 @@ export class Tokens {
     return claims.user;
   }
 
-  #read(token: string): Token | undefined {
+  #parseAndVerify(token: string): Token | undefined {
     const [user, passwordRevision, expiresAtMs, signature, ...more] = token.split('.');
     if (user === undefined || signature === undefined || more.length > 0) return undefined;
     const signed = `${user}.${passwordRevision}.${expiresAtMs}`;

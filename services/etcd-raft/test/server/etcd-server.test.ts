@@ -206,11 +206,11 @@ t.test('watches move away from a partitioned member, and miss no events', async 
     for (const name of ['p', 'q', 'r', 's', 't', 'u', 'v', 'w']) {
       const values: string[] = [];
       seen.set(name, values);
-      const read = async () => {
+      const collectValues = async () => {
         for await (const { events } of group.client(name).watch({ key: bytes('k') }))
           values.push(...events.map(({ kv }) => text(kv.value)));
       };
-      void read();
+      void collectValues();
     }
     await group.wait(1_000);
     await group.leader().txn(txnOf(put('k', 'before')), caller());

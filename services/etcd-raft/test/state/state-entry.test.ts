@@ -48,12 +48,12 @@ const commands: readonly Command[] = [
 t.test('every kind of log entry survives encoding and decoding', async (t) => {
   for (const command of commands)
     for (const origin of origins) {
-      const read = decodeEntry(encodeEntry(command, origin));
-      t.equal(read.origin.user, origin.user);
-      t.equal(read.origin.trace, origin.trace);
-      t.equal(read.origin.authRevision, origin.authRevision);
-      t.equal(read.origin.internal, origin.internal);
-      t.strictSame(read.command, command);
+      const decodedEntry = decodeEntry(encodeEntry(command, origin));
+      t.equal(decodedEntry.origin.user, origin.user);
+      t.equal(decodedEntry.origin.trace, origin.trace);
+      t.equal(decodedEntry.origin.authRevision, origin.authRevision);
+      t.equal(decodedEntry.origin.internal, origin.internal);
+      t.strictSame(decodedEntry.command, command);
     }
 });
 

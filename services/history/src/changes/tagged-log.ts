@@ -88,7 +88,7 @@ export class TaggedLog<Head extends TaggedHead = TaggedHead> {
       if (segment.number < (after?.segment ?? 0)) return;
       if (!isInPeriod(segment) || this.#lacksTags(segment, hashes, required)) continue;
       signal.throwIfAborted();
-      const blocks = await this.#read(segment, segment.number === after?.segment ? after.bytes : 0);
+      const blocks = await this.#readBlocks(segment, segment.number === after?.segment ? after.bytes : 0);
       for (const block of blocks.reverse()) {
         if (!isInPeriod(block.head) || !isTagged(block.head)) continue;
         yield block;
@@ -110,7 +110,7 @@ export class TaggedLog<Head extends TaggedHead = TaggedHead> {
     return required.some(lacks) || (hashes !== undefined && [...hashes].every(lacks));
   }
 
-  async #read(segment: Segment, start: number): Promise<Block<Head>[]> {
+  async #readBlocks(segment: Segment, start: number): Promise<Block<Head>[]> {
     const { bytes } = segment;
     const blocks = await this.#log.read(segment, start);
     if (start === 0 && this.#filters.get(segment)?.bytes !== bytes)

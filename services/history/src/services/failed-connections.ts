@@ -48,7 +48,7 @@ export class FailedConnections {
   #update(nowMs: number): Promise<string[]> {
     if (this.#refresh === undefined || Math.abs(nowMs - this.#refresh.timeMs) > refreshMs) {
       const proxies = this.#context.sources.list().filter(({ name }) => name.startsWith('kube-proxy-'));
-      const missing = Promise.all(proxies.map((proxy) => this.#read(proxy, nowMs))).then((wasRead) =>
+      const missing = Promise.all(proxies.map((proxy) => this.#readProxy(proxy, nowMs))).then((wasRead) =>
         proxies.filter((_, index) => !wasRead[index]).map(({ name }) => name),
       );
       this.#refresh = { timeMs: nowMs, missing };
@@ -56,7 +56,7 @@ export class FailedConnections {
     return this.#refresh.missing;
   }
 
-  async #read(proxy: Source, nowMs: number): Promise<boolean> {
+  async #readProxy(proxy: Source, nowMs: number): Promise<boolean> {
     if (!proxy.client.connected) return false;
     const since = Math.max(this.#readToMs.get(proxy) ?? 0, nowMs - dependencyAgeMaxMs);
     const request = { head: { follow: false, since }, payload: noBytes };

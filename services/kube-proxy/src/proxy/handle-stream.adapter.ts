@@ -83,7 +83,7 @@ export class HandleStream implements TcpStream {
     this.#reader = reader;
     this.#buffer = new ReadBuffer();
     this.#handle.useUserBuffer(this.#buffer.bytes);
-    this.#handle.onread = () => this.#read();
+    this.#handle.onread = () => this.#onRead();
     this.#handle.readStart();
   }
 
@@ -157,7 +157,7 @@ export class HandleStream implements TcpStream {
   /**
    * Handles a completed read. Returns the buffer for the next read, or undefined to reuse the current one.
    */
-  #read(): Uint8Array | undefined {
+  #onRead(): Uint8Array | undefined {
     const count = this.#nodeTcp.state[this.#nodeTcp.readBytesOrError] ?? 0;
     const buffer = this.#buffer;
     if (count === 0 || buffer === undefined) return undefined;

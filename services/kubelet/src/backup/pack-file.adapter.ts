@@ -35,7 +35,7 @@ export async function* packFile(
   opened: Stats,
 ): AsyncGenerator<Buffer | BackupWarning> {
   let stats = opened;
-  for (let reads = 0; reads < readsMax && stats.size <= smallBytesMax; reads += 1) {
+  for (let attempt = 0; attempt < readsMax && stats.size <= smallBytesMax; attempt += 1) {
     const statsBefore = stats;
     const data = Buffer.alloc(statsBefore.size);
     const sizeBytes = await readFully(handle, data, 0);

@@ -115,12 +115,12 @@ export type Attributes = Pick<Header, 'mode' | 'uid' | 'gid' | 'mtimeSeconds'>;
 /** Reads the attributes from a TarEntry's `header`, whose last block follows the extension headers. */
 export function attributesOf(header: Buffer): Attributes {
   const block = header.subarray(-blockBytes);
-  const read = ([start, length]: readonly [number, number]) => {
+  const readNumber = ([start, length]: readonly [number, number]) => {
     const rest = block.subarray(start + 1, start + length);
     if (block[start] === 0xff) return Number(block.readBigInt64BE(start + length - 8));
     if (block[start] === 0x80) return rest.reduce((value, byte) => value * 256 + byte, 0);
     return Number.parseInt(block.toString('latin1', start, start + length), 8) || 0;
   };
-  const [uid, gid] = [read(fields.uid), read(fields.gid)];
-  return { mode: read(fields.mode) & 0o7777, uid, gid, mtimeSeconds: read(fields.mtime) };
+  const [uid, gid] = [readNumber(fields.uid), readNumber(fields.gid)];
+  return { mode: readNumber(fields.mode) & 0o7777, uid, gid, mtimeSeconds: readNumber(fields.mtime) };
 }

@@ -75,13 +75,13 @@ export class Freezer {
     const world = this.#world;
     const entryNames = (await namesIn(world, this.#folder)).filter((name) => name.endsWith('.json'));
     const released = entryNames.filter((name) => isReleased(name.replace(/\.json$/, '')));
-    const read = async (files: readonly string[]) => {
+    const readProcesses = async (files: readonly string[]) => {
       const records = files.map((name) => readRecord<FrozenFile>(world, `${this.#folder}/${name}`));
       return (await Promise.all(records)).flatMap((record) => record?.processes ?? []);
     };
-    const stillFrozen = new Set((await read(entryNames.filter((name) => !released.includes(name)))).map(keyOf));
+    const stillFrozen = new Set((await readProcesses(entryNames.filter((name) => !released.includes(name)))).map(keyOf));
     // Children resume first, so that no parent finds a stopped child.
-    for (const process of (await read(released)).reverse()) {
+    for (const process of (await readProcesses(released)).reverse()) {
       if (!stillFrozen.has(keyOf(process))) await world.processes.signal(process, 'SIGCONT');
     }
     for (const name of released) await world.disk.remove(`${this.#folder}/${name}`);

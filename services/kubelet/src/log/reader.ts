@@ -20,12 +20,12 @@ export class LogReader {
   /** Returns the next entries, or an empty list if there are none yet. */
   async next(): Promise<LogEntry[]> {
     for (;;) {
-      const entries = await this.#read();
+      const entries = await this.#readEntries();
       if (entries.length > 0) return entries;
       const later = (await partsOf(this.#world, this.#logPath)).find((part) => part > this.#part);
       if (later === undefined) return [];
       // Read the current file once more: it may have grown just before the log was rotated.
-      const rest = await this.#read();
+      const rest = await this.#readEntries();
       if (rest.length > 0) return rest;
       await this.#open(later, 0);
     }
@@ -53,7 +53,7 @@ export class LogReader {
     this.#file = undefined;
   }
 
-  async #read(): Promise<LogEntry[]> {
+  async #readEntries(): Promise<LogEntry[]> {
     if (this.#part < 0) return [];
     this.#file ??= await this.#world.disk.open(`${this.#logPath}/${this.#part}`);
     const data = await this.#file.read(this.#offset, chunkBytes);

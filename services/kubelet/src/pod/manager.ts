@@ -244,12 +244,12 @@ export class PodManager {
   }
 
   #sources(pod: Pod, memory: PodMemory, sandbox: PodSandbox): EnvSources {
-    const { world, readSimulatedVolume: read = readVolumeText } = this.#options;
+    const { world, readSimulatedVolume: readVolumeFile = readVolumeText } = this.#options;
     memory.sources ??= new LastKnownSources(world.timers);
     const { knownSinceMs, mounted, sources: lastKnown } = memory;
     const volumeText = async (volume: string, path: string) => {
       const directory = mounted?.directories.get(volume);
-      return directory === undefined ? undefined : read(directory, path);
+      return directory === undefined ? undefined : readVolumeFile(directory, path);
     };
     const from = { ...this.#options, tokens: this.#tokens, objects: this.#objects, lastKnown, knownSinceMs };
     return {

@@ -153,19 +153,19 @@ function fieldsBelow(type: FieldType, fieldNames = new Set<string>()): Set<strin
   return fieldNames;
 }
 
-/** Adds the fields that are read by name to `reads`. Copying or serializing an object reads none of them. */
-function trackReads<T>(value: T, type: FieldType, reads: Set<string>): T {
+/** Adds the fields that are read by name to `accessedFields`. Copying or serializing an object reads none of them. */
+function trackReads<T>(value: T, type: FieldType, accessedFields: Set<string>): T {
   if (typeof value !== 'object' || value === null) return value;
   if (type.is === 'list' && Array.isArray(value))
     return Object.assign(
       value,
-      value.map((item) => trackReads(item, type.of, reads)),
+      value.map((item) => trackReads(item, type.of, accessedFields)),
     );
   if (type.is !== 'object') return value;
   const fields = objectType(type.name);
   for (const [name, inner] of Object.entries(value)) {
     const field = fields.get(name);
-    if (field !== undefined) Reflect.set(value, name, trackReads(inner, field.type, reads));
+    if (field !== undefined) Reflect.set(value, name, trackReads(inner, field.type, accessedFields));
   }
   // Spread and JSON.stringify ask for the descriptor of each key before they get its value.
   const enumerated = new Set<string | symbol>();
@@ -175,7 +175,7 @@ function trackReads<T>(value: T, type: FieldType, reads: Set<string>): T {
       return Reflect.getOwnPropertyDescriptor(target, key);
     },
     get: (target, key) => {
-      if (!enumerated.delete(key) && typeof key === 'string') reads.add(fieldName(type.name, key));
+      if (!enumerated.delete(key) && typeof key === 'string') accessedFields.add(fieldName(type.name, key));
       return Reflect.get(target, key);
     },
   });
@@ -251,19 +251,19 @@ t.test('every field of a pod is read by the kubelet, or accounted for', async (t
     listed.push('PodSecurityContext.fsGroupChangePolicy');
     t.pass('fsGroupChangePolicy is read', { skip: 'needs root' });
   }
-  const reads = new Set<string>();
-  const unread = () => [...allFields].filter((name) => !reads.has(name) && !listed.includes(name));
+  const accessedFields = new Set<string>();
+  const unread = () => [...allFields].filter((name) => !accessedFields.has(name) && !listed.includes(name));
   const untilMs = world.clock.monotonicMs() + 10_000;
   for (let round = 0; unread().length > 0 && world.clock.monotonicMs() < untilMs; round += 1) {
     for (const [name, spec] of Object.entries(
       everyFieldPods(api, { directory, port, isResized: round % 2 === 1 }),
     ))
-      await reconcile(name, trackReads(spec, type, reads));
+      await reconcile(name, trackReads(spec, type, accessedFields));
     await world.timers.sleep(20);
   }
   t.strictSame(unread(), [], 'fields that nothing reads', { events: Object.fromEntries(events) });
   t.strictSame(
-    withoutEffect.filter((name) => reads.has(name)),
+    withoutEffect.filter((name) => accessedFields.has(name)),
     [],
     'fields that are listed as without effect, but are read',
   );

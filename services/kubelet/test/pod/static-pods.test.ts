@@ -214,9 +214,9 @@ t.test(
       [37, true, 0, 4],
     ] as const) {
       const world = { ...options.world, kubernetesVersion: { minor, isStrict } };
-      const read = new StaticPodFolder({ ...options, world }).read('/manifests');
+      const pendingRead = new StaticPodFolder({ ...options, world }).read('/manifests');
       await pass(1_000);
-      t.strictSame([(await read).size, warnings.length], [pods, warned]);
+      t.strictSame([(await pendingRead).size, warnings.length], [pods, warned]);
     }
     t.match(warnings[1], 'static pods may not reference secrets');
   },

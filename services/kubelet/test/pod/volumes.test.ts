@@ -222,8 +222,8 @@ t.test('projected volumes combine sources, and follow changes of the pod', async
     ],
   };
   const volumePath = await mount({ name: 'p', projected }, { app: 'web' });
-  const read = (name: string) => readFile(`${volumePath}/${name}`, 'utf8');
-  t.strictSame(await Promise.all(['ca.crt', 'token', 'labels', 'cpu', 'memory'].map(read)), [
+  const readVolumeFile = (name: string) => readFile(`${volumePath}/${name}`, 'utf8');
+  t.strictSame(await Promise.all(['ca.crt', 'token', 'labels', 'cpu', 'memory'].map(readVolumeFile)), [
     'CA',
     'token for vault',
     'app="web"',
@@ -232,7 +232,7 @@ t.test('projected volumes combine sources, and follow changes of the pod', async
   ]);
   t.equal((await stat(`${volumePath}/token`)).mode & 0o777, 0o644);
   await mount({ name: 'p', projected }, { tier: 'db', app: 'other' });
-  t.equal(await read('labels'), 'app="other"\ntier="db"', 'sorted by key');
+  t.equal(await readVolumeFile('labels'), 'app="other"\ntier="db"', 'sorted by key');
 });
 
 t.test('a hostPath is checked or created according to its type', async (t) => {
@@ -371,12 +371,12 @@ t.test(
     t.match(await readdir(`${directory}/var/log/containers`), [/^web_default_main-[0-9a-f]{64}\.log$/]);
     await new NodeLogs().update([], [sandbox], [run]);
     t.strictSame((await readdir(`${directory}/var/log`, { recursive: true })).sort(), ['containers', 'pods']);
-    const read = varLogReader(world, () => logFiles([sandbox], [run]));
-    t.strictSame(await read('pods'), ['default_web_u/'], 'the /logs endpoint needs no collector');
-    t.strictSame(await read(''), ['containers/', 'pods/']);
-    t.equal(await read('pods/default_web'), undefined);
+    const readVarLog = varLogReader(world, () => logFiles([sandbox], [run]));
+    t.strictSame(await readVarLog('pods'), ['default_web_u/'], 'the /logs endpoint needs no collector');
+    t.strictSame(await readVarLog(''), ['containers/', 'pods/']);
+    t.equal(await readVarLog('pods/default_web'), undefined);
     await writeFile(`${logPath}/11`, `${'x'.repeat(8 * 2 ** 20)}\nlast\n`);
-    t.strictSame([...((await read('pods/default_web_u/main/3.log')) ?? [])], [...bytes('last\n')]);
+    t.strictSame([...((await readVarLog('pods/default_web_u/main/3.log')) ?? [])], [...bytes('last\n')]);
   },
 );
 

@@ -88,8 +88,8 @@ export const nodeFacilities: readonly Behaviour[] = [
         ],
       });
       await collector.ready();
-      const read = () => collector.exec('sh', '-c', `cat ${files.join(' ')}`);
-      await eventually(async () => /^(\S+ stdout F collect me\n){3}$/.test(await read()));
+      const readLogs = () => collector.exec('sh', '-c', `cat ${files.join(' ')}`);
+      await eventually(async () => /^(\S+ stdout F collect me\n){3}$/.test(await readLogs()));
       const shown = (await collector.exec('ls', '-A', '/host')).split('\n');
       for (const entry of await readdir('/var/log', { withFileTypes: true }))
         if (entry.isDirectory()) assert.ok(shown.includes(entry.name), `the machine’s ${entry.name}`);

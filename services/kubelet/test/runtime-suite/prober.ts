@@ -53,12 +53,12 @@ function probePersistentTcp({ address: host, port, waitMs }: Probe): Promise<boo
   return new Promise((resolve) => {
     const finish = (isOpen: boolean) => {
       clearTimeout(timer);
-      socket.off('data', read);
+      socket.off('data', onData);
       resolve(isOpen);
     };
-    const read = () => socket.bytesRead === socket.bytesWritten && finish(true);
+    const onData = () => socket.bytesRead === socket.bytesWritten && finish(true);
     const timer = setTimeout(() => finish(false), waitMs);
-    socket.on('data', read).write('ping');
+    socket.on('data', onData).write('ping');
   });
 }
 

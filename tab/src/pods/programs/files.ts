@@ -87,11 +87,11 @@ const changeMode: Program = (task, args) => {
 
 const du: Program = (task, args) => {
   const options = new Options(args, 's h k');
-  const read = (name: string) => task.system.files.read(pathOf(task, name));
-  const sizeOf = (top: string) => treeOf(task, top).reduce((sum, name) => sum + (read(name)?.length ?? 0), 0);
+  const readText = (name: string) => task.system.files.read(pathOf(task, name));
+  const sizeOf = (top: string) => treeOf(task, top).reduce((sum, name) => sum + (readText(name)?.length ?? 0), 0);
   const names = (options.positionals.length === 0 ? ['.'] : options.positionals).flatMap((top) =>
     treeOf(task, top)
-      .filter((name) => name === top || (!options.has('s') && read(name) === undefined))
+      .filter((name) => name === top || (!options.has('s') && readText(name) === undefined))
       .reverse(),
   );
   return printLines(

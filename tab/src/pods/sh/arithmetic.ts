@@ -96,7 +96,7 @@ class Parser {
     if (!variableName.test(name) || !/^[-+*/%]?=$/.test(operator)) return this.#conditional();
     this.#tokens.splice(0, 2);
     const right = this.#assignment();
-    const value = operator === '=' ? right : combine(operator.charAt(0), () => this.#read(name), right);
+    const value = operator === '=' ? right : combine(operator.charAt(0), () => this.#readVariable(name), right);
     return () => this.#write(name, value());
   }
 
@@ -138,14 +138,14 @@ class Parser {
     }
     const stepOperator = prefix ?? this.#take(['++', '--']);
     return () => {
-      const oldValue = this.#read(token);
+      const oldValue = this.#readVariable(token);
       if (stepOperator === undefined) return oldValue;
       const after = this.#write(token, apply(stepOperator.charAt(0), oldValue, 1n));
       return prefix === undefined ? oldValue : after;
     };
   }
 
-  #read(name: string): bigint {
+  #readVariable(name: string): bigint {
     return integerOperand(this.#variables.get(name));
   }
 

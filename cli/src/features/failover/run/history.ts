@@ -29,7 +29,7 @@ export async function withIncidents(
   { isTemporary }: { readonly isTemporary: boolean },
 ): Promise<CaseResult> {
   if (result.faults.length === 0) return result;
-  const read = async (history: HistoryClient): Promise<CaseResult> => {
+  const addHistory = async (history: HistoryClient): Promise<CaseResult> => {
     // Drop the suggested remedies if the pods or cluster that they refer to will be gone when the report is
     // read.
     const isRemoved = isTemporary || test.objects.length > 0;
@@ -40,7 +40,7 @@ export async function withIncidents(
     return { ...result, incidents, notes: [...result.notes, ...notes] };
   };
   try {
-    return await withHistory(host, dataDirectory, read, { timeoutMs: historyTimeoutMs });
+    return await withHistory(host, dataDirectory, addHistory, { timeoutMs: historyTimeoutMs });
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     return {

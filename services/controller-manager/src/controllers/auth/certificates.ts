@@ -32,8 +32,8 @@ export async function readSigner(
   { certFile, keyFile }: { readonly certFile: string; readonly keyFile: string },
 ): Promise<AuthorityPem | undefined> {
   if (certFile === '' && keyFile === '') return undefined;
-  const read = (path: string) => readPemFile(world.disk, path);
-  return { certPem: await read(certFile), keyPem: await read(keyFile) };
+  const readPem = (path: string) => readPemFile(world.disk, path);
+  return { certPem: await readPem(certFile), keyPem: await readPem(keyFile) };
 }
 
 function pemOf(request: Csr): string {

@@ -6,7 +6,7 @@ const duration: FaultField = {
   type: 'number',
   hint: 's',
   initial: '',
-  read: (typed) => ({ durationMs: Number(typed) * 1_000 }),
+  toFaultFields: (typed) => ({ durationMs: Number(typed) * 1_000 }),
 };
 
 /**
@@ -49,11 +49,11 @@ type Values = Readonly<Record<string, string>>;
 /** Returns the fault that the form describes. The chaos service validates it. */
 export function faultOf(kind: FaultKind, values: Values): FaultInput {
   const filled = {};
-  for (const { name, type, read } of [...faultTypeOf(kind).form.fields, duration]) {
+  for (const { name, type, toFaultFields } of [...faultTypeOf(kind).form.fields, duration]) {
     const typed = (values[name] ?? '').trim();
     if (typed === '' || (type === 'flag' && typed !== 'true')) continue;
     const value = type === 'number' ? Number(typed) : typed;
-    Object.assign(filled, read?.(typed) ?? { [name]: type === 'flag' ? true : value });
+    Object.assign(filled, toFaultFields?.(typed) ?? { [name]: type === 'flag' ? true : value });
   }
   return { kind, ...Object.fromEntries(Object.entries(filled).filter(([, value]) => value !== undefined)) };
 }

@@ -109,18 +109,18 @@ export class Feed<Item extends { readonly key: string }> {
 
   async #listAndWatch(): Promise<void> {
     const { signal } = this.#attempt;
-    const isRead = await this.#read(signal);
+    const isListedByApi = await this.#loadList(signal);
     if (signal.aborted) return;
-    if (isRead) this.#watch();
+    if (isListedByApi) this.#watch();
     else this.#retryLater(() => void this.#listAndWatch());
   }
 
   async #readOnce(): Promise<void> {
-    await this.#read(this.#attempt.signal);
+    await this.#loadList(this.#attempt.signal);
   }
 
   /** Returns whether an apiserver has sent the list. */
-  async #read(signal: AbortSignal): Promise<boolean> {
+  async #loadList(signal: AbortSignal): Promise<boolean> {
     const cancelPreview = later(() => void this.#preview(signal), slowReadMs);
     try {
       if (await this.#readApi(signal)) return true;

@@ -16,11 +16,11 @@ export interface ClusterWorker {
  * Support is detected by checking whether the browser reads the option.
  */
 export const workersOutliveReloads = ((): boolean => {
-  let isRead = false;
+  let wasOptionRead = false;
   const options = {
     name: '',
     get extendedLifetime() {
-      isRead = true;
+      wasOptionRead = true;
       return true;
     },
   };
@@ -31,7 +31,7 @@ export const workersOutliveReloads = ((): boolean => {
     if (!(error instanceof DOMException)) throw error;
   }
   // Browsers block shared workers when cookies and site data are disabled.
-  return isRead && navigator.cookieEnabled;
+  return wasOptionRead && navigator.cookieEnabled;
 })();
 
 export function openWorker(

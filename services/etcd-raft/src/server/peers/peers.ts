@@ -149,12 +149,12 @@ export class PeerLinks {
       payload: new ByteWriter(10).bigUint(id).finish(),
     });
     return {
-      enqueue: async (entry) => readApplied(await callPeer(method.enqueue, { head: null, payload: entry })),
-      leaseKeepAlive: async (id) => readLeaseTime(await callPeer(method.leaseKeepAlive, leaseIdMessage(id))),
-      leaseTimeToLive: async (id) => readLeaseTime(await callPeer(method.leaseTimeToLive, leaseIdMessage(id))),
+      enqueue: async (entry) => decodeAppliedEntry(await callPeer(method.enqueue, { head: null, payload: entry })),
+      leaseKeepAlive: async (id) => decodeLeaseTtl(await callPeer(method.leaseKeepAlive, leaseIdMessage(id))),
+      leaseTimeToLive: async (id) => decodeLeaseTtl(await callPeer(method.leaseTimeToLive, leaseIdMessage(id))),
       changeMembership: async (changes, context) => {
         const head = changes.map(({ type, id }) => ({ type, id }));
-        return readApplied(await callPeer(method.changeMembership, { head, payload: context }));
+        return decodeAppliedEntry(await callPeer(method.changeMembership, { head, payload: context }));
       },
     };
   }
@@ -251,7 +251,7 @@ function writeApplied({ index, revision, txn }: Applied): Message {
   return { head: [index, revision], payload };
 }
 
-function readApplied({ head, payload }: Message): Applied {
+function decodeAppliedEntry({ head, payload }: Message): Applied {
   const [index, revision] = readNumbers(head);
   if (payload.byteLength === 0) return { index, revision };
   const { succeeded, responses } = decodeTxnResponse(payload);
@@ -262,7 +262,7 @@ function writeLeaseTime({ ttl, grantedTtl }: LeaseTime): Message {
   return { head: [ttl, grantedTtl], payload: noBytes };
 }
 
-function readLeaseTime({ head }: Message): LeaseTime {
+function decodeLeaseTtl({ head }: Message): LeaseTime {
   const [ttl, grantedTtl] = readNumbers(head);
   return { ttl, grantedTtl };
 }

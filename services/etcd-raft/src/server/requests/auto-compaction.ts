@@ -78,7 +78,7 @@ export class AutoCompactor {
 /**
  * Parses `1h`, `30m`, `10s`, or a number, which means hours (periodic) or revisions. Throws for other values.
  */
-export function readAutoCompaction(mode: string, retention: string): AutoCompaction {
+export function parseAutoCompaction(mode: string, retention: string): AutoCompaction {
   if (mode !== 'periodic' && mode !== 'revision')
     throw new Error(`--auto-compaction-mode is periodic or revision, not '${mode}'`);
   if (/^0*$/.test(retention)) return { mode: 'off' };

@@ -69,7 +69,7 @@ export function storeService({ server, leaderElsewhere }: StoreServiceOptions): 
         return withLeaderHint(encodeTxnResponse(await server.txn(request.payload, caller)));
       }),
       'store.compact': handler(async ({ head }, caller) => {
-        await server.compact(readCompact(head), caller);
+        await server.compact(parseCompactRequest(head), caller);
         return withLeaderHint(noBytes);
       }),
       'store.leaseGrant': handler(async (request, caller) =>
@@ -139,7 +139,7 @@ class WireCaller implements Caller {
   }
 }
 
-function readCompact(head: unknown): { readonly revision: number; readonly physical: boolean } {
+function parseCompactRequest(head: unknown): { readonly revision: number; readonly physical: boolean } {
   const field = (name: string): unknown => propertiesOf(head)[name];
   const revision = field('revision');
   if (typeof revision !== 'number' || !Number.isSafeInteger(revision) || revision < 1)

@@ -30,7 +30,7 @@ export async function listRunsWithMessages(
   sandbox: PodSandbox,
 ): Promise<Runs> {
   const runs = await listRuns(runtime, sandbox);
-  const read = containersOf(pod).map(async (container) => {
+  const pendingEntries = containersOf(pod).map(async (container) => {
     const withMessages = (runs.get(container.name) ?? []).map(async (run) => {
       if (run.state !== 'CONTAINER_EXITED') return run;
       const path = terminationLogOf(sandbox, container.name, run.attempt);
@@ -40,5 +40,5 @@ export async function listRunsWithMessages(
     });
     return [container.name, await Promise.all(withMessages)] as const;
   });
-  return new Map(await Promise.all(read));
+  return new Map(await Promise.all(pendingEntries));
 }

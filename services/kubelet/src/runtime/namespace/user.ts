@@ -41,9 +41,9 @@ export async function identityOf(
   },
 ): Promise<Identity> {
   const { context, imageUser, rootfs, container } = options;
-  const read = async (path: string) =>
+  const readRootfsFile = async (path: string) =>
     rootfs === '' ? ((await readText(world, path)) ?? '') : textWithin(rootfs, path);
-  const users = parseEntries(await read('/etc/passwd'));
+  const users = parseEntries(await readRootfsFile('/etc/passwd'));
   // runAsUser replaces the image's group too.
   const [userText = '', groupText = ''] = context?.runAsUser === undefined ? imageUser.split(':') : [];
   const userNamed = (text: string) => users.find(([name]) => name === text);
@@ -71,7 +71,7 @@ export async function identityOf(
     );
   }
   const row = users.find(([, , id]) => id === String(uid));
-  const groups = parseEntries(await read('/etc/group'));
+  const groups = parseEntries(await readRootfsFile('/etc/group'));
   let gid = context?.runAsGroup ?? numberOf(groupText);
   if (gid === undefined && groupText !== '') {
     gid = numberOf(groups.find(([name]) => name === groupText)?.[2] ?? '');

@@ -76,9 +76,9 @@ function outputOf(world: World, { directory, status }: AttachOptions, detached: 
     const reader = new LogReader(world, `${directory}/log`);
     await reader.seekTail(0);
     await reader.close(); // Do not hold the file open while waiting for a reader.
-    return read(reader, streamName);
+    return readStream(reader, streamName);
   };
-  const read = async function* (reader: LogReader, streamName: LogStream): AsyncGenerator<Uint8Array> {
+  const readStream = async function* (reader: LogReader, streamName: LogStream): AsyncGenerator<Uint8Array> {
     let hasExited = false;
     try {
       while (!detached.aborted) {

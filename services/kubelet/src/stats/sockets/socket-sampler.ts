@@ -115,12 +115,12 @@ export class SocketSampler {
       }))
       .sort((a, b) => b.reader.readingsSinceScan - a.reader.readingsSinceScan);
     this.#readers = new Map(namespaces.map(({ path, reader }) => [path, reader]));
-    const reads = await Promise.allSettled(
+    const readResults = await Promise.allSettled(
       namespaces.map(async ({ id, reader }, index) =>
         byPod.set(id, await reader.read({ scan: index < scansPerSample })),
       ),
     );
-    const failure = reads.find((read) => read.status === 'rejected');
+    const failure = readResults.find((read) => read.status === 'rejected');
     if (failure !== undefined && byPod.size === 0) throw failure.reason;
     return byPod;
   }

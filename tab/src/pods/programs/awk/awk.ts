@@ -28,7 +28,7 @@ export async function awk(task: Task, args: readonly string[]): Promise<number> 
   const interpreter = new Machine(task.stdout);
   applyOptions(interpreter, options);
   const hasExited = interpreter.runAll(begin) === 'exit';
-  if (!hasExited && rules.length + end.length > 0) await readInput(task, options.positionals, interpreter, rules);
+  if (!hasExited && rules.length + end.length > 0) await processInput(task, options.positionals, interpreter, rules);
   interpreter.runAll(end);
   return interpreter.exitCode;
 }
@@ -49,7 +49,7 @@ function applyOptions({ memory }: Machine, options: Options): void {
   }
 }
 
-async function readInput(
+async function processInput(
   task: Task,
   fileNames: readonly string[],
   interpreter: Machine,

@@ -52,14 +52,14 @@ interface StatePair {
 }
 
 /** Loads an object's before and after states, and reloads them whenever `key` changes. */
-function useStatePair(key: string, read: (signal: AbortSignal) => Promise<State | undefined>[]) {
+function useStatePair(key: string, loadStates: (signal: AbortSignal) => Promise<State | undefined>[]) {
   const [pair, setPair] = useState<StatePair | undefined>(undefined);
   const [error, setError] = useState<Error | undefined>(undefined);
   useEffect(() => {
     const unmounted = new AbortController();
     setPair(undefined);
     setError(undefined);
-    Promise.all(read(unmounted.signal)).then(
+    Promise.all(loadStates(unmounted.signal)).then(
       ([before, after]) => setPair({ before, after }),
       (failure: unknown) => {
         if (!unmounted.signal.aborted)

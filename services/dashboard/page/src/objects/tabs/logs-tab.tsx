@@ -134,7 +134,7 @@ function useLog(pod: JsonObject, options: LogOptions) {
     };
     const scheduleDraw = () => scheduleRender(draw);
     const lines = new LogLines(linesMax, options.timestamps);
-    const read = async (): Promise<void> => {
+    const streamLog = async (): Promise<void> => {
       const { container, previous, follow } = options;
       const query = { container, previous, follow, timestamps: true, ...lines.nextQuery };
       try {
@@ -148,12 +148,12 @@ function useLog(pod: JsonObject, options: LogOptions) {
         if (lines.lines().length === 0)
           setError(failure instanceof Error ? failure : new Error(String(failure)));
       }
-      if (follow) cancel = later(() => void read(), reconnectMs);
+      if (follow) cancel = later(() => void streamLog(), reconnectMs);
     };
     log.current = lines;
     setState('opening');
     setError(undefined);
-    if (options.container !== '') void read();
+    if (options.container !== '') void streamLog();
     return () => {
       unmounted.abort();
       cancel();

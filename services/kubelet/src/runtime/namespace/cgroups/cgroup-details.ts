@@ -1,10 +1,10 @@
 import type { ContainerDetails, Pressure, Stalls } from '../../cri-stats.js';
 
 /** Returns the content of a file of a container's cgroup, or '' if there is none. */
-type Read = (file: string) => Promise<string>;
+type ReadCgroupFile = (file: string) => Promise<string>;
 
 /** Returns a function that looks up a number in a file with lines of `NAME NUMBER`. */
-async function readKeyValues(read: Read, file: string) {
+async function readKeyValues(read: ReadCgroupFile, file: string) {
   const pairs = (await read(file)).split('\n').map((line) => line.split(' '));
   return (name: string, divisor = 1): number | undefined => {
     const value = pairs.find(([key]) => key === name)?.[1];
@@ -12,17 +12,17 @@ async function readKeyValues(read: Read, file: string) {
   };
 }
 
-async function readNumber(read: Read, file: string): Promise<number | undefined> {
+async function readNumber(read: ReadCgroupFile, file: string): Promise<number | undefined> {
   const text = await read(file);
   return text === '' ? undefined : Number(text);
 }
 
 /** Reads the files that cAdvisor reads (the kernel's admin-guide/cgroup-v1 and cgroup-v2). */
-export function cgroupDetails(version: 1 | 2, read: Read): Promise<ContainerDetails> {
+export function cgroupDetails(version: 1 | 2, read: ReadCgroupFile): Promise<ContainerDetails> {
   return version === 1 ? detailsOfV1(read) : detailsOfV2(read);
 }
 
-async function detailsOfV1(read: Read): Promise<ContainerDetails> {
+async function detailsOfV1(read: ReadCgroupFile): Promise<ContainerDetails> {
   const ticks = await readKeyValues(read, 'cpuacct.stat');
   const cpu = await readKeyValues(read, 'cpu.stat');
   const memory = await readKeyValues(read, 'memory.stat');
@@ -45,7 +45,7 @@ async function detailsOfV1(read: Read): Promise<ContainerDetails> {
   };
 }
 
-async function detailsOfV2(read: Read): Promise<ContainerDetails> {
+async function detailsOfV2(read: ReadCgroupFile): Promise<ContainerDetails> {
   const cpu = await readKeyValues(read, 'cpu.stat');
   const memory = await readKeyValues(read, 'memory.stat');
   const events = await readKeyValues(read, 'memory.events');
@@ -69,7 +69,7 @@ async function detailsOfV2(read: Read): Promise<ContainerDetails> {
 }
 
 /** Reads the pressure files of cgroup v2 (the kernel's accounting/psi). Leaves out those that are absent. */
-export async function cgroupPressure(read: Read): Promise<Pressure> {
+export async function cgroupPressure(read: ReadCgroupFile): Promise<Pressure> {
   const pressure: Pressure = {};
   for (const resource of ['cpu', 'memory', 'io'] as const) {
     const text = await read(`${resource}.pressure`);

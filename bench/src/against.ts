@@ -151,6 +151,6 @@ function formatTable(result: Result): string {
       ...[median(ratios), Math.min(...ratios), Math.max(...ratios)].map((ratio) => ratio.toFixed(2)),
     );
   });
-  const head = line('', result.commit, result.against, 'ratio', 'lowest', 'highest');
-  return [head, ...lines, `A ratio above 1 favours this checkout. ${result.machine}`].join('\n');
+  const headerRow = line('', result.commit, result.against, 'ratio', 'lowest', 'highest');
+  return [headerRow, ...lines, `A ratio above 1 favours this checkout. ${result.machine}`].join('\n');
 }

@@ -23,9 +23,9 @@ export function outcomeLines(outcome: Outcome, { self, show }: { self: boolean; 
   const verdict = verdictOf(outcome, self);
   const labels = new Set(differences.map(({ path }) => path[0])).size;
   const records = `${labels === 0 ? '' : `${labels} of `}${Object.keys(expected).length} records`;
-  const head = `${verdict.padEnd(8)}${scenario.name} (${records}, ${(tookMs / 1000).toFixed(1)} s)`;
-  if (verdict === 'known') return [`${head}: ${scenario.divergence}`];
-  if (verdict === 'broken') return [head, `  on Kubernetes, ${defectOf(expected)}`];
+  const headline = `${verdict.padEnd(8)}${scenario.name} (${records}, ${(tookMs / 1000).toFixed(1)} s)`;
+  if (verdict === 'known') return [`${headline}: ${scenario.divergence}`];
+  if (verdict === 'broken') return [headline, `  on Kubernetes, ${defectOf(expected)}`];
   const distinct = withoutRepetitions(differences);
   const shown = distinct.slice(0, show).flatMap((difference) => {
     const [reference, candidate] = excerpts(difference);
@@ -36,7 +36,7 @@ export function outcomeLines(outcome: Outcome, { self, show }: { self: boolean; 
     ];
   });
   return [
-    head,
+    headline,
     ...shown,
     ...(distinct.length > show ? [`  and ${distinct.length - show} more (--show N)`] : []),
   ];

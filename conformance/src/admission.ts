@@ -36,12 +36,12 @@ function clientConfig(lab: Lab, name: string, respond: Hook['answer']): ClientCo
     const request = fieldAt(review, 'request') as AdmissionRequest;
     const verdict = await respond(request);
     const { uid } = request;
-    const head = { apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview' };
+    const typeMeta = { apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview' };
     if ('refuse' in verdict)
-      return { ...head, response: { uid, allowed: false, status: { message: verdict.refuse } } };
+      return { ...typeMeta, response: { uid, allowed: false, status: { message: verdict.refuse } } };
     const patch = Buffer.from(JSON.stringify(verdict.patch ?? [])).toString('base64');
     const changes = verdict.patch === undefined ? {} : { patchType: 'JSONPatch', patch };
-    return { ...head, response: { uid, allowed: true, ...changes } };
+    return { ...typeMeta, response: { uid, allowed: true, ...changes } };
   });
 }
 

@@ -41,10 +41,10 @@ export function parseTranscript(text: string): Step[] {
   const steps: { -readonly [Key in keyof Step]: Step[Key] }[] = [];
   let expected: string[] = [];
   text.split('\n').forEach((line, index) => {
-    const head = /^\$(~?)(?:\[([\d.]*)([+-]?)([\d.]*)\])? (.*)$/.exec(line);
+    const commandMatch = /^\$(~?)(?:\[([\d.]*)([+-]?)([\d.]*)\])? (.*)$/.exec(line);
     const last = steps.at(-1);
-    if (head !== null) {
-      const [, mark, first = '', sign = '', second = '', command = ''] = head;
+    if (commandMatch !== null) {
+      const [, mark, first = '', sign = '', second = '', command = ''] = commandMatch;
       expected = [];
       steps.push({
         line: index + 1,

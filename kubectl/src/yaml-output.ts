@@ -33,10 +33,10 @@ function renderValue(value: unknown, indent: string, column: number): string {
     return value.map((item) => `- ${renderValue(item, inner, inner.length)}`).join(`\n${indent}`) || '[]';
   if (!isObject(value)) return jsonPathText(value);
   const entry = (key: string) => {
-    const head = `${key.includes('\n') ? doubleQuoted(key) : scalar(key, '', Number.NEGATIVE_INFINITY)}:`;
+    const keyText = `${key.includes('\n') ? doubleQuoted(key) : scalar(key, '', Number.NEGATIVE_INFINITY)}:`;
     const item = value[key];
-    if (Array.isArray(item) && item.length > 0) return `${head}\n${indent}${renderValue(item, indent, 0)}`;
-    return `${head}${keysOf(item).length > 0 ? `\n${inner}` : ' '}${renderValue(item, inner, indent.length + head.length + 1)}`;
+    if (Array.isArray(item) && item.length > 0) return `${keyText}\n${indent}${renderValue(item, indent, 0)}`;
+    return `${keyText}${keysOf(item).length > 0 ? `\n${inner}` : ' '}${renderValue(item, inner, indent.length + keyText.length + 1)}`;
   };
   return keysOf(value).sort(compareNaturally).map(entry).join(`\n${indent}`) || '{}';
 }

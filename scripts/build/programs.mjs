@@ -67,11 +67,11 @@ function loadingModule({ name, fileName, exports }) {
     name === 'library'
       ? [`export const { ${exports.join(', ')} } = ${load}`]
       : [`require('./${loader}')${withLimitedInlining.includes(name) ? '.limitInlining()' : ''};`, load];
-  const head = [
+  const preamble = [
     "import { createRequire } from 'node:module';",
     'const require = createRequire(import.meta.url);',
   ];
-  return [...head, ...body, ''].join('\n');
+  return [...preamble, ...body, ''].join('\n');
 }
 
 /**

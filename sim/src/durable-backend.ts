@@ -6,7 +6,7 @@ import {
   type MetaMap,
   readRecord,
   recordBytes,
-  recordHeadBytes,
+  recordHeaderBytes,
   type Version,
   writeRecord,
 } from '@kubelab/etcd-raft';
@@ -96,7 +96,7 @@ export class DurableBackend implements Backend {
     this.#durableIndex = state.appliedIndex;
     const versions = [...records.values()].map((record) => {
       const version = readRecord(record);
-      this.#memory.add(version, [record.subarray(recordHeadBytes)]);
+      this.#memory.add(version, [record.subarray(recordHeaderBytes)]);
       return version;
     });
     return { state, versions: versions.sort((a, b) => a.main - b.main || a.sub - b.sub) };

@@ -62,6 +62,6 @@ function table(rows: readonly Row[], about: { readonly machine: string; readonly
   const lines = rows.map(
     ({ when, heldBytes, residentBytes }) => when.padEnd(14) + mib(heldBytes) + mib(residentBytes),
   );
-  const head = `${'MiB'.padEnd(14)}${'held'.padStart(10)}${'resident'.padStart(10)}`;
-  return `${[`embedded cluster: ${churnTitle}`, head, ...lines].join('\n')}\n${about.machine}, commit ${about.commit}\n`;
+  const headerRow = `${'MiB'.padEnd(14)}${'held'.padStart(10)}${'resident'.padStart(10)}`;
+  return `${[`embedded cluster: ${churnTitle}`, headerRow, ...lines].join('\n')}\n${about.machine}, commit ${about.commit}\n`;
 }

@@ -78,6 +78,6 @@ function table(rows: readonly Row[], about: { readonly machine: string; readonly
       bytes.map((amount) => (amount / 2 ** 20).toFixed(0)),
     );
   });
-  const head = line('MiB', ['store', 'apiserver', 'store, own', 'apiserver, own']);
-  return `${[churnTitle, head, ...lines].join('\n')}\n${about.machine}, commit ${about.commit}\n`;
+  const headerRow = line('MiB', ['store', 'apiserver', 'store, own', 'apiserver, own']);
+  return `${[churnTitle, headerRow, ...lines].join('\n')}\n${about.machine}, commit ${about.commit}\n`;
 }

@@ -32,8 +32,8 @@ export class SteadyReport {
         mib(diskBytes.get(name)),
       ]),
     );
-    const head = row('MiB', [...memoryColumns.map(([title]) => title), 'open files', 'disk']);
-    this.#print({ when, usage, diskBytes }, [when, head, ...rows, '']);
+    const headerRow = row('MiB', [...memoryColumns.map(([title]) => title), 'open files', 'disk']);
+    this.#print({ when, usage, diskBytes }, [when, headerRow, ...rows, '']);
   }
 
   summary(phases: Phases, about: { readonly machine: string; readonly commit: string }): void {

@@ -145,6 +145,6 @@ function formatReport({ machine, commit, results }: Report): string {
       goal.toFixed(1).padStart(6),
     ].join(''),
   );
-  const head = `${' '.repeat(35)}HAProxy  kube-proxy  ratio  per CPU time  goal`;
-  return `${machine}, ${commit}, ${clients} clients\n${head}\n${lines.join('\n')}\n`;
+  const headerRow = `${' '.repeat(35)}HAProxy  kube-proxy  ratio  per CPU time  goal`;
+  return `${machine}, ${commit}, ${clients} clients\n${headerRow}\n${lines.join('\n')}\n`;
 }

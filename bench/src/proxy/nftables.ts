@@ -215,6 +215,6 @@ export function formatNftablesResults(results: readonly KernelResult[] | string)
       ratio.toFixed(2).padStart(7),
     ].join(''),
   );
-  const head = `${'between pods'.padEnd(35)}HAProxy    nftables  ratio`;
-  return `${head}\n${lines.join('\n')}\n`;
+  const headerRow = `${'between pods'.padEnd(35)}HAProxy    nftables  ratio`;
+  return `${headerRow}\n${lines.join('\n')}\n`;
 }

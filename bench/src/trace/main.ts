@@ -187,8 +187,8 @@ function report({ root, json }: TraceBenchOptions, figures: readonly Measurement
     const more = `${signed(morePercent.median).padStart(6)} % (95 %: ${signed(from)} to ${signed(to)})`;
     return `${row.padEnd(18)} ${variant.padEnd(20)} ${rate} ${cpu}  ${more}`;
   });
-  const head = `${about.machine}, commit ${about.commit}, ${about.rounds} rounds of one slice each by turns, ${clients} clients; % against off`;
-  process.stdout.write(`${[head, ...lines].join('\n')}\n`);
+  const headerLine = `${about.machine}, commit ${about.commit}, ${about.rounds} rounds of one slice each by turns, ${clients} clients; % against off`;
+  process.stdout.write(`${[headerLine, ...lines].join('\n')}\n`);
 }
 
 function signed(percent: number): string {

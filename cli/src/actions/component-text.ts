@@ -39,11 +39,11 @@ export function statusTable(terminal: Terminal, components: readonly ComponentSt
     String(component.restarts),
     component.memoryBytes === null ? '-' : `${Math.round(component.memoryBytes / 2 ** 20)} MiB`,
   ]);
-  const [head = '', ...lines] = columns([header, ...rows]);
+  const [headerLine = '', ...lines] = columns([header, ...rows]);
   const states = components.map(displayState);
   const painted = lines.map((line, index) => {
     const state = states[index];
     return state === undefined ? line : line.replace(state, styled(terminal, stateStyles[state], state));
   });
-  return [styled(terminal, 'bold', head), ...painted];
+  return [styled(terminal, 'bold', headerLine), ...painted];
 }

@@ -98,11 +98,11 @@ function textAfterHelp(command: Command): string {
 }
 
 /** Returns one block, or none if there are no rows. */
-function table(head: readonly string[], rows: readonly (readonly string[])[]): string[] {
+function table(headings: readonly string[], rows: readonly (readonly string[])[]): string[] {
   if (rows.length === 0) return [];
   const line = (cells: readonly string[]) =>
     `| ${cells.map((cell) => cell.replaceAll('|', '\\|').replace(/\s*\n\s*/g, ' ')).join(' | ')} |`;
-  return [[head, head.map(() => '---'), ...rows].map(line).join('\n')];
+  return [[headings, headings.map(() => '---'), ...rows].map(line).join('\n')];
 }
 
 function fenced(text: string): string {

@@ -16,7 +16,7 @@ import {
   version,
   webhookConversion,
 } from '../scenarios/registry/parts.js';
-import { head } from '../scenarios/usage/parts.js';
+import { header } from '../scenarios/usage/parts.js';
 import { withWebhook } from '../scenarios/usage/webhooks.js';
 import type { RandomChoice } from './pick.js';
 
@@ -115,7 +115,7 @@ export function webhookScript(pick: RandomChoice): ScriptMaker {
     const hooks = (type === 'Mutating' ? pick(['a'], ['a', 'b']) : ['c']).map((hookName) =>
       hook(type, hookName),
     );
-    const object = `{${head('admissionregistration.k8s.io/v1', `${type}WebhookConfiguration`, name)}, webhooks: [${hooks}]}`;
+    const object = `{${header('admissionregistration.k8s.io/v1', `${type}WebhookConfiguration`, name)}, webhooks: [${hooks}]}`;
     return pick(true, true, true, false) ? `APPLY ${path}?fieldManager=a quiet ${object}` : `DELETE ${path}`;
   };
   const write = () => {
@@ -192,7 +192,7 @@ export function managerScript(pick: RandomChoice): ScriptMaker {
   const nextStep = () => {
     const spec = `${maybe(`hostPID: ${pick(true, false)}`)}${maybe(`nodeSelector: {${pick('', 'a: a', 'b: b')}}`)}`;
     const containers = pick(['a'], ['a'], ['b', 'a']).map(container);
-    const body = `{${head('v1', 'PodTemplate', 'a')}, template: {spec: {${spec}containers: [${containers}]}}}`;
+    const body = `{${header('v1', 'PodTemplate', 'a')}, template: {spec: {${spec}containers: [${containers}]}}}`;
     const [verb, force] = pick(
       ['APPLY', ''],
       ['APPLY', ''],

@@ -96,8 +96,8 @@ export const customResources: readonly Behaviour[] = [
 const strict = { fieldValidation: 'Strict', fieldManager: 'lab', force: 'true' };
 
 function applyStrictly(lab: Lab, name: string, body: object | string): Promise<ApiObject> {
-  const head = { apiVersion: `${groupOf(lab)}/v1`, kind: 'Lab' };
-  const manifest = typeof body === 'string' ? body : { ...head, metadata: { name }, ...body };
+  const header = { apiVersion: `${groupOf(lab)}/v1`, kind: 'Lab' };
+  const manifest = typeof body === 'string' ? body : { ...header, metadata: { name }, ...body };
   return lab.patch('labs', name, manifest, { type: 'apply', query: strict });
 }
 
@@ -107,13 +107,13 @@ function badDeployment(metadata: object, spec: string): string {
     metadata: { labels: { app: 'web' } },
     spec: { containers: [{ name: 'main', image: 'busybox' }] },
   };
-  const head = JSON.stringify({
+  const header = JSON.stringify({
     apiVersion: 'apps/v1',
     kind: 'Deployment',
     metadata: { name: 'web', ...metadata },
   });
   const inner = JSON.stringify({ selector: { matchLabels: { app: 'web' } }, template });
-  return `${head.slice(0, -1)},"spec":{${spec}${inner.slice(1)}}`;
+  return `${header.slice(0, -1)},"spec":{${spec}${inner.slice(1)}}`;
 }
 
 export const strictness: readonly Behaviour[] = [
@@ -134,8 +134,8 @@ export const strictness: readonly Behaviour[] = [
   }),
   check('strict apply refuses a key that is there twice', async (lab) => {
     await define(lab, [{ name: 'v1' }]);
-    const head = `apiVersion: ${groupOf(lab)}/v1\nkind: Lab\nmetadata:\n  name: one\n`;
-    const request = applyStrictly(lab, 'one', `${head}spec:\n  foo: a\n  foo: b\n`);
+    const header = `apiVersion: ${groupOf(lab)}/v1\nkind: Lab\nmetadata:\n  name: one\n`;
+    const request = applyStrictly(lab, 'one', `${header}spec:\n  foo: a\n  foo: b\n`);
     await lab.refused(400, /line \d+: key "foo" already set in map/, request);
   }),
   check('strict creation names unknown and duplicate fields', async (lab) => {

@@ -87,11 +87,11 @@ export const auth: readonly Behaviour[] = [
     const { kid, alg } = decodeJwtPart(token, 0) as { kid: string; alg: string };
     const jwk = (keys as (JsonWebKey & { kid: string })[]).find((candidate) => candidate.kid === kid);
     if (jwk === undefined) throw new Error(`no key ${kid} in ${formatValue(keys)}`);
-    const [head, body, signature = ''] = token.split('.');
+    const [jwtHeader, body, signature = ''] = token.split('.');
     const key = { key: createPublicKey({ key: jwk, format: 'jwk' }), dsaEncoding: 'ieee-p1363' as const };
     const isValid = verify(
       `sha${alg.slice(2)}`,
-      Buffer.from(`${head}.${body}`),
+      Buffer.from(`${jwtHeader}.${body}`),
       key,
       Buffer.from(signature, 'base64url'),
     );

@@ -172,7 +172,7 @@ function apiTextOf({ api, probes }: ContractRow): string {
 
 /** Replaces the table in the text of docs/faults/nodes-and-pods.md. */
 export function withContractTable(page: string): string {
-  const head = [
+  const headings = [
     '`chaos inject`',
     'New connection',
     'Busy connection',
@@ -185,6 +185,6 @@ export function withContractTable(page: string): string {
     const outcomes = [fresh, busy, idle, healed].map((outcome) => (outcome ? outcomeTexts[outcome] : '-'));
     return [`\`${commandOf(row, { node: 'node-2', pod: 'db-0' })}\``, ...outcomes, apiTextOf(row)];
   });
-  const table = [head, head.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |\n`).join('');
+  const table = [headings, headings.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |\n`).join('');
   return page.replace(/^\| `chaos inject` \|.*\n(\|.*\n)*/m, table);
 }

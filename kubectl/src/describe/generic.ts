@@ -43,8 +43,8 @@ export function eventLines(events: readonly EventFields[], nowMs: number): Lines
       message?.trim(),
     ].join('\t');
   });
-  const head = ['Type\tReason\tAge\tFrom\tMessage', '----\t------\t----\t----\t-------'];
-  return section('Events', [rows.length > 0 && head, rows], none);
+  const headerLines = ['Type\tReason\tAge\tFrom\tMessage', '----\t------\t----\t----\t-------'];
+  return section('Events', [rows.length > 0 && headerLines, rows], none);
 }
 
 export function fieldLines(fields: Record<string, unknown>): Lines {

@@ -1,15 +1,15 @@
 import t from 'tap';
 import { parseFirstDocument, parseManifests, yamlNodes } from '../src/index.js';
 
-const head = 'apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n';
+const configMapHeader = 'apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n';
 
 t.test('copy-and-paste mistakes in YAML are reported with their line number', async (t) => {
   const cases = [
-    [`${head}data:\n\u00a0\u00a0a: b\n`, 6, /indented with a no-break space/],
-    [`${head}data:\u00a0{}\nimmutable: true\n`, 5, /no-break space/],
-    [`\`\`\`yaml\n${head}\`\`\`\n`, 1, /Markdown fence/],
-    [`${head}data:\n  a: |\n    {{ fine }}\n  b: {{ .Values.x }}\n`, 8, /placeholder/],
-    [`${head}<<<<<<< HEAD\ndata: {}\n`, 5, /merge conflict/],
+    [`${configMapHeader}data:\n\u00a0\u00a0a: b\n`, 6, /indented with a no-break space/],
+    [`${configMapHeader}data:\u00a0{}\nimmutable: true\n`, 5, /no-break space/],
+    [`\`\`\`yaml\n${configMapHeader}\`\`\`\n`, 1, /Markdown fence/],
+    [`${configMapHeader}data:\n  a: |\n    {{ fine }}\n  b: {{ .Values.x }}\n`, 8, /placeholder/],
+    [`${configMapHeader}<<<<<<< HEAD\ndata: {}\n`, 5, /merge conflict/],
   ] as const;
   for (const parse of [parseManifests, parseFirstDocument, yamlNodes])
     for (const [text, line, reason] of cases)
@@ -19,8 +19,8 @@ t.test('copy-and-paste mistakes in YAML are reported with their line number', as
 t.test(
   'block scalars may contain any pasted text, and each document may have a byte order mark',
   async (t) => {
-    const [object] = parseManifests(`${head}data:\n  a: |\n    \u00a0b: {{ c }}\n    \`\`\`\n`);
+    const [object] = parseManifests(`${configMapHeader}data:\n  a: |\n    \u00a0b: {{ c }}\n    \`\`\`\n`);
     t.strictSame(object?.data, { a: '\u00a0b: {{ c }}\n```\n' });
-    t.equal(parseManifests(`${head}---\n\ufeff${head}\ufeff---\n${head}`).length, 3);
+    t.equal(parseManifests(`${configMapHeader}---\n\ufeff${configMapHeader}\ufeff---\n${configMapHeader}`).length, 3);
   },
 );

@@ -29,11 +29,11 @@ t.test('the generated API tables match the pinned inputs and have no manual edit
   const tableNames = ['go-fields', 'go-names', 'minors', 'resources', 'schema', 'types'];
   const paths = tableNames.map((name) => `packages/api/src/generated/${name}.ts`);
   for (const path of [...paths, 'services/apiserver/src/protobuf/generated/messages.ts']) {
-    const [head, ...lines] = readRepoFile(path).split('\n');
+    const [headerLine, ...lines] = readRepoFile(path).split('\n');
     const sum = createHash('sha256')
       .update(inputs + lines.join('\n'))
       .digest('hex');
-    t.match(head, `Checksum: ${sum.slice(0, 16)}`, `${path} is as 'npm run import' wrote it`);
+    t.match(headerLine, `Checksum: ${sum.slice(0, 16)}`, `${path} is as 'npm run import' wrote it`);
   }
 });
 

@@ -113,9 +113,9 @@ export type SetUpEvent =
 /** The dependencies that the dashboard or the CLI provides to start an exercise. */
 export interface ExerciseCaller {
   /** Calls a unary method of chaos-0. */
-  call(method: string, head: object): Promise<unknown>;
+  call(method: string, params: object): Promise<unknown>;
   /** Calls a streaming method of chaos-0. The iteration throws if the stream fails. */
-  stream(method: string, head: object): AsyncIterable<SetUpEvent>;
+  stream(method: string, params: object): AsyncIterable<SetUpEvent>;
   /** Sends a PATCH to the API as the user. Rejects with the server's message unless the status is 2xx. */
   patch(request: {
     readonly path: string;

@@ -13,7 +13,7 @@ async function runTask(task: CallerTask) {
       async *stream() {
         yield { is: 'task', id: 't1', task };
       },
-      call: async (_method, head) => answers.push(head),
+      call: async (_method, params) => answers.push(params),
       patch: async ({ path }) => patched.push(path),
       onStep: () => undefined,
     },

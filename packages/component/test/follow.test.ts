@@ -4,10 +4,10 @@ import t from 'tap';
 import { type Feed, followFeed } from '../src/follow.js';
 
 t.test('without follow, a feed sends all existing records and then unsubscribes', async (t) => {
-  const heads: unknown[] = [];
+  const sentBatches: unknown[] = [];
   const stream: Pick<WireStream, 'signal' | 'send' | 'writable'> = {
     signal: new AbortController().signal,
-    send: ({ head }) => heads.push(head) > 0,
+    send: ({ head }) => sentBatches.push(head) > 0,
     writable: async () => undefined,
   };
   const recent = Array.from({ length: 4_500 }, (_, index) => index);
@@ -24,9 +24,9 @@ t.test('without follow, a feed sends all existing records and then unsubscribes'
   };
   await followFeed(createRealWorld({ host: '127.0.0.1' }), stream, feed, false);
   t.strictSame(
-    heads.flat(),
+    sentBatches.flat(),
     recent.map((index) => ({ at: index })),
   );
-  t.equal(heads.length, 3, '4,500 records are sent in batches of up to 2,000');
+  t.equal(sentBatches.length, 3, '4,500 records are sent in batches of up to 2,000');
   t.equal(listeners, 0);
 });

@@ -137,8 +137,8 @@ export function encodeHost(host: string): Buffer {
   if (!host.includes(':')) return encode(fieldTags.dnsName, Buffer.from(host));
   // The URL parser converts an embedded IPv4 suffix such as `:1.2.3.4` to hexadecimal groups.
   const halves = new URL(`https://[${host}]`).hostname.slice(1, -1).split('::');
-  const [head = '', tail = ''] = halves.map((half) =>
+  const [leadingHex = '', tail = ''] = halves.map((half) =>
     half.replaceAll(/(\w+):?/g, (_, group: string) => group.padStart(4, '0')),
   );
-  return encode(fieldTags.ipAddress, hex(head.padEnd(32 - tail.length, '0') + tail));
+  return encode(fieldTags.ipAddress, hex(leadingHex.padEnd(32 - tail.length, '0') + tail));
 }

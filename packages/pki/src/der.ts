@@ -43,6 +43,6 @@ export function encode(tag: number, ...parts: readonly Uint8Array[]): Buffer {
   const length = parts.reduce((sum, part) => sum + part.length, 0);
   const digits: number[] = [];
   for (let rest = length; rest > 0; rest >>>= 8) digits.unshift(rest & 0xff);
-  const head = length < 0x80 ? [tag, length] : [tag, 0x80 | digits.length, ...digits];
-  return Buffer.concat([Uint8Array.from(head), ...parts]);
+  const header = length < 0x80 ? [tag, length] : [tag, 0x80 | digits.length, ...digits];
+  return Buffer.concat([Uint8Array.from(header), ...parts]);
 }

@@ -57,8 +57,8 @@ export function jsonWebKey({ kid, algorithm, publicKey }: VerifyingKey): Record<
 /** With `unsigned`, it returns a token without a signature (RFC 7519, 6), which verifyJwt() never accepts. */
 export function signJwt(key: SigningKey | 'unsigned', claims: JwtClaims): string {
   if (key === 'unsigned') return `${base64url('{"alg":"none"}')}.${base64url(JSON.stringify(claims))}.`;
-  const head = { alg: key.algorithm, kid: key.kid };
-  const signed = `${base64url(JSON.stringify(head))}.${base64url(JSON.stringify(claims))}`;
+  const header = { alg: key.algorithm, kid: key.kid };
+  const signed = `${base64url(JSON.stringify(header))}.${base64url(JSON.stringify(claims))}`;
   const signature = sign('sha256', Buffer.from(signed), {
     key: key.privateKey,
     dsaEncoding: 'ieee-p1363',
@@ -70,13 +70,13 @@ export function signJwt(key: SigningKey | 'unsigned', claims: JwtClaims): string
 export function verifyJwt(keys: readonly VerifyingKey[], token: string): JwtClaims | undefined {
   if (token.length > tokenBytesMax) return undefined;
   const parts = token.split('.');
-  const [head = '', body = '', signature = ''] = parts;
+  const [encodedHeader = '', body = '', signature = ''] = parts;
   if (parts.length !== 3 || signature === '') return undefined;
-  const header = decodePart(head);
+  const header = decodePart(encodedHeader);
   if (header === undefined) return undefined;
   const { alg, kid } = header;
   const candidates = keys.filter((key) => key.algorithm === alg && (kid === undefined || kid === key.kid));
-  const data = Buffer.from(`${head}.${body}`);
+  const data = Buffer.from(`${encodedHeader}.${body}`);
   const signatureBytes = Buffer.from(signature, 'base64url');
   const isValid = candidates.some(({ publicKey }) =>
     verify('sha256', data, { key: publicKey, dsaEncoding: 'ieee-p1363' }, signatureBytes),

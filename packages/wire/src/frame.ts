@@ -136,7 +136,7 @@ export class FrameBatch {
   #addWhole(frame: Frame): number {
     const message = 'message' in frame ? frame.message : undefined;
     const payload = message?.payload ?? noBytes;
-    const head = headOf(frame);
+    const head = encodeHead(frame);
     const texts = textFieldsOf(frame);
     const overheadBytes = 64 + head.byteLength + 3 * (texts.first.length + texts.second.length);
     if (overheadBytes + payload.byteLength > limits.messageBytesMax)
@@ -235,7 +235,7 @@ function carriesHead(frame: Frame): boolean {
 }
 
 /** An empty head means null, which is the most common value. */
-function headOf(frame: Frame): Uint8Array {
+function encodeHead(frame: Frame): Uint8Array {
   if ('message' in frame) return frame.message.head === null ? noHead : pack(frame.message.head);
   if (!('error' in frame)) return noHead;
   const { code, message, retryable, mayHaveExecuted, details } = frame.error;
@@ -365,7 +365,7 @@ class FrameReader extends ByteReader {
     return text === '' ? undefined : text;
   }
 
-  #head(): unknown {
+  #readHead(): unknown {
     const bytes = this.bytes();
     if (bytes.byteLength === 0) return null;
     try {
@@ -376,7 +376,7 @@ class FrameReader extends ByteReader {
   }
 
   #message(): Message {
-    const head = this.#head();
+    const head = this.#readHead();
     const { buffer, byteOffset } = this.buffer;
     const payload =
       this.offset === this.end ? noBytes : new Uint8Array(buffer, byteOffset + this.offset, this.end - this.offset);
@@ -384,7 +384,7 @@ class FrameReader extends ByteReader {
   }
 
   #failure(): WireError {
-    const fields = this.#head();
+    const fields = this.#readHead();
     if (!Array.isArray(fields)) throw new ProtocolError('the error of a frame is not a list');
     const [code, message, retryable, mayHaveExecuted, details]: unknown[] = fields;
     if (typeof code !== 'string' || typeof message !== 'string')

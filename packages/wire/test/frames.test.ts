@@ -14,8 +14,8 @@ const encode = (...frames: readonly Frame[]): Uint8Array => {
   return new Uint8Array(Buffer.concat(batch.take()));
 };
 const decode = (bytes: Uint8Array) => [...decodeFrames(bytes)].map(({ frame }) => frame);
-const head = fc.oneof(fc.constant(null), fc.boolean(), fc.integer(), fc.string(), fc.array(fc.integer()));
-const messages = fc.record({ head, payload: fc.uint8Array({ maxLength: 64 }) });
+const arbitraryHead = fc.oneof(fc.constant(null), fc.boolean(), fc.integer(), fc.string(), fc.array(fc.integer()));
+const messages = fc.record({ head: arbitraryHead, payload: fc.uint8Array({ maxLength: 64 }) });
 const ids = fc.integer({ min: 1, max: 2 ** 40 });
 const traces = fc.option(fc.stringMatching(/^00-[0-9a-f]{32}-[0-9a-f]{16}-01$/), { nil: undefined });
 const deadlines = fc.oneof(fc.integer({ min: 0, max: 1e9 }), fc.constant(Number.POSITIVE_INFINITY));

@@ -45,16 +45,16 @@ t.test('synced data survive a power cut', async (t) => {
 
 t.test('a power cut may keep, lose or tear unsynced writes, but never changes synced data', async (t) => {
   const tail = `${'x'.repeat(512)}${'y'.repeat(512)}`;
-  const head = 'h'.repeat(512);
+  const syncedText = 'h'.repeat(512);
   const outcomes = await afterCrash(async (disk) => {
-    const file = await createSynced(disk, head);
+    const file = await createSynced(disk, syncedText);
     await file.write(512, [bytes(tail)]);
   }, readTestFile);
-  for (const content of outcomes) t.ok(content.startsWith(head));
-  t.ok(outcomes.includes(head), 'lost');
-  t.ok(outcomes.includes(head + tail), 'kept');
+  for (const content of outcomes) t.ok(content.startsWith(syncedText));
+  t.ok(outcomes.includes(syncedText), 'lost');
+  t.ok(outcomes.includes(syncedText + tail), 'kept');
   t.ok(
-    outcomes.some((content) => content !== head && content !== head + tail),
+    outcomes.some((content) => content !== syncedText && content !== syncedText + tail),
     'torn',
   );
 });

@@ -8,7 +8,7 @@ import { pinToNode } from '../src/controllers/workloads/daemonset-plan.js';
 import {
   atSecond,
   deleting,
-  head,
+  baseObject,
   type Metadata,
   ofRevision,
   ownedBy,
@@ -18,7 +18,7 @@ import {
   workload,
 } from './scene.js';
 
-const set = { ...head('DaemonSet', 'web'), spec: workload };
+const set = { ...baseObject('DaemonSet', 'web'), spec: workload };
 const surge = { maxSurge: 1, maxUnavailable: 0 };
 /** Builds a pod from a name of the form NODE-REVISION: `a-old` runs on node a and has the old revision. */
 function daemonPod(name: string, state = 'Ready', metadata: Metadata = {}): Pod {
@@ -28,13 +28,13 @@ function daemonPod(name: string, state = 'Ready', metadata: Metadata = {}): Pod 
 
 /** Sets up the DaemonSet with the nodes a and b, and a node t that has a NoSchedule taint. */
 function sceneOf(spec: object, ...pods: Pod[]): Scene {
-  const tainted = { ...head('Node', 't'), spec: { taints: [{ key: 'k', effect: 'NoSchedule' }] } };
+  const tainted = { ...baseObject('Node', 't'), spec: { taints: [{ key: 'k', effect: 'NoSchedule' }] } };
   const revisions = revisionsOf(set, 'old', 'unused', 'spare', 'new');
   return new Scene(
     daemonSetController,
     { ...set, spec: { ...workload, ...spec } },
-    head('Node', 'a'),
-    head('Node', 'b'),
+    baseObject('Node', 'a'),
+    baseObject('Node', 'b'),
     tainted,
     ...revisions,
     ...pods,
@@ -122,7 +122,7 @@ t.test('the status counts nodes, and revisions that pods still use are not prune
     numberUnavailable: 1,
     observedGeneration: 1,
   });
-  await scene.put({ ...head('Node', 'a'), status: { phase: 'Running' } }).run();
+  await scene.put({ ...baseObject('Node', 'a'), status: { phase: 'Running' } }).run();
   t.equal(scene.status, undefined, 'a node status change triggers no reconciliation');
 });
 
@@ -142,7 +142,7 @@ t.test('failed pods are deleted after 0, 1, 2 and 4 s; a spec change resets the 
   await failAgain(daemonPod('a-new', 'Succeeded'));
   t.strictSame(await scene.run(), deletion);
   await failAgain();
-  t.strictSame(await scene.put({ ...set, ...head('DaemonSet', 'web', { generation: 2 }) }).run(), deletion);
+  t.strictSame(await scene.put({ ...set, ...baseObject('DaemonSet', 'web', { generation: 2 }) }).run(), deletion);
   t.match(scene.events, [
     /^FailedDaemonPod/,
     /^SuccessfulDelete/,

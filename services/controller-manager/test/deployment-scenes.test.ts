@@ -11,7 +11,7 @@ import { rolloutStatus, withPauseAndStart } from '../src/controllers/workloads/d
 import {
   atSecond,
   deleting,
-  head,
+  baseObject,
   type Metadata,
   ownedBy,
   podInState,
@@ -30,7 +30,7 @@ const deployment = (
   spec: object = {},
   status: Deployment['status'] = {},
   metadata: Metadata = {},
-): Deployment => ({ ...head('Deployment', 'web', metadata), spec: { ...workload, ...spec }, status });
+): Deployment => ({ ...baseObject('Deployment', 'web', metadata), spec: { ...workload, ...spec }, status });
 
 /**
  * Builds a fully available ReplicaSet that is named after its image. The image `new` matches the Deployment's
@@ -46,7 +46,7 @@ function setOf(
     Object.entries({ revision, ...extraAnnotations }).map(([key, value]) => [prefix + key, String(value)]),
   );
   return {
-    ...head('ReplicaSet', image, {
+    ...baseObject('ReplicaSet', image, {
       annotations,
       creationTimestamp: atSecond(revision - 99),
       ...ownedBy(deployment()),

@@ -6,16 +6,16 @@ import t from 'tap';
 import type { Controller } from '../src/controller.js';
 import { garbageCollector } from '../src/controllers/garbage-collector.js';
 import { namespaceController } from '../src/controllers/namespaces/namespace.js';
-import { deleting, head, ownedBy, Scene } from './scene.js';
+import { deleting, baseObject, ownedBy, Scene } from './scene.js';
 
 const apiService = (status: string) => ({
-  ...head('APIService', 'v1.a.io'),
+  ...baseObject('APIService', 'v1.a.io'),
   spec: { group: 'a.io', version: 'v1', service: { name: 'a' } },
   status: { conditions: [{ type: 'Available', status }] },
 });
 /** An object of the aggregated API a.io/v1, whose owner does not exist. */
 const widget = {
-  ...head('Secret', 'a', ownedBy(head('Secret', 'absent'))),
+  ...baseObject('Secret', 'a', ownedBy(baseObject('Secret', 'absent'))),
   apiVersion: 'a.io/v1',
   kind: 'Widget',
 };
@@ -33,7 +33,7 @@ function sceneOf(controller: Controller, object: KubeObject): Scene {
 
 t.test("namespace deletion waits for an aggregated API, then deletes that API's objects", async (t) => {
   const scene = sceneOf(namespaceController, {
-    ...head('Namespace', 'default', deleting),
+    ...baseObject('Namespace', 'default', deleting),
     spec: { finalizers: ['kubernetes'] },
   });
   t.strictSame(await scene.run(), ['PUT status']);
@@ -49,7 +49,7 @@ t.test("namespace deletion waits for an aggregated API, then deletes that API's 
 t.test('garbage collection includes an aggregated API once that API is available', async (t) => {
   const scene = sceneOf(
     garbageCollector,
-    head('Secret', 'b', ownedBy(widget, { name: 'gone', uid: 'gone' })),
+    baseObject('Secret', 'b', ownedBy(widget, { name: 'gone', uid: 'gone' })),
   );
   t.strictSame(await scene.run(), []);
   t.strictSame((await scene.put(apiService('True')).run()).sort(), ['DELETE secrets/b', 'DELETE widgets/a']);

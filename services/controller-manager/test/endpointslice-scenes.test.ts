@@ -5,10 +5,10 @@ import { apiError } from '@kubelab/api';
 import t from 'tap';
 import { endpointSliceController } from '../src/controllers/services/endpointslice.js';
 import { type EndpointGroup, planSlices } from '../src/controllers/services/slices-plan.js';
-import { deleting, head, labels, type Metadata, ownedBy, podInState, Scene } from './scene.js';
+import { deleting, baseObject, labels, type Metadata, ownedBy, podInState, Scene } from './scene.js';
 
-const service = { ...head('Service', 'web'), spec: { selector: labels, ports: [{ port: 80 }] } };
-const node = head('Node', 'a', { labels: { 'topology.kubernetes.io/zone': 'east' } });
+const service = { ...baseObject('Service', 'web'), spec: { selector: labels, ports: [{ port: 80 }] } };
+const node = baseObject('Node', 'a', { labels: { 'topology.kubernetes.io/zone': 'east' } });
 const sliceLabels = {
   'kubernetes.io/service-name': 'web',
   'endpointslice.kubernetes.io/managed-by': 'endpointslice-controller.k8s.io',
@@ -20,7 +20,7 @@ const groupOf = (addresses: string) => ({
 });
 /** Builds a slice with one endpoint per letter of `addresses`. The letters are also the slice's name. */
 const slice = (addresses: string, metadata: Metadata = {}) => ({
-  ...head('EndpointSlice', addresses, { labels: sliceLabels, ...ownedBy(service), ...metadata }),
+  ...baseObject('EndpointSlice', addresses, { labels: sliceLabels, ...ownedBy(service), ...metadata }),
   ...groupOf(addresses),
 });
 
@@ -61,7 +61,7 @@ t.test('a slice is reused only if the Service owns it and the type of address is
     [[service, { ...slice('s'), addressType: 'IPv6' }], 'POST DELETE'],
     [[service, slice('s', ownedBy(service, { uid: 'earlier' }))], 'POST DELETE'],
     [[service, slice('s', deleting)], 'POST'],
-    [[{ ...service, ...head('Service', 'web', deleting) }], ''],
+    [[{ ...service, ...baseObject('Service', 'web', deleting) }], ''],
     [[slice('s')], 'DELETE'],
     [[slice('s', { ownerReferences: undefined })], ''],
   ] as const) {

@@ -4,9 +4,9 @@
 import type { KubeObject } from '@kubelab/api';
 import t from 'tap';
 import { garbageCollector } from '../src/controllers/garbage-collector.js';
-import { deleting, head, type Metadata, ownedBy, Scene } from './scene.js';
+import { deleting, baseObject, type Metadata, ownedBy, Scene } from './scene.js';
 
-const secret = (name: string, metadata: Metadata = {}) => head('Secret', name, metadata);
+const secret = (name: string, metadata: Metadata = {}) => baseObject('Secret', name, metadata);
 const owner = secret('owner');
 const waiting = secret('owner', { finalizers: ['other', 'foregroundDeletion'], ...deleting });
 const blocking = ownedBy(owner, { blockOwnerDeletion: true });

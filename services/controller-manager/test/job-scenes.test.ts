@@ -13,7 +13,7 @@ import { judgeFailure } from '../src/controllers/jobs/job-policy.js';
 import {
   atSecond,
   deleting,
-  head,
+  baseObject,
   type Metadata,
   ownedBy,
   podInState,
@@ -24,7 +24,7 @@ import {
 
 type Spec = Partial<NonNullable<Job['spec']>>;
 const job = (spec: Spec = {}, status: Job['status'] = {}): Job => ({
-  ...head('Job', 'work'),
+  ...baseObject('Job', 'work'),
   spec: { ...workload, ...spec },
   status: { startTime: atSecond(-10), ...status },
 });
@@ -123,7 +123,7 @@ t.test('a terminating pod counts as failed, unless the Job awaits its exit or su
     const { status, release } = countPods(job(spec), pods, ending);
     t.strictSame([status.uncountedTerminatedPods?.failed?.join(), release.length], [failed, released]);
   }
-  t.equal(countPods({ ...job(), ...head('Job', 'work', deleting) }, pods).release.length, 3);
+  t.equal(countPods({ ...job(), ...baseObject('Job', 'work', deleting) }, pods).release.length, 3);
 });
 
 t.test(
@@ -221,7 +221,7 @@ t.test('the finalizer is removed from pods that no running job will count', asyn
     own: ownedBy(finished),
     orphan: { ownerReferences: [] },
     earlier: ownedBy(finished, { uid: 'old' }),
-    foreign: ownedBy(head('ReplicaSet', 'r')),
+    foreign: ownedBy(baseObject('ReplicaSet', 'r')),
   };
   const pods = Object.entries(owners).map(([name, metadata]) => makePod('Running', name, metadata));
   const scene = new Scene(

@@ -20,7 +20,7 @@ import { controllers } from '../src/controllers/index.js';
 import { customKind } from '../src/custom-kinds.js';
 import * as kinds from '../src/kinds.js';
 import { type ClusterSetup, TestCluster, template } from './harness.js';
-import { head, Scene } from './scene.js';
+import { baseObject, Scene } from './scene.js';
 
 const workload = { selector: { matchLabels: { app: 'web' } }, template: template({ app: 'web' }) };
 
@@ -171,7 +171,7 @@ t.test('a taint of a device evicts its pod when the toleration expires', async (
 t.test('a PodCertificateRequest is deleted after 15 minutes', async (t) => {
   const scene = new Scene(
     { ...podCertificateCleaner, feature: undefined },
-    head('PodCertificateRequest', 'a'),
+    baseObject('PodCertificateRequest', 'a'),
   );
   // The request is already 100 s old when the test starts.
   t.strictSame(await scene.run(799_000), []);

@@ -9,7 +9,7 @@ import { evictionsPerSecond } from '../src/controllers/nodes/eviction-rates.js';
 import { NodeHeartbeats, nodeLimits } from '../src/controllers/nodes/node-heartbeats.js';
 import { nodeLifecycleController } from '../src/controllers/nodes/node-lifecycle.js';
 import { taintsFor } from '../src/controllers/nodes/node-taints.js';
-import { atSecond, head, podInState, Scene } from './scene.js';
+import { atSecond, baseObject, podInState, Scene } from './scene.js';
 
 const taint = (state: string, effect: string) => ({ key: `node.kubernetes.io/${state}`, effect });
 function node(name: string, status = 'True', spec: Node['spec'] = {}, heartbeat = 0): Node {
@@ -17,7 +17,7 @@ function node(name: string, status = 'True', spec: Node['spec'] = {}, heartbeat 
     { type: 'Custom', status: 'True' },
     { type: 'Ready', status, lastHeartbeatTime: atSecond(heartbeat) },
   ];
-  return { ...head('Node', name), spec, status: { conditions } };
+  return { ...baseObject('Node', name), spec, status: { conditions } };
 }
 
 t.test('a node is lost after 40 s without a heartbeat, once the Lease watch gets an event', async (t) => {
@@ -28,7 +28,7 @@ t.test('a node is lost after 40 s without a heartbeat, once the Lease watch gets
     podInState('Ready', 'x'),
     podInState('Running', 'y'),
   );
-  const foreignLease = head('Lease', 'a');
+  const foreignLease = baseObject('Lease', 'a');
   scene.refusals.set('PATCH pods', apiError('NotFound', 'gone'));
   await scene.run(39_500);
   t.strictSame(await scene.put(foreignLease, node('a'), node('b', 'True', {}, 39)).run(5_000), []);
@@ -91,7 +91,7 @@ t.test('in a mostly unhealthy zone, evictions slow down, or stop if the zone is 
     const nodes = Array.from({ length: nodeCount }, (_, index) => node('n', index < unhealthy ? 'False' : 'True'));
     const elsewhere = {
       ...node('e'),
-      ...head('Node', 'e', { labels: { 'topology.kubernetes.io/zone': 'e' } }),
+      ...baseObject('Node', 'e', { labels: { 'topology.kubernetes.io/zone': 'e' } }),
     };
     t.equal(evictionsPerSecond('/', [elsewhere, ...nodes]), rate, `${unhealthy} of ${nodeCount}`);
   }
@@ -109,7 +109,7 @@ t.test('user-defined taints are preserved, and beta labels are synced with stabl
     'kubernetes.io/arch': 'arm',
     'beta.kubernetes.io/arch': 'arm',
   };
-  const scene = new Scene(nodeLifecycleController, head('Node', 'a', { labels }));
+  const scene = new Scene(nodeLifecycleController, baseObject('Node', 'a', { labels }));
   await scene.run();
   t.strictSame(scene.written('PATCH')?.metadata.labels, { 'beta.kubernetes.io/os': 'linux' });
 });
@@ -139,7 +139,7 @@ function setUpHeartbeats({ isPortClosed = true } = {}) {
   /** Returns why a node with this kubelet port is lost, or undefined. */
   const look = (name: string, Port: number, type = 'InternalIP') =>
     silence.lossOf({
-      ...head('Node', name),
+      ...baseObject('Node', name),
       status: { addresses: [{ type, address: '127.0.0.1' }], daemonEndpoints: { kubeletEndpoint: { Port } } },
     });
   return { state, silence, look };

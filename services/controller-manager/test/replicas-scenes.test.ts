@@ -8,7 +8,7 @@ import { replicaSetController } from '../src/controllers/workloads/replicaset.js
 import { statefulSetController } from '../src/controllers/workloads/statefulset.js';
 import {
   deleting,
-  head,
+  baseObject,
   labels,
   type Metadata,
   ofRevision,
@@ -26,12 +26,12 @@ for (const [kind, controller, availableField] of [
   ['Job', jobController, undefined],
 ] as const) {
   const ownerWith = (metadata: Metadata = {}) => ({
-    ...head(kind, 'web', metadata),
+    ...baseObject(kind, 'web', metadata),
     spec: { minReadySeconds: 5, ...workload },
   });
   const owner = ownerWith();
   const createScene = (initialOwner = owner) =>
-    new Scene(controller, initialOwner, head('Node', 'a'), ...revisionsOf(owner, 'new'));
+    new Scene(controller, initialOwner, baseObject('Node', 'a'), ...revisionsOf(owner, 'new'));
   const makePod = (name: string, node = 'a') =>
     podInState('Ready', name, { ...ownedBy(owner), ...ofRevision('new') }, node);
 
@@ -80,7 +80,7 @@ t.test(
   'scale-down prefers the lowest pod-deletion-cost, then the node with the most pods of the Deployment',
   async (t) => {
     const setOf = (name: string, owner: string, replicas: number) => ({
-      ...head('ReplicaSet', name, ownedBy(head('Deployment', owner))),
+      ...baseObject('ReplicaSet', name, ownedBy(baseObject('Deployment', owner))),
       spec: { replicas, ...workload },
     });
     const [set, sibling, foreign] = [setOf('new', 'web', 1), setOf('old', 'web', 1), setOf('other', 'db', 2)];
@@ -111,7 +111,7 @@ t.test(
 
 t.test("a ReplicaSet's status reports missing labels and a failed deletion", async (t) => {
   const template = { metadata: { labels: { tier: 'front', ...labels } } };
-  const set = { ...head('ReplicaSet', 'web'), spec: { ...workload, template, replicas: 0 } };
+  const set = { ...baseObject('ReplicaSet', 'web'), spec: { ...workload, template, replicas: 0 } };
   const scene = new Scene(replicaSetController, set, podInState('Running', 'x', ownedBy(set)));
   scene.refusals.set('DELETE', apiError('Forbidden', 'no'));
   await scene.run();

@@ -122,7 +122,7 @@ export const workload = { selector: { matchLabels: labels }, template: templateO
 /**
  * Returns the apiVersion, kind and metadata of an object in the namespace default. Its name is also its uid.
  */
-export function head(kind: string, name: string, more: Metadata = {}) {
+export function baseObject(kind: string, name: string, more: Metadata = {}) {
   const { group, namespaced } = kinds.find((kindInfo) => kindInfo.kind === kind) ?? {};
   const namespace = namespaced ? 'default' : undefined;
   const metadata = {
@@ -149,7 +149,7 @@ export function podInState(state: string, name: string, metadata: Metadata = {},
   const isReady = state === 'Ready';
   const conditions = [{ type: 'Ready', status: isReady ? 'True' : 'False', lastTransitionTime: atSecond(0) }];
   return {
-    ...head('Pod', name, metadata),
+    ...baseObject('Pod', name, metadata),
     spec: { nodeName, containers: [] },
     status: { phase: isReady ? 'Running' : state, conditions, podIP: '10.0.0.1' },
   };
@@ -163,7 +163,7 @@ export const ofRevision = (hash: string) => ({ labels: { 'controller-revision-ha
  */
 export function revisionsOf(owner: KubeObject, ...images: string[]): KubeObject[] {
   return images.map((image, index) => ({
-    ...head('ControllerRevision', image, ownedBy(owner)),
+    ...baseObject('ControllerRevision', image, ownedBy(owner)),
     revision: index + 1,
     data: { spec: { template: templateOf(image) } },
   }));

@@ -4,10 +4,10 @@
 import { apiError, type StatefulSet } from '@kubelab/api';
 import t from 'tap';
 import { statefulSetController } from '../src/controllers/workloads/statefulset.js';
-import { deleting, head, ofRevision, ownedBy, podInState, revisionsOf, Scene, workload } from './scene.js';
+import { deleting, baseObject, ofRevision, ownedBy, podInState, revisionsOf, Scene, workload } from './scene.js';
 
 type Spec = Partial<NonNullable<StatefulSet['spec']>>;
-const owner = head('StatefulSet', 'web');
+const owner = baseObject('StatefulSet', 'web');
 const parallel = { podManagementPolicy: 'Parallel' };
 const rolling = (rollingUpdate: object) => ({ updateStrategy: { type: 'RollingUpdate', rollingUpdate } });
 
@@ -91,19 +91,19 @@ t.test('missing pod-name and pod-index labels are restored', async (t) => {
 });
 
 t.test('a pod waits until a PVC that is about to be deleted is gone', async (t) => {
-  const volumeClaimTemplates = [head('PersistentVolumeClaim', 'data')];
+  const volumeClaimTemplates = [baseObject('PersistentVolumeClaim', 'data')];
   const template = {
     ...workload.template,
     spec: { containers: [], volumes: [{ name: 'data' }, { name: 'tmp' }] },
   };
   for (const [metadata, whenScaled, waits] of [
-    [ownedBy(head('Pod', 'web-0')), 'Delete', true],
+    [ownedBy(baseObject('Pod', 'web-0')), 'Delete', true],
     [deleting, 'Retain', true],
-    [ownedBy(head('Pod', 'web-0')), 'Retain', false],
-    [ownedBy(head('Pod', 'other')), 'Delete', false],
+    [ownedBy(baseObject('Pod', 'web-0')), 'Retain', false],
+    [ownedBy(baseObject('Pod', 'other')), 'Delete', false],
     [{}, 'Delete', false],
   ] as const) {
-    const claim = head('PersistentVolumeClaim', 'data-web-0', metadata);
+    const claim = baseObject('PersistentVolumeClaim', 'data-web-0', metadata);
     const spec = {
       ...workload,
       template,

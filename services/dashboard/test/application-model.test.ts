@@ -47,7 +47,7 @@ function draw(objects: Application, show?: readonly string[], room = frame) {
   const rows = rowsOf(objects, show);
   const machineOf = ({ node }: PodCell) => (showsNodes(show) ? node : noMachine);
   const shapes = rows.map((row) => shapeOf(row, machineOf, show?.includes('containers') ?? false));
-  const hasVisitors = rows.some(({ heads }) => heads.length > 0);
+  const hasVisitors = rows.some(({ headers }) => headers.length > 0);
   const { layout, scale } = fittedLayout(
     { names: componentNames, show, rows: shapes, hasVisitors, hasOtherNodes: false },
     room,
@@ -66,7 +66,7 @@ t.test('Services with common pods share a row, and a filter and limits reduce th
     .flatMap((service) => [service, { ...service, key: `${service.key}-b` }]);
   const rows = rowsOf({ ...objects, services }, undefined);
   t.strictSame(
-    rows.map(({ heads, pods }) => `${heads.length} ${pods.length}`),
+    rows.map(({ headers, pods }) => `${headers.length} ${pods.length}`),
     ['2 2', '2 2', '0 2'],
   );
   t.match(drawnRows(rows, 'App2-1'), { isCut: false, rows: [{ pods: [{ name: 'app2-1' }] }] });
@@ -114,7 +114,7 @@ t.test('a Service without a selector shows its endpoints', async (t) => {
   const services = [{ key: 'default/db', namespace: 'default', selector: [] }];
   const slices = [{ key: 'default/db-x', service: 'default/db', addresses: ['10.0.0.1', '192.0.2.1'] }];
   const [row] = rowsOf({ pods, services, slices, ingresses: [] }, undefined);
-  t.strictSame(row?.heads[0]?.endpoints, ['app0-1', '192.0.2.1']);
+  t.strictSame(row?.headers[0]?.endpoints, ['app0-1', '192.0.2.1']);
   t.strictSame(row?.pods, [pods[1]]);
 });
 

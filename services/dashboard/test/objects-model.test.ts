@@ -348,7 +348,7 @@ t.test('the history merges polls, omits noisy fields and counts changes per bar'
 });
 
 t.test("the scheduling matrix shows each plugin's result for each node", async (t) => {
-  const head = {
+  const baseDecision = {
     pod: 'a/b',
     timeMs: 0,
     tookMs: 1,
@@ -360,7 +360,7 @@ t.test("the scheduling matrix shows each plugin's result for each node", async (
     feasible: 1,
   };
   const matrix = whyMatrix({
-    ...head,
+    ...baseDecision,
     outcome: 'scheduled',
     node: 'n1',
     refused: [
@@ -398,7 +398,7 @@ t.test("the scheduling matrix shows each plugin's result for each node", async (
   t.strictSame(matrix.rows[1]?.cells[1], { kind: 'refused', reasons: ['Insufficient cpu'] });
   t.strictSame(matrix.unnamedRejections, [{ plugin: 'TaintToleration', reasons: ['untolerated'], nodes: 5 }]);
   const only = whyMatrix({
-    ...head,
+    ...baseDecision,
     outcome: 'scheduled',
     node: 'n1',
     refused: [{ plugin: 'TaintToleration', reasons: ['untolerated'], nodes: ['n2'], more: 0 }],

@@ -3,9 +3,9 @@ import t from 'tap';
 import { relay } from '../src/live/relay.js';
 
 t.test('a stream runs as the signed-in user, whichever user the request names', async (t) => {
-  const heads: unknown[] = [];
+  const forwardedRequests: unknown[] = [];
   const openStream = (_name: string, _method: string, head: unknown) => {
-    heads.push(head);
+    forwardedRequests.push(head);
     throw new WireError('unavailable', 'chaos-0 is down');
   };
   const visitor = { commonName: 'learner', organizations: ['kubelab:operators'] };
@@ -13,5 +13,5 @@ t.test('a stream runs as the signed-in user, whichever user the request names', 
     lab: 'ndots',
     as: { commonName: 'admin' },
   });
-  t.strictSame(heads, [{ lab: 'ndots', as: visitor }]);
+  t.strictSame(forwardedRequests, [{ lab: 'ndots', as: visitor }]);
 });

@@ -156,7 +156,7 @@ t.test('a DNS label that contains a dot stays one label', async (t) => {
 });
 
 t.test('random bytes never throw', async () => {
-  const head = request('web.shop.svc.cluster.local', 1_232);
+  const validQuery = request('web.shop.svc.cluster.local', 1_232);
   const check = (message: Buffer) => {
     const received = readQuery(message);
     if (received?.kind !== 'query') return true;
@@ -167,10 +167,10 @@ t.test('random bytes never throw', async () => {
   };
   fc.assert(fc.property(fc.uint8Array({ maxLength: 600 }), (bytes) => check(Buffer.from(bytes))));
   // Also mutate a valid query, so that the parser gets beyond the header.
-  const changes = fc.array(fc.tuple(fc.nat(head.length - 1), fc.nat(255)), { minLength: 1, maxLength: 4 });
+  const changes = fc.array(fc.tuple(fc.nat(validQuery.length - 1), fc.nat(255)), { minLength: 1, maxLength: 4 });
   fc.assert(
     fc.property(changes, fc.uint8Array({ maxLength: 100 }), (edits, more) => {
-      const copy = Buffer.concat([head, more]);
+      const copy = Buffer.concat([validQuery, more]);
       for (const [index, value] of edits) copy[index] = value;
       return check(copy);
     }),

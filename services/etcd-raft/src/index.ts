@@ -2,7 +2,7 @@ export * from './contract.js';
 export * from './etcd-server.js';
 export { type Backend, type BackendState, emptyState, type MetaMap } from './mvcc/backend.js';
 export { MemoryBackend } from './mvcc/memory-backend.js';
-export { readRecord, recordBytes, recordHeadBytes, type Version, writeRecord } from './mvcc/version.js';
+export { readRecord, recordBytes, recordHeaderBytes, type Version, writeRecord } from './mvcc/version.js';
 export type { ClusterUnreachableError } from './server/peers/peers.js';
 export { describe as describeRaftMessage } from './server/peers/raft-transport.js';
 export type { RaftObservation } from './server/replication/raft-node.js';

@@ -5,7 +5,7 @@ import { createHash } from 'node:crypto';
 import type { DiskFile } from '@kubelab/world';
 import fc from 'fast-check';
 import t from 'tap';
-import { fnv64a, pageBytes, readMeta, writePageHead } from '../src/bolt/format.js';
+import { fnv64a, pageBytes, readMeta, writePageHeader } from '../src/bolt/format.js';
 import type { BoltBucket } from '../src/bolt/layout.js';
 import { openBolt } from '../src/bolt/reader.js';
 import { bucketOf } from '../src/bolt/save-state.js';
@@ -200,9 +200,9 @@ t.test('truncated and corrupted files are rejected; one valid meta page is enoug
 t.test('checksums, page headers and the key size limit match bbolt; output is deterministic', async (t) => {
   t.equal(fnv64a(Buffer.from('')), 0xcbf29ce484222325n);
   t.equal(fnv64a(Buffer.from('foobar')), 0x85944171f73967e8n);
-  const head = Buffer.alloc(16);
-  writePageHead(head, 0, { page: 2 ** 33 + 1, kind: 2, elements: 3, overflow: 4 });
-  t.equal(head.toString('hex'), '01000000020000000200030004000000');
+  const header = Buffer.alloc(16);
+  writePageHeader(header, 0, { page: 2 ** 33 + 1, kind: 2, elements: 3, overflow: 4 });
+  t.equal(header.toString('hex'), '01000000020000000200030004000000');
   await t.rejects(
     writeDatabase([bucketOf('b', [['k'.repeat(32_769), Buffer.alloc(0)]])]),
     /a key of 32769 bytes/,

@@ -63,11 +63,11 @@ t.test('a snapshot in a newer format causes an error instead of being skipped as
       await store.write({ index, term: 1, configuration }, [Buffer.from('state')]);
     const path = store.latest?.path ?? '';
     const bytes = Buffer.from(await world.disk.readFile(path));
-    const head = bytes.subarray(8, 8 + bytes.readUInt32LE(0));
+    const header = bytes.subarray(8, 8 + bytes.readUInt32LE(0));
     // The version follows the magic number, which takes five bytes.
-    t.equal(head[5], 2);
-    head[5] = 3;
-    bytes.writeUInt32LE(crc32(head), 4);
+    t.equal(header[5], 2);
+    header[5] = 3;
+    bytes.writeUInt32LE(crc32(header), 4);
     await world.disk.writeFileAtomic(path, bytes);
     // File names are hexadecimal, so the name of snapshot 20 ends in 14.snap.
     await t.rejects(store.newest(), {

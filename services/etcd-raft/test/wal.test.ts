@@ -187,11 +187,11 @@ t.test('a log of another format is refused with instructions', async (t) => {
     await wal.close();
     const bytes = await world.disk.readFile(segment);
     // Keep only the first frame and clear its segment-head flag, so that the segment looks like format 1.
-    const headBytes = 24 + new DataView(bytes.buffer, bytes.byteOffset).getUint32(4, true);
+    const firstFrameBytes = 24 + new DataView(bytes.buffer, bytes.byteOffset).getUint32(4, true);
     const file = await world.disk.open(segment);
-    await file.truncate(headBytes);
+    await file.truncate(firstFrameBytes);
     await file.close();
-    const plain = Buffer.from(bytes.subarray(24, headBytes));
+    const plain = Buffer.from(bytes.subarray(24, firstFrameBytes));
     plain[0] = 1;
     const header = Buffer.from(bytes.subarray(0, 24));
     header.writeUInt32LE(crc32(plain), 16);

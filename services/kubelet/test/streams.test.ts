@@ -1,7 +1,7 @@
 // Tests the kubelet's streaming handlers: exec, attach and port-forward.
 
 import { createServer } from 'node:net';
-import { channelHead, channels } from '@kubelab/api';
+import { parseChannelHeader, channels } from '@kubelab/api';
 import { type Message, type StreamMessage, WireError, type WireStream } from '@kubelab/wire';
 import t from 'tap';
 import { logTail } from '../src/log/reader.js';
@@ -66,7 +66,7 @@ class Caller {
 
   receivedText(channel: number | undefined): string {
     return this.sent
-      .filter(({ head }) => channelHead(head)?.channel === channel)
+      .filter(({ head }) => parseChannelHeader(head)?.channel === channel)
       .map(({ payload }) => new TextDecoder().decode(payload))
       .join('');
   }

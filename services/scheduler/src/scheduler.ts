@@ -183,7 +183,7 @@ export class Scheduler {
             },
             info,
           );
-    return describeDecision(this.#decisionHead({ info, attempts: 0 }, startedMs), decision);
+    return describeDecision(this.#decisionMetadata({ info, attempts: 0 }, startedMs), decision);
   }
 
   /** Schedules pods until the signal aborts. */
@@ -221,7 +221,7 @@ export class Scheduler {
 
   /** Records that preEnqueue rejected a pod. */
   #recordGated(info: PodInfo, status: Status): void {
-    const head = this.#decisionHead({ info, attempts: 0 }, this.#dependencies.world.clock.monotonicMs());
+    const head = this.#decisionMetadata({ info, attempts: 0 }, this.#dependencies.world.clock.monotonicMs());
     this.#decisionLog.add(describeGate(head, status));
   }
 
@@ -263,7 +263,7 @@ export class Scheduler {
     }
   }
 
-  #decisionHead({ info, attempts }: Pick<QueuedPod, 'info' | 'attempts'>, startedMs: number) {
+  #decisionMetadata({ info, attempts }: Pick<QueuedPod, 'info' | 'attempts'>, startedMs: number) {
     const { clock } = this.#dependencies.world;
     return {
       pod: info.key,
@@ -301,7 +301,7 @@ export class Scheduler {
       schedulePod({ ...cycle, profile: used }, info),
     );
     this.#metrics?.algorithm(startedMs);
-    const record = describeDecision(this.#decisionHead(queued, startedMs), decision);
+    const record = describeDecision(this.#decisionMetadata(queued, startedMs), decision);
     this.#decisionLog.add(record);
     this.onDecision?.(record);
     if (decision.kind !== 'fits') {

@@ -2,11 +2,11 @@ import t from 'tap';
 import { createProfile, parseConfiguration } from '../src/config/configuration.js';
 import { cluster } from './support.js';
 
-const head = 'apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedulerConfiguration\n';
+const configHeader = 'apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedulerConfiguration\n';
 const { handle } = cluster({ nodes: [] });
 
 function profileOf(text: string) {
-  const [first] = parseConfiguration(`${head}profiles: [${text}]`).profiles;
+  const [first] = parseConfiguration(`${configHeader}profiles: [${text}]`).profiles;
   if (first === undefined) throw new Error('no profile');
   return createProfile(first, handle);
 }
@@ -67,7 +67,7 @@ t.test('plugins can be disabled and weighted at one extension point or at all of
 
 t.test('backoff settings are parsed, and a profile can override percentageOfNodesToScore', async (t) => {
   const configuration = parseConfiguration(
-    `${head}percentageOfNodesToScore: 30\npodInitialBackoffSeconds: 2\npodMaxBackoffSeconds: 20\nprofiles: [{}, { schedulerName: packer, percentageOfNodesToScore: 50 }]`,
+    `${configHeader}percentageOfNodesToScore: 30\npodInitialBackoffSeconds: 2\npodMaxBackoffSeconds: 20\nprofiles: [{}, { schedulerName: packer, percentageOfNodesToScore: 50 }]`,
   );
   t.strictSame([configuration.backoffInitialMs, configuration.backoffMaxMs], [2_000, 20_000]);
   t.strictSame(
@@ -88,23 +88,23 @@ const invalidConfigs: readonly (readonly [string, string, RegExp])[] = [
     'apiVersion: kubescheduler.config.k8s.io/v1beta3\nkind: KubeSchedulerConfiguration',
     /must be kubescheduler.config.k8s.io\/v1/,
   ],
-  ['a misspelt field', `${head}profile: []`, /unknown field "profile"/],
+  ['a misspelt field', `${configHeader}profile: []`, /unknown field "profile"/],
   [
     'a mistake, with its line',
-    `${head}profiles:\n  - schedulerName: a\n  - schedulerName: b\n    plugin: {}`,
+    `${configHeader}profiles:\n  - schedulerName: a\n  - schedulerName: b\n    plugin: {}`,
     /^line 6: config\.profiles\[1\]: unknown field "plugin"/,
   ],
-  ['extenders', `${head}extenders: [{}]`, /unknown field "extenders"/],
+  ['extenders', `${configHeader}extenders: [{}]`, /unknown field "extenders"/],
   [
     'a plugin that does not exist',
-    `${head}profiles: [{ plugins: { filter: { enabled: [{ name: Magic }] } } }]`,
+    `${configHeader}profiles: [{ plugins: { filter: { enabled: [{ name: Magic }] } } }]`,
     /profiles\[0\]\.plugins\.filter\.enabled\[0\]\.name: there is no plugin "Magic"/,
   ],
-  ['two profiles of one name', `${head}profiles: [{}, {}]`, /schedulerName must be unique/],
-  ['a percentage above 100', `${head}percentageOfNodesToScore: 101`, /whole number from 0 to 100/],
+  ['two profiles of one name', `${configHeader}profiles: [{}, {}]`, /schedulerName must be unique/],
+  ['a percentage above 100', `${configHeader}percentageOfNodesToScore: 101`, /whole number from 0 to 100/],
   [
     'an initial backoff above the maximum',
-    `${head}podInitialBackoffSeconds: 9\npodMaxBackoffSeconds: 3`,
+    `${configHeader}podInitialBackoffSeconds: 9\npodMaxBackoffSeconds: 3`,
     /podMaxBackoffSeconds/,
   ],
 ];

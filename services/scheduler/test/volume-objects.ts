@@ -79,7 +79,7 @@ export const user = (name: string, nodeName: string, ...pvcNames: string[]): Pod
   metadata: meta(name),
   spec: { ...podWithPvcs(...pvcNames).spec, containers: [], nodeName },
 });
-export const noNodesMessage = (why: string, head = '0/2 nodes are available:') => `${head} ${why}.`;
+export const noNodesMessage = (why: string, prefix = '0/2 nodes are available:') => `${prefix} ${why}.`;
 export const csiNode = (name: string, count: number): CSINode => ({
   apiVersion: 'storage.k8s.io/v1',
   kind: 'CSINode',

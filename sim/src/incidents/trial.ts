@@ -191,7 +191,7 @@ export class Trial {
 }
 
 function workload(name: string): KubeObject {
-  const { spec, ...head } = deployment(name, 1, {});
+  const { spec, ...deploymentFields } = deployment(name, 1, {});
   const matchFields = [
     { key: 'metadata.name', operator: name === 'web' ? 'NotIn' : 'In', values: [safeNode] },
   ];
@@ -211,5 +211,5 @@ function workload(name: string): KubeObject {
       },
     },
   };
-  return { ...head, spec: { ...spec, template: { ...spec.template, spec: podSpec } } };
+  return { ...deploymentFields, spec: { ...spec, template: { ...spec.template, spec: podSpec } } };
 }

@@ -1,4 +1,4 @@
-import { channelHead, channels, isObject, type Status } from '@kubelab/api';
+import { parseChannelHeader, channels, isObject, type Status } from '@kubelab/api';
 import { ConnectionError, isStatus, type StreamRequest, upgradeError } from '@kubelab/kubectl';
 import { noBytes, type WireClient, WireError, type WireStream } from '@kubelab/wire';
 import type { Task } from '../pods/system/contract.js';
@@ -79,7 +79,7 @@ async function printUntilStatus(task: Task, stream: WireStream): Promise<unknown
   for await (const { head, payload } of stream) {
     if (isObject(head) && typeof head.code === 'number' && head.code >= 400)
       throw upgradeError(head.code, payload);
-    const channel = channelHead(head)?.channel;
+    const channel = parseChannelHeader(head)?.channel;
     const text = new TextDecoder().decode(payload);
     if (channel === channels.error) return JSON.parse(text);
     if (channel === channels.stdout) task.stdout(text);

@@ -79,11 +79,11 @@ export async function chaosList(
       String(record.hits ?? '-'),
       `${record.text}${targetsSuffix(record)}${record.error === undefined ? '' : ` (${record.error})`}`,
     ]);
-    const [head = '', ...lines] = columns([
+    const [headerLine = '', ...lines] = columns([
       ['ID', 'STATE', 'INJECTED', 'HEALED', 'BY', 'HITS', 'FAULT'],
       ...rows,
     ]);
-    host.terminal.print(styled(host.terminal, 'bold', head));
+    host.terminal.print(styled(host.terminal, 'bold', headerLine));
     for (const line of lines) host.terminal.print(line);
     for (const { id, warnings = [] } of faults.filter(({ state }) => state === 'active'))
       for (const warning of warnings) host.terminal.progress(`warning for ${id}: ${warning}`);

@@ -67,8 +67,8 @@ function gapLines(terminal: Terminal, gaps: readonly Gap[]): string[] {
 }
 
 function table(terminal: Terminal, header: readonly string[], rows: readonly string[][]): string[] {
-  const [head = '', ...lines] = columns([header, ...rows]);
-  return [styled(terminal, 'bold', head), ...lines];
+  const [headerLine = '', ...lines] = columns([header, ...rows]);
+  return [styled(terminal, 'bold', headerLine), ...lines];
 }
 
 function formatTime(timeMs: number): string {

@@ -16,8 +16,8 @@ export async function showImageCache(host: CommandHost, output: 'table' | 'json'
   if (output === 'json')
     return host.terminal.print(JSON.stringify({ directory, sizeBytes, bytesMax, ...usage }, null, 2));
   const sizes = [usage.downloadedBytes, usage.unpackedBytes, sizeBytes, bytesMax].map(mebibytes);
-  const head = ['DIRECTORY', 'DOWNLOADED', 'UNPACKED', 'TOTAL', 'LIMIT'];
-  for (const line of columns([head, [directory, ...sizes]])) host.terminal.print(line);
+  const header = ['DIRECTORY', 'DOWNLOADED', 'UNPACKED', 'TOTAL', 'LIMIT'];
+  for (const line of columns([header, [directory, ...sizes]])) host.terminal.print(line);
 }
 
 export async function emptyImageCache(host: CommandHost): Promise<void> {

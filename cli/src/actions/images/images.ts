@@ -38,12 +38,12 @@ export async function listImages(
     return [repository, tag, manifest.digest.slice(7, 19), megabytes(sizeBytes), source];
   });
   const running = pulls.map((pull) => [familiarName(pull.name), '', '', progressOf(pull), 'in progress']);
-  const [head = '', ...lines] = columns([
+  const [headerLine = '', ...lines] = columns([
     ['REPOSITORY', 'TAG', 'DIGEST', 'SIZE', 'FROM'],
     ...rows,
     ...running,
   ]);
-  host.terminal.print(styled(host.terminal, 'bold', head));
+  host.terminal.print(styled(host.terminal, 'bold', headerLine));
   for (const line of lines) host.terminal.print(line);
 }
 

@@ -49,11 +49,11 @@ export function listLines(terminal: Terminal, incidents: readonly IncidentSummar
     String(incident.stepCount),
     failureText(incident),
   ]);
-  const [head = '', ...lines] = columns([['ID', 'BEGAN', 'STATE', 'RECOVERY', 'STEPS', 'FAILURE'], ...rows]);
+  const [headerLine = '', ...lines] = columns([['ID', 'BEGAN', 'STATE', 'RECOVERY', 'STEPS', 'FAILURE'], ...rows]);
   const painted = incidents.map(({ state }, index) =>
     (lines[index] ?? '').replace(state, styled(terminal, stateStyles[state], state)),
   );
-  return [styled(terminal, 'bold', head), ...painted];
+  return [styled(terminal, 'bold', headerLine), ...painted];
 }
 
 function failureText({ title, open }: IncidentSummary): string {

@@ -30,7 +30,7 @@ export async function listClusters(
     String(nodes ?? '-'),
     folder,
   ]);
-  const [head = '', ...lines] = columns([['NAME', 'STATE', 'API', 'NODES', 'FOLDER'], ...rows]);
-  host.terminal.print(styled(host.terminal, 'bold', head));
+  const [headerLine = '', ...lines] = columns([['NAME', 'STATE', 'API', 'NODES', 'FOLDER'], ...rows]);
+  host.terminal.print(styled(host.terminal, 'bold', headerLine));
   for (const line of lines) host.terminal.print(line);
 }

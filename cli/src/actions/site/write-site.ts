@@ -87,7 +87,7 @@ async function publish(host: SiteHost, folder: string, { build, assets, onlyOwn 
 
   await disk.makeDirectory(join(folder, 'assets'));
   await removeEarlierAssets(disk, join(folder, 'assets'));
-  const head = [
+  const metaTags = [
     `<meta http-equiv="content-security-policy" content="${contentSecurityPolicy}" />`,
     `${marker} content="${build}" />`,
     ...(onlyOwn ? ['<meta name="kubelab-only-own" />'] : []),
@@ -95,7 +95,7 @@ async function publish(host: SiteHost, folder: string, { build, assets, onlyOwn 
   const html = await readUserFile(disk, join(dashboardFolder, 'index.html'));
   await write(
     'index.html',
-    html.replace('<html', '<html class="system-font"').replace('<title>', `${head}\n    <title>`),
+    html.replace('<html', '<html class="system-font"').replace('<title>', `${metaTags}\n    <title>`),
   );
   await write(`assets/${assetList}`, [...assets.keys()].join('\n'));
   for (const [name, data] of assets) await write(`assets/${name}`, data);

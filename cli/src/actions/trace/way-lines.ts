@@ -20,6 +20,6 @@ export function causalPathLines(terminal: Terminal, title: string, path: readonl
     const subject = styled(terminal, 'dim', spanSubject(span));
     return `${times}  ${bar}  ${componentName(terminal, span.instance, width)}  ${name} ${subject}`.trimEnd();
   });
-  const head = `${title}: ${totalMs.toFixed(0)} ms in ${path.length} steps`;
-  return [styled(terminal, 'bold', head), '', ...lines, '', `Time spent: ${formatTimeShares(path, totalMs)}`];
+  const heading = `${title}: ${totalMs.toFixed(0)} ms in ${path.length} steps`;
+  return [styled(terminal, 'bold', heading), '', ...lines, '', `Time spent: ${formatTimeShares(path, totalMs)}`];
 }

@@ -133,15 +133,15 @@ function nodeListText(nodes: readonly string[], more: number): string {
 function scoreLines(terminal: Terminal, { scores, node }: DecisionRecord): string[] {
   const [firstScore] = scores;
   if (firstScore === undefined) return [];
-  const heads = firstScore.plugins.map(({ name, weight }) => (weight === 1 ? name : `${name} x${weight}`));
+  const pluginHeaders = firstScore.plugins.map(({ name, weight }) => (weight === 1 ? name : `${name} x${weight}`));
   const rows = scores.map((score) => [
     score.node,
     String(score.total),
     ...score.plugins.map(({ score: points, weight }) => String(points * weight)),
   ]);
-  const [head = '', ...lines] = columns([['NODE', 'TOTAL', ...heads], ...rows]);
+  const [headerLine = '', ...lines] = columns([['NODE', 'TOTAL', ...pluginHeaders], ...rows]);
   const painted = lines.map((line, index) =>
     scores[index]?.node === node ? styled(terminal, 'green', line) : line,
   );
-  return ['', styled(terminal, 'bold', head), ...painted];
+  return ['', styled(terminal, 'bold', headerLine), ...painted];
 }

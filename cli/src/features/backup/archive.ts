@@ -95,16 +95,16 @@ async function* entriesOf({ manifest, snapshot, volumes, gaps }: ArchiveContent)
 export async function readArchive(file: OpenFile): Promise<Archive> {
   const { path, bytes } = file;
   if (bytes === 0) throw new UsageError(`${path} is empty`);
-  const head = Buffer.from(await file.read(0, blockBytes));
+  const firstBlock = Buffer.from(await file.read(0, blockBytes));
   try {
-    if (head.length >= boltMagic.offset + 4 && head.readUInt32LE(boltMagic.offset) === boltMagic.value)
+    if (firstBlock.length >= boltMagic.offset + 4 && firstBlock.readUInt32LE(boltMagic.offset) === boltMagic.value)
       return {
         manifest: undefined,
         snapshot: snapshotAt(file, { from: 0, to: bytes }),
         volumes: new Map(),
         gaps: [],
       };
-    if (!head.toString('latin1').startsWith(`${entryNames.manifest}\0`))
+    if (!firstBlock.toString('latin1').startsWith(`${entryNames.manifest}\0`))
       throw new UsageError(`${path} is neither a kubelab backup nor an etcdctl snapshot`);
     const manifest = await readManifest(file);
     await verifyChecksum(file);

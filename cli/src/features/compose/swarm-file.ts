@@ -3,7 +3,7 @@ import type { Topology } from '@kubelab/topology';
 import { keyFilesOf, secretName, swarmServices, volumeOwner } from './swarm-services.js';
 import { formatServices } from './yaml-text.js';
 
-const head = `# A kubelab cluster as a Swarm stack on three machines, any one of which may fail. docs/tasks/swarm.md is the guide.
+const fileHeader = `# A kubelab cluster as a Swarm stack on three machines, any one of which may fail. docs/tasks/swarm.md is the guide.
 # It is generated from packages/topology by \`npm run generate\`.
 #
 #   KUBELAB_IMAGE            the image, which must be on all three machines (kubelab/kubelab)
@@ -68,7 +68,7 @@ export function swarmFile(topology: Topology): string {
   const containers = swarmContainers(topology);
   const volumes = containers.flatMap((container) => volumeOwner(container)?.name ?? []);
   const secrets = [...new Set(containers.flatMap(keyFilesOf))].map(secretName);
-  return `${head}
+  return `${fileHeader}
 services:
 ${formatServices(swarmServices(topology))}networks:
   cluster:

@@ -15,12 +15,12 @@ import { anchors, volumeNames, volumesText } from './compose-file.js';
 import { identityVolume } from './compose-tools.js';
 import { type ComposeService, formatServices } from './yaml-text.js';
 
-const head = `# The differences between the compose file and the cluster after \`./kubelab add\` and \`remove\`, which write this file.
+const fileHeader = `# The differences between the compose file and the cluster after \`./kubelab add\` and \`remove\`, which write this file.
 # docs/tasks/compose.md explains it. Your own changes belong in docker-compose.override.yml.
 `;
 
 /** The topology file of a cluster with no added or removed components. */
-export const emptyTopologyFile = `${head}services: {}\n`;
+export const emptyTopologyFile = `${fileHeader}services: {}\n`;
 
 /** The services of components and machines that a topology file names. */
 export interface TopologyServices {
@@ -70,7 +70,7 @@ export function topologyFile(file: FileTopology, cluster: Instances, previousSer
     ...desiredServices.flatMap((service) => differenceOf(service, base.get(service.name))),
     ...removed.map((name) => removedService(name, base.has(name))),
   ];
-  return `${head}
+  return `${fileHeader}
 x-active: [${active.join(', ')}]
 x-removed: [${removed.join(', ')}]
 

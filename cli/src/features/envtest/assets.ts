@@ -6,7 +6,7 @@ import type { CommandHost } from '../../host/command-host.js';
 import { apiserverFlags, etcdFlags, type Flag } from './contract.js';
 import { readVariables } from './variables.js';
 
-const scriptHead = '#!/bin/sh\n# Written by `kubelab envtest`.\n';
+const scriptHeader = '#!/bin/sh\n# Written by `kubelab envtest`.\n';
 const scriptBytesMax = 64 * 1024;
 
 export interface AssetFlags {
@@ -52,7 +52,7 @@ export async function writeAssets(
       if ((await disk.exists(path)) && !(await isGeneratedScript(host, path)))
         throw new UsageError(`${path} was not written by kubelab: delete it, or choose another --directory`);
     for (const [name, script] of scripts)
-      await disk.writeFileAtomic(join(directory, name), scriptHead + script, { mode: 0o755 });
+      await disk.writeFileAtomic(join(directory, name), scriptHeader + script, { mode: 0o755 });
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     throw new UsageError(`${error.message}; choose another directory with --directory`);
@@ -102,5 +102,5 @@ async function installedKubectl(host: CommandHost): Promise<string | undefined> 
 async function isGeneratedScript({ world: { disk } }: CommandHost, path: string): Promise<boolean> {
   const size = await disk.fileSize(path);
   if (size === undefined || size > scriptBytesMax) return false;
-  return new TextDecoder().decode(await disk.readFile(path)).startsWith(scriptHead);
+  return new TextDecoder().decode(await disk.readFile(path)).startsWith(scriptHeader);
 }

@@ -141,7 +141,7 @@ interface NamespacedName {
 
 /** Returns a Role and a RoleBinding that allow the subjects to read one ConfigMap. */
 function configMapReadAccess(map: NamespacedName, name: string, subjects: readonly object[]): KubeObject[] {
-  const head = { apiVersion: `${rbac}/v1`, metadata: { namespace: map.namespace, name } };
+  const commonFields = { apiVersion: `${rbac}/v1`, metadata: { namespace: map.namespace, name } };
   const rule: PolicyRule = {
     apiGroups: [''],
     resources: ['configmaps'],
@@ -149,8 +149,8 @@ function configMapReadAccess(map: NamespacedName, name: string, subjects: readon
     verbs: ['get'],
   };
   return [
-    { ...head, kind: 'Role', rules: [rule] },
-    { ...head, kind: 'RoleBinding', roleRef: { apiGroup: rbac, kind: 'Role', name }, subjects },
+    { ...commonFields, kind: 'Role', rules: [rule] },
+    { ...commonFields, kind: 'RoleBinding', roleRef: { apiGroup: rbac, kind: 'Role', name }, subjects },
   ];
 }
 

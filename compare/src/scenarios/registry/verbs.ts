@@ -3,7 +3,7 @@
 
 import type { Scenario } from '../../contract.js';
 import { idleSpec, scripted } from '../api/script.js';
-import { head } from '../usage/parts.js';
+import { header } from '../usage/parts.js';
 import { register, withWebhook } from '../usage/webhooks.js';
 import { lines } from './parts.js';
 
@@ -54,7 +54,7 @@ const applyAll = (query: string) =>
   lines([
     ...nonCanonicalObjects.map(
       ([apiVersion = '', kind = '', resource, fields], index) =>
-        `APPLY ${apiVersion}/${resource}/a${index}?fieldManager=${query} {${head(apiVersion, kind, `a${index}`)}, ${fields}}`,
+        `APPLY ${apiVersion}/${resource}/a${index}?fieldManager=${query} {${header(apiVersion, kind, `a${index}`)}, ${fields}}`,
     ),
     'settle',
   ]);
@@ -117,11 +117,11 @@ export const verbScenarios: readonly Scenario[] = [
     JSON v1/secrets/f [{op: add, path: 1}]
     JSON v1/secrets/f [1]
     JSON v1/secrets/f [null]
-    APPLY v1/secrets/f?fieldManager=a raw {${head('v1', 'Secret', 'f')}, type: a, type: Opaque}
-    APPLY v1/secrets/f?fieldManager=a&fieldValidation=Strict raw {${head('v1', 'Secret', 'f')}, type: a, type: Opaque}
-    APPLY v1/secrets/f?fieldManager=a {${head('v1', 'ConfigMap', 'f')}}
-    APPLY v1/secrets/f?fieldManager=a {${head('v2', 'Secret', 'f')}}
-    APPLY v1/pods/none/status?fieldManager=a {${head('v1', 'Pod', 'none')}}
+    APPLY v1/secrets/f?fieldManager=a raw {${header('v1', 'Secret', 'f')}, type: a, type: Opaque}
+    APPLY v1/secrets/f?fieldManager=a&fieldValidation=Strict raw {${header('v1', 'Secret', 'f')}, type: a, type: Opaque}
+    APPLY v1/secrets/f?fieldManager=a {${header('v1', 'ConfigMap', 'f')}}
+    APPLY v1/secrets/f?fieldManager=a {${header('v2', 'Secret', 'f')}}
+    APPLY v1/pods/none/status?fieldManager=a {${header('v1', 'Pod', 'none')}}
     ${lines([...'abcdefghijkl'].map((name) => `MERGE v1/secrets/f?fieldManager=m${name} quiet {data: {${name}: ''}}`))}
     GET v1/secrets/f
     GET v1/secrets/f?timeout=a

@@ -21,14 +21,14 @@ export interface Context {
 
 /** Reduces a response to its error, or to the fields that differ from the baseline. */
 export function outcomeOf({ code, warnings, body }: ApiResult, context: Context): unknown {
-  const head = { code, ...(warnings.length > 0 ? { warnings: warnings.map(maskRandom) } : {}) };
-  if (code >= 300) return { ...head, ...refusalOf(body, context) };
+  const codeAndWarnings = { code, ...(warnings.length > 0 ? { warnings: warnings.map(maskRandom) } : {}) };
+  if (code >= 300) return { ...codeAndWarnings, ...refusalOf(body, context) };
   const fields = fieldsOf(body, context.sent);
   const changed = [...new Set([...fields.keys(), ...context.usual.keys()])]
     .filter((path) => context.recorded.test(path) && !deepEqual(fields.get(path), context.usual.get(path)))
     .sort()
     .map((path) => [path, fields.has(path) ? fields.get(path) : 'ABSENT']);
-  return { ...head, changed: Object.fromEntries(changed) };
+  return { ...codeAndWarnings, changed: Object.fromEntries(changed) };
 }
 
 /** Returns the scalars and the empty lists and maps of an object, by their paths. */

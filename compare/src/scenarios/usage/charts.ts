@@ -1,12 +1,12 @@
 import type { Scenario } from '../../contract.js';
 import { scripted } from '../api/script.js';
-import { head, list, podTemplate, selector, web } from './parts.js';
+import { header, list, podTemplate, selector, web } from './parts.js';
 
 /**
  * A Deployment as a Helm chart produces it. Chart templates render unset values as null, as empty collections
  * or as empty strings.
  */
-const scaffold = `{${head('apps/v1', 'Deployment', 'web', 'annotations: null, labels: {}')}, spec: {strategy: {},
+const scaffold = `{${header('apps/v1', 'Deployment', 'web', 'annotations: null, labels: {}')}, spec: {strategy: {},
       ${selector}, ${podTemplate(
         `securityContext: {}, resources: {}, env: [{name: A, value: ''}, {name: B, value: null}, {name: C, valueFrom:
       {fieldRef: {fieldPath: status.podIP}}}], envFrom: null, args: [], imagePullPolicy: '', ports: [{name: http,
@@ -14,13 +14,13 @@ const scaffold = `{${head('apps/v1', 'Deployment', 'web', 'annotations: null, la
         `nodeSelector: {}, tolerations: [], affinity: {podAffinity: null}, hostNetwork: false, priorityClassName: '',
       volumes: [{name: a, emptyDir: null}, {name: b, configMap: {name: b}}]`,
       )}}}`;
-const service = (spec: string) => `{${head('v1', 'Service', 'web')}, spec: {selector: {app: web}, ${spec}}}`;
+const service = (spec: string) => `{${header('v1', 'Service', 'web')}, spec: {selector: {app: web}, ${spec}}}`;
 const emptyService = service("clusterIP: '', ports: [{port: 80, targetPort: http, nodePort: null}]");
 const scaledToZero = (spec: string) => `{${web}, spec: {replicas: 0, ${selector}, ${spec}}}`;
-const database = (storage: string) => `{${head('apps/v1', 'StatefulSet', 'db')}, spec: {serviceName: web,
+const database = (storage: string) => `{${header('apps/v1', 'StatefulSet', 'db')}, spec: {serviceName: web,
       ${selector}, ${podTemplate()}, volumeClaimTemplates: [{metadata: {name: data}, spec: {storageClassName: $NS,
       accessModes: [ReadWriteOnce], resources: {requests: {storage: ${storage}}}}}]}}`;
-const hook = `${head('batch/v1', 'Job', 'migrate', 'annotations: {helm.sh/hook: pre-upgrade}')}`;
+const hook = `${header('batch/v1', 'Job', 'migrate', 'annotations: {helm.sh/hook: pre-upgrade}')}`;
 const release = (version: number, status: string) => `{type: helm.sh/release.v1, data: {release: SDRzSQ==},
       metadata: {name: sh.helm.release.v1.web.v${version}, labels: {owner: helm, status: ${status}}}}`;
 const applyWeb = 'APPLY apps/v1/deployments/web?fieldManager';
@@ -103,10 +103,10 @@ export const chartScenarios: readonly Scenario[] = [
   scripted(
     'chart-database',
     `
-    create {${head('v1', 'PersistentVolume', '$NS')}, spec: {storageClassName: $NS, capacity: {storage: 1Gi},
+    create {${header('v1', 'PersistentVolume', '$NS')}, spec: {storageClassName: $NS, capacity: {storage: 1Gi},
       accessModes: [ReadWriteOnce], hostPath: {path: /data}}}
     phase persistentvolumes/$NS Available
-    create {${head('v1', 'PersistentVolumeClaim', 'data-db-0')}, spec: {storageClassName: $NS,
+    create {${header('v1', 'PersistentVolumeClaim', 'data-db-0')}, spec: {storageClassName: $NS,
       accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
     phase persistentvolumeclaims/data-db-0 Bound
     create ${service('clusterIP: None, publishNotReadyAddresses: true, ports: [{port: 5432}]')}
@@ -142,7 +142,7 @@ export const chartScenarios: readonly Scenario[] = [
     `
     ${applyWeb}=helm quiet {${web}, spec: {replicas: 1, ${selector}, ${podTemplate()}}}
     ready
-    PUT apps/v1/deployments/web/scale?fieldManager=scaler {${head('autoscaling/v1', 'Scale', 'web')}, spec: {replicas: 2}}
+    PUT apps/v1/deployments/web/scale?fieldManager=scaler {${header('autoscaling/v1', 'Scale', 'web')}, spec: {replicas: 2}}
     ready
     ${applyWeb}=helm {${web}, spec: {replicas: 1, ${selector}, ${podTemplate()}}}
     ${applyWeb}=helm {${web}, spec: {${selector}, ${podTemplate()}}}
@@ -161,8 +161,8 @@ export const chartScenarios: readonly Scenario[] = [
     ${applyWeb}=helm&dryRun=All ${scaledToZero(`revisionHistoryLimit: null, ${podTemplate('args: null, env: null, resources: null')}`)}
     ${applyWeb}=helm&dryRun=All ${scaledToZero(podTemplate('env: [{name: A, value: true}]'))}
     ${applyWeb}=helm&dryRun=All ${scaledToZero(podTemplate('env: {A: a}'))}
-    APPLY v1/configmaps/a?fieldManager=helm {${head('v1', 'ConfigMap', 'a', 'labels: {version: 1}')}}
-    APPLY v1/configmaps/a?fieldManager=helm {${head('v1', 'ConfigMap', 'a')}, data: {a: null}}
-    APPLY v1/configmaps/a?fieldManager=helm {${head('v1', 'ConfigMap', 'a')}, data: null}`,
+    APPLY v1/configmaps/a?fieldManager=helm {${header('v1', 'ConfigMap', 'a', 'labels: {version: 1}')}}
+    APPLY v1/configmaps/a?fieldManager=helm {${header('v1', 'ConfigMap', 'a')}, data: {a: null}}
+    APPLY v1/configmaps/a?fieldManager=helm {${header('v1', 'ConfigMap', 'a')}, data: null}`,
   ),
 ];

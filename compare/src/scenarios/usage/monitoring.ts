@@ -2,7 +2,7 @@
 
 import type { Scenario } from '../../contract.js';
 import { crds, named, things } from '../api/custom.js';
-import { head } from './parts.js';
+import { header } from './parts.js';
 import { register, withWebhook } from './webhooks.js';
 
 /** The stable and beta metrics of kube-apiserver, without those that docs/reference/differences.md names. */
@@ -39,11 +39,11 @@ const activity = withWebhook(
     POST ${crds} quiet {${named}, versions: [{name: v1, served: true, storage: true,
       schema: {openAPIV3Schema: {type: object, x-kubernetes-validations: [{rule: 'true'}]}}}]}}
     condition customresourcedefinitions/things.$NS.io Established
-    create {${head(admission, 'ValidatingAdmissionPolicy', '$NS')}, spec: {validations: [{expression: 'false'}],
+    create {${header(admission, 'ValidatingAdmissionPolicy', '$NS')}, spec: {validations: [{expression: 'false'}],
       matchConstraints: {resourceRules: [{apiGroups: [$NS.io], apiVersions: [v1], operations: [CREATE], resources: [things]}]}}}
-    create {${head(admission, 'ValidatingAdmissionPolicyBinding', '$NS')}, spec: {policyName: $NS, validationActions: [Warn]}}
+    create {${header(admission, 'ValidatingAdmissionPolicyBinding', '$NS')}, spec: {policyName: $NS, validationActions: [Warn]}}
     ${register('Validating', 'operations: [CREATE], resources: [things]')}
-    POST ${things} quiet {${head('$NS.io/v1', 'Thing', 'a')}}
+    POST ${things} quiet {${header('$NS.io/v1', 'Thing', 'a')}}
     GET v1/endpoints`,
 );
 

@@ -1,7 +1,7 @@
 import type { Scenario } from '../../contract.js';
 import { anySchema, crds, named, things } from '../api/custom.js';
 import { scripted } from '../api/script.js';
-import { head, podTemplate, selector } from './parts.js';
+import { header, podTemplate, selector } from './parts.js';
 
 const crd = (schema: string) =>
   `{${named}, versions: [{name: v1, served: true, storage: true, subresources: {status: {}}, ${schema}}]}}`;
@@ -16,7 +16,7 @@ const generatedSchema = (properties: string) => `additionalPrinterColumns: [{nam
       x-kubernetes-list-map-keys: [type], items: {type: object, required: [type, status], properties: {type: {type:
       string}, status: {type: string, enum: ['True', 'False']}, reason: {type: string, minLength: 1},
       lastTransitionTime: {type: string, format: date-time}}}}}}}}}`;
-const thing = (metadata = '') => head('$NS.io/v1', 'Thing', 'a', metadata);
+const thing = (metadata = '') => header('$NS.io/v1', 'Thing', 'a', metadata);
 const ownedByThing = `ownerReferences: [{apiVersion: $NS.io/v1, kind: Thing, name: a, uid: $UID(things.$NS.io/a),
       controller: true, blockOwnerDeletion: true}]`;
 const leases = 'coordination.k8s.io/v1/leases';
@@ -36,7 +36,7 @@ export const operatorScenarios: readonly Scenario[] = [
       `
     ${installCrd(anySchema)}
     POST ${things} {${thing('finalizers: [cleanup]')}, spec: {size: 1}}
-    create {${head('apps/v1', 'Deployment', 'web', ownedByThing)}, spec: {${selector}, ${podTemplate()}}}
+    create {${header('apps/v1', 'Deployment', 'web', ownedByThing)}, spec: {${selector}, ${podTemplate()}}}
     ready
     DELETE ${things}/a
     POST ${things} {${thing()}}
@@ -94,7 +94,7 @@ export const operatorScenarios: readonly Scenario[] = [
     settle
     GET ${crds}/things.$NS.io
     GET ${things}
-    POST ${things} {${head('$NS.io/v1', 'Thing', 'b')}}
+    POST ${things} {${header('$NS.io/v1', 'Thing', 'b')}}
     MERGE ${things}/a {metadata: {finalizers: []}}
     gone customresourcedefinitions/things.$NS.io
     settle
@@ -107,7 +107,7 @@ export const operatorScenarios: readonly Scenario[] = [
     PUT ${leases}/a {metadata: {name: a}, spec: {holderIdentity: b}}
     PUT ${leases}/a {metadata: {name: a, resourceVersion: '$VERSION(leases/a)'}, spec: {holderIdentity: '', leaseDurationSeconds: 1}}
     POST ${leases} {metadata: {name: b}, spec: {renewTime: '2040-01-01T00:00:00Z'}}
-    create {${head('v1', 'ConfigMap', 'a')}}
+    create {${header('v1', 'ConfigMap', 'a')}}
     POST v1/events {metadata: {name: a}, involvedObject: ${configMapRef}, reason: Synced, message: a, type: Normal,
       count: 1, source: {component: operator}, eventTime: null, reportingComponent: operator}
     STRATEGIC v1/events/a {count: 2}
@@ -122,7 +122,7 @@ export const operatorScenarios: readonly Scenario[] = [
   scripted(
     'operator-cache',
     `
-    create [{${head('v1', 'Secret', 'start')}}, {${head('v1', 'Secret', 'a', 'labels: {app: a}')}}]
+    create [{${header('v1', 'Secret', 'start')}}, {${header('v1', 'Secret', 'a', 'labels: {app: a}')}}]
     MERGE v1/secrets/a ${acceptMetadata};g=meta.k8s.io;v=v1 {metadata: {labels: {app: b}}}
     MERGE v1/secrets/a quiet {metadata: {labels: {app: a}, finalizers: [example.com/a]}}
     GET v1/secrets?limit=1 ${acceptMetadata}List;g=meta.k8s.io;v=v1

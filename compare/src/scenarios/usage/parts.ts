@@ -3,7 +3,7 @@
  * enclosing braces, so that callers can add fields.
  */
 
-export const head = (apiVersion: string, kind: string, name: string, metadata = '') =>
+export const header = (apiVersion: string, kind: string, name: string, metadata = '') =>
   `apiVersion: ${apiVersion}, kind: ${kind}, metadata: {name: ${name}, ${metadata}}`;
 
 export const list = (...objects: string[]) => `{apiVersion: v1, kind: List, items: [${objects.join(', ')}]}`;
@@ -14,4 +14,4 @@ export const selector = 'selector: {matchLabels: {app: web}}';
 export const podTemplate = (container = '', spec = '') =>
   `template: {metadata: {labels: {app: web}}, spec: {containers: [{name: main, image: unready, ${container}}], ${spec}}}`;
 
-export const web = head('apps/v1', 'Deployment', 'web');
+export const web = header('apps/v1', 'Deployment', 'web');

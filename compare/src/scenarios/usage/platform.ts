@@ -1,6 +1,6 @@
 import type { Scenario } from '../../contract.js';
 import { scripted } from '../api/script.js';
-import { head, podTemplate, selector, web } from './parts.js';
+import { header, podTemplate, selector, web } from './parts.js';
 
 const rbac = 'rbac.authorization.k8s.io/v1';
 const network = 'networking.k8s.io/v1';
@@ -19,9 +19,9 @@ export const platformScenarios: readonly Scenario[] = [
   scripted(
     'platform-node-agent',
     `
-    create {${head('scheduling.k8s.io/v1', 'PriorityClass', '$NS')}, value: 1000}
+    create {${header('scheduling.k8s.io/v1', 'PriorityClass', '$NS')}, value: 1000}
     settle
-    APPLY apps/v1/daemonsets/agent?fieldManager=helm {${head('apps/v1', 'DaemonSet', 'agent')}, spec: {${selector},
+    APPLY apps/v1/daemonsets/agent?fieldManager=helm {${header('apps/v1', 'DaemonSet', 'agent')}, spec: {${selector},
       ${podTemplate('ports: [{containerPort: 9100}]', 'hostNetwork: true, priorityClassName: $NS, tolerations: [{operator: Exists}]')}}}
     ready
     MERGE /api/v1/namespaces/$NS {metadata: {labels: {pod-security.kubernetes.io/enforce: baseline}}}
@@ -35,7 +35,7 @@ export const platformScenarios: readonly Scenario[] = [
     `
     ${applyTwice(
       'batch/v1/cronjobs/backup',
-      `{${head('batch/v1', 'CronJob', 'backup')}, spec: {schedule: '@yearly',
+      `{${header('batch/v1', 'CronJob', 'backup')}, spec: {schedule: '@yearly',
       suspend: true, timeZone: Etc/UTC, jobTemplate: {metadata: {creationTimestamp: null}, spec: {backoffLimit: 0,
       ${podTemplate('', 'restartPolicy: Never')}}}}}`,
     )}
@@ -51,14 +51,14 @@ export const platformScenarios: readonly Scenario[] = [
     `
     ${applyTwice(
       `${network}/networkpolicies/a`,
-      `{${head(network, 'NetworkPolicy', 'a')}, spec: {podSelector: {},
+      `{${header(network, 'NetworkPolicy', 'a')}, spec: {podSelector: {},
       ingress: [{}], egress: [{to: [{namespaceSelector: {}}], ports: [{port: 53}]}]}}`,
     )}
-    APPLY ${network}/networkpolicies/a?fieldManager=helm {${head(network, 'NetworkPolicy', 'a')}, spec: {podSelector:
+    APPLY ${network}/networkpolicies/a?fieldManager=helm {${header(network, 'NetworkPolicy', 'a')}, spec: {podSelector:
       {matchLabels: null}, ingress: []}}
     ${applyTwice(
       `${network}/ingresses/a`,
-      `{${head(network, 'Ingress', 'a', 'annotations: {kubernetes.io/ingress.class: nginx}')},
+      `{${header(network, 'Ingress', 'a', 'annotations: {kubernetes.io/ingress.class: nginx}')},
       spec: {tls: null, rules: [{host: '', http: {paths: [{pathType: ImplementationSpecific,
       backend: {service: {name: a, port: {name: http}}}}]}}]}}`,
     )}
@@ -70,16 +70,16 @@ export const platformScenarios: readonly Scenario[] = [
     `
     ${applyTwice(
       `${rbac}/roles/a`,
-      `{${head(rbac, 'Role', 'a')}, rules: [{apiGroups: [rbac.authorization.k8s.io, ''],
+      `{${header(rbac, 'Role', 'a')}, rules: [{apiGroups: [rbac.authorization.k8s.io, ''],
       resources: [roles, rolebindings, secrets], verbs: [create, patch]}]}`,
     )}
     ${applyTwice(
       `${rbac}/rolebindings/a`,
-      `{${head(rbac, 'RoleBinding', 'a')}, roleRef: {kind: Role, name: a},
+      `{${header(rbac, 'RoleBinding', 'a')}, roleRef: {kind: Role, name: a},
       subjects: [{kind: ServiceAccount, name: default, apiGroup: ''}]}`,
     )}
-    ${applyTwice(`${rbac}/roles/empty`, `{${head(rbac, 'Role', 'empty', 'creationTimestamp: null')}, rules: null}`)}
-    APPLY ${rbac}/roles/b?fieldManager=a ${asOperator} {${head(rbac, 'Role', 'b')}, rules: [{apiGroups: [''],
+    ${applyTwice(`${rbac}/roles/empty`, `{${header(rbac, 'Role', 'empty', 'creationTimestamp: null')}, rules: null}`)}
+    APPLY ${rbac}/roles/b?fieldManager=a ${asOperator} {${header(rbac, 'Role', 'b')}, rules: [{apiGroups: [''],
       resources: [secrets, pods], verbs: [get, create]}]}
     POST ${rbac}/rolebindings ${asOperator} {metadata: {name: b}, roleRef: {kind: Role, name: later}}
     GET /api/v1/secrets?limit=500&resourceVersion=0 ${asOperator}`,
@@ -88,13 +88,13 @@ export const platformScenarios: readonly Scenario[] = [
     'platform-restore',
     `
     POST apps/v1/deployments
-      {${head('apps/v1', 'Deployment', 'web', exportedMetadata)},
+      {${header('apps/v1', 'Deployment', 'web', exportedMetadata)},
       spec: {${selector}, ${podTemplate()}}, status: {replicas: 3}}
     ready
-    PUT apps/v1/deployments/web {${head('apps/v1', 'Deployment', 'web', 'uid: a')}, spec: {${selector}, ${podTemplate()}}}
-    APPLY apps/v1/deployments/web?fieldManager=a {${head('apps/v1', 'Deployment', 'web', 'uid: a')}}
+    PUT apps/v1/deployments/web {${header('apps/v1', 'Deployment', 'web', 'uid: a')}, spec: {${selector}, ${podTemplate()}}}
+    APPLY apps/v1/deployments/web?fieldManager=a {${header('apps/v1', 'Deployment', 'web', 'uid: a')}}
     PUT apps/v1/deployments/web {${web}, spec: {${selector}, ${podTemplate()}}}
-    create {${head('v1', 'PersistentVolumeClaim', 'data', "annotations: {pv.kubernetes.io/bind-completed: 'yes'}")},
+    create {${header('v1', 'PersistentVolumeClaim', 'data', "annotations: {pv.kubernetes.io/bind-completed: 'yes'}")},
       spec: {volumeName: $NS, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
     phase persistentvolumeclaims/data Lost
     snapshot restored`,
@@ -104,19 +104,19 @@ export const platformScenarios: readonly Scenario[] = [
     `
     ${applyTwice(
       'apps/v1/statefulsets/a',
-      `{${head('apps/v1', 'StatefulSet', 'a', 'creationTimestamp: null')}, spec:
+      `{${header('apps/v1', 'StatefulSet', 'a', 'creationTimestamp: null')}, spec:
       {replicas: 0, serviceName: '', updateStrategy: {}, ${selector}, ${podTemplate('resources: {}')},
       volumeClaimTemplates: [{metadata: {name: a, creationTimestamp: null}, spec: {accessModes: [ReadWriteOnce], resources:
       {requests: {storage: 1Gi}}}, status: {}}]}, status: {replicas: 0, availableReplicas: 0}}`,
     )}
     ${applyTwice(
       'v1/services/a',
-      `{${head('v1', 'Service', 'a', 'creationTimestamp: null')}, spec: {ports: [{port: 80,
+      `{${header('v1', 'Service', 'a', 'creationTimestamp: null')}, spec: {ports: [{port: 80,
       targetPort: 0}]}, status: {loadBalancer: {}}}`,
     )}
     ${applyTwice(
       'policy/v1/poddisruptionbudgets/a',
-      `{${head('policy/v1', 'PodDisruptionBudget', 'a')}, spec:
+      `{${header('policy/v1', 'PodDisruptionBudget', 'a')}, spec:
       {minAvailable: null, maxUnavailable: 25%, ${selector}}, status: {expectedPods: 0}}`,
     )}`,
   ),

@@ -1,12 +1,12 @@
 import type { Scenario } from '../../contract.js';
 import { anySchema, crds, named, things } from '../api/custom.js';
 import { idleSpec, scripted } from '../api/script.js';
-import { head } from './parts.js';
+import { header } from './parts.js';
 import { register, withWebhook } from './webhooks.js';
 
 const admission = 'admissionregistration.k8s.io/v1';
 const policy = (resources: string, fields: string) =>
-  `{${head(admission, 'ValidatingAdmissionPolicy', '$NS')}, spec: {${fields}, matchConstraints:
+  `{${header(admission, 'ValidatingAdmissionPolicy', '$NS')}, spec: {${fields}, matchConstraints:
       {resourceRules: [{apiGroups: ['*'], apiVersions: ['*'], operations: ['*'], resources: [${resources}]}],
       objectSelector: {matchLabels: {checked: $NS}}}}}`;
 const tryPolicy = (fields: string) =>
@@ -16,7 +16,7 @@ const variable = "variables: [{name: a, expression: '1'}]";
 const partial = 'accept:application/json;g=meta.k8s.io;v=v1;as=PartialObjectMetadata';
 const reviews = 'authorization.k8s.io/v1/localsubjectaccessreviews';
 const reviewSpec = 'spec: {user: ada, resourceAttributes: {namespace: $NS}}';
-const event = `{${head('events.k8s.io/v1', 'Event', 'a')}, eventTime: '2099-01-01T00:00:00.000000Z', note: a,
+const event = `{${header('events.k8s.io/v1', 'Event', 'a')}, eventTime: '2099-01-01T00:00:00.000000Z', note: a,
       reportingController: a.io/b, reportingInstance: a, action: A, reason: A, type: Normal,
       regarding: {kind: Pod, name: a, namespace: $NS}}`;
 
@@ -37,7 +37,7 @@ export const rareScenarios: readonly Scenario[] = [
     ${tryPolicy(`validations: [{expression: 'true',
       messageExpression: 'authorizer.path("/").check("get").reason()'}]`)}
     create ${policy('secrets, tokenreviews', "validations: [{expression: 'has(request.name)'}]")}
-    create {${head(admission, 'ValidatingAdmissionPolicyBinding', '$NS')},
+    create {${header(admission, 'ValidatingAdmissionPolicyBinding', '$NS')},
       spec: {policyName: $NS, validationActions: [Deny]}}
     settle
     settle
@@ -77,7 +77,7 @@ export const rareScenarios: readonly Scenario[] = [
     APPLY events.k8s.io/v1/events/a?fieldManager=a ${event}
     MERGE v1/events/a {count: 2}
     APPLY events.k8s.io/v1/events/a?fieldManager=a ${event}
-    APPLY v1/events/a?fieldManager=b {${head('v1', 'Event', 'a')}, message: b}
+    APPLY v1/events/a?fieldManager=b {${header('v1', 'Event', 'a')}, message: b}
     POST batch/v1/jobs quiet {metadata: {name: a}, spec: {managedBy: a.io/b,
       template: {spec: {restartPolicy: Never, ${idleSpec}}}}}
     MERGE batch/v1/jobs/a/status {status: {completedIndexes: '1'}}
@@ -86,6 +86,6 @@ export const rareScenarios: readonly Scenario[] = [
     POST policy/v1/poddisruptionbudgets quiet {metadata: {name: a}, spec: {minAvailable: 1, selector: {},
       unhealthyPodEvictionPolicy: AlwaysAllow}}
     settle
-    POST v1/pods/a/eviction {${head('policy/v1', 'Eviction', 'a')}}`,
+    POST v1/pods/a/eviction {${header('policy/v1', 'Eviction', 'a')}}`,
   ),
 ];

@@ -1,8 +1,8 @@
 import type { Scenario } from '../../contract.js';
 import { scripted } from '../api/script.js';
-import { head, list, podTemplate, selector, web } from './parts.js';
+import { header, list, podTemplate, selector, web } from './parts.js';
 
-const labelledConfigMap = (name: string) => `{${head('v1', 'ConfigMap', name, 'labels: {set: a}')}}`;
+const labelledConfigMap = (name: string) => `{${header('v1', 'ConfigMap', name, 'labels: {set: a}')}}`;
 const asRobot = '--as=system:serviceaccount:$NS:robot';
 
 /**
@@ -62,8 +62,8 @@ export const userScenarios: readonly Scenario[] = [
     kubectl apply -f - < {${web}, spec: {${selector}, ${podTemplate('env: [{name: A, value: 1}]')}}}
     kubectl apply -f - < {${web}, spec: {${selector}, ${podTemplate('resources: {limits: {memory: 1GB}}')}}}
     kubectl apply -f - < {${web}, spec: {${podTemplate('volumeMounts: [{name: a, mountPath: /a}]', 'restartPolicy: Never')}}}
-    kubectl apply -f - < {${head('extensions/v1beta1', 'Ingress', 'web')}}
-    kubectl apply -f - < {${head('v1', 'Secret', 'a')}, data: {password: not base64}}
+    kubectl apply -f - < {${header('extensions/v1beta1', 'Ingress', 'web')}}
+    kubectl apply -f - < {${header('v1', 'Secret', 'a')}, data: {password: not base64}}
     kubectl apply --server-side -f - < {${web}, spec: {replicas: two, ${selector}, ${podTemplate()}}}
     kubectl apply --server-side -f - < {${web}, spec: {${selector}, ${podTemplate('command: sleep')}}}
     kubectl create configmap My_Map
@@ -76,12 +76,12 @@ export const userScenarios: readonly Scenario[] = [
     kubectl create secret generic login --from-literal=user=ada --type=kubernetes.io/basic-auth
     kubectl create secret docker-registry pull --docker-server=example.com --docker-username=a --docker-password=b
     kubectl patch serviceaccount default -p {"imagePullSecrets":[{"name":"pull"}]}
-    kubectl apply -f - < {${head('v1', 'Secret', 'a')}, stringData: {a: b, c: d}}
-    kubectl apply -f - < {${head('v1', 'Secret', 'a')}, stringData: {a: e}, immutable: true}
-    kubectl apply -f - < {${head('v1', 'Secret', 'a')}, stringData: {a: f}}
-    APPLY v1/secrets/b?fieldManager=a {${head('v1', 'Secret', 'b')}, stringData: {a: b, c: d}}
-    APPLY v1/secrets/b?fieldManager=b {${head('v1', 'Secret', 'b')}, stringData: {a: e}}
-    APPLY v1/secrets/b?fieldManager=a {${head('v1', 'Secret', 'b')}, data: {c: ZQ==}}
+    kubectl apply -f - < {${header('v1', 'Secret', 'a')}, stringData: {a: b, c: d}}
+    kubectl apply -f - < {${header('v1', 'Secret', 'a')}, stringData: {a: e}, immutable: true}
+    kubectl apply -f - < {${header('v1', 'Secret', 'a')}, stringData: {a: f}}
+    APPLY v1/secrets/b?fieldManager=a {${header('v1', 'Secret', 'b')}, stringData: {a: b, c: d}}
+    APPLY v1/secrets/b?fieldManager=b {${header('v1', 'Secret', 'b')}, stringData: {a: e}}
+    APPLY v1/secrets/b?fieldManager=a {${header('v1', 'Secret', 'b')}, data: {c: ZQ==}}
     kubectl run web --image=web
     phase pods/web Running
     kubectl describe secrets,serviceaccounts
@@ -119,7 +119,7 @@ export const userScenarios: readonly Scenario[] = [
   scripted(
     'user-quota-rollout',
     `
-    create {${head('v1', 'LimitRange', 'defaults')}, spec: {limits: [{type: Container, default: {cpu: 500m, memory: 256Mi}}]}}
+    create {${header('v1', 'LimitRange', 'defaults')}, spec: {limits: [{type: Container, default: {cpu: 500m, memory: 256Mi}}]}}
     kubectl create quota team --hard=limits.cpu=500m,requests.memory=1G,count/deployments.apps=1
     settle
     create {${web}, spec: {${selector}, ${podTemplate()}}}
@@ -136,7 +136,7 @@ export const userScenarios: readonly Scenario[] = [
   scripted(
     'user-resize',
     `
-    create {${head('v1', 'Pod', 'web')}, spec: {initContainers: [{name: init, image: web}, {name: proxy, image: web,
+    create {${header('v1', 'Pod', 'web')}, spec: {initContainers: [{name: init, image: web}, {name: proxy, image: web,
       restartPolicy: Always}], readinessGates: [{conditionType: example.com/balanced}],
       containers: [{name: main, image: web, resources: {requests: {cpu: 100m}}}]}}
     phase pods/web Running
@@ -145,7 +145,7 @@ export const userScenarios: readonly Scenario[] = [
     JSON v1/pods/web/status quiet [{op: add, path: /status/containerStatuses/0/resources, value: {requests: {cpu: 100m}}}]
     STRATEGIC v1/pods/web/resize {spec: {containers: [{name: main, resources: {requests: {cpu: 0.2}}}]}}
     STRATEGIC v1/pods/web/resize {spec: {initContainers: [{name: init, resources: {requests: {cpu: 1}}}]}}
-    APPLY v1/pods/web/status?fieldManager=balancer {${head('v1', 'Pod', 'web')},
+    APPLY v1/pods/web/status?fieldManager=balancer {${header('v1', 'Pod', 'web')},
       status: {conditions: [{type: example.com/balanced, status: 'True'}]}}
     kubectl get pods -o wide
     kubectl wait pod/web --for=condition=example.com/balanced
@@ -154,7 +154,7 @@ export const userScenarios: readonly Scenario[] = [
   scripted(
     'user-pending-pod',
     `
-    create {${head('v1', 'Pod', 'web')}, spec: {nodeSelector: {disk: fast}, containers: [{name: a, image: web}, {name: b, image: web}]}}
+    create {${header('v1', 'Pod', 'web')}, spec: {nodeSelector: {disk: fast}, containers: [{name: a, image: web}, {name: b, image: web}]}}
     event FailedScheduling
     kubectl logs web
     GET v1/pods/web/log

@@ -7,7 +7,7 @@ import type { Scenario, Session } from '../../contract.js';
 import { anySchema, crds, named, things } from '../api/custom.js';
 import { script } from '../api/script.js';
 import { certificateFor, createCa } from '../authority.js';
-import { head, podTemplate, selector, web } from './parts.js';
+import { header, podTemplate, selector, web } from './parts.js';
 
 /** The request of an AdmissionReview or of a ConversionReview. */
 interface Review {
@@ -40,7 +40,7 @@ export function withWebhook(name: string, respond: Respond, steps: string): Scen
 }
 
 export const register = (type: string, rule: string) =>
-  `create {${head('admissionregistration.k8s.io/v1', `${type}WebhookConfiguration`, '$NS')}, webhooks: [{name: a.example.com,
+  `create {${header('admissionregistration.k8s.io/v1', `${type}WebhookConfiguration`, '$NS')}, webhooks: [{name: a.example.com,
       clientConfig: $CLIENT, sideEffects: None, admissionReviewVersions: [v1], timeoutSeconds: 30, namespaceSelector:
       {matchLabels: {kubernetes.io/metadata.name: $NS}}, rules: [{apiGroups: ['*'], apiVersions: ['*'], ${rule}}]}]}
     settle
@@ -82,14 +82,14 @@ export const webhookScenarios: readonly Scenario[] = [
     POST v1/secrets {metadata: {name: silent}}
     POST v1/secrets {metadata: {name: denied}}
     POST v1/secrets {metadata: {name: invalid}}
-    APPLY v1/secrets/a?fieldManager=a&fieldValidation=Strict {${head('v1', 'Secret', 'a')}}
+    APPLY v1/secrets/a?fieldManager=a&fieldValidation=Strict {${header('v1', 'Secret', 'a')}}
     MERGE v1/secrets/a?dryRun=All {stringData: {a: b}}
     DELETE v1/secrets/a?dryRun=All
     DELETE v1/secrets {propagationPolicy: Background}
     create {${web}, spec: {replicas: 0, ${selector}, ${podTemplate()}}}
     settle
     MERGE apps/v1/deployments/web/scale?dryRun=All {spec: {replicas: 1}}
-    POST v1/pods/a/eviction {${head('policy/v1', 'Eviction', 'a')}}`,
+    POST v1/pods/a/eviction {${header('policy/v1', 'Eviction', 'a')}}`,
   ),
   withWebhook(
     'operator-conversion',
@@ -107,9 +107,9 @@ export const webhookScenarios: readonly Scenario[] = [
       deprecated: true, ${anySchema}}, {name: v2, served: true, storage: false, ${anySchema}}]}}
     condition customresourcedefinitions/things.$NS.io Established
     settle
-    APPLY ${things}/a?fieldManager=a {${head('$NS.io/v1', 'Thing', 'a')}, size: 1}
+    APPLY ${things}/a?fieldManager=a {${header('$NS.io/v1', 'Thing', 'a')}, size: 1}
     GET $NS.io/v2/things
-    APPLY $NS.io/v2/things/a?fieldManager=b {${head('$NS.io/v2', 'Thing', 'a')}, replicas: 2}
+    APPLY $NS.io/v2/things/a?fieldManager=b {${header('$NS.io/v2', 'Thing', 'a')}, replicas: 2}
     MERGE $NS.io/v2/things/a {replicas: 3}
     JSON ${crds}/things.$NS.io [{op: add, path: /spec/versions/0/storage, value: false},
       {op: add, path: /spec/versions/1/storage, value: true}]

@@ -103,7 +103,7 @@ function splitArguments(
   const make = nodeFactory(position);
   return {
     make,
-    head: { range: target, variable, variable2 },
+    loopHeader: { range: target, variable, variable2 },
     body: rest.at(-1) ?? make.constant(null),
     filter: rest.length > 1 ? rest[0] : undefined,
   };
@@ -112,9 +112,9 @@ function splitArguments(
 const expandAll =
   (hasTwoVariables: boolean): Expand =>
   (macro) => {
-    const { make, head, body } = splitArguments(macro, hasTwoVariables);
+    const { make, loopHeader, body } = splitArguments(macro, hasTwoVariables);
     return make.fold({
-      ...head,
+      ...loopHeader,
       init: make.constant(true),
       condition: make.call('@not_strictly_false', make.result),
       step: make.call('_&&_', make.result, body),
@@ -124,9 +124,9 @@ const expandAll =
 const exists =
   (hasTwoVariables: boolean): Expand =>
   (macro) => {
-    const { make, head, body } = splitArguments(macro, hasTwoVariables);
+    const { make, loopHeader, body } = splitArguments(macro, hasTwoVariables);
     return make.fold({
-      ...head,
+      ...loopHeader,
       init: make.constant(false),
       condition: make.call('@not_strictly_false', make.call('!_', make.result)),
       step: make.call('_||_', make.result, body),
@@ -136,9 +136,9 @@ const exists =
 const existsOne =
   (hasTwoVariables: boolean): Expand =>
   (macro) => {
-    const { make, head, body } = splitArguments(macro, hasTwoVariables);
+    const { make, loopHeader, body } = splitArguments(macro, hasTwoVariables);
     return make.fold({
-      ...head,
+      ...loopHeader,
       init: make.constant(0n),
       condition: make.constant(true),
       step: make.call('_?_:_', body, make.call('_+_', make.result, make.constant(1n)), make.result),
@@ -156,10 +156,10 @@ const transform =
     grow: (make: NodeFactory, body: Expr, variable: string) => Expr,
   ): Expand =>
   (macro) => {
-    const { make, head, body, filter } = splitArguments(macro, hasTwoVariables);
-    const step = grow(make, body, head.variable);
+    const { make, loopHeader, body, filter } = splitArguments(macro, hasTwoVariables);
+    const step = grow(make, body, loopHeader.variable);
     return make.fold({
-      ...head,
+      ...loopHeader,
       init: init(make),
       condition: make.constant(true),
       step: filter === undefined ? step : make.call('_?_:_', filter, step, make.result),
@@ -180,9 +180,9 @@ const transformMapEntry = transform(
 );
 
 const filter: Expand = (macro) => {
-  const { make, head, body } = splitArguments(macro, false);
-  const step = make.call('_?_:_', body, append(make, make.ident(head.variable)), make.result);
-  return make.fold({ ...head, init: make.list(), condition: make.constant(true), step });
+  const { make, loopHeader, body } = splitArguments(macro, false);
+  const step = make.call('_?_:_', body, append(make, make.ident(loopHeader.variable)), make.result);
+  return make.fold({ ...loopHeader, init: make.list(), condition: make.constant(true), step });
 };
 
 /**

@@ -91,12 +91,12 @@ const snippetLengthMax = 16_384;
 function describe(source: string, { at, message }: Problem): string {
   const linesUpToError = source.slice(0, at).split('\n');
   const column = [...(linesUpToError.at(-1) ?? '')].length;
-  const head = `ERROR: <input>:${linesUpToError.length}:${column + 1}: ${message}`;
+  const header = `ERROR: <input>:${linesUpToError.length}:${column + 1}: ${message}`;
   const line = (source.split('\n')[linesUpToError.length - 1] ?? '').replaceAll('\t', ' ');
-  if (line.length > snippetLengthMax) return head;
+  if (line.length > snippetLengthMax) return header;
   const isWide = (letter: string) => (letter.codePointAt(0) ?? 0) > 127;
   const letters = [...line];
   const dots = letters.slice(0, column).map((letter) => (isWide(letter) ? '\uff0e' : '.'));
   const mark = isWide(letters[column] ?? '') ? '\uff3e' : '^';
-  return `${head}\n | ${line}\n | ${dots.join('')}${mark}`;
+  return `${header}\n | ${line}\n | ${dots.join('')}${mark}`;
 }

@@ -12,15 +12,15 @@ export const channels = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4 } 
 export const closeChannel = 255;
 
 /** Header of a message between apiserver and kubelet. `end` closes the channel. */
-export interface ChannelHead {
+export interface ChannelHeader {
   readonly channel: number;
   readonly end?: boolean;
 }
 
-export function channelHead(head: unknown): ChannelHead | undefined {
-  if (typeof head !== 'object' || head === null) return undefined;
-  const { channel } = propertiesOf(head);
-  return typeof channel === 'number' ? { channel, end: propertiesOf(head).end === true } : undefined;
+export function parseChannelHeader(header: unknown): ChannelHeader | undefined {
+  if (typeof header !== 'object' || header === null) return undefined;
+  const { channel } = propertiesOf(header);
+  return typeof channel === 'number' ? { channel, end: propertiesOf(header).end === true } : undefined;
 }
 
 /** The Status that the error channel sends at the end of a command. */

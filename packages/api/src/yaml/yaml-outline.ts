@@ -51,9 +51,9 @@ export class YamlOutline {
   /** Returns the value of a field of the root, without its anchor. A missing value is an empty span. */
   value(key: string): Span | undefined {
     for (const { start, end } of this.root?.entries ?? []) {
-      const [head = '', name = ''] = /^([^:]*):(\s*[&!]\S*)*/.exec(this.syntax.slice(start, end)) ?? [];
+      const [keyAndAnchor = '', name = ''] = /^([^:]*):(\s*[&!]\S*)*/.exec(this.syntax.slice(start, end)) ?? [];
       const written = this.source.slice(start, start + name.length).trim();
-      if ([key, `"${key}"`, `'${key}'`].includes(written)) return this.#trimmed(start + head.length, end);
+      if ([key, `"${key}"`, `'${key}'`].includes(written)) return this.#trimmed(start + keyAndAnchor.length, end);
     }
     return undefined;
   }

@@ -41,7 +41,7 @@ export function httpsTransport(server: HttpsServer): ApiTransport {
         const body = await buffer(response).catch((error: unknown) =>
           Promise.reject(toConnectionError(error)),
         );
-        return { ...headOf(response), body };
+        return { ...statusAndHeadersOf(response), body };
       } finally {
         clearTimeout(timer);
         apiRequest.signal?.removeEventListener('abort', abort);
@@ -57,7 +57,7 @@ export function httpsTransport(server: HttpsServer): ApiTransport {
           throw toConnectionError(error);
         }
       };
-      return { ...headOf(response), [Symbol.asyncIterator]: chunks, cancel: () => response.destroy() };
+      return { ...statusAndHeadersOf(response), [Symbol.asyncIterator]: chunks, cancel: () => response.destroy() };
     },
     // Idle connections belong to the global agent of Node.js, and do not keep the process alive.
     close: () => Promise.resolve(),
@@ -98,7 +98,7 @@ async function send(server: HttpsServer, { method, path, query = {}, body, signa
   });
 }
 
-function headOf({ statusCode = 0, headers }: IncomingMessage) {
+function statusAndHeadersOf({ statusCode = 0, headers }: IncomingMessage) {
   const headerEntries = Object.entries(headers).map(([name, value]): [string, string] => [name, String(value)]);
   return { code: statusCode, headers: Object.fromEntries(headerEntries) };
 }

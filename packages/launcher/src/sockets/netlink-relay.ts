@@ -15,7 +15,7 @@ import { Plan, type Value, type Variable } from '../plan.js';
 export const relayName = 'kubelab-sockets';
 export const relayEndType = 0xffff;
 
-const headBytes = 128;
+const headerBytes = 128;
 const pathOffset = 8;
 const endBytes = 24;
 /** The kernel sends no larger datagrams. */
@@ -27,22 +27,22 @@ const MSG = { PEEK: 2, DONTWAIT: 0x40, WAITALL: 0x100 };
 
 /** An empty `namespacePath` selects the relay's own network namespace. */
 export function relayRequest(messages: Uint8Array, namespacePath: string): Uint8Array {
-  if (messages.length > bufferBytes || Buffer.byteLength(namespacePath) >= headBytes - pathOffset)
+  if (messages.length > bufferBytes || Buffer.byteLength(namespacePath) >= headerBytes - pathOffset)
     throw new RangeError('the sock_diag request is too long');
-  const request = Buffer.allocUnsafe(headBytes + messages.length).fill(0);
+  const request = Buffer.allocUnsafe(headerBytes + messages.length).fill(0);
   request.writeUInt32LE(messages.length);
   request.write(namespacePath, pathOffset);
-  request.set(messages, headBytes);
+  request.set(messages, headerBytes);
   return request;
 }
 
 /** Returns the relay's program, as a plan of system calls for the launcher executable. */
 export function relayPlan(architecture: Architecture): Uint8Array {
   const plan = new Plan(architecture);
-  const head = plan.memory(new Uint8Array(headBytes));
+  const header = plan.memory(new Uint8Array(headerBytes));
   const buffer = plan.memory(new Uint8Array(bufferBytes));
   const end = plan.allocateWords(endBytes + relayEndType * 2 ** 32, 0, 0);
-  const requestBytes = { address: head };
+  const requestBytes = { address: header };
   const status = { address: end + 16 };
   const socket = plan.variable();
   plan.attempt('prctl', PR.SET_NAME, relayName);
@@ -51,9 +51,9 @@ export function relayPlan(architecture: Architecture): Uint8Array {
   const send = (address: number, bytes: Value) =>
     exitUnlessAll(plan, plan.attempt('write', output, address, bytes), bytes);
   plan.loop(() => {
-    receiveOrExit(plan, head, headBytes);
+    receiveOrExit(plan, header, headerBytes);
     receiveOrExit(plan, buffer, requestBytes);
-    openSocket(plan, { socket, path: head + pathOffset, ownNamespace });
+    openSocket(plan, { socket, path: header + pathOffset, ownNamespace });
     plan.set(status, socket);
     plan.when(socket, 'succeeded', () => {
       plan.set(status, plan.attempt('write', socket, buffer, requestBytes));
@@ -69,7 +69,7 @@ export function relayPlan(architecture: Architecture): Uint8Array {
     send(end, endBytes);
     // Buffer the output until no request is pending, because waking Node.js costs more than producing a
     // response.
-    const nextRequest = plan.attempt('recvfrom', 0, head, 1, MSG.PEEK | MSG.DONTWAIT);
+    const nextRequest = plan.attempt('recvfrom', 0, header, 1, MSG.PEEK | MSG.DONTWAIT);
     plan.when(nextRequest, 'failed', () => flush(plan, output));
   });
   return plan.encode();

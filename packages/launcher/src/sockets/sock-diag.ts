@@ -36,7 +36,7 @@ export interface KernelSocket extends SocketPair {
   readonly receivedBytes: number;
 }
 
-export const netlinkHeadBytes = 16;
+export const netlinkHeaderBytes = 16;
 /** The responses to more lookups could overflow the buffer of a netlink socket. */
 export const lookupsPerRequestMax = 64;
 
@@ -130,11 +130,11 @@ function tcpInfoOf(body: Buffer): Buffer {
 }
 
 function netlinkMessage(type: number, flags: number, body: Buffer): Buffer {
-  const head = Buffer.alloc(netlinkHeadBytes);
-  head.writeUInt32LE(head.length + body.length);
-  head.writeUInt16LE(type, 4);
-  head.writeUInt16LE(flags, 6);
-  return Buffer.concat([head, body]);
+  const header = Buffer.alloc(netlinkHeaderBytes);
+  header.writeUInt32LE(header.length + body.length);
+  header.writeUInt16LE(type, 4);
+  header.writeUInt16LE(flags, 6);
+  return Buffer.concat([header, body]);
 }
 
 /** Uses the URL parser to convert an IPv6 address to its shortest form, with hexadecimal groups only. */

@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { getSystemErrorName } from 'node:util';
 import { withAnonymousLauncher } from './anonymous-launcher.adapter.js';
 import { relayEndType, relayName, relayPlan, relayRequest } from './netlink-relay.js';
-import { decodeSocket, type KernelSocket, lookupsPerRequestMax, netlinkHeadBytes } from './sock-diag.js';
+import { decodeSocket, type KernelSocket, lookupsPerRequestMax, netlinkHeaderBytes } from './sock-diag.js';
 
 const NLMSG = { ERROR: 2, DONE: 3 };
 /** A request with more results fails. */
@@ -99,9 +99,9 @@ export class SocketTable {
 
   #parse(chunk: Buffer): void {
     let rest = this.#unparsed.length === 0 ? chunk : Buffer.concat([this.#unparsed, chunk]);
-    while (rest.length >= netlinkHeadBytes && rest.length >= rest.readUInt32LE(0)) {
+    while (rest.length >= netlinkHeaderBytes && rest.length >= rest.readUInt32LE(0)) {
       const length = rest.readUInt32LE(0);
-      this.#handleMessage(rest.readUInt16LE(4), rest.subarray(netlinkHeadBytes, length));
+      this.#handleMessage(rest.readUInt16LE(4), rest.subarray(netlinkHeaderBytes, length));
       rest = rest.subarray(length);
     }
     this.#unparsed = rest;

@@ -2,7 +2,7 @@ import { type ClientHttp2Session, connect } from 'node:http2';
 import { connect as connectSocket, type Socket } from 'node:net';
 import type { Address } from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
-import { type Call, frameMessage, GrpcError, grpcCode, headBytes, messageBytesMax } from './contract.js';
+import { type Call, frameMessage, GrpcError, grpcCode, frameHeaderBytes, messageBytesMax } from './contract.js';
 import type { Exchange } from './methods.js';
 import { shortSocketPath } from './socket-path.adapter.js';
 
@@ -72,7 +72,7 @@ export class GrpcChannel {
         const code = Number(status['grpc-status'] ?? grpcCode.unavailable);
         if (code !== grpcCode.ok)
           return fail(code, decodeMessage(String(status['grpc-message'] ?? `gRPC status ${code}`)));
-        resolve(Buffer.concat(parts).subarray(headBytes));
+        resolve(Buffer.concat(parts).subarray(frameHeaderBytes));
       });
       stream.end(frameMessage(request));
     });

@@ -75,12 +75,12 @@ export type GrpcHandlers<C extends ServiceDefinition> = {
 /** The maximum size of a request or response. Kubernetes' gRPC clients use the same limit for responses. */
 export const messageBytesMax = 16 * 1024 * 1024;
 /** A message begins with one byte for the compression flag, and four for its length. */
-export const headBytes = 5;
+export const frameHeaderBytes = 5;
 
 export function frameMessage(encoded: Uint8Array): Buffer {
-  const head = Buffer.alloc(headBytes);
-  head.writeUInt32BE(encoded.byteLength, 1);
-  return Buffer.concat([head, encoded]);
+  const header = Buffer.alloc(frameHeaderBytes);
+  header.writeUInt32BE(encoded.byteLength, 1);
+  return Buffer.concat([header, encoded]);
 }
 
 /** Throws `invalidArgument` if one of these fields of a request is absent or empty. */

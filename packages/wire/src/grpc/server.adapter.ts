@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { rm } from 'node:fs/promises';
 import { createServer, type ServerHttp2Session, type ServerHttp2Stream } from 'node:http2';
-import { frameMessage, GrpcError, grpcCode, headBytes, messageBytesMax } from './contract.js';
+import { frameMessage, GrpcError, grpcCode, frameHeaderBytes, messageBytesMax } from './contract.js';
 import type { Exchange } from './methods.js';
 import { shortSocketPath } from './socket-path.adapter.js';
 
@@ -26,7 +26,7 @@ export async function serveGrpc(path: string, exchange: Exchange): Promise<{ clo
       const tooLarge = `the request has more than ${messageBytesMax} bytes`;
       if (size > messageBytesMax) refuse(stream, new GrpcError(grpcCode.resourceExhausted, tooLarge));
       else
-        exchange(method, Buffer.concat(parts).subarray(headBytes)).then(
+        exchange(method, Buffer.concat(parts).subarray(frameHeaderBytes)).then(
           (response) => respond(stream, response),
           (error) => refuse(stream, error),
         );
@@ -50,17 +50,17 @@ export async function serveGrpc(path: string, exchange: Exchange): Promise<{ clo
   };
 }
 
-const head = { ':status': 200, 'content-type': 'application/grpc' };
+const responseHeaders = { ':status': 200, 'content-type': 'application/grpc' };
 
 function respond(stream: ServerHttp2Stream, response: Uint8Array): void {
   if (stream.closed || stream.destroyed) return;
   stream.once('wantTrailers', () => stream.sendTrailers({ 'grpc-status': grpcCode.ok }));
-  stream.respond(head, { waitForTrailers: true });
+  stream.respond(responseHeaders, { waitForTrailers: true });
   stream.end(frameMessage(response));
 }
 
 function refuse(stream: ServerHttp2Stream, { code, message }: GrpcError): void {
   if (stream.closed || stream.destroyed) return;
   const status = { 'grpc-status': code, 'grpc-message': encodeURIComponent(message) };
-  stream.respond({ ...head, ...status }, { endStream: true });
+  stream.respond({ ...responseHeaders, ...status }, { endStream: true });
 }

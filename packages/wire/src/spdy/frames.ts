@@ -54,9 +54,9 @@ export class FrameReader {
   }
 }
 
-function parseFrame(head: DataView, body: Uint8Array): Frame {
-  const firstWord = head.getUint32(0);
-  const fin = (head.getUint8(4) & finFlag) !== 0;
+function parseFrame(header: DataView, body: Uint8Array): Frame {
+  const firstWord = header.getUint32(0);
+  const fin = (header.getUint8(4) & finFlag) !== 0;
   if (firstWord < 0x8000_0000) return { type: 'data', stream: firstWord, fin, payload: body };
   const version = (firstWord >>> 16) & 0x7fff;
   if (version !== spdyVersion) throw new SpdyError(`SPDY version ${version}; 3 is spoken`);

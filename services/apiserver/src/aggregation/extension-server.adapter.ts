@@ -5,7 +5,7 @@ import type { WireStream } from '@kubelab/wire';
 import type { TlsMaterial, World } from '@kubelab/world';
 import type { Upgrade } from '../request/contract.js';
 import type { Method } from '../request/request-info.js';
-import { headOf } from '../streaming/http-proxy.adapter.js';
+import { formatUpgradeHead } from '../streaming/http-proxy.adapter.js';
 import { pipeBody } from '../streaming/pour.js';
 import { WireDuplex } from '../streaming/wire-duplex.adapter.js';
 import { DialingAgent } from '../webhook/dialing-agent.adapter.js';
@@ -110,7 +110,7 @@ export class ExtensionServer {
       request.on('response', (message) => resolve(responseOf(message)));
       request.on('upgrade', (message, socket, received) => {
         const close = () => void socket.destroy();
-        const connection = { type: 'connection', head: headOf(message), received, socket, close } as const;
+        const connection = { type: 'connection', head: formatUpgradeHead(message), received, socket, close } as const;
         resolve({ ...responseOf(message), upgrade: connection });
       });
     });

@@ -1,6 +1,6 @@
 import { PassThrough } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { channelHead, channels } from '@kubelab/api';
+import { parseChannelHeader, channels } from '@kubelab/api';
 import { type Message, noBytes, type StreamMessage, WireError, type WireStream } from '@kubelab/wire';
 import { type ByteTransport, type ClientStream, SpdyClient } from '@kubelab/wire/spdy';
 import { messageOf } from '@kubelab/world/helpers';
@@ -34,7 +34,7 @@ export function commandStream(transport: Promise<ByteTransport>, requestedStream
     return {
       received: received(),
       send: async ({ head, payload }) => {
-        const { channel, end } = channelHead(head) ?? {};
+        const { channel, end } = parseChannelHeader(head) ?? {};
         if (channel !== channels.stdin && channel !== channels.resize) return;
         await (end === true ? streams.get(channel)?.end() : streams.get(channel)?.write(payload));
       },

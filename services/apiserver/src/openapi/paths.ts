@@ -148,7 +148,7 @@ function operation(dependencies: PathDependencies, action: string): object {
   const parameters: object[] = Object.entries(queries[action] ?? {}).map(([name, type]) =>
     parameter(dialect, name, 'query', type),
   );
-  const head = {
+  const commonFields = {
     tags: [tagOf(kind)],
     operationId: `${action}${tagOf(kind)}${scope}${of.kind}${everywhere === true ? 'ForAllNamespaces' : ''}`,
     'x-kubernetes-action': action,
@@ -159,7 +159,7 @@ function operation(dependencies: PathDependencies, action: string): object {
     if (body !== undefined)
       parameters.push({ in: 'body', name: 'body', required: body.required, schema: refer(body.schema) });
     return {
-      ...head,
+      ...commonFields,
       consumes: body?.types ?? ['*/*'],
       produces: responseTypes,
       schemes: ['https'],
@@ -170,7 +170,7 @@ function operation(dependencies: PathDependencies, action: string): object {
   const content = (types: readonly string[], name: string) =>
     Object.fromEntries(types.map((type) => [type, { schema: refer(name) }]));
   return {
-    ...head,
+    ...commonFields,
     parameters,
     ...(body === undefined
       ? {}

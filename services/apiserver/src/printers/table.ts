@@ -32,7 +32,7 @@ export function tableFor(kind: KindInfo, objects: readonly KubeObject[], options
 /** A table with the given columns, for objects that are not of a registered kind. */
 export function tableOf(columns: readonly Column[], objects: readonly KubeObject[], options: TableOptions) {
   return {
-    ...headOf(columns, options),
+    ...buildHead(columns, options),
     rows: objects.map((object) => rowOf(columns, object, object, options)),
   };
 }
@@ -42,10 +42,10 @@ export function tableHead(
   kind: KindInfo,
   options: Pick<TableOptions, 'metadata' | 'version' | 'kubernetesVersion'>,
 ) {
-  return headOf(columnsOf(kind, options), options);
+  return buildHead(columnsOf(kind, options), options);
 }
 
-function headOf(columns: readonly Column[], options: Pick<TableOptions, 'metadata' | 'version'>) {
+function buildHead(columns: readonly Column[], options: Pick<TableOptions, 'metadata' | 'version'>) {
   const listed = columns.filter(({ isUnlisted }) => !isUnlisted);
   return {
     kind: 'Table',

@@ -67,7 +67,7 @@ export async function proxyHttp(world: World, call: ApiCall, target: ProxyTarget
       upgraded.socket.destroy();
       target.done();
     };
-    const upgrade = { type: 'connection', head: headOf(response), received: upgraded.head } as const;
+    const upgrade = { type: 'connection', head: formatUpgradeHead(response), received: upgraded.head } as const;
     return {
       code: 101,
       headers: {},
@@ -93,7 +93,7 @@ function linkContextOf(call: ApiCall, { prefix, host, port }: ProxyTarget): Link
 }
 
 /** Returns the status line and the headers as the target sent them. */
-export function headOf({ statusMessage = '', rawHeaders }: IncomingMessage): string {
+export function formatUpgradeHead({ statusMessage = '', rawHeaders }: IncomingMessage): string {
   const lines = rawHeaders.flatMap((name, at) => (at % 2 === 0 ? [`${name}: ${rawHeaders[at + 1]}`] : []));
   return [`HTTP/1.1 101 ${statusMessage}`, ...lines, '', ''].join('\r\n');
 }

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { apiError, channelHead, channels, closeChannel } from '@kubelab/api';
+import { apiError, parseChannelHeader, channels, closeChannel } from '@kubelab/api';
 import { noBytes, WireError, type WireStream } from '@kubelab/wire';
 import type { ByteTransport } from '@kubelab/wire/spdy';
 import { createWebSocketStream, type RawData, WebSocket, WebSocketServer } from 'ws';
@@ -84,7 +84,7 @@ export async function commandOverWebSocket(
   });
   try {
     for await (const { head, payload } of stream) {
-      const channel = channelHead(head)?.channel;
+      const channel = parseChannelHeader(head)?.channel;
       const data = channel === channels.error && isV1 ? failureText(payload) : payload;
       if (channel !== undefined && data !== undefined) await sendOnChannel(ws, channel, data, isBase64);
     }

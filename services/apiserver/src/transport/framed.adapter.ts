@@ -18,8 +18,8 @@ export function useManualChunking(response: ServerResponse): void {
 export function chunkOf(bytes: Uint8Array): Uint8Array {
   const cached = framed.get(bytes);
   if (cached !== undefined) return cached;
-  const head = Buffer.from(`${bytes.byteLength.toString(16)}${lineEnd}`);
-  const chunk = Buffer.concat([head, bytes, Buffer.from(lineEnd)]);
+  const sizeLine = Buffer.from(`${bytes.byteLength.toString(16)}${lineEnd}`);
+  const chunk = Buffer.concat([sizeLine, bytes, Buffer.from(lineEnd)]);
   framed.set(bytes, chunk);
   return chunk;
 }

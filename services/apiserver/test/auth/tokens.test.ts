@@ -159,7 +159,7 @@ t.test('tokens of service accounts', async (t) => {
       signToken(key, issuer, { ...claims, ...more });
     const good = signed();
     t.equal((await whoami(server, good)).code, 201);
-    const [head = '', body = '', signature = ''] = good.split('.');
+    const [jwtHeader = '', body = '', signature = ''] = good.split('.');
     const base64url = (value: object) => Buffer.from(JSON.stringify(value)).toString('base64url');
     const publicPem = String(signingKey.publicKey.export({ type: 'spki', format: 'pem' }));
     const symmetric = `${base64url({ alg: 'HS256', kid: signingKey.kid })}.${body}`;
@@ -174,10 +174,10 @@ t.test('tokens of service accounts', async (t) => {
       ['signed with another key', signed({}, readSigningKey(generateSigningKeyPem()))],
       ['for an unknown account', signed({ serviceAccount: { name: 'ghost', uid } })],
       ['with the wrong account uid', signed({ serviceAccount: { name: 'robot', uid: 'other' } })],
-      ['unsigned', `${head}.${body}.`],
+      ['unsigned', `${jwtHeader}.${body}.`],
       ['without an algorithm', `${base64url({ alg: 'none' })}.${body}.`],
       ['signed with the public key', `${symmetric}.${hmac}`],
-      ['with other claims', `${head}.${elevated}.${signature}`],
+      ['with other claims', `${jwtHeader}.${elevated}.${signature}`],
       ['cut off', good.slice(0, -8)],
       ['with four parts', `${good}.x`],
       ['no JSON', `a.b.c`],

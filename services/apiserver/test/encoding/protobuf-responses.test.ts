@@ -293,7 +293,7 @@ t.test('a server responds in protobuf', async (t) => {
     };
     const from = await call('GET', configMaps);
     const resourceVersion = String(from.at('metadata.resourceVersion'));
-    const head = await server.apiserver.handler({
+    const abortedWatch = await server.apiserver.handler({
       method: 'GET',
       path: configMaps,
       query: { watch: ['true'], timeoutSeconds: ['1'] },
@@ -303,7 +303,7 @@ t.test('a server responds in protobuf', async (t) => {
       trace: '00-00000000000000000000000000000001-0000000000000001-01',
       signal: AbortSignal.abort(),
     });
-    t.equal(head.headers['content-type'], `${type};stream=watch`);
+    t.equal(abortedWatch.headers['content-type'], `${type};stream=watch`);
     const stream = await transport.stream({
       method: 'GET',
       path: configMaps,

@@ -146,7 +146,7 @@ t.test('every protobuf message has the same fields as its JSON schema, recursive
 
 t.test('the kinds that are not stored can be encoded too', async (t) => {
   for (const kind of [evictionKind, scaleKind, tokenRequestKind, ...reviewKinds]) {
-    const head = { apiVersion: groupVersionOf(kind), kind: kind.kind };
-    t.has(decodeProtobuf(encodeProtobuf({ ...head, spec: {}, status: {} })), head, kind.kind);
+    const typeMeta = { apiVersion: groupVersionOf(kind), kind: kind.kind };
+    t.has(decodeProtobuf(encodeProtobuf({ ...typeMeta, spec: {}, status: {} })), typeMeta, kind.kind);
   }
 });

@@ -48,12 +48,12 @@ t.test('the API surface', async (t) => {
         for (const version of asArray(pick(item, 'versions')))
           for (const resource of asArray(pick(version, 'resources'))) {
             const group = String(pick(item, 'metadata.name') ?? '');
-            const head = groupVersionOf({ group, version: String(pick(version, 'version')) });
+            const groupVersion = groupVersionOf({ group, version: String(pick(version, 'version')) });
             const name = String(pick(resource, 'resource'));
-            aggregated.push(`${head} ${name} ${String(pick(resource, 'responseKind.kind'))}`);
+            aggregated.push(`${groupVersion} ${name} ${String(pick(resource, 'responseKind.kind'))}`);
             for (const sub of asArray(pick(resource, 'subresources')))
               aggregated.push(
-                `${head} ${name}/${String(pick(sub, 'subresource'))} ${String(pick(sub, 'responseKind.kind'))}`,
+                `${groupVersion} ${name}/${String(pick(sub, 'subresource'))} ${String(pick(sub, 'responseKind.kind'))}`,
               );
           }
     }

@@ -57,11 +57,11 @@ async function startWithWebhook(test: { teardown(work: () => Promise<void>): voi
   });
   const state = { well, respond: well, code: 200 };
   const hook = await startWebhook((body) => {
-    const { request, ...head } = body as { request: Request };
+    const { request, ...typeMeta } = body as { request: Request };
     requests.push(request);
     return {
       code: state.code,
-      body: { ...head, response: { uid: request.uid, ...state.respond(request) } },
+      body: { ...typeMeta, response: { uid: request.uid, ...state.respond(request) } },
     };
   });
   const server = await readyServer();

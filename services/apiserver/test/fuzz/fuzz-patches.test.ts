@@ -154,8 +154,8 @@ for (const { kind, path, body } of targets) {
         fc.constantFrom('', '', '', '/status', '/scale'),
         async (drawn, parameters, sub) => {
           // An apply without apiVersion and kind is rejected before its fields are read.
-          const head = { apiVersion: groupVersionOf(kind), kind: kind.kind };
-          const patchBody = type.includes('apply') && isObject(drawn) ? { ...head, ...drawn } : drawn;
+          const typeMeta = { apiVersion: groupVersionOf(kind), kind: kind.kind };
+          const patchBody = type.includes('apply') && isObject(drawn) ? { ...typeMeta, ...drawn } : drawn;
           await ensureObjectExists();
           if (sub === '') await patchAndVerify(samplePath, type, patchBody, parameters);
           else

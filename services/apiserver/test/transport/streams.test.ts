@@ -6,7 +6,7 @@ import { request } from 'node:https';
 import { Socket } from 'node:net';
 import { PassThrough } from 'node:stream';
 import { connect } from 'node:tls';
-import { channelHead, channels, exitStatusOf } from '@kubelab/api';
+import { parseChannelHeader, channels, exitStatusOf } from '@kubelab/api';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, noBytes, serveWire, WireError, type WireServer } from '@kubelab/wire';
 import { createRealWorld } from '@kubelab/world';
@@ -50,7 +50,7 @@ async function startFakeKubelet(server: TestServer): Promise<WireServer> {
             // `for await` would close the stream when the loop ends early.
             const reader = stream[Symbol.asyncIterator]();
             for (let next = await reader.next(); next.done !== true; next = await reader.next()) {
-              const header = channelHead(next.value.head);
+              const header = parseChannelHeader(next.value.head);
               if (header?.channel !== channels.stdin) continue;
               const { payload } = next.value;
               if (payload.length > 0) stream.send({ head: { channel: channels.stdout }, payload });

@@ -86,14 +86,14 @@ export function pollStatus(
     pending.add(name);
     const { values, missing } = await clients.query([name], 'debug.status', {}, timeoutMs);
     pending.delete(name);
-    const head = values[0]?.value;
+    const status = values[0]?.value;
     // The component was removed meanwhile.
     if (clients.client(name) !== client) return;
-    if (isRecord(head)) {
+    if (isRecord(status)) {
       missedPolls.delete(name);
       respondedAtMs.set(name, clock.nowMs());
       const previousState = stateOf(name);
-      set(stateFromResponse(previousState, head, clock.nowMs()));
+      set(stateFromResponse(previousState, status, clock.nowMs()));
       return listener.responded?.(stateOf(name), previousState);
     }
     if (isStarting(name)) return;
@@ -184,24 +184,24 @@ export function isResponding({ state }: ComponentState): boolean {
 
 function stateFromResponse(
   previousState: ComponentState,
-  head: Record<string, unknown>,
+  status: Record<string, unknown>,
   nowMs: number,
 ): ComponentState {
   const { name, restarts } = previousState;
-  const uptimeMs = numberOf(head.uptimeMs);
+  const uptimeMs = numberOf(status.uptimeMs);
   const restarted = uptimeMs !== null && previousState.uptimeMs !== null && uptimeMs < previousState.uptimeMs;
   const isNewProcess = restarted || previousState.uptimeMs === null;
-  const ready = head.ready === true;
+  const ready = status.ready === true;
   return {
     name,
-    component: name.startsWith('endpoint-') ? 'endpoint' : textOf(head.component),
+    component: name.startsWith('endpoint-') ? 'endpoint' : textOf(status.component),
     state: ready ? 'running' : 'starting',
     sinceMs: isNewProcess ? nowMs - (uptimeMs ?? 0) : isResponding(previousState) ? previousState.sinceMs : nowMs,
-    role: textOf(head.role),
-    ...(typeof head.program === 'string' ? { program: head.program } : {}),
+    role: textOf(status.role),
+    ...(typeof status.program === 'string' ? { program: status.program } : {}),
     ready,
-    memoryBytes: numberOf(head.memoryBytes),
-    pid: numberOf(head.pid),
+    memoryBytes: numberOf(status.memoryBytes),
+    pid: numberOf(status.pid),
     uptimeMs,
     restarts: restarts + (restarted ? 1 : 0),
   };

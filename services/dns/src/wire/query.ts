@@ -62,11 +62,11 @@ const additionalsMax = 2;
 export function readQuery(message: Buffer): Received | undefined {
   if (message.length < headerBytes) return undefined;
   const id = message.readUInt16BE(0);
-  const head = message.readUInt16BE(2);
-  if ((head & responseFlag) !== 0) return undefined;
-  const flags = head & (opcodeMask | RECURSION_DESIRED | CHECKING_DISABLED);
+  const headerFlags = message.readUInt16BE(2);
+  if ((headerFlags & responseFlag) !== 0) return undefined;
+  const flags = headerFlags & (opcodeMask | RECURSION_DESIRED | CHECKING_DISABLED);
   const broken = (rcode: Rcode): Received => ({ kind: 'broken', id, flags, rcode });
-  if ((head & opcodeMask) !== 0) return broken(rcodes.notImplemented);
+  if ((headerFlags & opcodeMask) !== 0) return broken(rcodes.notImplemented);
   const counts = [4, 6, 8, 10].map((offset) => message.readUInt16BE(offset));
   const [questions, answers, authorities, additionals = 0] = counts;
   if (questions !== 1 || answers !== 0 || authorities !== 0 || additionals > additionalsMax)

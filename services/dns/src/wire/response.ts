@@ -50,10 +50,10 @@ export function writeResponse(query: Query, response: Response, bytesMax: number
   const additionals = isWhole ? writer.write(response.additionals) : 0;
   const authoritative = response.isAuthoritative ? AUTHORITATIVE_ANSWER : 0;
   const truncated = isWhole && response.isTruncated !== true ? 0 : TRUNCATED_RESPONSE;
-  const head = responseFlag | flags | RECURSION_AVAILABLE | authoritative | truncated | (response.rcode & 15);
+  const headerFlags = responseFlag | flags | RECURSION_AVAILABLE | authoritative | truncated | (response.rcode & 15);
   const counts = [1, answers, authorities, additionals + (option === undefined ? 0 : 1)];
   return Buffer.concat([
-    header(id, head, counts),
+    header(id, headerFlags, counts),
     ...writer.parts,
     ...(option === undefined ? [] : [option]),
   ]);
@@ -70,9 +70,9 @@ export function queryFor(query: Query, name: string): Query {
   return { ...query, questionBytes: bytes, question: { ...query.question, labels: name.split('.') } };
 }
 
-function header(id: number, head: number, counts: readonly number[]): Buffer {
+function header(id: number, headerFlags: number, counts: readonly number[]): Buffer {
   const bytes = Buffer.alloc(headerBytes);
-  for (const [index, value] of [id, head, ...counts].entries()) bytes.writeUInt16BE(value, 2 * index);
+  for (const [index, value] of [id, headerFlags, ...counts].entries()) bytes.writeUInt16BE(value, 2 * index);
   return bytes;
 }
 

@@ -12,7 +12,7 @@
  * of the file is a bucket of buckets.
  */
 export const pageBytes = 4096;
-export const pageHeadBytes = 16;
+export const pageHeaderBytes = 16;
 export const elementBytes = 16;
 export const bucketBytes = 16;
 export const metaBytes = 64;
@@ -41,21 +41,21 @@ export interface Meta {
   readonly transaction: number;
 }
 
-export interface PageHead {
+export interface PageHeader {
   readonly page: number;
   readonly kind: number;
   readonly elements: number;
   readonly overflow: number;
 }
 
-export function writePageHead(target: Buffer, offset: number, head: PageHead): void {
-  writeUint64(target, offset, head.page);
-  target.writeUInt16LE(head.kind, offset + 8);
-  target.writeUInt16LE(head.elements, offset + 10);
-  target.writeUInt32LE(head.overflow, offset + 12);
+export function writePageHeader(target: Buffer, offset: number, header: PageHeader): void {
+  writeUint64(target, offset, header.page);
+  target.writeUInt16LE(header.kind, offset + 8);
+  target.writeUInt16LE(header.elements, offset + 10);
+  target.writeUInt32LE(header.overflow, offset + 12);
 }
 
-export function readPageHead(bytes: Buffer, offset = 0): PageHead {
+export function readPageHeader(bytes: Buffer, offset = 0): PageHeader {
   return {
     page: readUint64(bytes, offset),
     kind: bytes.readUInt16LE(offset + 8),

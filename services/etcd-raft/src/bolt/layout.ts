@@ -1,4 +1,4 @@
-import { BoltError, elementBytes, keyBytesMax, pageBytes, pageHeadBytes } from './format.js';
+import { BoltError, elementBytes, keyBytesMax, pageBytes, pageHeaderBytes } from './format.js';
 
 /**
  * Consecutive entries of a bbolt bucket. The snapshot writer reads them in two passes: first their sizes,
@@ -24,7 +24,7 @@ export interface BoltBucket {
  * and the writer share this class, so they split leaves at the same entries.
  */
 export class LeafPacker {
-  #used = pageHeadBytes;
+  #used = pageHeaderBytes;
   #entries = 0;
 
   get entries(): number {
@@ -45,7 +45,7 @@ export class LeafPacker {
   }
 
   clear(): void {
-    this.#used = pageHeadBytes;
+    this.#used = pageHeaderBytes;
     this.#entries = 0;
   }
 }
@@ -86,8 +86,8 @@ export class BucketPlanner {
   finish(): BucketLayout {
     this.#endLeaf();
     const elementMax = elementBytes + this.#keyBytes;
-    const fanout = Math.max(fanoutMin, Math.floor((pageBytes - pageHeadBytes) / elementMax));
-    const branchPages = pagesFor(pageHeadBytes + fanout * elementMax);
+    const fanout = Math.max(fanoutMin, Math.floor((pageBytes - pageHeaderBytes) / elementMax));
+    const branchPages = pagesFor(pageHeaderBytes + fanout * elementMax);
     const levels: number[] = [];
     for (let nodes = this.#leaves; nodes > 1; ) {
       nodes = Math.ceil(nodes / fanout);

@@ -6,11 +6,11 @@ import {
   elementBytes,
   type Meta,
   metaBytes,
-  type PageHead,
-  pageHeadBytes,
+  type PageHeader,
+  pageHeaderBytes,
   pageKinds,
   readMeta,
-  readPageHead,
+  readPageHeader,
   readUint64,
 } from './format.js';
 
@@ -60,9 +60,9 @@ async function metaAt(
   position: number,
   bytes: number,
 ): Promise<Meta | undefined> {
-  if (position + pageHeadBytes + metaBytes > bytes) return undefined;
-  const buffer = asBuffer(await file.read(position, pageHeadBytes + metaBytes));
-  const meta = readMeta(buffer.subarray(pageHeadBytes));
+  if (position + pageHeaderBytes + metaBytes > bytes) return undefined;
+  const buffer = asBuffer(await file.read(position, pageHeaderBytes + metaBytes));
+  const meta = readMeta(buffer.subarray(pageHeaderBytes));
   const size = meta?.pageBytes ?? 0;
   return size < pageBytesMin || size > pageBytesMax ? undefined : meta;
 }
@@ -94,11 +94,11 @@ export class BoltReader {
     if (value === undefined) return;
     if (value.byteLength < bucketBytes) throw this.#damaged(`bucket ${bucket} is too short`);
     const root = readUint64(value, 0);
-    if (root === 0 && value.byteLength < bucketBytes + pageHeadBytes)
+    if (root === 0 && value.byteLength < bucketBytes + pageHeaderBytes)
       throw this.#damaged(`bucket ${bucket} is too short`);
     const leaves =
       root === 0
-        ? [this.#leafElements(value.subarray(bucketBytes), readPageHead(value, bucketBytes))]
+        ? [this.#leafElements(value.subarray(bucketBytes), readPageHeader(value, bucketBytes))]
         : this.#elements(root, 0);
     let last: Buffer | undefined;
     for await (const elements of leaves) {
@@ -122,35 +122,35 @@ export class BoltReader {
   async *#elements(page: number, depth: number): AsyncGenerator<readonly LeafElement[], void, undefined> {
     if (depth > depthMax) throw this.#damaged(`page ${page} lies deeper than ${depthMax}`);
     const bytes = await this.#page(page);
-    const head = readPageHead(bytes);
-    if (head.kind === pageKinds.leaf) {
-      yield this.#leafElements(bytes, head);
+    const header = readPageHeader(bytes);
+    if (header.kind === pageKinds.leaf) {
+      yield this.#leafElements(bytes, header);
       return;
     }
-    if (head.kind !== pageKinds.branch) throw this.#damaged(`page ${page} is of kind ${head.kind}`);
-    this.#checkElements(bytes, head);
-    for (let index = 0; index < head.elements; index += 1)
-      yield* this.#elements(readUint64(bytes, pageHeadBytes + index * elementBytes + 8), depth + 1);
+    if (header.kind !== pageKinds.branch) throw this.#damaged(`page ${page} is of kind ${header.kind}`);
+    this.#checkElements(bytes, header);
+    for (let index = 0; index < header.elements; index += 1)
+      yield* this.#elements(readUint64(bytes, pageHeaderBytes + index * elementBytes + 8), depth + 1);
   }
 
-  #leafElements(bytes: Buffer, head: PageHead): readonly LeafElement[] {
-    if (head.kind !== pageKinds.leaf) throw this.#damaged(`page ${head.page} is of kind ${head.kind}`);
-    this.#checkElements(bytes, head);
+  #leafElements(bytes: Buffer, header: PageHeader): readonly LeafElement[] {
+    if (header.kind !== pageKinds.leaf) throw this.#damaged(`page ${header.page} is of kind ${header.kind}`);
+    this.#checkElements(bytes, header);
     const elements: LeafElement[] = [];
-    for (let index = 0; index < head.elements; index += 1) {
-      const element = pageHeadBytes + index * elementBytes;
+    for (let index = 0; index < header.elements; index += 1) {
+      const element = pageHeaderBytes + index * elementBytes;
       const key = element + bytes.readUInt32LE(element + 4);
       const value = key + bytes.readUInt32LE(element + 8);
       const end = value + bytes.readUInt32LE(element + 12);
-      if (end > bytes.byteLength) throw this.#damaged(`an entry goes beyond page ${head.page}`);
+      if (end > bytes.byteLength) throw this.#damaged(`an entry goes beyond page ${header.page}`);
       const isBucket = (bytes.readUInt32LE(element) & bucketFlag) !== 0;
       elements.push({ key: bytes.subarray(key, value), value: bytes.subarray(value, end), isBucket });
     }
     return elements;
   }
 
-  #checkElements(bytes: Buffer, { page, elements }: PageHead): void {
-    if (pageHeadBytes + elements * elementBytes > bytes.byteLength)
+  #checkElements(bytes: Buffer, { page, elements }: PageHeader): void {
+    if (pageHeaderBytes + elements * elementBytes > bytes.byteLength)
       throw this.#damaged(`page ${page} cannot hold ${elements} elements`);
   }
 
@@ -159,11 +159,11 @@ export class BoltReader {
     const { pageBytes, pages } = this.#meta;
     if (page < 2 || page >= pages) throw this.#damaged(`there is no page ${page}`);
     const firstPage = await this.#read(page * pageBytes, pageBytes);
-    const head = readPageHead(firstPage);
-    const bytes = (head.overflow + 1) * pageBytes;
-    if (head.page !== page || page + head.overflow >= pages || bytes > nodeBytesMax)
-      throw this.#damaged(`page ${page} has the head of page ${head.page} and ${head.overflow} more`);
-    return head.overflow === 0 ? firstPage : this.#read(page * pageBytes, bytes);
+    const header = readPageHeader(firstPage);
+    const bytes = (header.overflow + 1) * pageBytes;
+    if (header.page !== page || page + header.overflow >= pages || bytes > nodeBytesMax)
+      throw this.#damaged(`page ${page} has the head of page ${header.page} and ${header.overflow} more`);
+    return header.overflow === 0 ? firstPage : this.#read(page * pageBytes, bytes);
   }
 
   /** Reads through a read-ahead window. Each window is a new buffer, so callers can hold on to the result. */

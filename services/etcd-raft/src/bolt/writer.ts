@@ -6,10 +6,10 @@ import {
   bucketFlag,
   elementBytes,
   pageBytes,
-  pageHeadBytes,
+  pageHeaderBytes,
   pageKinds,
   writeMeta,
-  writePageHead,
+  writePageHeader,
   writeUint64,
 } from './format.js';
 import {
@@ -72,7 +72,7 @@ export async function planBolt(
  * memory: one key per page of the current bucket.
  */
 export function* writeBolt(plan: BoltPlan): Generator<Uint8Array, void, undefined> {
-  yield headPages(plan);
+  yield encodeReservedPages(plan);
   for (const bucket of plan.buckets) yield* bucketPages(bucket);
   const root = rootBucketPiece(plan.buckets);
   const leaf = new Leaf(bucketFlag);
@@ -82,14 +82,14 @@ export function* writeBolt(plan: BoltPlan): Generator<Uint8Array, void, undefine
   yield target;
 }
 
-function headPages({ root, pages }: BoltPlan): Buffer {
+function encodeReservedPages({ root, pages }: BoltPlan): Buffer {
   const target = Buffer.alloc(reservedPages * pageBytes);
   for (const page of [0, 1]) {
-    writePageHead(target, page * pageBytes, { page, kind: pageKinds.meta, elements: 0, overflow: 0 });
+    writePageHeader(target, page * pageBytes, { page, kind: pageKinds.meta, elements: 0, overflow: 0 });
     const meta = { pageBytes, root, freelist: 2, pages, transaction: page };
-    writeMeta(target, page * pageBytes + pageHeadBytes, meta);
+    writeMeta(target, page * pageBytes + pageHeaderBytes, meta);
   }
-  writePageHead(target, 2 * pageBytes, { page: 2, kind: pageKinds.freelist, elements: 0, overflow: 0 });
+  writePageHeader(target, 2 * pageBytes, { page: 2, kind: pageKinds.freelist, elements: 0, overflow: 0 });
   return target;
 }
 
@@ -174,8 +174,8 @@ function writeBranch(
   { from, to, page, pages }: Branch,
 ): void {
   const elements = to - from;
-  writePageHead(target, start, { page, kind: pageKinds.branch, elements, overflow: pages - 1 });
-  let element = start + pageHeadBytes;
+  writePageHeader(target, start, { page, kind: pageKinds.branch, elements, overflow: pages - 1 });
+  let element = start + pageHeaderBytes;
   let data = element + elements * elementBytes;
   for (let at = from; at < to; at += 1) {
     const key = nodes.key(at);
@@ -229,8 +229,8 @@ class Leaf {
     const { entries: elements } = this.#packer;
     const { bytes } = this;
     const overflow = bytes / pageBytes - 1;
-    writePageHead(target, start, { page, kind: pageKinds.leaf, elements, overflow });
-    let element = start + pageHeadBytes;
+    writePageHeader(target, start, { page, kind: pageKinds.leaf, elements, overflow });
+    let element = start + pageHeaderBytes;
     let data = element + elements * elementBytes;
     for (let index = 0; index < elements; index += 1) {
       const keyBytes = this.#keyBytes[index] ?? 0;
@@ -248,7 +248,7 @@ class Leaf {
 
   /** The first key of the leaf that was written to `target` at `start`. */
   firstKey(target: Buffer, start: number): Buffer {
-    const key = start + pageHeadBytes + this.#packer.entries * elementBytes;
+    const key = start + pageHeaderBytes + this.#packer.entries * elementBytes;
     return target.subarray(key, key + (this.#keyBytes[0] ?? 0));
   }
 }

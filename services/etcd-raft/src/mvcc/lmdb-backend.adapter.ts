@@ -9,7 +9,7 @@ import { Arena } from './slab.js';
 import {
   readRecord,
   recordBytes,
-  recordHeadBytes,
+  recordHeaderBytes,
   type Version,
   type VersionFields,
   writeRecord,
@@ -164,7 +164,7 @@ export class LmdbBackend implements Backend {
     const record = this.#database.getBinaryFast(this.#scratchKey);
     if (record?.length !== recordBytes(version))
       throw new Error(`${this.#path} has lost version ${version.main}.${version.sub}: restore it`);
-    return Buffer.from(record.subarray(recordHeadBytes, record.length));
+    return Buffer.from(record.subarray(recordHeaderBytes, record.length));
   }
 
   remove(versions: readonly Version[]): void {

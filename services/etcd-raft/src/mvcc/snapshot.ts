@@ -16,7 +16,7 @@ import { readRecord, recordBytes, type Version, writeRecord } from './version.js
 const magic = Buffer.from('kubelab-mvcc');
 const formatVersion = 1;
 const chunkBytes = 256 * 1024;
-const frameHeadBytes = 9;
+const frameHeaderBytes = 9;
 /**
  * Limit for valid frames. A frame has the size of a chunk, or contains a single larger version or meta entry;
  * the request size limit keeps both far below this value.
@@ -47,14 +47,14 @@ export function* writeSnapshot(
   let crc = 0;
   /** Writes the header of a frame whose payload is already in the buffer. */
   const sealFrame = (kind: number, framed: Buffer): Buffer => {
-    framed.writeUInt32BE(framed.byteLength - frameHeadBytes, 0);
+    framed.writeUInt32BE(framed.byteLength - frameHeaderBytes, 0);
     framed[8] = kind;
     framed.writeUInt32BE(crc32c(framed.subarray(8)), 4);
     crc = crc32c(framed.subarray(4, 8), crc);
     return framed;
   };
   const frame = (kind: number, payload: Buffer): Buffer =>
-    sealFrame(kind, Buffer.concat([Buffer.alloc(frameHeadBytes), payload]));
+    sealFrame(kind, Buffer.concat([Buffer.alloc(frameHeaderBytes), payload]));
   const { revision, compactRevision, appliedIndex } = state;
   yield Buffer.concat([
     magic,
@@ -64,23 +64,23 @@ export function* writeSnapshot(
   for (const [key, value] of meta) yield frame(kinds.meta, metaPayload(key, value));
   let versions = 0;
   let framed = Buffer.alloc(0);
-  let used = frameHeadBytes;
+  let used = frameHeaderBytes;
   for (const piece of pieces)
     for (const version of piece) {
       if (version.compactedBy(compactRevision)) continue;
       const bytes = recordBytes(version);
       if (used + 4 + bytes > framed.byteLength) {
-        if (used > frameHeadBytes) yield sealFrame(kinds.versions, framed.subarray(0, used));
-        const size = frameHeadBytes + Math.max(chunkBytes, 4 + bytes);
+        if (used > frameHeaderBytes) yield sealFrame(kinds.versions, framed.subarray(0, used));
+        const size = frameHeaderBytes + Math.max(chunkBytes, 4 + bytes);
         if (!reusesMemory || size !== framed.byteLength) framed = Buffer.allocUnsafeSlow(size);
-        used = frameHeadBytes;
+        used = frameHeaderBytes;
       }
       framed.writeUInt32BE(bytes, used);
       writeRecord(framed, used + 4, version, body(version));
       used += 4 + bytes;
       versions += 1;
     }
-  if (used > frameHeadBytes) yield sealFrame(kinds.versions, framed.subarray(0, used));
+  if (used > frameHeaderBytes) yield sealFrame(kinds.versions, framed.subarray(0, used));
   const end = Buffer.alloc(4);
   end.writeUInt32BE(crc);
   yield frame(kinds.end, Buffer.concat([encodeDoubles(meta.length, versions), end]));
@@ -159,15 +159,15 @@ class SnapshotReader {
       offset = magic.byteLength + 1;
       this.#hasReadHeader = true;
     }
-    while (bytes.byteLength - offset >= frameHeadBytes) {
+    while (bytes.byteLength - offset >= frameHeaderBytes) {
       const length = bytes.readUInt32BE(offset);
       if (length > payloadBytesMax)
         throw new SnapshotError(`a frame of ${length} bytes: the snapshot is damaged`);
-      const end = offset + frameHeadBytes + length;
+      const end = offset + frameHeaderBytes + length;
       if (end > bytes.byteLength) break;
       if (crc32c(bytes.subarray(offset + 8, end)) !== bytes.readUInt32BE(offset + 4))
         throw new SnapshotError('a checksum is wrong: the snapshot is damaged');
-      this.#readFrame(bytes.readUInt8(offset + 8), bytes.subarray(offset + frameHeadBytes, end));
+      this.#readFrame(bytes.readUInt8(offset + 8), bytes.subarray(offset + frameHeaderBytes, end));
       this.#crc = crc32c(bytes.subarray(offset + 4, offset + 8), this.#crc);
       offset = end;
       await this.#target.afterFrame();

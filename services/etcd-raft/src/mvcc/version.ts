@@ -108,10 +108,10 @@ export function withoutValue(kv: KeyValue): KeyValue {
  * version, i64 lease, u32 length of the key, u32 length of the value, u8 length of the trace context; then
  * the body. Positive doubles sort like their bytes, and are exact up to 2^53.
  */
-export const recordHeadBytes = 45;
+export const recordHeaderBytes = 45;
 
 export function recordBytes(version: Version): number {
-  return recordHeadBytes + version.bodyLength;
+  return recordHeaderBytes + version.bodyLength;
 }
 
 export function writeRecord(target: Buffer, offset: number, version: Version, body: Uint8Array): void {
@@ -124,7 +124,7 @@ export function writeRecord(target: Buffer, offset: number, version: Version, bo
   target.writeUInt32BE(version.name.length, offset + 36);
   target.writeUInt32BE(version.valueLength, offset + 40);
   target.writeUInt8(version.traceLength, offset + 44);
-  target.set(body, offset + recordHeadBytes);
+  target.set(body, offset + recordHeaderBytes);
 }
 
 const noLease: LeaseId = 0n;
@@ -135,7 +135,7 @@ export function readRecord(record: Buffer): Version {
   const leaseLow = record.readUInt32BE(32);
   const leaseHigh = record.readUInt32BE(28);
   const version = new Version({
-    name: record.toString('latin1', recordHeadBytes, recordHeadBytes + keyLength),
+    name: record.toString('latin1', recordHeaderBytes, recordHeaderBytes + keyLength),
     main: record.readDoubleBE(0),
     sub: record.readUInt32BE(8),
     createRevision: record.readDoubleBE(12),

@@ -7,7 +7,7 @@ import type { Entry } from './types.js';
  * proposed together are adjacent in one buffer, so that a batch is a single view.
  */
 const typeCodes = { normal: 0, configuration: 1 } as const;
-const headBytesMax = 1 + 3 * 8;
+const headerBytesMax = 1 + 3 * 8;
 
 /**
  * Creates entries with consecutive indexes from `firstIndex` on. The data is copied, so
@@ -20,7 +20,7 @@ export function makeEntries(
   type: Entry['type'] = 'normal',
 ): Entry[] {
   let size = 0;
-  for (const item of data) size += item.byteLength + headBytesMax;
+  for (const item of data) size += item.byteLength + headerBytesMax;
   // Avoid Buffer.allocUnsafe: entries stay in the log for a long time and would keep the
   // pool's large buffers in memory.
   const buffer = new Uint8Array(new ArrayBuffer(size));

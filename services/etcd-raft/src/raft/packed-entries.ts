@@ -20,9 +20,9 @@ interface PackedEntry extends Omit<Entry, 'data'> {
 export type LogEntry = Entry | PackedEntry;
 
 export function packEntries(entries: readonly Entry[], compress: Compress): LogEntry[] {
-  const withHead = ({ data, headBytes }: Entry) =>
+  const encodedBytesOf = ({ data, headBytes }: Entry) =>
     new Uint8Array(data.buffer, data.byteOffset - headBytes, headBytes + data.byteLength);
-  const block = compress(entries.map(withHead));
+  const block = compress(entries.map(encodedBytesOf));
   let end = 0;
   return entries.map(({ index, term, type, headBytes, data: { byteLength: dataBytes } }) => {
     end += headBytes + dataBytes;

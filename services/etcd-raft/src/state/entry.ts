@@ -114,10 +114,10 @@ const internalFlag = 4;
 
 /** Encodes an entry with a transaction, which is copied unchanged after the header. */
 export function encodeTxnEntry(request: Uint8Array, origin: Origin): Uint8Array {
-  const head = startEntry('txn', origin, 96).finish();
-  const entry = new Uint8Array(head.byteLength + request.byteLength);
-  entry.set(head);
-  entry.set(request, head.byteLength);
+  const header = startEntry('txn', origin, 96).finish();
+  const entry = new Uint8Array(header.byteLength + request.byteLength);
+  entry.set(header);
+  entry.set(request, header.byteLength);
   return entry;
 }
 

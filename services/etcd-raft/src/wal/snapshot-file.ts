@@ -14,7 +14,7 @@ import type { SnapshotMetadata } from '../raft/types.js';
  */
 const magic = 0x504e534b; // "KSNP"
 const version = 2;
-const frameHeadBytes = 8;
+const frameHeaderBytes = 8;
 /** Larger frames are invalid. */
 const frameBytesMax = 64 * 2 ** 20;
 /** Number of snapshots to keep, in case the newest is damaged. */
@@ -70,7 +70,7 @@ export class SnapshotStore {
     const file = await this.#disk.open(temporary, { create: true, truncate: true });
     const writer = new FrameWriter(file);
     try {
-      await writer.frame(encodeHead(metadata));
+      await writer.frame(encodeMetadata(metadata));
       for (const chunk of chunks) if (chunk.byteLength > 0) await writer.frame(chunk);
       await writer.end();
       await file.sync();
@@ -232,11 +232,11 @@ class FrameWriter {
   async frame(payload: Uint8Array): Promise<void> {
     const crc = crc32(payload);
     this.checksum = crc32(uint32Bytes(crc), this.checksum);
-    await this.#write([frameHead(payload.byteLength, crc), payload]);
+    await this.#write([encodeFrameHeader(payload.byteLength, crc), payload]);
   }
 
   end(): Promise<void> {
-    return this.#write([frameHead(0, this.checksum)]);
+    return this.#write([encodeFrameHeader(0, this.checksum)]);
   }
 
   async #write(parts: readonly Uint8Array[]): Promise<void> {
@@ -275,10 +275,10 @@ class SnapshotReader {
       if (payload === undefined) return;
       if (this.#metadata !== undefined) yield payload;
       else {
-        this.#metadata = decodeHead(this.#path, payload);
+        this.#metadata = decodeMetadata(this.#path, payload);
         if (this.#metadata === undefined) return;
       }
-      this.wholeBytes += frameHeadBytes + payload.byteLength;
+      this.wholeBytes += frameHeaderBytes + payload.byteLength;
     }
   }
 
@@ -288,10 +288,10 @@ class SnapshotReader {
 
   /** Undefined at the end, and at an invalid frame. */
   async #readFrame(): Promise<Uint8Array | undefined> {
-    const start = this.wholeBytes + frameHeadBytes;
+    const start = this.wholeBytes + frameHeaderBytes;
     if (start > this.#bytes) return undefined;
-    const head = await this.#file.read(this.wholeBytes, frameHeadBytes);
-    const view = new DataView(head.buffer, head.byteOffset, head.byteLength);
+    const header = await this.#file.read(this.wholeBytes, frameHeaderBytes);
+    const view = new DataView(header.buffer, header.byteOffset, header.byteLength);
     const length = view.getUint32(0, true);
     const crc = view.getUint32(4, true);
     if (length === 0) {
@@ -336,7 +336,7 @@ async function verify(
   }
 }
 
-function encodeHead({ index, term, configuration }: SnapshotMetadata): Uint8Array {
+function encodeMetadata({ index, term, configuration }: SnapshotMetadata): Uint8Array {
   return writeConfiguration(
     new ByteWriter().uint(magic).uint(version).uint(index).uint(term),
     configuration,
@@ -344,7 +344,7 @@ function encodeHead({ index, term, configuration }: SnapshotMetadata): Uint8Arra
 }
 
 /** Throws NewerFormatError. */
-function decodeHead(path: string, payload: Uint8Array): SnapshotMetadata | undefined {
+function decodeMetadata(path: string, payload: Uint8Array): SnapshotMetadata | undefined {
   try {
     const reader = new ByteReader(payload);
     if (reader.uint() !== magic) return undefined;
@@ -358,12 +358,12 @@ function decodeHead(path: string, payload: Uint8Array): SnapshotMetadata | undef
   }
 }
 
-function frameHead(length: number, crc: number): Uint8Array {
-  const head = new Uint8Array(frameHeadBytes);
-  const view = new DataView(head.buffer);
+function encodeFrameHeader(length: number, crc: number): Uint8Array {
+  const header = new Uint8Array(frameHeaderBytes);
+  const view = new DataView(header.buffer);
   view.setUint32(0, length, true);
   view.setUint32(4, crc, true);
-  return head;
+  return header;
 }
 
 function uint32Bytes(value: number): Uint8Array {

@@ -182,8 +182,8 @@ export class Wal {
     await this.#file.close();
   }
 
-  async #write(record: WalRecord, head = false): Promise<void> {
-    const parts = encodeRecord(record, head);
+  async #write(record: WalRecord, isSegmentHead = false): Promise<void> {
+    const parts = encodeRecord(record, isSegmentHead);
     const { header, size } = encodeHeader(this.#position, parts);
     const end = this.#position + headerBytes + size;
     const grows = end > this.#size;
@@ -245,15 +245,15 @@ async function truncate(disk: Disk, path: string, size: number): Promise<void> {
  * Format: [u8 flags][version, if it is a segment's head][hard state][snapshot][number of entries], then the
  * entries as encoded by entries.ts.
  */
-function encodeRecord(record: WalRecord, head: boolean): Uint8Array[] {
+function encodeRecord(record: WalRecord, isSegmentHead: boolean): Uint8Array[] {
   const writer = new ByteWriter(128);
   const { hardState, snapshot, entries } = record;
   writer.u8(
     (hardState === undefined ? 0 : recordFlags.hardState) |
       (snapshot === undefined ? 0 : recordFlags.snapshot) |
-      (head ? recordFlags.segmentHead : 0),
+      (isSegmentHead ? recordFlags.segmentHead : 0),
   );
-  if (head) writer.uint(version);
+  if (isSegmentHead) writer.uint(version);
   if (hardState !== undefined)
     writer
       .uint(hardState.term)
@@ -266,10 +266,10 @@ function encodeRecord(record: WalRecord, head: boolean): Uint8Array[] {
 }
 
 /** Throws BytesError or NewerFormatError. */
-function decodeRecord(path: string, bytes: Uint8Array, head: boolean): WalRecord {
+function decodeRecord(path: string, bytes: Uint8Array, isSegmentHead: boolean): WalRecord {
   const reader = new ByteReader(bytes);
   const bits = reader.u8();
-  if (head && (bits & recordFlags.segmentHead) === 0)
+  if (isSegmentHead && (bits & recordFlags.segmentHead) === 0)
     throw new BytesError('it is of format 1, which is no longer read');
   if ((bits & recordFlags.segmentHead) !== 0) {
     const foundFormat = reader.uint();

@@ -29,15 +29,15 @@ export async function follow(
 ): Promise<FollowResult> {
   const ends = store.ends();
   const readers = store.parts.map((part, index) => blocksOf(part, scanner, after[index], ends[index]));
-  const heads: (PlacedBlock | undefined)[] = [];
-  for (const reader of readers) heads.push((await reader.next()).value);
+  const nextBlocks: (PlacedBlock | undefined)[] = [];
+  for (const reader of readers) nextBlocks.push((await reader.next()).value);
   const lines: FollowResult['lines'][number][] = [];
-  const places = () => ends.map((end, index) => heads[index]?.place ?? end);
+  const places = () => ends.map((end, index) => nextBlocks[index]?.place ?? end);
   let bytes = 0;
   for (;;) {
-    const orders = heads.map((head) => head?.block.head.order ?? Number.POSITIVE_INFINITY);
+    const orders = nextBlocks.map((head) => head?.block.head.order ?? Number.POSITIVE_INFINITY);
     const index = orders.indexOf(Math.min(...orders));
-    const earliestBlock = heads[index];
+    const earliestBlock = nextBlocks[index];
     if (earliestBlock === undefined) return { lines, places: places() };
     const hits = await scanner.hits(earliestBlock.block, earliestBlock.place.line);
     if (hits !== undefined)
@@ -48,7 +48,7 @@ export async function follow(
           return { lines, places: places().with(index, { ...earliestBlock.place, line: start }) };
         lines.push({ origin: hits.origin, line });
       }
-    heads[index] = (await readers[index]?.next())?.value;
+    nextBlocks[index] = (await readers[index]?.next())?.value;
   }
 }
 

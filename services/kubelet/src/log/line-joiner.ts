@@ -6,7 +6,7 @@ export const lineBytesMax = 64 * 1024;
 const newline = 10;
 const carriageReturn = 13;
 /** The time of an entry, its stream and its tag (entry.ts). */
-const entryHead = /(\d{4}-[\d:.T-]{14,24}(?:Z|[+-]\d\d:\d\d)) std(out|err) ([FP]) ?/y;
+const entryHeaderPattern = /(\d{4}-[\d:.T-]{14,24}(?:Z|[+-]\d\d:\d\d)) std(out|err) ([FP]) ?/y;
 
 /** `o` is stdout, and `e` is stderr. */
 type Stream = 'o' | 'e';
@@ -101,14 +101,14 @@ export class LineJoiner {
     for (let start = 0, end = 0; start < bytes; start = end + 1) {
       end = text.indexOf('\n', start);
       if (end < 0) end = bytes;
-      entryHead.lastIndex = start;
-      const [head = '', entryTime = time, streamSuffix, tag] = entryHead.exec(text) ?? [];
+      entryHeaderPattern.lastIndex = start;
+      const [header = '', entryTime = time, streamSuffix, tag] = entryHeaderPattern.exec(text) ?? [];
       if (entryTime !== time) [time, timeMs] = [entryTime, Date.parse(entryTime) || timeMs];
       const stream = streamSuffix === 'err' ? 'e' : 'o';
       const place = { part, offset: offset + start };
       if (isBefore(place, this.#resumed[stream])) continue;
       const line = this.#unfinished.get(stream) ?? { place, timeMs, text: '' };
-      line.text += text.slice(start + head.length, end);
+      line.text += text.slice(start + header.length, end);
       if (tag === 'F') this.#lineCount += 1;
       if (tag !== 'P' || line.text.length >= lineBytesMax) this.#finish(stream, line, tag === 'P');
       else this.#unfinished.set(stream, line);

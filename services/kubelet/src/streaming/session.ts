@@ -1,4 +1,4 @@
-import { apiError, channelHead, channels, exitStatusOf, terminalSizeOf } from '@kubelab/api';
+import { apiError, parseChannelHeader, channels, exitStatusOf, terminalSizeOf } from '@kubelab/api';
 import { noBytes, WireError, type WireStream } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 import { type CommandStreams, RuntimeError } from '../runtime/cri.js';
@@ -101,7 +101,7 @@ function sendStatus(stream: WireStream, status: object): void {
 async function forwardInput(stream: WireStream, session: CommandStreams, stdin: boolean): Promise<void> {
   try {
     for await (const { head, payload } of stream) {
-      const header = channelHead(head);
+      const header = parseChannelHeader(head);
       if (header?.channel === channels.stdin && stdin) {
         if (payload.length > 0) await session.write(payload);
         if (header.end === true) session.endInput();

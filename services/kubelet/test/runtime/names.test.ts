@@ -83,13 +83,13 @@ async function startServer(t: { teardown(after: () => void): void }, knownName: 
     const end = message.indexOf(0, 12) + 5;
     const labels = message.toString('latin1', 12, end - 5).replace(/[^\w-]/g, '.');
     const isFound = labels.slice(1) === knownName && message.readUInt16BE(end - 4) === 1;
-    const head = Buffer.from(message.subarray(0, end));
+    const headerAndQuestion = Buffer.from(message.subarray(0, end));
     // Sets the flags to NOERROR or NXDOMAIN, and then the record counts.
-    head.writeUInt16BE(isFound ? 0x8180 : 0x8183, 2);
-    head.writeUInt32BE(isFound ? 0x0001_0001 : 0x0001_0000, 4);
-    head.writeUInt32BE(0, 8);
+    headerAndQuestion.writeUInt16BE(isFound ? 0x8180 : 0x8183, 2);
+    headerAndQuestion.writeUInt32BE(isFound ? 0x0001_0001 : 0x0001_0000, 4);
+    headerAndQuestion.writeUInt32BE(0, 8);
     const record = Buffer.from([0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 5, 0, 4, 127, 0, 0, 77]);
-    socket.send(isFound ? Buffer.concat([head, record]) : head, port, address);
+    socket.send(isFound ? Buffer.concat([headerAndQuestion, record]) : headerAndQuestion, port, address);
   });
   await new Promise<void>((resolve) => socket.bind(0, '127.0.0.1', resolve));
   t.teardown(() => socket.close());

@@ -18,8 +18,8 @@ export interface Diagnosis {
 
 /** Returns a summary: `0/3 nodes are available: 1 Insufficient cpu, 2 node(s) were unschedulable.` */
 export function fitMessage(diagnosis: Diagnosis): string {
-  const head = `0/${diagnosis.nodes} nodes are available:`;
-  if (diagnosis.refused !== undefined) return `${head} ${diagnosis.refused.reasons.join(', ')}.`;
+  const prefix = `0/${diagnosis.nodes} nodes are available:`;
+  if (diagnosis.refused !== undefined) return `${prefix} ${diagnosis.refused.reasons.join(', ')}.`;
   const counts = new Map<string, number>();
   const add = (status: Status, nodes: number) => {
     for (const reason of status.reasons) counts.set(reason, (counts.get(reason) ?? 0) + nodes);
@@ -29,7 +29,7 @@ export function fitMessage(diagnosis: Diagnosis): string {
   if (absent > 0 && diagnosis.absent !== undefined) add(diagnosis.absent, absent);
   // Sorts as text, like Kubernetes: `10 x` is before `2 y`.
   const reasons = [...counts].map(([reason, count]) => `${count} ${reason}`).sort();
-  return reasons.length === 0 ? head : `${head} ${reasons.join(', ')}.`;
+  return reasons.length === 0 ? prefix : `${prefix} ${reasons.join(', ')}.`;
 }
 
 export function truncateMessage(message: string): string {

@@ -59,7 +59,7 @@ export interface NodeScore {
   readonly plugins: readonly { readonly name: string; readonly score: number; readonly weight: number }[];
 }
 
-export interface DecisionHead {
+export interface DecisionMetadata {
   readonly pod: string;
   readonly timeMs: number;
   readonly tookMs: number;
@@ -68,11 +68,11 @@ export interface DecisionHead {
   readonly nodes: number;
 }
 
-export function describeDecision(head: DecisionHead, decision: Decision): DecisionRecord {
+export function describeDecision(metadata: DecisionMetadata, decision: Decision): DecisionRecord {
   switch (decision.kind) {
     case 'fits':
       return {
-        ...head,
+        ...metadata,
         outcome: 'scheduled',
         node: decision.node.name,
         nominatedNode: undefined,
@@ -85,9 +85,9 @@ export function describeDecision(head: DecisionHead, decision: Decision): Decisi
     case 'unfit': {
       const { refusals: nodeRefusals, refused } = decision.diagnosis;
       const preFilterRefusals =
-        refused === undefined ? [] : [{ ...describeStatus(refused), nodes: [], more: head.nodes }];
+        refused === undefined ? [] : [{ ...describeStatus(refused), nodes: [], more: metadata.nodes }];
       return {
-        ...head,
+        ...metadata,
         outcome: 'unschedulable',
         node: undefined,
         nominatedNode: decision.nominatedNode === '' ? undefined : decision.nominatedNode,
@@ -100,7 +100,7 @@ export function describeDecision(head: DecisionHead, decision: Decision): Decisi
     }
     case 'error':
       return {
-        ...head,
+        ...metadata,
         outcome: 'error',
         node: undefined,
         nominatedNode: undefined,
@@ -116,16 +116,16 @@ export function describeDecision(head: DecisionHead, decision: Decision): Decisi
 }
 
 /** Describes a pod that was not tried, because preEnqueue rejected it. */
-export function describeGate(head: DecisionHead, status: Status): DecisionRecord {
+export function describeGate(metadata: DecisionMetadata, status: Status): DecisionRecord {
   return {
-    ...head,
+    ...metadata,
     outcome: 'unschedulable',
     node: undefined,
     nominatedNode: undefined,
     message: status.reasons.join(', '),
     looked: 0,
     feasible: 0,
-    refused: [{ ...describeStatus(status), nodes: [], more: head.nodes }],
+    refused: [{ ...describeStatus(status), nodes: [], more: metadata.nodes }],
     scores: [],
   };
 }

@@ -143,8 +143,8 @@ class Parser {
     source.skipBlanks();
     source.refuse(commandRefusals);
     if (source.sees(endOfList) || source.sees(keyword('in|!|\\]\\]'))) throw source.unexpected();
-    const head = source.take(/function +[\w.:-]+( *\( *\))?|[\w.:-]+ *\( *\)/y);
-    if (head !== undefined) return this.#function(head.replace(/^function |[ ()]/g, ''));
+    const functionHeader = source.take(/function +[\w.:-]+( *\( *\))?|[\w.:-]+ *\( *\)/y);
+    if (functionHeader !== undefined) return this.#function(functionHeader.replace(/^function |[ ()]/g, ''));
     return this.#redirectedCompound() ?? this.#simple();
   }
 

@@ -38,9 +38,9 @@ export function reportLines(
 
 function tableLines(terminal: Terminal, [columnNames, ...cells]: readonly (readonly string[])[]): string[] {
   if (columnNames === undefined) return [];
-  const [head = '', ...rows] = columns([columnNames.map((name) => name.toUpperCase()), ...cells]);
+  const [headerLine = '', ...rows] = columns([columnNames.map((name) => name.toUpperCase()), ...cells]);
   return [
-    styled(terminal, 'bold', head),
+    styled(terminal, 'bold', headerLine),
     ...rows.map((row) => (/(FAILED|UNDECIDED)$/.test(row) ? styled(terminal, 'red', row) : row)),
   ];
 }

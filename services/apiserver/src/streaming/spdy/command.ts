@@ -1,4 +1,4 @@
-import { apiError, channelHead, channels, getField } from '@kubelab/api';
+import { apiError, parseChannelHeader, channels, getField } from '@kubelab/api';
 import { noBytes, WireError } from '@kubelab/wire';
 import type { ByteTransport } from '@kubelab/wire/spdy';
 import type { World } from '@kubelab/world';
@@ -70,7 +70,7 @@ async function relay(
 ): Promise<void> {
   try {
     for await (const { head, payload } of kubelet) {
-      const channel = channelHead(head)?.channel;
+      const channel = parseChannelHeader(head)?.channel;
       if (channel !== undefined) await open.get(channel)?.write(payload);
     }
   } catch (error) {

@@ -59,7 +59,7 @@ export function whyUnavailable({ runsInTab, needsCommandLine }: ExerciseSummary)
 }
 
 const caller: ExerciseCaller = {
-  call: (method, head) => callComponent(engine, method, head),
+  call: (method, params) => callComponent(engine, method, params),
   stream: latestMessages,
   patch: ({ path, ...options }) => request(path, { method: 'PATCH', ...options }),
   onStep: (step, stepCount) => {
@@ -96,14 +96,14 @@ export async function perform(action: ExerciseAction, name: string): Promise<voi
  * Yields only the newest pending message of a stream. After a reload, an in-browser cluster replays all setup
  * events, and only the last event can still need handling.
  */
-async function* latestMessages<Head>(method: string, head: object): AsyncGenerator<Head> {
-  const inbox: { latest?: Head | undefined; end?: { error: string | undefined } } = {};
+async function* latestMessages<Message>(method: string, params: object): AsyncGenerator<Message> {
+  const inbox: { latest?: Message | undefined; end?: { error: string | undefined } } = {};
   let wake = () => {};
   const receive = (update: typeof inbox) => {
     Object.assign(inbox, update);
     wake();
   };
-  const close = follow<Head>(engine, method, head, {
+  const close = follow<Message>(engine, method, params, {
     message: (latest) => receive({ latest }),
     closed: (error) => receive({ end: { error } }),
   });

@@ -11,7 +11,7 @@ const retryMs = 2_000;
  */
 export function MaterialLoader<Result>(props: {
   readonly method: string;
-  readonly head?: object;
+  readonly params?: object;
   readonly children: (response: Result) => ComponentChildren;
 }) {
   const [response, setResponse] = useState<Result | undefined>(undefined);
@@ -21,7 +21,7 @@ export function MaterialLoader<Result>(props: {
     const load = async () => {
       if (isUnmounted) return;
       try {
-        setResponse(await callComponent<Result>('chaos-0', props.method, props.head));
+        setResponse(await callComponent<Result>('chaos-0', props.method, props.params));
       } catch (error) {
         setProblem(requestErrorMessage(error));
         setTimeout(load, retryMs);

@@ -41,7 +41,7 @@ export interface RowHeader extends Partial<IngressCard> {
 
 /** A band across all nodes. Each pod is in one row, so Services with common pods share a row. */
 export interface Row {
-  readonly heads: readonly RowHeader[];
+  readonly headers: readonly RowHeader[];
   readonly pods: readonly PodCell[];
 }
 
@@ -85,14 +85,14 @@ export function partsOfPod({ name, workload }: PodCell): string[] {
   return ['pods', `pod/${name}`, `pod/${workload}`];
 }
 
-export function partsOfHead({ kind, key }: RowHeader): string[] {
+export function partsOfHeader({ kind, key }: RowHeader): string[] {
   if (kind === 'workload') return [];
   return [kind === 'service' ? 'services' : 'ingresses', `${kind}/${key.split('/')[1]}`];
 }
 
 /** Returns the rows that `show` selects: Ingresses, then Services, then other pods. */
 export function rowsOf(application: Application, show: Scene['show']): Row[] {
-  const isShown = (head: RowHeader) => shows(show, partsOfHead(head));
+  const isShown = (header: RowHeader) => shows(show, partsOfHeader(header));
   const system: readonly string[] = Object.values(systemServices);
   const ingresses = application.ingresses.map((ingress): RowHeader => ({ kind: 'ingress', ...ingress }));
   const byLabel = indexByLabelValue(application.pods);
@@ -108,14 +108,14 @@ export function rowsOf(application: Application, show: Scene['show']): Row[] {
       }),
     );
   const loose = new Set(application.pods.filter((pod) => shows(show, partsOfPod(pod))));
-  const rows: { heads: RowHeader[]; pods: PodCell[] }[] = [];
+  const rows: { headers: RowHeader[]; pods: PodCell[] }[] = [];
   const rowOfPod = new Map<PodCell, (typeof rows)[number]>();
-  for (const head of [...ingresses, ...services].filter(isShown)) {
-    const shared = head.pods?.map((pod) => rowOfPod.get(pod)).find((row) => row !== undefined);
-    const row = shared ?? { heads: [], pods: [] };
+  for (const header of [...ingresses, ...services].filter(isShown)) {
+    const shared = header.pods?.map((pod) => rowOfPod.get(pod)).find((row) => row !== undefined);
+    const row = shared ?? { headers: [], pods: [] };
     if (shared === undefined) rows.push(row);
-    row.heads.push(head);
-    for (const pod of head.pods ?? []) {
+    row.headers.push(header);
+    for (const pod of header.pods ?? []) {
       if (!loose.delete(pod)) continue;
       row.pods.push(pod);
       rowOfPod.set(pod, row);
@@ -175,8 +175,8 @@ function looseRows(pods: readonly PodCell[]): Row[] {
   const rest: PodCell[] = [];
   for (const [key, workloadPods] of byWorkload)
     if (pods.length <= loosePodsMax || workloadPods.length === 1) rest.push(...workloadPods);
-    else rows.push({ heads: [{ kind: 'workload', key, pods: workloadPods }], pods: workloadPods });
-  return rest.length === 0 ? rows : [...rows, { heads: [], pods: rest }];
+    else rows.push({ headers: [{ kind: 'workload', key, pods: workloadPods }], pods: workloadPods });
+  return rest.length === 0 ? rows : [...rows, { headers: [], pods: rest }];
 }
 
 /**
@@ -188,14 +188,14 @@ export function drawnRows(allRows: readonly Row[], filter: string): { rows: Row[
   const isReady = ({ tone }: PodCell) => Number(tone === 'ready');
   const rows: Row[] = [];
   let [room, isCut] = [drawnMax.pods, false];
-  for (const { heads, pods: rowPods } of allRows) {
-    const pods = heads.some(matches) ? rowPods : rowPods.filter(matches);
-    if (pods.length === 0 && !heads.some(matches)) continue;
+  for (const { headers, pods: rowPods } of allRows) {
+    const pods = headers.some(matches) ? rowPods : rowPods.filter(matches);
+    if (pods.length === 0 && !headers.some(matches)) continue;
     if (rows.length === drawnMax.rows || room === 0) return { rows, isCut: true };
     const count = Math.min(pods.length, room, drawnMax.podsOfRow);
     const isWhole = count === pods.length;
     rows.push({
-      heads,
+      headers,
       pods: isWhole ? pods : pods.toSorted((a, b) => isReady(a) - isReady(b)).slice(0, count),
     });
     isCut ||= !isWhole;

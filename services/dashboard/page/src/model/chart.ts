@@ -2,7 +2,7 @@ import type { PodCell } from '../objects/model/pods.js';
 import type { Row, RowHeader } from './application.js';
 import type { Box } from './boxes.js';
 import type { Layout } from './layout.js';
-import { type Band, headWidth, type Machine, podBox, type RowShape } from './machine-layout.js';
+import { type Band, headerWidth, type Machine, podBox, type RowShape } from './machine-layout.js';
 
 export interface PlacedPod extends Box {
   readonly pod: PodCell;
@@ -10,7 +10,7 @@ export interface PlacedPod extends Box {
   readonly machine: Machine;
 }
 
-export interface PlacedHead extends Box {
+export interface PlacedHeader extends Box {
   readonly head: RowHeader;
   readonly band: Band;
 }
@@ -24,7 +24,7 @@ export interface Chart {
    * The header cards of Services, Ingresses and workloads. When machines wrap onto several lines (tiers), a
    * header is repeated in each tier that shows its row.
    */
-  readonly heads: readonly PlacedHead[];
+  readonly heads: readonly PlacedHeader[];
   /** The machines whose kubelet does not respond. Connections are drawn around them. */
   readonly downMachines: readonly Machine[];
 }
@@ -33,11 +33,11 @@ export interface Chart {
 type MachineOf = (pod: PodCell) => string;
 
 /** Reduces a row to the counts on which the layout depends. */
-export function shapeOf({ heads, pods }: Row, machineOf: MachineOf, hasContainers: boolean): RowShape {
+export function shapeOf({ headers, pods }: Row, machineOf: MachineOf, hasContainers: boolean): RowShape {
   const counts: Record<string, number> = Object.create(null);
   for (const name of pods.map(machineOf)) counts[name] = (counts[name] ?? 0) + 1;
   const containers = hasContainers ? Math.max(0, ...pods.map((pod) => pod.containers.length)) : 0;
-  return { heads: heads.length, counts, containers };
+  return { heads: headers.length, counts, containers };
 }
 
 export function chartOf(
@@ -48,17 +48,17 @@ export function chartOf(
 ): Chart {
   const pods = new Map<string, PlacedPod>();
   const heads = layout.bands.flatMap((band) => {
-    const row = rows[band.row] ?? { heads: [], pods: [] };
+    const row = rows[band.row] ?? { headers: [], pods: [] };
     for (const machine of band.machines)
       for (const [index, pod] of row.pods.filter((candidate) => machineOf(candidate) === machine.name).entries())
         pods.set(pod.key, { pod, band, machine, ...podBox(band, machine, index) });
-    const height = band.height / row.heads.length;
-    return row.heads.map((head, index) => ({
+    const height = band.height / row.headers.length;
+    return row.headers.map((head, index) => ({
       head,
       band,
       x: band.x,
       y: band.y + index * height,
-      width: headWidth,
+      width: headerWidth,
       height,
     }));
   });

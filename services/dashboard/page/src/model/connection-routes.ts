@@ -9,8 +9,8 @@ import {
 } from '@kubelab/telemetry/connections';
 import { arrowheadOf } from './arrowhead.js';
 import { type Box, bottomOf, gap } from './boxes.js';
-import type { Chart, PlacedHead, PlacedPod } from './chart.js';
-import { headWidth, laneHeight, type Machine, railWidth, roomAbove } from './machine-layout.js';
+import type { Chart, PlacedHeader, PlacedPod } from './chart.js';
+import { headerWidth, laneHeight, type Machine, railWidth, roomAbove } from './machine-layout.js';
 import { type Point, type Route, rounded } from './routes.js';
 
 /**
@@ -36,13 +36,13 @@ const markRadius = 11;
 type Stop =
   | { readonly kind: 'entrance'; readonly box: Box }
   | { readonly kind: 'proxy'; readonly box: Box; readonly machine: Machine }
-  | { readonly kind: 'head'; readonly box: PlacedHead }
+  | { readonly kind: 'head'; readonly box: PlacedHeader }
   | { readonly kind: 'pod'; readonly box: PlacedPod };
 
 /** Returns the route of a connection, and a route for each failed attempt. Hidden parts are left out. */
 export function connectionRoutes(connection: Connection, chart: Chart): ConnectionRoute[] {
   const { hops, service } = connection;
-  const head = headStop(chart, 'service', service);
+  const head = findHeaderStop(chart, 'service', service);
   const { visitors, places } = chart.layout;
   const stops = [
     podStop(chart, hops[0].clientPod) ?? (visitors && ({ kind: 'entrance', box: visitors } as const)),
@@ -62,7 +62,7 @@ export function connectionRoutes(connection: Connection, chart: Chart): Connecti
   };
   for (const hop of hops) {
     const hopStop =
-      hop.role === 'ingress' ? headStop(chart, 'ingress', hop.ingress) : cardStop(chart, hop.by);
+      hop.role === 'ingress' ? findHeaderStop(chart, 'ingress', hop.ingress) : cardStop(chart, hop.by);
     stops.push(hopStop);
     if (!hasNextHop(hop) && (hop.role === 'ingress' || !places.has(hop.by))) stops.push(head);
     for (const attempt of hop.attempts) {
@@ -91,7 +91,7 @@ function podStop({ pods }: Chart, key = ''): Stop | undefined {
   return box && { kind: 'pod', box };
 }
 
-function headStop({ heads }: Chart, kind: string, key = ''): Stop | undefined {
+function findHeaderStop({ heads }: Chart, kind: string, key = ''): Stop | undefined {
   const box = heads.find(({ head }) => head.kind === kind && head.key === key);
   return box && { kind: 'head', box };
 }
@@ -150,7 +150,7 @@ function cornersBetween(from: Stop | undefined, to: Stop, chart: Chart): Point[]
     const x = from.box.x - 7;
     return [start, { x, y: start.y }, { x, y: end.y }, { x: to.box.x, y: end.y }];
   }
-  const gutterX = (chart.layout.bands[0]?.x ?? 0) + headWidth + 7;
+  const gutterX = (chart.layout.bands[0]?.x ?? 0) + headerWidth + 7;
   const out = exitCorners(from, gutterX);
   const { x, y } = out.at(-1) ?? start;
   const inwards = entryCorners(to, { x, y }, { from, gutterX });

@@ -66,14 +66,14 @@ export const channelHeight = 34;
  * along its middle.
  */
 export const laneHeight = 10;
-export const headWidth = 164;
+export const headerWidth = 164;
 /** The space at a machine's left edge, where connections run from its kube-proxy to the bands. */
 export const railWidth = 28;
 
 const titleHeight = 48;
 const padding = 8;
 const cardWidthMin = 106;
-const gutterWidth = headWidth + 22;
+const gutterWidth = headerWidth + 22;
 const bandGap = 4;
 const emptyHeight = 44;
 /** A row that needs more lines than this draws its pods in the small style. */
@@ -119,12 +119,12 @@ export function machineLayout(contents: MachineContents, top: number, room: Size
   const tiers = Math.ceil(allMachines.length / perTier);
   const isBare = cardsOf.has(noMachine);
   const spare = rows === undefined || isBare ? 0 : (room.height - margin - top) / tiers - channelHeight;
-  const entrance = { x: left, y: top + channelHeight + padding, width: headWidth, height: cardHeight };
+  const entrance = { x: left, y: top + channelHeight + padding, width: headerWidth, height: cardHeight };
   const visitors = hasVisitors
     ? { ...entrance, y: entrance.y + (balancer ? cardHeight + gap : 0) }
     : undefined;
   const places: Placed[] = balancer
-    ? [{ name: balancer, zone: 'machine', railX: left + headWidth / 2, ...entrance }]
+    ? [{ name: balancer, zone: 'machine', railX: left + headerWidth / 2, ...entrance }]
     : [];
   const [machines, bands]: [Machine[], Band[]] = [[], []];
   for (let tier = 0; tier < tiers; tier += 1) {

@@ -44,14 +44,14 @@ export function ObjectView(place: ObjectRef) {
   if (error !== undefined && object === undefined)
     return (
       <>
-        <Head place={place} object={undefined} deleted={false} />
+        <ObjectHeader place={place} object={undefined} deleted={false} />
         <ErrorNotice error={error} what={`${kind.kind} ${name}`} />
       </>
     );
   if (object === undefined) return <Spinner what={name} />;
   return (
     <div class="o-object">
-      <Head place={place} object={object} deleted={deleted} />
+      <ObjectHeader place={place} object={object} deleted={deleted} />
       {(isPod || isNode) && !deleted ? <ObjectFaults namespace={namespace} name={name} /> : null}
       <ConditionList object={object} />
       <Tabs label={`About ${name}`} tabs={tabs} current={tab} onChange={(id) => setQuery({ tab: id })} />
@@ -68,7 +68,7 @@ export function ObjectView(place: ObjectRef) {
   );
 }
 
-function Head(props: {
+function ObjectHeader(props: {
   readonly place: ObjectRef;
   readonly object: JsonObject | undefined;
   readonly deleted: boolean;

@@ -169,11 +169,11 @@ async function readDecisions(schedulers: readonly string[], key: string): Promis
 }
 
 /** Tries each scheduler in turn, because only the leader can respond. */
-async function callLeader(schedulers: readonly string[], method: string, head: object): Promise<object> {
+async function callLeader(schedulers: readonly string[], method: string, params: object): Promise<object> {
   let last = new Error("this cluster has no scheduler; 'kubelab add scheduler' adds one");
   for (const name of schedulers) {
     try {
-      return await callComponent<object>(name, method, head);
+      return await callComponent<object>(name, method, params);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       if (error.code === 400 || error.code === 403) throw error;

@@ -34,13 +34,13 @@ export default function Workbench() {
 
 /** Continues a lab, or the start of an exercise, that was in progress before a reload. */
 async function rejoin(): Promise<void> {
-  for (const { method, head } of await cluster().openStreams()) {
-    if (method === 'scenario.run' && 'lab' in head) {
+  for (const { method, head: params } of await cluster().openStreams()) {
+    if (method === 'scenario.run' && 'lab' in params) {
       const { rejoinLab } = await import('../learn/lab-run.js');
-      await rejoinLab(String(head.lab), { stepwise: 'step' in head && head.step === true });
-    } else if (method === 'exercise.start' && 'name' in head) {
+      await rejoinLab(String(params.lab), { stepwise: 'step' in params && params.step === true });
+    } else if (method === 'exercise.start' && 'name' in params) {
       const { perform } = await import('../learn/exercises.js');
-      void perform('start', String(head.name));
+      void perform('start', String(params.name));
     }
   }
 }

@@ -49,8 +49,8 @@ const selfSign: Program = (task, args) => {
 };
 
 function parseAltNames(extension: string): string[] {
-  const [head, ...hosts] = extension.replaceAll(' ', '').split(/,?DNS:/);
-  if (head !== 'subjectAltName=' || hosts.some((host) => !/^[\w*.-]+$/.test(host)))
+  const [prefix, ...hosts] = extension.replaceAll(' ', '').split(/,?DNS:/);
+  if (prefix !== 'subjectAltName=' || hosts.some((host) => !/^[\w*.-]+$/.test(host)))
     throw new ProgramError(usage);
   return hosts;
 }

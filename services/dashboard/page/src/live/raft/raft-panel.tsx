@@ -35,7 +35,7 @@ export function RaftPanel({ history, nowMs, title, atMs, earlier, states = [] }:
   if (span === undefined && states.length === 0)
     return (
       <>
-        {title === undefined ? null : <Head title={title} moments={[]} />}
+        {title === undefined ? null : <Header title={title} moments={[]} />}
         <Notice title="No etcd member has responded yet">
           The dashboard polls each member five times a second.
         </Notice>
@@ -49,7 +49,7 @@ export function RaftPanel({ history, nowMs, title, atMs, earlier, states = [] }:
   return (
     <div class="raft">
       {title === undefined ? null : (
-        <Head
+        <Header
           title={title}
           moments={moments}
           quorum={quorumAt(history, momentMs, configured)}
@@ -88,7 +88,7 @@ export function RaftPanel({ history, nowMs, title, atMs, earlier, states = [] }:
   );
 }
 
-function Head(props: {
+function Header(props: {
   readonly title: string;
   readonly moments: readonly RaftMoment[];
   readonly quorum?: Quorum;

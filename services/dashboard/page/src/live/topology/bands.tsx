@@ -1,8 +1,8 @@
 import './bands.css';
 import { hasFailed } from '@kubelab/telemetry/connections';
 import { clusterNowMs } from '../../cluster-clock.js';
-import { partsOfHead, type RowHeader } from '../../model/application.js';
-import type { Chart, PlacedHead } from '../../model/chart.js';
+import { partsOfHeader, type RowHeader } from '../../model/application.js';
+import type { Chart, PlacedHeader } from '../../model/chart.js';
 import { rateText } from '../../model/format.js';
 import { lastSeenMs } from '../../model/recent-connections.js';
 import { connectionRates, connections, failures } from '../connections.js';
@@ -34,7 +34,7 @@ export function Bands(props: {
   );
   const outcomes = new Map(failed.map(({ service, outcome }) => [service, outcome]));
   const callers = callersOf(chart, sinceMs);
-  const card = (placed: PlacedHead) => {
+  const card = (placed: PlacedHeader) => {
     const { kind, key, pods, endpoints } = placed.head;
     const [namespace, name] = key.split('/');
     const [failure, rate = 0] = kind === 'service' ? [outcomes.get(key), rates.get(key)] : [];
@@ -45,7 +45,7 @@ export function Bands(props: {
       <button
         type="button"
         key={`${kind}/${key}/${placed.band.machines[0]?.name}`}
-        class={`head head-${kind} ${isBad ? 'head-bad' : ''} ${highlightClass(partsOfHead(placed.head))}`}
+        class={`head head-${kind} ${isBad ? 'head-bad' : ''} ${highlightClass(partsOfHeader(placed.head))}`}
         style={boxStyle(placed)}
         title={`${kindTitles[kind]} ${key}`}
         data-service={kind === 'service' ? key : undefined}

@@ -6,7 +6,7 @@ import type { LinkRate } from '../../model/rates.js';
 import { FaultButtons, nodeButtons } from '../chaos/fault-buttons.js';
 import { components } from '../live.js';
 import { ComponentLog } from './component-log.js';
-import { SideHead } from './side-head.js';
+import { SidePanelHeader } from './side-head.js';
 
 /** The most common process faults. The chaos view offers all other faults. */
 const actions: readonly {
@@ -35,9 +35,9 @@ export function ComponentPanel(props: {
   const componentLinks = links.filter(({ a, b }) => a === name || b === name);
   return (
     <>
-      <SideHead close={() => select(name)}>
+      <SidePanelHeader close={() => select(name)}>
         {title === name || name === clientName ? title : `${title} of ${name}`}
-      </SideHead>
+      </SidePanelHeader>
       {state === undefined ? (
         <p class="side-text muted">
           {name === clientName

@@ -9,7 +9,7 @@ import { ConnectionPanel } from './connection-panel.js';
 import { FlowList } from './flow-list.js';
 import { LinkPanel } from './link-panel.js';
 import { LinksList } from './links-list.js';
-import { SideHead } from './side-head.js';
+import { SidePanelHeader } from './side-head.js';
 
 const objectKinds = {
   service: { title: 'Service', group: '', resource: 'services' },
@@ -38,7 +38,7 @@ export function Details(props: {
     case 'connections':
       return (
         <>
-          <SideHead close={close}>Connections</SideHead>
+          <SidePanelHeader close={close}>Connections</SidePanelHeader>
           <FlowList />
           <ConnectionList selected={selected} select={select} />
         </>
@@ -46,7 +46,7 @@ export function Details(props: {
     case 'connection':
       return (
         <>
-          <SideHead close={close}>Connection {rest[0]}</SideHead>
+          <SidePanelHeader close={close}>Connection {rest[0]}</SidePanelHeader>
           <ConnectionPanel selected={selected} select={select} />
         </>
       );
@@ -54,10 +54,10 @@ export function Details(props: {
     case 'ingress':
       return (
         <>
-          <SideHead close={close}>
+          <SidePanelHeader close={close}>
             {objectKinds[kind].title}{' '}
             <a href={objectLink(objectKinds[kind], namespace, name)}>{shortKey(rest.join('/'))}</a>
-          </SideHead>
+          </SidePanelHeader>
           {kind === 'service' ? (
             <div class="side-text">
               <EndpointsTab namespace={namespace} name={name} />

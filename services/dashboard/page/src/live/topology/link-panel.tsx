@@ -12,7 +12,7 @@ import { activeFaults, chaosMessage, inject } from '../chaos/chaos.js';
 import { watchEdge } from '../live.js';
 import { allowCapture, mayCapture } from '../messages/capture.js';
 import { MessageDialog } from '../messages/message-dialog.js';
-import { SideHead } from './side-head.js';
+import { SidePanelHeader } from './side-head.js';
 
 /** New messages are collected and shown at this interval, because nobody could read them faster. */
 const showMs = 250;
@@ -64,9 +64,9 @@ export function LinkPanel({ link, close }: { readonly link: string; readonly clo
   const shown = messageRows(records, kind.value);
   return (
     <>
-      <SideHead close={close}>
+      <SidePanelHeader close={close}>
         {a} <span class="muted">↔</span> {b === '*' ? 'all' : b}
-      </SideHead>
+      </SidePanelHeader>
       <div class="link-tools">
         <button
           type="button"

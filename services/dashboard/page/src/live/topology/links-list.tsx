@@ -1,6 +1,6 @@
 import { rateText } from '../../model/format.js';
 import type { LinkRate } from '../../model/rates.js';
-import { SideHead } from './side-head.js';
+import { SidePanelHeader } from './side-head.js';
 
 /**
  * Lists the network links between components as buttons, busiest first. This replaces the diagram for
@@ -15,9 +15,9 @@ export function LinksList(props: {
   const most = Math.max(1, ...links.map(({ perSecond }) => perSecond));
   return (
     <>
-      <SideHead close={close}>
+      <SidePanelHeader close={close}>
         Links <span class="muted">· messages/s</span>
-      </SideHead>
+      </SidePanelHeader>
       <ul class="links">
         {links.map(({ key, a, b, perSecond }) => (
           <li key={key}>

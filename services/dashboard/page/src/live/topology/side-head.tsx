@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
 
 /** The title of the panel next to the diagram, with the button that closes it. */
-export function SideHead(props: { readonly children: ComponentChildren; readonly close: () => void }) {
+export function SidePanelHeader(props: { readonly children: ComponentChildren; readonly close: () => void }) {
   return (
     <div class="side-head">
       <h2>{props.children}</h2>

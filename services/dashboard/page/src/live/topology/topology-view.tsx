@@ -127,7 +127,7 @@ export default function TopologyView() {
         )}
       </div>
       <div class="topology-status card">
-        {connections.value.length > 0 && placement.rows.some(({ heads }) => heads.length > 0) ? (
+        {connections.value.length > 0 && placement.rows.some(({ headers }) => headers.length > 0) ? (
           <ConnectionsStrip select={select} />
         ) : null}
         {shows(guided, ['etcd-raft']) ? <ActivityStrip /> : null}

@@ -23,7 +23,7 @@ export function useChart(
     () => rows?.map((row) => shapeOf(row, machineOf, show?.includes('containers') ?? false)),
     [placement],
   );
-  const hasVisitors = rows?.some(({ heads }) => heads.some(({ kind }) => kind !== 'workload')) ?? false;
+  const hasVisitors = rows?.some(({ headers }) => headers.some(({ kind }) => kind !== 'workload')) ?? false;
   const contents = { names: componentNames, show, rows: shapes, hasVisitors, hasOtherNodes, foreignNodes };
   const fitted = useMemo(
     () => (frame.width > 0 ? fittedLayout(contents, frame) : undefined),

@@ -18,7 +18,7 @@ const pauseMs = 100;
 const pauseHeight = 14;
 const timeWidth = 72;
 const arrowsMax = 400;
-const headLength = 7;
+const arrowheadLength = 7;
 /** The average width of a letter in a label. */
 const letterWidth = 7;
 
@@ -140,7 +140,7 @@ function Arrow({ row, from, to }: { readonly row: Row; readonly from: number; re
   if (from === to) return <circle class={classes} cx={to} cy={y} r="4.5" />;
   const direction = Math.sign(to - from);
   const [start, end] = [from + direction * 5, to - direction * 5];
-  const back = end - direction * headLength;
+  const back = end - direction * arrowheadLength;
   return (
     <g class={classes}>
       <path d={`M${start} ${y}H${back}`} />

@@ -96,7 +96,7 @@ export function TraceDetail({ traceId }: { readonly traceId: string }) {
   const choose = (span: SpanRecord) => (chosen.value = span);
   return (
     <>
-      <Head traceId={traceId} firstSpan={joined[0]?.span}>
+      <TraceHeader traceId={traceId} firstSpan={joined[0]?.span}>
         {spans.length === 0 ? null : (
           <>
             <span class="badge number">{durationText(endMs - startMs)}</span>
@@ -109,7 +109,7 @@ export function TraceDetail({ traceId }: { readonly traceId: string }) {
             </span>
           </>
         )}
-      </Head>
+      </TraceHeader>
       <div class="trace-tools">
         <Choice
           label="Form"
@@ -180,7 +180,7 @@ export function TraceDetail({ traceId }: { readonly traceId: string }) {
   );
 }
 
-function Head(props: {
+function TraceHeader(props: {
   readonly traceId: string;
   readonly firstSpan: SpanRecord | undefined;
   readonly children: ComponentChildren;

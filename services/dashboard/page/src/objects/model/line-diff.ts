@@ -19,11 +19,11 @@ const editsMax = 1_000;
 export function diffLines(before: string, after: string): DiffLine[] {
   const a = linesOf(before);
   const b = linesOf(after);
-  let head = 0;
-  while (head < a.length && head < b.length && a[head] === b[head]) head += 1;
+  let commonPrefix = 0;
+  while (commonPrefix < a.length && commonPrefix < b.length && a[commonPrefix] === b[commonPrefix]) commonPrefix += 1;
   let tail = 0;
-  while (tail < a.length - head && tail < b.length - head && a.at(-1 - tail) === b.at(-1 - tail)) tail += 1;
-  const middle = edits(a.slice(head, a.length - tail), b.slice(head, b.length - tail));
+  while (tail < a.length - commonPrefix && tail < b.length - commonPrefix && a.at(-1 - tail) === b.at(-1 - tail)) tail += 1;
+  const middle = edits(a.slice(commonPrefix, a.length - tail), b.slice(commonPrefix, b.length - tail));
   const lines: DiffLine[] = [];
   let atA = 0;
   let atB = 0;
@@ -35,7 +35,7 @@ export function diffLines(before: string, after: string): DiffLine[] {
     if (ofB) atB += 1;
     lines.push({ kind, text, before: ofA ? atA : undefined, after: ofB ? atB : undefined });
   };
-  for (let line = 0; line < head; line += 1) push('same');
+  for (let line = 0; line < commonPrefix; line += 1) push('same');
   for (const kind of middle) push(kind);
   for (let line = 0; line < tail; line += 1) push('same');
   return lines;

@@ -190,7 +190,7 @@ function Conflict(props: {
     String(isObject(object.metadata) ? object.metadata.resourceVersion : '');
   const rebased = edit.text.replace(
     /^( {2}resourceVersion: ).*$/m,
-    (_line, head: string) => `${head}"${version(latest)}"`,
+    (_line, prefix: string) => `${prefix}"${version(latest)}"`,
   );
   return (
     <>

@@ -113,8 +113,8 @@ t.test('a custom program is mounted, even if its service is in the compose file'
 
 t.test(".env gets a COMPOSE_FILE line that keeps the user's compose files", async (t) => {
   const topologyPath = `.compose/shape\${KUBELAB_PORT_PREFIX:-}.yml`;
-  const line = (text: string, separator = ':', more: readonly string[] = []) =>
-    /^COMPOSE_FILE=(.*)/m.exec(envAddition(text, separator, ['docker-compose.yml', ...more]))?.[1];
+  const line = (text: string, separator = ':', extraFiles: readonly string[] = []) =>
+    /^COMPOSE_FILE=(.*)/m.exec(envAddition(text, separator, ['docker-compose.yml', ...extraFiles]))?.[1];
   const generatedLine = `COMPOSE_FILE=docker-compose.yml:${topologyPath}\n`;
   t.equal(line(''), `docker-compose.yml:${topologyPath}`);
   t.equal(line(generatedLine), undefined);

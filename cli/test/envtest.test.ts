@@ -21,7 +21,7 @@ const assets = envtest({}).stdout.trimEnd();
 
 const core = '/api/v1/namespaces/default';
 const rbac = '/apis/rbac.authorization.k8s.io/v1/namespaces/default';
-const named = (name: string, more: object = {}) => ({ metadata: { name, ...more } });
+const named = (name: string, extraMetadata: object = {}) => ({ metadata: { name, ...extraMetadata } });
 const makePod = (name: string, privileged = false) => ({
   ...named(name),
   spec: { containers: [{ name: 'main', image: 'none', securityContext: { privileged } }] },

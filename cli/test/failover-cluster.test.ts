@@ -40,8 +40,8 @@ const term = (topologyKey: string, app = 'web') => ({ topologyKey, labelSelector
 const antiAffinity = (key: string, app?: string) => ({
   affinity: { podAntiAffinity: required([term(key, app)]) },
 });
-const spread = (key: string, more: object = {}) => ({
-  topologySpreadConstraints: [{ ...term(key), maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule', ...more }],
+const spread = (key: string, overrides: object = {}) => ({
+  topologySpreadConstraints: [{ ...term(key), maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule', ...overrides }],
 });
 const withNodeAffinity = (key: string, operator: string, values: readonly string[] = []) => ({
   affinity: {

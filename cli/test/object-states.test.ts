@@ -18,12 +18,12 @@ const spanId = (id: number) => String(id).padStart(16, '0');
  * A write that history-0 has recorded. `previous` is the revision that the write replaced, or 0 for a
  * creation.
  */
-function record(revision: number, previous: number, more: Partial<ChangeRecord> = {}): ChangeRecord {
+function record(revision: number, previous: number, overrides: Partial<ChangeRecord> = {}): ChangeRecord {
   const place = { group: '', resource: 'pods', namespace: 'default', name: 'web', kind: 'Pod', uid: 'u' };
   const author = { user: 'ada', manager: 'kubectl', verb: 'patch', subresource: '', instance: 'apiserver-0' };
   const type = previous === 0 ? 'created' : 'updated';
   const timeMs = revision * 1_000 + 1;
-  return { ...place, ...author, revision, previous, type, timeMs, object: { step: revision }, ...more };
+  return { ...place, ...author, revision, previous, type, timeMs, object: { step: revision }, ...overrides };
 }
 
 /**

@@ -170,9 +170,9 @@ case $* in
 esac`;
   writeFileSync(join(home, 'bin/docker'), docker, { mode: 0o755 });
   const env = { PATH: join(home, 'bin'), record: join(home, 'record'), state: `running 1 ${home}` };
-  const kubelab = (args: readonly string[], more = {}) => {
+  const kubelab = (args: readonly string[], extraEnv = {}) => {
     writeFileSync(env.record, '');
-    const result = run(home, ['./kubelab', ...args], { ...env, ...more });
+    const result = run(home, ['./kubelab', ...args], { ...env, ...extraEnv });
     return { result, calls: recorded().map((line) => line.split(' ')[0]) };
   };
   return { home, env, kubelab, recorded };

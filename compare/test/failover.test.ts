@@ -9,7 +9,7 @@ import { comparisonOf } from '../src/failover/table.js';
  * Builds a run whose client sends ten requests per second. The fault lasts from 10 s to 45 s, and its first
  * `errors` requests fail.
  */
-function runOf(side: SideName, fault: FaultName, errors: number, more: Partial<Row> = {}): Run {
+function runOf(side: SideName, fault: FaultName, errors: number, overrides: Partial<Row> = {}): Run {
   const lines = Array.from({ length: 800 }, (_, index) => {
     // Requests after `endMs` (index 700) also fail. They belong to the next fault and must not be counted.
     const fails = (index >= 100 && index < 100 + errors) || index > 700;
@@ -17,7 +17,7 @@ function runOf(side: SideName, fault: FaultName, errors: number, more: Partial<R
   });
   const rounds = [{ fromMs: 10_000, toMs: 45_000 }];
   const row = { application: 'web', fault, rounds, readyMs: 50_000, endMs: 70_000, isStable: true, load: 1 };
-  return { side, rows: [{ ...row, ...more }], logs: { web: lines.join('\n') } };
+  return { side, rows: [{ ...row, ...overrides }], logs: { web: lines.join('\n') } };
 }
 
 const rowOf = (...runs: Run[]) => comparisonOf(runs).lines[2];

@@ -13,7 +13,7 @@ function outcomeOf(scenario: Scenario, expected: Transcript, actual: Transcript)
 }
 
 /** Returns the masked snapshot of one ReplicaSet per hash, and of pods with the given names. */
-function rollout(hashes: string[], podNames: string[], more = {}) {
+function rollout(hashes: string[], podNames: string[], podFields = {}) {
   const mask = new Mask();
   const objects = [
     ...hashes.map((hash) => ({
@@ -25,7 +25,7 @@ function rollout(hashes: string[], podNames: string[], more = {}) {
       apiVersion: 'v1',
       kind: 'Pod',
       metadata: { name, uid: crypto.randomUUID(), creationTimestamp: new Date().toISOString() },
-      ...more,
+      ...podFields,
     })),
   ];
   for (const object of objects) mask.learn(object);

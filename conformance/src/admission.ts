@@ -23,7 +23,7 @@ export interface Hook {
   readonly resources?: readonly string[];
   readonly operations?: readonly string[];
   /** Other fields of the webhook. */
-  readonly more?: object;
+  readonly extraFields?: object;
 }
 
 export type HookKind = 'mutating' | 'validating';
@@ -47,7 +47,7 @@ function clientConfig(lab: Lab, name: string, respond: Hook['answer']): ClientCo
 
 /** Starts serving the hook, and returns a webhook entry that matches only the check's namespace. */
 export function webhook(lab: Lab, hook: Hook): object {
-  const { name = 'hook', resources = ['/v1/configmaps'], operations = ['CREATE'], more = {} } = hook;
+  const { name = 'hook', resources = ['/v1/configmaps'], operations = ['CREATE'], extraFields = {} } = hook;
   return {
     name: `${name}.example.com`,
     clientConfig: clientConfig(lab, name, hook.answer),
@@ -58,7 +58,7 @@ export function webhook(lab: Lab, hook: Hook): object {
     namespaceSelector: { matchLabels: { lab: lab.id } },
     sideEffects: 'None',
     admissionReviewVersions: ['v1'],
-    ...more,
+    ...extraFields,
   };
 }
 
@@ -76,7 +76,7 @@ export async function install(
       wasCalled = true;
       return {};
     },
-    more: { objectSelector: { matchLabels: { marker: name } } },
+    extraFields: { objectSelector: { matchLabels: { marker: name } } },
   };
   const webhooks = [...hooks, marker].map((hook) => webhook(lab, hook));
   const configuration = await lab.create(`${kind}webhookconfigurations`, {

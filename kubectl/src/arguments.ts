@@ -131,8 +131,8 @@ export function parseLabels(text: string | undefined): Record<string, string> | 
 /** Parses `cpu=0.5,memory=1Gi`, and gives the amounts their canonical form. */
 export function parseResourceList(text: string | undefined): Record<string, string> | undefined {
   const pairs = text?.split(',').map((pair) => {
-    const [name = '', amount, more] = pair.split('=');
-    if (amount === undefined || more !== undefined)
+    const [name = '', amount, extraPart] = pair.split('=');
+    if (amount === undefined || extraPart !== undefined)
       throw new KubectlError(`Invalid argument syntax ${pair}, expected <resource>=<value>`);
     const quantity = parseQuantity(amount);
     if (quantity !== undefined) return [name, quantity.text];

@@ -18,15 +18,15 @@ export const commonFlags = [
 
 /**
  * Runs one command of kubelab's built-in kubectl, which reproduces kubectl's output and errors for users who
- * have not installed it. Returns the exit code. `moreVerbs` adds subcommands that depend on the caller's
+ * have not installed it. Returns the exit code. `extraVerbs` adds subcommands that depend on the caller's
  * environment.
  */
 export async function builtInKubectl(
   baseContext: KubectlContext,
   raw: readonly string[],
-  moreVerbs: readonly Verb[] = [],
+  extraVerbs: readonly Verb[] = [],
 ): Promise<number> {
-  const context = { ...baseContext, verbs: [...ownVerbs, ...moreVerbs] };
+  const context = { ...baseContext, verbs: [...ownVerbs, ...extraVerbs] };
   const errors: KubectlError[] = [];
   await runCommand(context, raw, errors).catch((error: unknown) => errors.push(toKubectlError(error)));
   for (const { text, amongOthers } of errors)

@@ -202,8 +202,8 @@ export class Session {
    * more errors follow. This matches kubectl.
    */
   shortenErrors(): void {
-    const [firstError, more] = this.errors;
-    if (firstError && !more)
+    const [firstError, secondError] = this.errors;
+    if (firstError && !secondError)
       this.errors[0] = new KubectlError(firstError.text, { prefix: '', amongOthers: firstError.message });
   }
 
@@ -293,8 +293,8 @@ export class Session {
 
   /** Returns the only argument, which names a new object. */
   newName(): string {
-    const [name, ...more] = this.args.positionals;
-    if (name !== undefined && more.length === 0) return name;
+    const [name, ...extraArgs] = this.args.positionals;
+    if (name !== undefined && extraArgs.length === 0) return name;
     throw this.usageError(`exactly one NAME is required, got ${this.args.positionals.length}`);
   }
 }

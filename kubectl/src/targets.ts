@@ -141,12 +141,12 @@ function typesAndNames(words: readonly string[]): (readonly [type: string, name:
       (names.length > 0 ? names : [undefined]).map((name) => [type, name] as const),
     );
   return words.map((word) => {
-    const [type, name, more] = word.split('/');
+    const [type, name, extraPart] = word.split('/');
     if (name === undefined)
       throw new KubectlError(
         "there is no need to specify a resource type as a separate argument when passing arguments in resource/name form (e.g. 'kubectl get resource/<resource_name>' instead of 'kubectl get resource resource/<resource_name>'",
       );
-    if (more !== undefined)
+    if (extraPart !== undefined)
       throw new KubectlError('arguments in resource/name form may not have more than one slash');
     if (type && name && !type.includes(',')) return [type, name];
     throw new KubectlError('arguments in resource/name form must have a single resource and name');

@@ -119,8 +119,8 @@ function formatResult(result: Result): string {
   const healthText = `loop ${lag} ms, others ${othersWaitedMs.toFixed(0)} ms, ${residentMiB.toFixed(0)} MiB`;
   const { apiserver, store, client } = result.cpuUs;
   const cpu = [apiserver, store, client].map((us) => Math.round(us).toLocaleString('en-US')).join(' + ');
-  const more = note === undefined ? '' : ` (${note})`;
-  return `${name.padEnd(56)} ${metrics.padEnd(40)} ${cpu.padEnd(24)} ${healthText}${more}`;
+  const noteSuffix = note === undefined ? '' : ` (${note})`;
+  return `${name.padEnd(56)} ${metrics.padEnd(40)} ${cpu.padEnd(24)} ${healthText}${noteSuffix}`;
 }
 
 interface StartupTimes {

@@ -60,8 +60,8 @@ export function kubelabPrograms(options: {
     ],
     env: { ...allocatorSettings, ...allocatorOverrides(kind), ...process.env },
   });
-  const controller = (kind: ControllerKind, more: Record<string, string> = {}) => {
-    const flags = { '--listen': address(controllerPorts[kind]), '--apiserver': address(sparePort), ...more };
+  const controller = (kind: ControllerKind, extraFlags: Record<string, string> = {}) => {
+    const flags = { '--listen': address(controllerPorts[kind]), '--apiserver': address(sparePort), ...extraFlags };
     return component(kind, join(root, `dist/${kind}.mjs`), flagArgs(flags));
   };
   return {
@@ -137,14 +137,14 @@ export function kubernetesPrograms(options: {
     '--authorization-mode': 'Node,RBAC',
     '--enable-admission-plugins': 'NodeRestriction',
   });
-  const controller = (kind: ControllerKind, more: readonly string[] = []): Program => ({
+  const controller = (kind: ControllerKind, extraFlags: readonly string[] = []): Program => ({
     command: join(dirname(options.kubeApiserver), `kube-${kind}`),
     args: [
       `--kubeconfig=${pki(`${kind}.conf`)}`,
       '--secure-port=0',
       '--kube-api-qps=10000',
       '--kube-api-burst=10000',
-      ...more,
+      ...extraFlags,
     ],
     env: process.env,
   });

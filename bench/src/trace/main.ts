@@ -184,8 +184,8 @@ function report({ root, json }: TraceBenchOptions, figures: readonly Measurement
     const { from, to } = morePercent;
     const rate = `${perSecond.toFixed(0).padStart(6)}/s`;
     const cpu = `${cpuUs.toFixed(0).padStart(6)} us of CPU time per call`;
-    const more = `${signed(morePercent.median).padStart(6)} % (95 %: ${signed(from)} to ${signed(to)})`;
-    return `${row.padEnd(18)} ${variant.padEnd(20)} ${rate} ${cpu}  ${more}`;
+    const overhead = `${signed(morePercent.median).padStart(6)} % (95 %: ${signed(from)} to ${signed(to)})`;
+    return `${row.padEnd(18)} ${variant.padEnd(20)} ${rate} ${cpu}  ${overhead}`;
   });
   const headerLine = `${about.machine}, commit ${about.commit}, ${about.rounds} rounds of one slice each by turns, ${clients} clients; % against off`;
   process.stdout.write(`${[headerLine, ...lines].join('\n')}\n`);

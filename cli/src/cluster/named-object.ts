@@ -18,8 +18,8 @@ export interface NamedObject {
 
 /** Splits KIND/NAME. Call it before connecting, so that a typing error is reported immediately. */
 export function parseObjectName(text: string): { readonly kindName: string; readonly name: string } {
-  const [kindName = '', name = '', ...more] = text.split('/');
-  if (name !== '' && more.length === 0) return { kindName, name };
+  const [kindName = '', name = '', ...extraParts] = text.split('/');
+  if (name !== '' && extraParts.length === 0) return { kindName, name };
   throw new UsageError(`specify an object as KIND/NAME, such as deployment/web, not '${text}'`, 2);
 }
 

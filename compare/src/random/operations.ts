@@ -18,9 +18,9 @@ interface Subject {
   change(pick: RandomChoice): object;
 }
 
-const template = (app: string, image: string, more: object = {}) => ({
+const template = (app: string, image: string, extraSpec: object = {}) => ({
   metadata: { labels: { app } },
-  spec: { containers: [{ name: 'main', image, ports: [{ name: 'http', containerPort: 80 }] }], ...more },
+  spec: { containers: [{ name: 'main', image, ports: [{ name: 'http', containerPort: 80 }] }], ...extraSpec },
 });
 const newImage = (pick: RandomChoice) => ({
   template: { spec: { containers: [{ name: 'main', image: pick('app:1', 'app:2', 'app:3', 'unready') }] } },

@@ -44,9 +44,9 @@ async function createPod(lab: Lab, name: string, ownerReferences: object[] = [],
 
 function ownerReference(
   { apiVersion = 'v1', kind, metadata: { name, uid } }: ApiObject,
-  more: object = {},
+  overrides: object = {},
 ): object {
-  return { apiVersion, kind, name, uid, ...more };
+  return { apiVersion, kind, name, uid, ...overrides };
 }
 
 /** Deletes a namespace with an object in it, recreates the namespace, and checks that the object is gone. */

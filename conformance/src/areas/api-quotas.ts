@@ -26,9 +26,9 @@ function unscheduledPod(name: string, container: object = {}, spec: object = {})
 function createQuota(
   lab: Lab,
   hard: Record<string, string>,
-  more: { readonly name?: string; readonly scopes?: string[] } = {},
+  options: { readonly name?: string; readonly scopes?: string[] } = {},
 ) {
-  const { name = 'quota', ...spec } = more;
+  const { name = 'quota', ...spec } = options;
   return lab.create('resourcequotas', { metadata: { name }, spec: { hard, ...spec } });
 }
 

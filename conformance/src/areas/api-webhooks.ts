@@ -86,8 +86,8 @@ async function createWithSlowWebhook(lab: Lab, timeoutSeconds: number | undefine
     return {};
   };
   const name = `${lab.id}-${timeoutSeconds}-${failurePolicy.toLowerCase()}`;
-  const more = { failurePolicy, ...(timeoutSeconds === undefined ? {} : { timeoutSeconds }) };
-  await install(lab, 'validating', [{ answer: slow, more }], { name });
+  const extraFields = { failurePolicy, ...(timeoutSeconds === undefined ? {} : { timeoutSeconds }) };
+  await install(lab, 'validating', [{ answer: slow, extraFields }], { name });
   const startedMs = performance.now();
   const isMade = await configMap(lab, name).then(
     () => true,
@@ -134,7 +134,7 @@ const denialChecks: readonly Behaviour[] = [
     };
     const resources = ['/v1/pods', '/v1/configmaps'];
     const operations = ['CREATE', 'UPDATE'];
-    await install(lab, 'validating', [{ answer, resources, operations, more: { timeoutSeconds: 1 } }]);
+    await install(lab, 'validating', [{ answer, resources, operations, extraFields: { timeoutSeconds: 1 } }]);
     const denial = /the lab refuses this/;
     await lab.refused(isErrorCode, denial, lab.create('pods', makePod('bad')));
     await lab.refused(isErrorCode, /timeout|deadline|timed out/i, lab.create('pods', makePod('hangs')));
@@ -160,9 +160,9 @@ const denialChecks: readonly Behaviour[] = [
     { needs: ['webhooks', 'nodes', 'kubectl'], limitMs: 30_000 },
   ),
   check('webhooks refuse definitions of custom resources', async (lab) => {
-    const more = { namespaceSelector: {}, objectSelector: { matchLabels: { lab: lab.id } } };
+    const extraFields = { namespaceSelector: {}, objectSelector: { matchLabels: { lab: lab.id } } };
     const resources = ['apiextensions.k8s.io/v1/customresourcedefinitions'];
-    await install(lab, 'validating', [{ answer: () => refuse(), resources, more }]);
+    await install(lab, 'validating', [{ answer: () => refuse(), resources, extraFields }]);
     const request = lab.create('customresourcedefinitions', crdManifest(lab, [{ name: 'v1' }]));
     await lab.refused(isErrorCode, /the lab refuses this/, request);
   }),
@@ -187,11 +187,11 @@ const denialChecks: readonly Behaviour[] = [
   check('webhook configurations are exempt from webhooks', async (lab) => {
     const plurals = ['mutatingwebhookconfigurations', 'validatingwebhookconfigurations'];
     const resources = plurals.map((plural) => `admissionregistration.k8s.io/v1/${plural}`);
-    const more = { namespaceSelector: {}, objectSelector: { matchLabels: { victim: lab.id } } };
+    const extraFields = { namespaceSelector: {}, objectSelector: { matchLabels: { victim: lab.id } } };
     const operations = ['CREATE', 'DELETE'];
     const name = `${lab.id}-guard`;
     const answer = () => refuse();
-    await install(lab, 'validating', [{ answer, resources, operations, more }], { name });
+    await install(lab, 'validating', [{ answer, resources, operations, extraFields }], { name });
     for (const plural of plurals) {
       await lab.create(plural, { metadata: { labels: { victim: lab.id } }, webhooks: [] });
       await lab.remove(plural);
@@ -268,7 +268,7 @@ const mutationChecks: readonly Behaviour[] = [
   }),
   check('matchConditions exempt a ConfigMap by its name', async (lab) => {
     const matchConditions = [{ name: 'skip', expression: "object.metadata.name != 'skip-me'" }];
-    await install(lab, 'mutating', [{ answer: responseByKind.mutating, more: { matchConditions } }]);
+    await install(lab, 'mutating', [{ answer: responseByKind.mutating, extraFields: { matchConditions } }]);
     expect(await configMap(lab, 'one'), { data: { hooked: 'yes' } });
     expect(await configMap(lab, 'skip-me'), { data: { hooked: absent } });
   }),

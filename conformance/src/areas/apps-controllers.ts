@@ -139,8 +139,8 @@ async function untilReplicaCounts(lab: Lab, expectedCounts: readonly number[]): 
   });
 }
 
-const rolloutComplete = (replicas: number, more: object = {}) => ({
-  status: { replicas, updatedReplicas: replicas, availableReplicas: replicas, ...more },
+const rolloutComplete = (replicas: number, extraStatus: object = {}) => ({
+  status: { replicas, updatedReplicas: replicas, availableReplicas: replicas, ...extraStatus },
 });
 
 export const deployments: readonly Behaviour[] = [
@@ -254,9 +254,9 @@ function createDaemonSet(lab: Lab, podSpec: object = {}): Promise<ApiObject> {
   return create(lab, 'daemonsets', {}, podSpec);
 }
 
-async function untilOnEveryNode(lab: Lab, more: object = {}): Promise<ApiObject> {
+async function untilOnEveryNode(lab: Lab, extraStatus: object = {}): Promise<ApiObject> {
   const set = await lab.until('daemonsets', 'web', {
-    status: { desiredNumberScheduled: (nodes: number) => nodes > 0, numberUnavailable: absent, ...more },
+    status: { desiredNumberScheduled: (nodes: number) => nodes > 0, numberUnavailable: absent, ...extraStatus },
   });
   const nodes = Number(fieldAt(set, 'status.desiredNumberScheduled'));
   return lab.until('daemonsets', 'web', { status: { numberReady: nodes, updatedNumberScheduled: nodes } });

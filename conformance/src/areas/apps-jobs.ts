@@ -192,11 +192,11 @@ const minuteMs = 60_000;
  * Creates a CronJob that was due a minute ago, so that its first Job starts at once, and the second at the
  * next full minute.
  */
-async function createCronJob(lab: Lab, concurrencyPolicy: string, more: object = {}): Promise<void> {
+async function createCronJob(lab: Lab, concurrencyPolicy: string, extraSpec: object = {}): Promise<void> {
   const { spec } = job('sleep 3600');
   await lab.create('cronjobs', {
     metadata: { name: 'cron' },
-    spec: { schedule: '* * * * *', concurrencyPolicy, jobTemplate: { spec }, ...more },
+    spec: { schedule: '* * * * *', concurrencyPolicy, jobTemplate: { spec }, ...extraSpec },
   });
   const lastScheduleTime = `${new Date(Date.now() - 2 * minuteMs).toISOString().slice(0, 19)}Z`;
   await lab.patch('cronjobs', 'cron', { status: { lastScheduleTime } }, { sub: 'status' });

@@ -38,12 +38,12 @@ function createStatefulSet(lab: Lab, spec: object = {}, podSpec: object = {}): P
   });
 }
 
-function untilReady(replicas: number, more: object = {}, limitMs = 45_000) {
+function untilReady(replicas: number, extraFields: object = {}, limitMs = 45_000) {
   return (lab: Lab) =>
     lab.until(
       'statefulsets',
       'web',
-      { status: { replicas, readyReplicas: replicas || absent, ...more } },
+      { status: { replicas, readyReplicas: replicas || absent, ...extraFields } },
       limitMs,
     );
 }
@@ -52,9 +52,9 @@ function untilReady(replicas: number, more: object = {}, limitMs = 45_000) {
  * Sets the annotation `step` in the pod template. This starts a rolling update, and shows which pods have
  * been updated.
  */
-function setStep(lab: Lab, value: string | null, more: object = {}): Promise<ApiObject> {
+function setStep(lab: Lab, value: string | null, extraFields: object = {}): Promise<ApiObject> {
   const annotations = { step: value };
-  return lab.patch('statefulsets', 'web', { spec: { template: { metadata: { annotations } }, ...more } });
+  return lab.patch('statefulsets', 'web', { spec: { template: { metadata: { annotations } }, ...extraFields } });
 }
 
 async function stepsOf(lab: Lab): Promise<unknown[]> {

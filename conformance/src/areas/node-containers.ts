@@ -10,8 +10,8 @@ import { busybox, idleContainer } from '../samples.js';
 const area = areaOf('node');
 const check = (title: string, run: (lab: Lab) => Promise<void>) => area(title, run, { needs: ['nodes'] });
 
-function shell(script: string, more: object = {}): object {
-  return { name: 'main', image: busybox, command: ['sh', '-c', script], ...more };
+function shell(script: string, extraFields: object = {}): object {
+  return { name: 'main', image: busybox, command: ['sh', '-c', script], ...extraFields };
 }
 
 /** Runs `env` in a container, and checks that its output has these lines. */
@@ -164,10 +164,10 @@ async function expectMessage(
   lab: Lab,
   script: string,
   expectedMessage: string,
-  more: object = {},
+  extraFields: object = {},
   args: string[] = [],
 ) {
-  const container = { ...shell(script), ...more, ...(args.length > 0 ? { args } : {}) };
+  const container = { ...shell(script), ...extraFields, ...(args.length > 0 ? { args } : {}) };
   await startPod(lab, { container, spec: { restartPolicy: 'Never' } });
   const pod = await lab.until('pods', 'pod', terminated({ reason: /./ }));
   expect(fieldAt(pod, 'status.containerStatuses.0.state.terminated.message') ?? '', expectedMessage);
@@ -263,8 +263,8 @@ function init(name: string, script: string): object {
   return { ...shell(script), name };
 }
 
-const initialized = (status: string, more: object = {}) =>
-  including({ type: 'Initialized', status, ...more });
+const initialized = (status: string, extraFields: object = {}) =>
+  including({ type: 'Initialized', status, ...extraFields });
 
 async function checkInitFailure(lab: Lab, restartPolicy: string, status: object): Promise<void> {
   const initContainers = [init('first', 'exit 1'), init('second', 'true')];

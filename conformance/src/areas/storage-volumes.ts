@@ -21,10 +21,10 @@ function runWithVolume(
   lab: Lab,
   volume: object,
   command: readonly string[],
-  more: object = {},
+  extraFields: object = {},
 ): Promise<string> {
   const volumes = [{ name: 'lab', ...volume }];
-  return output(lab, command, { container: { volumeMounts, ...more }, spec: { volumes } });
+  return output(lab, command, { container: { volumeMounts, ...extraFields }, spec: { volumes } });
 }
 
 function modeOf(lab: Lab, volume: object, path: string): Promise<string> {
@@ -101,8 +101,8 @@ async function untilFileHas(lab: Lab, path: string, expectedContent: string | Re
   );
 }
 
-async function startWithVolumes(lab: Lab, volumes: object[], more: object = {}): Promise<void> {
-  await startPod(lab, { container: { volumeMounts }, spec: { volumes }, ...more });
+async function startWithVolumes(lab: Lab, volumes: object[], extraFields: object = {}): Promise<void> {
+  await startPod(lab, { container: { volumeMounts }, spec: { volumes }, ...extraFields });
   await untilRunning(lab);
 }
 
@@ -198,16 +198,16 @@ const megabyte = 1_048_576;
 const resources = { requests: { cpu: '250m', memory: '32Mi' }, limits: { cpu: '1250m', memory: '64Mi' } };
 const labels = { app: 'pod', color: 'red' };
 
-function downward(items: object[], isProjected: boolean, more: object = {}): object {
+function downward(items: object[], isProjected: boolean, extraFields: object = {}): object {
   return isProjected
-    ? { projected: { sources: [{ downwardAPI: { items } }], ...more } }
-    : { downwardAPI: { items, ...more } };
+    ? { projected: { sources: [{ downwardAPI: { items } }], ...extraFields } }
+    : { downwardAPI: { items, ...extraFields } };
 }
 
 const downwardApiChecks: readonly Behaviour[] = [false, true].flatMap((isProjected) => {
   const title = isProjected ? 'a projected downward file' : 'a downward file';
-  const amount = (resource: string, more: object = {}) => {
-    const resourceFieldRef = { containerName: 'main', resource, ...more };
+  const amount = (resource: string, extraFields: object = {}) => {
+    const resourceFieldRef = { containerName: 'main', resource, ...extraFields };
     return downward([{ path: 'amount', resourceFieldRef }], isProjected);
   };
   const resourceCheck = (

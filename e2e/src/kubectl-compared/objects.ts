@@ -1,9 +1,9 @@
 /** The objects and files with which each comparison of the built-in and the stock kubectl begins. */
 
-const meta = (name: string, more = '') =>
-  `metadata: { name: ${name}, labels: { app: ${name.split('-')[0]} }, ${more} }`;
-export const object = (type: string, name: string, rest = '', more = '') =>
-  `{ apiVersion: ${type.split(' ')[0]}, kind: ${type.split(' ')[1]}, ${meta(name, more)}, ${rest} }`;
+const meta = (name: string, extraMetadata = '') =>
+  `metadata: { name: ${name}, labels: { app: ${name.split('-')[0]} }, ${extraMetadata} }`;
+export const object = (type: string, name: string, rest = '', extraMetadata = '') =>
+  `{ apiVersion: ${type.split(' ')[0]}, kind: ${type.split(' ')[1]}, ${meta(name, extraMetadata)}, ${rest} }`;
 /** `ResettableCluster` replaces the placeholder uid with the owner's real uid. */
 const owner = (kind: string, name: string) =>
   `ownerReferences: [{ apiVersion: apps/v1, kind: ${kind}, name: ${name}, uid: none, controller: true }]`;
@@ -13,12 +13,12 @@ const workload = (app: string, image?: string) =>
   `selector: { matchLabels: { app: ${app} } }, template: { metadata: { labels: { app: ${app} } }, spec: { ${containers(image)} } }`;
 const available =
   'status: { observedGeneration: 1, replicas: 1, updatedReplicas: 1, readyReplicas: 1, availableReplicas: 1, conditions: [{ type: Available, status: "True" }] }';
-const deployment = (name: string, more = '') =>
+const deployment = (name: string, extraMetadata = '') =>
   object(
     'apps/v1 Deployment',
     name,
     `spec: { ${workload(name)} }, ${available}`,
-    `annotations: { note: old, deployment.kubernetes.io/revision: "3" }, ${more}`,
+    `annotations: { note: old, deployment.kubernetes.io/revision: "3" }, ${extraMetadata}`,
   );
 const revision = (image: string, index: number) =>
   object(
@@ -27,8 +27,8 @@ const revision = (image: string, index: number) =>
     `spec: { ${workload('web', image)} }`,
     `annotations: { deployment.kubernetes.io/revision: "${index + 1}", kubernetes.io/change-cause: ${image} }, ${owner('Deployment', 'web')}`,
   );
-const makePod = (name: string, spec: string, more = '') =>
-  object('v1 Pod', name, `spec: { ${containers()}, automountServiceAccountToken: false, ${spec} }`, more);
+const makePod = (name: string, spec: string, extraMetadata = '') =>
+  object('v1 Pod', name, `spec: { ${containers()}, automountServiceAccountToken: false, ${spec} }`, extraMetadata);
 const evictable = 'nodeName: web, terminationGracePeriodSeconds: 0';
 /** lastTimestamp is far in the future, so that the Event does not expire. */
 const event = (name: string, type: string, day: number, namespace = 'default') =>

@@ -4,9 +4,9 @@ import { conditions, containers, inertPod, selector, time } from './parts.js';
 import type { Sample } from './sample.js';
 
 /** A pod with these fields in its spec, where only the paths in `only` are mutated. */
-export function podSample(spec: string, only: readonly string[], more: Partial<Sample> = {}): Sample {
+export function podSample(spec: string, only: readonly string[], overrides: Partial<Sample> = {}): Sample {
   const body = `{spec: {${inertPod}, ${spec}}}`;
-  return { kind: 'v1 Pod', body, only: only.map((path) => `spec.${path}`), createOnly: true, ...more };
+  return { kind: 'v1 Pod', body, only: only.map((path) => `spec.${path}`), createOnly: true, ...overrides };
 }
 
 /** A pod whose container has these fields. All paths are relative to the container. */

@@ -81,8 +81,8 @@ function endpointsText(slices: readonly EndpointSlice[], portName: string): stri
       addressType === 'IPv6' ? `[${host}]:${port}` : `${host}:${port}`,
     );
   });
-  const more = readyAddresses.length > endpointsShown ? ` + ${readyAddresses.length - endpointsShown} more...` : '';
-  return readyAddresses.slice(0, endpointsShown).join(',') + more;
+  const overflowText = readyAddresses.length > endpointsShown ? ` + ${readyAddresses.length - endpointsShown} more...` : '';
+  return readyAddresses.slice(0, endpointsShown).join(',') + overflowText;
 }
 
 interface PolicyRule {

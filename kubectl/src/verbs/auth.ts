@@ -15,8 +15,8 @@ export const canI: Verb = {
   async run(session) {
     const { args } = session;
     if (args.has('list')) return printRules(session);
-    const [verb, target, ...more] = args.positionals;
-    if (verb === undefined || target === undefined || more.length > 0)
+    const [verb, target, ...extraArgs] = args.positionals;
+    if (verb === undefined || target === undefined || extraArgs.length > 0)
       throw new KubectlError('you must specify two arguments: verb resource or verb resource/resourceName.');
     const isPath = target.startsWith('/');
     if (isPath && args.text('subresource'))

@@ -113,8 +113,8 @@ async function rulesOf(session: Session) {
 
 function subjectsOf(args: Arguments) {
   const accounts = args.allValues('serviceaccount').map((text) => {
-    const [namespace, name, ...more] = text.split(':');
-    if (!namespace || !name || more.length > 0)
+    const [namespace, name, ...extraParts] = text.split(':');
+    if (!namespace || !name || extraParts.length > 0)
       throw new KubectlError('serviceaccount must be <namespace>:<name>');
     return { kind: 'ServiceAccount', namespace, name };
   });

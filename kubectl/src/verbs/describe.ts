@@ -32,10 +32,10 @@ export const describe: Verb = {
 /** In `TYPE NAME`, the name is a prefix if no object has exactly this name. */
 async function prefixedObjects(
   session: Session,
-  [target, more]: readonly Target[],
+  [target, secondTarget]: readonly Target[],
 ): Promise<ObjectWithKind[]> {
   const [, prefix] = session.args.positionals;
-  if (target === undefined || more !== undefined || prefix === undefined) return [];
+  if (target === undefined || secondTarget !== undefined || prefix === undefined) return [];
   if ((await readTarget(session, target).catch(ignoreNotFound)) !== undefined) return [];
   const allOfKind = await readObjects(session, [{ ...target, name: undefined }]);
   return allOfKind.filter(({ object }) => object.metadata.name.startsWith(prefix));

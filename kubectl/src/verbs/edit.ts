@@ -73,11 +73,11 @@ const withoutHeader = (text: string) => text.replaceAll('\r\n', '\n').replace(/^
 async function save(
   session: Session,
   { kind, object }: ObjectWithKind,
-  [edited, ...more]: readonly KubeObject[],
+  [edited, ...extraObjects]: readonly KubeObject[],
 ): Promise<void> {
   const identity = (candidate: KubeObject) =>
     [candidate.apiVersion, candidate.kind, candidate.metadata.namespace, candidate.metadata.name].join();
-  if (edited === undefined || more.length > 0 || identity(edited) !== identity(object))
+  if (edited === undefined || extraObjects.length > 0 || identity(edited) !== identity(object))
     throw new KubectlError(
       'the file must hold one object, with the same apiVersion, kind, namespace and name',
     );

@@ -137,11 +137,11 @@ async function printObjects(session: Session, targets: readonly Target[], printe
   printer({ apiVersion: 'v1', kind: 'List', metadata: { resourceVersion: '' }, items });
 }
 
-async function watch(session: Session, [target, ...more]: readonly Target[], printer: Printer | undefined) {
+async function watch(session: Session, [target, ...otherTargets]: readonly Target[], printer: Printer | undefined) {
   if (target === undefined) return reportNoResources(session);
-  if (more.some(({ name }) => name !== undefined))
+  if (otherTargets.some(({ name }) => name !== undefined))
     throw new RefusedError('--watch for several named objects');
-  if (more.length > 0) throw new KubectlError('you may only specify a single resource type');
+  if (otherTargets.length > 0) throw new KubectlError('you may only specify a single resource type');
   const { kind, namespace, name, labelSelector } = target;
   const format = tableFormat(kind, session.args, session.args.has('show-kind'));
   const show = (value: unknown) => {

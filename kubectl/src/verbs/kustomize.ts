@@ -8,8 +8,8 @@ export const kustomize: Verb = {
   usage: '[DIRECTORY]',
   flags: [],
   async run(session) {
-    const [folder = '.', more] = session.args.positionals;
-    if (more !== undefined) throw new KubectlError('specify one path to kustomization.yaml');
+    const [folder = '.', extraArg] = session.args.positionals;
+    if (extraArg !== undefined) throw new KubectlError('specify one path to kustomization.yaml');
     session.print((await buildKustomization(session, folder)).map(yamlOutput).join('\n---\n'));
   },
 };

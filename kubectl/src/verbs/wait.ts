@@ -65,8 +65,8 @@ function parseCondition(text: string): (object: KubeObject) => boolean {
 
 function fieldCondition(text: string): (object: KubeObject) => boolean {
   const example = "--for=jsonpath='{.status.readyReplicas}'";
-  const [path, quoted, more] = text.split(/(?<!=)=(?!=)/);
-  if (more !== undefined) throw new KubectlError(`jsonpath wait format must be ${example}=3 or ${example}`);
+  const [path, quoted, extraPart] = text.split(/(?<!=)=(?!=)/);
+  if (extraPart !== undefined) throw new KubectlError(`jsonpath wait format must be ${example}=3 or ${example}`);
   const expected = quoted?.replace(/^['"]+|['"]+$/g, '');
   if (expected === '')
     throw new KubectlError(`jsonpath wait has to have a value after equal sign, like ${example}=3`);

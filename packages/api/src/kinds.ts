@@ -40,8 +40,8 @@ function row(fields: Row): KindInfo {
   };
 }
 
-const core = (kind: string, resource: string, more: Partial<KindInfo> = {}) =>
-  row({ group: '', version: 'v1', kind, resource, ...more });
+const core = (kind: string, resource: string, overrides: Partial<KindInfo> = {}) =>
+  row({ group: '', version: 'v1', kind, resource, ...overrides });
 const review = (group: string, kind: string, resource: string, namespaced = false) =>
   row({ group, version: 'v1', kind, resource, namespaced, verbs: ['create'] });
 

@@ -39,17 +39,17 @@ const codes: Readonly<Record<StatusReason, number>> = {
 export function apiError(
   reason: StatusReason,
   message: string,
-  more: { details?: Details; code?: number; continue?: string } = {},
+  options: { details?: Details; code?: number; continue?: string } = {},
 ): ApiError {
   return new ApiError({
     kind: 'Status',
     apiVersion: 'v1',
-    metadata: more.continue === undefined ? {} : { continue: more.continue },
+    metadata: options.continue === undefined ? {} : { continue: options.continue },
     status: 'Failure',
     message,
     ...(reason === '' ? {} : { reason }),
-    ...(more.details === undefined ? {} : { details: more.details }),
-    code: more.code ?? codes[reason],
+    ...(options.details === undefined ? {} : { details: options.details }),
+    code: options.code ?? codes[reason],
   });
 }
 

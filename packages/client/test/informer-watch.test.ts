@@ -5,10 +5,10 @@ import { Informer, keyOf, splitKey } from '../src/informer.js';
 import { MemoryApi } from '../src/memory-api.js';
 import { line, reply, ScriptedTransport, simulatedHost, streamOf } from './support.js';
 
-const makePod = (name: string, more: Partial<KubeObject['metadata']> = {}) => ({
+const makePod = (name: string, metadata: Partial<KubeObject['metadata']> = {}) => ({
   apiVersion: 'v1',
   kind: 'Pod',
-  metadata: { name, ...more },
+  metadata: { name, ...metadata },
 });
 
 function setUpInformer() {

@@ -41,8 +41,8 @@ function setUp() {
   return { simulation, queue, tracer, sleep, advance, starts, logLevels, startWorkers };
 }
 
-const failure = (code: number, more: Partial<Status> = {}) =>
-  new ApiError({ apiVersion: 'v1', kind: 'Status', metadata: {}, status: 'Failure', code, ...more });
+const failure = (code: number, overrides: Partial<Status> = {}) =>
+  new ApiError({ apiVersion: 'v1', kind: 'Status', metadata: {}, status: 'Failure', code, ...overrides });
 const traceOf = (id: number, flags: string) =>
   `00-${String(id).padStart(32, '0')}-${String(id).padStart(16, '0')}-${flags}`;
 const sampled = (id: number) => traceOf(id, '01');

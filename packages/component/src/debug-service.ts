@@ -144,8 +144,8 @@ function sinceOf(head: unknown): number {
 
 function faultsOf({ links, worldFaults }: DebugOptions): ComponentFaults {
   const { disk, skewMs = 0, dns = [] } = worldFaults ?? {};
-  const more = { ...(disk === undefined ? {} : { disk }), ...(dns.length === 0 ? {} : { dns }) };
-  return { links: links.list(), ...more, skewMs };
+  const optionalFaults = { ...(disk === undefined ? {} : { disk }), ...(dns.length === 0 ? {} : { dns }) };
+  return { links: links.list(), ...optionalFaults, skewMs };
 }
 
 function worldFaultsOf({ worldFaults, name }: DebugOptions): WorldFaults {

@@ -15,8 +15,8 @@ export function verdictText(verdict: Verdict | undefined): string {
       return `${direction} rule ${decision.rule + 1} of NetworkPolicy ${decision.policy} allows it`;
     if (decision?.reason !== 'noRule') return [];
     const { policies } = decision;
-    const more = policies.length > namesMax ? [`${policies.length - namesMax} more`] : [];
-    return `no ${direction} rule of NetworkPolicy ${[...policies.slice(0, namesMax), ...more].join(' or ')} allows it`;
+    const overflowNote = policies.length > namesMax ? [`${policies.length - namesMax} more`] : [];
+    return `no ${direction} rule of NetworkPolicy ${[...policies.slice(0, namesMax), ...overflowNote].join(' or ')} allows it`;
   });
   return parts.length === 0 ? 'no NetworkPolicy applies' : parts.join(', and ');
 }

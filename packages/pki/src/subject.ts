@@ -46,8 +46,8 @@ export function subjectNames(name: Uint8Array): SubjectNames {
 }
 
 function singleElementBody(der: Uint8Array, tag: number): Uint8Array {
-  const [element, ...more] = elements(der);
-  if (element?.tag !== tag || more.length > 0) throw new Error('the subject is no sequence');
+  const [element, ...trailingElements] = elements(der);
+  if (element?.tag !== tag || trailingElements.length > 0) throw new Error('the subject is no sequence');
   return element.body;
 }
 

@@ -25,7 +25,7 @@ export async function setUp(t: Test, tls?: { readonly cert: string; readonly key
   const certs = join(directory, 'certs.d');
   const pull = async (
     name: string,
-    more: {
+    overrides: {
       credentials?: Credentials;
       egressSocket?: string;
       store?: ImageStore;
@@ -33,10 +33,10 @@ export async function setUp(t: Test, tls?: { readonly cert: string; readonly key
       proxies?: typeof noProxies;
     } = {},
   ) => {
-    const http = createHttp({ proxies: more.proxies ?? noProxies, egressSocket: more.egressSocket });
+    const http = createHttp({ proxies: overrides.proxies ?? noProxies, egressSocket: overrides.egressSocket });
     try {
       return await pullImage(
-        { world, store, http, hostsFolders: [certs], architecture: 'amd64', credentials: undefined, ...more },
+        { world, store, http, hostsFolders: [certs], architecture: 'amd64', credentials: undefined, ...overrides },
         parseReference(name),
       );
     } finally {

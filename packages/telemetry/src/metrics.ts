@@ -279,8 +279,8 @@ function braced(labels: string): string {
   return labels === '' ? '' : `{${labels}}`;
 }
 
-function joinLabels(labels: string, more: string): string {
-  return labels === '' ? more : `${labels},${more}`;
+function joinLabels(labels: string, extraLabel: string): string {
+  return labels === '' ? extraLabel : `${labels},${extraLabel}`;
 }
 
 function escapeLabelValue(value: string): string {

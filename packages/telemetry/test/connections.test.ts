@@ -26,7 +26,7 @@ const message = {
  * Builds the record of a hop: one proxy's part of a connection. Hops are joined by socket address. In these
  * tests, `l:N` is an outgoing socket of the load balancer, and `p:N` is an outgoing socket of kube-proxy.
  */
-function hopRecord(id: string, role: Hop['role'], more: Partial<Hop> = {}) {
+function hopRecord(id: string, role: Hop['role'], overrides: Partial<Hop> = {}) {
   const metrics = { startMs: 0, durationMs: 1, sentBytes: 0, receivedBytes: 0, skipped: 0 };
   const hop: Hop = {
     ...addresses,
@@ -38,7 +38,7 @@ function hopRecord(id: string, role: Hop['role'], more: Partial<Hop> = {}) {
     attempts: [],
     outcome: 'ok',
     reason: '',
-    ...more,
+    ...overrides,
   };
   return { ...message, hop };
 }
@@ -127,7 +127,7 @@ t.test('a DNS query belongs to the next connection of the same client to that Se
   );
   joiner.add(hopRecord('flow', 'kube-proxy', { service: systemServices.dns, upstream: 'p:1' }), 0);
   const later = [{ source: '10.0.0.2:1' }, { service: 'shop/web' }, {}, {}];
-  for (const [index, more] of later.entries()) joiner.add(hopRecord(String(index), 'kube-proxy', more), 0);
+  for (const [index, overrides] of later.entries()) joiner.add(hopRecord(String(index), 'kube-proxy', overrides), 0);
   t.strictSame(
     takeConnections(joiner, 500).map(({ questions }) => questions.length),
     [0, 0, 0, 1, 0],

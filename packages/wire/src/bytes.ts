@@ -72,8 +72,8 @@ export class ByteWriter {
     return new Uint8Array(this.#buffer.buffer, this.#buffer.byteOffset, this.#length);
   }
 
-  #reserve(more: number): void {
-    const needed = this.#length + more;
+  #reserve(extraBytes: number): void {
+    const needed = this.#length + extraBytes;
     if (needed <= this.#buffer.byteLength) return;
     const grown = Buffer.allocUnsafe(Math.max(needed + headroomBytes, 2 * this.#buffer.byteLength));
     grown.set(this.#buffer.subarray(0, this.#length));

@@ -42,7 +42,7 @@ const runEventLoop = async (count = 4) => {
 const send = (connection: Connection, ...parts: string[]) =>
   connection.send(parts.map((part) => Buffer.from(part)));
 
-async function connectPair(more: Partial<ListenOptions> = {}) {
+async function connectPair(overrides: Partial<ListenOptions> = {}) {
   const network = createInProcessNetwork(timers);
   const accepted: { connection: Connection; heard: ReceivedEvents }[] = [];
   const listener = await network.listen({
@@ -50,7 +50,7 @@ async function connectPair(more: Partial<ListenOptions> = {}) {
     tls: tls('server'),
     messageBytesMax: 100,
     accept: (connection) => accepted.push({ connection, heard: listenTo(connection) }),
-    ...more,
+    ...overrides,
   });
   const client = await network.connect({ ...connectOptions, address: listener.address });
   const [server] = accepted;

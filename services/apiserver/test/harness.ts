@@ -88,9 +88,9 @@ export async function startServer(
   shared?: FaultyStore,
   name = 'apiserver-0',
   sharedTokens?: TokenConfig,
-  more: Settings = {},
+  settings: Settings = {},
 ): Promise<TestServer> {
-  const world = { kubernetesVersion: more.kubernetesVersion, ...createRealWorld({ host: name }) };
+  const world = { kubernetesVersion: settings.kubernetesVersion, ...createRealWorld({ host: name }) };
   const store = (shared ?? (await openTestStore(world))).use();
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-apiserver-'));
   const hosts = ['127.0.0.1', 'localhost', 'hook.default.svc'];
@@ -128,7 +128,7 @@ export async function startServer(
   const rest = { telemetry, links: createLinks(), debug: {}, serviceCidr: '127.96.0.0/16', tokens };
   const apiserver = await serveApiserver(
     world,
-    { ...config, ...rest, ...more, defaultTolerationSeconds: 5 },
+    { ...config, ...rest, ...settings, defaultTolerationSeconds: 5 },
     store,
   );
   return {
@@ -196,9 +196,9 @@ export async function readyServer(
   store?: FaultyStore,
   name?: string,
   tokens?: TokenConfig,
-  more: Settings = {},
+  settings: Settings = {},
 ): Promise<TestServer> {
-  const server = await startServer(store, name, tokens, more);
+  const server = await startServer(store, name, tokens, settings);
   await eventually('ready', () => server.apiserver.ready());
   return server;
 }

@@ -22,8 +22,8 @@ void runComponent({
     },
   },
   start: (world, config, flags) => {
-    const [supervisor, ...more] = flags.supervisor;
-    if (more.length > 0) throw new FlagError('--supervisor accepts only one address');
+    const [supervisor, ...extraAddresses] = flags.supervisor;
+    if (extraAddresses.length > 0) throw new FlagError('--supervisor accepts only one address');
     return startChaos(world, {
       ...config,
       supervisor,

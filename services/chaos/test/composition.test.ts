@@ -39,8 +39,8 @@ class ModelRun {
   }
 
   /** Returns undefined if the fault is rejected. */
-  async inject(sample: Sample, more: object = {}): Promise<string | undefined> {
-    const fault = { ...sample.fault, ...more };
+  async inject(sample: Sample, extraFields: object = {}): Promise<string | undefined> {
+    const fault = { ...sample.fault, ...extraFields };
     try {
       const { id } = await this.#assertFaultsPersist(this.cluster.engine.inject(fault, fromCommand));
       this.accepted.set(id, sample);

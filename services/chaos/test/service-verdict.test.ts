@@ -15,7 +15,7 @@ const service: Service = {
 /**
  * Creates the Service availability checker with a fake API. `nodes` holds the addresses of the Ready nodes.
  */
-function createVerdict(more: Partial<ServiceVerdictDependencies> = {}) {
+function createVerdict(overrides: Partial<ServiceVerdictDependencies> = {}) {
   const simulation = createSimulation({ seed: 1 });
   const nodes = new Set<string>();
   const failures = new FailureLog();
@@ -33,7 +33,7 @@ function createVerdict(more: Partial<ServiceVerdictDependencies> = {}) {
     nodeAddresses: () => [...nodes],
     request: async () => undefined,
     readyEndpoints: () => 2,
-    ...more,
+    ...overrides,
   });
   return { simulation, nodes, failures, verdict };
 }

@@ -25,14 +25,14 @@ export class CloudCluster extends SimulatedCluster {
   }
 
   /** Starts the controllers for the provider's features, and any additional controllers. */
-  startControllers(cloud: CloudProvider, more: readonly CloudController[] = []): void {
+  startControllers(cloud: CloudProvider, extraControllers: readonly CloudController[] = []): void {
     const { world } = this;
     const log = this.failureLog('cloud-controller-manager');
     const client = new Client(this.transportOf(user));
     const events = new EventRecorder({ world, log, client, component: 'cloud-controller-manager' });
     this.#stopping = new AbortController();
     this.#done = runControllers(
-      [...controllersFor(cloud), ...more],
+      [...controllersFor(cloud), ...extraControllers],
       { world, log, client, events, cloud },
       this.#stopping.signal,
     );

@@ -43,14 +43,14 @@ async function startWithDriver(t: Parameters<typeof CloudCluster.start>[0]) {
    * Creates a PVC, and stands in for the controller-manager's binder. Returns the name of the volume and of
    * its disk.
    */
-  const claim = async (name: string, more: object = {}) => {
+  const claim = async (name: string, overrides: object = {}) => {
     const annotations = { 'volume.kubernetes.io/storage-provisioner': driver };
     const resources = { requests: { storage: '1Gi' } };
     const { metadata } = await cluster.create<PersistentVolumeClaim>(claimKind, {
       apiVersion: 'v1',
       kind: 'PersistentVolumeClaim',
       metadata: { name, namespace: 'default', annotations },
-      spec: { storageClassName: 'disk', accessModes: ['ReadWriteOnce'], resources, ...more },
+      spec: { storageClassName: 'disk', accessModes: ['ReadWriteOnce'], resources, ...overrides },
     });
     const volumeName = `pvc-${metadata.uid}`;
     await cluster.advance(1_000);
@@ -128,7 +128,7 @@ t.test('a disk is provisioned, attached, expanded, cloned, detached and deleted'
 t.test('a PVC with an unsupported request gets an Event with the reason, and no disk', async (t) => {
   const { cluster, disks, claim } = await startWithDriver(t);
   await claim('small');
-  for (const [name, more] of Object.entries({
+  for (const [name, overrides] of Object.entries({
     fast: { parameters: { iops: '9' } },
     sync: { mountOptions: ['sync'] },
   }))
@@ -137,7 +137,7 @@ t.test('a PVC with an unsupported request gets an Event with the reason, and no 
       kind: 'StorageClass',
       metadata: { name },
       provisioner: driver,
-      ...more,
+      ...overrides,
     });
   const source = (name: string) => ({ dataSource: { kind: 'PersistentVolumeClaim', name } });
   const refusals = {

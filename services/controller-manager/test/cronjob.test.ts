@@ -181,8 +181,8 @@ t.test(
   async (t) => {
     const schedule = parseSchedule('* * * * *');
     const parseTime = (text: string) => Date.parse(text);
-    const lastScheduledAt = (lastScheduleTime: string, more: object = {}): CronJob => ({
-      ...cronJob(more),
+    const lastScheduledAt = (lastScheduleTime: string, overrides: object = {}): CronJob => ({
+      ...cronJob(overrides),
       status: { lastScheduleTime },
     });
     const some = lastDue(lastScheduledAt('2026-01-01T00:00:00Z'), schedule, parseTime('2026-01-01T00:05:30Z'));

@@ -4,11 +4,11 @@ import { controllerRevisionKind, daemonSetKind } from '../src/kinds.js';
 import { type PodScript, TestCluster, template } from './harness.js';
 
 const labels = { app: 'agent' };
-const daemonSet = (more: object = {}, spec: Record<string, unknown> = {}): DaemonSet => ({
+const daemonSet = (overrides: object = {}, spec: Record<string, unknown> = {}): DaemonSet => ({
   apiVersion: 'apps/v1',
   kind: 'DaemonSet',
   metadata: { name: 'agent', namespace: 'default' },
-  spec: { selector: { matchLabels: labels }, template: template(labels, spec), ...more },
+  spec: { selector: { matchLabels: labels }, template: template(labels, spec), ...overrides },
 });
 const nodes = ['node-1', 'node-2', 'node-3'];
 const startCluster = (

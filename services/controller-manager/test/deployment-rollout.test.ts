@@ -3,11 +3,11 @@ import t from 'tap';
 import { type PodScript, TestCluster, template } from './harness.js';
 
 const labels = { app: 'web' };
-const deployment = (replicas: number, more: object = {}): Deployment => ({
+const deployment = (replicas: number, overrides: object = {}): Deployment => ({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
   metadata: { name: 'web', namespace: 'default' },
-  spec: { replicas, selector: { matchLabels: labels }, template: template(labels), ...more },
+  spec: { replicas, selector: { matchLabels: labels }, template: template(labels), ...overrides },
 });
 const image = (pod: Pod) => pod.spec?.containers[0]?.image;
 const withImage = (name: string) => ({

@@ -106,10 +106,10 @@ t.test('the status has the fields that kubectl rollout status reads', async (t) 
 });
 
 t.test('a scale-down deletes unscheduled pods first, then unready pods, then the newest', async (t) => {
-  const makePod = (name: string, more: Partial<Pod>, created = '2026-01-01T00:00:00Z'): Pod => ({
+  const makePod = (name: string, overrides: Partial<Pod>, created = '2026-01-01T00:00:00Z'): Pod => ({
     apiVersion: 'v1',
     kind: 'Pod',
-    ...more,
+    ...overrides,
     metadata: { name, creationTimestamp: created },
   });
   const ready = {

@@ -13,11 +13,11 @@ import { planSlices } from '../src/controllers/services/slices-plan.js';
 import { TestCluster } from './harness.js';
 
 const labels = { app: 'web' };
-const service = (more: object = {}): Service => ({
+const service = (overrides: object = {}): Service => ({
   apiVersion: 'v1',
   kind: 'Service',
   metadata: { name: 'web', namespace: 'default' },
-  spec: { selector: labels, ports: [{ name: 'http', port: 80, targetPort: 8080 }], ...more },
+  spec: { selector: labels, ports: [{ name: 'http', port: 80, targetPort: 8080 }], ...overrides },
 });
 const startCluster = (t: Parameters<typeof TestCluster.start>[0]) =>
   TestCluster.start(t, {

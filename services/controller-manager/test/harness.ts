@@ -265,9 +265,9 @@ class FakeKubelet {
 }
 
 /** Returns a valid pod template. */
-export function template(labels: Record<string, string>, more: Record<string, unknown> = {}) {
+export function template(labels: Record<string, string>, specOverrides: Record<string, unknown> = {}) {
   return {
     metadata: { name: '', labels },
-    spec: { containers: [{ name: 'main', image: 'node:1' }], ...more },
+    spec: { containers: [{ name: 'main', image: 'node:1' }], ...specOverrides },
   };
 }

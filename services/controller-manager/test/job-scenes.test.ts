@@ -31,21 +31,21 @@ const job = (spec: Spec = {}, status: Job['status'] = {}): Job => ({
 const makePod = (state: string, name = 'x', metadata: Metadata = {}) =>
   podInState(state, name, { finalizers: [trackingFinalizer], ...ownedBy(job()), ...metadata });
 const indexed = { completionMode: 'Indexed', completions: 3, parallelism: 3 };
-const withIndex = (index: number, more = {}) => ({
-  annotations: { [completionIndexKey]: String(index), ...more },
+const withIndex = (index: number, overrides = {}) => ({
+  annotations: { [completionIndexKey]: String(index), ...overrides },
 });
 const onUnready = (action: string) => ({
   podFailurePolicy: { rules: [{ action, onPodConditions: [{ type: 'Ready', status: 'False' }] }] },
 });
 
 function withContainers(phase: string, ...statuses: object[]): Pod {
-  const containerStatuses = statuses.map((more) => ({
+  const containerStatuses = statuses.map((overrides) => ({
     name: 'main',
     image: '',
     imageID: '',
     ready: false,
     restartCount: 0,
-    ...more,
+    ...overrides,
   }));
   return { ...makePod(phase), status: { phase, containerStatuses } };
 }

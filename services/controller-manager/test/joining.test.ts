@@ -40,13 +40,13 @@ t.test("nodes get pod CIDRs once a range is configured, and a deleted node's CID
 
 t.test('cluster-info has a signature for each signing token, until the token expires', async (t) => {
   const cluster = await TestCluster.start(t, { controllers: ['bootstrap-signer', 'token-cleaner'] });
-  const token = (id: string, more: Record<string, string>) =>
+  const token = (id: string, extraData: Record<string, string>) =>
     cluster.create(secretKind, {
       apiVersion: 'v1',
       kind: 'Secret',
       metadata: { namespace: 'kube-system', name: `bootstrap-token-${id}` },
       type: 'bootstrap.kubernetes.io/token',
-      stringData: { 'token-id': id, 'token-secret': '0123456789abcdef', ...more },
+      stringData: { 'token-id': id, 'token-secret': '0123456789abcdef', ...extraData },
     });
   const expiration = new Date(cluster.world.clock.nowMs() + 60_000).toISOString();
   await token('abcdef', { 'usage-bootstrap-signing': 'true', expiration });

@@ -24,13 +24,13 @@ import { baseObject, Scene } from './scene.js';
 
 const workload = { selector: { matchLabels: { app: 'web' } }, template: template({ app: 'web' }) };
 
-async function startCluster(t: Test, controllerNames: readonly string[], more: Partial<ClusterSetup> = {}) {
+async function startCluster(t: Test, controllerNames: readonly string[], overrides: Partial<ClusterSetup> = {}) {
   const script = () => ({ readyAfterMs: 100, stopAfterMs: 5_000 });
   const lab = await TestCluster.start(t, {
     controllers: controllerNames,
     kubernetesVersion: newestVersion,
     script,
-    ...more,
+    ...overrides,
   });
   const create = async (kind: KindInfo, name: string, spec: object) => {
     const metadata = { name, namespace: kind.namespaced ? 'default' : undefined };

@@ -86,10 +86,10 @@ t.test('an aggregated role has the rules of the roles that it selects, also afte
     resources: [resource],
     verbs: ['get'],
   });
-  const role = (name: string, more: object): ClusterRole => ({
+  const role = (name: string, overrides: object): ClusterRole => ({
     apiVersion: 'rbac.authorization.k8s.io/v1',
     kind: 'ClusterRole',
-    ...more,
+    ...overrides,
     metadata: { name, labels: { part: name } },
   });
   const matchLabels = (part: string) => ({ matchLabels: { part } });

@@ -4,16 +4,16 @@ import { replicationControllerKind } from '../src/kinds.js';
 import { TestCluster, template } from './harness.js';
 
 const labels = { app: 'web' };
-const set = (name: string, replicas: number, more: object = {}): ReplicaSet => ({
+const set = (name: string, replicas: number, overrides: object = {}): ReplicaSet => ({
   apiVersion: 'apps/v1',
   kind: 'ReplicaSet',
   metadata: { name, namespace: 'default' },
-  spec: { replicas, selector: { matchLabels: labels }, template: template(labels), ...more },
+  spec: { replicas, selector: { matchLabels: labels }, template: template(labels), ...overrides },
 });
-const barePod = (name: string, more: Partial<Pod['metadata']> = {}): Pod => ({
+const barePod = (name: string, overrides: Partial<Pod['metadata']> = {}): Pod => ({
   apiVersion: 'v1',
   kind: 'Pod',
-  metadata: { name, namespace: 'default', labels, ...more },
+  metadata: { name, namespace: 'default', labels, ...overrides },
   spec: { containers: [{ name: 'main', image: 'node:1' }] },
 });
 const startCluster = (t: Parameters<typeof TestCluster.start>[0]) =>

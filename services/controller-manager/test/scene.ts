@@ -122,7 +122,7 @@ export const workload = { selector: { matchLabels: labels }, template: templateO
 /**
  * Returns the apiVersion, kind and metadata of an object in the namespace default. Its name is also its uid.
  */
-export function baseObject(kind: string, name: string, more: Metadata = {}) {
+export function baseObject(kind: string, name: string, overrides: Metadata = {}) {
   const { group, namespaced } = kinds.find((kindInfo) => kindInfo.kind === kind) ?? {};
   const namespace = namespaced ? 'default' : undefined;
   const metadata = {
@@ -132,16 +132,16 @@ export function baseObject(kind: string, name: string, more: Metadata = {}) {
     generation: 1,
     creationTimestamp: atSecond(-100),
     labels,
-    ...more,
+    ...overrides,
   };
   return { apiVersion: group ? `${group}/v1` : 'v1', kind, metadata };
 }
 
 export function ownedBy(
   { apiVersion, kind, metadata: { name, uid = '' } }: KubeObject,
-  more: Partial<OwnerReference> = {},
+  overrides: Partial<OwnerReference> = {},
 ) {
-  return { ownerReferences: [{ apiVersion, kind, name, uid, controller: true, ...more }] };
+  return { ownerReferences: [{ apiVersion, kind, name, uid, controller: true, ...overrides }] };
 }
 
 /** A pod on a node. `Ready` stands for a running pod that has been ready since the start of the scene. */

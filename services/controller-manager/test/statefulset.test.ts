@@ -11,7 +11,7 @@ import { controllerRevisionKind, persistentVolumeClaimKind, statefulSetKind } fr
 import { type PodScript, TestCluster, template } from './harness.js';
 
 const labels = { app: 'db' };
-const set = (replicas: number, more: object = {}): StatefulSet => ({
+const set = (replicas: number, overrides: object = {}): StatefulSet => ({
   apiVersion: 'apps/v1',
   kind: 'StatefulSet',
   metadata: { name: 'db', namespace: 'default' },
@@ -20,7 +20,7 @@ const set = (replicas: number, more: object = {}): StatefulSet => ({
     serviceName: 'db',
     selector: { matchLabels: labels },
     template: template(labels),
-    ...more,
+    ...overrides,
   },
 });
 const claimTemplate = {

@@ -9,7 +9,7 @@ import t from 'tap';
 import { persistentVolumeClaimKind, persistentVolumeKind, storageClassKind } from '../src/kinds.js';
 import { TestCluster } from './harness.js';
 
-const volume = (name: string, storage: string, more: object = {}): PersistentVolume => ({
+const volume = (name: string, storage: string, overrides: object = {}): PersistentVolume => ({
   apiVersion: 'v1',
   kind: 'PersistentVolume',
   metadata: { name },
@@ -17,10 +17,10 @@ const volume = (name: string, storage: string, more: object = {}): PersistentVol
     capacity: { storage },
     accessModes: ['ReadWriteOnce'],
     hostPath: { path: `/data/${name}` },
-    ...more,
+    ...overrides,
   },
 });
-const claim = (name: string, storage: string, more: object = {}): PersistentVolumeClaim => ({
+const claim = (name: string, storage: string, overrides: object = {}): PersistentVolumeClaim => ({
   apiVersion: 'v1',
   kind: 'PersistentVolumeClaim',
   metadata: { name, namespace: 'default' },
@@ -28,15 +28,15 @@ const claim = (name: string, storage: string, more: object = {}): PersistentVolu
     accessModes: ['ReadWriteOnce'],
     resources: { requests: { storage } },
     storageClassName: '',
-    ...more,
+    ...overrides,
   },
 });
-const storageClass = (name: string, more: object = {}): StorageClass => ({
+const storageClass = (name: string, overrides: object = {}): StorageClass => ({
   apiVersion: 'storage.k8s.io/v1',
   kind: 'StorageClass',
   metadata: { name },
   provisioner: 'kubelab.dev/local',
-  ...more,
+  ...overrides,
 });
 const startCluster = (t: Parameters<typeof TestCluster.start>[0]) =>
   TestCluster.start(t, {

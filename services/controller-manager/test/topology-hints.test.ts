@@ -25,11 +25,11 @@ const node = (
   name: string,
   zone: string,
   cpu: string,
-  more: Readonly<Record<string, string>> = {},
+  extraLabels: Readonly<Record<string, string>> = {},
 ): Node => ({
   apiVersion: 'v1',
   kind: 'Node',
-  metadata: { name, labels: { ...(zone === '' ? {} : { 'topology.kubernetes.io/zone': zone }), ...more } },
+  metadata: { name, labels: { ...(zone === '' ? {} : { 'topology.kubernetes.io/zone': zone }), ...extraLabels } },
   status: { allocatable: { cpu }, conditions: [{ type: 'Ready', status: 'True' }] },
 });
 const endpoints = (...zones: readonly string[]): Endpoint[] =>

@@ -79,8 +79,8 @@ t.test('last known objects have the columns and selectors of the API', async (t)
   const { sources, requests } = open(t, {
     objects: { items: [buildPod('db'), buildPod('web')], asOfMs: 7, isComplete: true },
   });
-  const readTable = (more: object) =>
-    handleLastKnown(sources.query, 'table', { path: '/api/v1/namespaces/shop/pods', ...more });
+  const readTable = (overrides: object) =>
+    handleLastKnown(sources.query, 'table', { path: '/api/v1/namespaces/shop/pods', ...overrides });
   const response = await readTable({ labelSelector: 'app=web' });
   t.has(response, { asOfMs: 7, isComplete: true });
   t.strictSame(requests, [{ group: '', resource: 'pods', namespace: 'shop' }]);

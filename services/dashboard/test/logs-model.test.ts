@@ -7,11 +7,11 @@ import { formatLogLine, LogRows } from '../page/src/logs/model/rows.js';
 
 /** A marker for five log lines that were lost at the given time. */
 const gapAt = (timeMs: number) => ({ source: 'node-1', lane: 'logs', count: 5, timeMs });
-const response = (timesMs: readonly number[], more: Partial<LogResponse> = {}): LogResponse => ({
+const response = (timesMs: readonly number[], overrides: Partial<LogResponse> = {}): LogResponse => ({
   lines: timesMs.map((timeMs) => ({ timeMs, text: '' })),
   position: 'end',
   gaps: [],
-  ...more,
+  ...overrides,
 });
 const shown = ({ rows }: LogRows) => rows.map((row) => ('gap' in row ? 'gap' : row.line.timeMs));
 

@@ -30,12 +30,12 @@ import {
 } from '../page/src/objects/model/table.js';
 import { whyMatrix } from '../page/src/objects/model/why-matrix.js';
 
-const resource = (name: string, kind: string, more: object = {}) => ({
+const resource = (name: string, kind: string, overrides: object = {}) => ({
   resource: name,
   responseKind: { group: '', version: '', kind },
   scope: 'Namespaced',
   verbs: ['get', 'list', 'watch'],
-  ...more,
+  ...overrides,
 });
 const discovery = {
   kind: 'APIGroupDiscoveryList',

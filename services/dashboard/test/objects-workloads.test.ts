@@ -13,12 +13,12 @@ import {
   statefulSetWorkload,
 } from '../page/src/objects/model/workloads.js';
 
-const buildPod = (more: { metadata?: object; spec?: Partial<Pod['spec']>; status?: Pod['status'] } = {}): Pod => ({
+const buildPod = (overrides: { metadata?: object; spec?: Partial<Pod['spec']>; status?: Pod['status'] } = {}): Pod => ({
   apiVersion: 'v1',
   kind: 'Pod',
-  metadata: { name: 'p', namespace: 'n', uid: 'u', ...more.metadata },
-  spec: { containers: [], nodeName: 'node-1', ...more.spec },
-  ...(more.status === undefined ? {} : { status: more.status }),
+  metadata: { name: 'p', namespace: 'n', uid: 'u', ...overrides.metadata },
+  spec: { containers: [], nodeName: 'node-1', ...overrides.spec },
+  ...(overrides.status === undefined ? {} : { status: overrides.status }),
 });
 
 t.test('the colour of a pod shows its most important problem', async (t) => {
@@ -38,10 +38,10 @@ t.test('the colour of a pod shows its most important problem', async (t) => {
 });
 
 t.test('pod requests: containers and sidecars, or the largest init container, plus overhead', async (t) => {
-  const container = (cpu: string, memory: string, more: object = {}) => ({
+  const container = (cpu: string, memory: string, overrides: object = {}) => ({
     name: 'c',
     resources: { requests: { cpu, memory } },
-    ...more,
+    ...overrides,
   });
   const withRequests = buildPod({
     spec: {

@@ -18,7 +18,7 @@ import {
   type TraceNode,
 } from '../page/src/model/trace-layout.js';
 
-const member = (name: string, more: Partial<RaftMemberStatus> = {}): RaftMemberStatus => ({
+const member = (name: string, overrides: Partial<RaftMemberStatus> = {}): RaftMemberStatus => ({
   name,
   role: 'follower',
   term: 1,
@@ -28,7 +28,7 @@ const member = (name: string, more: Partial<RaftMemberStatus> = {}): RaftMemberS
   appliedIndex: 5,
   lastIndex: 5,
   firstIndex: 1,
-  ...more,
+  ...overrides,
 });
 
 t.test('rates are averages of the last three whole seconds, in both directions', async (t) => {

@@ -134,17 +134,17 @@ t.test("a card shows its component's status, and a stale leader is not shown as 
   t.match(cardOf('scheduler-2', hosted, []), { statusText: 'standby · kube-scheduler' });
 });
 
-function buildPod(name: string, nodeName: string, more: { uid?: string; deleted?: true } = {}): PodCell {
+function buildPod(name: string, nodeName: string, options: { uid?: string; deleted?: true } = {}): PodCell {
   const owner = `${name.split('-')[0]}-5d8f`;
   const metadata = {
     name,
     namespace: 'default',
-    uid: more.uid ?? name,
+    uid: options.uid ?? name,
     labels: { 'pod-template-hash': '5d8f' },
     ownerReferences: [
       { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: owner, uid: owner, controller: true },
     ],
-    deletionTimestamp: more.deleted && '2026-01-01T00:00:00Z',
+    deletionTimestamp: options.deleted && '2026-01-01T00:00:00Z',
   };
   return podCell({ apiVersion: 'v1', kind: 'Pod', metadata, spec: { nodeName, containers: [] } }, 'Running');
 }

@@ -5,7 +5,7 @@ import type { MessageRecord } from '@kubelab/telemetry';
 import t from 'tap';
 import { shortKind, Traffic } from '../src/live/traffic.js';
 
-const message = (more: Partial<MessageRecord>): MessageRecord => ({
+const message = (overrides: Partial<MessageRecord>): MessageRecord => ({
   timeMs: 1,
   direction: 'send',
   from: 'a',
@@ -14,7 +14,7 @@ const message = (more: Partial<MessageRecord>): MessageRecord => ({
   key: '',
   bytes: 10,
   trace: undefined,
-  ...more,
+  ...overrides,
 });
 
 t.test('a frame has the traffic since the previous one, and each name is sent once', async (t) => {

@@ -83,7 +83,7 @@ t.test('there is a chart for each measured metric, and a gap has no value', asyn
 });
 
 t.test('an incident is marked until its recovery, and a rollout at its time', async (t) => {
-  const incident = (id: number, more: Partial<IncidentSummary>): IncidentSummary => ({
+  const incident = (id: number, overrides: Partial<IncidentSummary>): IncidentSummary => ({
     id,
     title: 'node-1 ended',
     state: 'resolved',
@@ -92,7 +92,7 @@ t.test('an incident is marked until its recovery, and a rollout at its time', as
     open: [],
     subjects: [],
     stepCount: 1,
-    ...more,
+    ...overrides,
   });
   const incidents = [
     incident(1, { recoveredMs: 12 }),

@@ -13,8 +13,8 @@ function query(name: string, type: string): string {
   const labels = name.replaceAll('ZONE', 'cluster.local').split('.');
   const answer = answerOf(objects, 'cluster.local', { labels, type });
   if (answer.kind === 'noData' || answer.kind === 'noName' || answer.kind === 'outside') return answer.kind;
-  const more = answer.kind === 'alias' ? [`-> ${answer.target}`] : answer.additionals.map(format);
-  return [...answer.answers.map(format), ...more.map((line) => `+ ${line}`)].join('\n');
+  const extraLines = answer.kind === 'alias' ? [`-> ${answer.target}`] : answer.additionals.map(format);
+  return [...answer.answers.map(format), ...extraLines.map((line) => `+ ${line}`)].join('\n');
 }
 
 function format(record: ResourceRecord): string {

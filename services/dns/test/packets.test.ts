@@ -169,8 +169,8 @@ t.test('random bytes never throw', async () => {
   // Also mutate a valid query, so that the parser gets beyond the header.
   const changes = fc.array(fc.tuple(fc.nat(validQuery.length - 1), fc.nat(255)), { minLength: 1, maxLength: 4 });
   fc.assert(
-    fc.property(changes, fc.uint8Array({ maxLength: 100 }), (edits, more) => {
-      const copy = Buffer.concat([validQuery, more]);
+    fc.property(changes, fc.uint8Array({ maxLength: 100 }), (edits, extraBytes) => {
+      const copy = Buffer.concat([validQuery, extraBytes]);
       for (const [index, value] of edits) copy[index] = value;
       return check(copy);
     }),

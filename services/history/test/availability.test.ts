@@ -9,20 +9,20 @@ import { atSecond, components, reports, stall, createStep } from './evidence.js'
 import { traffic } from './traffic.js';
 
 const primary = { timeMs: atSecond(-100), pods: ['default/db-0'], nodes: ['node-1'] };
-const db = (more: Partial<ServiceAvailability> = {}): ServiceAvailability[] => [
+const db = (overrides: Partial<ServiceAvailability> = {}): ServiceAvailability[] => [
   {
     service: 'default/db',
     endpoints: [{ timeMs: atSecond(-100), ready: 1 }],
     backends: [primary],
     connections: [],
-    ...more,
+    ...overrides,
   },
 ];
 /** The step with which a component reports that it was paused from second 0 to 8. */
 const pause = (name: string) => [createStep(0, name, 'component.stalled', { untilMs: atSecond(8) })];
 /** An injected fault that lasts from second 0 to 30. */
-const fault = (more: Partial<StepRecord>) => [
-  createStep(0, 'chaos-0', 'fault.injected', { subject: 'fault/f1', ...more }),
+const fault = (overrides: Partial<StepRecord>) => [
+  createStep(0, 'chaos-0', 'fault.injected', { subject: 'fault/f1', ...overrides }),
   createStep(30, 'chaos-0', 'fault.healed', { subject: 'fault/f1' }),
 ];
 const apiOutage = [...pause('etcd-raft-0'), ...stall(0, 8)];

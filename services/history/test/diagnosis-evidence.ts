@@ -6,7 +6,7 @@ import { kindNamed, noRecordedEvidence } from '../src/diagnosis/evidence.js';
 import { refOf } from '../src/diagnosis/findings.js';
 
 /** Returns a fake `Evidence` for diagnosis tests, as if the cluster contained only these objects. */
-export function evidenceOf(objects: readonly KubeObject[], more: Partial<Evidence> = {}): Evidence {
+export function evidenceOf(objects: readonly KubeObject[], overrides: Partial<Evidence> = {}): Evidence {
   return {
     ...noRecordedEvidence,
     nowMs: 0,
@@ -14,7 +14,7 @@ export function evidenceOf(objects: readonly KubeObject[], more: Partial<Evidenc
       objects.filter((object) => object.kind === kind) as Objects[Kind][],
     redactOutput: async (_pod, text) => text,
     secretType: async () => undefined,
-    ...more,
+    ...overrides,
   };
 }
 

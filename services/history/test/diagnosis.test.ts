@@ -32,16 +32,16 @@ const backend = [
 async function causes(
   kind: Target['kind'],
   objects: readonly KubeObject[],
-  more: Partial<Evidence> = {},
+  overrides: Partial<Evidence> = {},
 ): Promise<string> {
-  const findings = await diagnose(evidenceOf(objects, { nowMs, ...more }), { ...metadata, kind });
+  const findings = await diagnose(evidenceOf(objects, { nowMs, ...overrides }), { ...metadata, kind });
   return findings
     .map(({ state, links }) => `${state}: ${links.at(-1)?.kind} ${links.at(-1)?.text}`)
     .join('\n');
 }
 
 /** Returns evidence with a socket sample in which the pod listens only on this address and port. */
-function listeningAt(address: string, port: number, more: object = {}): Partial<Evidence> {
+function listeningAt(address: string, port: number, overrides: object = {}): Partial<Evidence> {
   const sample = {
     pod: 'shop/web',
     uid: '1',
@@ -51,7 +51,7 @@ function listeningAt(address: string, port: number, more: object = {}): Partial<
     addresses: ['10.0.0.1'],
     flows: [],
   };
-  return { sockets: async () => [{ ...sample, listening: [{ protocol: 'TCP', address, port }], ...more }] };
+  return { sockets: async () => [{ ...sample, listening: [{ protocol: 'TCP', address, port }], ...overrides }] };
 }
 
 t.test('a Service is broken if its pod does not listen on the port, unless traffic succeeds', async (t) => {

@@ -28,7 +28,7 @@ export function createStep(
   seconds: number,
   instance: string,
   kind: StepKind,
-  more: {
+  overrides: {
     readonly [Key in keyof StepRecord & string]?: Key extends 'subject' ? string : StepRecord[Key];
   } = {},
 ): StepRecord {
@@ -38,7 +38,7 @@ export function createStep(
     kind,
     subject: `component/${instance}`,
     text: kind,
-    ...more,
+    ...overrides,
   } as StepRecord;
 }
 
@@ -59,9 +59,9 @@ export const suspects = (...names: string[]) => ({
 export function reports(
   records: readonly StepRecord[],
   services: readonly ServiceAvailability[] = [],
-  more: Partial<Evidence> = {},
+  overrides: Partial<Evidence> = {},
 ) {
-  const evidence = { records, services, components, isCompose: true, nowMs: atSecond(200), ...more };
+  const evidence = { records, services, components, isCompose: true, nowMs: atSecond(200), ...overrides };
   const incidents = explain(evidence).map(({ incident }) => incident);
   deepStrictEqual(incidents.flatMap(brokenInvariants), []);
   return incidents;

@@ -26,7 +26,7 @@ const service = object('Service', { spec: { selector: labels, ports: [] } });
 const statefulSet = workload('StatefulSet', { replicas: 2 });
 
 /** Returns a pod whose only container has run since the pod was created, but is not ready. */
-function podOf(name: string, ageSeconds: number, more: { container?: object; status?: object } = {}) {
+function podOf(name: string, ageSeconds: number, overrides: { container?: object; status?: object } = {}) {
   const state = { running: { startedAt: ago(ageSeconds) } };
   return object('Pod', {
     metadata: {
@@ -37,10 +37,10 @@ function podOf(name: string, ageSeconds: number, more: { container?: object; sta
       creationTimestamp: ago(ageSeconds),
       ownerReferences: [{ kind: 'StatefulSet', name: 'web', uid: 'owner', controller: true }],
     },
-    spec: { nodeName: 'web', containers: [{ name: 'main', ...more.container }] },
+    spec: { nodeName: 'web', containers: [{ name: 'main', ...overrides.container }] },
     status: {
       phase: 'Running',
-      containerStatuses: [{ name: 'main', started: false, restartCount: 0, state, ...more.status }],
+      containerStatuses: [{ name: 'main', started: false, restartCount: 0, state, ...overrides.status }],
     },
   });
 }
@@ -104,7 +104,7 @@ t.test('a Service that waits for pods is an incident as soon as its clients are 
     finding: Finding,
     seconds: number,
     traffic: (lostMs: number) => Traffic,
-    more: Partial<OutageContext> = {},
+    overrides: Partial<OutageContext> = {},
   ) => {
     const lostMs = nowMs - seconds * 1_000;
     const target = { ...metadata, kind: 'Service' };
@@ -116,7 +116,7 @@ t.test('a Service that waits for pods is an incident as soon as its clients are 
       traffic: traffic(lostMs),
       isRollingOut: false,
     };
-    return outageOf(finding, { ...context, ...more })?.sinceMs === lostMs;
+    return outageOf(finding, { ...context, ...overrides })?.sinceMs === lostMs;
   };
   const steady = (lostMs: number) => ({ succeededMs: lostMs });
   const refused = (lostMs: number) => ({ failures: { count: 9, denied: 0, fromMs: lostMs, toMs: nowMs } });

@@ -12,7 +12,7 @@ import { traffic } from './traffic.js';
 function service(
   name: string,
   nodes: number[],
-  more: Partial<ServiceAvailability> = {},
+  overrides: Partial<ServiceAvailability> = {},
 ): ServiceAvailability {
   const pods = nodes.map((node) => `default/${name}-${node}`);
   return {
@@ -20,7 +20,7 @@ function service(
     endpoints: [{ timeMs: atSecond(-100), ready: nodes.length }],
     backends: [{ timeMs: atSecond(-100), pods, nodes: nodes.map((node) => `node-${node}`) }],
     connections: [],
-    ...more,
+    ...overrides,
   };
 }
 
@@ -32,8 +32,8 @@ function report(...input: Parameters<typeof reports>) {
 }
 
 /** An injected fault that lasts from second 0 to 30. */
-const fault = (more: Partial<StepRecord>) => [
-  createStep(0, 'chaos-0', 'fault.injected', { subject: 'fault/f1', ...more }),
+const fault = (overrides: Partial<StepRecord>) => [
+  createStep(0, 'chaos-0', 'fault.injected', { subject: 'fault/f1', ...overrides }),
   createStep(30, 'chaos-0', 'fault.healed', { subject: 'fault/f1' }),
 ];
 const outage = (name: string, seconds: number) => [
@@ -131,7 +131,7 @@ t.test('after a restart, an outage lasts until connections can succeed', async (
     ...outage('node-1', 50),
   ];
   const booted = [...restart, createStep(70, 'node-1', 'pod.ready', { subject: 'pod/default/web-1' })];
-  const web = (more?: Partial<ServiceAvailability>) => [service('web', [1], more)];
+  const web = (overrides?: Partial<ServiceAvailability>) => [service('web', [1], overrides)];
   t.equal(report(restart, web(), { nowMs: atSecond(60) }).state, 'ongoing', 'a ready kubelet is not enough');
   t.equal(report(booted, web()).recoveredMs, atSecond(70));
   t.equal(report(booted, web(failing(51, 80))).recoveredMs, atSecond(80), 'the pod listens later');
@@ -215,8 +215,8 @@ t.test('an incident that overlaps a cluster crash does not say that endpoints st
   t.equal(withCrashAt(60).length, 2, 'a later crash changes nothing');
 });
 
-const command = (second: number, action: string, name: string, more: Partial<StepRecord> = {}) =>
-  createStep(second, 'supervisor', 'command.given', { subject: `command/${action}`, targets: [name], ...more });
+const command = (second: number, action: string, name: string, overrides: Partial<StepRecord> = {}) =>
+  createStep(second, 'supervisor', 'command.given', { subject: `command/${action}`, targets: [name], ...overrides });
 const stop = (second: number, name: string) => [
   command(second, 'stop', name),
   createStep(second + 0.1, name, 'component.ended', { causes: [failureOf(name)] }),

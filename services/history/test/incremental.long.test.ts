@@ -88,12 +88,12 @@ function crashLoop(seconds: number, pods: readonly string[], becomesReady: boole
   for (let start = 0; start < seconds; start += 30) {
     for (const [index, pod] of pods.entries()) {
       const subject = `pod/default/${pod}` as const;
-      const add = (delay: number, kind: StepKind, cause: StepKind, more = {}) =>
+      const add = (delay: number, kind: StepKind, cause: StepKind, overrides = {}) =>
         records.push(
           createStep(start + index + delay, 'node-1', kind, {
             subject,
             causes: [{ kind: cause, subject }],
-            ...more,
+            ...overrides,
           }),
         );
       const endpoint = { subject: `endpoint/default/web/${pod}` };

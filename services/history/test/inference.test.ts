@@ -315,9 +315,9 @@ t.test('a topology change affects no earlier incident', async (t) => {
   ];
   const firstIncident = (records: StepRecord[], present: string[]) =>
     reports(records, [], { components: present })[0];
-  const more = ['etcd-raft-3', 'etcd-raft-4', 'apiserver-2', 'scheduler-2'];
-  const allComponents = [...components, ...more];
-  const each = (seconds: number, kind: StepKind) => more.map((name) => createStep(seconds, name, kind));
+  const addedComponents = ['etcd-raft-3', 'etcd-raft-4', 'apiserver-2', 'scheduler-2'];
+  const allComponents = [...components, ...addedComponents];
+  const each = (seconds: number, kind: StepKind) => addedComponents.map((name) => createStep(seconds, name, kind));
   const growth = [...each(100, 'component.added'), ...each(102, 'component.ready')];
   const small = firstIncident(failure(0), components);
   t.match(small?.effect, { failure: /lost its quorum/, noticed: /stalled for 10\.0 s/ });

@@ -34,9 +34,9 @@ export function readerWith(allows: (permission: Permission) => boolean, isOperat
   };
 }
 
-export function originOf(pod: string, more: Partial<ContainerOrigin> = {}): ContainerOrigin {
+export function originOf(pod: string, overrides: Partial<ContainerOrigin> = {}): ContainerOrigin {
   const uid = `uid-${pod}`;
-  return { namespace: 'default', pod, uid, container: 'main', owners: [], labels: {}, restarts: 0, ...more };
+  return { namespace: 'default', pod, uid, container: 'main', owners: [], labels: {}, restarts: 0, ...overrides };
 }
 
 export const textsOf = ({ lines }: LogResponse) => lines.map(({ text }) => text);

@@ -5,12 +5,12 @@ import { atSecond } from './evidence.js';
  * Returns one connection count per second between two times, given in seconds. Each has 5 successful
  * connections, or none if `failed` is set.
  */
-export function traffic(from: number, to: number, more: Partial<ConnectionCount> = {}): ConnectionCount[] {
+export function traffic(from: number, to: number, overrides: Partial<ConnectionCount> = {}): ConnectionCount[] {
   return Array.from({ length: to - from }, (_, index) => ({
     fromMs: atSecond(from + index),
     toMs: atSecond(from + index + 1),
-    succeeded: more.failed === undefined ? 5 : 0,
+    succeeded: overrides.failed === undefined ? 5 : 0,
     failed: 0,
-    ...more,
+    ...overrides,
   }));
 }

@@ -8,10 +8,10 @@ const service: Service = {
   metadata: { name: 'web', namespace: 'default' },
   spec: { clusterIP: '10.96.0.9', ports: [{ port: 80 }] },
 };
-const endpoint = (lastOctet: string, more: Partial<Endpoint>): Endpoint => ({
+const endpoint = (lastOctet: string, options: Partial<Endpoint>): Endpoint => ({
   addresses: [`10.0.0.${lastOctet}`],
   conditions: { ready: true },
-  ...more,
+  ...options,
 });
 const zone = (name: string) => ({ hints: { forZones: [{ name }] } });
 const slice = (endpoints: Endpoint[]): EndpointSlice => ({
@@ -24,13 +24,13 @@ const slice = (endpoints: Endpoint[]): EndpointSlice => ({
 });
 
 /** Returns the last octets of the addresses to which a connection may go. */
-const chosenOctets = (endpoints: Endpoint[], more: { zone?: string; local?: boolean } = {}) => {
-  const policy = more.local === true ? { internalTrafficPolicy: 'Local' } : {};
+const chosenOctets = (endpoints: Endpoint[], options: { zone?: string; local?: boolean } = {}) => {
+  const policy = options.local === true ? { internalTrafficPolicy: 'Local' } : {};
   const [listener] = desiredListeners({
     services: [{ ...service, spec: { ...service.spec, ...policy } }],
     slices: [slice(endpoints)],
     nodeName: 'node-1',
-    zone: more.zone,
+    zone: options.zone,
     nodePortHosts: [],
   });
   return (listener?.backends ?? []).map(({ host }) => host.split('.').at(-1));
@@ -77,8 +77,8 @@ t.test('zone hints apply if all ready endpoints have them and one names this zon
       ['2'],
     ],
   ];
-  for (const [title, endpoints, more, expected] of cases)
-    t.strictSame(chosenOctets(endpoints, more), expected, title);
+  for (const [title, endpoints, options, expected] of cases)
+    t.strictSame(chosenOctets(endpoints, options), expected, title);
 });
 
 t.test('pods of hollow (simulated) nodes are not backends, because their IPs are unreachable', async (t) => {

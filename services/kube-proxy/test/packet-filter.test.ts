@@ -83,9 +83,9 @@ t.test('the nftables table exists only while there are NetworkPolicies', async (
   const policies = [deny];
   const { filter, apply } = filterWith(policies, node('True'));
   t.teardown(() => filter.stop());
-  const [firstCommand = '', ...more] = await apply(1);
+  const [firstCommand = '', ...otherCommands] = await apply(1);
   t.match(firstCommand, /^nft add table ip kubelab_10\.244\.1\.0\ndelete table [\s\S]* drop\n/);
-  t.strictSame(more, []);
+  t.strictSame(otherCommands, []);
   t.strictSame(await apply(0), [], 'nothing has changed');
   policies.pop();
   t.strictSame(await apply(1), ['nft add table ip kubelab_10.244.1.0\ndelete table ip kubelab_10.244.1.0']);

@@ -46,14 +46,14 @@ const slice = (endpoints: Endpoint[], addressType = 'IPv4'): EndpointSlice => ({
 const routesOf = (
   services: Service[],
   endpoints: Endpoint[],
-  { client = '192.0.2.1', ...more }: Partial<RulesInput> & { client?: string } = {},
+  { client = '192.0.2.1', ...overrides }: Partial<RulesInput> & { client?: string } = {},
 ) =>
   desiredListeners({
     services,
     slices: [slice(endpoints), slice([endpoint('fd00::1', 'node-1')], 'IPv6')],
     nodeName: 'node-1',
     nodePortHosts: ['0.0.0.0'],
-    ...more,
+    ...overrides,
   }).map((listener) => [listener.key, ...backendsFor(listener, client).map(({ host }) => host)].join(' '));
 
 /** One endpoint on each node. "1.1" and "1.2" are short stand-ins for pod IPs. */
@@ -206,11 +206,11 @@ t.test('a health check counts the ready endpoints of the node', async (t) => {
 });
 
 t.test('a hostPort forwards to its pod from all node addresses, or only from its hostIP', async (t) => {
-  const createPod = (name: string, ports: ContainerPort[], more = {}): Pod => ({
+  const createPod = (name: string, ports: ContainerPort[], overrides = {}): Pod => ({
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name, namespace: 'default' },
-    spec: { containers: [{ name: 'c', ports }], ...more },
+    spec: { containers: [{ name: 'c', ports }], ...overrides },
     status: { podIP: '127.64.1.2', phase: 'Running' },
   });
   const listeners = hostPortListeners({

@@ -8,12 +8,12 @@ import { tableChange } from '../src/nftables/table-change.js';
 import { staleFlows } from '../src/nftables/udp-flows.js';
 import { desiredListeners } from '../src/rules/rules.js';
 
-const service = (spec: Partial<ServiceSpec>, more: Partial<Service> = {}): Service => ({
+const service = (spec: Partial<ServiceSpec>, overrides: Partial<Service> = {}): Service => ({
   apiVersion: 'v1',
   kind: 'Service',
   metadata: { name: 'web', namespace: 'default' },
   spec: { clusterIP: '10.96.0.7', ports: [{ name: 'http', port: 80, protocol: 'TCP' }], ...spec },
-  ...more,
+  ...overrides,
 });
 /** `pods` maps each address to its node's name, or to '' for an address outside of the cluster. */
 const slice = (pods: Readonly<Record<string, string>>, port = 8080, protocol = 'TCP'): EndpointSlice => ({

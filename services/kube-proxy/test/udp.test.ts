@@ -88,10 +88,10 @@ async function startProxy(t: Test, flowsMax?: number) {
   const proxy = new UdpProxy({ world, telemetry, ...(flowsMax === undefined ? {} : { flowsMax }) });
   t.teardown(() => proxy.stop());
   const port = await freePort(t);
-  const serve = async (backends: readonly Backend[], more: Partial<DesiredListener> = {}) => {
+  const serve = async (backends: readonly Backend[], overrides: Partial<DesiredListener> = {}) => {
     const key = `${host}:${port}/UDP`;
     proxy.apply([
-      { key, protocol: 'UDP', host, port, service: 'default/test', backends, affinityMs: undefined, ...more },
+      { key, protocol: 'UDP', host, port, service: 'default/test', backends, affinityMs: undefined, ...overrides },
     ]);
     await proxy.settled();
   };

@@ -115,14 +115,14 @@ export async function writeImageCatalogue(targetWorld: World, directory: string)
 }
 
 /** Returns the pod `default/NAME` with one container that runs a shell script. */
-export function shellPod(name: string, script: string, more: object = {}, container: object = {}): Pod {
+export function shellPod(name: string, script: string, specOverrides: object = {}, container: object = {}): Pod {
   const metadata = { name, namespace: 'default', uid: `uid-${name}` };
   const mainStatus = { name: 'main', image: 'busybox', command: ['sh', '-c', script], ...container };
   return {
     apiVersion: 'v1',
     kind: podKind.kind,
     metadata,
-    spec: { nodeName: 'node-1', containers: [mainStatus], terminationGracePeriodSeconds: 3, ...more },
+    spec: { nodeName: 'node-1', containers: [mainStatus], terminationGracePeriodSeconds: 3, ...specOverrides },
   };
 }
 

@@ -16,9 +16,9 @@ const mebi = 2 ** 20;
 function candidate(
   name: string,
   usedMebi: number,
-  more: { readonly request?: string; readonly priority?: number; readonly isStatic?: boolean } = {},
+  options: { readonly request?: string; readonly priority?: number; readonly isStatic?: boolean } = {},
 ): Candidate {
-  const { request, priority, isStatic } = more;
+  const { request, priority, isStatic } = options;
   const annotations: Record<string, string> =
     isStatic === true ? { 'kubernetes.io/config.source': 'file' } : {};
   const resources = request === undefined ? {} : { resources: { requests: { memory: request } } };

@@ -26,7 +26,7 @@ interface Fleet {
   readonly warnings: readonly string[];
   setRules(data: Record<string, string>): void;
   pod(name: string): Pod | undefined;
-  add(name: string, more?: { annotations?: Record<string, string>; node?: number; spec?: object }): void;
+  add(name: string, options?: { annotations?: Record<string, string>; node?: number; spec?: object }): void;
   remove(name: string): void;
   /** Advances virtual time. */
   pass(ms: number): Promise<void>;

@@ -83,26 +83,26 @@ function openStream(kubelet: TestKubelet, method: string, head: object) {
   return { caller, served };
 }
 
-const execRequest = (name: string, command: readonly string[], more: object = {}) => ({
+const execRequest = (name: string, command: readonly string[], overrides: object = {}) => ({
   uid: `uid-${name}`,
   container: 'main',
   command,
   stdout: true,
   stderr: true,
-  ...more,
+  ...overrides,
 });
 
 async function startWithPod(
   t: { teardown(end: () => unknown): unknown },
   name: string,
   script: string,
-  more: object = {},
+  overrides: object = {},
   container: object = {},
 ) {
   const api = new PodApi();
   const kubelet = await startKubelet(freshDirectory(), api);
   t.teardown(() => kubelet.destroy());
-  api.putPod(shellPod(name, script, more, container));
+  api.putPod(shellPod(name, script, overrides, container));
   const isRunning = () => api.pod(name)?.status?.containerStatuses?.[0]?.state?.running !== undefined;
   await eventually(`${name} runs`, isRunning);
   return kubelet;
@@ -110,9 +110,9 @@ async function startWithPod(
 
 t.test('exec runs in the container, with its environment', async (t) => {
   const env = [{ name: 'COLOUR', value: 'green' }];
-  const more = { volumes: [{ name: 'data', emptyDir: {} }] };
+  const overrides = { volumes: [{ name: 'data', emptyDir: {} }] };
   const volumeMounts = [{ name: 'data', mountPath: '/data' }];
-  const kubelet = await startWithPod(t, 'box', 'sleep 60', more, { env, volumeMounts, workingDir: '/data' });
+  const kubelet = await startWithPod(t, 'box', 'sleep 60', overrides, { env, volumeMounts, workingDir: '/data' });
 
   const failing = openStream(
     kubelet,

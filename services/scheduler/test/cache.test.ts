@@ -111,8 +111,8 @@ const byZone: DomainQuery = {
 t.test('counts by topology domain follow changes of nodes and pods', async (t) => {
   const cache = new SchedulerCache();
   const snapshot = new Snapshot();
-  const put = (name: string, zoneName: string, more = {}) =>
-    cache.putNode(node(name, { labels: { [zone]: zoneName }, ...more }));
+  const put = (name: string, zoneName: string, overrides = {}) =>
+    cache.putNode(node(name, { labels: { [zone]: zoneName }, ...overrides }));
   const counts = () => {
     snapshot.update(cache);
     return Object.fromEntries([...snapshot.count(byZone).values()].map(([value, { totalPods }]) => [value, totalPods]));

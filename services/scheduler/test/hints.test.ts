@@ -102,8 +102,8 @@ const cases: [
     'NodeResourcesFit',
     'a node with enough of everything',
     { containers: [container(amounts)] },
-    [nodeAdded({ more: amounts })],
-    ['pods', ...Object.keys(amounts)].map((name) => nodeAdded({ more: { ...amounts, [name]: '0' } })),
+    [nodeAdded({ extraResources: amounts })],
+    ['pods', ...Object.keys(amounts)].map((name) => nodeAdded({ extraResources: { ...amounts, [name]: '0' } })),
   ],
   [
     'NodeResourcesFit',

@@ -38,9 +38,9 @@ const podWithAffinity = (
 const podWithHostPort = (
   name: string,
   hostPort: number,
-  more: { hostIP?: string; protocol?: string; on?: string } = {},
+  options: { hostIP?: string; protocol?: string; on?: string } = {},
 ) => {
-  const { on, ...port } = more;
+  const { on, ...port } = options;
   return makePod(name, {
     ...(on === undefined ? {} : { on }),
     containers: [container({}, { ports: [{ containerPort: 80, hostPort, ...port }] })],
@@ -112,13 +112,13 @@ const resources: readonly Case[] = [
   {
     title: 'an extended resource',
     incomingPod: makePod('p', gpu('2')),
-    nodes: [node('a', { more: { 'example.com/gpu': '1' } }), node('b', { more: { 'example.com/gpu': '2' } })],
+    nodes: [node('a', { extraResources: { 'example.com/gpu': '1' } }), node('b', { extraResources: { 'example.com/gpu': '2' } })],
     want: 'b',
   },
   {
     title: 'an extended resource that is taken',
     incomingPod: makePod('p', gpu('1')),
-    nodes: [node('a', { more: { 'example.com/gpu': '1' } })],
+    nodes: [node('a', { extraResources: { 'example.com/gpu': '1' } })],
     there: [makePod('x', { on: 'a', ...gpu('1') })],
     want: noNodesMessage(1, '1 Insufficient example.com/gpu'),
   },
@@ -139,7 +139,7 @@ const resources: readonly Case[] = [
   {
     title: 'ephemeral storage',
     incomingPod: makePod('p', { containers: [container({ 'ephemeral-storage': '2Gi' })] }),
-    nodes: [node('a', { more: { 'ephemeral-storage': '1Gi' } })],
+    nodes: [node('a', { extraResources: { 'ephemeral-storage': '1Gi' } })],
     want: noNodesMessage(1, '1 Insufficient ephemeral-storage'),
   },
   {

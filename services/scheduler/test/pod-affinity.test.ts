@@ -10,10 +10,10 @@ const nodes = [
   node('a2', { labels: { [zone]: 'a' } }),
   node('b1', { labels: { [zone]: 'b' } }),
 ];
-const term = (app: string, more: Partial<PodAffinityTerm> = {}): PodAffinityTerm => ({
+const term = (app: string, overrides: Partial<PodAffinityTerm> = {}): PodAffinityTerm => ({
   topologyKey: zone,
   labelSelector: { matchLabels: { app } },
-  ...more,
+  ...overrides,
 });
 const withAffinity = (...required: PodAffinityTerm[]) => ({
   affinity: { podAffinity: { requiredDuringSchedulingIgnoredDuringExecution: required } },
@@ -22,8 +22,8 @@ const withAntiAffinity = (...required: PodAffinityTerm[]) => ({
   affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: required } },
 });
 const host = { topologyKey: 'kubernetes.io/hostname' };
-const db = (on: string, more: Parameters<typeof makePod>[1] = {}) =>
-  makePod('db', { on, labels: { app: 'db' }, ...more });
+const db = (on: string, overrides: Parameters<typeof makePod>[1] = {}) =>
+  makePod('db', { on, labels: { app: 'db' }, ...overrides });
 const noNodesMessage = (why: string, count = 3) => `0/3 nodes are available: ${count} ${why}.`;
 const affinityMismatch = noNodesMessage("node(s) didn't match pod affinity rules");
 const namespaces = listerOf<Namespace>(

@@ -5,10 +5,10 @@ import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
 import { type ClusterOptions, cluster, listerOf, node, makePod, withRequests } from './support.js';
 
-const highPriorityPod = (more: Parameters<typeof makePod>[1] = {}) =>
-  makePod('high', { priority: 100, ...withRequests('3'), ...more });
-const lowPriorityPod = (name: string, on: string, more: Parameters<typeof makePod>[1] = {}) =>
-  makePod(name, { on, priority: 0, ...withRequests('2'), ...more });
+const highPriorityPod = (overrides: Parameters<typeof makePod>[1] = {}) =>
+  makePod('high', { priority: 100, ...withRequests('3'), ...overrides });
+const lowPriorityPod = (name: string, on: string, overrides: Parameters<typeof makePod>[1] = {}) =>
+  makePod(name, { on, priority: 0, ...withRequests('2'), ...overrides });
 const budget = (
   app: string,
   disruptionsAllowed: number,

@@ -10,10 +10,10 @@ import { SchedulingQueue } from '../src/queue/scheduling-queue.js';
 import { cluster, node, makePod, withRequests } from './support.js';
 
 /** Creates a queue with the default profile in virtual time. */
-function setUp(more: readonly Plugin[] = []) {
+function setUp(extraPlugins: readonly Plugin[] = []) {
   const simulation = createSimulation({ seed: 1 });
   const { profile } = cluster({ nodes: [] });
-  const preEnqueue = [...profile.plugins.preEnqueue, ...more];
+  const preEnqueue = [...profile.plugins.preEnqueue, ...extraPlugins];
   const gated: string[] = [];
   const [sort] = profile.plugins.queueSort;
   const queue = new SchedulingQueue({

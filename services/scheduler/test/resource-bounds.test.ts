@@ -7,7 +7,7 @@ import { cluster, configOf, container, feasibleNodes, node, makePod, scoresOf, w
 
 const fit = 'NodeResourcesFit';
 const resources = ['cpu', 'memory', 'ephemeral-storage', 'a.io/gpu'];
-const tenOfEach = { more: Object.fromEntries(resources.map((name) => [name, '10'])) };
+const tenOfEach = { extraResources: Object.fromEntries(resources.map((name) => [name, '10'])) };
 const requesting = (requests: Record<string, string>, on?: string) =>
   makePod(on ?? 'p', { on, containers: [container(requests)] });
 
@@ -49,7 +49,7 @@ for (const name of resources) {
     const config = configOf(fit, {
       scoringStrategy: { type: 'LeastAllocated', resources: [{ name }, { name: 'a.io/other' }] },
     });
-    const nodes = [node('a', tenOfEach), node('b', { more: { 'a.io/other': '1', ...tenOfEach.more } })];
+    const nodes = [node('a', tenOfEach), node('b', { extraResources: { 'a.io/other': '1', ...tenOfEach.extraResources } })];
     const { decide } = cluster({ config, nodes, pods: [requesting({ [name]: '4' }, 'a')] });
     t.strictSame(scoresOf(decide(requesting({ [name]: '1' })), fit), { a: 50, b: 90 });
   });

@@ -22,12 +22,12 @@ export interface NodeOptions {
   readonly taints?: Taint[];
   readonly unschedulable?: boolean;
   /** Additional allocatable resources, such as extended resources. */
-  readonly more?: Record<string, string>;
+  readonly extraResources?: Record<string, string>;
   readonly images?: { names: string[]; sizeBytes: number }[];
 }
 
 export function node(name: string, shape: NodeOptions = {}): Node {
-  const { cpu = '4', memory = '8Gi', pods = '110', labels = {}, taints, unschedulable, more, images } = shape;
+  const { cpu = '4', memory = '8Gi', pods = '110', labels = {}, taints, unschedulable, extraResources, images } = shape;
   return {
     apiVersion: 'v1',
     kind: 'Node',
@@ -36,7 +36,7 @@ export function node(name: string, shape: NodeOptions = {}): Node {
       ...(taints === undefined ? {} : { taints }),
       ...(unschedulable === undefined ? {} : { unschedulable }),
     },
-    status: { allocatable: { cpu, memory, pods, ...more }, ...(images === undefined ? {} : { images }) },
+    status: { allocatable: { cpu, memory, pods, ...extraResources }, ...(images === undefined ? {} : { images }) },
   };
 }
 
@@ -80,8 +80,8 @@ export function makePod(name: string, shape: PodOptions = {}): Pod {
   };
 }
 
-export function container(requests: Record<string, string> = {}, more: Partial<Container> = {}): Container {
-  return { name: 'c', image: 'web', resources: { requests }, ...more };
+export function container(requests: Record<string, string> = {}, overrides: Partial<Container> = {}): Container {
+  return { name: 'c', image: 'web', resources: { requests }, ...overrides };
 }
 
 export const withRequests = (cpu: string, memory = '0'): { containers: Container[] } => ({
@@ -243,7 +243,7 @@ export const withAntiAffinity = (...terms: Term[]) => ({
 });
 
 /** Pod options with the label app=web and a hard constraint that spreads such pods across zones. */
-export const withZoneSpread = (more: object = {}) => ({
+export const withZoneSpread = (overrides: object = {}) => ({
   labels: { app: 'web' },
-  topologySpreadConstraints: [{ maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule', ...termFor('web'), ...more }],
+  topologySpreadConstraints: [{ maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule', ...termFor('web'), ...overrides }],
 });

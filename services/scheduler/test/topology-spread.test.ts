@@ -19,12 +19,12 @@ const nodes = [
   node('a2', { labels: { [zone]: 'a' } }),
   node('b1', { labels: { [zone]: 'b' } }),
 ];
-const constraint = (more: Partial<TopologySpreadConstraint> = {}): TopologySpreadConstraint => ({
+const constraint = (overrides: Partial<TopologySpreadConstraint> = {}): TopologySpreadConstraint => ({
   maxSkew: 1,
   topologyKey: zone,
   whenUnsatisfiable: 'DoNotSchedule',
   labelSelector: { matchLabels: { app: 'a' } },
-  ...more,
+  ...overrides,
 });
 const podWithSpread = (...topologySpreadConstraints: TopologySpreadConstraint[]) =>
   makePod('p', { labels: { app: 'a' }, topologySpreadConstraints });
@@ -32,10 +32,10 @@ let counter = 0;
 const boundPod = (
   on: string,
   labels: Record<string, string> = { app: 'a' },
-  more: Parameters<typeof makePod>[1] = {},
+  overrides: Parameters<typeof makePod>[1] = {},
 ) => {
   counter += 1;
-  return makePod(`x${counter}`, { on, labels, ...more });
+  return makePod(`x${counter}`, { on, labels, ...overrides });
 };
 const skewMessage = (count: number, nodeCount = 3) =>
   `0/${nodeCount} nodes are available: ${count} node(s) didn't match pod topology spread constraints.`;
@@ -185,8 +185,8 @@ for (const { title, incomingPod, want, ...shape } of filterCases) {
   t.test(title, async (t) => t.equal(outcome(cluster({ nodes, ...shape }).decide(incomingPod)), want));
 }
 
-const soft = (more: Partial<TopologySpreadConstraint> = {}) =>
-  constraint({ whenUnsatisfiable: 'ScheduleAnyway', ...more });
+const soft = (overrides: Partial<TopologySpreadConstraint> = {}) =>
+  constraint({ whenUnsatisfiable: 'ScheduleAnyway', ...overrides });
 const services = listerOf<Service>([
   {
     apiVersion: 'v1',

@@ -176,9 +176,9 @@ t.test(
   async (t) => {
     const region = { 'topology.kubernetes.io/region': 'r' };
     const volumes = listerOf([volume('v', {}, { 'failure-domain.beta.kubernetes.io/zone': 'a', ...region })]);
-    const more = [node('c', { labels: { [zone]: 'a', ...region } }), node('d')];
+    const extraNodes = [node('c', { labels: { [zone]: 'a', ...region } }), node('d')];
     const testCluster = cluster({
-      nodes: [...nodes, ...more],
+      nodes: [...nodes, ...extraNodes],
       listers: { volumes, claims: listerOf([boundPvc('data', 'v')]) },
     });
     t.equal(feasibleNodes(testCluster, podWithPvcs('data')), 'cd');

@@ -6,7 +6,7 @@ import { listerOf, node, makePod, zone } from './support.js';
 export const meta = (name: string) => ({ name, namespace: 'default', uid: `uid-${name}` });
 export const claim = (
   name: string,
-  more: NonNullable<PersistentVolumeClaim['spec']> = {},
+  overrides: NonNullable<PersistentVolumeClaim['spec']> = {},
   extra: Partial<PersistentVolumeClaim> = {},
 ): PersistentVolumeClaim => ({
   apiVersion: 'v1',
@@ -16,24 +16,24 @@ export const claim = (
     accessModes: ['ReadWriteOnce'],
     storageClassName: 'late',
     resources: { requests: { storage: '1Gi' } },
-    ...more,
+    ...overrides,
   },
   ...extra,
 });
 export const boundPvc = (
   name: string,
   volumeName: string,
-  more: NonNullable<PersistentVolumeClaim['spec']> = {},
-) => claim(name, { volumeName, ...more }, { status: { phase: 'Bound' } });
+  overrides: NonNullable<PersistentVolumeClaim['spec']> = {},
+) => claim(name, { volumeName, ...overrides }, { status: { phase: 'Bound' } });
 export const volume = (
   name: string,
-  more: NonNullable<PersistentVolume['spec']> = {},
+  overrides: NonNullable<PersistentVolume['spec']> = {},
   labels: Record<string, string> = {},
 ): PersistentVolume => ({
   apiVersion: 'v1',
   kind: 'PersistentVolume',
   metadata: { name, labels },
-  spec: { capacity: { storage: '1Gi' }, accessModes: ['ReadWriteOnce'], storageClassName: 'late', ...more },
+  spec: { capacity: { storage: '1Gi' }, accessModes: ['ReadWriteOnce'], storageClassName: 'late', ...overrides },
   status: { phase: 'Available' },
 });
 export const onHost = (name: string) => ({
@@ -48,14 +48,14 @@ export const onHost = (name: string) => ({
 export const storageClass = (
   name: string,
   provisioner: string,
-  more: Partial<StorageClass> = {},
+  overrides: Partial<StorageClass> = {},
 ): StorageClass => ({
   apiVersion: 'storage.k8s.io/v1',
   kind: 'StorageClass',
   metadata: { name },
   provisioner,
   volumeBindingMode: 'WaitForFirstConsumer',
-  ...more,
+  ...overrides,
 });
 /**
  * `late` binds existing PVs only, `made` provisions dynamically, and `zonal` provisions in zone b only. These

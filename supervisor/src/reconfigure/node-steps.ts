@@ -26,8 +26,8 @@ const isFinished = ({ status }: Pod) => status?.phase === 'Succeeded' || status?
 /** A drain skips the pods of DaemonSets, and static pods, whose controller is their Node. */
 const staysOnNode = (pod: Pod) => controllerKindOf(pod) === 'DaemonSet' || controllerKindOf(pod) === 'Node';
 function formatNames(names: readonly string[]): string {
-  const more = names.length - namesShownMax;
-  return `${names.slice(0, namesShownMax).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
+  const omittedCount = names.length - namesShownMax;
+  return `${names.slice(0, namesShownMax).join(', ')}${omittedCount > 0 ? ` and ${omittedCount} more` : ''}`;
 }
 
 function withApi<T>(dependencies: StepDependencies, use: (client: Client) => Promise<T>): Promise<T> {

@@ -105,9 +105,9 @@ export class Messages {
               (record) => record.to === to && record.bytes === firstFrame.bytes && record.timeMs <= latestMs,
             );
     const { kind, key } = label ?? { kind: firstFrame.frame.type, key: '' };
-    const more = frames.length > 1 ? ` and ${frames.length - 1} more` : '';
+    const extraFramesText = frames.length > 1 ? ` and ${frames.length - 1} more` : '';
     const fields = { id, from, to, bytes: data.length, sentAtMs, arrivesAtMs, isDatagram };
-    return { ...fields, kind, key: key + more, ...(isDatagram && { raft: parseRaftLabel(key) }) };
+    return { ...fields, kind, key: key + extraFramesText, ...(isDatagram && { raft: parseRaftLabel(key) }) };
   }
 
   #matchesFilter(message: PendingMessage, filter: MessageFilter): boolean {

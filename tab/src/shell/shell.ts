@@ -25,10 +25,10 @@ import { LocalPorts } from './local-ports.js';
 import { minikube } from './minikube.js';
 import type { Session, ShellEnvironment } from './session.js';
 
-async function edit({ io }: Session, task: Task, [name, ...more]: readonly string[]): Promise<number> {
+async function edit({ io }: Session, task: Task, [name, ...extraArgs]: readonly string[]): Promise<number> {
   const { files } = task.system;
   const path = pathOf(task, name ?? '');
-  if (more.length > 0 || files.list(path) !== undefined)
+  if (extraArgs.length > 0 || files.list(path) !== undefined)
     throw new ProgramError('specify exactly one file', 2);
   const saved = await io.edit(path.slice(1), files.read(path) ?? '');
   if (saved !== undefined) files.write(path, saved);

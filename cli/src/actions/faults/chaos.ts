@@ -123,8 +123,8 @@ function targetsSuffix({ text, targets, fault, pods, nodes }: FaultRecord): stri
   if (fault.kind === 'partition') {
     // `targets` is in the order of the partition's groups. If the first group is a role such as `leader`, the
     // first target is the instance that held the role.
-    const [[role = '', ...more] = []] = fault.groups;
-    const isRole = more.length === 0 && /^(leader|active .+)$/.test(role);
+    const [[role = '', ...otherMembers] = []] = fault.groups;
+    const isRole = otherMembers.length === 0 && /^(leader|active .+)$/.test(role);
     return isRole && targets[0] !== undefined ? ` [${targets[0]}]` : '';
   }
   const notInText = (nodes !== undefined && isStrict(fault) ? nodes : targets).filter(

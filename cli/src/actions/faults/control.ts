@@ -161,8 +161,8 @@ async function prepareKillReport(
 ): Promise<{ readonly request: ControlRequest; readonly lines: () => Promise<string[]> } | undefined> {
   if (request.wholeNode) return undefined;
   const components = await componentsOnceElected(host, client, request.name);
-  const [name, ...more] = resolveTargets(request.name, components);
-  const victim = more.length === 0 ? components.find((target) => target.name === name) : undefined;
+  const [name, ...otherNames] = resolveTargets(request.name, components);
+  const victim = otherNames.length === 0 ? components.find((target) => target.name === name) : undefined;
   if (victim === undefined || victim.pid === null) return undefined;
   // The leader may change in the meantime, so the request names the instance.
   const lines = await prepareReport(host, dataDirectory, { known: knownCluster, supervisor: client }, victim);

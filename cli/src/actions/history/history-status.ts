@@ -57,12 +57,12 @@ function gapLines(terminal: Terminal, gaps: readonly Gap[]): string[] {
     .sort((a, b) => a.timeMs - b.timeMs)
     .slice(-sourcesShownMax)
     .map(({ source, lane, count, timeMs }) => [source, lane, String(count), formatTime(timeMs)]);
-  const more = sums.size - rows.length;
+  const omittedCount = sums.size - rows.length;
   return [
     '',
     'Most recent records dropped before they could be stored:',
     ...table(terminal, ['SOURCE', 'RECORDS', 'DROPPED', 'LAST TIME'], rows),
-    ...(more > 0 ? [`and ${more} more; -o json lists them`] : []),
+    ...(omittedCount > 0 ? [`and ${omittedCount} more; -o json lists them`] : []),
   ];
 }
 

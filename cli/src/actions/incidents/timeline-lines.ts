@@ -58,8 +58,8 @@ export function listLines(terminal: Terminal, incidents: readonly IncidentSummar
 
 function failureText({ title, open }: IncidentSummary): string {
   const remaining = open.filter((text) => text !== title);
-  const more = remaining.length > 2 ? `; ${remaining.length - 2} more` : '';
-  return remaining.length === 0 ? title : `${title}; open: ${remaining.slice(0, 2).join('; ')}${more}`;
+  const overflowText = remaining.length > 2 ? `; ${remaining.length - 2} more` : '';
+  return remaining.length === 0 ? title : `${title}; open: ${remaining.slice(0, 2).join('; ')}${overflowText}`;
 }
 
 export function titleLine(terminal: Terminal, { id, title, startMs }: Incident): string {
@@ -142,11 +142,11 @@ export function stepLines(
     painted.push(`${fits ? `${painted.pop()}  ` : ''}${styled(terminal, 'dim', causesText)}`);
   }
   const waited = wait && `${waitText(wait)} ${wait.setting} ${settingText(wait)}`;
-  const more = folded.length === 0 ? undefined : `and ${foldedText(folded, startMs)}`;
+  const foldedNote = folded.length === 0 ? undefined : `and ${foldedText(folded, startMs)}`;
   const [firstLine, ...rest] = [
     ...painted,
     ...wrapText(width, waited).map((text) => styled(terminal, 'yellow', text)),
-    ...wrapText(width, more).map((text) => styled(terminal, 'dim', text)),
+    ...wrapText(width, foldedNote).map((text) => styled(terminal, 'dim', text)),
   ];
   const who = componentName(terminal, step.instance, widths.who);
   return [

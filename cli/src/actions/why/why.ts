@@ -121,9 +121,9 @@ export function whyLines(
   return [...lines, ...scoreLines(terminal, record)];
 }
 
-function nodeListText(nodes: readonly string[], more: number): string {
-  if (nodes.length === 0) return `${more} nodes`;
-  return more === 0 ? nodes.join(', ') : `${nodes.join(', ')} and ${more} more`;
+function nodeListText(nodes: readonly string[], omittedCount: number): string {
+  if (nodes.length === 0) return `${omittedCount} nodes`;
+  return omittedCount === 0 ? nodes.join(', ') : `${nodes.join(', ')} and ${omittedCount} more`;
 }
 
 /**

@@ -62,6 +62,6 @@ export async function listCustomResources(
 }
 
 export function summaryOf(objects: readonly KubeObject[]): string {
-  const more = objects.length > titlesMax ? ` and ${objects.length - titlesMax} more` : '';
-  return `${objects.slice(0, titlesMax).map(titleOf).join(', ')}${more}`;
+  const overflowText = objects.length > titlesMax ? ` and ${objects.length - titlesMax} more` : '';
+  return `${objects.slice(0, titlesMax).map(titleOf).join(', ')}${overflowText}`;
 }

@@ -221,10 +221,10 @@ export class RunningClusterDriver implements RestoreDriver {
   async #control(
     action: RestoreAction,
     names: readonly string[],
-    more: { readonly text: string; readonly wholeNode?: boolean; readonly settles?: boolean },
+    details: { readonly text: string; readonly wholeNode?: boolean; readonly settles?: boolean },
   ): Promise<void> {
     if (names.length > 0)
-      await this.#caller.request('supervisor', restoreMethod, { id: this.#id, action, names, ...more });
+      await this.#caller.request('supervisor', restoreMethod, { id: this.#id, action, names, ...details });
   }
 
   async #statusOf(names: readonly string[]): Promise<ComponentStatus[]> {

@@ -18,8 +18,8 @@ export interface PlannedFault {
 
 /** The time without faults at the beginning and at the end of the check. */
 const quietMs = 2_000;
-const pauseBetweenMs = { least: 1_000, more: 2_000 };
-const faultDurationMs = { least: 500, more: 2_500 };
+const pauseBetweenMs = { least: 1_000, spread: 2_000 };
+const faultDurationMs = { least: 500, spread: 2_500 };
 /** The share of faults that hit the leader. Faults of the other members hardly affect clients. */
 const leaderRate = 0.5;
 
@@ -41,11 +41,11 @@ export function planFaults(
     const kind = kinds[random.int(kinds.length)];
     const member = members[random.int(members.length)];
     const target = random.next() < leaderRate ? 'leader' : member;
-    const forMs = faultDurationMs.least + random.next() * faultDurationMs.more;
+    const forMs = faultDurationMs.least + random.next() * faultDurationMs.spread;
     const direction = (['both', 'both', 'in', 'out'] as const)[random.int(4)] ?? 'both';
     if (kind === undefined || target === undefined || atMs + forMs + quietMs > durationMs) break;
     faults.push({ atMs, kind, target, forMs, direction });
-    atMs += forMs + pauseBetweenMs.least + random.next() * pauseBetweenMs.more;
+    atMs += forMs + pauseBetweenMs.least + random.next() * pauseBetweenMs.spread;
   }
   return faults;
 }

@@ -231,8 +231,8 @@ export class Check {
       startRevision: header.revision + 1,
       stop,
     };
-    const watcher = (name: string, more: { watched?: string; leaveAfterMsMax?: number }) =>
-      runWatcher({ ...dependencies, watched: this.#prefix, ...more, name, store: this.#connectStore(name) });
+    const watcher = (name: string, overrides: { watched?: string; leaveAfterMsMax?: number }) =>
+      runWatcher({ ...dependencies, watched: this.#prefix, ...overrides, name, store: this.#connectStore(name) });
     return [
       watcher('watcher-0', {}),
       watcher('watcher-1', { leaveAfterMsMax: 2_000 }),

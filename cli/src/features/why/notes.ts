@@ -22,8 +22,8 @@ const notesMax = 5;
 const recentRestartMs = 300_000;
 
 export function limited(notes: readonly string[]): string[] {
-  const more = notes.length - notesMax;
-  return more > 0 ? [...notes.slice(0, notesMax), `${counted(more, 'similar note')} omitted`] : [...notes];
+  const omittedCount = notes.length - notesMax;
+  return omittedCount > 0 ? [...notes.slice(0, notesMax), `${counted(omittedCount, 'similar note')} omitted`] : [...notes];
 }
 
 export const ago = (durationMs: number): string =>

@@ -35,10 +35,10 @@ export function parseTarget(text: string): Target {
     if (port === undefined || !/^\d+$/.test(port)) throw new UsageError(usage, 2);
     return { kind: 'address', name: address, port, protocol };
   }
-  const [resourceName = '', name = '', ...more] = host.split('/');
+  const [resourceName = '', name = '', ...extraParts] = host.split('/');
   const kindInfo = findResourceByName(resourceName.toLowerCase());
   const kind = kindInfo === podKind ? 'pod' : kindInfo === serviceKind ? 'service' : undefined;
-  if (kind === undefined || name === '' || more.length > 0) throw new UsageError(usage, 2);
+  if (kind === undefined || name === '' || extraParts.length > 0) throw new UsageError(usage, 2);
   if (kind === 'pod' && port === undefined) throw new UsageError(usage, 2);
   return { kind, name, port, protocol };
 }

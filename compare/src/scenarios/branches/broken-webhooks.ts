@@ -232,8 +232,8 @@ const connections: Scenario = {
     const caBundle = btoa(authority.certPem);
     const startServer = async (hosts: string[], nowMs?: number) =>
       (await serve(await certificateFor(authority, hosts, nowMs), handler({ late: () => undefined }))).port;
-    const viaUrl = (port: number, more = {}) => ({
-      clientConfig: { url: `https://127.0.0.1:${port}/a`, caBundle, ...more },
+    const viaUrl = (port: number, overrides = {}) => ({
+      clientConfig: { url: `https://127.0.0.1:${port}/a`, caBundle, ...overrides },
     });
     const viaService = (name: string, port: number) => ({
       clientConfig: { service: { namespace, name, port }, caBundle },

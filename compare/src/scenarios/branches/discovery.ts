@@ -85,10 +85,10 @@ export const discoveryScenarios: readonly Scenario[] = [
     async run(session) {
       const { namespace } = session;
       const apiVersion = `${namespace}.io/v1`;
-      const widget = (name: string, more: object): KubeObject => ({
+      const widget = (name: string, extraMetadata: object): KubeObject => ({
         apiVersion,
         kind: 'Widget',
-        metadata: { name, namespace, uid: name, resourceVersion: '1', ...more },
+        metadata: { name, namespace, uid: name, resourceVersion: '1', ...extraMetadata },
       });
       const ownerReferences = [{ apiVersion: 'v1', kind: 'Secret', name: 'absent', uid: 'absent' }];
       const widgets = new Set([

@@ -11,7 +11,7 @@ const group = 'admissionregistration.k8s.io/v1';
 const selectorsFor = (name: string) => `${inNamespace}, objectSelector: {matchLabels: {case: ${name}}}`;
 const denyAll = "validations: [{expression: 'false'}]";
 const withConfigMapParams = `paramKind: {apiVersion: v1, kind: ConfigMap}, ${denyAll}`;
-const param = (more = '') => `paramRef: {name: a, parameterNotFoundAction: Deny, ${more}}`;
+const param = (extraFields = '') => `paramRef: {name: a, parameterNotFoundAction: Deny, ${extraFields}}`;
 const policy = (name: string, spec: string) =>
   `{metadata: {name: $NS-${name}}, spec: {${spec}, matchConstraints: {${selectorsFor(name)}, resourceRules: [${secretCreationRule}]}}}`;
 const binding = (name: string, spec: string) =>

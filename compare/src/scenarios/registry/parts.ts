@@ -9,17 +9,17 @@ export const thing = (name: string, version = 'v1') =>
   `apiVersion: $NS.io/${version}, kind: Thing, metadata: {name: ${name}}`;
 
 /** Returns a CRD version whose spec has these properties. v1 is the storage version. */
-export const version = (name: string, properties: string, more = '') =>
+export const version = (name: string, properties: string, extraFields = '') =>
   `{name: ${name}, served: true, storage: ${name === 'v1'}, schema: {openAPIV3Schema: {type: object, properties: ` +
-  `{status: {${anyFields}}, spec: {type: object, properties: {${properties}}}}}}, ${more}}`;
+  `{status: {${anyFields}}, spec: {type: object, properties: {${properties}}}}}}, ${extraFields}}`;
 
 /** The JSON pointer to the schema of a version's spec. */
 export const specPointer = (versionIndex: number) =>
   `/spec/versions/${versionIndex}/schema/openAPIV3Schema/properties/spec`;
 
 /** Steps that create the Thing CRD, for a script that is indented by four spaces. */
-export const define = (versions: string, more = '') =>
-  `POST ${crds} quiet {${named}, versions: [${versions}], ${more}}}
+export const define = (versions: string, extraFields = '') =>
+  `POST ${crds} quiet {${named}, versions: [${versions}], ${extraFields}}}
     condition customresourcedefinitions/things.$NS.io Established
     settle`;
 

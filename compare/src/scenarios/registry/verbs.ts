@@ -9,7 +9,7 @@ import { lines } from './parts.js';
 
 const owner = '{apiVersion: a.io/v1, kind: A, name: a, uid: a}';
 const claim = 'accessModes: [ReadWriteOnce], storageClassName: none, resources: {requests: {storage';
-const container = (more: string) => `template: {spec: {containers: [{name: c, image: i, ${more}}]}}`;
+const container = (extraFields: string) => `template: {spec: {containers: [{name: c, image: i, ${extraFields}}]}}`;
 
 /**
  * Objects that the apiserver normalizes before it stores them. Each row has apiVersion, kind, resource,
@@ -22,7 +22,7 @@ const nonCanonicalObjects = [
     'resources: {limits: {cpu: 1}}',
     'args: [], tty: false',
     'env: [{name: a, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]',
-  ].map((more) => ['v1', 'PodTemplate', 'podtemplates', container(more)]),
+  ].map((extraFields) => ['v1', 'PodTemplate', 'podtemplates', container(extraFields)]),
   ...[
     'ingress: []',
     'podSelector: {matchLabels: {}}',

@@ -10,10 +10,10 @@ const blocking = { blockOwnerDeletion: true };
 const foreground = { propagationPolicy: 'Foreground' };
 
 /** Returns metadata with an owner reference to each of the named ConfigMaps. */
-async function ownedBy(session: Session, ownerNames: readonly string[], more: object = {}): Promise<object> {
+async function ownedBy(session: Session, ownerNames: readonly string[], overrides: object = {}): Promise<object> {
   return {
     ownerReferences: await Promise.all(
-      ownerNames.map((name) => ownerReferenceTo(session, `configmaps/${name}`, more)),
+      ownerNames.map((name) => ownerReferenceTo(session, `configmaps/${name}`, overrides)),
     ),
   };
 }

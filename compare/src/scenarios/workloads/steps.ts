@@ -87,8 +87,8 @@ export async function makeReady(session: Session, podCount = 1): Promise<void> {
 export async function ownerReferenceTo(
   session: Session,
   target: string,
-  more: object = {},
+  overrides: object = {},
 ): Promise<OwnerReference> {
   const { apiVersion = '', kind = '', metadata } = (await session.get(target)) ?? {};
-  return { apiVersion, kind, name: metadata?.name ?? '', uid: metadata?.uid ?? '', ...more };
+  return { apiVersion, kind, name: metadata?.name ?? '', uid: metadata?.uid ?? '', ...overrides };
 }

@@ -20,9 +20,9 @@ import type { BuiltInKind } from './contract.js';
 function definitionColumn(
   name: string,
   cell: (object: CustomResourceDefinition) => Cell,
-  more?: Partial<Column>,
+  overrides?: Partial<Column>,
 ) {
-  return column(name, cell, { feature: 'DefinitionColumns', ...more });
+  return column(name, cell, { feature: 'DefinitionColumns', ...overrides });
 }
 
 function servedVersions({ spec }: CustomResourceDefinition): string {

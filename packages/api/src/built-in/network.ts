@@ -15,8 +15,8 @@ function ingressHosts({ spec }: Ingress): string {
   const hosts = rules.flatMap(({ host }) => host || []).slice(0, hostsShown);
   if (hosts.length === 0) return '*';
   const isCut = rules.slice(0, -1).filter(({ host }) => host).length >= hostsShown;
-  const more = isCut ? ` + ${rules.length - hostsShown} more...` : '';
-  return `${hosts.join(',')}${more}`;
+  const overflowText = isCut ? ` + ${rules.length - hostsShown} more...` : '';
+  return `${hosts.join(',')}${overflowText}`;
 }
 
 export const ingress: BuiltInKind = {

@@ -172,8 +172,8 @@ class Planner {
    */
   #appended([left, right]: readonly Expr[]): Evaluator | undefined {
     if (left?.node !== 'ident' || left.name !== accumulatorName || right?.node !== 'list') return undefined;
-    const [item, ...more] = right.items;
-    return item === undefined || item.isOptional || more.length > 0 ? undefined : this.evaluatorFor(item.value);
+    const [item, ...otherItems] = right.items;
+    return item === undefined || item.isOptional || otherItems.length > 0 ? undefined : this.evaluatorFor(item.value);
   }
 
   #list({ items }: Expr & { readonly node: 'list' }): Evaluator {

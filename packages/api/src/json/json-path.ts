@@ -157,8 +157,8 @@ class Search {
   }
 
   #operand(path: Path, item: unknown): { value: unknown; type: string } | undefined {
-    const [value, ...more] = this.follow(path, [item]);
-    if (more.length > 0) fail('can only compare one element at a time');
+    const [value, ...extraValues] = this.follow(path, [item]);
+    if (extraValues.length > 0) fail('can only compare one element at a time');
     const last = path.at(-1);
     const isFloat =
       (last?.is === 'constant' && last.isFloat) || (this.#isForgiving && typeof value === 'number');

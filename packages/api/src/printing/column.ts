@@ -43,9 +43,9 @@ export const none = '<none>';
 export function column<T extends KubeObject>(
   name: string,
   cell: (object: T, nowMs: number) => Cell,
-  more: Partial<Column> = {},
+  options: Partial<Column> = {},
 ): Column {
-  return { name, ...more, cell: (object, nowMs) => cell(object as T, nowMs) };
+  return { name, ...options, cell: (object, nowMs) => cell(object as T, nowMs) };
 }
 /** Options for a column that is shown only with `-o wide`. */
 export const wide = { priority: 1 } as const;

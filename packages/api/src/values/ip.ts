@@ -72,9 +72,9 @@ export function formatIp({ version, bits }: IpAddress): string {
 }
 
 export function parseCidr(text: string): Cidr | undefined {
-  const [host = '', prefix = '', ...more] = text.split('/');
+  const [host = '', prefix = '', ...extraParts] = text.split('/');
   const address = parseIp(host);
-  const isValid = more.length === 0 && /^\d{1,3}$/.test(prefix);
+  const isValid = extraParts.length === 0 && /^\d{1,3}$/.test(prefix);
   if (address === undefined || !isValid || Number(prefix) > widths[address.version]) return undefined;
   return { address, prefix: Number(prefix) };
 }

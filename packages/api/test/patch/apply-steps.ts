@@ -28,16 +28,16 @@ export interface Row {
   readonly owners?: Readonly<Record<string, string>>;
 }
 
-export const apply = (by: string, body: object, more: Partial<Step> = {}): Step => ({
+export const apply = (by: string, body: object, options: Partial<Step> = {}): Step => ({
   by,
   apply: body,
-  ...more,
+  ...options,
 });
 export const force = (by: string, body: object): Step => ({ by, apply: body, force: true });
-export const update = (by: string, body: object, more: Partial<Step> = {}): Step => ({
+export const update = (by: string, body: object, options: Partial<Step> = {}): Step => ({
   by,
   update: body,
-  ...more,
+  ...options,
 });
 export const data = (values: Readonly<Record<string, string>>) => ({ data: values });
 export const labels = (values: Readonly<Record<string, string>>) => ({ metadata: { labels: values } });

@@ -62,7 +62,7 @@ for (const [kind, path, key] of mergedLists) {
   t.test(`${kind} ${path} merges by ${key}`, async (t) => {
     const numeric = ['containerPort', 'port'].includes(key);
     const [one, two, three] = numeric ? [1, 2, 3] : ['a', 'b', 'c'];
-    const item = (value: unknown, more: object = {}) => ({ [key]: value, ...more });
+    const item = (value: unknown, fields: object = {}) => ({ [key]: value, ...fields });
     const patch = (target: object, by: object) => strategicMergePatch(schemaOf(kind), target, by);
     const target = nestAt(path, [item(one, { x: 1, y: 1 }), item(two)]);
     t.strictSame(

@@ -4,16 +4,16 @@ import { type CustomResourceDefinition, crdKind, type Schema, validate } from '.
 const stringSchema = { type: 'string' };
 const root = 'spec.validation.openAPIV3Schema';
 const spec = `${root}.properties[spec]`;
-const object = (properties: Record<string, Schema>, more: Schema = {}): Schema => ({
+const object = (properties: Record<string, Schema>, overrides: Schema = {}): Schema => ({
   type: 'object',
   properties,
-  ...more,
+  ...overrides,
 });
 
 type Spec = NonNullable<CustomResourceDefinition['spec']>;
 type Version = Spec['versions'][number];
 
-function crdWith(more: Partial<Spec> = {}, version: Partial<Version> = {}, name = 'xs.e.com') {
+function crdWith(overrides: Partial<Spec> = {}, version: Partial<Version> = {}, name = 'xs.e.com') {
   const fullVersion: Version = {
     name: 'v1',
     served: true,
@@ -31,7 +31,7 @@ function crdWith(more: Partial<Spec> = {}, version: Partial<Version> = {}, name 
       names: { plural: 'xs', singular: 'x', kind: 'X', listKind: 'XList' },
       conversion: { strategy: 'None' },
       versions: [fullVersion],
-      ...more,
+      ...overrides,
     },
   };
 }
@@ -43,12 +43,12 @@ function validationErrors(crd: CustomResourceDefinition, old?: CustomResourceDef
 }
 
 const validNames = { plural: 'xs', singular: 'x', kind: 'X', listKind: 'XList' };
-const version = (name: string, more: Partial<Version> = {}): Version => ({
+const version = (name: string, overrides: Partial<Version> = {}): Version => ({
   name,
   served: true,
   storage: false,
   schema: { openAPIV3Schema: object({ spec: { type: 'object' } }) },
-  ...more,
+  ...overrides,
 });
 
 t.test('validation of CRD names, versions and conversion', async (t) => {

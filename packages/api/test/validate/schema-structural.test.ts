@@ -16,16 +16,16 @@ const stringType = { type: 'string' };
 const integer = { type: 'integer' };
 const number = { type: 'number' };
 const bool = { type: 'boolean' };
-const object = (properties: Record<string, Schema>, more: Schema = {}): Schema => ({
+const object = (properties: Record<string, Schema>, overrides: Schema = {}): Schema => ({
   type: 'object',
   properties,
-  ...more,
+  ...overrides,
 });
-const list = (items: Schema, more: Schema = {}): Schema => ({ type: 'array', items, ...more });
-const map = (additionalProperties: Schema, more: Schema = {}): Schema => ({
+const list = (items: Schema, overrides: Schema = {}): Schema => ({ type: 'array', items, ...overrides });
+const map = (additionalProperties: Schema, overrides: Schema = {}): Schema => ({
   type: 'object',
   additionalProperties,
-  ...more,
+  ...overrides,
 });
 const intOrString: Schema = { 'x-kubernetes-int-or-string': true };
 const preserveUnknown: Schema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
@@ -344,7 +344,7 @@ t.test('defaults are set', async (t) => {
   t.strictSame(secondObject, { a: { x: [1] } }, 'objects do not share a default value');
 });
 
-const named = (name: string, more: object = {}) => ({ name, ...more });
+const named = (name: string, overrides: object = {}) => ({ name, ...overrides });
 const byName: Schema = { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] };
 const byPort: Schema = {
   'x-kubernetes-list-type': 'map',

@@ -54,8 +54,8 @@ t.test('validation of object names by kind', async (t) => {
 });
 
 t.test('validation of labels and annotations', async (t) => {
-  const metadata = (more: object) =>
-    findings(configMapKind, { metadata: { name: 'x', ...more } }).map(shorten);
+  const metadata = (overrides: object) =>
+    findings(configMapKind, { metadata: { name: 'x', ...overrides } }).map(shorten);
   t.strictSame(
     metadata({ labels: { 'example.com/a': 'B_1', b: '' }, annotations: { 'A.b/C': 'anything: goes' } }),
     [],
@@ -247,10 +247,10 @@ t.test('validation of the addresses and ports in Endpoints subsets', async (t) =
 t.test(
   'an EndpointSlice needs addresses of its type, unique port names, and an unchanged type',
   async (t) => {
-    const slice = (more: object, old?: object) =>
+    const slice = (overrides: object, old?: object) =>
       errorsOf(
         endpointSliceKind,
-        { addressType: 'IPv4', endpoints: [], ...more },
+        { addressType: 'IPv4', endpoints: [], ...overrides },
         old && { addressType: 'IPv4', endpoints: [], ...old },
       ).map((text) => text.replace(dnsExplanationPattern, '$1'));
     const endpoints = (...addresses: string[]) => [{ addresses }];
@@ -319,8 +319,8 @@ t.test('role rules must name verbs and resources', async (t) => {
 
 t.test('a RoleBinding needs valid subjects and a valid roleRef, and cannot change its roleRef', async (t) => {
   const roleRef = { kind: 'ClusterRole', name: 'r' };
-  const binding = (kind: KindInfo, subjects: object[], more: object = {}) =>
-    errorsOf(kind, { roleRef, subjects, ...more }).map(shorten);
+  const binding = (kind: KindInfo, subjects: object[], overrides: object = {}) =>
+    errorsOf(kind, { roleRef, subjects, ...overrides }).map(shorten);
   const account = { kind: 'ServiceAccount', name: 's' };
   t.strictSame(
     binding(roleBindingKind, [account, { kind: 'User', name: 'any@one' }, { kind: 'Group', name: 'g' }]),

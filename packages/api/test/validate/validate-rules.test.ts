@@ -29,7 +29,7 @@ const csr = Buffer.from(
   '-----BEGIN CERTIFICATE REQUEST-----\nAA==\n-----END CERTIFICATE REQUEST-----\n',
 ).toString('base64');
 const volume = { capacity: { storage: '1Gi' }, accessModes: ['ReadWriteOnce'], hostPath: { path: '/d' } };
-const ingressSpec = (more: object) => ({
+const ingressSpec = (pathOverrides: object) => ({
   rules: [
     {
       http: {
@@ -38,7 +38,7 @@ const ingressSpec = (more: object) => ({
             path: '/',
             pathType: 'Prefix',
             backend: { service: { name: 's', port: { number: 1 } } },
-            ...more,
+            ...pathOverrides,
           },
         ],
       },

@@ -10,7 +10,7 @@ const withSpec = (base: object) => (part: object) => named({ spec: { ...base, ..
 const containerPath = 'spec.containers[0]';
 const variable = (valueFrom: object) => ({ env: [{ name: 'E', valueFrom }] });
 const fromField = (fieldPath: string) => variable({ fieldRef: { fieldPath } });
-const mount = (more: object) => ({ volumeMounts: [{ name: 'v', mountPath: '/m', ...more }] });
+const mount = (overrides: object) => ({ volumeMounts: [{ name: 'v', mountPath: '/m', ...overrides }] });
 const sleep = (seconds: number) => ({ lifecycle: { preStop: { sleep: { seconds } } } });
 
 const containers: readonly Row[] = [

@@ -15,9 +15,9 @@ const nodeAffinity = (...matchExpressions: object[]) => ({
 const nodePath = `spec.affinity.nodeAffinity.${required}.nodeSelectorTerms[0]`;
 const podAffinity = (term: object) => ({ affinity: { podAffinity: { [required]: [term] } } });
 const podAffinityPath = `spec.affinity.podAffinity.${required}[0]`;
-const spread = (more: object) => ({
+const spread = (overrides: object) => ({
   topologySpreadConstraints: [
-    { maxSkew: 1, topologyKey: 'zone', whenUnsatisfiable: 'DoNotSchedule', ...more },
+    { maxSkew: 1, topologyKey: 'zone', whenUnsatisfiable: 'DoNotSchedule', ...overrides },
   ],
 });
 const spreadPath = 'spec.topologySpreadConstraints[0]';
@@ -306,7 +306,7 @@ const podSpecs: readonly Row[] = [
 
 const containerPath = 'spec.containers[0]';
 const limits = (list: object) => ({ resources: { limits: list } });
-const probe = (more: object) => ({ livenessProbe: { tcpSocket: { port: 1 }, ...more } });
+const probe = (overrides: object) => ({ livenessProbe: { tcpSocket: { port: 1 }, ...overrides } });
 const containers: readonly Row[] = [
   [limits({ cpu: '1', 'example.com/gpu': '2', 'hugepages-2Mi': '4Mi' })],
   [

@@ -28,7 +28,7 @@ const workload = (status: object) => ({
 const configMap = (finalizers: string[], data = {}) => ({ metadata: { name: 'x', finalizers }, data });
 const badHeader = { livenessProbe: { httpGet: { port: 80, httpHeaders: [{ name: 'a b', value: '' }] } } };
 const service = (spec: object) => ({ metadata: { name: 's' }, spec: { ports: [{ port: 80 }], ...spec } });
-const event = (more: object) => ({
+const event = (overrides: object) => ({
   metadata: { name: 'e', namespace: 'default' },
   eventTime: '2026-01-01T00:00:00.000000Z',
   type: 'Normal',
@@ -36,7 +36,7 @@ const event = (more: object) => ({
   reportingInstance: 'b',
   action: 'c',
   reason: 'd',
-  ...more,
+  ...overrides,
 });
 
 /**

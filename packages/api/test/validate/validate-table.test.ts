@@ -101,10 +101,10 @@ const services: readonly Row[] = [
 ];
 
 const template = { spec: { restartPolicy: 'Never', containers: [{ name: 'c', image: 'i:1' }] } };
-const withFailureRule = (rule: object, more: object = {}) => ({
+const withFailureRule = (rule: object, overrides: object = {}) => ({
   template,
   podFailurePolicy: { rules: [rule] },
-  ...more,
+  ...overrides,
 });
 const failureRulePath = 'spec.podFailurePolicy.rules[0]';
 const withSuccessRules = (rules: object[]) => ({
@@ -188,10 +188,10 @@ const jobs: readonly Row[] = [
   [withSuccessRules([]), 'spec.successPolicy.rules: Required value'],
 ];
 
-const hpaSpec = (more: object) => ({
+const hpaSpec = (overrides: object) => ({
   scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'd' },
   maxReplicas: 3,
-  ...more,
+  ...overrides,
 });
 const cpu = (target: object) =>
   hpaSpec({ metrics: [{ type: 'Resource', resource: { name: 'cpu', target } }] });
@@ -287,10 +287,10 @@ const policies: readonly Row[] = [
   [ingressFrom({}), 'spec.ingress[0].from[0]: Required value: must specify a peer'],
 ];
 
-const claim = (more: object) => ({
+const claim = (overrides: object) => ({
   accessModes: ['ReadWriteOnce'],
   resources: { requests: { storage: '1Gi' } },
-  ...more,
+  ...overrides,
 });
 const claims: readonly Row[] = [
   [claim({})],
@@ -312,11 +312,11 @@ const claims: readonly Row[] = [
     'spec.resources[storage]: Invalid value: "0": must be greater than zero',
   ],
 ];
-const pv = (more: object) => ({
+const pv = (overrides: object) => ({
   capacity: { storage: '1Gi' },
   accessModes: ['ReadWriteOnce'],
   hostPath: { path: '/d' },
-  ...more,
+  ...overrides,
 });
 const volumes: readonly Row[] = [
   [pv({})],
@@ -363,7 +363,7 @@ const quotas: readonly Row[] = [
     "spec.scopeSelector.matchExpressions.values: Required value: must be at least one value when `operator` is 'In' or 'NotIn' for scope selector",
   ],
 ];
-const item = (more: object, type = 'Container') => ({ limits: [{ type, ...more }] });
+const item = (overrides: object, type = 'Container') => ({ limits: [{ type, ...overrides }] });
 const limitRanges: readonly Row[] = [
   [item({ min: { cpu: '1' }, max: { cpu: '2' } })],
   [

@@ -143,8 +143,8 @@ export const podLink: FaultType<PodNetworkFault> = {
 };
 
 function argumentFields(command: string, positionals: readonly string[], options: FaultOptions): object {
-  const [from, to, ...more] = positionals.filter((argument) => argument !== '/');
-  if (to === undefined || more.length > 0)
+  const [from, to, ...extraArguments] = positionals.filter((argument) => argument !== '/');
+  if (to === undefined || extraArguments.length > 0)
     throw new ArgumentError(`${command} needs two sets of pods, such as: db-0 shop/app=db`);
   // The --from option belongs to the isolate fault, and must not overwrite the first set of pods.
   const { loss, from: _isolatedFrom, ...otherOptions } = options;

@@ -71,8 +71,8 @@ export function remarkOn(connection: Connection): string {
   const { outcome, reason, stall } = lastHop(connection);
   if (stall !== undefined) return stall.detail;
   if (outcome === 'ok' && reason !== '') return reason;
-  const [firstFailure, ...more] = failedAttempts(connection);
-  if (firstFailure !== undefined) return describeAttempt(firstFailure) + (more.length > 0 ? `, and ${more.length} more` : '');
+  const [firstFailure, ...otherFailures] = failedAttempts(connection);
+  if (firstFailure !== undefined) return describeAttempt(firstFailure) + (otherFailures.length > 0 ? `, and ${otherFailures.length} more` : '');
   return hasNextHop(lastHop(connection))
     ? 'the pod is unknown: the next hop left no record, as with nftables, where the kernel chooses'
     : '';

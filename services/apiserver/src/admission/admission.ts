@@ -133,8 +133,8 @@ export class Admission {
     for (const plugin of this.#reserving) {
       if (plugin.reserve === undefined || this.#isUnconfigured(plugin.configuredBy, attributes.kind))
         continue;
-      const more = await plugin.reserve(attributes);
-      if (more !== undefined) reservations = mergeCompanions(reservations, more);
+      const reservation = await plugin.reserve(attributes);
+      if (reservation !== undefined) reservations = mergeCompanions(reservations, reservation);
     }
     return reservations;
   }

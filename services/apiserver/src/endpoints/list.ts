@@ -244,6 +244,6 @@ const expiredText =
 /** The text is sent as a Warning header, so it contains printable ASCII only. */
 function undecodableWarning(keys: readonly string[]): string {
   const named = keys.slice(0, undecodableNamedMax).map((key) => key.replace(/[^\x20-\x7e]/g, '?'));
-  const more = keys.length > named.length ? ` and ${keys.length - named.length} more` : '';
-  return `left out, since the store holds no object there: ${named.join(', ')}${more}`;
+  const overflowText = keys.length > named.length ? ` and ${keys.length - named.length} more` : '';
+  return `left out, since the store holds no object there: ${named.join(', ')}${overflowText}`;
 }

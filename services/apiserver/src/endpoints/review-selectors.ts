@@ -24,8 +24,8 @@ export function reviewSelectors({
   labelSelector: labels = {},
 }: ResourceAttributes): ReviewSelectors {
   const ofFields =
-    fields.requirements?.map(({ key, operator, values: [value, ...more] = [] }) =>
-      ['In', 'NotIn'].includes(operator) && value !== undefined && more.length === 0
+    fields.requirements?.map(({ key, operator, values: [value, ...extraValues] = [] }) =>
+      ['In', 'NotIn'].includes(operator) && value !== undefined && extraValues.length === 0
         ? { field: key, equal: operator === 'In', value }
         : undefined,
     ) ?? parsed(parseFieldSelector, fields.rawSelector);

@@ -105,19 +105,19 @@ export function documentsWith(cluster: Versioned, custom: CustomDocuments): Docu
 
 async function swaggerWith(
   builtIn: BuiltInDocuments,
-  more: SwaggerPart,
+  customPart: SwaggerPart,
   form: 'json' | 'protobuf',
   turn: Turn,
 ): Promise<Document> {
   const builtInSwagger = await builtIn.swagger(turn);
   // Extension servers define Kubernetes' own types too. If a name occurs twice, the built-in one wins.
-  const added = Object.entries(more.definitions).filter(([name]) => builtInSwagger.definitions[name] === undefined);
+  const added = Object.entries(customPart.definitions).filter(([name]) => builtInSwagger.definitions[name] === undefined);
   const definitions = Object.fromEntries(added);
   if (form === 'protobuf') {
     const { body } = await builtIn.v2(form, turn);
-    return document(Buffer.concat([body, await encodeSwaggerPart({ paths: more.paths, definitions }, turn)]));
+    return document(Buffer.concat([body, await encodeSwaggerPart({ paths: customPart.paths, definitions }, turn)]));
   }
-  const paths = { ...builtInSwagger.paths, ...more.paths };
+  const paths = { ...builtInSwagger.paths, ...customPart.paths };
   return makeDocument({ ...builtInSwagger, paths, definitions: { ...builtInSwagger.definitions, ...definitions } });
 }
 

@@ -82,7 +82,7 @@ export function requestInfo(method: Method, path: string, query: Query): Request
     namespace = rest[1] ?? '';
     rest = rest.slice(2);
   }
-  const [resourceName = '', name = '', subresource = '', ...more] = rest;
+  const [resourceName = '', name = '', subresource = '', ...trailingParts] = rest;
   const wantsWatch = watchPrefix || (name === '' && readBoolean(query, 'watch'));
   const verb = (name === '' ? collectionVerbs : objectVerbs)[method];
   return {
@@ -96,7 +96,7 @@ export function requestInfo(method: Method, path: string, query: Query): Request
     namespace,
     name,
     subresource,
-    rest: more.join('/'),
+    rest: trailingParts.join('/'),
   };
 }
 

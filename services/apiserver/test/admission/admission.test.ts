@@ -4,7 +4,7 @@ import { type ApiResult, eventually, readyServer } from '../harness.js';
 
 const v1 = '/api/v1/namespaces/default';
 const merge = { 'content-type': 'application/merge-patch+json' };
-const container = (more: object = {}) => ({ name: 'c', image: 'i:1', ...more });
+const container = (overrides: object = {}) => ({ name: 'c', image: 'i:1', ...overrides });
 const makePod = (name: string, spec: object = {}, containerFields: object = {}) => ({
   metadata: { name },
   spec: { containers: [container(containerFields)], ...spec },

@@ -39,11 +39,11 @@ const fields: Record<string, Schema> = {
 
 type Rule = NonNullable<Schema['x-kubernetes-validations']>[number];
 
-function rulesFor(rule: string, more: Partial<Rule> = {}) {
+function rulesFor(rule: string, overrides: Partial<Rule> = {}) {
   const spec: Schema = {
     type: 'object',
     properties: fields,
-    'x-kubernetes-validations': [{ rule, ...more }],
+    'x-kubernetes-validations': [{ rule, ...overrides }],
   };
   return compileRules({ type: 'object', properties: { spec } }, 'schema');
 }
@@ -51,8 +51,8 @@ function rulesFor(rule: string, more: Partial<Rule> = {}) {
 /**
  * Compiles the rule and validates `spec` with it. Returns the errors, or an empty string if the rule passes.
  */
-function errorText(rule: string, spec: unknown, old?: unknown, more?: Partial<Rule>): string {
-  const compiled = rulesFor(rule, more);
+function errorText(rule: string, spec: unknown, old?: unknown, overrides?: Partial<Rule>): string {
+  const compiled = rulesFor(rule, overrides);
   if (compiled.errors.length > 0)
     return compiled.errors.map(({ field, message }) => `${field}: ${message}`).join('; ');
   const oldObject = old === undefined ? undefined : { spec: old };
@@ -285,7 +285,7 @@ const refused: readonly (readonly [rule: string, expected: string, more?: Partia
 ];
 
 t.test('invalid rules are reported with the reason', async (t) => {
-  for (const [rule, expected, more] of refused) t.equal(errorText(rule, {}, undefined, more), expected, rule);
+  for (const [rule, expected, overrides] of refused) t.equal(errorText(rule, {}, undefined, overrides), expected, rule);
   t.match(errorText('self.a >', {}), /^schema.*rule: Invalid value: .*: compilation failed: /);
 });
 
@@ -336,9 +336,9 @@ t.test('rules on list items can use oldSelf only if the list has keys', async (t
     properties: { name: stringSchema, v: integer },
     'x-kubernetes-validations': [{ rule: 'self.v == oldSelf.v', message: 'v stays' }],
   };
-  const list = (more: Schema): Schema => ({
+  const list = (overrides: Schema): Schema => ({
     type: 'object',
-    properties: { l: { type: 'array', items: item, ...more } },
+    properties: { l: { type: 'array', items: item, ...overrides } },
   });
   const compiled = compileRules(list(byName), 'schema');
   t.strictSame(compiled.errors, []);

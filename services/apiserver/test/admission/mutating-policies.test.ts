@@ -24,7 +24,7 @@ interface Row {
    * name.
    */
   readonly policies: Readonly<
-    Record<string, { readonly does: string | readonly string[]; readonly [more: string]: unknown }>
+    Record<string, { readonly does: string | readonly string[]; readonly [overrides: string]: unknown }>
   >;
   readonly binding?: object;
   readonly path?: string;
@@ -178,13 +178,13 @@ t.test('mutating policies apply through their bindings', async (t) => {
     webhooks: [hook('copies', { objectSelector: { matchLabels: { row: '10' } } })],
   });
   for (const [caseIndex, { policies, binding }] of rows.entries())
-    for (const [name, { does, ...more }] of Object.entries(policies)) {
+    for (const [name, { does, ...overrides }] of Object.entries(policies)) {
       const mutations = [does].flat().map((expression) => ({
         patchType: 'ApplyConfiguration',
         applyConfiguration: { expression },
       }));
       const matchConstraints = { resourceRules: [{ ...createRule, resources: ['configmaps'] }] };
-      const spec = { matchConstraints, reinvocationPolicy: 'Never', mutations, ...more };
+      const spec = { matchConstraints, reinvocationPolicy: 'Never', mutations, ...overrides };
       await createObject(`${registration}/mutatingadmissionpolicies`, { metadata: { name }, spec });
       const matchResources = { objectSelector: { matchLabels: { row: String(caseIndex) } } };
       await createObject(`${registration}/mutatingadmissionpolicybindings`, {
@@ -248,12 +248,12 @@ t.test('invalid policies are rejected', async (t) => {
       `spec.variables[0].expression: Invalid value: "Object{}": compilation failed: ${undeclared}`,
     ],
   ];
-  for (const [more, expectedError] of cases) {
+  for (const [overrides, expectedError] of cases) {
     const spec = {
       matchConstraints: podConstraints(['CREATE']),
       reinvocationPolicy: 'Never',
       mutations: [apply('Object{}')],
-      ...more,
+      ...overrides,
     };
     const body = { metadata: { name: 'wrong' }, spec };
     const response = await server.call('POST', `${registration}/mutatingadmissionpolicies`, { body });

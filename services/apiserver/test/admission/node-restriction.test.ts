@@ -97,16 +97,16 @@ t.test('a kubelet may write its own objects only', async (t) => {
 
   t.test('mirror pods must not refer to other objects', async (t) => {
     const owner = { apiVersion: 'v1', kind: 'Node', name: 'node-1', uid: nodeUid, controller: true };
-    const create = (more: { owners?: object[]; mirror?: boolean; spec?: object }) =>
+    const create = (overrides: { owners?: object[]; mirror?: boolean; spec?: object }) =>
       call('POST', podsPath, {
         ...asNode1,
         body: {
           metadata: {
             name: 'static',
-            ownerReferences: more.owners ?? [owner],
-            ...(more.mirror === false ? {} : { annotations: { 'kubernetes.io/config.mirror': 'x' } }),
+            ownerReferences: overrides.owners ?? [owner],
+            ...(overrides.mirror === false ? {} : { annotations: { 'kubernetes.io/config.mirror': 'x' } }),
           },
-          spec: { nodeName: 'node-1', containers: [{ name: 'c', image: 'nginx' }], ...more.spec },
+          spec: { nodeName: 'node-1', containers: [{ name: 'c', image: 'nginx' }], ...overrides.spec },
         },
       });
     const errorPrefix = 'node "node-1" can only create pods with';
@@ -139,8 +139,8 @@ t.test('a kubelet may write its own objects only', async (t) => {
         'node "node-1" can not create pods that reference persistentvolumeclaims',
       ],
     ];
-    for (const [more, why] of table)
-      t.equal(await message(create(more)), `pods "static" is forbidden: ${why}`);
+    for (const [overrides, why] of table)
+      t.equal(await message(create(overrides)), `pods "static" is forbidden: ${why}`);
   });
 
   t.test('a kubelet may request tokens only for its own pods', async (t) => {

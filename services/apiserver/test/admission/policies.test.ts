@@ -19,13 +19,13 @@ const matchRules = (resources: string[], operations: string[] = ['CREATE', 'UPDA
   resourceRules: [{ apiGroups: ['*'], apiVersions: ['*'], operations, resources }],
 });
 
-const celBindings = (object: unknown, more: object = {}) => ({
+const celBindings = (object: unknown, overrides: object = {}) => ({
   object: fromJson(object),
   oldObject: null,
   request: fromJson({ operation: 'CREATE' }),
   namespaceObject: null,
   params: null,
-  ...more,
+  ...overrides,
 });
 const policy = (spec: object): ValidatingAdmissionPolicy => ({
   apiVersion: 'admissionregistration.k8s.io/v1',

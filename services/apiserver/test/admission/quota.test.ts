@@ -7,9 +7,9 @@ const container = (requests: object = {}, limits: object = {}) => ({
   image: 'i:1',
   resources: { requests, limits },
 });
-const makePod = (name: string, requests: object = {}, limits: object = {}, more: object = {}) => ({
+const makePod = (name: string, requests: object = {}, limits: object = {}, extraSpec: object = {}) => ({
   metadata: { name },
-  spec: { containers: [container(requests, limits)], ...more },
+  spec: { containers: [container(requests, limits)], ...extraSpec },
 });
 const codeAndMessage = (response: ApiResult) => `${response.code} ${response.at('message')}`;
 

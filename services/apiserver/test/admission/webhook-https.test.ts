@@ -50,12 +50,12 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
   const address = server.address();
   const port = typeof address === 'object' && address !== null ? address.port : 0;
   const caPem = readPem(directory, 'ca.crt');
-  const target = (path: string, more: object = {}) => ({
+  const target = (path: string, overrides: object = {}) => ({
     url: `https://hook.default.svc:443${path}`,
     connectTo: { host: '127.0.0.1', port },
     caPem,
     timeoutMs: 5_000,
-    ...more,
+    ...overrides,
   });
   const connections = new WebhookConnections(createRealWorld({ host: 'apiserver' }).timers);
   t.teardown(() => connections.close());

@@ -48,13 +48,13 @@ export const patchOf = (patch: readonly object[]) => ({
 export const rules = (resources: readonly string[], operations: readonly string[] = ['*']) => [
   { apiGroups: ['*'], apiVersions: ['*'], operations, resources },
 ];
-export const hook = (name: string, more: object = {}) => ({
+export const hook = (name: string, overrides: object = {}) => ({
   name: `${name}.example.com`,
   clientConfig: { url: `https://hooks.example.com/${name}` },
   rules: rules(['configmaps']),
   admissionReviewVersions: ['v1'],
   sideEffects: 'None',
-  ...more,
+  ...overrides,
 });
 
 const hooks = new FakeWebhooks();

@@ -114,10 +114,10 @@ t.test('webhooks are selected by rules, selectors and matchConditions', async (t
       ],
     }),
   ]);
-  const calledWebhooks = async (namespace: string, more: object) => {
+  const calledWebhooks = async (namespace: string, extraFields: object) => {
     hooks.calls.length = 0;
     const response = await call('POST', `/api/v1/namespaces/${namespace}/configmaps`, {
-      body: { metadata: { name: `m-${Math.trunc(server.world.clock.monotonicMs() * 1000)}` }, ...more },
+      body: { metadata: { name: `m-${Math.trunc(server.world.clock.monotonicMs() * 1000)}` }, ...extraFields },
     });
     t.equal(response.code, 201, failed(response));
     return hooks.paths().sort();

@@ -10,9 +10,9 @@ const user = (name: string, ...groups: string[]): UserInfo => ({
   groups: [...groups, 'system:authenticated'],
 });
 const rbac = '/apis/rbac.authorization.k8s.io/v1';
-const makePod = (name: string, more: object = {}) => ({
+const makePod = (name: string, extraSpec: object = {}) => ({
   metadata: { name },
-  spec: { containers: [{ name: 'c', image: 'nginx:1' }], ...more },
+  spec: { containers: [{ name: 'c', image: 'nginx:1' }], ...extraSpec },
 });
 
 t.test('the default roles apply once the apiserver is ready, even with delayed watch events', async (t) => {
@@ -131,10 +131,10 @@ t.test('authorization', async (t) => {
       rules: [{ apiGroups: [''], resources: [resource], verbs: ['get', 'list'] }],
     });
     t.equal((await call('POST', roles, { ...asBoss, body: role('fine', 'pods') })).code, 201);
-    const more = await call('POST', roles, { ...asBoss, body: role('more', 'nodes') });
-    t.equal(more.code, 403);
+    const escalation = await call('POST', roles, { ...asBoss, body: role('more', 'nodes') });
+    t.equal(escalation.code, 403);
     t.equal(
-      more.at('message'),
+      escalation.at('message'),
       'roles.rbac.authorization.k8s.io "more" is forbidden: user "boss" (groups=["system:authenticated"]) is attempting to grant ' +
         'RBAC permissions not currently held:\n{APIGroups:[""], Resources:["nodes"], Verbs:["get" "list"]}',
     );
@@ -237,14 +237,14 @@ t.test('authorization', async (t) => {
         ...manager,
         body: { ...(typeof made.json === 'object' ? made.json : {}), ...changed },
       });
-    const more = [...rules, { apiGroups: ['*'], resources: ['*'], verbs: ['*'] }];
-    t.equal((await write({ rules: more })).code, 403);
-    t.equal((await write({ rules: more, aggregationRule: undefined })).code, 403);
+    const escalatedRules = [...rules, { apiGroups: ['*'], resources: ['*'], verbs: ['*'] }];
+    t.equal((await write({ rules: escalatedRules })).code, 403);
+    t.equal((await write({ rules: escalatedRules, aggregationRule: undefined })).code, 403);
     t.equal((await write({ rules })).code, 200);
     const handWritten = await call('PATCH', `${rbac}/clusterroles/kubelab:controllers`, {
       ...manager,
       headers: { 'content-type': 'application/merge-patch+json' },
-      body: { rules: more },
+      body: { rules: escalatedRules },
     });
     t.equal(handWritten.code, 403, 'the controller cannot extend its own role');
   });
@@ -307,8 +307,8 @@ t.test('authorization', async (t) => {
     const account = { 'impersonate-user': 'system:serviceaccount:default:robot' };
     const robotGroups = ['system:serviceaccounts', 'system:serviceaccounts:default', 'system:authenticated'];
     t.strictSame((await impersonate(account)).at('status.userInfo.groups'), robotGroups);
-    const more = { 'impersonate-uid': '7', 'impersonate-extra-acme.com%2Fteam': 'x' };
-    t.match((await impersonate({ 'impersonate-user': 'ann', ...more })).at('status.userInfo'), {
+    const extraHeaders = { 'impersonate-uid': '7', 'impersonate-extra-acme.com%2Fteam': 'x' };
+    t.match((await impersonate({ 'impersonate-user': 'ann', ...extraHeaders })).at('status.userInfo'), {
       uid: '7',
       extra: { 'acme.com/team': ['x'] },
     });

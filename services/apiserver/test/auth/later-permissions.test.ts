@@ -117,11 +117,11 @@ t.test('permissions of Kubernetes 1.36 and 1.37', async (t) => {
       stubPKCS10Request: pem.split('\n')[1],
     };
     const user = { name: 'system:node:a', groups: ['system:nodes'] };
-    const request = async (more: object) =>
+    const request = async (overrides: object) =>
       (
         await call('POST', requests, {
           user,
-          body: { metadata: { name: 'web' }, spec: { ...spec, ...more } },
+          body: { metadata: { name: 'web' }, spec: { ...spec, ...overrides } },
         })
       ).code;
     for (const field of [

@@ -68,8 +68,8 @@ t.test('tokens of service accounts', async (t) => {
     ]);
     t.equal((await refused({}, { name: 'other' }))[0], 422);
     t.equal((await refused({}, { namespace: 'other' }))[0], 422);
-    const boundTo = (kind: string, name: string, more: object = {}) => ({
-      boundObjectRef: { apiVersion: 'v1', kind, name, ...more },
+    const boundTo = (kind: string, name: string, overrides: object = {}) => ({
+      boundObjectRef: { apiVersion: 'v1', kind, name, ...overrides },
     });
     t.strictSame(await refused(boundTo('Pod', 'absent')), [404, 'pods "absent" not found']);
     t.strictSame(await refused(boundTo('ConfigMap', 'x')), [
@@ -155,8 +155,8 @@ t.test('tokens of service accounts', async (t) => {
       expires: nowSeconds + 600,
       id: 'x',
     };
-    const signed = (more: Partial<TokenClaims> = {}, key = signingKey, issuer = server.tokens.issuer) =>
-      signToken(key, issuer, { ...claims, ...more });
+    const signed = (overrides: Partial<TokenClaims> = {}, key = signingKey, issuer = server.tokens.issuer) =>
+      signToken(key, issuer, { ...claims, ...overrides });
     const good = signed();
     t.equal((await whoami(server, good)).code, 201);
     const [jwtHeader = '', body = '', signature = ''] = good.split('.');
@@ -249,7 +249,7 @@ t.test('tokens of service accounts', async (t) => {
 
   t.test('a bootstrap token is a Secret in kube-system', async (t) => {
     const secrets = '/api/v1/namespaces/kube-system/secrets';
-    const createBootstrapToken = (id: string, more: Record<string, string> = {}) =>
+    const createBootstrapToken = (id: string, overrides: Record<string, string> = {}) =>
       call('POST', secrets, {
         body: {
           metadata: { name: `bootstrap-token-${id}` },
@@ -258,7 +258,7 @@ t.test('tokens of service accounts', async (t) => {
             'token-id': id,
             'token-secret': '0123456789abcdef',
             'usage-bootstrap-authentication': 'true',
-            ...more,
+            ...overrides,
           },
         },
       });

@@ -31,8 +31,8 @@ t.test('custom resources keep 64-bit integers', async (t) => {
     to: string,
     type: string,
     text: string,
-    more: CallOptions = {},
-  ) => server.call(method, to, { body: Buffer.from(text), headers: { 'content-type': type }, ...more });
+    options: CallOptions = {},
+  ) => server.call(method, to, { body: Buffer.from(text), headers: { 'content-type': type }, ...options });
   const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
   const definition = JSON.stringify(body).replaceAll('"LARGE"', large);
   const made = await send('POST', definitions, 'application/json', definition);

@@ -68,7 +68,7 @@ t.test('strings that look like other types are quoted', async (t) => {
     'a: b',
     'a #b',
   ];
-  const more = [
+  const yamlSyntaxStrings = [
     '- a',
     '? a',
     '*a',
@@ -90,7 +90,7 @@ t.test('strings that look like other types are quoted', async (t) => {
   ];
   for (const text of [
     ...ambiguousScalars,
-    ...more,
+    ...yamlSyntaxStrings,
     'a\n b\n',
     'a\n\n',
     '\na',

@@ -14,9 +14,9 @@ t.test('component statuses and bindings', async (t) => {
     t.match(await conditionOf('etcd-0'), { type: 'Healthy', status: 'True', message: 'ok' });
     t.match(await conditionOf('scheduler'), { status: 'Unknown', error: 'nobody leads' });
     const renewTime = new Date(world.clock.nowMs()).toISOString().replace('Z', '000Z');
-    const lease = (name: string, more: object) => ({
+    const lease = (name: string, overrides: object) => ({
       metadata: { name },
-      spec: { holderIdentity: `${name}-0`, leaseDurationSeconds: 600, renewTime, ...more },
+      spec: { holderIdentity: `${name}-0`, leaseDurationSeconds: 600, renewTime, ...overrides },
     });
     const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases';
     const expired = { renewTime: '2020-01-01T00:00:00.000000Z' };

@@ -7,8 +7,8 @@ const configMaps = '/api/v1/namespaces/default/configmaps';
 const services = '/api/v1/namespaces/default/services';
 const deployments = '/apis/apps/v1/namespaces/default/deployments';
 
-const makePod = (name: string, more: object = {}) => ({
-  metadata: { name, ...more },
+const makePod = (name: string, overrides: object = {}) => ({
+  metadata: { name, ...overrides },
   spec: { containers: [{ name: 'c', image: 'nginx:1' }] },
 });
 const deployment = (name: string) => ({
@@ -227,8 +227,8 @@ t.test('objects', async (t) => {
     const spec = { type: 'LoadBalancer', allocateLoadBalancerNodePorts: false };
     const loadBalancer = await call('POST', services, { body: service('balanced', spec) });
     t.equal(loadBalancer.at('spec.ports.0.nodePort'), undefined);
-    const policy = (externalTrafficPolicy: string, more = {}) => ({
-      body: { spec: { externalTrafficPolicy, ...more } },
+    const policy = (externalTrafficPolicy: string, overrides = {}) => ({
+      body: { spec: { externalTrafficPolicy, ...overrides } },
       headers: merge,
     });
     const local = await call('PATCH', `${services}/balanced`, policy('Local'));

@@ -30,10 +30,10 @@ interface Row {
   readonly data?: object;
 }
 
-const apply = (data: object, more: object = {}) => ({
+const apply = (data: object, extraMetadata: object = {}) => ({
   apiVersion: 'v1',
   kind: 'ConfigMap',
-  metadata: { name: 'a', ...more },
+  metadata: { name: 'a', ...extraMetadata },
   data,
 });
 const manager = { fieldManager: 'm' };

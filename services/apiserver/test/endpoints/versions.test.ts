@@ -53,8 +53,8 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
   });
 
   t.test('depending on the version, a field is unknown, dropped, stored, or causes a warning', async (t) => {
-    const createPod = (name: string, more: object, select: (response: ApiResult) => unknown) =>
-      create(`${core}/pods`, name, { containers, ...more }, select);
+    const createPod = (name: string, overrides: object, select: (response: ApiResult) => unknown) =>
+      create(`${core}/pods`, name, { containers, ...overrides }, select);
     const volumes = [{ name: 'v', image: { reference: 'data:1' } }];
     t.strictSame(await createPod('image', { volumes }, has('data:1')), [false, true, true]);
     const alpha = { schedulingGroup: { podGroupName: 'gang' } };
@@ -89,10 +89,10 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
       { suspend: true, template: { spec: { containers, restartPolicy: 'Never' } } },
       code,
     );
-    const change = (more: object) =>
+    const change = (overrides: object) =>
       request('PATCH', `${jobs}/a`, code, {
         headers: merge,
-        body: { spec: { template: { spec: { containers: [{ ...containers[0], ...more }] } } } },
+        body: { spec: { template: { spec: { containers: [{ ...containers[0], ...overrides }] } } } },
       });
     t.strictSame(await change({ resources: { requests: { cpu: '1' } } }), [422, 200, 200]);
     t.strictSame(await change({ image: 'j' }), [422, 422, 422]);

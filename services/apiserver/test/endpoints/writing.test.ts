@@ -8,10 +8,10 @@ const merge = { 'content-type': 'application/merge-patch+json' };
 const json = { 'content-type': 'application/json-patch+json' };
 const dryRunAll = { dryRun: 'All' };
 const codeAndMessage = (response: ApiResult) => `${response.code} ${response.at('message')}`;
-const makePod = (name: string, more: object = {}, labels: object = {}) => ({
+const makePod = (name: string, containerFields: object = {}, labels: object = {}) => ({
   metadata: { name, labels },
   spec: {
-    containers: [{ name: 'c', image: 'i:1', resources: { requests: { cpu: '100m' } }, ...more }],
+    containers: [{ name: 'c', image: 'i:1', resources: { requests: { cpu: '100m' } }, ...containerFields }],
   },
 });
 
@@ -125,9 +125,9 @@ t.test('writing', async (t) => {
     t.strictSame(gone.at('metadata.finalizers'), ['e.com/x', 'foregroundDeletion']);
     t.match(gone.at('metadata.deletionTimestamp'), /Z$/);
     t.equal(gone.at('metadata.deletionGracePeriodSeconds'), 0);
-    const more = { metadata: { finalizers: ['e.com/x', 'e.com/y', 'foregroundDeletion'] } };
+    const addFinalizerPatch = { metadata: { finalizers: ['e.com/x', 'e.com/y', 'foregroundDeletion'] } };
     t.match(
-      codeAndMessage(await call('PATCH', `${maps}/f`, { body: more, headers: merge })),
+      codeAndMessage(await call('PATCH', `${maps}/f`, { body: addFinalizerPatch, headers: merge })),
       /^422 .*no new finalizers can be added if the object is being deleted, found new finalizers \[\]string\{"e.com\/y"\}/,
     );
     await call('PATCH', `${maps}/f`, { body: { metadata: { finalizers: null } }, headers: merge });

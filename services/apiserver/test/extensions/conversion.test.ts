@@ -355,9 +355,9 @@ t.test('objects stay readable after the storage version has changed', async (t) 
 
 t.test('fields keep their owners in each version', async (t) => {
   const { call } = await startWithWebhook(t);
-  const apply = (version: string, manager: string, spec: object, more: object = {}, force = false) =>
+  const apply = (version: string, manager: string, spec: object, extraMetadata: object = {}, force = false) =>
     call('PATCH', `/apis/${group}/${version}/namespaces/default/crontabs/a`, {
-      body: { apiVersion: `${group}/${version}`, kind: 'CronTab', metadata: { name: 'a', ...more }, spec },
+      body: { apiVersion: `${group}/${version}`, kind: 'CronTab', metadata: { name: 'a', ...extraMetadata }, spec },
       query: { fieldManager: manager, ...(force ? { force: 'true' } : {}) },
       headers: { 'content-type': 'application/apply-patch+yaml' },
     });

@@ -266,12 +266,12 @@ t.test('the metadata of an embedded object may only have fields of ObjectMeta', 
 
 t.test('after a schema change, stored objects are pruned and defaulted by the new schema', async (t) => {
   const [server, otherServer] = await twoServers(t);
-  const simple = (name: string, more: object, properties: object) => ({
+  const simple = (name: string, overrides: object, properties: object) => ({
     name,
     served: true,
     storage: false,
     schema: { openAPIV3Schema: { type: 'object', properties: { spec: { type: 'object', properties } } } },
-    ...more,
+    ...overrides,
   });
   const names = { plural: 'crontabs', kind: 'CronTab' };
   await createCrd(server, crdOf(names, [simple('v1', { storage: true }, { a: stringSchema, b: stringSchema })]));

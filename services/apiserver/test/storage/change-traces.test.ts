@@ -9,14 +9,14 @@ const user = (name: string, ...groups: string[]) => ({ name, groups });
 
 t.test('user writes are traced; reads, dry runs, Leases, Events and system components are not', async (t) => {
   const changes = new ChangeTraces({ monotonicMs: () => 0 }, 1_000);
-  const isTraced = (more: Partial<RequestHead>) =>
+  const isTraced = (overrides: Partial<RequestHead>) =>
     changes.keeps({
       method: 'PATCH',
       path: `${deployments}/web`,
       query: {},
       headers: {},
       user: admin,
-      ...more,
+      ...overrides,
     });
   t.ok(isTraced({}));
   t.ok(isTraced({ method: 'DELETE', user: user('jane', 'system:authenticated') }));

@@ -147,13 +147,13 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
   const headers = { 'content-type': 'application/apply-patch+yaml' };
   const apply = (path: string, fieldManager: string, body: object) =>
     server.call('PATCH', path, { body, headers, query: { fieldManager } });
-  const deployment = (name: string, more = {}) => ({
+  const deployment = (name: string, overrides = {}) => ({
     apiVersion: 'apps/v1',
     kind: 'Deployment',
     metadata: { name },
     spec: {
       selector: { matchLabels: labels },
-      template: { metadata: { labels }, spec: { containers: [{ ...container, ...more }] } },
+      template: { metadata: { labels }, spec: { containers: [{ ...container, ...overrides }] } },
     },
   });
   const setEntry = (path: string, operation: string, fieldsV1: object) => {
@@ -323,8 +323,8 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
 
   t.test('Pod Security warns at the enforced level, unless the `warn` label sets another', async (t) => {
     const prefix = 'pod-security.kubernetes.io';
-    const warningIn = async (name: string, more = {}) => {
-      const levels = { [`${prefix}/enforce`]: 'restricted', [`${prefix}/enforce-version`]: 'v1.25', ...more };
+    const warningIn = async (name: string, overrides = {}) => {
+      const levels = { [`${prefix}/enforce`]: 'restricted', [`${prefix}/enforce-version`]: 'v1.25', ...overrides };
       await post('/api/v1/namespaces', { metadata: { name, labels: levels } });
       return (await post(`/apis/apps/v1/namespaces/${name}/deployments`, deployment('d'))).headers.warning;
     };

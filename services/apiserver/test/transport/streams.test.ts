@@ -66,11 +66,11 @@ async function startFakeKubelet(server: TestServer): Promise<WireServer> {
             for await (const { payload } of stream) {
               const text = Buffer.from(payload).toString();
               const response = `seen: ${text.replace(/\r?\n/g, '|')}`;
-              const more = 'location: /there\r\nconnection: close';
+              const extraHeaders = 'location: /there\r\nconnection: close';
               stream.send({
                 head: null,
                 payload: bytes(
-                  `HTTP/1.1 202 Ok\r\n${more}\r\ncontent-length: ${response.length}\r\n\r\n${response}`,
+                  `HTTP/1.1 202 Ok\r\n${extraHeaders}\r\ncontent-length: ${response.length}\r\n\r\n${response}`,
                 ),
               });
             }

@@ -67,8 +67,8 @@ export class ScenarioRun {
     const startedMs = world.clock.monotonicMs();
     let passed = 0;
     let failed = 0;
-    const emitStep = (step: number, state: 'running' | 'passed' | 'failed', text: string, more = {}) =>
-      this.#emit({ atMs: Math.round(world.clock.monotonicMs() - startedMs), step, state, text, ...more });
+    const emitStep = (step: number, state: 'running' | 'passed' | 'failed', text: string, extraFields = {}) =>
+      this.#emit({ atMs: Math.round(world.clock.monotonicMs() - startedMs), step, state, text, ...extraFields });
     const runner = new StepRunner(this.#dependencies, title, this.#undoLog, (grant) =>
       this.#requestGrant(grant, signal, (id) =>
         emitStep(passed + 1, 'running', steps[passed]?.text ?? '', { loan: id }),

@@ -165,9 +165,9 @@ function answerPtr(objects: ClusterObjects, zone: string, labels: readonly strin
  * `1-2-3-4.default.pod.ZONE`. No pod needs to have the address, as in kubeadm's CoreDNS (`pods insecure`).
  */
 function answerPod(objects: ClusterObjects, rest: readonly string[], { labels, type }: Question): Answer {
-  const [namespace, host, ...more] = rest;
+  const [namespace, host, ...extraLabels] = rest;
   if (namespace === undefined) return noData;
-  if (!objects.hasNamespace(namespace) || more.length > 0) return noName;
+  if (!objects.hasNamespace(namespace) || extraLabels.length > 0) return noName;
   if (host === undefined) return noData;
   const address = queriedAddress(host.replaceAll('-', '.')) ?? queriedAddress(host.replaceAll('-', ':'));
   return address === undefined ? noName : records(addressRecord(labels.join('.'), address, type));

@@ -25,11 +25,11 @@ const labelLengthMax = 63;
  * `['default', 'web', '_tcp', '_http']`.
  */
 export function findTargets(objects: ClusterObjects, labels: readonly string[]): LookupResult {
-  const [namespace = '', name, hostOrProtocol, second, ...more] = labels;
+  const [namespace = '', name, hostOrProtocol, second, ...extraLabels] = labels;
   if (!objects.hasNamespace(namespace)) return 'noName';
   if (name === undefined) return { targets: [] };
   const service = objects.service(namespace, name);
-  if (service === undefined || more.length > 0) return 'noName';
+  if (service === undefined || extraLabels.length > 0) return 'noName';
   if (service.spec?.type === 'ExternalName') return hostOrProtocol === undefined ? lookUpExternalName(service) : 'noName';
   const host = second === undefined ? hostOrProtocol : undefined;
   const port =

@@ -161,8 +161,8 @@ export async function startMember(
   raftMetrics(telemetry.metrics, node);
   const debugRaft = raftDebugService({ node, raft, clock, nameOf: memberNameResolver(record, state, peers) });
   /** Additional services for the member's listener. */
-  const more = [debugRaft, ...services];
-  return serve({ context, config, record, state, node, receiver, running, peers, leader, more, failed });
+  const extraServices = [debugRaft, ...services];
+  return serve({ context, config, record, state, node, receiver, running, peers, leader, extraServices, failed });
 }
 
 interface StartedMember {
@@ -175,7 +175,7 @@ interface StartedMember {
   readonly running: RunningEtcdServer;
   readonly peers: PeerLinks;
   readonly leader: () => MemberId | undefined;
-  readonly more: readonly WireService[];
+  readonly extraServices: readonly WireService[];
   readonly failed: Promise<Error>;
 }
 
@@ -210,7 +210,7 @@ async function serve(member: StartedMember): Promise<RunningComponent> {
         config.debug,
         snapshotService(running.server),
         bootstrapService(() => ({ clusterId: record.clusterId, started: startedMemberIds(state) })),
-        ...member.more,
+        ...member.extraServices,
       ],
     });
     const gateway = await serveClients(context, config, running).catch(async (error: unknown) => {

@@ -58,8 +58,8 @@ export class Tokens {
   }
 
   #parseAndVerify(token: string): Token | undefined {
-    const [user, passwordRevision, expiresAtMs, signature, ...more] = token.split('.');
-    if (user === undefined || signature === undefined || more.length > 0) return undefined;
+    const [user, passwordRevision, expiresAtMs, signature, ...extraParts] = token.split('.');
+    if (user === undefined || signature === undefined || extraParts.length > 0) return undefined;
     const signed = `${user}.${passwordRevision}.${expiresAtMs}`;
     const actualSignature = Buffer.from(signature, 'base64url');
     const expectedSignature = this.#sign(signed);

@@ -89,7 +89,7 @@ async function latestChanges(
     matchesFilter,
   ))
     latest.add(change, change.timeMs, JSON.stringify(change).length);
-  return { changes: sortChanges(latest.finish()), more: latest.more };
+  return { changes: sortChanges(latest.finish()), more: latest.omittedCount };
 }
 
 /**

@@ -38,5 +38,5 @@ export async function listEvents(log: ChangeLog, { fields, reader, signal }: Que
     const { timeMs, uid } = change;
     latest.add({ timeMs, event: record.object ?? {} }, timeMs, Buffer.byteLength(line), uid);
   }
-  return { events: latest.finish(), hasOlder: latest.more > 0 };
+  return { events: latest.finish(), hasOlder: latest.omittedCount > 0 };
 }

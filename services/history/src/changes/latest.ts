@@ -14,7 +14,7 @@ interface Entry<T> {
  */
 export class Latest<T> {
   /** The number of items that were left out. */
-  more = 0;
+  omittedCount = 0;
   /** Items before this time cannot be among the latest, so the search need not look for them. */
   cutoffMs = 0;
   readonly #limit: number;
@@ -55,7 +55,7 @@ export class Latest<T> {
       retained.push(entry);
       this.#bytes += entry.bytes;
     }
-    this.more += distinct.length - retained.length;
+    this.omittedCount += distinct.length - retained.length;
     this.#entries = retained;
   }
 }

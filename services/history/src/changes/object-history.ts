@@ -69,7 +69,7 @@ async function latestRecords(
   const recentHeartbeats = heartbeats.filter(({ timeMs }) => timeMs >= (changes[0]?.timeMs ?? 0));
   return {
     records: joinHeartbeats(sortChanges([...changes, ...recentHeartbeats])),
-    hasOlder: latest.more > 0,
+    hasOlder: latest.omittedCount > 0,
   };
 }
 

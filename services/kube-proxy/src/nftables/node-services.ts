@@ -109,14 +109,14 @@ export class NodeServices {
   #record({ host, port, service, backends }: DesiredListener): void {
     const { world, telemetry } = this.#options;
     const backendNames = backends.slice(0, namesMax).map(({ name }) => name);
-    const more = backends.length - backendNames.length;
+    const omittedCount = backends.length - backendNames.length;
     telemetry.messages.record({
       timeMs: world.clock.nowMs(),
       direction: 'send',
       kind: 'nftables rules',
       key: service,
       from: `${host}:${port}`,
-      to: backendNames.length === 0 ? 'no endpoint' : `${backendNames.join(', ')}${more === 0 ? '' : ` and ${more} more`}`,
+      to: backendNames.length === 0 ? 'no endpoint' : `${backendNames.join(', ')}${omittedCount === 0 ? '' : ` and ${omittedCount} more`}`,
       bytes: 0,
       trace: undefined,
     });

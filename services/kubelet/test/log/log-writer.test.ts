@@ -137,14 +137,14 @@ t.test('a full log is rotated; readers follow, and the oldest files are deleted'
   const last = (await logTail(world, `${directory}/log`, lines - 1)).split('\n');
   t.strictSame([Number(last[0]), last.length], [2, lines]);
   const written = 4_000;
-  const more = runContainer(`seq -f '%016000g' ${written}`);
-  await more.ended;
-  await waitUntilDrained(more.directory);
-  const retained = readdirSync(`${more.directory}/log`).map((name) =>
-    readFileSync(`${more.directory}/log/${name}`),
+  const verboseContainer = runContainer(`seq -f '%016000g' ${written}`);
+  await verboseContainer.ended;
+  await waitUntilDrained(verboseContainer.directory);
+  const retained = readdirSync(`${verboseContainer.directory}/log`).map((name) =>
+    readFileSync(`${verboseContainer.directory}/log/${name}`),
   );
   t.equal(retained.length, logPartsMax);
-  const removed = await readRemovedParts(world, `${more.directory}/log`);
+  const removed = await readRemovedParts(world, `${verboseContainer.directory}/log`);
   t.equal(
     removed.lines + countLines(Buffer.concat(retained)).lines,
     written,

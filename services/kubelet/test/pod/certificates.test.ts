@@ -12,10 +12,10 @@ import { credentialFiles, trustAnchors } from '../../src/pod/volumes/certificate
 import { PodApi } from '../pod-api.js';
 
 const pem = (content: string) => `-----BEGIN CERTIFICATE-----\n${content}\n-----END CERTIFICATE-----\n`;
-const baseObject = (kind: string, name: string, more = {}) => ({
+const baseObject = (kind: string, name: string, overrides = {}) => ({
   apiVersion: 'v1',
   kind,
-  metadata: { name, uid: `uid-${name}`, ...more },
+  metadata: { name, uid: `uid-${name}`, ...overrides },
 });
 const pod: Pod = {
   ...baseObject('Pod', 'web', { namespace: 'default' }),
@@ -40,8 +40,8 @@ t.test('trust bundles are selected by labels, and concatenated without duplicate
     },
     { ...baseObject('ClusterTrustBundle', 'b'), spec: { trustBundle: pem('BBBB') + long } },
   ];
-  const anchors = (more: object) =>
-    trustAnchors({ path: 'ca', signerName: 'a/b', ...more }, { pod, fail, sources: { trustBundles } });
+  const anchors = (overrides: object) =>
+    trustAnchors({ path: 'ca', signerName: 'a/b', ...overrides }, { pod, fail, sources: { trustBundles } });
   t.equal(await anchors({ labelSelector: {} }), long + pem('BBBB'));
   t.equal(await anchors({ labelSelector: { matchLabels: { live: 'yes' } } }), long);
   t.equal(await anchors({ optional: true }), '');

@@ -138,9 +138,9 @@ function volumesOf({ directory }: FixtureOptions): Volume[] {
 }
 
 function putReferencedObjects(api: PodApi, { directory }: FixtureOptions): void {
-  const put = (resource: string, kind: string, more: object, name = 'source') => {
+  const put = (resource: string, kind: string, fields: object, name = 'source') => {
     const metadata = ['PersistentVolume', 'Node'].includes(kind) ? { name } : { name, namespace: 'default' };
-    api.put(resource, { apiVersion: 'v1', kind, metadata, ...more });
+    api.put(resource, { apiVersion: 'v1', kind, metadata, ...fields });
   };
   put('configmaps', 'ConfigMap', { data: { key: '' } });
   put('clustertrustbundles', 'ClusterTrustBundle', { spec: { trustBundle: '' } });

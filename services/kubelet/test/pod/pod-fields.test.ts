@@ -57,8 +57,8 @@ const withoutEffect = [
   'WindowsSecurityContextOptions.runAsUserName',
 ];
 
-const container = (more: Partial<Container>): Partial<PodSpec> => ({
-  containers: [{ name: 'main', image: 'busybox', command: ['true'], ...more }],
+const container = (overrides: Partial<Container>): Partial<PodSpec> => ({
+  containers: [{ name: 'main', image: 'busybox', command: ['true'], ...overrides }],
 });
 const withVolume = (source: object): Partial<PodSpec> => ({
   volumes: [{ name: 'v', ...source }],

@@ -14,7 +14,7 @@ const failedExec = { exitCode: 1, output: 'no', timedOut: false };
 const mainStatus = (pod: Pod | undefined) => pod?.status?.containerStatuses?.[0];
 const conditionOf = (pod: Pod | undefined, type: string) =>
   pod?.status?.conditions?.find((condition) => condition.type === type);
-const container = (more: object = {}) => ({ name: 'main', image: 'web', ...more });
+const container = (overrides: object = {}) => ({ name: 'main', image: 'web', ...overrides });
 const exec = (command: string) => ({ exec: { command: [command] } });
 
 t.test('init containers run in sequence and sidecars keep running; then app containers start', async (t) => {

@@ -5,9 +5,9 @@ import { linuxResources } from '../../src/pod/containers/linux-config.js';
 import { virtualKubelet } from '../virtual-kubelet.js';
 
 /** Tests in-place resize (KEP-1287) in virtual time: allocated, actuated and reported resources. */
-const withRequests = (cpu: string, memory = '64Mi', more: object = {}) => ({
+const withRequests = (cpu: string, memory = '64Mi', overrides: object = {}) => ({
   containers: [
-    { name: 'main', image: 'web', resources: { requests: { cpu, memory }, limits: { memory } }, ...more },
+    { name: 'main', image: 'web', resources: { requests: { cpu, memory }, limits: { memory } }, ...overrides },
   ],
 });
 const mainStatus = (pod: Pod | undefined) => pod?.status?.containerStatuses?.[0];

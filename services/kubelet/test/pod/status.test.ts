@@ -45,7 +45,7 @@ const startedAndReady: Partial<ContainerView> = { started: true, ready: true };
 function status(
   inputPod: Pod,
   views: Readonly<Record<string, Partial<ContainerView>>>,
-  more: object = {},
+  overrides: object = {},
 ): PodStatus {
   const containers = new Map(
     Object.entries(views).map(([name, view]): [string, ContainerView] => [
@@ -53,7 +53,7 @@ function status(
       { runs: [], started: false, ready: false, ...view },
     ]),
   );
-  return podStatus(inputPod, { containers, podIp: '10.0.0.2', hostIp: '10.0.0.1', nowMs: msAt(30), ...more });
+  return podStatus(inputPod, { containers, podIp: '10.0.0.2', hostIp: '10.0.0.1', nowMs: msAt(30), ...overrides });
 }
 
 /** Formats one line per condition: `Ready=False ContainersNotReady: containers with unready status: [c]`. */
@@ -115,8 +115,8 @@ t.test('the status of a pod before any container has started', async (t) => {
 });
 
 t.test('in a cluster with both IP families, the status has both addresses', async (t) => {
-  const more = { additionalPodIps: ['fd00:1::2'], additionalHostIps: ['fd00:1::1'] };
-  const { podIP, podIPs, hostIPs } = status(makePod(), {}, more);
+  const overrides = { additionalPodIps: ['fd00:1::2'], additionalHostIps: ['fd00:1::1'] };
+  const { podIP, podIPs, hostIPs } = status(makePod(), {}, overrides);
   t.strictSame(
     [podIP, podIPs, hostIPs],
     ['10.0.0.2', [{ ip: '10.0.0.2' }, { ip: 'fd00:1::2' }], [{ ip: '10.0.0.1' }, { ip: 'fd00:1::1' }]],

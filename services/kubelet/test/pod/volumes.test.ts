@@ -331,8 +331,8 @@ t.test('PVCs of the local provisioner follow a moved or copied data folder', asy
   const pod = shellPod('web', '', {
     volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'disk' } }],
   });
-  const folderOf = async (name: string, more: object = {}) => {
-    const annotations = { 'pv.kubernetes.io/provisioned-by': 'kubelab.dev/local', ...more };
+  const folderOf = async (name: string, overrides: object = {}) => {
+    const annotations = { 'pv.kubernetes.io/provisioned-by': 'kubelab.dev/local', ...overrides };
     const spec = { hostPath: { path: `${directory}/old/${name}` } };
     sources.claims.set('disk', { spec: { volumeName: name }, status: { phase: 'Bound' } });
     sources.volumes.set(name, { metadata: { name, annotations }, spec });
@@ -392,12 +392,12 @@ t.test('modes of volumes do not depend on the umask', async (t) => {
 });
 
 t.test('subPath and subPathExpr cannot leave their volume', async (t) => {
-  const mount = (more: object): Container => ({
+  const mount = (overrides: object): Container => ({
     name: 'c',
-    volumeMounts: [{ name: 'v', mountPath: '/m', ...more }],
+    volumeMounts: [{ name: 'v', mountPath: '/m', ...overrides }],
   });
-  const mountsFor = (more: object, volume: object = { emptyDir: {} }) =>
-    mountsOf(mount(more), [{ name: 'v', ...volume }], new Map([['v', '/host']]), { POD: 'web' });
+  const mountsFor = (overrides: object, volume: object = { emptyDir: {} }) =>
+    mountsOf(mount(overrides), [{ name: 'v', ...volume }], new Map([['v', '/host']]), { POD: 'web' });
   for (const volume of [{ configMap: {} }, { secret: {} }, { downwardAPI: {} }, { projected: {} }])
     t.match(
       mountsFor({ readOnly: false }, volume),

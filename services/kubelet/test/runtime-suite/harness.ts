@@ -308,8 +308,8 @@ export async function textOf(stream: AsyncIterable<Uint8Array>): Promise<string>
 }
 
 /** Returns a container `main` that runs a script. */
-export function script(text: string, more: Partial<Container> = {}): Container {
-  return { name: 'main', command: ['sh', '-c', text], ...more };
+export function script(text: string, overrides: Partial<Container> = {}): Container {
+  return { name: 'main', command: ['sh', '-c', text], ...overrides };
 }
 
 export { world };

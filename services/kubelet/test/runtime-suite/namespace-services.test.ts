@@ -41,11 +41,11 @@ const udp: Partial<ProbeRequest> = { protocol: 'UDP' };
 async function untilResponds(
   { from, to }: { readonly from: Host; readonly to: string },
   responses: readonly string[],
-  more?: Partial<ProbeRequest>,
+  options?: Partial<ProbeRequest>,
 ): Promise<string> {
   const missing = new Set(responses);
   for (let count = 0; missing.size > 0 && count < 200; count += 1) {
-    const response = await from.request(to, more);
+    const response = await from.request(to, options);
     if (!responses.includes(response)) return response;
     missing.delete(response);
   }
@@ -188,12 +188,12 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
 
   await t.test('all endpoints respond, and see the address of the client', async (t) => {
     await apply([web], { web: [ipA, ipC] });
-    for (const more of [{}, udp]) {
+    for (const options of [{}, udp]) {
       const both = (client: string) => [`${ipA} ${client}`, `${ipC} ${client}`];
-      t.equal(await untilResponds({ from: b, to: serviceAddress }, both(of(ipB)), more), 'all', 'a pod');
-      t.equal(await untilResponds({ from: outside, to: nodePort1 }, both(addresses.outside), more), 'all');
-      t.equal(await untilResponds({ from: outside, to: nodePort2 }, both(addresses.outside), more), 'all');
-      const [, client = ''] = (await machine.request(serviceAddress, more)).split(' ');
+      t.equal(await untilResponds({ from: b, to: serviceAddress }, both(of(ipB)), options), 'all', 'a pod');
+      t.equal(await untilResponds({ from: outside, to: nodePort1 }, both(addresses.outside), options), 'all');
+      t.equal(await untilResponds({ from: outside, to: nodePort2 }, both(addresses.outside), options), 'all');
+      const [, client = ''] = (await machine.request(serviceAddress, options)).split(' ');
       t.ok([of('10.94.1.1'), of('10.94.2.1')].includes(client), `the node itself, as ${client}`);
     }
   });

@@ -24,7 +24,7 @@ export interface Host {
   readonly pid: number;
   /** Runs programs in the namespace. */
   readonly world: World;
-  request(to: string, more?: Partial<ProbeRequest>): Promise<string>;
+  request(to: string, overrides?: Partial<ProbeRequest>): Promise<string>;
 }
 
 const children: ChildProcess[] = [];
@@ -54,9 +54,9 @@ export async function startHost(name: string): Promise<Host> {
       command: 'nsenter',
       args: [...nsenterArgs, options.command, ...options.args],
     });
-  const request = async (to: string, more: Partial<ProbeRequest> = {}) => {
+  const request = async (to: string, overrides: Partial<ProbeRequest> = {}) => {
     const [, address = '', port = ''] = /^\[?([^\]]*)\]?:(\d+)$/.exec(to) ?? [];
-    child.send({ address, port: Number(port), protocol: 'TCP', waitMs: responseTimeoutMs, ...more });
+    child.send({ address, port: Number(port), protocol: 'TCP', waitMs: responseTimeoutMs, ...overrides });
     const [response] = await once(child, 'message');
     return String(response);
   };

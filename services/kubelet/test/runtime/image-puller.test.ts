@@ -5,7 +5,7 @@ import { credentialsHash } from '../../src/runtime/pull-records.js';
 import { main } from '../cluster.js';
 import { type VirtualKubelet, virtualKubelet } from '../virtual-kubelet.js';
 
-const image = (name: string, more: object = {}) => ({ containers: [{ name: 'main', image: name, ...more }] });
+const image = (name: string, overrides: object = {}) => ({ containers: [{ name: 'main', image: name, ...overrides }] });
 const waitingState = (kubelet: VirtualKubelet, name: string) => main(kubelet.pod(name))?.state?.waiting;
 
 /**

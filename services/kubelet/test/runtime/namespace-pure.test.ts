@@ -141,19 +141,19 @@ t.test('a user namespace with a single id is recognised', async (t) => {
 });
 
 t.test('a user namespace needs 65,536 ids for each pod; its address selects the range', async (t) => {
-  const makePod = (more: object): Pod => ({
+  const makePod = (overrides: object): Pod => ({
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name: 'a' },
-    spec: { hostUsers: false, containers: [], ...more },
+    spec: { hostUsers: false, containers: [], ...overrides },
   });
-  const config = (more: object, hostNetwork = false) => ({
+  const config = (overrides: object, hostNetwork = false) => ({
     name: 'a',
     namespace: 'default',
     uid: 'a',
     annotations: {},
     hostNetwork,
-    linux: linuxSandbox(makePod(more)),
+    linux: linuxSandbox(makePod(overrides)),
   });
   const fullIdCount = 2 ** 32 - 1;
   t.equal(refusalOfUserNamespace(config({}), fullIdCount), undefined);

@@ -33,7 +33,7 @@ const sandboxOf = (spec: object = {}) => ({
 const contextOf = (securityContext: Container['securityContext'] = {}) =>
   linuxContainer(shellPod('p', 'true'), { name: 'main', securityContext });
 
-function specOf(more: Partial<SpecInput> = {}) {
+function specOf(overrides: Partial<SpecInput> = {}) {
   const streams = { stdin: false, stdinOnce: false, tty: false };
   const commandConfig = { command: [], args: [], workingDir: undefined, envs: { A: 'pod' } };
   return ociSpec({
@@ -62,7 +62,7 @@ function specOf(more: Partial<SpecInput> = {}) {
     writableSysfs: false,
     needsNodev: false,
     hasSingleId: false,
-    ...more,
+    ...overrides,
   });
 }
 
@@ -76,8 +76,8 @@ t.test('the process has the image’s settings unless the pod replaces them', as
 });
 
 t.test('a container joins the Linux namespaces of its pod', async (t) => {
-  const namespacesFor = (spec: object, more: Partial<SpecInput> = {}) =>
-    specOf({ sandbox: sandboxOf(spec), ...more })
+  const namespacesFor = (spec: object, overrides: Partial<SpecInput> = {}) =>
+    specOf({ sandbox: sandboxOf(spec), ...overrides })
       .linux.namespaces.map(({ type, path }) => path ?? type)
       .join(' ');
   const podNamespaces = '/proc/7/ns/net /proc/7/ns/uts /proc/7/ns/ipc';
@@ -131,7 +131,7 @@ t.test('default capabilities, and the effect of add and drop', async (t) => {
 });
 
 t.test('volumes are mounted in order of depth, following symlinks in the image', async (t) => {
-  const mountsFor = (paths: readonly string[], more: Partial<VolumeMountsOptions> = {}) =>
+  const mountsFor = (paths: readonly string[], overrides: Partial<VolumeMountsOptions> = {}) =>
     volumeMounts({
       directory: '/c',
       sandboxDirectory: '/pod',
@@ -143,7 +143,7 @@ t.test('volumes are mounted in order of depth, following symlinks in the image',
       imageVolumes: [],
       shm: undefined,
       hasOwnUsers: false,
-      ...more,
+      ...overrides,
     })
       .mounts.filter(({ source }) => !source.startsWith('/pod/'))
       .map(({ source, destination }) => `${source}:${destination}`);
@@ -161,8 +161,8 @@ t.test('volumes are mounted in order of depth, following symlinks in the image',
 });
 
 t.test('sysctls that affect the host are rejected, and pod sysctls override the defaults', async (t) => {
-  const sandboxWithSysctl = (name: string, more: object = {}) =>
-    sandboxOf({ securityContext: { sysctls: [{ name, value: '5' }] }, ...more });
+  const sandboxWithSysctl = (name: string, overrides: object = {}) =>
+    sandboxOf({ securityContext: { sysctls: [{ name, value: '5' }] }, ...overrides });
   const portStartSysctl = 'net.ipv4.ip_unprivileged_port_start';
   t.equal(refusalOfSysctls(sandboxWithSysctl(portStartSysctl)), undefined);
   for (const pod of [

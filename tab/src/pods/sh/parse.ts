@@ -234,8 +234,8 @@ class Parser {
   }
 
   #countingLoop(): Command {
-    const [start, condition, step, ...more] = this.#wordParser.arithmeticText().split(';');
-    if (start === undefined || condition === undefined || step === undefined || more.length > 0) {
+    const [start, condition, step, ...extraClauses] = this.#wordParser.arithmeticText().split(';');
+    if (start === undefined || condition === undefined || step === undefined || extraClauses.length > 0) {
       throw new ProgramError('syntax error: for ((...)) needs three expressions', 2);
     }
     return {

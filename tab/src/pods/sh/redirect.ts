@@ -11,8 +11,8 @@ export async function expandTarget({ operator, target }: Redirect, shell: Expans
 }
 
 /** Returns the task with one of its streams replaced. Throws ProgramError if the file cannot be opened. */
-export function redirected(task: Task, operator: string, [target, ...more]: readonly string[]): Task {
-  if (target === undefined || more.length > 0) throw new ProgramError('ambiguous redirect');
+export function redirected(task: Task, operator: string, [target, ...extraTargets]: readonly string[]): Task {
+  if (target === undefined || extraTargets.length > 0) throw new ProgramError('ambiguous redirect');
   if (operator === '<<<') return { ...task, stdin: Pipe.of(`${target}\n`) };
   if (operator.startsWith('<<')) return { ...task, stdin: Pipe.of(target) };
   if (/^\/dev\/(tcp|udp)\//.test(target)) throw new UnsupportedError('/dev/tcp and /dev/udp; use nc');

@@ -33,8 +33,8 @@ export const cp: TabVerb = {
   usage: '(PATH [NAMESPACE/]POD:PATH | [NAMESPACE/]POD:PATH PATH)',
   flags: ['-c, --container=NAME'],
   async run(kubectl, task) {
-    const [from, to, more] = kubectl.args.positionals.map((word) => parseLocation(kubectl, task, word));
-    if (!from?.path || !to?.path || more) throw new KubectlError('source and destination are required');
+    const [from, to, extraLocation] = kubectl.args.positionals.map((word) => parseLocation(kubectl, task, word));
+    if (!from?.path || !to?.path || extraLocation) throw new KubectlError('source and destination are required');
     if (from.isLocal === to.isLocal)
       throw new KubectlError(
         `one of src or dest must be a ${from.isLocal ? 'remote' : 'local'} file specification`,

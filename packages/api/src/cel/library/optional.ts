@@ -82,8 +82,8 @@ export const optionalLibrary: Library = [
   declare('cel.@mapInsert(map<A, B>, A, B): map<A, B>', (map: EntryMap, key: Value, value: Value) =>
     insertEntry(map, key, value),
   ),
-  declare('cel.@mapInsert(map<A, B>, map<A, B>): map<A, B>', (map: EntryMap, more: MapValue) => {
-    for (const key of more.keys()) insertEntry(map, key, more.get(key) ?? null);
+  declare('cel.@mapInsert(map<A, B>, map<A, B>): map<A, B>', (map: EntryMap, entries: MapValue) => {
+    for (const key of entries.keys()) insertEntry(map, key, entries.get(key) ?? null);
     return map;
   }),
 ];

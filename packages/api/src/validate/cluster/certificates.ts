@@ -56,8 +56,8 @@ function conditionsOfType(request: CertificateSigningRequest | undefined, condit
 }
 
 export function checkSigner(signer: Cursor<string>): void {
-  const [domain = '', path, ...more] = signer.text.split('/');
-  if (path === undefined || more.length > 0) {
+  const [domain = '', path, ...extraSegments] = signer.text.split('/');
+  if (path === undefined || extraSegments.length > 0) {
     signer.invalid("must be a fully qualified domain and path of the form 'example.com/signer-name'");
     return;
   }

@@ -61,8 +61,8 @@ export function checkPoolName(name: Cursor<string>): void {
 
 /** Checks the name of an attribute or a capacity, which may have a domain. */
 export function checkAttributeName(name: Cursor<string>): void {
-  const [id = '', domain, ...more] = name.text.split('/').reverse();
-  if (more.length > 0) return;
+  const [id = '', domain, ...extraSegments] = name.text.split('/').reverse();
+  if (extraSegments.length > 0) return;
   if (domain === '') name.required('the domain must not be empty');
   else if (domain !== undefined) checkDriverName(name.holding(domain));
   if (id === '') name.required(domain === undefined ? 'name required' : 'the name must not be empty');

@@ -11,10 +11,10 @@ const netBiosDomain = /^[^\\/:*?"<>|.][^\\/:*?"<>|]{0,14}$/;
 const dnsDomain = /^[a-z\d]([a-z\d-]{0,61}[a-z\d])?(\.[a-z\d]([a-z\d-]{0,61}[a-z\d])?)*$/i;
 
 const windowsUser: Format = (name) => {
-  const [user = '', domain, ...more] = name.split('\\').reverse();
+  const [user = '', domain, ...extraParts] = name.split('\\').reverse();
   if (name === '') return ['runAsUserName cannot be an empty string'];
   if (/\p{Cc}/u.test(name)) return ['runAsUserName cannot contain control characters'];
-  if (more.length > 0) return ['runAsUserName cannot contain more than one backslash'];
+  if (extraParts.length > 0) return ['runAsUserName cannot contain more than one backslash'];
   const rules = [
     [(domain ?? '').length >= 256, 'Domain length must be under 256 characters'],
     [

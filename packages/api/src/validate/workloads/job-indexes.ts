@@ -7,8 +7,8 @@ function parseIndexes(text: string, completions: number): Interval[] | string {
   const intervals: Interval[] = [];
   let last = -1;
   for (const part of text.split(',')) {
-    const [low = '', high, ...more] = part.split('-');
-    if (more.length > 0)
+    const [low = '', high, ...extraParts] = part.split('-');
+    if (extraParts.length > 0)
       return `the fragment "${part}" violates the requirement that an index interval can have at most two parts separated by '-'`;
     for (const bound of [low, ...(high === undefined ? [] : [high])])
       if (!/^\d+$/.test(bound)) return `cannot convert string to integer for index: "${bound}"`;

@@ -155,7 +155,7 @@ async function validateNamespaceLabels(
     `existing pods in namespace "${name}" violate the new PodSecurity enforce level "${policy.level}:${policy.version}"`,
   );
   for (const [reasons, [firstPod = '', ...otherPods]] of podsByViolation) {
-    const more = otherPods.length === 1 ? ' (and 1 other pod)' : ` (and ${otherPods.length} other pods)`;
-    scope.warn(`${firstPod}${otherPods.length === 0 ? '' : more}: ${reasons}`);
+    const otherPodsSuffix = otherPods.length === 1 ? ' (and 1 other pod)' : ` (and ${otherPods.length} other pods)`;
+    scope.warn(`${firstPod}${otherPods.length === 0 ? '' : otherPodsSuffix}: ${reasons}`);
   }
 }

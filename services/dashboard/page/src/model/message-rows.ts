@@ -11,10 +11,10 @@ const rowsMax = 80;
  */
 export function withMessages(
   existingMessages: readonly ListedMessage[],
-  more: readonly ListedMessage[],
+  newMessages: readonly ListedMessage[],
 ): ListedMessage[] {
   const seen = new Set<string | number>();
-  return [...more, ...existingMessages]
+  return [...newMessages, ...existingMessages]
     .sort((a, b) => b.timeMs - a.timeMs || b.id - a.id)
     .filter((message) => {
       const identity = isRoutineMessage(message) ? `${message.from} ${message.kind}` : message.id;

@@ -12,11 +12,11 @@ const entriesMax = 10;
 export function revealRaftMessage({ from: _from, to: _to, ...message }: RaftMessage): object {
   if (message.type !== 'appendEntries') return message;
   const { entries, ...fields } = message;
-  const more = entries.length > entriesMax ? [`(${entries.length - entriesMax} more)`] : [];
+  const truncationNote = entries.length > entriesMax ? [`(${entries.length - entriesMax} more)`] : [];
   return {
     ...fields,
     lastIndex: fields.prevIndex + entries.length,
-    entries: [...entries.slice(0, entriesMax).map(revealEntry), ...more],
+    entries: [...entries.slice(0, entriesMax).map(revealEntry), ...truncationNote],
   };
 }
 

@@ -134,9 +134,9 @@ export class RaftClock {
     if (nowMs < this.#extendedUntilMs) return true;
     const leftMs = extraTimeoutsMax * this.#options.electionTimeoutMs - this.#extraWaitMs;
     if (this.#lateMs < lateThresholdMs || leftMs <= 0) return false;
-    const moreMs = Math.min(leftMs, timeoutFactor * this.#lateMs);
-    this.#extraWaitMs += moreMs;
-    this.#extendedUntilMs = nowMs + moreMs;
+    const extensionMs = Math.min(leftMs, timeoutFactor * this.#lateMs);
+    this.#extraWaitMs += extensionMs;
+    this.#extendedUntilMs = nowMs + extensionMs;
     return true;
   }
 

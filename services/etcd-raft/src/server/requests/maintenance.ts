@@ -148,8 +148,8 @@ export class Quota {
     return this.isExceeded(requestBytes + putOverheadBytes) && mayPut(request);
   }
 
-  isExceeded(moreBytes: number): boolean {
-    return this.#dependencies.state.store.bytes + moreBytes > this.#bytesMax;
+  isExceeded(extraBytes: number): boolean {
+    return this.#dependencies.state.store.bytes + extraBytes > this.#bytesMax;
   }
 
   /** Raises the alarm if necessary, then rejects with noSpace. */

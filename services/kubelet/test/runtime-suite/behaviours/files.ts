@@ -26,8 +26,8 @@ export const files: readonly Behaviour[] = [
   {
     name: 'command and args replace those of the image, whose environment stays',
     run: async (node) => {
-      const createGreetingPod = (name: string, more: object) =>
-        create(node, name, { ...neverRestart, containers: [{ name: 'main', image: 'greeting', ...more }] });
+      const createGreetingPod = (name: string, overrides: object) =>
+        create(node, name, { ...neverRestart, containers: [{ name: 'main', image: 'greeting', ...overrides }] });
       const args = createGreetingPod('args', {
         args: ['a b', '$(X)', '$$(X)'],
         env: [{ name: 'X', value: 'one' }],

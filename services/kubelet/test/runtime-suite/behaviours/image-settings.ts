@@ -39,12 +39,12 @@ export const imageSettings: readonly Behaviour[] = [
       const scriptText = 'cat /image/data/seed /part/seed; touch /part/x 2>&1; grep " /image " /proc/mounts';
       const pod = withImageVolume(node, 'of-image', 'app', script(scriptText, mounts('/part', 'opt/data')));
       assert.match(await pod.output(), /^(of the image\n){2}.*Read-only file system\n.* ro,.*nodev/);
-      for (const [name, reference, more, event] of [
+      for (const [name, reference, overrides, event] of [
         ['image-lacks', 'app', mounts('/part', 'var/run'), /"var\/run" is not a folder of the image/],
         ['image-absent', 'absent', {}, /Failed to pull image "absent"/],
         ['image-nested', 'app', mounts('/image/new', 'data'), /Failed .*\/image\/new|read-only/i],
       ] as const) {
-        const failing = withImageVolume(node, name, reference, script('true', more));
+        const failing = withImageVolume(node, name, reference, script('true', overrides));
         await failing.until(String(event), () => event.test(failing.events().join('\n')));
       }
     },

@@ -269,8 +269,8 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
   {
     name: 'termination messages: from the file, or with FallbackToLogsOnError from the end of the log',
     run: async (node) => {
-      const createPod = (name: string, text: string, more = {}) =>
-        create(node, name, { ...neverRestart, containers: [script(text, more)] });
+      const createPod = (name: string, text: string, overrides = {}) =>
+        create(node, name, { ...neverRestart, containers: [script(text, overrides)] });
       const file = createPod('message', 'echo why >/dev/termination-log; exit 1');
       const customPathPod = createPod('message-elsewhere', 'echo there >/tmp/said; exit 0', {
         terminationMessagePath: '/tmp/said',

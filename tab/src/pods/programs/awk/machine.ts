@@ -97,8 +97,8 @@ export class Machine {
       case 'regex':
         return Number(compileRegex(expression.text).test(this.#evaluateText(wholeRecord)));
       case 'group': {
-        const [item, ...more] = expression.items;
-        if (item === undefined || more.length > 0)
+        const [item, ...extraItems] = expression.items;
+        if (item === undefined || extraItems.length > 0)
           throw new UnsupportedError('a list in parentheses as a value');
         return this.#evaluate(item);
       }

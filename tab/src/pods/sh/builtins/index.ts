@@ -41,9 +41,9 @@ export const unsupportedBuiltins: ReadonlySet<string> = new Set([
 /** Builtins of bash that are implemented as ordinary programs, because they need no shell state. */
 const builtinPrograms = ['echo', 'printf', 'test', '[', 'true', 'false', 'pwd'];
 
-const source: Builtin = (task, [name, ...more], shell) => {
+const source: Builtin = (task, [name, ...extraArgs], shell) => {
   if (name === undefined) throw new ProgramError('source: specify a file', 2);
-  if (more.length > 0) throw new UnsupportedError('arguments for a sourced file');
+  if (extraArgs.length > 0) throw new UnsupportedError('arguments for a sourced file');
   return shell.evaluate(task, readFile(task, name), { canReturn: true });
 };
 
@@ -98,8 +98,8 @@ const exec: Builtin = async (task, args) => {
 };
 
 const cd: Builtin = (task, args) => {
-  const [folder = task.env.get('HOME') ?? '/', ...more] = new Options(args, '').positionals;
-  if (more.length > 0) throw new ProgramError('cd: too many arguments');
+  const [folder = task.env.get('HOME') ?? '/', ...extraArgs] = new Options(args, '').positionals;
+  if (extraArgs.length > 0) throw new ProgramError('cd: too many arguments');
   const target = folder === '-' ? task.env.get('OLDPWD') : folder;
   if (target === undefined) throw new ProgramError('cd: OLDPWD not set');
   const path = pathOf(task, target);

@@ -56,9 +56,9 @@ const set: Builtin = (_task, args, { state }) => {
   return 0;
 };
 
-const shift: Builtin = (_task, [count = '1', ...more], { state }) => {
-  if (!/^\d+$/.test(count) || more.length > 0)
-    throw new UnsupportedError(`shift ${[count, ...more].join(' ')}`);
+const shift: Builtin = (_task, [count = '1', ...extraArgs], { state }) => {
+  if (!/^\d+$/.test(count) || extraArgs.length > 0)
+    throw new UnsupportedError(`shift ${[count, ...extraArgs].join(' ')}`);
   if (Number(count) >= state.args.length) return 1;
   state.args = state.args.toSpliced(1, Number(count));
   return 0;

@@ -22,8 +22,8 @@ function useMessages(edge: readonly [string, string], isFrozen: () => boolean): 
   const shown = useSignal<readonly ListedMessage[]>([]);
   useEffect(() => {
     let receivedMessages = shown.peek();
-    const stop = watchEdge(edge, (more) => {
-      receivedMessages = withMessages(receivedMessages, more);
+    const stop = watchEdge(edge, (newMessages) => {
+      receivedMessages = withMessages(receivedMessages, newMessages);
     });
     const timer = setInterval(() => {
       if (!isFrozen() || shown.peek().length === 0) shown.value = receivedMessages;

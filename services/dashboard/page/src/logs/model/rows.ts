@@ -51,22 +51,22 @@ export class LogRows {
   addOlder({ lines, gaps, older }: LogResponse): void {
     const fromMs = older === undefined ? 0 : (lines[0]?.timeMs ?? Number.POSITIVE_INFINITY);
     const unshown = [...this.#seen.add(gaps), ...this.#earlierGaps].sort((a, b) => a.timeMs - b.timeMs);
-    const more = withGaps(
+    const newRows = withGaps(
       lines,
       unshown.filter(({ timeMs }) => timeMs >= fromMs),
     );
     this.#earlierGaps = unshown.filter(({ timeMs }) => timeMs < fromMs);
-    this.#rows = [...more, ...this.#rows];
-    this.#firstNumber -= more.length;
+    this.#rows = [...newRows, ...this.#rows];
+    this.#firstNumber -= newRows.length;
     this.#older = older;
   }
 
   /** Returns whether there are new rows. */
   addNewer({ lines, gaps }: LogResponse): boolean {
-    const more = withGaps(lines, this.#seen.add(gaps));
-    if (more.length === 0) return false;
-    const dropped = Math.max(0, this.#rows.length + more.length - this.#max);
-    this.#rows = [...this.#rows, ...more].slice(dropped);
+    const newRows = withGaps(lines, this.#seen.add(gaps));
+    if (newRows.length === 0) return false;
+    const dropped = Math.max(0, this.#rows.length + newRows.length - this.#max);
+    this.#rows = [...this.#rows, ...newRows].slice(dropped);
     this.#firstNumber += dropped;
     this.#hasDropped ||= dropped > 0;
     return true;

@@ -152,7 +152,7 @@ function ChangeBrowser({ scope }: { readonly scope: ChangeQuery }) {
 }
 
 /** Shows how far back the history and the shown changes reach, and what is missing. */
-function HistoryCoverage({ page: { changes, more, oldestMs, gaps } }: { readonly page: ChangeList }) {
+function HistoryCoverage({ page: { changes, more: omittedCount, oldestMs, gaps } }: { readonly page: ChangeList }) {
   const dropped = gaps.reduce((sum, { count }) => sum + count, 0);
   const older = () => setQuery({ until: String(Math.ceil(changes[0]?.timeMs ?? 0)), at: '' });
   return (
@@ -163,7 +163,7 @@ function HistoryCoverage({ page: { changes, more, oldestMs, gaps } }: { readonly
       {dropped === 0
         ? ''
         : `The apiservers have dropped ${countText(dropped)} changes before they were stored. `}
-      {more === 0 ? null : (
+      {omittedCount === 0 ? null : (
         <>
           {countText(changes.length)} changes are loaded.{' '}
           <button type="button" class="button button-small" onClick={older}>

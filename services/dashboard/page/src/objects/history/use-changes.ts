@@ -26,8 +26,8 @@ export function useChanges(query: ChangeQuery) {
           unmounted.signal,
         );
         const mergedChanges = mergeChanges(loaded?.changes ?? [], response.changes, Number.POSITIVE_INFINITY);
-        const more = (loaded?.more ?? 0) + response.more + Math.max(0, mergedChanges.length - changesMax);
-        loaded = { ...response, changes: mergedChanges.slice(-changesMax), more };
+        const omittedCount = (loaded?.more ?? 0) + response.more + Math.max(0, mergedChanges.length - changesMax);
+        loaded = { ...response, changes: mergedChanges.slice(-changesMax), more: omittedCount };
         setPage(loaded);
         setError(undefined);
       } catch (failure) {

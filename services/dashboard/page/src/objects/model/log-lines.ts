@@ -61,13 +61,13 @@ export class LogLines {
   }
 
   push(chunk: string): void {
-    const more: LogLine[] = [];
+    const newLines: LogLine[] = [];
     const parts = `${this.#rest}${chunk}`.split('\n');
     const rest = parts.pop() ?? '';
-    for (const part of parts) this.#add(more, this.#splitLongLine(more, part));
-    this.#rest = this.#splitLongLine(more, rest);
-    if (more.length === 0) return;
-    const allLines = this.#lines.concat(more);
+    for (const part of parts) this.#add(newLines, this.#splitLongLine(newLines, part));
+    this.#rest = this.#splitLongLine(newLines, rest);
+    if (newLines.length === 0) return;
+    const allLines = this.#lines.concat(newLines);
     this.#lines = allLines.length > this.#max ? allLines.slice(allLines.length - this.#max) : allLines;
   }
 

@@ -125,8 +125,8 @@ export function whyMatrix(decision: Decision): Matrix {
     })),
   );
   const unnamedRejections = decision.refused
-    .filter(({ more }) => more > 0)
-    .map(({ plugin, reasons, more }) => ({ plugin, reasons, nodes: more }));
+    .filter(({ more: unnamedCount }) => unnamedCount > 0)
+    .map(({ plugin, reasons, more: unnamedCount }) => ({ plugin, reasons, nodes: unnamedCount }));
   return { columns, rows: [...unscored, ...scored, ...refused], unnamedRejections };
 }
 

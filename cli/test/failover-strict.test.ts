@@ -29,10 +29,10 @@ async function runStrictCase(fault: string, model: ApplicationModel = {}) {
   const { kind = 'DaemonSet', fails, restartsAgain, container = {}, nodes = 4 } = model;
   const injections: Injection[] = [];
   const holds = (condition: ApplicationModel['fails'], tick: number): boolean => {
-    const last = injections.findLast(({ fromTick }) => fromTick <= tick);
-    if (last === undefined || condition === undefined) return false;
-    const sinceHealing = (tick - last.toTick) / 10;
-    return condition({ ...last, age: (tick - last.fromTick) / 10, isActive: sinceHealing < 0, sinceHealing });
+    const lastInjection = injections.findLast(({ fromTick }) => fromTick <= tick);
+    if (lastInjection === undefined || condition === undefined) return false;
+    const sinceHealing = (tick - lastInjection.toTick) / 10;
+    return condition({ ...lastInjection, age: (tick - lastInjection.fromTick) / 10, isActive: sinceHealing < 0, sinceHealing });
   };
   const counts = [
     'readyReplicas',

@@ -23,7 +23,7 @@ export interface RequestTarget {
 
 const waitLimitMs = 30_000;
 const pollMsMin = 30;
-const pollLastMs = 500;
+const pollMsMax = 500;
 
 /**
  * The fixture of one conformance check: a separate namespace, and an API client whose methods throw a
@@ -172,16 +172,16 @@ export class Lab {
     limitMs = waitLimitMs,
     target: RequestTarget = {},
   ): Promise<ApiObject> {
-    let last: ApiObject | undefined;
+    let latestObject: ApiObject | undefined;
     await this.wait(
       async () => {
-        last = await this.read(plural, name, target);
-        return difference(last, pattern);
+        latestObject = await this.read(plural, name, target);
+        return difference(latestObject, pattern);
       },
       `${plural} ${name}`,
       limitMs,
     );
-    return last as ApiObject;
+    return latestObject as ApiObject;
   }
 
   /** Waits until the list's items match `pattern` (a list, or a function of the items), and returns them. */
@@ -230,7 +230,7 @@ export class Lab {
     limitMs = waitLimitMs,
   ): Promise<void> {
     const endMs = performance.now() + limitMs;
-    for (let pauseMs = pollMsMin; ; pauseMs = Math.min(pauseMs * 1.5, pollLastMs)) {
+    for (let pauseMs = pollMsMin; ; pauseMs = Math.min(pauseMs * 1.5, pollMsMax)) {
       const problem = await check().catch((error: unknown) => {
         if (error instanceof Refusal) return error.message;
         throw error;

@@ -14,23 +14,23 @@ const faults: readonly {
   readonly args: readonly string[];
   readonly text: RegExp;
   /** The fault stays active until it is healed. */
-  readonly lasts: boolean;
+  readonly needsHealing: boolean;
 }[] = [
-  { args: ['kill', 'leader'], text: /kill leader/, lasts: false },
-  { args: ['restart', 'active', 'scheduler'], text: /restart/, lasts: false },
-  { args: ['pause', 'apiserver-1'], text: /pause apiserver-1/, lasts: true },
-  { args: ['stop', 'controller-manager-0'], text: /stop controller-manager-0/, lasts: true },
-  { args: ['partition', 'etcd-raft-0', '/', 'etcd-raft-1,etcd-raft-2'], text: /partition/, lasts: true },
-  { args: ['link', 'etcd-raft-0', '*', '--drop', 'AppendEntries'], text: /AppendEntries/, lasts: true },
+  { args: ['kill', 'leader'], text: /kill leader/, needsHealing: false },
+  { args: ['restart', 'active', 'scheduler'], text: /restart/, needsHealing: false },
+  { args: ['pause', 'apiserver-1'], text: /pause apiserver-1/, needsHealing: true },
+  { args: ['stop', 'controller-manager-0'], text: /stop controller-manager-0/, needsHealing: true },
+  { args: ['partition', 'etcd-raft-0', '/', 'etcd-raft-1,etcd-raft-2'], text: /partition/, needsHealing: true },
+  { args: ['link', 'etcd-raft-0', '*', '--drop', 'AppendEntries'], text: /AppendEntries/, needsHealing: true },
   {
     args: ['link', 'apiserver-0', 'etcd-raft-1', '--delay', '50ms', '--jitter', '20ms'],
     text: /50/,
-    lasts: true,
+    needsHealing: true,
   },
-  { args: ['disk', 'etcd-raft-1', '--fsync-delay', '50ms'], text: /fsync|sync/, lasts: true },
-  { args: ['disk', 'etcd-raft-2', '--full'], text: /full/, lasts: true },
-  { args: ['clock', 'etcd-raft-1', '--skew', '10s'], text: /10/, lasts: true },
-  { args: ['pod', 'default/app=echo', '--count', '1'], text: /echo/, lasts: false },
+  { args: ['disk', 'etcd-raft-1', '--fsync-delay', '50ms'], text: /fsync|sync/, needsHealing: true },
+  { args: ['disk', 'etcd-raft-2', '--full'], text: /full/, needsHealing: true },
+  { args: ['clock', 'etcd-raft-1', '--skew', '10s'], text: /10/, needsHealing: true },
+  { args: ['pod', 'default/app=echo', '--count', '1'], text: /echo/, needsHealing: false },
 ];
 
 /**
@@ -40,14 +40,14 @@ const faults: readonly {
 const chosen = faults.filter(({ args: [kind] }) => !isBrief || kind === 'stop');
 
 const commandTests = chosen.map(
-  ({ args, text, lasts }): ClusterTest => ({
+  ({ args, text, needsHealing }): ClusterTest => ({
     title: `chaos inject ${args.join(' ')}`,
     run: async (t, cluster) => {
       const { kubelab, kubectl } = cluster;
       const injected = await kubelab('chaos', 'inject', ...args);
       const id = /\b(f\d+):/.exec(injected)?.[1] ?? '';
       // Faults that need no healing end when the affected component is back.
-      const state = lasts ? 'active' : 'healed';
+      const state = needsHealing ? 'active' : 'healed';
       const find = async () => {
         const listed: { id: string; state: string; text: string }[] = JSON.parse(
           await kubelab('chaos', 'list', '-o', 'json'),
@@ -55,7 +55,7 @@ const commandTests = chosen.map(
         return listed.find((fault) => fault.id === id && fault.state === state);
       };
       t.match((await until(`'${injected}' is ${state}`, find, { timeoutMs: waitTimeoutMs })).text, text);
-      if (lasts) t.match(await kubelab('chaos', 'heal', id), /healed/);
+      if (needsHealing) t.match(await kubelab('chaos', 'heal', id), /healed/);
       await cluster.untilReady();
       await untilEchoRuns(cluster);
       const write = async () => {

@@ -101,9 +101,9 @@ export async function startRealControlPlane(
   const isReady = async () =>
     (await client.transport.request({ method: 'GET', path: '/readyz' })).code === 200;
   await until('kube-apiserver is ready', isReady, { timeoutMs: 120_000 }).catch(async (error: Error) => {
-    const last = output().slice(-2_000);
+    const logTail = output().slice(-2_000);
     await stop();
-    throw new Error(`${error.message}\n${last}`);
+    throw new Error(`${error.message}\n${logTail}`);
   });
   const startServer = async (name: Exclude<Server, 'kube-apiserver'>, extraFlags: readonly string[]) => {
     const common = [`--kubeconfig=${kubeconfigOf(`system:${name}`)}`, '--secure-port=0'];

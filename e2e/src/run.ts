@@ -105,18 +105,18 @@ export async function until<T>(
   options: { timeoutMs: number; everyMs?: number },
 ): Promise<T> {
   const startedMs = performance.now();
-  let last: unknown = 'nothing';
+  let lastError: unknown = 'nothing';
   for (;;) {
     const probedMs = performance.now();
     try {
       const result = await probe();
       if (result !== undefined && result !== false) return result;
     } catch (error) {
-      last = error instanceof Error ? error.message : error;
+      lastError = error instanceof Error ? error.message : error;
     }
     if (performance.now() - startedMs > options.timeoutMs) {
       throw new Error(
-        `timed out after ${options.timeoutMs} ms waiting until ${what}; last error: ${String(last)}`,
+        `timed out after ${options.timeoutMs} ms waiting until ${what}; last error: ${String(lastError)}`,
       );
     }
     const pauseMs = Math.min(2 * (performance.now() - probedMs), pauseMaxMs);

@@ -58,13 +58,13 @@ export function transcriptShell(options: {
   };
   const runStep = async (step: Step): Promise<Outcome> => {
     if (!step.eventually) return runOnce(step);
-    let last = await runOnce(step);
+    let lastOutcome = await runOnce(step);
     const probe = async () => {
-      if (last.wrong !== undefined) last = await runOnce(step);
-      return last.wrong === undefined;
+      if (lastOutcome.wrong !== undefined) lastOutcome = await runOnce(step);
+      return lastOutcome.wrong === undefined;
     };
     await until(step.command, probe, { timeoutMs: eventuallyMs, everyMs: 200 }).catch(() => undefined);
-    return last;
+    return lastOutcome;
   };
   const minor = kubectlMinor(options.path);
   return {

@@ -42,7 +42,7 @@ export function parseTranscript(text: string): Step[] {
   let expected: string[] = [];
   text.split('\n').forEach((line, index) => {
     const commandMatch = /^\$(~?)(?:\[([\d.]*)([+-]?)([\d.]*)\])? (.*)$/.exec(line);
-    const last = steps.at(-1);
+    const lastStep = steps.at(-1);
     if (commandMatch !== null) {
       const [, mark, first = '', sign = '', second = '', command = ''] = commandMatch;
       expected = [];
@@ -53,9 +53,9 @@ export function parseTranscript(text: string): Step[] {
         eventually: mark === '~',
         versions: versionRange({ first, sign, second }),
       });
-    } else if (last !== undefined && expected.length === 0 && /^>( |$)/.test(line)) {
-      last.command += `\n${line.slice(2)}`;
-    } else if (last !== undefined && !/^##( |$)/.test(line)) expected.push(line);
+    } else if (lastStep !== undefined && expected.length === 0 && /^>( |$)/.test(line)) {
+      lastStep.command += `\n${line.slice(2)}`;
+    } else if (lastStep !== undefined && !/^##( |$)/.test(line)) expected.push(line);
   });
   return steps.map((step) => ({ ...step, expected: withoutTrailingBlanks(step.expected) }));
 }

@@ -133,9 +133,9 @@ async function assertNginx(t: Test, session: Session): Promise<void> {
 
 async function assertLister(t: Test, { kubectl }: Session): Promise<void> {
   const podArgs = ['--namespace=restricted', 'pod/lister'];
-  const lastPhase = async () =>
+  const terminalPhase = async () =>
     /Succeeded|Failed/.exec(await kubectl('get', ...podArgs, '-o=jsonpath={.status.phase}'))?.[0];
-  t.equal(await until('the restricted pod ends', lastPhase, { timeoutMs }), 'Succeeded');
+  t.equal(await until('the restricted pod ends', terminalPhase, { timeoutMs }), 'Succeeded');
   const logs = await kubectl('logs', ...podArgs);
   t.match(logs, /^100\n.*CapBnd:\s+0+\n.*NoNewPrivs:\s+1\nSeccomp:\s+2\n/s, 'the pod is restricted');
   t.match(logs, /"kind": ?"PodList".*"name": ?"lister"/s, 'the pod can list pods');

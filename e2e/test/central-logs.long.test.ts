@@ -66,12 +66,12 @@ async function queryLogLines(query: object, history = admin): Promise<string[]> 
   return response.lines.map(({ text }) => text);
 }
 
-function untilLine(query: LogQuery, last: string): Promise<string[]> {
+function untilLine(query: LogQuery, expectedLine: string): Promise<string[]> {
   return until(
-    `the line "${last}" is stored`,
+    `the line "${expectedLine}" is stored`,
     async () => {
       const lines = await queryLogLines(query);
-      return lines.includes(last) && lines;
+      return lines.includes(expectedLine) && lines;
     },
     waitOptions,
   );

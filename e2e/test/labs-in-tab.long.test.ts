@@ -141,10 +141,10 @@ async function runAs(commonName: string, method: string, head: object): Promise<
   const addresses = [components['chaos-0'] ?? []].flat();
   const engine = dialWire(wire, { addresses, tls: { ...tls, identity }, to: 'chaos-0' });
   const follow = async () => {
-    let last = '';
+    let lastEvent = '';
     for await (const event of engine.openStream(method, { head, payload: noBytes }))
-      last = JSON.stringify(event.head);
-    return last;
+      lastEvent = JSON.stringify(event.head);
+    return lastEvent;
   };
   return runUntilSettled(
     simulation,

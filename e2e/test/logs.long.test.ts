@@ -99,8 +99,8 @@ t.test('the dashboard shows, searches and follows lines, and selects a period', 
 
   await open('#/logs?namespace=default&pod=counter');
   await page.locator('.l-text', { hasText: /^\d+$/ }).first().waitFor();
-  const last = Number(await rows.last().textContent());
-  await page.locator('.l-text', { hasText: new RegExp(`^${last + 3}$`) }).waitFor();
+  const lastNumber = Number(await rows.last().textContent());
+  await page.locator('.l-text', { hasText: new RegExp(`^${lastNumber + 3}$`) }).waitFor();
 
   await open(`#/logs?traceId=${traceId}`);
   await page.locator('.l-trace').click();

@@ -19,9 +19,9 @@ export function oldestFirst<T extends EventFields>(events: readonly T[]): T[] {
 /** Formats an Event's age as `5s`, or as `5s (x3 over 2m)` for an Event that recurs. */
 export function eventAge(event: EventFields, nowMs: number): string {
   const count = event.series?.count ?? event.count ?? 1;
-  const last = formatAge(nowMs - lastSeenMs(event));
+  const lastSeenAge = formatAge(nowMs - lastSeenMs(event));
   const firstSeenAge = formatAge(
     nowMs - Date.parse(event.eventTime ?? event.firstTimestamp ?? event.lastTimestamp ?? ''),
   );
-  return count > 1 ? `${last} (x${count} over ${firstSeenAge})` : firstSeenAge;
+  return count > 1 ? `${lastSeenAge} (x${count} over ${firstSeenAge})` : firstSeenAge;
 }

@@ -67,7 +67,7 @@ function addFile({ structs, aliases, groups }, packagePath, text) {
  */
 function qualifier(packagePath, text) {
   const lines = [...text.matchAll(/^(?:import |\t)(\w+ )?"(k8s\.io\/.*?(\w+))"/gm)];
-  const imports = new Map(lines.map(([, alias, path, last]) => [alias?.trim() ?? last, dotted(path)]));
+  const imports = new Map(lines.map(([, alias, path, packageName]) => [alias?.trim() ?? packageName, dotted(path)]));
   return (type) =>
     type
       .replace(/map\[[\w.]+\]/g, '{}')

@@ -106,11 +106,11 @@ const sample = async () => {
 };
 const startSample = await sample();
 await page.waitForTimeout(measuredMs);
-const last = await sample();
-const seconds = (last.atMs - startSample.atMs) / 1_000;
-const frames = last.drawn - startSample.drawn;
+const endSample = await sample();
+const seconds = (endSample.atMs - startSample.atMs) / 1_000;
+const frames = endSample.drawn - startSample.drawn;
 const shown = await page.locator('.view-head .badge').first().textContent();
 console.log(
-  `topology: ${(frames / seconds).toFixed(1)} frames/s at ${shown}; ${((last.busyMs - startSample.busyMs) / frames).toFixed(2)} ms of the page's thread a frame`,
+  `topology: ${(frames / seconds).toFixed(1)} frames/s at ${shown}; ${((endSample.busyMs - startSample.busyMs) / frames).toFixed(2)} ms of the page's thread a frame`,
 );
 await browser.close();

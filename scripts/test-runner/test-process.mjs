@@ -91,12 +91,12 @@ export async function runGroup(files, options, onResult) {
     output += `\nnot ok - the process ${problem}\n`;
     finishFile({ ok: false, output, cpuSeconds: 0, passed: 0, failed: 1 });
   }
-  const last = results[files.length - 1];
-  if (last?.ok && code !== 0) {
+  const lastResult = results[files.length - 1];
+  if (lastResult?.ok && code !== 0) {
     output += `\nnot ok - all files passed, but then their process ${problem}; --isolate finds the file\n`;
-    onResult({ ...last, ok: false, output: last.output + output });
-  } else if (last !== undefined) {
-    onResult(last);
+    onResult({ ...lastResult, ok: false, output: lastResult.output + output });
+  } else if (lastResult !== undefined) {
+    onResult(lastResult);
   }
   return files.slice(results.length);
 }

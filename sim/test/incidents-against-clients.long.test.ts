@@ -12,8 +12,8 @@ const trial = await Trial.start(1);
 
 await t.test('a lost quorum is reported, and waiting for a restart is not counted as a timer', async (t) => {
   const { truth, incidents } = await trial.play([
-    { action: 'kill', role: 'leader', gapMs: 0, lastsMs: 16_000 },
-    { action: 'kill', role: 'follower', gapMs: 3_000, lastsMs: 14_000 },
+    { action: 'kill', role: 'leader', gapMs: 0, durationMs: 16_000 },
+    { action: 'kill', role: 'follower', gapMs: 3_000, durationMs: 14_000 },
   ]);
   t.strictSame(disagreements(truth, incidents), []);
   const [firstIncident, second] = incidents;
@@ -36,8 +36,8 @@ await t.test('a lost quorum is reported, and waiting for a restart is not counte
 
 await t.test('the incidents of a dead node and a paused leader agree with the clients', async (t) => {
   const { truth, incidents } = await trial.play([
-    { action: 'kill', role: 'node', gapMs: 0, lastsMs: 16_000 },
-    { action: 'pause', role: 'leader', gapMs: 7_000, lastsMs: 5_000 },
+    { action: 'kill', role: 'node', gapMs: 0, durationMs: 16_000 },
+    { action: 'pause', role: 'leader', gapMs: 7_000, durationMs: 5_000 },
   ]);
   t.strictSame(disagreements(truth, incidents), []);
   t.match(incidents, [

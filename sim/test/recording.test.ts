@@ -37,7 +37,7 @@ t.test('the last note of a recording reports the violation that a planted bug ca
     const record = (text: string) => void lines.push(text);
     ({ violation } = await runSeed({ seed, plantedBug: 'followerReadsLocally', record }));
   }
-  const last = parseRecording(lines.join('')).entries.findLast((entry) => 'note' in entry);
+  const lastNote = parseRecording(lines.join('')).entries.findLast((entry) => 'note' in entry);
   t.ok(violation !== undefined);
-  t.match(last, { note: `VIOLATION ${violation?.property}` });
+  t.match(lastNote, { note: `VIOLATION ${violation?.property}` });
 });

@@ -88,13 +88,13 @@ async function quietDelaysMs(history: HistoryClient, seconds: number): Promise<n
 }
 
 async function countStoredLines(history: HistoryClient, startPosition: string, written: number) {
-  let [position, stored, outOfOrder, last] = [startPosition, 0, 0, -1];
-  for (let idleMs = 0; last < written - 1 && idleMs < silenceMaxMs; await sleep(pollMs)) {
+  let [position, stored, outOfOrder, lastLineNumber] = [startPosition, 0, 0, -1];
+  for (let idleMs = 0; lastLineNumber < written - 1 && idleMs < silenceMaxMs; await sleep(pollMs)) {
     const response = await history.logs({ pod: 'flood', after: position, limit: 10_000 });
     for (const { text } of response.lines) {
       const number = Number.parseInt(text, 10);
-      if (number !== last + 1) outOfOrder += 1;
-      last = number;
+      if (number !== lastLineNumber + 1) outOfOrder += 1;
+      lastLineNumber = number;
     }
     stored += response.lines.length;
     position = response.position;

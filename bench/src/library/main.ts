@@ -14,18 +14,18 @@ export async function benchLibrary({ root, json }: { root: string; json: boolean
   const rounds: LibraryMetrics[] = [];
   for (let round = 1; round <= coldRounds; round += 1)
     rounds.push(measureLibrary(root, round === coldRounds ? 'all' : 'cold'));
-  const last = rounds.at(-1);
-  if (last === undefined) throw new Error('no round was measured');
+  const lastRound = rounds.at(-1);
+  if (lastRound === undefined) throw new Error('no round was measured');
   const metrics = {
     ...machine(root),
     importMs: median(rounds.map(({ importMs }) => importMs)),
     coldMs: median(rounds.map(({ coldMs }) => coldMs)),
-    warmMs: median(last.warmMs),
-    warmMaxMs: Math.max(...last.warmMs),
-    stopMs: median(last.stopMs),
-    sideBySideMs: last.sideBySideMs,
-    memoryBytes: last.memoryBytes,
-    idleCpuPercent: last.idleCpuPercent,
+    warmMs: median(lastRound.warmMs),
+    warmMaxMs: Math.max(...lastRound.warmMs),
+    stopMs: median(lastRound.stopMs),
+    sideBySideMs: lastRound.sideBySideMs,
+    memoryBytes: lastRound.memoryBytes,
+    idleCpuPercent: lastRound.idleCpuPercent,
   };
   if (json) process.stdout.write(`${JSON.stringify(metrics)}\n`);
   else process.stdout.write(formatReport(metrics));

@@ -84,12 +84,12 @@ export const watches: readonly Behaviour[] = [
     };
     await Promise.all(['one', 'two', 'three'].map(work));
     await createConfigMap(lab, 'last');
-    const last = { type: 'ADDED', object: { metadata: { name: 'last' } } };
-    await firstWatch.until(last);
+    const lastEvent = { type: 'ADDED', object: { metadata: { name: 'last' } } };
+    await firstWatch.until(lastEvent);
     const versions = firstWatch.events.map(({ object }) => object.metadata.resourceVersion);
     for (const index of [0, 5, 10, 15]) {
       const later = await lab.watch('configmaps', { labelSelector, resourceVersion: versions[index] });
-      await later.until(last);
+      await later.until(lastEvent);
       const laterVersions = later.events.map(({ object }) => object.metadata.resourceVersion);
       expect(laterVersions, versions.slice(index + 1), `the watch from event ${index}`);
       later.close();

@@ -263,12 +263,12 @@ const probes: readonly Behaviour[] = [
   }),
   checkOnNodes('the count of restarts only rises', async (lab) => {
     await startUntilRestarted(lab, { livenessProbe: { ...fastProbe, exec: { command: ['false'] } } });
-    let last = 0;
+    let previousCount = 0;
     await lab.wait(
       async () => {
         const count = Number(fieldAt(await lab.read('pods', 'pod'), 'status.containerStatuses.0.restartCount'));
-        if (count < last) throw new Error(`fell from ${last} to ${count}`);
-        last = count;
+        if (count < previousCount) throw new Error(`fell from ${previousCount} to ${count}`);
+        previousCount = count;
         return count >= 3 ? undefined : `is ${count}`;
       },
       'restartCount',

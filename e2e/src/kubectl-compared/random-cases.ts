@@ -103,7 +103,7 @@ export function applyCase(random: Random, number: number): Case {
   const name = `apply in turns ${number}`;
   if (number % 3 === 0) return { name, steps: [apply('released'), apply()] };
   const interfere = () => ({ line: pick(...interferences) ?? '' });
-  const last = apply();
+  const finalApply = apply();
   return {
     name,
     steps: [
@@ -111,8 +111,8 @@ export function applyCase(random: Random, number: number): Case {
       interfere(),
       apply(pick('kubectl', undefined)),
       interfere(),
-      last,
-      last,
+      finalApply,
+      finalApply,
     ],
   };
 }

@@ -99,9 +99,9 @@ async function printTables(session: Session, targets: readonly Target[]): Promis
       args.has('ignore-not-found') ? ignoreNotFound : undefined,
     );
     if (table === undefined) return;
-    const last = tables.at(-1);
-    if (last && objectPath(last.kind) === objectPath(target.kind))
-      last.table = { ...table, rows: [...last.table.rows, ...table.rows] };
+    const previousTable = tables.at(-1);
+    if (previousTable && objectPath(previousTable.kind) === objectPath(target.kind))
+      previousTable.table = { ...table, rows: [...previousTable.table.rows, ...table.rows] };
     else tables.push({ kind: target.kind, table });
   });
   const nonEmpty = tables.filter(({ table }) => table.rows.length > 0);

@@ -16,12 +16,12 @@ export const rolloutStatus: Verb = {
     if (chosen.length === 0) reportNoResources(session);
     await session.each(chosen, async (workload) => {
       requireRollouts(workload, 'status viewer');
-      let last = '';
+      let lastProgress = '';
       const isDone = await until(session, workload, deadlineOf(session), (object) => {
         if (object === undefined) throw new KubectlError('object has been deleted');
         const progress = progressOf(object);
-        if (progress !== last) session.print(progress);
-        last = progress;
+        if (progress !== lastProgress) session.print(progress);
+        lastProgress = progress;
         return !watches || !progress.startsWith('Waiting');
       });
       if (!isDone) throw new KubectlError('timed out waiting for the condition');

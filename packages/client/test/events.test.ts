@@ -57,9 +57,9 @@ t.test('similar events are combined in the API; a deleted Event is created again
   for (let index = 0; index < 12; index += 1) record(`try ${index}`);
   await simulation.run({ untilMs: simulation.nowMs + 1_000 });
   t.equal(stored.size, 10);
-  const last = [...stored.values()].at(-1);
-  t.match(last, { message: '(combined from similar events): try 11', count: 3 });
-  t.equal(last?.reportingComponent, '');
+  const lastEvent = [...stored.values()].at(-1);
+  t.match(lastEvent, { message: '(combined from similar events): try 11', count: 3 });
+  t.equal(lastEvent?.reportingComponent, '');
 
   stored.clear();
   record('try 12');

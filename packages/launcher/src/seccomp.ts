@@ -175,16 +175,16 @@ function compileArchitecture({ syscalls }: SyscallTable, profile: SeccompProfile
       if (number !== undefined) rules.set(number, [...(rules.get(number) ?? []), rule]);
     }
   const defaultResult = resultOf(profile.defaultAction, profile.defaultErrnoRet);
-  const last = Math.max(...syscalls.values());
+  const lastNumber = Math.max(...syscalls.values());
   const ranges: SyscallRange[] = [];
   const add = (from: number, program: readonly Instruction[]) => {
     if (String(ranges.at(-1)?.program) !== String(program)) ranges.push({ from, program });
   };
-  for (let number = 0; number <= last; number += 1)
+  for (let number = 0; number <= lastNumber; number += 1)
     add(number, compileSyscall(rules.get(number) ?? [], defaultResult));
   // Programs probe for newer calls. They fall back on ENOSYS, but treat EPERM as a failure.
   const isStrict = profile.defaultAction !== 'SCMP_ACT_ALLOW' && profile.defaultAction !== 'SCMP_ACT_LOG';
-  add(last + 1, returnWith(isStrict ? resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall) : defaultResult));
+  add(lastNumber + 1, returnWith(isStrict ? resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall) : defaultResult));
   add(x32Bit, returnWith(resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall)));
   return [[code.load, 0, 0, offsets.number], ...emitBinarySearch(ranges)];
 }

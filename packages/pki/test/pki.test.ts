@@ -79,9 +79,9 @@ t.test('a certificate is reissued if its subject or hosts change, or if it is ab
     t.not(grouped, withOtherName, 'another group');
     const fewer = await ensure({ hosts: ['node-1'] });
     t.not(fewer, await ensure({ hosts: ['node-1', 'node-9'] }), 'other hosts');
-    const last = await ensure();
+    const latestPem = await ensure();
     skewClock(340 * dayMs);
-    t.not(await ensure(), last, 'about to expire');
+    t.not(await ensure(), latestPem, 'about to expire');
   });
 });
 

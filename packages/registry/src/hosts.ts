@@ -130,11 +130,11 @@ async function parseHosts(world: World, file: HostsFile): Promise<RegistryHost[]
   // Top-level settings apply to `server`, the host that is tried last. It defaults to the registry itself.
   const server = top.field('server');
   if (server !== undefined && typeof server !== 'string') throw top.error('server', 'must be a string');
-  const last =
+  const fallbackHost =
     server === undefined || server === ''
       ? { ...(await hostFor(defaultHostOf(file.registry).url.origin, top)), namespace: undefined }
       : await hostFor(server, top);
-  return [...hosts, last];
+  return [...hosts, fallbackHost];
 }
 
 const escapeRegExp = (text: string) => text.replace(/\W/g, '\\$&');

@@ -13,7 +13,7 @@ export class ResponseMonitor {
    * Whether a request has been pending for longer than `longerThanMs` without any response from the
    * peer, to this or another request.
    */
-  lasts(nowMs: number, longerThanMs: number): boolean {
+  isUnresponsive(nowMs: number, longerThanMs: number): boolean {
     const [oldest] = this.#pending;
     return oldest !== undefined && nowMs - Math.max(oldest.sinceMs, this.#respondedAtMs) > longerThanMs;
   }

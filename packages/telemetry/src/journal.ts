@@ -64,7 +64,7 @@ export interface Journal {
   /** Returns about `bytesMax` of the lines after the number `after`, or undefined if there are none. */
   read(lane: Lane, after: number, bytesMax: number): JournalBatch | undefined;
   /** Forgets the lines up to this number, which have been stored. */
-  acknowledge(lane: Lane, last: number): void;
+  acknowledge(lane: Lane, lastLineNumber: number): void;
   /** Tells readers to send their pending lines, because the process is about to exit. */
   flush(): void;
   /** Calls `reader` after each add() and flush() until the returned function is called. */
@@ -94,7 +94,7 @@ export function createJournal(clock: Pick<Clock, 'nowMs'>, isKept: boolean): Jou
     add: (lane, line) => defer(lane, line, line.length),
     defer,
     read: (lane, after, bytesMax) => queues.get(lane)?.read(after, bytesMax),
-    acknowledge: (lane, last) => queues.get(lane)?.acknowledge(last),
+    acknowledge: (lane, lastLineNumber) => queues.get(lane)?.acknowledge(lastLineNumber),
     flush: () => notify('flush'),
     follow: (reader) => {
       readers.add(reader);
@@ -142,8 +142,8 @@ class LaneQueue {
     };
   }
 
-  acknowledge(last: number): void {
-    this.#acknowledged = Math.max(this.#acknowledged, Math.min(last, this.#nextNumber - 1));
+  acknowledge(lastLineNumber: number): void {
+    this.#acknowledged = Math.max(this.#acknowledged, Math.min(lastLineNumber, this.#nextNumber - 1));
     while (this.#firstNumber <= this.#acknowledged) this.#dropOldest();
   }
 

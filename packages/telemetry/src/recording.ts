@@ -245,10 +245,10 @@ export class RecordingReader {
 
   /** Call this after the last piece. A last line without a line feed is used if it is complete. */
   end(): { readonly entries: readonly RecordingEntry[]; readonly truncated: boolean } {
-    const last = this.#rest;
+    const lastLine = this.#rest;
     this.#rest = '';
-    const isTruncated = last.trim() !== '' && this.#header !== undefined && tryParseJson(last) === undefined;
-    const entries = isTruncated ? [] : this.#parseLine(last);
+    const isTruncated = lastLine.trim() !== '' && this.#header !== undefined && tryParseJson(lastLine) === undefined;
+    const entries = isTruncated ? [] : this.#parseLine(lastLine);
     if (this.#header === undefined) throw new RecordingError(1, 'the file is empty, not a recording');
     return { entries, truncated: isTruncated };
   }
@@ -268,10 +268,10 @@ export class RecordingReader {
 export function parseRecording(text: string): Recording {
   const reader = new RecordingReader();
   const leadingEntries = reader.push(text);
-  const { entries: last, truncated } = reader.end();
+  const { entries: finalEntries, truncated } = reader.end();
   const { header } = reader;
   if (header === undefined) throw new RecordingError(1, 'the file is empty, not a recording');
-  return { header, entries: [...leadingEntries, ...last].sort((a, b) => a.t - b.t), truncated };
+  return { header, entries: [...leadingEntries, ...finalEntries].sort((a, b) => a.t - b.t), truncated };
 }
 
 function tryParseJson(line: string): unknown {

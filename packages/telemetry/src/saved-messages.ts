@@ -30,7 +30,7 @@ export const electionKinds: ReadonlySet<string> = new Set([
  */
 export class SavedMessages {
   readonly #journal: Journal;
-  readonly #last = new Ring(lastMessagesMax);
+  readonly #recentMessages = new Ring(lastMessagesMax);
   readonly #heartbeats = new Ring(lastHeartbeatsMax);
   /** The latest election message of each kind. */
   readonly #repeats = new Map<string, { readonly record: MessageRecord; readonly count: number }>();
@@ -45,12 +45,12 @@ export class SavedMessages {
     else if (kind.startsWith('Heartbeat')) {
       this.#endRepeats();
       this.#heartbeats.add(record);
-    } else if (!kind.startsWith('debug.')) this.#last.add(truncateMessage(record));
+    } else if (!kind.startsWith('debug.')) this.#recentMessages.add(truncateMessage(record));
   }
 
   connectionLost(): void {
     this.#endRepeats();
-    for (const record of [...this.#last.all(), ...this.#heartbeats.all()]) this.#save('lastMessages', record);
+    for (const record of [...this.#recentMessages.all(), ...this.#heartbeats.all()]) this.#save('lastMessages', record);
   }
 
   #addElection(record: MessageRecord): void {

@@ -36,8 +36,8 @@ export class Heap<T extends object> {
   removeAt(index: number): T | undefined {
     const removed = this.#items[index];
     if (removed === undefined) return undefined;
-    const last = this.#items.pop();
-    if (last !== undefined && index < this.#items.length) this.replaceAt(index, last);
+    const lastItem = this.#items.pop();
+    if (lastItem !== undefined && index < this.#items.length) this.replaceAt(index, lastItem);
     return removed;
   }
 

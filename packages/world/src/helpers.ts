@@ -41,10 +41,10 @@ export function listeningPort(server: { address(): unknown }): number {
 
 /** Returns a function that runs tasks one after the other. A failure only reaches the task's own caller. */
 export function createSerialQueue(): <T>(work: () => Promise<T>) => Promise<T> {
-  let last: Promise<unknown> = Promise.resolve();
+  let previousTask: Promise<unknown> = Promise.resolve();
   return (work) => {
-    const result = last.then(work);
-    last = result.catch(() => undefined);
+    const result = previousTask.then(work);
+    previousTask = result.catch(() => undefined);
     return result;
   };
 }

@@ -1,7 +1,7 @@
 import type { CronJob, Job, Pod } from '@kubelab/api';
 import t from 'tap';
 import { parseSchedule } from '../src/controllers/jobs/cron-schedule.js';
-import { lastDue } from '../src/controllers/jobs/cronjob.js';
+import { mostRecentScheduleTime } from '../src/controllers/jobs/cronjob.js';
 import { cronJobKind, jobKind } from '../src/kinds.js';
 import { controllerReference } from '../src/owners.js';
 import { type PodScript, TestCluster } from './harness.js';
@@ -185,15 +185,15 @@ t.test(
       ...cronJob(overrides),
       status: { lastScheduleTime },
     });
-    const some = lastDue(lastScheduledAt('2026-01-01T00:00:00Z'), schedule, parseTime('2026-01-01T00:05:30Z'));
+    const some = mostRecentScheduleTime(lastScheduledAt('2026-01-01T00:00:00Z'), schedule, parseTime('2026-01-01T00:05:30Z'));
     t.strictSame([iso(some.atMs), some.missed], ['2026-01-01T00:05', 5]);
-    const late = lastDue(
+    const late = mostRecentScheduleTime(
       lastScheduledAt('2026-01-01T00:00:00Z', { startingDeadlineSeconds: 10, schedule: '0 * * * *' }),
       parseSchedule('0 * * * *'),
       parseTime('2026-01-01T01:05:30Z'),
     );
     t.equal(late.atMs, undefined);
-    const many = lastDue(lastScheduledAt('2026-01-01T00:00:00Z'), schedule, parseTime('2026-01-03T12:00:30Z'));
+    const many = mostRecentScheduleTime(lastScheduledAt('2026-01-01T00:00:00Z'), schedule, parseTime('2026-01-03T12:00:30Z'));
     t.ok(many.missed > 100);
     t.equal(iso(many.atMs), '2026-01-03T12:00');
   },

@@ -205,17 +205,17 @@ t.test('the revision-history annotation and the ReplicaSet name are truncated to
 
 t.test('Recreate waits for running old pods, but not for failed or unrelated pods', async (t) => {
   const old = setOf('old', 1, 0);
-  const last = podInState('Ready', 'last', { ...deleting, ...ownedBy(old) });
+  const terminatingPod = podInState('Ready', 'last', { ...deleting, ...ownedBy(old) });
   const scene = new Scene(
     deploymentController,
     deployment(recreate),
     old,
     setOf('older', 0, 0),
-    last,
+    terminatingPod,
     podInState('Failed', 'ended', ownedBy(old)),
     podInState('Ready', 'foreign'),
   );
-  t.strictSame([await scene.run(), await scene.remove(last).run()], [[], ['POST replicasets']]);
+  t.strictSame([await scene.run(), await scene.remove(terminatingPod).run()], [[], ['POST replicasets']]);
   t.hasStrict(scene.status, { conditions: [{ reason: 'NewReplicaSetCreated' }] });
   t.strictSame(
     await new Scene(deploymentController, deployment(recreate), { ...old, status: { replicas: 1 } }).run(),

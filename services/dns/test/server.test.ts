@@ -179,9 +179,9 @@ t.test('forwarding handles upstream servers that send forged, refused or damaged
   const external = await queryUdp(withoutFallback.address, query('out.shop.svc.ZONE'));
   t.match(external, { rcode: 'NOERROR', answers: [{ type: 'CNAME', data: 'db.example.com' }] });
   const damaged = await startUpstream(t, { 'db.example.com': '192.0.2.8' }, { damaged: true });
-  const { address: last } = await startServer(t, [damaged.address]);
+  const { address: serverAddress } = await startServer(t, [damaged.address]);
   t.strictSame(
-    dataOf(await queryUdp(last, query('out.shop.svc.ZONE'))),
+    dataOf(await queryUdp(serverAddress, query('out.shop.svc.ZONE'))),
     ['db.example.com'],
     'a damaged record',
   );

@@ -5,16 +5,16 @@ import { decodeEntries, encodedRuns, makeEntries } from '../src/raft/entries.js'
 import { bytes } from './raft-group.js';
 
 const append = { type: 'appendEntries', prevIndex: 16, prevTerm: 2, commit: 9 } as const;
-const last = { lastIndex: 300, lastTerm: 2 };
+const lastLogEntry = { lastIndex: 300, lastTerm: 2 };
 const batch = () => makeEntries(17, 3, ['x', 'yy', ''].map(bytes));
 
 t.test('each Raft message survives encoding and decoding, and has a label for traces', async (t) => {
   const entries = [...batch(), ...makeEntries(20, 3, [bytes('z')], 'configuration')];
   const cases: [MessageBody, string][] = [
-    [{ type: 'preVote', ...last }, 'PreVote term 3'],
+    [{ type: 'preVote', ...lastLogEntry }, 'PreVote term 3'],
     [{ type: 'preVoteReply', granted: true }, 'PreVoteReply term 3 granted'],
-    [{ type: 'requestVote', transfer: true, ...last }, 'RequestVote term 3'],
-    [{ type: 'requestVote', transfer: false, ...last }, 'RequestVote term 3'],
+    [{ type: 'requestVote', transfer: true, ...lastLogEntry }, 'RequestVote term 3'],
+    [{ type: 'requestVote', transfer: false, ...lastLogEntry }, 'RequestVote term 3'],
     [{ type: 'requestVoteReply', granted: false }, 'RequestVoteReply term 3 refused'],
     [{ entries, ...append }, 'AppendEntries term 3 idx 17..20'],
     [{ entries: [], ...append }, 'AppendEntries term 3 commit 9'],

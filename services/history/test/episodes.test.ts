@@ -61,11 +61,11 @@ t.test('a failure during a CPU overload becomes a separate incident', async (t) 
 
 t.test('lastIncident prefers a failure to an overload or symptom that follows shortly after', async (t) => {
   const fault = [createStep(0, 'apiserver-0', 'component.ended'), createStep(5, 'apiserver-0', 'component.ready')];
-  const last = (later: StepRecord[]) =>
+  const lastIncidentOrigin = (later: StepRecord[]) =>
     lastIncident(reports([...fault, ...later]).map((report, id) => ({ id, ...report })))?.origin;
-  t.equal(last(overload(20)), 'failure');
-  t.equal(last(overload(20).slice(1)), 'failure');
-  t.equal(last(overload(100)), 'overload');
+  t.equal(lastIncidentOrigin(overload(20)), 'failure');
+  t.equal(lastIncidentOrigin(overload(20).slice(1)), 'failure');
+  t.equal(lastIncidentOrigin(overload(100)), 'overload');
 });
 
 t.test('a component that is killed again before it is ready has one incident', async (t) => {

@@ -58,10 +58,10 @@ t.test('when a kube-proxy exits, another on the machine immediately takes over i
     t.equal(boundCount(), listeners.length);
     t.ok(world.clock.monotonicMs() - startMs < 2_000, 'the takeover comes before the regular retry');
   }
-  const [last] = proxies;
+  const [lastProxy] = proxies;
   const waiting = await startProxy();
   proxies.push(waiting);
-  last?.proxy.apply(listeners.map((listener) => ({ ...listener, backends: [] })));
+  lastProxy?.proxy.apply(listeners.map((listener) => ({ ...listener, backends: [] })));
   while (waiting.proxy.bound().length < listeners.length) await world.timers.sleep(5);
   t.pass('another kube-proxy also takes over an address whose current holder has no endpoints left');
 });

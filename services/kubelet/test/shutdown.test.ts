@@ -47,9 +47,9 @@ t.test(
     t.equal(stops[0]?.split(' ').slice(1).join(' '), 'not ready');
     t.equal(stops.filter((line) => line.endsWith(' 1000')).length, 1, 'a shorter grace period applies');
     t.equal(stops.filter((line) => line.endsWith(' 20000')).length, 1);
-    const last = stops.at(-1)?.split(' ') ?? [];
-    t.equal(last.at(-1), '10000', 'the critical pod gets its 10 s');
-    t.ok(Number(last[0]) - timeOfCall('not ready') >= 5_000, 'the critical pod stops after the other pods');
+    const lastStopFields = stops.at(-1)?.split(' ') ?? [];
+    t.equal(lastStopFields.at(-1), '10000', 'the critical pod gets its 10 s');
+    t.ok(Number(lastStopFields[0]) - timeOfCall('not ready') >= 5_000, 'the critical pod stops after the other pods');
     kubelet.stop();
   },
 );

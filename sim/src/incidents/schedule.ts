@@ -30,7 +30,7 @@ export interface PlannedFault {
   /** The time since the previous fault. */
   readonly gapMs: number;
   /** How long the fault lasts before it is repaired. */
-  readonly lastsMs: number;
+  readonly durationMs: number;
 }
 
 /** A fault that was injected, with its actual target and times. Times are milliseconds since the epoch. */
@@ -64,7 +64,7 @@ export function drawSchedule(random: Random): PlannedFault[] {
       action,
       role,
       gapMs,
-      lastsMs: (role === 'node' ? 8_000 : durationMsMin[action]) + Math.round(random.next() ** 2 * 15_000),
+      durationMs: (role === 'node' ? 8_000 : durationMsMin[action]) + Math.round(random.next() ** 2 * 15_000),
     };
   });
 }

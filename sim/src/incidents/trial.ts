@@ -157,7 +157,7 @@ export class Trial {
     }[fault.action];
     this.#writer.alertUntilMs = scene.nowMs + fastWritesMs;
     await inject?.();
-    await this.#admin.world.timers.sleep(fault.lastsMs);
+    await this.#admin.world.timers.sleep(fault.durationMs);
     this.#writer.alertUntilMs = scene.nowMs + fastWritesMs;
     await repair?.();
     fault.toMs = scene.nowMs;

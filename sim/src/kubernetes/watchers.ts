@@ -54,14 +54,14 @@ export class Watcher {
     this.seen += 1;
     const { uid = '', name, resourceVersion } = object.metadata;
     const version = Number(resourceVersion);
-    const last = this.#versions.get(uid) ?? 0;
+    const lastVersion = this.#versions.get(uid) ?? 0;
     // If an object is missing after a relist, the informer reports its deletion with the last known version.
-    const goesBack = eventType === 'changed' ? version <= last : version < last;
+    const goesBack = eventType === 'changed' ? version <= lastVersion : version < lastVersion;
     if (goesBack)
       this.#fail(
         new Violation(
           'watch',
-          `${this.#name}: ${kind.kind} ${name} ${eventType} to ${version} after ${last}`,
+          `${this.#name}: ${kind.kind} ${name} ${eventType} to ${version} after ${lastVersion}`,
         ),
       );
     this.#versions.set(uid, eventType === 'deleted' ? Number.POSITIVE_INFINITY : version);

@@ -50,7 +50,7 @@ async function follow(
     { head: {}, payload: noBytes },
     { deadlineMs: Number.POSITIVE_INFINITY },
   );
-  let last = initialReport;
+  let latestReport = initialReport;
   let interrupted = false;
   host.onInterrupt(async () => {
     interrupted = true;
@@ -73,18 +73,18 @@ async function follow(
   };
   try {
     for await (const { head } of stream) {
-      last = reportOf(head);
-      show(last);
-      if (last.state === 'violated') break;
+      latestReport = reportOf(head);
+      show(latestReport);
+      if (latestReport.state === 'violated') break;
     }
   } catch (error) {
     // Ctrl-C closes the stream, which is not an error.
     if (!interrupted || !(error instanceof WireError)) throw error;
   }
   live.clear();
-  if (options.output === 'text') print(host.terminal, last, 'text');
-  if (interrupted && last.state !== 'off') terminal.progress(stillRunningNotice);
-  return last;
+  if (options.output === 'text') print(host.terminal, latestReport, 'text');
+  if (interrupted && latestReport.state !== 'off') terminal.progress(stillRunningNotice);
+  return latestReport;
 }
 
 const stillRunningNotice = "the checks continue in the background; stop them with 'kubelab verdict stop'";

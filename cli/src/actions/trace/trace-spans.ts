@@ -57,8 +57,8 @@ export function treeLines(terminal: Terminal, { spans, silent }: CollectedSpans,
   const visit = (node: TraceNode, lead: string, branch: string, childIndent: string) => {
     lines.push(spanLine(terminal, node.span, { startMs, width, lead: `${lead}${branch}`, showsAll }));
     node.children.forEach((child, index) => {
-      const last = index === node.children.length - 1;
-      visit(child, `${lead}${childIndent}`, last ? '└ ' : '├ ', last ? '  ' : '│ ');
+      const isLastChild = index === node.children.length - 1;
+      visit(child, `${lead}${childIndent}`, isLastChild ? '└ ' : '├ ', isLastChild ? '  ' : '│ ');
     });
   };
   for (const root of [...roots, ...userRequests]) visit(root, '', '', '');

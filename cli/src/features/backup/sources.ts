@@ -100,9 +100,9 @@ export async function listVolumes(
     for (let key = prefixKey; ; ) {
       const { kvs, more } = await store.range({ key, ...range });
       volumes.push(...kvs.flatMap(({ value }) => parseStoredObject<PersistentVolume>(value) ?? []));
-      const last = kvs.at(-1);
-      if (!more || last === undefined) return volumes;
-      key = Buffer.concat([last.key, Buffer.of(0)]);
+      const lastEntry = kvs.at(-1);
+      if (!more || lastEntry === undefined) return volumes;
+      key = Buffer.concat([lastEntry.key, Buffer.of(0)]);
     }
   } catch (error) {
     throw error instanceof StoreError

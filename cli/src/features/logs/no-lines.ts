@@ -20,9 +20,9 @@ export async function explainNoLines(
 ): Promise<EmptyResultExplanation> {
   const { sinceMs, untilMs, grep, traceId, ...sources } = filter;
   const isNarrowed = [sinceMs, untilMs, grep, traceId].some((value) => value !== undefined);
-  const [last] = isNarrowed ? (await queryLogs({ ...sources, limit: 1 })).lines : [];
-  if (last !== undefined) {
-    const message = `no line matches; without --since, --until, --grep and --trace, the last line is from ${new Date(last.timeMs).toISOString()}`;
+  const [lastLine] = isNarrowed ? (await queryLogs({ ...sources, limit: 1 })).lines : [];
+  if (lastLine !== undefined) {
+    const message = `no line matches; without --since, --until, --grep and --trace, the last line is from ${new Date(lastLine.timeMs).toISOString()}`;
     const hasField = sources.of !== 'pods' && grep?.includes('=') === true;
     const hint = hasField
       ? '. Components write JSON, so search for "name":"value" instead of name=value'

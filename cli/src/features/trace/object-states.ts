@@ -120,10 +120,10 @@ export async function statesOf(sources: Sources): Promise<ObjectStates> {
 
 /** Reports whether history-0 has recorded the object's latest write in etcd. */
 export function isUpToDate({ records }: ObjectRevisions, current: Sources['current']): boolean {
-  const last = records.at(-1);
+  const lastRecord = records.at(-1);
   if (current === undefined) return true;
-  if (current === null) return last?.type === 'deleted';
-  return last !== undefined && (last.previous === undefined || last.revision >= current.modRevision);
+  if (current === null) return lastRecord?.type === 'deleted';
+  return lastRecord !== undefined && (lastRecord.previous === undefined || lastRecord.revision >= current.modRevision);
 }
 
 function missingHistoryReason({ kept, store }: Sources): string {

@@ -54,9 +54,9 @@ export class PodTraffic {
         changes.push({ ...fact, state: 'closed', detail: '' });
     }
     for (const [id, fact] of current) {
-      const last = this.#printed.get(id);
-      const isDue = fact.flow === undefined || timeMs - (last?.timeMs ?? 0) >= repeatMs;
-      if (fact.state === last?.fact.state && (fact.detail === last.fact.detail || !isDue)) continue;
+      const lastPrinted = this.#printed.get(id);
+      const isDue = fact.flow === undefined || timeMs - (lastPrinted?.timeMs ?? 0) >= repeatMs;
+      if (fact.state === lastPrinted?.fact.state && (fact.detail === lastPrinted.fact.detail || !isDue)) continue;
       this.#printed.set(id, { fact, timeMs });
       changes.push(fact);
     }

@@ -83,8 +83,8 @@ export async function readRecordingFile(disk: Disk, path: string): Promise<Recor
     const decoder = new TextDecoder();
     for await (const bytes of readContent(disk, path))
       for (const entry of reader.push(decoder.decode(bytes, { stream: true }))) entries.push(entry);
-    const { entries: last, truncated } = reader.end();
-    for (const entry of last) entries.push(entry);
+    const { entries: finalEntries, truncated } = reader.end();
+    for (const entry of finalEntries) entries.push(entry);
     const { header } = reader;
     if (header === undefined) throw new RecordingError(1, 'the file is empty, not a recording');
     return { header, entries: entries.sort((a, b) => a.t - b.t), truncated };

@@ -59,7 +59,7 @@ export async function probeApi(
   const apiservers = specs.filter(({ kind }) => kind === 'apiserver');
   const members = specs.filter(({ kind }) => kind === 'etcd-raft');
   const apiserverNamed = (wanted: string | undefined) => apiservers.find(({ name }) => name === wanted);
-  const current = firstValue(apiservers.map((spec) => queries.one(spec, lastRenewal({}))));
+  const current = firstValue(apiservers.map((spec) => queries.one(spec, createRenewalQuery({}))));
   const queryTimeout = withQueryTimeout(world, () => current);
   const early = await Promise.race([current, world.timers.sleep(headStartMs)]);
   if (early) return { apiserver: apiserverNamed(early.name) };
@@ -99,7 +99,7 @@ async function readCaches(
   queries: ComponentQueries,
   apiservers: readonly ComponentSpec[],
 ): Promise<PartialResult<number>> {
-  const read = lastRenewal({ resourceVersion: '0' });
+  const read = createRenewalQuery({ resourceVersion: '0' });
   const results = await Promise.all(
     apiservers.map((spec) => queries.one(spec, read, { connectedTimeoutMs: queryTimeoutMs })),
   );
@@ -107,7 +107,7 @@ async function readCaches(
 }
 
 /** Lists the Leases of kube-system, and returns the latest renewal time, or 0. */
-function lastRenewal(query: Readonly<Record<string, string>>): QueryWork<number> {
+function createRenewalQuery(query: Readonly<Record<string, string>>): QueryWork<number> {
   const head = { method: 'GET', path: objectPath(leaseKind, 'kube-system'), query, headers: {} };
   return async (client, callOptions) => {
     const response = await client.request('api.request', { head, payload: noBytes }, callOptions);

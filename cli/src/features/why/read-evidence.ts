@@ -151,12 +151,12 @@ function historyReaders(tryQuery: OptionalQuery): RecordedEvidence {
 
 /** Joins the parts of a long line, because a credential that is cut in two would escape redaction. */
 function lastLine(lines: readonly LogLine[]): string | undefined {
-  const last = lines.findLast(({ text }) => text.trim() !== '');
+  const lastPart = lines.findLast(({ text }) => text.trim() !== '');
   const whole = lines
-    .filter(({ stream }) => stream === last?.stream)
+    .filter(({ stream }) => stream === lastPart?.stream)
     .map(({ text, partial }) => (partial ? text : `${text}\n`))
     .join('');
-  return last && whole.trimEnd().split('\n').at(-1);
+  return lastPart && whole.trimEnd().split('\n').at(-1);
 }
 
 function dependencyReader(tryQuery: OptionalQuery, gaps: string[]): LiveEvidence['dependencies'] {

@@ -159,9 +159,9 @@ class Search {
   #operand(path: Path, item: unknown): { value: unknown; type: string } | undefined {
     const [value, ...extraValues] = this.follow(path, [item]);
     if (extraValues.length > 0) fail('can only compare one element at a time');
-    const last = path.at(-1);
+    const lastStep = path.at(-1);
     const isFloat =
-      (last?.is === 'constant' && last.isFloat) || (this.#isForgiving && typeof value === 'number');
+      (lastStep?.is === 'constant' && lastStep.isFloat) || (this.#isForgiving && typeof value === 'number');
     return value === undefined ? undefined : { value, type: isFloat ? 'float64' : goTypeOf(value) };
   }
 }

@@ -80,7 +80,7 @@ export function changesIn(
 }
 
 /**
- * Returns the fields of `merged` that an apply leaves without an owner. `last` holds the fields of the
+ * Returns the fields of `merged` that an apply leaves without an owner. `previousApply` holds the fields of the
  * manager's previous apply, and `owners` the fields of all managers. The function removes the previous fields
  * from the object, then converts the object to each manager's API version and restores the fields that are
  * still owned. (structured-merge-diff, Updater.prune)
@@ -88,16 +88,16 @@ export function changesIn(
 export function abandonedFields(
   context: ConversionContext,
   merged: KubeObject,
-  last: VersionedSet,
+  previousApply: VersionedSet,
   owners: readonly VersionedSet[],
 ): FieldSet {
   const { kind } = context;
   const kindOf = ({ apiVersion }: VersionedSet) => otherVersion(kind, apiVersion) ?? kind;
   const noOwners = { owned: emptySet, intentFields: emptySet };
-  let from = kindOf(last);
+  let from = kindOf(previousApply);
   const [inAppliedVersion = merged] = convertObjects(context, [merged], { from: kind, to: from });
   let remaining = deepClone(inAppliedVersion);
-  removePaths(from.schema, remaining, last.set, noOwners);
+  removePaths(from.schema, remaining, previousApply.set, noOwners);
   const otherVersions = new Set([from, ...owners.map(kindOf)]);
   otherVersions.delete(kind);
   for (const to of [...otherVersions, kind]) {
@@ -108,7 +108,7 @@ export function abandonedFields(
       .reduce((all, { set }) => union(all, set), emptySet);
     const retained = union(fieldsOf(to.schema, rest), owned);
     if (to === kind)
-      return removableIn(kindOf(last), context, merged, difference(fieldsOf(to.schema, whole), retained));
+      return removableIn(kindOf(previousApply), context, merged, difference(fieldsOf(to.schema, whole), retained));
     remaining = reducedTo(to, whole, retained);
     from = to;
   }

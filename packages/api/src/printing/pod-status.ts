@@ -58,8 +58,8 @@ export function restartsText(pod: Pod, nowMs: number): string {
   const statuses = [...init, ...main];
   const restarts = statuses.reduce((sum, status) => sum + status.restartCount, 0);
   const finishTimes = statuses.flatMap((status) => status.lastState?.terminated?.finishedAt ?? []).sort();
-  const last = finishTimes.at(-1);
-  return restarts === 0 || last === undefined ? String(restarts) : `${restarts} (${age(last, nowMs)} ago)`;
+  const lastFinishTime = finishTimes.at(-1);
+  return restarts === 0 || lastFinishTime === undefined ? String(restarts) : `${restarts} (${age(lastFinishTime, nowMs)} ago)`;
 }
 
 /**

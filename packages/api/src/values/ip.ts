@@ -27,8 +27,8 @@ function isIpv6(text: string): boolean {
   const halves = text.split('::');
   if (halves.length > 2 || text === '') return false;
   const groups = halves.map((half) => (half === '' ? [] : half.split(':')));
-  const last = groups.at(-1) ?? [];
-  const tail = last.at(-1) ?? '';
+  const trailingGroups = groups.at(-1) ?? [];
+  const tail = trailingGroups.at(-1) ?? '';
   const mapped = tail.includes('.');
   if (mapped && !ipv4.test(tail)) return false;
   const hex = groups.flat().slice(0, mapped ? -1 : undefined);
@@ -51,9 +51,9 @@ function ipv6Bits(text: string): bigint {
   const lastGroupStart = text.lastIndexOf(':') + 1;
   const tail = text.slice(lastGroupStart);
   if (tail.includes('.')) return ipv6Bits(`${text.slice(0, lastGroupStart)}0:0`) + ipv4Bits(tail);
-  const [leadingGroups = [], last = []] = text.split('::').map((half) => (half === '' ? [] : half.split(':')));
-  const zeros = Array.from({ length: 8 - leadingGroups.length - last.length }, () => '0');
-  return [...leadingGroups, ...zeros, ...last].reduce((bits, group) => bits * 65_536n + BigInt(`0x${group}`), 0n);
+  const [leadingGroups = [], trailingGroups = []] = text.split('::').map((half) => (half === '' ? [] : half.split(':')));
+  const zeros = Array.from({ length: 8 - leadingGroups.length - trailingGroups.length }, () => '0');
+  return [...leadingGroups, ...zeros, ...trailingGroups].reduce((bits, group) => bits * 65_536n + BigInt(`0x${group}`), 0n);
 }
 
 /** Returns the canonical text of an address (RFC 5952). */

@@ -181,11 +181,11 @@ class Search<State, Operation> {
     // At equal times calls sort before returns: an operation called at the moment of
     // another's return may precede it.
     events.sort((a, b) => a.atMs - b.atMs || Number(a.isReturn) - Number(b.isReturn));
-    let last = 0;
+    let lastNode = 0;
     for (const { node } of events) {
-      this.#nextNode[last] = node;
-      this.#previous[node] = last;
-      last = node;
+      this.#nextNode[lastNode] = node;
+      this.#previous[node] = lastNode;
+      lastNode = node;
     }
   }
 

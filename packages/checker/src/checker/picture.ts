@@ -36,11 +36,11 @@ export function counterexampleHtml<State, Operation>(
   const { model, history, order, partition } = counterexample;
   const bars = layOut(counterexample);
   const stuck = bars.find((bar) => bar.isStuck);
-  const last = order.placed.at(-1)?.state ?? model.initial;
+  const finalState = order.placed.at(-1)?.state ?? model.initial;
   const explanation =
     stuck === undefined
       ? 'No order of these operations explains all answers.'
-      : `After the operations that could be placed, the state is <code>${escapeHtml(model.describeState(last))}</code>: ` +
+      : `After the operations that could be placed, the state is <code>${escapeHtml(model.describeState(finalState))}</code>: ` +
         `<code class="stuck">${escapeHtml(stuck.call)}</code> cannot have answered <code class="stuck">${escapeHtml(stuck.answer)}</code>, and no other order does better.`;
   const rows = [...bars]
     .sort((a, b) => a.entry.calledAtMs - b.entry.calledAtMs)

@@ -45,7 +45,7 @@ export class Endpoints {
   /** Returns the member to use, after failing over if the selected member has stopped responding. */
   current(): Endpoint {
     const endpoint = this.#current();
-    if (!endpoint.silence.lasts(this.#world.clock.monotonicMs(), responseTimeoutMs)) return endpoint;
+    if (!endpoint.silence.isUnresponsive(this.#world.clock.monotonicMs(), responseTimeoutMs)) return endpoint;
     this.hangs(endpoint);
     return this.#current();
   }

@@ -40,9 +40,9 @@ async function readAllPages(
   let received = firstPage.kvs.length;
   let { more } = firstPage;
   while (more && received < keysMax) {
-    const last = pages.at(-1)?.at(-1);
-    if (last === undefined) break;
-    const key = keyAfter(last.key);
+    const lastKeyValue = pages.at(-1)?.at(-1);
+    if (lastKeyValue === undefined) break;
+    const key = keyAfter(lastKeyValue.key);
     const page = await readRange({ ...request, key, revision, limit: Math.min(keysMax - received, pageKeys) });
     pages.push(page.kvs);
     received += page.kvs.length;

@@ -164,14 +164,14 @@ export class EtcdWatch implements StoreWatch {
   }
 
   #advance({ events, fragment }: Message<typeof m.watchResponse>, delivered: number): void {
-    const last = events.at(-1)?.kv?.modRevision ?? 0;
+    const lastRevision = events.at(-1)?.kv?.modRevision ?? 0;
     if (!fragment) {
-      this.#moveTo(last + 1);
+      this.#moveTo(lastRevision + 1);
       return;
     }
-    const lastRevisionEvents = events.filter((event) => event.kv?.modRevision === last).length;
-    const isSameRevision = this.#nextRevision === last;
-    this.#moveTo(last);
+    const lastRevisionEvents = events.filter((event) => event.kv?.modRevision === lastRevision).length;
+    const isSameRevision = this.#nextRevision === lastRevision;
+    this.#moveTo(lastRevision);
     this.#deliveredOfNext = isSameRevision ? this.#deliveredOfNext + delivered : lastRevisionEvents;
   }
 

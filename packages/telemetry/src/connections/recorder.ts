@@ -193,11 +193,11 @@ export class HopTrace {
 
   /** Ends the hop as refused or denied, because no backend accepted the connection. */
   giveUp(noEndpointReason = 'the Service has no ready endpoint for this client'): void {
-    const last = this.#attempts.at(-1);
-    if (last === undefined) this.end('refused', noEndpointReason);
-    else if (last.result === 'denied') this.end('denied', describeAttempt(last));
-    else if (this.#attempts.length === 1) this.end('refused', describeAttempt(last));
-    else this.end('refused', `all ${this.#attempts.length} attempts failed; ${describeAttempt(last)}`);
+    const lastAttempt = this.#attempts.at(-1);
+    if (lastAttempt === undefined) this.end('refused', noEndpointReason);
+    else if (lastAttempt.result === 'denied') this.end('denied', describeAttempt(lastAttempt));
+    else if (this.#attempts.length === 1) this.end('refused', describeAttempt(lastAttempt));
+    else this.end('refused', `all ${this.#attempts.length} attempts failed; ${describeAttempt(lastAttempt)}`);
   }
 
   /** `action` completes a sentence that begins with the backend's name. */

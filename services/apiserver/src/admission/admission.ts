@@ -153,16 +153,16 @@ export function mergeCompanions(first: Companions, second: Companions): Companio
  * the number of admitted requests.
  */
 class KeyedMutex {
-  readonly #last = new Map<string, Promise<unknown>>();
+  readonly #lastByKey = new Map<string, Promise<unknown>>();
 
   async take<T>(key: string, work: () => Promise<T>): Promise<T> {
-    const previousWork = this.#last.get(key) ?? Promise.resolve();
+    const previousWork = this.#lastByKey.get(key) ?? Promise.resolve();
     const result = previousWork.then(work, work);
-    this.#last.set(key, result);
+    this.#lastByKey.set(key, result);
     try {
       return await result;
     } finally {
-      if (this.#last.get(key) === result) this.#last.delete(key);
+      if (this.#lastByKey.get(key) === result) this.#lastByKey.delete(key);
     }
   }
 }

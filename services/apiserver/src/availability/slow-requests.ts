@@ -10,14 +10,14 @@ export function slowRequests(
   { tracer, instance }: Telemetry,
   what: 'writes' | 'reads',
 ): (tookMs: number) => void {
-  let last = { tookMs: 0, untilMs: 0 };
+  let lastSlowRequest = { tookMs: 0, untilMs: 0 };
   return (tookMs) => {
     if (tookMs < slowMs) return;
     const untilMs = tracer.nowMs();
     const timeMs = untilMs - tookMs;
     // If slow requests overlap, record a further request only if it took at least 10% longer.
-    if (timeMs < last.untilMs && tookMs < 1.1 * last.tookMs) return;
-    last = { tookMs, untilMs };
+    if (timeMs < lastSlowRequest.untilMs && tookMs < 1.1 * lastSlowRequest.tookMs) return;
+    lastSlowRequest = { tookMs, untilMs };
     tracer.recordStep({
       kind: 'api.hung',
       subject: `api/${instance}/${what}`,

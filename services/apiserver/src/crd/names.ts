@@ -46,18 +46,18 @@ export function decideNames(
   const listKind = requestedNames.listKind ?? `${requestedNames.kind}List`;
   if (checkAvailable(listKind, taken.kinds, 'ListKindConflict')) accepted.listKind = listKind;
   accepted.categories = requestedNames.categories;
-  const last = conflicts.at(-1);
+  const lastConflict = conflicts.at(-1);
   const namesCondition: Condition =
-    last === undefined
+    lastConflict === undefined
       ? { type: 'NamesAccepted', status: 'True', reason: 'NoConflicts', message: 'no conflicts found' }
       : {
           type: 'NamesAccepted',
           status: 'False',
-          ...last,
+          ...lastConflict,
         };
   const changes = isTrue(definition, 'Established')
     ? [namesCondition]
-    : [namesCondition, establishedCondition(definition, last === undefined)];
+    : [namesCondition, establishedCondition(definition, lastConflict === undefined)];
   const approval = approvalCondition(definition);
   if (approval !== undefined) changes.unshift(approval);
   const conditions = changes.reduce(

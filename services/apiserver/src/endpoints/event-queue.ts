@@ -46,13 +46,13 @@ export class EventQueue {
     this.overflow();
   }
 
-  /** Ends the queue after the waiting events and the optional `last`. */
-  finish(last: Uint8Array | undefined): void {
+  /** Ends the queue after the waiting events and the optional `finalEvent`. */
+  finish(finalEvent: Uint8Array | undefined): void {
     if (this.#finished) return;
     this.#finished = true;
-    if (last !== undefined) {
-      this.#items.push({ bytes: last, trace: undefined });
-      this.#bytes += last.byteLength;
+    if (finalEvent !== undefined) {
+      this.#items.push({ bytes: finalEvent, trace: undefined });
+      this.#bytes += finalEvent.byteLength;
     }
     this.#wake?.();
   }

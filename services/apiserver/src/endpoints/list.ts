@@ -168,10 +168,10 @@ async function cachedPage(
     if (selects(stored)) selectedObjects.push(stored);
     if (pace.due) await pace.rest();
   }
-  const last = selectedObjects[limit - 1];
-  if (limit === 0 || last === undefined || selectedObjects.length <= limit)
+  const lastOnPage = selectedObjects[limit - 1];
+  if (limit === 0 || lastOnPage === undefined || selectedObjects.length <= limit)
     return { objects: selectedObjects, undecodable, revision };
-  const rest = { after: last.key, count: selectedObjects.length - limit };
+  const rest = { after: lastOnPage.key, count: selectedObjects.length - limit };
   return { objects: selectedObjects.slice(0, limit), undecodable, revision, rest };
 }
 

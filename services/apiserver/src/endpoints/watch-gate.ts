@@ -11,8 +11,8 @@ export interface WatchChange {
 /** Delivers the events of one watch to its client. */
 export interface WatchOutlet {
   send(change: WatchChange): void;
-  /** Ends the watch after sending `last`, if given. */
-  finish(last: Uint8Array | undefined): void;
+  /** Ends the watch after sending `finalEvent`, if given. */
+  finish(finalEvent: Uint8Array | undefined): void;
   /** Ends the watch with 410. */
   expire(): void;
 }
@@ -25,8 +25,8 @@ export interface WatchGate {
   change(change: WatchChange): void;
   /** Calls `send` after all earlier changes have been sent. The bookmark may also be dropped. */
   bookmark(send: () => void): void;
-  /** Ends the watch. `last` is sent only if all earlier changes have been sent. */
-  end(last: Uint8Array | undefined): void;
+  /** Ends the watch. `finalEvent` is sent only if all earlier changes have been sent. */
+  end(finalEvent: Uint8Array | undefined): void;
   /** Called when the watch has ended. Idempotent. */
   close(): void;
 }

@@ -86,9 +86,9 @@ export class FaultyWatch implements WatchGate {
     this.#enqueue(0, send);
   }
 
-  end(last: Uint8Array | undefined): void {
+  end(finalEvent: Uint8Array | undefined): void {
     const { outlet } = this.#options;
-    if (this.#holds.length === 0) this.#enqueue(0, () => outlet.finish(last));
+    if (this.#holds.length === 0) this.#enqueue(0, () => outlet.finish(finalEvent));
     // A hold with a `count` or `delayMs` ends with 410. Any other ends the watch normally, and then holds the
     // client's next watch too.
     else if (this.#holds.every(({ fault }) => (fault.count ?? fault.delayMs) !== undefined)) this.#expire();

@@ -319,9 +319,9 @@ export class ApiObjects {
         if (stays) return { object: await this.storage.replace(kind, old, newObject, { scope }), gone: false };
         const companions = (await strategy.companions?.(old, undefined)) ?? noCompanions;
         const revision = await this.storage.remove(kind, old, { scope, companions });
-        const last = strategy.decideDelete === undefined ? old : newObject;
+        const finalState = strategy.decideDelete === undefined ? old : newObject;
         return {
-          object: { ...last, metadata: { ...last.metadata, resourceVersion: String(revision) } },
+          object: { ...finalState, metadata: { ...finalState.metadata, resourceVersion: String(revision) } },
           gone: true,
         };
       } catch (error) {

@@ -39,7 +39,7 @@ export class Compactor {
   readonly #storage: History;
   readonly #intervalMs: number;
   /** The previous round. The next round compacts to its revision. */
-  #last: Checkpoint;
+  #lastRound: Checkpoint;
   /** The part of `writtenBytes` that is compacted. */
   #compactedBytes = 0;
 
@@ -47,7 +47,7 @@ export class Compactor {
     this.#world = world;
     this.#storage = storage;
     this.#intervalMs = intervalMs;
-    this.#last = { atMs: world.clock.monotonicMs(), revision: 0, writtenBytes: 0 };
+    this.#lastRound = { atMs: world.clock.monotonicMs(), revision: 0, writtenBytes: 0 };
   }
 
   /** Interval at which `check` should be called. */
@@ -60,7 +60,7 @@ export class Compactor {
    * StoreError if the store does not respond.
    */
   async check(): Promise<void> {
-    const passedMs = this.#world.clock.monotonicMs() - this.#last.atMs;
+    const passedMs = this.#world.clock.monotonicMs() - this.#lastRound.atMs;
     const historyBytes = this.#storage.writtenBytes - this.#compactedBytes;
     // Timers may fire slightly early.
     const isTime = passedMs >= this.#intervalMs - this.checkEveryMs / 2;
@@ -76,9 +76,9 @@ export class Compactor {
       success: [{ type: 'put', key: compactionKey, value: bytesOf(String(header.revision)) }],
       failure: [],
     });
-    const { revision } = this.#last;
-    this.#compactedBytes = this.#last.writtenBytes;
-    this.#last = { atMs: this.#world.clock.monotonicMs(), revision: header.revision, writtenBytes };
+    const { revision } = this.#lastRound;
+    this.#compactedBytes = this.#lastRound.writtenBytes;
+    this.#lastRound = { atMs: this.#world.clock.monotonicMs(), revision: header.revision, writtenBytes };
     if (revision === 0) return;
     this.#storage.forgetHistory(revision);
     if (succeeded) await this.#compact(revision);

@@ -18,7 +18,7 @@ export interface Token {
   end: number;
   hasEscapes: boolean;
   /** The last item of an array, or the last value of an object. */
-  last: Token | undefined;
+  lastChild: Token | undefined;
   /** The preceding token in the same array or object. The token before an object's value is its key. */
   readonly previous: Token | undefined;
 }
@@ -28,7 +28,7 @@ export interface Token {
  * output of JSON.stringify without indentation: its syntax is not checked.
  */
 export function tokenAt(json: Uint8Array, start: number, previous: Token | undefined): Token {
-  const token: Token = { start, end: start, hasEscapes: false, last: undefined, previous };
+  const token: Token = { start, end: start, hasEscapes: false, lastChild: undefined, previous };
   const firstByte = json[start];
   const { length } = json;
   let offset = start + 1;
@@ -43,8 +43,8 @@ export function tokenAt(json: Uint8Array, start: number, previous: Token | undef
     token.end = offset + 1;
   } else if (firstByte === openBrace || firstByte === openBracket) {
     while (offset < length && json[offset] !== closeBrace && json[offset] !== closeBracket) {
-      token.last = tokenAt(json, json[offset] === comma || json[offset] === colon ? offset + 1 : offset, token.last);
-      offset = token.last.end;
+      token.lastChild = tokenAt(json, json[offset] === comma || json[offset] === colon ? offset + 1 : offset, token.lastChild);
+      offset = token.lastChild.end;
     }
     token.end = offset + 1;
   } else {

@@ -85,7 +85,7 @@ const startOfNull = 0x6e;
 
 function writeObject(layout: Layout, json: Buffer, object: Token): void {
   const values = new Array<Token | undefined>(layout.members.length);
-  for (let value = object.last; value?.previous !== undefined; value = value.previous.previous) {
+  for (let value = object.lastChild; value?.previous !== undefined; value = value.previous.previous) {
     const member = memberOf(layout, json, value.previous);
     if (member !== undefined && json[value.start] !== startOfNull) values[member.index] = value;
   }
@@ -97,7 +97,7 @@ function writeObject(layout: Layout, json: Buffer, object: Token): void {
     } else if (field.shape === 'one') {
       writeValue(member, json, value);
     } else if (field.shape === 'list' && json[value.start] === openBracket) {
-      for (let item = value.last; item !== undefined; item = item.previous) writeValue(member, json, item);
+      for (let item = value.lastChild; item !== undefined; item = item.previous) writeValue(member, json, item);
     } else {
       writeMember(field, parseToken(json, value), 0);
     }

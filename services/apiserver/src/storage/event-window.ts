@@ -82,15 +82,15 @@ export class EventWindow {
   }
 
   #dropOldest(count: number): void {
-    const last = this.#events[count - 1]?.revision ?? 0;
+    const lastDroppedRevision = this.#events[count - 1]?.revision ?? 0;
     let end = count;
     // Events of one revision are dropped together, because a watch begins after a whole revision.
-    while (this.#events[end]?.revision === last) end += 1;
+    while (this.#events[end]?.revision === lastDroppedRevision) end += 1;
     for (const event of this.#events.splice(0, end)) {
       this.#bytes -= bytesHeldBy(event);
       event.previous?.forgetEncoded();
     }
-    this.#from = last;
+    this.#from = lastDroppedRevision;
   }
 }
 

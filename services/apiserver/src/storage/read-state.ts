@@ -42,9 +42,9 @@ export async function readState(
       if (pace.due) await pace.rest();
     }
     if (isCancelled()) return undefined;
-    const last = kvs.at(-1);
-    if (!more || last === undefined) return { objects, revision };
-    key = keyAfter(last.key);
+    const lastEntry = kvs.at(-1);
+    if (!more || lastEntry === undefined) return { objects, revision };
+    key = keyAfter(lastEntry.key);
     await pace.rest();
   }
 }

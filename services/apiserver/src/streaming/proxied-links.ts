@@ -146,14 +146,14 @@ export class HtmlLinkRewriter {
 /** Returns the index after the tag's `>`, which may also occur in quoted values. */
 function endOfTag(page: string, start: number): number | undefined {
   let quote = '';
-  let last = '';
+  let lastNonSpace = '';
   for (let offset = start + 1; offset < page.length; offset += 1) {
     const character = page.charAt(offset);
     if (quote !== '') {
       if (character === quote) quote = '';
     } else if (character === '>') return offset + 1;
-    else if (last === '=' && (character === '"' || character === "'")) quote = character;
-    if (character.trim() !== '') last = character;
+    else if (lastNonSpace === '=' && (character === '"' || character === "'")) quote = character;
+    if (character.trim() !== '') lastNonSpace = character;
   }
   return undefined;
 }

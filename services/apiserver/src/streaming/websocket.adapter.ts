@@ -107,12 +107,12 @@ function failureText(status: Uint8Array): Uint8Array | undefined {
 
 /** Handles the client's messages one after the other. Meanwhile, no more data is read from its connection. */
 export function readMessages(ws: WebSocket, handle: (raw: RawData) => Promise<void>): void {
-  let last = Promise.resolve();
+  let queueTail = Promise.resolve();
   let waiting = 0;
   ws.on('message', (raw) => {
     waiting += 1;
     ws.pause();
-    last = last
+    queueTail = queueTail
       .then(() => handle(raw))
       .catch(() => ws.terminate())
       .then(() => {

@@ -222,10 +222,10 @@ t.test('a write whose response is lost is applied exactly once, even with concur
   const replacedObject = await storage.replace(configMapKind, old, { ...old, data: { key: 'value' } }, write);
   t.equal(replacedObject.metadata.resourceVersion, String(startRevision + 4));
 
-  const last = await storage.get(configMapKind, 'default', 'a');
+  const latestObject = await storage.get(configMapKind, 'default', 'a');
   store.loses = { executed: true, meanwhile: () => store.put('ConfigMap', 'a') };
   t.ok(
-    (await storage.remove(configMapKind, last ?? old, write)) > 0,
+    (await storage.remove(configMapKind, latestObject ?? old, write)) > 0,
     'removed, then recreated by another writer',
   );
 

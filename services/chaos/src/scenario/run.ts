@@ -108,14 +108,14 @@ export class ScenarioRun {
       if (hasVerdict || !hasClient) await this.#waitForReports(runner.faultIds);
       // stop() checks the last operations too, so a verdict that was started here covers the whole run.
       const report = wasOff ? await verdict.stop() : verdict.status();
-      const last = this.#scenario.steps.length + 1;
+      const cleanupStepNumber = this.#scenario.steps.length + 1;
       if (undoFailures.length > 0) {
         failed += 1;
-        emitStep(last, 'failed', `left behind: ${undoFailures.join('; ')}`);
+        emitStep(cleanupStepNumber, 'failed', `left behind: ${undoFailures.join('; ')}`);
       }
       if (hasVerdict && report.state === 'violated' && !this.#expectsViolation()) {
         failed += 1;
-        emitStep(last, 'failed', `the verdict: ${violationOf(report) ?? 'violated'}`);
+        emitStep(cleanupStepNumber, 'failed', `the verdict: ${violationOf(report) ?? 'violated'}`);
       }
       const faults = runner.faultIds.flatMap((id) => this.#dependencies.engine.find(id) ?? []);
       this.#emit({ done: true, passed, failed, faults, verdict: report });

@@ -81,7 +81,7 @@ export class LiveVerdict {
   readonly #poller: RaftPoller;
   #measured: Measurements = emptyMeasurements();
   #running: RunningCheckers | undefined;
-  #last: VerdictReport = offReport;
+  #lastReport: VerdictReport = offReport;
   #polling: Timer | undefined;
   readonly #active = new Set<string>();
   /** Monotonic time of the last injection or healing. */
@@ -160,7 +160,7 @@ export class LiveVerdict {
   /** Stops the verdict and returns the final report, with its resulting state. */
   async stop(): Promise<VerdictReport> {
     const running = this.#running;
-    if (running === undefined) return this.#last;
+    if (running === undefined) return this.#lastReport;
     const { store, watch, controllers, services, transport, starting } = running;
     const reportBeforeStop = this.status();
     this.#running = undefined;
@@ -172,12 +172,12 @@ export class LiveVerdict {
     controllers.stop();
     await transport.close();
     const state = isViolated(report) ? 'violated' : reportBeforeStop.state;
-    this.#last = { ...report, state: 'off' };
+    this.#lastReport = { ...report, state: 'off' };
     return { ...report, state };
   }
 
   status(): VerdictReport {
-    return this.#running === undefined ? this.#last : this.#reportOf(this.#running);
+    return this.#running === undefined ? this.#lastReport : this.#reportOf(this.#running);
   }
 
   /** Reports the current state and every change, at most twice a second, until the signal aborts. */

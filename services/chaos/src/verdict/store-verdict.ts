@@ -146,9 +146,9 @@ export class StoreVerdict {
     this.#timer?.cancel();
     this.#memberClients?.stop();
     await Promise.all(this.#clients);
-    const last = this.#window;
+    const lastWindow = this.#window;
     this.#window = undefined;
-    if (last !== undefined) this.#close(last);
+    if (lastWindow !== undefined) this.#close(lastWindow);
     await this.#closing;
     await this.#remove(this.#root);
     await Promise.all(this.#stores.map((store) => store.close()));

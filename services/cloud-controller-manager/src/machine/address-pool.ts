@@ -13,7 +13,7 @@ export class AddressPool {
    * The position of the last address that was given out. Allocation continues after it, so that a released
    * address is not reused at once.
    */
-  #last = 0;
+  #lastOffset = 0;
 
   /** Throws if `range` is not a CIDR. */
   constructor(range: string) {
@@ -59,10 +59,10 @@ export class AddressPool {
     if (existingAddress !== undefined) return existingAddress;
     const count = sizeOfCidr(this.#cidr) - 2;
     for (let step = 1; step <= count; step += 1) {
-      const offset = 1 + ((this.#last - 1 + step + count) % count);
+      const offset = 1 + ((this.#lastOffset - 1 + step + count) % count);
       const address = addressInCidr(this.#cidr, offset);
       if (address === undefined || !this.reserve(holder, address)) continue;
-      this.#last = offset;
+      this.#lastOffset = offset;
       return address;
     }
     return undefined;
@@ -76,7 +76,7 @@ export class AddressPool {
   }
 
   #isReserved(address: string): boolean {
-    const last = sizeOfCidr(this.#cidr) - 1;
-    return address === addressInCidr(this.#cidr, 0) || address === addressInCidr(this.#cidr, last);
+    const broadcastOffset = sizeOfCidr(this.#cidr) - 1;
+    return address === addressInCidr(this.#cidr, 0) || address === addressInCidr(this.#cidr, broadcastOffset);
   }
 }

@@ -50,10 +50,10 @@ async function revisionsOf(
       if (place === undefined || (namespace !== undefined && place.namespace !== namespace)) continue;
       revisionsByObject.set(`${place.group}/${place.resource}/${place.namespace}/${place.name}`, { place, modRevision });
     }
-    const last = kvs.at(-1);
-    if (!more || last === undefined) return revisionsByObject;
+    const lastEntry = kvs.at(-1);
+    if (!more || lastEntry === undefined) return revisionsByObject;
     keysRead += kvs.length;
-    key = Uint8Array.from([...last.key, 0]);
+    key = Uint8Array.from([...lastEntry.key, 0]);
   }
   throw new StoreError('requestTooLarge', `more than ${keysMax} objects: choose a namespace or an object`);
 }

@@ -14,7 +14,7 @@ import { dnsNamespace, dnsService, dnsSlice, sliceNameOf } from './objects.js';
 
 const retryDelayMs = 1_000;
 /** The timeout for the last write at shutdown, when the apiservers may be stopping too. */
-const lastWriteMs = 1_000;
+const shutdownWriteTimeoutMs = 1_000;
 const checkIntervalMs = 2_000;
 /**
  * A peer counts as unresponsive after this many checks without a connection. Checks are counted instead of
@@ -181,7 +181,7 @@ export class Publisher {
   async #write(desiredSlice: EndpointSlice): Promise<void> {
     const { client, slices } = this.#options;
     const api = client.for<EndpointSlice>(endpointSliceKind);
-    const context = this.#isReady ? {} : { deadlineMs: lastWriteMs };
+    const context = this.#isReady ? {} : { deadlineMs: shutdownWriteTimeoutMs };
     const existingSlice = slices.get(`${dnsNamespace}/${desiredSlice.metadata.name}`);
     if (existingSlice !== undefined && isSame(existingSlice, desiredSlice)) return;
     const { resourceVersion } = existingSlice?.metadata ?? {};

@@ -100,13 +100,13 @@ export class BoltReader {
       root === 0
         ? [this.#leafElements(value.subarray(bucketBytes), readPageHeader(value, bucketBytes))]
         : this.#elements(root, 0);
-    let last: Buffer | undefined;
+    let previousKey: Buffer | undefined;
     for await (const elements of leaves) {
       for (const { key, isBucket } of elements) {
         if (isBucket) throw this.#damaged(`bucket ${bucket} holds another bucket`);
-        if (last !== undefined && Buffer.compare(last, key) >= 0)
+        if (previousKey !== undefined && Buffer.compare(previousKey, key) >= 0)
           throw this.#damaged(`bucket ${bucket} is out of order`);
-        last = key;
+        previousKey = key;
       }
       if (elements.length > 0) yield elements;
     }

@@ -137,8 +137,8 @@ function* bucketPages(bucket: PlannedBucket): Generator<Uint8Array, void, undefi
       leaf.add(piece, at, keyBytes, valueBytes);
     }
   }
-  const last = end();
-  if (last !== undefined) yield last;
+  const lastLeafChunk = end();
+  if (lastLeafChunk !== undefined) yield lastLeafChunk;
   for (const branches of bucket.levels) {
     const parentLevel = new TreeLevel();
     for (let at = 0; at < branches; at += 1) {

@@ -33,7 +33,7 @@ export function crc32c(bytes: Uint8Array, seed = 0): number {
   let crc = ~seed;
   let offset = 0;
   // The loop calls no helpers, because V8 would not inline them all.
-  for (const last = end - 8; offset <= last; offset += 8) {
+  for (const lastOffset = end - 8; offset <= lastOffset; offset += 8) {
     const low = crc ^ view.getInt32(offset, true);
     const high = view.getInt32(offset + 4, true);
     crc =

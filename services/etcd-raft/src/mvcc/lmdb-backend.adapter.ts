@@ -252,8 +252,8 @@ export class LmdbBackend implements Backend {
   }
 
   #currentBatch(): WriteBatch {
-    const last = this.#queue.at(-1);
-    if (last !== undefined && last.bytes < batchBytesMax) return last;
+    const lastBatch = this.#queue.at(-1);
+    if (lastBatch !== undefined && lastBatch.bytes < batchBytesMax) return lastBatch;
     const batch = emptyBatch();
     this.#queue.push(batch);
     return batch;

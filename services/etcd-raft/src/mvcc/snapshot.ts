@@ -139,7 +139,7 @@ class SnapshotReader {
   #crc = 0;
   #metas = 0;
   #versions = 0;
-  #last = { main: 0, sub: 0 };
+  #lastRevision = { main: 0, sub: 0 };
 
   constructor(target: SnapshotTarget) {
     this.#target = target;
@@ -210,9 +210,9 @@ class SnapshotReader {
       const record = payload.subarray(offset + 4, end);
       const version = readRecord(record);
       const { main, sub } = version;
-      if (main < this.#last.main || (main === this.#last.main && sub <= this.#last.sub))
+      if (main < this.#lastRevision.main || (main === this.#lastRevision.main && sub <= this.#lastRevision.sub))
         throw new SnapshotError(`version ${main}.${sub} is out of order`);
-      this.#last = { main, sub };
+      this.#lastRevision = { main, sub };
       this.#target.version(version, record.subarray(record.byteLength - version.bodyLength));
       this.#versions += 1;
       offset = end;

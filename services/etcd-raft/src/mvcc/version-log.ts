@@ -17,8 +17,8 @@ export class VersionLog {
   }
 
   push(version: Version): void {
-    const last = this.#chunks.at(-1);
-    if (last !== undefined && last.length < chunkLength) last.push(version);
+    const lastChunk = this.#chunks.at(-1);
+    if (lastChunk !== undefined && lastChunk.length < chunkLength) lastChunk.push(version);
     else this.#chunks.push([version]);
     this.#length += 1;
   }
@@ -40,8 +40,8 @@ export class VersionLog {
    * change the result.
    */
   pieces(): readonly (readonly Version[])[] {
-    const last = this.#chunks.at(-1);
-    return last === undefined ? [] : [...this.#chunks.slice(0, -1), [...last]];
+    const lastChunk = this.#chunks.at(-1);
+    return lastChunk === undefined ? [] : [...this.#chunks.slice(0, -1), [...lastChunk]];
   }
 
   /**
@@ -80,10 +80,10 @@ export class VersionLog {
   #merge(): void {
     const merged: Version[][] = [];
     for (const chunk of this.#chunks) {
-      const last = merged.at(-1);
+      const lastChunk = merged.at(-1);
       // Create a new list, because readers may still hold the old chunks.
-      if (last !== undefined && last.length + chunk.length <= chunkLength)
-        merged[merged.length - 1] = [...last, ...chunk];
+      if (lastChunk !== undefined && lastChunk.length + chunk.length <= chunkLength)
+        merged[merged.length - 1] = [...lastChunk, ...chunk];
       else if (chunk.length > 0) merged.push(chunk);
     }
     this.#chunks = merged;
@@ -98,8 +98,8 @@ export class VersionLog {
     let high = this.#chunks.length;
     while (low < high) {
       const middle = (low + high) >> 1;
-      const last = this.#lastMainUpTo(middle);
-      if (last < from) low = middle + 1;
+      const lastRevision = this.#lastMainUpTo(middle);
+      if (lastRevision < from) low = middle + 1;
       else high = middle;
     }
     return low;
@@ -107,8 +107,8 @@ export class VersionLog {
 
   #lastMainUpTo(chunk: number): number {
     for (let index = chunk; index >= 0; index -= 1) {
-      const last = this.#chunks[index]?.at(-1);
-      if (last !== undefined) return last.main;
+      const lastVersion = this.#chunks[index]?.at(-1);
+      if (lastVersion !== undefined) return lastVersion.main;
     }
     return 0;
   }

@@ -53,9 +53,9 @@ function intervalOf({ key, rangeEnd }: KeyRange): Interval {
 function merge(intervals: readonly Interval[]): readonly Interval[] {
   const merged: { begin: Key; end: Key | undefined }[] = [];
   for (const { begin, end } of [...intervals].sort((a, b) => compareKeys(a.begin, b.begin))) {
-    const last = merged.at(-1);
-    if (last === undefined || compareEnds(last.end, begin) < 0) merged.push({ begin, end });
-    else if (compareEnds(last.end, end) < 0) last.end = end;
+    const lastInterval = merged.at(-1);
+    if (lastInterval === undefined || compareEnds(lastInterval.end, begin) < 0) merged.push({ begin, end });
+    else if (compareEnds(lastInterval.end, end) < 0) lastInterval.end = end;
   }
   return merged;
 }

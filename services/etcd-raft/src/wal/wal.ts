@@ -140,12 +140,12 @@ export class Wal {
       }
     }
     const { hardState, snapshot, entries } = replay;
-    const last = segments.at(-1);
+    const lastSegment = segments.at(-1);
     const opened =
-      last === undefined
+      lastSegment === undefined
         ? await createSegment(disk, directory, 1)
-        : { segment: last, file: await disk.open(last.path) };
-    if (last === undefined) segments.push(opened.segment);
+        : { segment: lastSegment, file: await disk.open(lastSegment.path) };
+    if (lastSegment === undefined) segments.push(opened.segment);
     const wal = new Wal({ disk, directory, segments, file: opened.file, position, size }, hardState);
     // The segment is new, or the process crashed before it wrote the segment's head.
     if (position === 0) await wal.#writeHead();

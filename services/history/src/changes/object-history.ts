@@ -77,14 +77,14 @@ async function latestRecords(
 function joinHeartbeats(records: readonly ChangeRecord[]): ChangeRecord[] {
   const joined: ChangeRecord[] = [];
   for (const record of records) {
-    const last = joined.at(-1);
+    const lastRecord = joined.at(-1);
     if (
       record.heartbeats === undefined ||
-      last?.heartbeats === undefined ||
-      last.revision !== record.previous
+      lastRecord?.heartbeats === undefined ||
+      lastRecord.revision !== record.previous
     )
       joined.push(record);
-    else joined.splice(-1, 1, { ...record, previous: last.previous, heartbeats: last.heartbeats + 1 });
+    else joined.splice(-1, 1, { ...record, previous: lastRecord.previous, heartbeats: lastRecord.heartbeats + 1 });
   }
   return joined;
 }

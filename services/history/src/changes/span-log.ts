@@ -51,7 +51,7 @@ export class SpanLog implements LaneSink {
     const isInNotableTrace = ({ span }: Line) => this.#notableIds.has(span.traceId);
     const notable = [...this.#undecided, ...lines].filter(isInNotableTrace);
     const routine = lines.filter((line) => !isInNotableTrace(line));
-    this.#undecided = lastLines([
+    this.#undecided = trimToByteLimit([
       ...this.#undecided.filter((line) => !isInNotableTrace(line)),
       ...routine.map(copyLine),
     ]);
@@ -85,7 +85,7 @@ function copyLine({ span, text }: Line): Line {
   return { span, text: Buffer.from(text).toString() };
 }
 
-function lastLines(lines: readonly Line[]): readonly Line[] {
+function trimToByteLimit(lines: readonly Line[]): readonly Line[] {
   let bytes = 0;
   const excess = lines.findLastIndex(({ text }) => {
     bytes += text.length;

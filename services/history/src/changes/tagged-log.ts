@@ -60,8 +60,8 @@ export class TaggedLog<Head extends TaggedHead = TaggedHead> {
   }
 
   get position(): Position {
-    const last = this.#log.segments().at(-1);
-    return { segment: last?.number ?? 0, bytes: last?.bytes ?? 0 };
+    const lastSegment = this.#log.segments().at(-1);
+    return { segment: lastSegment?.number ?? 0, bytes: lastSegment?.bytes ?? 0 };
   }
 
   /** Whether all blocks after the position are still stored. */

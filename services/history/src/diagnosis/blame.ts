@@ -44,11 +44,11 @@ export async function blame(evidence: Evidence, ...suspects: readonly Suspect[])
   const changes: ObjectChange[] = [];
   const creations: ObjectChange[] = [];
   for (const suspect of suspects) {
-    const [last, ...earlier] = matchingChanges(await evidence.edits(suspect), suspect);
-    if (last === undefined) continue;
-    (last.type === 'created' && suspect.creation !== 'counts' ? creations : changes).push(last);
+    const [latestChange, ...earlier] = matchingChanges(await evidence.edits(suspect), suspect);
+    if (latestChange === undefined) continue;
+    (latestChange.type === 'created' && suspect.creation !== 'counts' ? creations : changes).push(latestChange);
     // If a workload never worked after several edits, any of them can be the cause.
-    if (suspect.isInferred) changes.push(...earlier.filter((change) => isStillInEffect(change, last)));
+    if (suspect.isInferred) changes.push(...earlier.filter((change) => isStillInEffect(change, latestChange)));
   }
   return (changes.length > 0 ? changes : creations).sort((a, b) => a.timeMs - b.timeMs).slice(-changesMax);
 }
@@ -77,9 +77,9 @@ export function mentions(output: string, { field, new: value = '' }: FieldChange
   );
 }
 
-function isStillInEffect({ type, fields }: ObjectChange, last: ObjectChange): boolean {
+function isStillInEffect({ type, fields }: ObjectChange, latestChange: ObjectChange): boolean {
   return (
-    type === 'updated' && fields.some(({ field }) => last.fields.every((later) => later.field !== field))
+    type === 'updated' && fields.some(({ field }) => latestChange.fields.every((later) => later.field !== field))
   );
 }
 

@@ -13,12 +13,12 @@ import { kubectlArgsOf } from './words.js';
  */
 export async function diagnoseClaim(evidence: Evidence, claim: PersistentVolumeClaim): Promise<Finding> {
   const diagnosis = await diagnoseBinding(evidence, claim);
-  const last = diagnosis.changes.at(-1);
-  if (last?.kind !== claim.kind || last.type !== 'created' || !last.manager.endsWith('controller-manager'))
+  const lastChange = diagnosis.changes.at(-1);
+  if (lastChange?.kind !== claim.kind || lastChange.type !== 'created' || !lastChange.manager.endsWith('controller-manager'))
     return diagnosis;
-  const owner = (await evidence.list('StatefulSet', last.namespace)).find(({ metadata, spec }) =>
+  const owner = (await evidence.list('StatefulSet', lastChange.namespace)).find(({ metadata, spec }) =>
     spec?.volumeClaimTemplates?.some(
-      (template) => last.name.replace(/-\d+$/, '') === `${template.metadata?.name}-${metadata.name}`,
+      (template) => lastChange.name.replace(/-\d+$/, '') === `${template.metadata?.name}-${metadata.name}`,
     ),
   );
   if (owner === undefined) return diagnosis;
@@ -26,12 +26,12 @@ export async function diagnoseClaim(evidence: Evidence, claim: PersistentVolumeC
     ...refOf(owner),
     fields: /^spec.volumeClaimTemplates/,
     only: (change) =>
-      last.fields.some(
+      lastChange.fields.some(
         (claimChange) => change.field.endsWith(claimChange.field) && change.new === claimChange.new,
       ),
-    isInferred: last.isInferred,
+    isInferred: lastChange.isInferred,
   });
-  const remedy = `Its PVC remains until you delete it: 'kubectl delete ${kubectlArgsOf(last)}'.`;
+  const remedy = `Its PVC remains until you delete it: 'kubectl delete ${kubectlArgsOf(lastChange)}'.`;
   return changes.length === 0 ? diagnosis : { ...diagnosis, changes, remedy };
 }
 

@@ -40,8 +40,8 @@ export function formatFieldChanges({ kind, type, fields }: ObjectChange): string
  * the evidence against the change is only circumstantial.
  */
 export function remedyOf({ changes, remedy, fix }: Finding): string | undefined {
-  const last = changes.findLast(({ isCircumstantial }) => !isCircumstantial);
-  return [fix ?? (last && formatUndoAdvice(last)), remedy].filter(Boolean).join(' ') || undefined;
+  const lastChange = changes.findLast(({ isCircumstantial }) => !isCircumstantial);
+  return [fix ?? (lastChange && formatUndoAdvice(lastChange)), remedy].filter(Boolean).join(' ') || undefined;
 }
 
 function formatUndoAdvice(change: ObjectChange): string {

@@ -160,20 +160,20 @@ export async function diagnoseCronJob(evidence: Evidence, cronJob: CronJob): Pro
     return finding('works', ref, `has no Job at the moment; its schedule is ${cronJob.spec?.schedule}`);
   const cause = await diagnoseWorkload(evidence, job);
   const isFinished = (run: Workload, type: string) => conditionOf(run, type)?.status === 'True';
-  const last = jobs.find((run) => isFinished(run, 'Complete') || isFinished(run, 'Failed'));
+  const lastFinishedJob = jobs.find((run) => isFinished(run, 'Complete') || isFinished(run, 'Failed'));
   // With successfulJobsHistoryLimit 0, only the status remembers a later success.
   const hasSucceeded =
     timeOf(cronJob.status?.lastSuccessfulTime) >
-    timeOf(last && conditionOf(last, 'Failed')?.lastTransitionTime);
-  if (last !== undefined && isFinished(last, 'Failed')) {
+    timeOf(lastFinishedJob && conditionOf(lastFinishedJob, 'Failed')?.lastTransitionTime);
+  if (lastFinishedJob !== undefined && isFinished(lastFinishedJob, 'Failed')) {
     if (!hasSucceeded)
-      return because(ref, 'failed in its last finished run', await diagnoseWorkload(evidence, last));
-    if (last === job) return finding('works', ref, 'succeeded in its last run');
+      return because(ref, 'failed in its last finished run', await diagnoseWorkload(evidence, lastFinishedJob));
+    if (lastFinishedJob === job) return finding('works', ref, 'succeeded in its last run');
   }
   if (cause.state !== 'works') return because(ref, 'has not completed its current run', cause);
   return finding(
     'works',
     ref,
-    `${last === job ? 'has completed' : 'is running'} the Job ${job.metadata.name}`,
+    `${lastFinishedJob === job ? 'has completed' : 'is running'} the Job ${job.metadata.name}`,
   );
 }

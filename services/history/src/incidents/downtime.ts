@@ -25,9 +25,9 @@ export class Downtime {
   /** Whether the cluster kept running while history-0 was down. */
   hasClusterKeptRunning = false;
 
-  constructor(context: RecorderContext, last: LastRun, record: RecordStep) {
+  constructor(context: RecorderContext, lastRun: LastRun, record: RecordStep) {
     this.#context = context;
-    this.#lastRun = last;
+    this.#lastRun = lastRun;
     this.#record = record;
   }
 

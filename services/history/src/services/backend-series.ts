@@ -55,9 +55,9 @@ export class BackendSeries {
     const allEndpoints = [...slices.values()].flat();
     const pods = completeList(allEndpoints.map(({ pod }) => pod));
     const nodes = pods.length === 0 ? [] : completeList(allEndpoints.map(({ node }) => node));
-    const last = points.at(-1) ?? { timeMs, pods: [], nodes: [] };
-    if (`${last.pods} ${last.nodes}` === `${pods} ${nodes}`) return;
-    const record = { service, timeMs: Math.max(timeMs, last.timeMs), pods, nodes };
+    const lastPoint = points.at(-1) ?? { timeMs, pods: [], nodes: [] };
+    if (`${lastPoint.pods} ${lastPoint.nodes}` === `${pods} ${nodes}`) return;
+    const record = { service, timeMs: Math.max(timeMs, lastPoint.timeMs), pods, nodes };
     this.load(record);
     this.#onChange(record);
   }

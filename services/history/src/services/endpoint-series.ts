@@ -77,9 +77,9 @@ export class EndpointSeries {
   }
 
   #add(service: string, point: Point): void {
-    const last = this.#entry(service).points.at(-1);
-    if (last?.ready === point.ready && last.isDeleted === point.isDeleted) return;
-    const record = { service, ...point, timeMs: Math.max(point.timeMs, last?.timeMs ?? 0) };
+    const lastPoint = this.#entry(service).points.at(-1);
+    if (lastPoint?.ready === point.ready && lastPoint.isDeleted === point.isDeleted) return;
+    const record = { service, ...point, timeMs: Math.max(point.timeMs, lastPoint?.timeMs ?? 0) };
     this.load(record);
     this.#onChange(record);
   }

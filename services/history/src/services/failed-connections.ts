@@ -90,12 +90,12 @@ export class FailedConnections {
   #add(hop: Hop): void {
     const clientPod = hop.clientPod ?? undefined;
     const key = `${clientPod} ${hop.service}`;
-    const last = hop.attempts.at(-1);
+    const lastAttempt = hop.attempts.at(-1);
     // Skip a connection that is older than the recorded failure, or has not tried a backend yet.
-    if (hop.startMs < (this.#entries.get(key)?.timeMs ?? 0) || (hop.outcome === 'open' && !last)) return;
+    if (hop.startMs < (this.#entries.get(key)?.timeMs ?? 0) || (hop.outcome === 'open' && !lastAttempt)) return;
     this.#entries.delete(key);
-    if (last?.result === 'connected') return;
-    const backend = last && { name: last.name, result: last.result };
+    if (lastAttempt?.result === 'connected') return;
+    const backend = lastAttempt && { name: lastAttempt.name, result: lastAttempt.result };
     this.#entries.set(key, {
       clientPod,
       service: serviceOf(hop),

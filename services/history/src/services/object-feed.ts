@@ -72,9 +72,9 @@ export class ObjectFeed {
       if (kind.resource !== resource || kind.group !== group) continue;
       const { object } = recordOf(foundChange);
       if (!isKubeObject(object)) return;
-      const last = knownObjects.get(keyOf(object));
+      const previousVersion = knownObjects.get(keyOf(object));
       // Compare times too: after an etcd restore, a later write can have a lower revision.
-      if (last === undefined || revision > last.revision || timeMs > last.timeMs)
+      if (previousVersion === undefined || revision > previousVersion.revision || timeMs > previousVersion.timeMs)
         this.#note(knownObjects, revision, { object, timeMs, isDeleted: type === 'deleted', isListed: false });
     }
   }

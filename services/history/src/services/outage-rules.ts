@@ -84,13 +84,13 @@ function serviceSymptom(finding: Finding, context: OutageContext): Symptom {
   const { nowMs, doubtedMs, lostMs, traffic } = context;
   const text = links[0]?.text ?? '';
   const failingMs = keepsFailing(traffic) ? traffic.failures?.fromMs : undefined;
-  const last = changes.at(-1);
+  const lastChange = changes.at(-1);
   if (symptom !== 'noPod') {
     if (state !== 'broken') return undefined;
     // Without failed connections, report an outage only if a recent change made the Service unreachable.
     const isClosed =
-      last !== undefined && last.timeMs >= doubtedMs - sameMomentMs && traffic.failures === undefined;
-    return [text, failingMs ?? (isClosed ? last.timeMs : undefined)];
+      lastChange !== undefined && lastChange.timeMs >= doubtedMs - sameMomentMs && traffic.failures === undefined;
+    return [text, failingMs ?? (isClosed ? lastChange.timeMs : undefined)];
   }
   if (state === 'broken') return [text, lostMs ?? failingMs];
   if (state === 'doubtful') return [text, lostMs === undefined ? failingMs : undefined];
@@ -101,7 +101,7 @@ function serviceSymptom(finding: Finding, context: OutageContext): Symptom {
   // Scaling to zero is an outage only if the Service has clients. A recent success also shows that, because
   // refused connections are not always counted.
   const hadClients = failingMs !== undefined || (traffic.succeededMs ?? 0) > (lostMs ?? nowMs) - sameMomentMs;
-  const isDeletion = last?.fields.every(({ field }) => field.endsWith('deletionTimestamp')) ?? true;
+  const isDeletion = lastChange?.fields.every(({ field }) => field.endsWith('deletionTimestamp')) ?? true;
   return hadClients && !isDeletion ? [text, lostMs] : undefined;
 }
 
@@ -127,13 +127,13 @@ function ingressSymptom(
   { state, symptom, links, changes }: Finding,
   { doubtedMs, traffic }: OutageContext,
 ): Symptom {
-  const last = changes.at(-1);
-  if (state !== 'broken' || symptom !== 'noRoute' || last === undefined) return undefined;
-  const isBreaking = last.type === 'updated' || (last.type === 'deleted' && last.kind === 'IngressClass');
+  const lastChange = changes.at(-1);
+  if (state !== 'broken' || symptom !== 'noRoute' || lastChange === undefined) return undefined;
+  const isBreaking = lastChange.type === 'updated' || (lastChange.type === 'deleted' && lastChange.kind === 'IngressClass');
   // A recent breaking change is enough, because without an ingress controller no failed requests are counted.
-  const isRecent = isBreaking && last.timeMs >= doubtedMs - sameMomentMs;
+  const isRecent = isBreaking && lastChange.timeMs >= doubtedMs - sameMomentMs;
   const failingMs = keepsFailing(traffic) ? traffic.failures?.fromMs : undefined;
-  return [links[0]?.text ?? '', isRecent ? last.timeMs : failingMs];
+  return [links[0]?.text ?? '', isRecent ? lastChange.timeMs : failingMs];
 }
 
 /**

@@ -271,12 +271,12 @@ class ProxyListener {
   /** Returns the backend to try next, or undefined if none is left. */
   #choose(client: TcpStream, refused: readonly Backend[], trace?: HopTrace): Backend | 'denied' | undefined {
     const nowMs = this.#options.world.clock.monotonicMs();
-    const last = refused.at(-1);
-    if (last !== undefined) this.#balancer.failed(last, nowMs);
+    const lastRefused = refused.at(-1);
+    if (lastRefused !== undefined) this.#balancer.failed(lastRefused, nowMs);
     if (refused.length >= attemptsMax) return undefined;
     const choice = { client: client.remoteAddress().address, nowMs, refused };
     const usable = this.#options.health?.usable(this.#spec) ?? this.#spec;
-    if (trace !== undefined && last === undefined)
+    if (trace !== undefined && lastRefused === undefined)
       for (const preferredBackend of new Set(this.#spec.preferred?.backends))
         if (!usable.preferred?.backends.includes(preferredBackend)) trace.tried(preferredBackend, 'unhealthy');
     const backend = this.#balancer.choose(usable, choice);

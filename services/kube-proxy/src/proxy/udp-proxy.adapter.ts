@@ -188,8 +188,8 @@ class UdpListener {
     const { world, permits } = this.#options;
     const { address } = client;
     const nowMs = world.clock.monotonicMs();
-    const last = refused.at(-1);
-    if (last !== undefined) this.#balancer.failed(last, nowMs);
+    const lastRefused = refused.at(-1);
+    if (lastRefused !== undefined) this.#balancer.failed(lastRefused, nowMs);
     if (refused.length >= attemptsMax) return undefined;
     const backend = this.#balancer.choose(this.#spec, { client: address, nowMs, refused });
     if (backend === undefined) return undefined;
@@ -202,7 +202,7 @@ class UdpListener {
     }
     if (report !== undefined) {
       report.backend = backend;
-      report.isRetried = last !== undefined || this.#balancer.avoidsFailure(this.#spec, address, nowMs);
+      report.isRetried = lastRefused !== undefined || this.#balancer.avoidsFailure(this.#spec, address, nowMs);
     }
     this.#balancer.remember(this.#spec, address, backend, nowMs);
     return backend;

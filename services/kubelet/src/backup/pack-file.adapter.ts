@@ -91,9 +91,9 @@ async function findDataExtents(handle: FileHandle, sizeBytes: number): Promise<E
     for (let offset = 0; offset < chunk.length; offset += zeros.length) {
       const part = chunk.subarray(offset, offset + zeros.length);
       if (part.equals(zeros)) continue;
-      const [at, last] = [start + offset, extents.at(-1)];
-      if (last !== undefined && (last.at + last.bytes === at || extents.length >= extentsMax))
-        last.bytes = at + part.length - last.at;
+      const [at, lastExtent] = [start + offset, extents.at(-1)];
+      if (lastExtent !== undefined && (lastExtent.at + lastExtent.bytes === at || extents.length >= extentsMax))
+        lastExtent.bytes = at + part.length - lastExtent.at;
       else extents.push({ at, bytes: part.length });
     }
   }

@@ -182,13 +182,13 @@ function settingsOf({ name, image = '' }: Container, rules: readonly ParsedRule[
 function matchesGlob(pattern: string | undefined, text: string): boolean {
   if (pattern === undefined) return true;
   const [firstPart = '', ...middle] = pattern.split('*');
-  const last = middle.pop();
-  if (last === undefined) return text === firstPart;
+  const lastPart = middle.pop();
+  if (lastPart === undefined) return text === firstPart;
   let position = firstPart.length;
   for (const part of middle) {
     const partIndex = text.indexOf(part, position);
     if (partIndex < 0) return false;
     position = partIndex + part.length;
   }
-  return text.startsWith(firstPart) && text.slice(position).endsWith(last);
+  return text.startsWith(firstPart) && text.slice(position).endsWith(lastPart);
 }

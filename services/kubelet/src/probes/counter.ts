@@ -4,7 +4,7 @@ import type { Probe } from '@kubelab/api';
 export class ProbeCounter {
   readonly #probe: Probe;
   #streak = 0;
-  #last: boolean | undefined;
+  #lastResult: boolean | undefined;
   /** Whether the probe is passing. Undefined until a threshold is first reached. */
   verdict: boolean | undefined;
 
@@ -14,8 +14,8 @@ export class ProbeCounter {
   }
 
   take(ok: boolean): void {
-    this.#streak = this.#last === ok ? this.#streak + 1 : 1;
-    this.#last = ok;
+    this.#streak = this.#lastResult === ok ? this.#streak + 1 : 1;
+    this.#lastResult = ok;
     const threshold = ok ? (this.#probe.successThreshold ?? 1) : (this.#probe.failureThreshold ?? 3);
     if (this.#streak >= threshold) this.verdict = ok;
   }

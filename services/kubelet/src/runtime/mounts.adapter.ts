@@ -42,12 +42,12 @@ export async function unmountBelow(world: World, directory: string): Promise<voi
   const root = join(await realpath(dirname(directory)), basename(directory));
   // Unmount in reverse order: of several mounts at one path, the last in the table is on top.
   const lastMount = async () => (await mountPoints()).filter((path) => path.startsWith(`${root}/`)).at(-1);
-  for (let last = await lastMount(); last !== undefined; last = await lastMount()) {
+  for (let mountPoint = await lastMount(); mountPoint !== undefined; mountPoint = await lastMount()) {
     try {
-      await runMountTool(world, 'umount', ['-l', last]);
+      await runMountTool(world, 'umount', ['-l', mountPoint]);
     } catch (error) {
       // `kubelab down` and an exiting kubelet may unmount the same path concurrently.
-      if ((await mountPoints()).includes(last)) throw error;
+      if ((await mountPoints()).includes(mountPoint)) throw error;
     }
   }
 }

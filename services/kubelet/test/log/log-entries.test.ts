@@ -50,13 +50,13 @@ t.test("containerd's shorter or non-UTC timestamps are normalized", (t) => {
 t.test('tail counts lines, not log entries', (t) => {
   const log = Buffer.concat([encoded('a\nb'), encoded('b\nc'), encoded('c')]);
   // Returns the text of the last `count` lines, and how many lines remain to be found in the previous file.
-  const last = (count: number, isEnd = true) => {
+  const readTail = (count: number, isEnd = true) => {
     const { offset, left } = tailOffset(log, count, isEnd);
     const contents = parseEntries(log.subarray(offset)).entries.map(({ content }) => toText(content));
     return [contents.join(''), left];
   };
   t.strictSame(
-    [0, 1, 2, 3, 5].map((count) => last(count)),
+    [0, 1, 2, 3, 5].map((count) => readTail(count)),
     [
       ['', undefined],
       ['cc', undefined],
@@ -65,6 +65,6 @@ t.test('tail counts lines, not log entries', (t) => {
       ['a\nbb\ncc', 2],
     ],
   );
-  t.strictSame(last(1, false), ['bb\ncc', undefined], 'the last line continues in the next file');
+  t.strictSame(readTail(1, false), ['bb\ncc', undefined], 'the last line continues in the next file');
   t.end();
 });

@@ -134,8 +134,8 @@ t.test('a full log is rotated; readers follow, and the oldest files are deleted'
     }
   await reader.close();
   t.equal(count, lines);
-  const last = (await logTail(world, `${directory}/log`, lines - 1)).split('\n');
-  t.strictSame([Number(last[0]), last.length], [2, lines]);
+  const tailLines = (await logTail(world, `${directory}/log`, lines - 1)).split('\n');
+  t.strictSame([Number(tailLines[0]), tailLines.length], [2, lines]);
   const written = 4_000;
   const verboseContainer = runContainer(`seq -f '%016000g' ${written}`);
   await verboseContainer.ended;

@@ -115,8 +115,8 @@ t.test('hooks, deadlines and pull policies', async (t) => {
       },
     });
     await eventually('it is gone', () => api.pod('hooked') === undefined);
-    const last = api.writes.filter(({ request }) => request.path.endsWith('hooked/status')).at(-1);
-    t.match(last?.body, { status: { containerStatuses: [{ state: { terminated: { exitCode: 0 } } }] } });
+    const lastStatusWrite = api.writes.filter(({ request }) => request.path.endsWith('hooked/status')).at(-1);
+    t.match(lastStatusWrite?.body, { status: { containerStatuses: [{ state: { terminated: { exitCode: 0 } } }] } });
   });
 
   t.test('if postStart fails, the container is stopped', async (t) => {

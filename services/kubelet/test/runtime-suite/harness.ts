@@ -292,10 +292,10 @@ export class TestPod {
     const deletion = { deletionTimestamp: '2026-01-01T00:00:00Z', deletionGracePeriodSeconds: graceSeconds };
     this.node.api.putPod({ ...pod, metadata: { ...pod.metadata, ...deletion } });
     await this.until('gone', () => this.pod === undefined);
-    const last = this.node.api.writes
+    const lastStatusWrite = this.node.api.writes
       .filter(({ request }) => request.path.endsWith(`/${this.name}/status`))
       .at(-1);
-    const status = propertiesOf(last?.body).status;
+    const status = propertiesOf(lastStatusWrite?.body).status;
     return (status as Pod['status'])?.containerStatuses ?? [];
   }
 }

@@ -83,9 +83,9 @@ t.test('all nodes of a machine share images', async (t) => {
   });
 
   await t.test('layers are unpacked while others are still being fetched', async (t) => {
-    const last = randomBytes(2_000_000);
+    const upperContent = randomBytes(2_000_000);
     const lower = layer({ name: 'lower', text: randomBytes(1_200_000).toString('latin1') });
-    const upper = layer({ name: 'upper', text: last.toString('latin1') });
+    const upper = layer({ name: 'upper', text: upperContent.toString('latin1') });
     registry.addImage('slow', 'latest', [lower, upper]);
     const unpackedCountBefore = countUnpacked();
     registry.instead = ({ url }, response) => {

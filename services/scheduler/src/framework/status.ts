@@ -24,18 +24,18 @@ export interface RejectedNode {
  */
 export function countStatuses(refusals: readonly RejectedNode[]): Map<Status, number> {
   const counts = new Map<Status, number>();
-  let last: Status | undefined;
+  let previousStatus: Status | undefined;
   let count = 0;
   for (const { status } of refusals) {
-    if (status === last) {
+    if (status === previousStatus) {
       count += 1;
       continue;
     }
-    if (last !== undefined) counts.set(last, count);
-    last = status;
+    if (previousStatus !== undefined) counts.set(previousStatus, count);
+    previousStatus = status;
     count = (counts.get(status) ?? 0) + 1;
   }
-  if (last !== undefined) counts.set(last, count);
+  if (previousStatus !== undefined) counts.set(previousStatus, count);
   return counts;
 }
 

@@ -188,7 +188,7 @@ function createScorer({ type, shape }: ScoringStrategy): (shares: Shares) => num
 /** Interpolates linearly between the points of the shape. Scores of 0..10 become 0..100. */
 export function shapeFunction(shape: Shape): (utilization: number) => number {
   const points = shape.map(({ utilization, score }) => ({ utilization, score: score * 10 }));
-  const last = points.at(-1)?.score ?? 0;
+  const lastScore = points.at(-1)?.score ?? 0;
   return (utilization: number): number => {
     for (const [index, point] of points.entries()) {
       if (utilization > point.utilization) continue;
@@ -197,7 +197,7 @@ export function shapeFunction(shape: Shape): (utilization: number) => number {
       const slope = (point.score - previousPoint.score) * (utilization - previousPoint.utilization);
       return previousPoint.score + Math.trunc(slope / (point.utilization - previousPoint.utilization));
     }
-    return last;
+    return lastScore;
   };
 }
 

@@ -138,11 +138,11 @@ function describeStatus({ plugin, reasons, detail }: Status): { plugin: string; 
 function groupRefusals(refused: readonly RejectedNode[]): Refusal[] {
   const limit = refused.length <= namedMax ? namedMax : namedSampleSize;
   const groups = new Map<Status, { nodes: string[]; more: number }>();
-  let last: Status | undefined;
+  let previousStatus: Status | undefined;
   let group = { nodes: [] as string[], more: 0 };
   for (const { node, status } of refused) {
-    if (status !== last) {
-      last = status;
+    if (status !== previousStatus) {
+      previousStatus = status;
       group = groups.get(status) ?? { nodes: [], more: 0 };
       groups.set(status, group);
     }

@@ -45,15 +45,15 @@ const tr: Program = async (task, args) => {
       'usage: tr [-cs] SET1 SET2, tr [-c] -d SET, tr [-c] -s SET, or tr [-c] -ds SET1 SET2',
     );
   const squeezed = new Set(to.length > 0 ? to : from);
-  let last = '';
+  let lastOutput = '';
   const translated = (character: string) => {
     const at = from.indexOf(character);
     // With -c, the characters outside of the set are selected.
     const isChosen = at < 0 === options.has('c');
     const result = isChosen ? (to[at] ?? to.at(-1) ?? character) : character;
-    if ((isChosen && options.has('d')) || (options.has('s') && result === last && squeezed.has(result)))
+    if ((isChosen && options.has('d')) || (options.has('s') && result === lastOutput && squeezed.has(result)))
       return '';
-    last = result;
+    lastOutput = result;
     return result;
   };
   for await (const text of task.stdin) task.stdout([...text].map(translated).join(''));

@@ -37,11 +37,11 @@ function translateMember(scanner: Scanner, { takeEscape }: BracketSyntax): strin
   const rangeStart = takeCodePoint();
   if (!scanner.accept(rangeDash)) return hexEscape(rangeStart);
   const endsWithClass = scanner.sees(/\[[:.=]/y);
-  const last = takeCodePoint();
-  if (last < rangeStart || endsWithClass || scanner.sees(rangeDash)) {
+  const rangeEnd = takeCodePoint();
+  if (rangeEnd < rangeStart || endsWithClass || scanner.sees(rangeDash)) {
     throw new UnsupportedError('a reversed or chained range in a bracket expression');
   }
-  return `${hexEscape(rangeStart)}-${hexEscape(last)}`;
+  return `${hexEscape(rangeStart)}-${hexEscape(rangeEnd)}`;
 }
 
 const hexEscape = (codePoint: number): string => `\\x{${codePoint.toString(16)}}`;

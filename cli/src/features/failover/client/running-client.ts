@@ -91,12 +91,12 @@ export class RunningClient {
     if (defect !== undefined) throw new TestFailure(defect);
     if (!this.#spec.printsOperations)
       return isReady(this.pod) && nowMs - sinceMs >= healthyMs ? undefined : "the client's pod is not ready";
-    const last = operations.at(-1);
-    if (last === undefined)
+    const lastOperation = operations.at(-1);
+    if (lastOperation === undefined)
       return "the client reported nothing; it must print and flush a line such as 'kubelab ok' for each operation";
     if (isHealthy(operations, { fromMs: sinceMs, toMs: nowMs })) return undefined;
-    if (nowMs - last.timeMs > healthyMs)
-      return `the client is hung: it has reported nothing for ${Math.round((nowMs - last.timeMs) / 1_000)} s`;
+    if (nowMs - lastOperation.timeMs > healthyMs)
+      return `the client is hung: it has reported nothing for ${Math.round((nowMs - lastOperation.timeMs) / 1_000)} s`;
     return "the client's operations fail or stall";
   }
 

@@ -26,9 +26,9 @@ export function evidenceFiles(evidence: Evidence): Map<string, string> {
 
 function placementLines({ pods, nodes, why, gaps }: Evidence): string[] {
   const rows = pods.map(({ key, node, address, changes, removedMs }) => {
-    const last = removedMs === undefined ? changes.at(-1) : undefined;
+    const lastChange = removedMs === undefined ? changes.at(-1) : undefined;
     const zone = nodes.find((change) => change.node === node)?.zone;
-    return [key, node ?? '-', zone ?? '-', address ?? '-', last ? formatPodState(last) : 'deleted'];
+    return [key, node ?? '-', zone ?? '-', address ?? '-', lastChange ? formatPodState(lastChange) : 'deleted'];
   });
   return [
     ...columns([['POD', 'NODE', 'ZONE', 'IP', 'LAST STATE'], ...rows]),

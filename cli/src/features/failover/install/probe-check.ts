@@ -43,12 +43,12 @@ export function probeObstacle(
   operations: readonly Operation[],
 ): string | undefined {
   const [firstRequest] = operations;
-  const last = operations.at(-1);
-  if (firstRequest === undefined || last === undefined) return 'the probe has reported nothing';
+  const lastRequest = operations.at(-1);
+  if (firstRequest === undefined || lastRequest === undefined) return 'the probe has reported nothing';
   if (operations.some(({ outcome }) => outcome === 'ok')) return undefined;
-  const obstacle = `every request to ${url} fails: ${last.message}`;
-  if (last.timeMs - firstRequest.timeMs < waitMsAfter(test, last.message)) return obstacle;
-  throw new UsageError(`${obstacle}. ${adviceFor(test, new URL(url), last.message)}`);
+  const obstacle = `every request to ${url} fails: ${lastRequest.message}`;
+  if (lastRequest.timeMs - firstRequest.timeMs < waitMsAfter(test, lastRequest.message)) return obstacle;
+  throw new UsageError(`${obstacle}. ${adviceFor(test, new URL(url), lastRequest.message)}`);
 }
 
 function waitMsAfter({ objects, setupTimeoutMs }: FailoverTest, error: string): number {

@@ -90,8 +90,8 @@ function checkNoErrors({ fault, errors, during }: Effect, recording: CaseRecordi
 
 function checkRecovers({ fault, during }: Effect, recording: CaseRecording): Violation | undefined {
   const countsErrors = isFailure(fault) || recording.limits.errorRate === undefined;
-  const last = during.findLast((gap) => countsErrors || lengthOf(gap) > stallMs);
-  return last && recoveryViolation(fault, last, recording);
+  const lastGap = during.findLast((gap) => countsErrors || lengthOf(gap) > stallMs);
+  return lastGap && recoveryViolation(fault, lastGap, recording);
 }
 
 function checkStaysUp({ fault, onReturn, late }: Effect, { limits }: CaseRecording): Violation | undefined {
@@ -107,11 +107,11 @@ function checkStaysUp({ fault, onReturn, late }: Effect, { limits }: CaseRecordi
   };
 }
 
-/** `last` is the last disturbance that began while the fault was active. */
-function recoveryViolation(fault: FaultPeriod, last: Gap, expectations: Expectations): Violation | undefined {
+/** `lastGap` is the last disturbance that began while the fault was active. */
+function recoveryViolation(fault: FaultPeriod, lastGap: Gap, expectations: Expectations): Violation | undefined {
   const { fromMs, healedMs } = fault;
   const deadlineMs = recoveryDeadlineMs(fault, expectations);
-  const lastMs = Math.min(last.toMs, healedMs ?? last.toMs);
+  const lastMs = Math.min(lastGap.toMs, healedMs ?? lastGap.toMs);
   const late: Violation = {
     rule: 'recovers',
     text: `the client still failed or stalled ${humanDuration(lastMs - fromMs)} after the fault began; it must recover within ${humanDuration(deadlineMs - fromMs)}`,

@@ -196,11 +196,11 @@ export function healingNotes(
       // A gap starts with the last success, which precedes the healing even if the healing caused the gap.
       const onsetMs = (gap: Gap): number =>
         Math.min(gap.firstErrorMs ?? gap.toMs, gap.fromMs + Math.min(stallMs, halfMs));
-      const last = disturbed.findLast((gap) => onsetMs(gap) < toMs);
-      if (last !== undefined && !last.isOpen && last.toMs > toMs - stallMs)
+      const gapBeforeHealing = disturbed.findLast((gap) => onsetMs(gap) < toMs);
+      if (gapBeforeHealing !== undefined && !gapBeforeHealing.isOpen && gapBeforeHealing.toMs > toMs - stallMs)
         return 'The client recovered only after the fault was healed. A longer fault may give a worse result.';
       const gapAfterHealing = disturbed.find((gap) => onsetMs(gap) >= toMs);
-      if (gapAfterHealing === undefined || (last !== undefined && last.toMs > toMs - halfMs)) return [];
+      if (gapAfterHealing === undefined || (gapBeforeHealing !== undefined && gapBeforeHealing.toMs > toMs - halfMs)) return [];
       if (faults.some((later) => later.fromMs >= toMs && later.fromMs <= onsetMs(gapAfterHealing))) return [];
       return 'The client worked at the end of the fault. Errors or stalls began after the target of the fault returned.';
     });

@@ -87,10 +87,10 @@ function checkVariableSource(variable: Cursor<EnvVar>): void {
     reference?.need('key')?.format(configKey);
   }
   source.ifSet('fileKeyRef')?.check(checkFileReference);
-  const last = hasFeature(source, 'EnvFiles') ? ', `secretKeyRef` or `fileKeyRef`' : ' or `secretKeyRef`';
+  const lastChoices = hasFeature(source, 'EnvFiles') ? ', `secretKeyRef` or `fileKeyRef`' : ' or `secretKeyRef`';
   const count = variableSources.filter((name) => source.fields[name] !== undefined).length;
   if (count === 0)
-    source.invalid(`must specify one of: \`fieldRef\`, \`resourceFieldRef\`, \`configMapKeyRef\`${last}`, '');
+    source.invalid(`must specify one of: \`fieldRef\`, \`resourceFieldRef\`, \`configMapKeyRef\`${lastChoices}`, '');
   else if (variable.fields.value) source.invalid('may not be specified when `value` is not empty', '');
   else if (count > 1) source.invalid(severalText, '');
 }

@@ -5,7 +5,7 @@ export type Interval = readonly [from: number, to: number];
 /** Returns the intervals in a text such as `1,3-5`, or an error message. */
 function parseIndexes(text: string, completions: number): Interval[] | string {
   const intervals: Interval[] = [];
-  let last = -1;
+  let previousEnd = -1;
   for (const part of text.split(',')) {
     const [low = '', high, ...extraParts] = part.split('-');
     if (extraParts.length > 0)
@@ -14,10 +14,10 @@ function parseIndexes(text: string, completions: number): Interval[] | string {
       if (!/^\d+$/.test(bound)) return `cannot convert string to integer for index: "${bound}"`;
     const [from, to] = [Number(low), Number(high ?? low)];
     for (const index of [from, to]) if (index >= completions) return `too large index: "${index}"`;
-    if (from <= last) return `non-increasing order, previous: ${last}, current: ${from}`;
+    if (from <= previousEnd) return `non-increasing order, previous: ${previousEnd}, current: ${from}`;
     if (high !== undefined && to <= from) return `non-increasing order, previous: ${from}, current: ${to}`;
     intervals.push([from, to]);
-    last = to;
+    previousEnd = to;
   }
   return intervals;
 }

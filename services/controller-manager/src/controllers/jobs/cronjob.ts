@@ -204,7 +204,7 @@ interface ScheduleInput {
 }
 
 /** Returns the last run that should have started, and the number of missed runs, up to `missedMax` + 1. */
-export function lastDue(
+export function mostRecentScheduleTime(
   cronJob: CronJob,
   schedule: Schedule,
   nowMs: number,
@@ -235,17 +235,17 @@ function findLatestRun(schedule: Schedule, fromMs: number, nowMs: number): numbe
   let latestRunMs = fromMs;
   for (let windowMs = 60_000; windowMs <= 2 * (nowMs - fromMs); windowMs *= 2) {
     let cursor = Math.max(fromMs, nowMs - windowMs);
-    let last: number | undefined;
+    let lastInWindowMs: number | undefined;
     for (
       let nextRunMs = schedule.next(cursor);
       nextRunMs !== undefined && nextRunMs <= nowMs;
       nextRunMs = schedule.next(cursor)
     ) {
-      last = nextRunMs;
+      lastInWindowMs = nextRunMs;
       cursor = nextRunMs;
     }
-    if (last !== undefined) {
-      latestRunMs = last;
+    if (lastInWindowMs !== undefined) {
+      latestRunMs = lastInWindowMs;
       break;
     }
   }
@@ -261,7 +261,7 @@ async function startDueJob(
   const { suspend, startingDeadlineSeconds, concurrencyPolicy } = cronJob.spec ?? {};
   if (suspend === true) return undefined;
   const nowMs = context.world.clock.nowMs();
-  const { atMs, missed } = lastDue(cronJob, schedule, nowMs);
+  const { atMs, missed } = mostRecentScheduleTime(cronJob, schedule, nowMs);
   if (atMs === undefined && schedule.next(nowMs) === undefined) {
     // Kubernetes has this message for a date that does not exist, because its cron library returns the same
     // time for every run.

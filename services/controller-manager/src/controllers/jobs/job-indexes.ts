@@ -23,8 +23,8 @@ export function formatIndexes(indexes: Iterable<number>): string {
   const sorted = [...indexes].sort((a, b) => a - b);
   const ranges: [number, number][] = [];
   for (const index of sorted) {
-    const last = ranges.at(-1);
-    if (last !== undefined && last[1] === index - 1) last[1] = index;
+    const lastRange = ranges.at(-1);
+    if (lastRange !== undefined && lastRange[1] === index - 1) lastRange[1] = index;
     else ranges.push([index, index]);
   }
   return ranges

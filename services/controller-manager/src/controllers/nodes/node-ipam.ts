@@ -23,9 +23,9 @@ const configKey = `${joinConfig.namespace}/${joinConfig.name}`;
 
 /**
  * Returns a /24 of an IPv4 range that overlaps none of `taken`. The search wraps around, and begins after
- * `last`, so the addresses of a deleted node are used again as late as possible.
+ * `lastAssignedCidr`, so the addresses of a deleted node are used again as late as possible.
  */
-export function findFreePodCidr(range: string, taken: readonly string[], last = ''): string | undefined {
+export function findFreePodCidr(range: string, taken: readonly string[], lastAssignedCidr = ''): string | undefined {
   const whole = parseCidr(range);
   if (whole?.address.version !== 4 || whole.prefix > nodePrefix) return undefined;
   const usedSubnets = taken.flatMap((text) => parseCidr(text) ?? []);
@@ -33,7 +33,7 @@ export function findFreePodCidr(range: string, taken: readonly string[], last = 
     usedSubnets.some((other) => containsCidr(other, subnet) || containsCidr(subnet, other));
   const length = Math.min(subnetsMax, sizeOfCidr(whole) / nodeSize);
   const subnets = Array.from({ length }, (_, index) => `${addressInCidr(whole, index * nodeSize)}/${nodePrefix}`);
-  const startIndex = subnets.indexOf(last) + 1;
+  const startIndex = subnets.indexOf(lastAssignedCidr) + 1;
   return [...subnets.slice(startIndex), ...subnets.slice(0, startIndex)].find((text) => {
     const subnet = parseCidr(text);
     return subnet !== undefined && !overlaps(subnet);
@@ -57,7 +57,7 @@ export const nodeIpamController: Controller = {
      * The CIDRs that this controller has assigned, by node name. The informer may not have reported them yet.
      */
     const chosen = new Map<string, string>();
-    let last = '';
+    let lastAssignedCidr = '';
     const retryAll = () => {
       if (maps.get(configKey) === undefined) return;
       for (const node of nodes.list().filter(lacksCidr)) queue.add(node.metadata.name);
@@ -75,13 +75,13 @@ export const nodeIpamController: Controller = {
       const range = maps.get(configKey)?.data?.podRange;
       if (node === undefined || range === undefined || !lacksCidr(node)) return undefined;
       const taken = [...nodes.list().flatMap(({ spec }) => spec?.podCIDRs ?? []), ...chosen.values()];
-      const podCIDR = chosen.get(name) ?? findFreePodCidr(range, taken, last);
+      const podCIDR = chosen.get(name) ?? findFreePodCidr(range, taken, lastAssignedCidr);
       if (podCIDR === undefined) {
         recordNodeEvent(context, node, 'CIDRNotAvailable', 'status is now: CIDRNotAvailable');
         return undefined;
       }
       chosen.set(name, podCIDR);
-      last = podCIDR;
+      lastAssignedCidr = podCIDR;
       const patch = { spec: { podCIDR, podCIDRs: [podCIDR] } };
       await ignoringNotFound(context.client.for<Node>(nodeKind).patch({ name }, 'merge', patch, callContext));
       return undefined;

@@ -20,10 +20,10 @@ export function Histogram(props: {
     const { left, width } = event.currentTarget.getBoundingClientRect();
     return clamp(Math.floor(((event.clientX - left) / width) * counts.length));
   };
-  const [firstBucket, last] =
+  const [firstBucket, lastBucket] =
     cursorBucket === undefined ? [0, counts.length - 1] : [Math.min(cursorBucket, from ?? cursorBucket), Math.max(cursorBucket, from ?? cursorBucket)];
-  const period = periodOf(histogram, [firstBucket, last]);
-  const sum = counts.slice(firstBucket, last + 1).reduce((total, count) => total + count, 0);
+  const period = periodOf(histogram, [firstBucket, lastBucket]);
+  const sum = counts.slice(firstBucket, lastBucket + 1).reduce((total, count) => total + count, 0);
   const summary = `${countText(sum)} ${sum === 1 ? 'line' : 'lines'} from ${momentText(period.sinceMs)} to ${momentText(period.untilMs)}`;
   return (
     <figure class="l-histogram">
@@ -34,7 +34,7 @@ export function Histogram(props: {
         aria-label="Log lines over time. Enter selects a time range, and Shift+Arrow extends the range"
         aria-valuemin={0}
         aria-valuemax={counts.length - 1}
-        aria-valuenow={cursorBucket ?? last}
+        aria-valuenow={cursorBucket ?? lastBucket}
         aria-valuetext={summary}
         onPointerDown={(event) => {
           if (event.button !== 0) return;
@@ -59,7 +59,7 @@ export function Histogram(props: {
       >
         <svg viewBox={`0 0 ${counts.length} ${height}`} preserveAspectRatio="none" aria-hidden="true">
           {cursorBucket === undefined ? null : (
-            <rect class="l-marked" x={firstBucket} width={last - firstBucket + 1} height={height} />
+            <rect class="l-marked" x={firstBucket} width={lastBucket - firstBucket + 1} height={height} />
           )}
           <path d={barsPath(counts)} />
         </svg>

@@ -56,9 +56,9 @@ export function connectionRoutes(connection: Connection, chart: Chart): Connecti
     );
     const corners = legs.flat();
     const arrowheads = legs.map(arrowheadOf).join('');
-    const last = shown.at(-1);
-    if (last && corners.length > 1)
-      routes.push({ route: rounded(corners), arrowheads, isFailed, mark: markOf(last) });
+    const lastStop = shown.at(-1);
+    if (lastStop && corners.length > 1)
+      routes.push({ route: rounded(corners), arrowheads, isFailed, mark: markOf(lastStop) });
   };
   for (const hop of hops) {
     const hopStop =
@@ -124,10 +124,10 @@ function detourAround(machines: readonly Machine[], corners: readonly Point[]): 
         y < to.y && to.y < y + height && Math.min(from.x, to.x) < x && x + width < Math.max(from.x, to.x),
     );
     const [firstCrossed] = crossed;
-    const last = crossed.at(-1);
-    if (firstCrossed === undefined || last === undefined) return [to];
+    const lastCrossed = crossed.at(-1);
+    if (firstCrossed === undefined || lastCrossed === undefined) return [to];
     const left = firstCrossed.x - gap / 2;
-    const right = last.x + last.width + gap / 2;
+    const right = lastCrossed.x + lastCrossed.width + gap / 2;
     const detour = [
       { x: left, y: to.y },
       { x: left, y: laneOver(firstCrossed) },

@@ -29,11 +29,11 @@ export class ElectionTimers {
    */
   timerAt(atMs: number): RaftElectionTimer | undefined {
     const index = this.#reports.findLastIndex((report) => report.atMs <= atMs);
-    const [last, nextReport] = [this.#reports[index], this.#reports[index + 1]];
-    if (last?.timer === undefined || atMs - last.atMs > validMs) return undefined;
+    const [previousReport, nextReport] = [this.#reports[index], this.#reports[index + 1]];
+    if (previousReport?.timer === undefined || atMs - previousReport.atMs > validMs) return undefined;
     const isReset =
       nextReport?.timer !== undefined && nextReport.atMs - (nextReport.timer.timeoutMs - nextReport.timer.leftMs) <= atMs;
-    const [reportMs, { timeoutMs, leftMs }] = isReset ? [nextReport.atMs, nextReport.timer] : [last.atMs, last.timer];
+    const [reportMs, { timeoutMs, leftMs }] = isReset ? [nextReport.atMs, nextReport.timer] : [previousReport.atMs, previousReport.timer];
     return { timeoutMs, leftMs: Math.max(0, leftMs - (atMs - reportMs)) };
   }
 }

@@ -151,8 +151,8 @@ export class ActivityLog {
    * Counts the replacement of a pod. Replacements from the same node within `replacementsMs` share one entry.
    */
   replaced(nodes: { readonly from: string; readonly to: string }, atMs: number): void {
-    const last = this.#replacements.get(nodes.from);
-    const earlier = last !== undefined && atMs - last.happening.atMs < replacementsMs ? last : undefined;
+    const lastReplacement = this.#replacements.get(nodes.from);
+    const earlier = lastReplacement !== undefined && atMs - lastReplacement.happening.atMs < replacementsMs ? lastReplacement : undefined;
     const count = (earlier?.count ?? 0) + 1;
     const targets = new Set([...(earlier?.targets ?? []), nodes.to]);
     const place = targets.size === 1 ? nodes.to : `${targets.size} nodes`;

@@ -161,9 +161,9 @@ export class RaftHistory {
     for (const { atMs, status, isRemoved } of this.#members.get(name) ?? []) {
       const role = status?.role ?? (isRemoved ? 'removed' : 'gone');
       const term = status?.term ?? 0;
-      const last = spans.at(-1);
-      if (last?.role === role && last.term === term) continue;
-      if (last !== undefined) spans[spans.length - 1] = { ...last, toMs: atMs };
+      const lastSpan = spans.at(-1);
+      if (lastSpan?.role === role && lastSpan.term === term) continue;
+      if (lastSpan !== undefined) spans[spans.length - 1] = { ...lastSpan, toMs: atMs };
       spans.push({ fromMs: atMs, toMs, role, term });
     }
     return spans.filter(({ role }) => role !== 'removed');

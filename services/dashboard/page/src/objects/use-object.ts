@@ -33,14 +33,14 @@ export function useObject(
       project: keyedObjectOf,
     }),
   );
-  const [last, setLast] = useState<JsonObject | undefined>(undefined);
+  const [lastSeenObject, setLast] = useState<JsonObject | undefined>(undefined);
   const version = feed?.version.value;
   const [item] = feed?.items.items() ?? [];
   useEffect(() => {
     if (item !== undefined) setLast(item.object);
   }, [item, version]);
   const state = feed?.state.value ?? { kind: 'loading' };
-  const object = item?.object ?? last;
+  const object = item?.object ?? lastSeenObject;
   if (state.kind === 'last-known' && object === undefined)
     return { object, error: new Error('it is not among the last known objects'), deleted: false };
   const isGone = state.kind === 'live' && item === undefined;

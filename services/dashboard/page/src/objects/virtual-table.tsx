@@ -38,7 +38,7 @@ export function VirtualTable({ label, columns, rows, order, onOrder, linkOf }: V
     return () => observer.disconnect();
   }, []);
   const firstIndex = Math.max(0, Math.floor(view.top / rowPixels) - overscan);
-  const last = Math.min(rows.length, Math.ceil((view.top + view.height) / rowPixels) + overscan);
+  const endIndex = Math.min(rows.length, Math.ceil((view.top + view.height) / rowPixels) + overscan);
   const now = nowMs.value;
   const template = useTemplate(columns, rows, now);
   const activeIndex = rows.findIndex(({ key }) => key === active);
@@ -65,7 +65,7 @@ export function VirtualTable({ label, columns, rows, order, onOrder, linkOf }: V
       aria-label={label}
       aria-rowcount={rows.length + 1}
       aria-colcount={columns.length}
-      aria-activedescendant={activeIndex >= firstIndex && activeIndex < last ? `row-${active}` : undefined}
+      aria-activedescendant={activeIndex >= firstIndex && activeIndex < endIndex ? `row-${active}` : undefined}
       tabIndex={0}
       onKeyDown={onKeyDown}
     >
@@ -83,7 +83,7 @@ export function VirtualTable({ label, columns, rows, order, onOrder, linkOf }: V
         }
       >
         <div class="o-grid-all" role="presentation" style={{ height: `${rows.length * rowPixels}px` }}>
-          {rows.slice(firstIndex, last).map((row, index) => (
+          {rows.slice(firstIndex, endIndex).map((row, index) => (
             <GridRow
               key={row.key}
               row={row}

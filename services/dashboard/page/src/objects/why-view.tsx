@@ -170,17 +170,17 @@ async function readDecisions(schedulers: readonly string[], key: string): Promis
 
 /** Tries each scheduler in turn, because only the leader can respond. */
 async function callLeader(schedulers: readonly string[], method: string, params: object): Promise<object> {
-  let last = new Error("this cluster has no scheduler; 'kubelab add scheduler' adds one");
+  let lastError = new Error("this cluster has no scheduler; 'kubelab add scheduler' adds one");
   for (const name of schedulers) {
     try {
       return await callComponent<object>(name, method, params);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       if (error.code === 400 || error.code === 403) throw error;
-      last = new Error(`${name}: ${error.message}`);
+      lastError = new Error(`${name}: ${error.message}`);
     }
   }
-  throw last;
+  throw lastError;
 }
 
 function DecisionCard({

@@ -166,15 +166,15 @@ function CursorLine({ chart, answer, cursor }: Props) {
  */
 function CursorSlider({ chart, answer, cursor, label }: Props & { readonly label: string }) {
   const { figure } = chart;
-  const last = answer.points - 1;
+  const lastPoint = answer.points - 1;
   const point = pointOf(answer, cursor.value?.timeMs ?? Number.POSITIVE_INFINITY);
-  const timeOf = (index: number) => answer.startMs + Math.min(last, Math.max(0, index)) * answer.stepMs;
+  const timeOf = (index: number) => answer.startMs + Math.min(lastPoint, Math.max(0, index)) * answer.stepMs;
   const values = valuesAt(chart, point).map(
     ({ line, value }) => `${line.label} ${valueText(usageMetrics[figure].unit, value)}`,
   );
   const onKeyDown = (event: KeyboardEvent) => {
     const step = event.shiftKey ? 10 : 1;
-    const nextPoint = { ArrowLeft: point - step, ArrowRight: point + step, Home: 0, End: last }[event.key];
+    const nextPoint = { ArrowLeft: point - step, ArrowRight: point + step, Home: 0, End: lastPoint }[event.key];
     if (event.key === 'Escape') cursor.value = undefined;
     if (nextPoint === undefined || event.altKey) return;
     event.preventDefault();
@@ -187,7 +187,7 @@ function CursorSlider({ chart, answer, cursor, label }: Props & { readonly label
       tabIndex={0}
       aria-label={label}
       aria-valuemin={0}
-      aria-valuemax={last}
+      aria-valuemax={lastPoint}
       aria-valuenow={point}
       aria-valuetext={`${momentText(timeOf(point))}: ${values.join(', ') || 'no sample'}`}
       onKeyDown={onKeyDown}

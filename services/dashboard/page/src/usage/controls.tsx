@@ -70,14 +70,14 @@ export function Periods({ address }: Props) {
   return (
     <>
       <fieldset class="segments" aria-label="Show the last">
-        {Object.keys(periodLengths).map((last) => (
+        {Object.keys(periodLengths).map((preset) => (
           <button
             type="button"
-            key={last}
-            aria-pressed={isLatest && address.last === last}
-            onClick={() => visit({ last, sinceMs: undefined, untilMs: undefined })}
+            key={preset}
+            aria-pressed={isLatest && address.last === preset}
+            onClick={() => visit({ last: preset, sinceMs: undefined, untilMs: undefined })}
           >
-            {last.replace('m', 'min').replace(/\d+/, '$& ')}
+            {preset.replace('m', 'min').replace(/\d+/, '$& ')}
           </button>
         ))}
       </fieldset>

@@ -25,17 +25,17 @@ export function Terminal() {
   useLayoutEffect(() => {
     if (isAtEnd.current) screen.current?.scrollTo({ top: screen.current.scrollHeight });
   });
-  const last = transcript.value.at(-1);
-  const outputSinceMs = useMemo(() => performance.now(), [last?.id, last?.output.length === 0]);
+  const lastRun = transcript.value.at(-1);
+  const outputSinceMs = useMemo(() => performance.now(), [lastRun?.id, lastRun?.output.length === 0]);
   useLayoutEffect(() => {
     const box = screen.current;
-    if (box === null || last?.code === undefined || performance.now() - outputSinceMs > burstMs) return;
+    if (box === null || lastRun?.code === undefined || performance.now() - outputSinceMs > burstMs) return;
     const lastRunElement = box.querySelector('.transcript-run:last-of-type') ?? box;
     const top = lastRunElement.getBoundingClientRect().top - box.getBoundingClientRect().top;
     if (top >= 0) return;
     box.scrollBy({ top });
     isAtEnd.current = false;
-  }, [last?.id, last?.code]);
+  }, [lastRun?.id, lastRun?.code]);
   return (
     <div class="terminal-pane mono">
       <div

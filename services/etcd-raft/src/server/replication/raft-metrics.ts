@@ -20,7 +20,7 @@ export function raftMetrics(metrics: Metrics, node: Pick<RaftNode, 'status' | 'o
   const committed = gauge('etcd_server_proposals_committed_total', 'The Raft commit index of this member.');
   const applied = gauge('etcd_server_proposals_applied_total', 'Applied index.');
   const term = gauge('kubelab_raft_term', 'Term.');
-  const last = gauge('kubelab_raft_last_index', 'Last index of its log.');
+  const lastIndex = gauge('kubelab_raft_last_index', 'Last index of its log.');
   const followerLag = metrics.gauge(
     'kubelab_raft_follower_lag_entries',
     'On the leader: number of entries that a follower does not have yet.',
@@ -39,7 +39,7 @@ export function raftMetrics(metrics: Metrics, node: Pick<RaftNode, 'status' | 'o
     committed.set({}, status.commitIndex);
     applied.set({}, status.appliedIndex);
     term.set({}, status.term);
-    last.set({}, status.lastIndex);
+    lastIndex.set({}, status.lastIndex);
     followerLag.clear();
     for (const [follower, match] of status.matchIndexes)
       if (follower !== status.id) followerLag.set({ follower }, status.lastIndex - match);

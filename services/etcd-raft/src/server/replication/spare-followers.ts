@@ -87,21 +87,21 @@ function canDelay(message: RaftMessage): message is HeldMessage {
  * that directly precedes it.
  */
 function coalesce(held: HeldMessage[], message: HeldMessage): void {
-  const last = held.at(-1);
-  if (last?.type === 'heartbeat' && message.type === 'heartbeat' && last.term === message.term) {
+  const lastMessage = held.at(-1);
+  if (lastMessage?.type === 'heartbeat' && message.type === 'heartbeat' && lastMessage.term === message.term) {
     held[held.length - 1] = message;
     return;
   }
   const continues =
-    last?.type === 'appendEntries' &&
+    lastMessage?.type === 'appendEntries' &&
     message.type === 'appendEntries' &&
-    last.term === message.term &&
-    last.prevIndex + last.entries.length === message.prevIndex &&
-    sizeOf(last.entries) <= heldBytesMax;
+    lastMessage.term === message.term &&
+    lastMessage.prevIndex + lastMessage.entries.length === message.prevIndex &&
+    sizeOf(lastMessage.entries) <= heldBytesMax;
   if (!continues) {
     held.push(message);
     return;
   }
-  const { prevIndex, prevTerm } = last;
-  held[held.length - 1] = { ...message, prevIndex, prevTerm, entries: [...last.entries, ...message.entries] };
+  const { prevIndex, prevTerm } = lastMessage;
+  held[held.length - 1] = { ...message, prevIndex, prevTerm, entries: [...lastMessage.entries, ...message.entries] };
 }

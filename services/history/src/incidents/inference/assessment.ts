@@ -178,23 +178,23 @@ function stateOf({ graph, progress, api }: Impact, endMs: number | undefined, no
  */
 function noticedByMs(graph: IncidentGraph): number {
   const isQuiet = (event: Event) => is(event, 'component.silent', 'fault.injected') || isPauseCommand(event);
-  const last =
+  const lastFailure =
     [...graph.links.keys()].findLast((event) => isQuiet(event) || is(event, 'component.ended')) ?? graph.root;
-  return last.timeMs + (isQuiet(last) ? longestTimeoutMs : reactionMs);
+  return lastFailure.timeMs + (isQuiet(lastFailure) ? longestTimeoutMs : reactionMs);
 }
 
 function outcomesOf({ graph, progress, api, services }: Impact, endMs = forever): Event[] {
   const events = [...graph.links.keys()];
-  const last = (kind: Event['kind']) =>
+  const findLastEvent = (kind: Event['kind']) =>
     events.findLast((event) => is(event, kind) && event.timeMs <= endMs + simultaneousMs);
   const { blocker, recovery, repair } = progress;
   const candidates = [
     services.map(({ switchover }) => switchover),
     // Clients of the API wait for etcd and the apiservers, not for Leases.
     api.writes.length > 0 && services.length === 0
-      ? [last('raft.majorityLost'), last('raft.committed'), fatalConditionsOf(graph).at(-1)?.closedBy]
+      ? [findLastEvent('raft.majorityLost'), findLastEvent('raft.committed'), fatalConditionsOf(graph).at(-1)?.closedBy]
       : [],
-    graph.has('app.changed') ? [last('app.failing'), last('app.recovered')] : [],
+    graph.has('app.changed') ? [findLastEvent('app.failing'), findLastEvent('app.recovered')] : [],
     [blocker?.openedBy ?? recovery ?? graph.events('container.crashed').at(-1) ?? repair ?? events.at(-1)],
   ];
   return (

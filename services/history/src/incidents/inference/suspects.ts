@@ -29,7 +29,7 @@ export class Suspects {
       .findLast(
         (candidate) =>
           candidate.fromMs <= effect.timeMs + clockErrorMs &&
-          lastsUntil(candidate, effect) &&
+          canStillCause(candidate, effect) &&
           matches(candidate.onset),
       );
     return action && { cause: action.onset, toMs: action.toMs };
@@ -46,7 +46,7 @@ export class Suspects {
     const aheadMs = isSelf || isAbout(effect, 'command') ? 0 : lagMs;
     const suspects = this.#failures
       .list(component)
-      .filter((failure) => failure.fromMs <= effect.timeMs + aheadMs && lastsUntil(failure, effect))
+      .filter((failure) => failure.fromMs <= effect.timeMs + aheadMs && canStillCause(failure, effect))
       .flatMap(({ sightings, toMs }) => {
         const eligible = sightings.filter(isEligible);
         const earlier = eligible.filter(({ timeMs }) => timeMs <= effect.timeMs);
@@ -78,7 +78,7 @@ export class Suspects {
  * Whether a disturbance is recent enough to cause the effect. Most effects may be reported late, but starts,
  * exits and commands must occur during the disturbance, unless it is an injected fault.
  */
-function lastsUntil({ onset, toMs }: Disturbance, effect: Event): boolean {
+function canStillCause({ onset, toMs }: Disturbance, effect: Event): boolean {
   const isPrompt = isAbout(effect, 'component', 'command') && !is(onset, 'fault.injected');
   return effect.timeMs <= toMs + (isPrompt ? 0 : lateReportMs);
 }

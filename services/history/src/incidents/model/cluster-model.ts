@@ -85,8 +85,8 @@ function totalFailuresIn(
       .flatMap(outOfService);
     return mergeSpans(perMembership(memberships, (names) => sharedBy(names.map(absencesOf)))).flatMap(
       (span) => {
-        const last = absences.findLast(({ fromMs }) => fromMs === span.fromMs);
-        return last === undefined ? [] : { ...span, componentKind, onset: last.onset };
+        const lastDowntime = absences.findLast(({ fromMs }) => fromMs === span.fromMs);
+        return lastDowntime === undefined ? [] : { ...span, componentKind, onset: lastDowntime.onset };
       },
     );
   });

@@ -136,10 +136,10 @@ function datedExit(exit: Event, earlierEvents: readonly Event[], witnesses: read
     );
     return [withExactTime(exit, (firstWitness ?? exit).timeMs)];
   }
-  const last = earlierEvents.findLast((event) => isExit(event) || is(event, 'component.started'));
-  if (last !== undefined) {
-    const isWithinRange = last.timeMs > exit.earliestMs;
-    if (is(last, 'component.ended', isWithinRange ? 'component.started' : 'component.exited')) return [];
+  const lastStartOrExit = earlierEvents.findLast((event) => isExit(event) || is(event, 'component.started'));
+  if (lastStartOrExit !== undefined) {
+    const isWithinRange = lastStartOrExit.timeMs > exit.earliestMs;
+    if (is(lastStartOrExit, 'component.ended', isWithinRange ? 'component.started' : 'component.exited')) return [];
   }
   const range = { fromMs: exit.earliestMs - simultaneousMs, toMs: exit.latestMs };
   const first = witnesses.find(

@@ -39,11 +39,11 @@ export async function applyUpdate(archive: Archive, { incidents, originMs, atMs 
     const successor = successorOf(entry, recent);
     const mergedInto = successor && ids.get(successor);
     const isUnchanged = !isListed(entry) && (mergedInto ?? entry.mergedInto) === entry.mergedInto;
-    const last = isUnchanged ? undefined : await archive.read(entry.summary.id);
-    if (last === undefined) continue;
+    const lastReport = isUnchanged ? undefined : await archive.read(entry.summary.id);
+    if (lastReport === undefined) continue;
     const notes = [mergedInto === undefined ? withdrawalNote : `It was merged into incident ${mergedInto}.`];
     archive.put(
-      { ...last, state: 'unknown', isWithdrawn: true, open: [], down: [], remedies: [], notes },
+      { ...lastReport, state: 'unknown', isWithdrawn: true, open: [], down: [], remedies: [], notes },
       { marks: entry.marks, mergedInto },
     );
   }

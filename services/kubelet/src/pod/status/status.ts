@@ -287,7 +287,7 @@ function containerStatus(container: Container, view: ContainerView | undefined, 
     view?.waiting ??
     (run === undefined || run.state === 'CONTAINER_CREATED' ? { reason: waitingReason } : undefined);
   const running = run?.state === 'CONTAINER_RUNNING' && view?.waiting === undefined;
-  const last = waitingState !== undefined && run?.state === 'CONTAINER_EXITED' ? run : previousRun;
+  const lastStateRun = waitingState !== undefined && run?.state === 'CONTAINER_EXITED' ? run : previousRun;
   const hasSucceeded = run?.state === 'CONTAINER_EXITED' && run.exitCode === 0;
   return {
     name: container.name,
@@ -301,7 +301,7 @@ function containerStatus(container: Container, view: ContainerView | undefined, 
     restartCount: run?.attempt ?? 0,
     ...(run === undefined ? {} : containerResourceStatus(container, view)),
     state: waitingState === undefined && run !== undefined ? stateOf(run) : { waiting: { ...waitingState } },
-    lastState: last === undefined || last.state !== 'CONTAINER_EXITED' ? {} : stateOf(last),
+    lastState: lastStateRun === undefined || lastStateRun.state !== 'CONTAINER_EXITED' ? {} : stateOf(lastStateRun),
   };
 }
 

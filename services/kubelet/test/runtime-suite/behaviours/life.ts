@@ -215,8 +215,8 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
       });
       await pod.ready();
       assert.equal(await pod.exec('cat', 'hooks'), 'post\n');
-      const [last] = await pod.delete(10);
-      assert.equal(last?.state?.terminated?.exitCode, 5);
+      const [finalStatus] = await pod.delete(10);
+      assert.equal(finalStatus?.state?.terminated?.exitCode, 5);
     },
   },
   {
@@ -227,8 +227,8 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
       });
       await pod.untilLogged('up');
       await pod.ready();
-      const [last] = await pod.delete(10);
-      assert.equal(last?.state?.terminated?.exitCode, 42);
+      const [finalStatus] = await pod.delete(10);
+      assert.equal(finalStatus?.state?.terminated?.exitCode, 42);
     },
   },
   {
@@ -240,8 +240,8 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
       await pod.untilLogged('up');
       await pod.ready();
       const startedMs = world.clock.monotonicMs();
-      const [last] = await pod.delete(1);
-      assert.equal(last?.state?.terminated?.exitCode, 137);
+      const [finalStatus] = await pod.delete(1);
+      assert.equal(finalStatus?.state?.terminated?.exitCode, 137);
       assert.ok(world.clock.monotonicMs() - startedMs >= 950, 'the grace period has passed');
     },
   },
@@ -251,8 +251,8 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
     run: async (node) => {
       const pod = create(node, 'pid-1', { containers: [{ name: 'main', command: ['sleep', '60'] }] });
       await pod.ready();
-      const [last] = await pod.delete(1);
-      assert.equal(last?.state?.terminated?.exitCode, 137, 'sleep(1) ignores the signal');
+      const [finalStatus] = await pod.delete(1);
+      assert.equal(finalStatus?.state?.terminated?.exitCode, 137, 'sleep(1) ignores the signal');
     },
   },
   {

@@ -150,11 +150,11 @@ export class Editor {
   }
 
   async #selects(command: Command): Promise<boolean> {
-    const { startAddress, last } = command;
+    const { startAddress, endAddress } = command;
     if (startAddress === undefined) return true;
-    if (last === undefined) return this.#matches(startAddress);
+    if (endAddress === undefined) return this.#matches(startAddress);
     const startLine = this.#openRanges.get(command);
-    if (startLine !== undefined) return this.#continueRange(command, last, startLine);
+    if (startLine !== undefined) return this.#continueRange(command, endAddress, startLine);
     if (startAddress.kind === 'line') {
       // The range can also open on a later line, because `d` or `n` may have skipped its first line.
       if (this.#lineNumber < startAddress.number || this.#startedRanges.has(command)) return false;
@@ -165,8 +165,8 @@ export class Editor {
     this.#openRanges.set(command, this.#lineNumber);
     // A pattern ends a range on a later line, except in `0,/pattern/`.
     const startsAtZero = startAddress.kind === 'line' && startAddress.number === 0;
-    if (last.kind === 'match' && !startsAtZero) return true;
-    const isInRange = await this.#continueRange(command, last, this.#lineNumber);
+    if (endAddress.kind === 'match' && !startsAtZero) return true;
+    const isInRange = await this.#continueRange(command, endAddress, this.#lineNumber);
     return isInRange || startAddress.kind !== 'line' || startAddress.number === this.#lineNumber;
   }
 

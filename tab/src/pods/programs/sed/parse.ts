@@ -44,16 +44,16 @@ class Parser {
   #command(depth: number): Command {
     const scanner = this.#scanner;
     const startAddress = this.#address();
-    const last = startAddress !== undefined && scanner.accept(/[ \t]*,[ \t]*/y) ? this.#endAddress() : undefined;
-    if (startAddress?.kind === 'line' && startAddress.number === 0 && last?.kind !== 'match') {
+    const endAddress = startAddress !== undefined && scanner.accept(/[ \t]*,[ \t]*/y) ? this.#endAddress() : undefined;
+    if (startAddress?.kind === 'line' && startAddress.number === 0 && endAddress?.kind !== 'match') {
       throw new ProgramError('invalid usage of line address 0');
     }
     const isNegated = scanner.accept(/[ \t]*!/y);
     scanner.accept(/[ \t]*/y);
     const action = this.#action(depth);
-    if (action.kind === 'q' && last !== undefined) throw new ProgramError('q accepts only one address');
+    if (action.kind === 'q' && endAddress !== undefined) throw new ProgramError('q accepts only one address');
     if (!scanner.accept(/[ \t]*(?=$|[;\n}#])/y)) throw new ProgramError('extra characters after command');
-    return { startAddress, last, isNegated, action };
+    return { startAddress, endAddress, isNegated, action };
   }
 
   #address(): Address | undefined {

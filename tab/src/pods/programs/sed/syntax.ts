@@ -38,7 +38,7 @@ export type Action =
 
 export interface Command {
   readonly startAddress: Address | undefined;
-  readonly last: EndAddress | undefined;
+  readonly endAddress: EndAddress | undefined;
   readonly isNegated: boolean;
   readonly action: Action;
 }

@@ -60,17 +60,17 @@ export function exitingContainer(row: Row, workload: WorkloadRecord): Finding[] 
       .filter(({ code, reason }) => reason === 'OOMKilled' || !faultCodes.includes(code))
       // An init container that exits with 0 has done its job.
       .filter(({ code, name }) => code !== 0 || workload.spec.containers.some((item) => item.name === name));
-    const [firstExit, last] = [exits[0], exits.at(-1)];
-    if (firstExit === undefined || last === undefined) return [];
+    const [firstExit, lastExitEvent] = [exits[0], exits.at(-1)];
+    if (firstExit === undefined || lastExitEvent === undefined) return [];
     const isDown = !pod.changes.at(-1)?.isReady && pod.removedMs === undefined;
     const isDecisive = isDown || row.result.failures.some((text) => text.includes(nameOf(pod)));
     const fault = faultAt(row, firstExit.timeMs);
-    const isOom = last.reason === 'OOMKilled';
+    const isOom = lastExitEvent.reason === 'OOMKilled';
     const advice = isHit(fault, pod)
       ? 'Make the program start after an unclean shutdown, for example by discarding stale lock files.'
       : 'Fix the error in its log. If a dependency is unavailable, retry instead of exiting.';
-    const readyMs = pod.changes.find(({ timeMs, isReady }) => isReady && timeMs >= last.timeMs)?.timeMs;
-    const period = { fromMs: firstExit.timeMs - propagationMs, toMs: (readyMs ?? last.timeMs) + propagationMs };
+    const readyMs = pod.changes.find(({ timeMs, isReady }) => isReady && timeMs >= lastExitEvent.timeMs)?.timeMs;
+    const period = { fromMs: firstExit.timeMs - propagationMs, toMs: (readyMs ?? lastExitEvent.timeMs) + propagationMs };
     // While another workload is down, that outage is the better explanation of the client's errors.
     const isOnlyOutage = row.workloads.every(
       (other) => other === workload || outagesOf(row, other).length === 0,
@@ -82,7 +82,7 @@ export function exitingContainer(row: Row, workload: WorkloadRecord): Finding[] 
         certainty: isDecisive || (fault?.kind === 'api' && isOnlyOutage) ? 'observed' : 'likely',
         workload,
         explains: isOnlyOutage || isHit(fault, pod) ? symptoms : undefined,
-        evidence: `Container ${last.name} of ${nameOf(pod)} ${isOom ? 'was OOMKilled' : `exited with code ${last.code}`} (restarts: ${last.count}).${loggedError(pod, { fromMs: row.startMs, toMs: Number.POSITIVE_INFINITY })}`,
+        evidence: `Container ${lastExitEvent.name} of ${nameOf(pod)} ${isOom ? 'was OOMKilled' : `exited with code ${lastExitEvent.code}`} (restarts: ${lastExitEvent.count}).${loggedError(pod, { fromMs: row.startMs, toMs: Number.POSITIVE_INFINITY })}`,
         advice: isOom ? 'Raise its memory limit, or reduce its memory use.' : advice,
       },
     ];
@@ -216,27 +216,27 @@ export function stuckContainer(row: Row, workload: WorkloadRecord): Finding[] {
   const pods = podsOf(row, workload);
   const usesPort = pods.some(({ sockets }) => sockets.some(({ listening }) => listening.includes(port ?? 0)));
   return pods.flatMap((pod): Finding[] => {
-    const last = pod.changes.at(-1);
+    const lastChange = pod.changes.at(-1);
     const period = { fromMs: startOf(pod, container.name, row.result.toMs), toMs: row.result.toMs };
-    const isRunning = last?.containers.some(
+    const isRunning = lastChange?.containers.some(
       ({ name, state }) => name === container.name && state === 'Running',
     );
     if (
       !isRunning ||
-      last?.isTerminating ||
+      lastChange?.isTerminating ||
       period.fromMs < row.startMs ||
       period.toMs - period.fromMs < stuckMsMin
     )
       return [];
     const isClosed = usesPort && pod.sockets.at(-1)?.listening.includes(port ?? 0) === false;
-    if (!isClosed && last?.isReady) return [];
+    if (!isClosed && lastChange?.isReady) return [];
     const probe = container.readinessProbe ? undefined : addReadinessProbe(row, workload);
     return [
       {
         id: 'stuck-after-restart',
         certainty: isClosed ? 'observed' : 'likely',
         workload,
-        explains: last?.isReady || workload.replicas === 1 ? symptomsSince(row, period.fromMs) : undefined,
+        explains: lastChange?.isReady || workload.replicas === 1 ? symptomsSince(row, period.fromMs) : undefined,
         evidence: `${humanDuration(period.toMs - period.fromMs)} after its start, ${nameOf(pod)} ${isClosed ? `did not listen on port ${port}` : 'was not ready'}.${loggedError(pod, period)}`,
         advice: `Check in its log what the program waits for. ${probe?.advice ?? ''}`.trim(),
         changes: probe?.changes,

@@ -33,8 +33,8 @@ export function lostWrites(row: Row): Finding[] {
   if (lost.length <= (limits.lostWrites ?? 0) || lost.length !== figures?.lostWrites) return [];
   const faultAfter = ({ timeMs }: Write): FaultPeriod | undefined =>
     faults.find(({ toMs }) => toMs + propagationMs >= timeMs) ?? faults.at(-1);
-  const last = lost.at(-1);
-  const fault = last && faultAfter(last);
+  const lastLostWrite = lost.at(-1);
+  const fault = lastLostWrite && faultAfter(lastLostWrite);
   if (fault === undefined) return [];
   const earlier = writes.filter(({ timeMs }) => timeMs < fault.fromMs);
   const isTotal = earlier.every(({ isLost }) => isLost);

@@ -10,8 +10,8 @@ const spareCells = 2;
  * appended, committed or applied, and the leader's match index for each follower.
  */
 export function RaftLogs({ moments }: { readonly moments: readonly RaftMoment[] }) {
-  const last = Math.max(0, ...moments.map(({ status }) => status?.lastIndex ?? 0));
-  const firstIndex = Math.max(1, last + spareCells - cellCount + 1);
+  const lastIndex = Math.max(0, ...moments.map(({ status }) => status?.lastIndex ?? 0));
+  const firstIndex = Math.max(1, lastIndex + spareCells - cellCount + 1);
   const indexes = Array.from({ length: cellCount }, (_, offset) => firstIndex + offset);
   const leader = moments.find(({ status }) => status?.role === 'leader')?.status;
   return (

@@ -27,10 +27,10 @@ function usePlaying(playback: Playback) {
   const speed = useSignal<number>(1);
   const listeners = useRef(new Set<(flows: readonly Flow[]) => void>());
   useEffect(() => {
-    let last = performance.now();
+    let lastFrameMs = performance.now();
     let frame = requestAnimationFrame(function tick(nowMs) {
-      const passedMs = Math.min(nowMs - last, frameMsMax) * speed.value;
-      last = nowMs;
+      const passedMs = Math.min(nowMs - lastFrameMs, frameMsMax) * speed.value;
+      lastFrameMs = nowMs;
       if (playing.value) {
         const nextPositionMs = Math.min(playback.lengthMs, t.value + passedMs);
         const flows = playback.flows(t.value, nextPositionMs);

@@ -129,9 +129,9 @@ function ActivationBar({
   readonly x: number;
   readonly rows: readonly Row[];
 }) {
-  const last = rows.findLast(({ cause }) => cause === row.span.spanId);
-  if (last === undefined || row.from === row.to || last.y <= row.y) return null;
-  return <rect class="busy" x={x - 4} y={row.y} width="8" height={last.y - row.y} rx="3" />;
+  const lastCausedRow = rows.findLast(({ cause }) => cause === row.span.spanId);
+  if (lastCausedRow === undefined || row.from === row.to || lastCausedRow.y <= row.y) return null;
+  return <rect class="busy" x={x - 4} y={row.y} width="8" height={lastCausedRow.y - row.y} rx="3" />;
 }
 
 function Arrow({ row, from, to }: { readonly row: Row; readonly from: number; readonly to: number }) {

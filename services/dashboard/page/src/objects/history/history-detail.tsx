@@ -159,13 +159,13 @@ export function RevisionComparison(props: {
   readonly to: number;
   readonly scope: ChangeQuery;
 }) {
-  const [firstRevision, last] = props.from <= props.to ? [props.from, props.to] : [props.to, props.from];
+  const [firstRevision, lastRevision] = props.from <= props.to ? [props.from, props.to] : [props.to, props.from];
   const [changedObjects, setChangedObjects] = useState<readonly Difference[] | undefined>(undefined);
   const [error, setError] = useState<Error | undefined>(undefined);
   const [chosen, setChosen] = useState('');
   useEffect(() => {
     const unmounted = new AbortController();
-    const body = { ...props.scope, untilMs: undefined, from: firstRevision, to: last };
+    const body = { ...props.scope, untilMs: undefined, from: firstRevision, to: lastRevision };
     queryHistory<DifferenceList>('differences', body, unmounted.signal).then(
       ({ differences }) => {
         setChangedObjects(differences);
@@ -177,22 +177,22 @@ export function RevisionComparison(props: {
       },
     );
     return () => unmounted.abort();
-  }, [firstRevision, last]);
+  }, [firstRevision, lastRevision]);
   if (error !== undefined) return <ErrorNotice error={error} what="The difference" />;
   if (changedObjects === undefined) return <Spinner what="two states of the cluster" />;
   const current = changedObjects.find((difference) => changeKey(difference) === chosen) ?? changedObjects[0];
   if (current === undefined)
     return (
-      <Notice title={`There is no difference between revisions ${firstRevision} and ${last}`}>
+      <Notice title={`There is no difference between revisions ${firstRevision} and ${lastRevision}`}>
         Move the slider.
       </Notice>
     );
   return (
-    <section class="o-detail" aria-label={`From revision ${firstRevision} to ${last}`}>
+    <section class="o-detail" aria-label={`From revision ${firstRevision} to ${lastRevision}`}>
       <header class="o-detail-head">
         <h2>
           {changedObjects.length === 1 ? '1 object differs' : `${changedObjects.length} objects differ`} between {firstRevision} and{' '}
-          {last}
+          {lastRevision}
         </h2>
         <label class="o-inline">
           <span>Object</span>
@@ -209,7 +209,7 @@ export function RevisionComparison(props: {
           </select>
         </label>
       </header>
-      <ObjectComparison key={changeKey(current)} difference={current} firstRevision={firstRevision} last={last} />
+      <ObjectComparison key={changeKey(current)} difference={current} firstRevision={firstRevision} lastRevision={lastRevision} />
     </section>
   );
 }
@@ -217,11 +217,11 @@ export function RevisionComparison(props: {
 function ObjectComparison(props: {
   readonly difference: Difference;
   readonly firstRevision: number;
-  readonly last: number;
+  readonly lastRevision: number;
 }) {
-  const { difference, firstRevision, last } = props;
-  const { pair, error } = useStatePair(`${firstRevision} ${last}`, (signal) =>
-    [difference.type === 'created' ? 0 : firstRevision, last].map((revision) =>
+  const { difference, firstRevision, lastRevision } = props;
+  const { pair, error } = useStatePair(`${firstRevision} ${lastRevision}`, (signal) =>
+    [difference.type === 'created' ? 0 : firstRevision, lastRevision].map((revision) =>
       stateAt(difference, { revision, isExact: false }, signal),
     ),
   );

@@ -24,7 +24,7 @@ export function Slider(props: {
 }) {
   const { changes, index, live, pinned, onMove } = props;
   const change = changes[index];
-  const last = changes.length - 1;
+  const lastIndex = changes.length - 1;
   return (
     <div class="card o-slider">
       <Histogram changes={changes} selectedMs={change?.timeMs ?? 0} />
@@ -32,7 +32,7 @@ export function Slider(props: {
         type="range"
         class="o-range"
         min={0}
-        max={Math.max(1, last)}
+        max={Math.max(1, lastIndex)}
         value={index}
         aria-label="Revision"
         aria-valuetext={change === undefined ? '' : `revision ${change.revision}: ${describeChange(change)}`}
@@ -50,7 +50,7 @@ export function Slider(props: {
         <button
           type="button"
           class="button button-small"
-          disabled={index >= last}
+          disabled={index >= lastIndex}
           onClick={() => onMove(index + 1)}
         >
           Later

@@ -25,7 +25,7 @@ export class LogLines {
   #lines: LogLine[] = [];
   #rest = '';
   #count = 0;
-  #last = { time: '', lines: 0 };
+  #latestTimestamp = { time: '', lines: 0 };
   /** The number of lines with the latest timestamp that the new stream will repeat. */
   #repeated = 0;
 
@@ -36,7 +36,7 @@ export class LogLines {
 
   /** Returns the parameters of the next request for the log. */
   get nextQuery(): { readonly sinceTime?: string; readonly tailLines?: number } {
-    const { time: sinceTime, lines } = this.#last;
+    const { time: sinceTime, lines } = this.#latestTimestamp;
     if (lines === 0) return { tailLines };
     // All lines were written at the same time, and there may have been more than requested. Limit the next
     // request too, so that no older ones appear.
@@ -57,7 +57,7 @@ export class LogLines {
    */
   begin(): void {
     this.#rest = '';
-    this.#repeated = this.#last.lines;
+    this.#repeated = this.#latestTimestamp.lines;
   }
 
   push(chunk: string): void {
@@ -95,7 +95,7 @@ export class LogLines {
   #add(to: LogLine[], line: string): void {
     const time = line.slice(0, textOffset(line)).trimEnd();
     if (this.#isRepeated(time)) return;
-    this.#last = { time, lines: time === this.#last.time ? this.#last.lines + 1 : 1 };
+    this.#latestTimestamp = { time, lines: time === this.#latestTimestamp.time ? this.#latestTimestamp.lines + 1 : 1 };
     this.#count += 1;
     to.push({
       number: this.#count,
@@ -105,9 +105,9 @@ export class LogLines {
 
   #isRepeated(time: string): boolean {
     if (this.#repeated === 0) return false;
-    if (time > this.#last.time) this.#repeated = 0;
-    else if (time === this.#last.time) this.#repeated -= 1;
-    return time <= this.#last.time;
+    if (time > this.#latestTimestamp.time) this.#repeated = 0;
+    else if (time === this.#latestTimestamp.time) this.#repeated -= 1;
+    return time <= this.#latestTimestamp.time;
   }
 }
 

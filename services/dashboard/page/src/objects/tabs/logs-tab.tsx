@@ -196,7 +196,7 @@ function Lines(props: {
     else if (atEnd.current) element.scrollTop = element.scrollHeight;
   }, [lines, current]);
   const firstIndex = Math.max(0, Math.floor(view.top / linePixels) - overscan);
-  const last = Math.min(lines.length, Math.ceil((view.top + view.height) / linePixels) + overscan);
+  const endIndex = Math.min(lines.length, Math.ceil((view.top + view.height) / linePixels) + overscan);
   return (
     <div
       class="o-log mono"
@@ -212,7 +212,7 @@ function Lines(props: {
     >
       <div class="o-log-all" style={{ height: `${lines.length * linePixels}px` }}>
         <div style={{ transform: `translateY(${firstIndex * linePixels}px)` }}>
-          {lines.slice(firstIndex, last).map((line, index) => (
+          {lines.slice(firstIndex, endIndex).map((line, index) => (
             <div key={line.number} class={`o-log-line${firstIndex + index === current ? ' o-log-current' : ''}`}>
               <span class="o-number" aria-hidden="true">
                 {line.number}

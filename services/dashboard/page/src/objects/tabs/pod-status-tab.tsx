@@ -43,7 +43,7 @@ export function PodStatusTab({ object }: { readonly object: JsonObject }) {
           <h3>
             Last log lines of {logContainer.name} <a href={podLink(namespace, name, 'logs')}>Full log</a>
           </h3>
-          <LastLines path={`/api/v1/namespaces/${namespace}/pods/${name}/log`} container={logContainer} />
+          <LogTail path={`/api/v1/namespaces/${namespace}/pods/${name}/log`} container={logContainer} />
         </section>
       )}
       <section>
@@ -101,7 +101,7 @@ function Containers({ containers }: { readonly containers: readonly ContainerSta
  * Polls the tail of a container's log. For a container that is waiting to restart, the kubelet returns the
  * log of the last run.
  */
-function LastLines({ path, container }: { readonly path: string; readonly container: ContainerStatus }) {
+function LogTail({ path, container }: { readonly path: string; readonly container: ContainerStatus }) {
   const [log, setLog] = useState({ text: '', problem: '' });
   useEffect(() => {
     const unmounted = new AbortController();

@@ -35,10 +35,10 @@ export function withShellEvent(runs: readonly CommandRun[], event: ShellEvent): 
 }
 
 function appended(output: readonly Output[], { stream, text }: Output): Output[] {
-  const last = output.at(-1);
+  const lastChunk = output.at(-1);
   const chunks =
-    last?.stream === stream
-      ? output.with(-1, { stream, text: last.text + text })
+    lastChunk?.stream === stream
+      ? output.with(-1, { stream, text: lastChunk.text + text })
       : [...output, { stream, text }];
   let excess = chunks.reduce((sum, part) => sum + part.text.length, 0) - outputLengthMax;
   return chunks.flatMap((part) => {

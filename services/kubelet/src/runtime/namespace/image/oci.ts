@@ -42,8 +42,8 @@ const refName = 'org.opencontainers.image.ref.name';
 /** Returns the tag: `name:1.2` -> `1.2`, or `latest` if there is none. */
 export function imageTag(reference: string): string {
   const [withoutDigest = ''] = reference.split('@');
-  const last = withoutDigest.slice(withoutDigest.lastIndexOf('/') + 1);
-  return last.includes(':') ? last.slice(last.indexOf(':') + 1) : 'latest';
+  const lastSegment = withoutDigest.slice(withoutDigest.lastIndexOf('/') + 1);
+  return lastSegment.includes(':') ? lastSegment.slice(lastSegment.indexOf(':') + 1) : 'latest';
 }
 
 const digestOf = (reference: string) => reference.split('@')[1];

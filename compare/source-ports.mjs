@@ -3,8 +3,8 @@
 import { Agent } from 'node:http';
 import { connect } from 'node:net';
 
-let count = 0;
+let connectionCount = 0;
 Agent.prototype.createConnection = (options) => {
-  count += 1;
-  return connect({ ...options, localPort: 10_000 + (count % 20_000) });
+  connectionCount += 1;
+  return connect({ ...options, localPort: 10_000 + (connectionCount % 20_000) });
 };

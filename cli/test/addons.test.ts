@@ -35,7 +35,7 @@ t.test(
 t.test('the state says why an add-on is not ready', async (t) => {
   const addonObjects = (await objects('logs')).filter(isWorkload);
   const [store, collector] = addonObjects;
-  const counts = { observedGeneration: 1, replicas: 1, updatedReplicas: 1, readyReplicas: 1 };
+  const deploymentStatus = { observedGeneration: 1, replicas: 1, updatedReplicas: 1, readyReplicas: 1 };
   const nodes = {
     observedGeneration: 1,
     desiredNumberScheduled: 2,
@@ -44,7 +44,7 @@ t.test('the state says why an add-on is not ready', async (t) => {
   };
   const stateWith = (deployment: object, daemonSet: object = {}, pods: Pod[] = []) => {
     const present = [
-      { ...store, status: { ...counts, ...deployment } } as Deployment,
+      { ...store, status: { ...deploymentStatus, ...deployment } } as Deployment,
       { ...collector, status: { ...nodes, ...daemonSet } } as DaemonSet,
     ];
     return stateOf({ addonObjects, present, pods });

@@ -34,7 +34,7 @@ async function runStrictCase(fault: string, model: ApplicationModel = {}) {
     const sinceHealing = (tick - lastInjection.toTick) / 10;
     return condition({ ...lastInjection, age: (tick - lastInjection.fromTick) / 10, isActive: sinceHealing < 0, sinceHealing });
   };
-  const counts = [
+  const statusFields = [
     'readyReplicas',
     'updatedReplicas',
     'desiredNumberScheduled',
@@ -45,7 +45,7 @@ async function runStrictCase(fault: string, model: ApplicationModel = {}) {
     object('Lease/db', { spec: { holderIdentity: model.leaseHolder } }),
     object(`${kind}/db`, {
       spec: { replicas: 3, selector: { matchLabels: labels } },
-      status: Object.fromEntries(counts.map((name) => [name, 3])),
+      status: Object.fromEntries(statusFields.map((name) => [name, 3])),
     }),
     ...Array.from({ length: nodes }, (_, index) => {
       const isLost = holds(

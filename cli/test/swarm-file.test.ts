@@ -35,7 +35,7 @@ t.test('each component runs in one container of the stack', async (t) => {
 });
 
 t.test('if any one machine fails, each kind of component still runs, except for observers', async (t) => {
-  const needed = descriptions.filter(({ observer, count }) => !observer && count(swarmTopology) > 0);
+  const needed = descriptions.filter(({ observer, instanceCount }) => !observer && instanceCount(swarmTopology) > 0);
   for (const failed of machines) {
     const survivors = containers
       .filter(({ machine }) => machine !== failed)

@@ -137,10 +137,10 @@ async function main(): Promise<number> {
   } finally {
     await comparison.close();
   }
-  const counts = verdicts.map(
+  const verdictCounts = verdicts.map(
     (verdict) => `${verdict}: ${results.filter((result) => result === verdict).length}`,
   );
-  print(`${results.length} scenarios in ${Math.round(process.uptime())} s; ${counts.join(', ')}`);
+  print(`${results.length} scenarios in ${Math.round(process.uptime())} s; ${verdictCounts.join(', ')}`);
   return results.includes('differs') || results.includes('broken') ? 1 : 0;
 }
 

@@ -67,11 +67,11 @@ export class RecordingSession implements Session {
 
   finish(): Transcript {
     this.#stopListening();
-    const counts = new Map<string, number>();
+    const labelCounts = new Map<string, number>();
     const entries = this.#records.map((record) => {
       const label = this.#mask.maskText(record.label);
-      const count = (counts.get(label) ?? 0) + 1;
-      counts.set(label, count);
+      const count = (labelCounts.get(label) ?? 0) + 1;
+      labelCounts.set(label, count);
       return [count === 1 ? label : `${label} (${count})`, record.masked() ?? null];
     });
     // Drops undefined fields, so that a transcript equals its saved form.

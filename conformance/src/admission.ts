@@ -99,10 +99,10 @@ export function configMap(lab: Lab, name: string, data: object = { sent: 'yes' }
 
 /** Creates ConfigMaps until one is stored with `data`, because admission changes take effect with a delay. */
 export async function untilAdmittedWith(lab: Lab, data: object): Promise<void> {
-  let count = 0;
+  let attemptCount = 0;
   await lab.wait(async () => {
-    count += 1;
-    const created = await configMap(lab, `try-${count}`);
+    attemptCount += 1;
+    const created = await configMap(lab, `try-${attemptCount}`);
     const wrong = Object.entries(data).find(
       ([key, value]) => fieldAt(created.data, key) !== (value === absent ? undefined : value),
     );

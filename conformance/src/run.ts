@@ -35,10 +35,10 @@ export async function runBehaviours(
 ): Promise<Outcome[]> {
   const outcomes = new Map<Behaviour, Outcome>();
   const servers = { connection, webhooks: await WebhookServer.start() };
-  let count = 0;
+  let attemptCount = 0;
   const runAttempt = async (behaviour: Behaviour) => {
-    count += 1;
-    const latest = await runOne(servers, facts, behaviour, `conformance-${runId}-${count}`);
+    attemptCount += 1;
+    const latest = await runOne(servers, facts, behaviour, `conformance-${runId}-${attemptCount}`);
     const outcome = afterRetry(outcomes.get(behaviour), latest);
     outcomes.set(behaviour, outcome);
     return outcome;

@@ -4,7 +4,7 @@ import t from 'tap';
 import { isBrief } from '../src/brief.js';
 import { root } from '../src/cluster.js';
 import { curl } from '../src/http.js';
-import { countLeaks } from '../src/leak-counter.js';
+import { installLeakCounter } from '../src/leak-counter.js';
 import { curlLoad, namesOf } from '../src/load.js';
 import { checkSecretIsRedacted } from '../src/opened-secret.js';
 import {
@@ -50,7 +50,7 @@ const cleanUps: (() => unknown)[] = [checkout.remove, cluster.remove];
 // Counts packets for pod or Service IPs that leak out of Docker's networks, which the host would forward
 // along its default route.
 const leaks =
-  process.getuid?.() === 0 ? await countLeaks('forward', `iifname "br-*" oifname != "br-*"`) : undefined;
+  process.getuid?.() === 0 ? await installLeakCounter('forward', `iifname "br-*" oifname != "br-*"`) : undefined;
 if (leaks !== undefined) cleanUps.unshift(leaks.remove);
 /** The test during which each leaked flow first appeared. */
 const leakedFlows = new Map<string, string>();

@@ -10,7 +10,7 @@ const flowsMax = 100;
  * Detects cluster traffic that leaks to the host's network. Installs an nftables chain at `hook` that counts
  * and drops packets to pod and Service IPs that match `filter`. Needs root.
  */
-export async function countLeaks(hook: 'forward' | 'prerouting', filter: string) {
+export async function installLeakCounter(hook: 'forward' | 'prerouting', filter: string) {
   const match = `${filter} ip daddr { ${ranges.join(', ')} }`;
   await mustRun('nft', [
     `add table ${tableName}; delete table ${tableName}

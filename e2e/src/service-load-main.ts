@@ -23,13 +23,13 @@ async function runClients({ urls, clients, pauseMs }: LoadConfig): Promise<void>
     isStopping = true;
   });
   const timer = setInterval(() => sendToParent({ answered }), reportEveryMs);
-  const count = urls.length * clients;
+  const clientCount = urls.length * clients;
   await Promise.all(
-    Array.from({ length: count }, async (_, index) => {
+    Array.from({ length: clientCount }, async (_, index) => {
       // Half of the clients use keep-alive, like a browser. The other half open a connection for each
       // request.
       const agent = new Agent({ keepAlive: index % 2 === 1, maxSockets: 1 });
-      await sleep((pauseMs * index) / count);
+      await sleep((pauseMs * index) / clientCount);
       await runClient(urls[index % urls.length] ?? '', agent, pauseMs);
       agent.destroy();
     }),

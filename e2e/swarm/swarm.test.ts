@@ -6,7 +6,7 @@ import t, { type Test } from 'tap';
 import { isBrief } from '../src/brief.js';
 import { root } from '../src/cluster.js';
 import { credentialsOf, sendRequest } from '../src/direct.js';
-import { countLeaks } from '../src/leak-counter.js';
+import { installLeakCounter } from '../src/leak-counter.js';
 import { type Load, outageMs, writeLoad } from '../src/load.js';
 import { until } from '../src/run.js';
 import { commandsWith } from './guide.js';
@@ -155,7 +155,7 @@ function longestPauseMs({ attempts }: Load): number {
 
 // Counts packets for pod or Service addresses that reach the machines' default gateway. There should be none,
 // because the overlay network encapsulates traffic between nodes.
-const leaks = await countLeaks('prerouting', 'iifname "switch"');
+const leaks = await installLeakCounter('prerouting', 'iifname "switch"');
 const stopNameServer = await startNameServer();
 t.teardown(async () => {
   await Promise.all(machines.filter(({ isRunning }) => isRunning).map((machine) => machine.kill()));

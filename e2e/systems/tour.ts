@@ -69,12 +69,12 @@ async function assertRuntime(t: Test, { kubectl, kubeconfig, system }: Session):
   // find cannot enter the folders of the containers' users, so its exit code is ignored.
   const pattern = ['-path', '*/runtime-state/container/*', '-printf', '%f\\n'];
   const files = (await run('find', [dirname(kubeconfig), ...pattern])).stdout.split('\n');
-  const count = (name: string) => files.filter((file) => file === name).length;
+  const countFiles = (name: string) => files.filter((file) => file === name).length;
   // Without subordinate ids, the container with a USER needs a user namespace, so the built-in launcher runs
   // it.
   const containers = system.user === 'without ids' ? 3 : 4;
   for (const [runtime, name] of Object.entries(stateFiles))
-    t.equal(count(name), runtime === system.runtime ? containers : 0, `containers that ${runtime} runs`);
+    t.equal(countFiles(name), runtime === system.runtime ? containers : 0, `containers that ${runtime} runs`);
 }
 
 function execWithTty({ kubectl, kubeconfig }: Session): Promise<string> {

@@ -269,15 +269,15 @@ t.test('deletions need a confirmation, and missing objects are reported', { time
 t.test('logs can be followed and searched; a command runs in a terminal', { timeout: 150_000 }, async (t) => {
   const { page, open: navigate } = currentDashboard();
   await navigate('#/objects/pods/default/db-0?tab=logs');
-  const count = async () =>
+  const countLines = async () =>
     Number(/(\d+) lines/.exec((await page.locator('.o-logs [role=status]').textContent()) ?? '')?.[1] ?? 0);
-  await until('lines appear', async () => (await count()) > 5, waitOptions);
-  const countBefore = await count();
-  await until('more lines appear', async () => (await count()) > countBefore, waitOptions);
+  await until('lines appear', async () => (await countLines()) > 5, waitOptions);
+  const countBefore = await countLines();
+  await until('more lines appear', async () => (await countLines()) > countBefore, waitOptions);
 
   await cluster.kubelab('kill', 'dashboard-0');
-  const countAtKill = await count();
-  await until('lines appear after a reconnect', async () => (await count()) > countAtKill, waitOptions);
+  const countAtKill = await countLines();
+  await until('lines appear after a reconnect', async () => (await countLines()) > countAtKill, waitOptions);
   const seen = (await page.locator('.o-log-line').allTextContents()).map(
     (text) => /line \d+$/.exec(text)?.[0],
   );
@@ -292,7 +292,7 @@ t.test('logs can be followed and searched; a command runs in a terminal', { time
 
   await apply(crashingPod);
   await navigate('#/objects/pods/default/restless?tab=logs');
-  await until('lines of a later run appear', async () => (await count()) > 1, waitOptions);
+  await until('lines of a later run appear', async () => (await countLines()) > 1, waitOptions);
   await navigate('#/objects/pods/default/db-0');
 
   await page.getByRole('tab', { name: 'Terminal' }).click();

@@ -82,7 +82,7 @@ t.test('images from a registry', async (t) => {
   await t.test('a Deployment on two nodes fetches its image once', async (t) => {
     await apply(deployment('web', 'web:1.0'));
     await waitForRunningPods('web', 2);
-    t.equal(registry.count(/GET .*blobs/), 2, 'one layer, one configuration');
+    t.equal(registry.countRequests(/GET .*blobs/), 2, 'one layer, one configuration');
     t.match(registry.requests[0], '?ns=docker.io');
     const listed = await cluster.kubelab('kubectl', 'get', 'pods', '-o', 'json');
     t.match(listed, `"imageID": "docker.io/library/web@${digest}"`);

@@ -139,9 +139,9 @@ t.test(
       waitOptions,
     );
     t.strictSame([...(await namesOf(kubectl, 'nodes'))], [node === 'node-3' ? 'node-4' : 'node-3']);
-    const counts = await Promise.all(['etcd-raft', 'apiserver', 'dns'].map(namesOfKind));
+    const namesByKind = await Promise.all(['etcd-raft', 'apiserver', 'dns'].map(namesOfKind));
     t.strictSame(
-      counts.map((names) => names.length),
+      namesByKind.map((names) => names.length),
       [3, 1, 2],
     );
     await cluster.untilReady();

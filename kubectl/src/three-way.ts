@@ -134,14 +134,14 @@ function listPatch(field: Field, versions: Versions<unknown[]>): JsonObject {
  * or `replace`.
  */
 function byKey({ mergeKey }: Field, list: readonly unknown[]): Map<string, unknown> {
-  const counts = new Map<unknown, number>();
+  const keyCounts = new Map<unknown, number>();
   return new Map(
     list.map((item) => {
       const key = mergeKey === undefined ? item : mapOf(item)[mergeKey];
       if (key === undefined)
         throw new KubectlError(`map: ${goText(item)} does not contain declared merge key: ${mergeKey}`);
-      counts.set(key, (counts.get(key) ?? 0) + 1);
-      return [`${goText(key)} ${counts.get(key)}`, item];
+      keyCounts.set(key, (keyCounts.get(key) ?? 0) + 1);
+      return [`${goText(key)} ${keyCounts.get(key)}`, item];
     }),
   );
 }

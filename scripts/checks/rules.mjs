@@ -244,9 +244,9 @@ function checkAssertions(name, lines) {
 }
 
 function checkSizes(name, lines) {
-  const count = lines.length - 1;
-  if (count > fileLinesMax)
-    report(name, 1, `has ${count} lines; at most ${fileLinesMax}: one thing per file`);
+  const lineCount = lines.length - 1;
+  if (lineCount > fileLinesMax)
+    report(name, 1, `has ${lineCount} lines; at most ${fileLinesMax}: one thing per file`);
   lines.forEach((line, index) => {
     const limit = comment.test(line) ? commentLengthMax : lineLengthMax;
     if (line.length > limit && !longStringPattern.test(line))

@@ -40,14 +40,14 @@ const testUrls = filesIn('test', area.tests)
   .filter(({ path }) => /(?<!\.long)\.test\.ts$/.test(path))
   .map(({ url }) => url);
 
-const counts = { killed: 0, survived: 0, uncovered: 0, stalled: 0 };
+const verdictCounts = { killed: 0, survived: 0, uncovered: 0, stalled: 0 };
 const verdicts = judge(sample, { modules, testUrls }, area.omittedTests);
 for await (const { verdict, path, line, original, replacement } of verdicts) {
-  counts[verdict] += 1;
+  verdictCounts[verdict] += 1;
   if (verdict !== 'killed')
     console.log(`${verdict} ${path}:${line}  ${brief(original)}  →  ${brief(replacement)}`);
 }
-const summary = Object.entries(counts).map(([verdict, count]) => `${count} ${verdict}`);
+const summary = Object.entries(verdictCounts).map(([verdict, count]) => `${count} ${verdict}`);
 console.log(`${sample.length} of ${candidates.length} mutants, seed ${seed}: ${summary.join(', ')}`);
 
 /**

@@ -22,10 +22,10 @@ async function startStore(seed: number): Promise<SimulatedStore> {
 function keepWriting(store: SimulatedStore) {
   const client = store.client();
   const acknowledged: string[] = [];
-  let count = 0;
+  let keyCount = 0;
   const timer = store.simulation.world('writer').timers.setInterval(() => {
-    count += 1;
-    const name = `/k/${count}`;
+    keyCount += 1;
+    const name = `/k/${keyCount}`;
     const key = Buffer.from(name);
     client.txn({ compare: [], success: [{ type: 'put', key, value: key, lease: 0n }], failure: [] }).then(
       () => acknowledged.push(name),

@@ -194,15 +194,15 @@ async function readyPods(api: Api): Promise<Pod[]> {
 async function countFalseAlarms(api: Api, podsBefore: readonly Pod[]) {
   const { items: events } = (await api.call('GET', '/api/v1/events')) as { items: Event[] };
   const { items: after } = (await api.call('GET', podsPath)) as { items: Pod[] };
-  const count = (reason: string, kind: string) =>
+  const countEvents = (reason: string, kind: string) =>
     events
       .filter((event) => event.reason === reason && event.involvedObject?.kind === kind)
       .reduce((sum, event) => sum + (event.count ?? 1), 0);
   const remainingUids = new Set(after.map(({ metadata }) => metadata.uid));
   const containerStatuses = after.flatMap(({ status }) => status?.containerStatuses ?? []);
   return {
-    nodesNotReady: count('NodeNotReady', 'Node'),
-    evictions: count('TaintManagerEviction', 'Pod'),
+    nodesNotReady: countEvents('NodeNotReady', 'Node'),
+    evictions: countEvents('TaintManagerEviction', 'Pod'),
     podsReplaced: podsBefore.filter(({ metadata }) => !remainingUids.has(metadata.uid)).length,
     restarts: containerStatuses.reduce((sum, { restartCount }) => sum + (restartCount ?? 0), 0),
   };

@@ -64,9 +64,9 @@ export class SteadyWorkload {
     await deployments.patch(web, 'merge', { spec: { template: { metadata: { annotations } } } });
     const isRolledOut = async () => {
       const { metadata, status } = await deployments.get(web.namespace, web.name);
-      const counts = [status?.replicas, status?.updatedReplicas, status?.availableReplicas];
+      const replicaCounts = [status?.replicas, status?.updatedReplicas, status?.availableReplicas];
       return (
-        status?.observedGeneration === metadata.generation && counts.every((count) => count === replicas)
+        status?.observedGeneration === metadata.generation && replicaCounts.every((count) => count === replicas)
       );
     };
     await until('the Deployment is restarted', isRolledOut, waitOptions);

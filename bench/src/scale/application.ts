@@ -86,7 +86,7 @@ export class Application {
           ({ at }) =>
             at('status.observedGeneration') === at('metadata.generation') &&
             ['replicas', 'updatedReplicas', 'readyReplicas'].every(
-              (count) => at(`status.${count}`) === podsPerService,
+              (field) => at(`status.${field}`) === podsPerService,
             ),
         );
     await until('all pods are ready', isReady, waitOptions);

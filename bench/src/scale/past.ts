@@ -93,10 +93,10 @@ function backdateHead(head: BlockHead, agoMs: number): BlockHead {
 
 /** Hollow pods log nothing, so their lines are synthetic. Whole segments are faster to write than blocks. */
 function writePodLogs({ pods, episodeFromMs }: Recording, directory: string, pastMs: number): void {
-  const count = (pods * pastMs) / logEveryMs;
-  const timeOf = (order: number) => episodeFromMs - pastMs + Math.floor((order * pastMs) / count);
-  for (let firstBlock = 0; firstBlock < count; firstBlock += blocksPerSegment) {
-    const length = Math.min(blocksPerSegment, count - firstBlock);
+  const blockCount = (pods * pastMs) / logEveryMs;
+  const timeOf = (order: number) => episodeFromMs - pastMs + Math.floor((order * pastMs) / blockCount);
+  for (let firstBlock = 0; firstBlock < blockCount; firstBlock += blocksPerSegment) {
+    const length = Math.min(blocksPerSegment, blockCount - firstBlock);
     const blocks = Array.from({ length }, (_, index) => logBlock(firstBlock + index, timeOf(firstBlock + index), pods));
     const number = String(firstBlock / blocksPerSegment + 1).padStart(10, '0');
     const name = `${number}-${timeOf(firstBlock)}-${timeOf(firstBlock + length - 1)}.segment`;

@@ -62,7 +62,7 @@ async function measure(workload: Workload, options: SchedulerBenchOptions): Prom
   const startedMs = performance.now();
   const startedCpu = process.cpuUsage();
   for (const pod of pods) api.put('pods', pod);
-  const bound = () => api.count('POST pods/binding');
+  const bound = () => api.writeCount('POST pods/binding');
   while (bound() < pods.length && performance.now() - startedMs < timeoutMs) await wait();
   const seconds = (performance.now() - startedMs) / 1_000;
   const cpu = process.cpuUsage(startedCpu);
@@ -82,7 +82,7 @@ async function measure(workload: Workload, options: SchedulerBenchOptions): Prom
     podsPerCpuSecond: Math.round(bound() / ((cpu.user + cpu.system) / 1e6)),
     cycleP50Ms: round(quantile(0.5), 3),
     cycleP99Ms: round(quantile(0.99), 3),
-    preempted: api.count('DELETE pods'),
+    preempted: api.writeCount('DELETE pods'),
   };
 }
 

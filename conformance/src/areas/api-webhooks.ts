@@ -29,10 +29,10 @@ const responseByKind = { mutating: () => add('/data/hooked', 'yes'), validating:
 /** Waits until the webhook starts or stops (`isOn`) mutating or denying new ConfigMaps. */
 async function untilWebhookApplies(lab: Lab, kind: HookKind, isOn: boolean): Promise<void> {
   if (kind === 'mutating') return untilAdmittedWith(lab, { hooked: isOn ? 'yes' : absent });
-  let count = 0;
+  let attemptCount = 0;
   await lab.wait(async () => {
-    count += 1;
-    const refused = await configMap(lab, `try-${count}`).then(
+    attemptCount += 1;
+    const refused = await configMap(lab, `try-${attemptCount}`).then(
       () => false,
       (error: unknown) => {
         if (messageOf(error).includes('denied the request')) return true;
@@ -207,10 +207,10 @@ const denialChecks: readonly Behaviour[] = [
       metadata: { name },
       webhooks: [{ ...firstWebhook, name: 'closed.example.com', clientConfig, failurePolicy: 'Fail' }],
     });
-    let count = 0;
+    let attemptCount = 0;
     await lab.wait(async () => {
-      count += 1;
-      const response = await configMap(lab, `try-${count}`).catch((error: Error) => error);
+      attemptCount += 1;
+      const response = await configMap(lab, `try-${attemptCount}`).catch((error: Error) => error);
       return response instanceof Error && /500.*failed calling webhook/.test(response.message)
         ? undefined
         : 'new ConfigMaps are accepted';

@@ -168,8 +168,8 @@ export const scheduling: readonly Behaviour[] = [
     const requesting = (count: string) => ({
       resources: { requests: { [resourceName]: count }, limits: { [resourceName]: count } },
     });
-    const counts = { 1: '2', 2: '1', 3: '1' };
-    for (const [value, count] of Object.entries(counts)) {
+    const requestsByPriority = { 1: '2', 2: '1', 3: '1' };
+    for (const [value, count] of Object.entries(requestsByPriority)) {
       const priorityClassName = await createPriorityClass(lab, Number(value));
       await startPod(lab, {
         name: `of-${value}`,

@@ -5,7 +5,7 @@ import type { Sample } from './sample.js';
 
 const template = (restartPolicy: string) =>
   `template: {metadata: {labels: {a: b}}, spec: {${containers}, restartPolicy: ${restartPolicy}, nodeSelector: {fields: none}}}`;
-const counts = `replicas: 2, readyReplicas: 1, availableReplicas: 1, observedGeneration: 1, conditions: ${conditions}`;
+const statusFields = `replicas: 2, readyReplicas: 1, availableReplicas: 1, observedGeneration: 1, conditions: ${conditions}`;
 
 /**
  * Builds a workload sample. Only a few fields of its pod template are mutated, because pods.ts covers the
@@ -27,16 +27,16 @@ export const appSamples: readonly Sample[] = [
   workload(
     'apps/v1 Deployment',
     `{spec: {replicas: 0, paused: true, selector: ${selector}, ${template('Always')}, minReadySeconds: 1, progressDeadlineSeconds: 5,
-      strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 0, maxUnavailable: 1}}}, status: {${counts}}}`,
+      strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 0, maxUnavailable: 1}}}, status: {${statusFields}}}`,
     { 'spec.strategy.type': ['Recreate'] },
   ),
   workload(
     'apps/v1 ReplicaSet',
-    `{spec: {replicas: 0, selector: {matchLabels: {a: b}}, ${template('Always')}}, status: {${counts}}}`,
+    `{spec: {replicas: 0, selector: {matchLabels: {a: b}}, ${template('Always')}}, status: {${statusFields}}}`,
   ),
   workload(
     'v1 ReplicationController',
-    `{spec: {replicas: 0, selector: {a: b}, ${template('Always')}}, status: {${counts}}}`,
+    `{spec: {replicas: 0, selector: {a: b}, ${template('Always')}}, status: {${statusFields}}}`,
   ),
   workload(
     'apps/v1 DaemonSet',
@@ -50,7 +50,7 @@ export const appSamples: readonly Sample[] = [
       ordinals: {start: 1}, updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: 1}},
       persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete, whenScaled: Retain},
       volumeClaimTemplates: [{metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]},
-      status: {${counts}, collisionCount: 1}}`,
+      status: {${statusFields}, collisionCount: 1}}`,
     { 'spec.updateStrategy.type': ['OnDelete'] },
   ),
   { kind: 'apps/v1 ControllerRevision', body: '{revision: 1, data: {a: b}}' },

@@ -35,11 +35,11 @@ const timeout = 120_000 + 5_000 * cases.length;
 t.setTimeout(timeout);
 
 t.test('the built-in kubectl matches the real kubectl, or rejects the command', { timeout }, async (t) => {
-  const counts = { same: 0, refused: 0, known: 0, differs: 0 };
+  const verdictCounts = { same: 0, refused: 0, known: 0, differs: 0 };
   for (const testCase of cases) {
     const { verdict, expected, actual } = await comparison.run(testCase);
-    counts[verdict] += 1;
+    verdictCounts[verdict] += 1;
     if (verdict === 'differs') t.equal(actual, expected, testCase.name, { steps: testCase.steps });
   }
-  t.ok(cases.length > 0, `${cases.length} cases: ${JSON.stringify(counts)}`);
+  t.ok(cases.length > 0, `${cases.length} cases: ${JSON.stringify(verdictCounts)}`);
 });

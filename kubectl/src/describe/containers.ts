@@ -125,8 +125,8 @@ function envText(
     const { resource, divisor } = resourceFieldRef;
     const [side, name = ''] = resource.split('.');
     const amount = quantityValue(resources?.[side === 'limits' ? side : 'requests']?.[name]);
-    const count = Math.ceil(Math.round(amount * 1000) / Math.round((quantityValue(divisor) || 1) * 1000));
-    return `${count === 0 && /^limits\.(cpu|memory)/.test(resource) ? 'node allocatable' : count} (${resource})`;
+    const scaledAmount = Math.ceil(Math.round(amount * 1000) / Math.round((quantityValue(divisor) || 1) * 1000));
+    return `${scaledAmount === 0 && /^limits\.(cpu|memory)/.test(resource) ? 'node allocatable' : scaledAmount} (${resource})`;
   }
   const source = secretKeyRef ?? configMapKeyRef;
   if (source === undefined) return value.replaceAll('\n', '\n\t');

@@ -121,8 +121,8 @@ export function describeReplicationController(
 
 async function podsLine(session: Session, owner: ObjectMeta): Promise<string> {
   const pods = await listOwned<Pod>(session, podKind, owner);
-  const count = (phase: string) => pods.filter((pod) => pod.status?.phase === phase).length;
-  return `Pods Status:\t${count('Running')} Running / ${count('Pending')} Waiting / ${count('Succeeded')} Succeeded / ${count('Failed')} Failed`;
+  const countInPhase = (phase: string) => pods.filter((pod) => pod.status?.phase === phase).length;
+  return `Pods Status:\t${countInPhase('Running')} Running / ${countInPhase('Pending')} Waiting / ${countInPhase('Succeeded')} Succeeded / ${countInPhase('Failed')} Failed`;
 }
 
 export async function describeDaemonSet(

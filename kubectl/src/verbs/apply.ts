@@ -36,11 +36,11 @@ export const apply: Verb = {
       );
     const printer = args.text('output') === 'name' ? undefined : session.printer;
     const items: KubeObject[] = [];
-    let count = 0;
+    let selectedCount = 0;
     await forEachManifest(session, async ({ kind, object }, file) => {
       const { namespace, name = '', generateName } = object.metadata;
       if (!isSelected({ kind, namespace, name, labelSelector: args.text('selector') }, object)) return;
-      count += 1;
+      selectedCount += 1;
       const manifest = { kind, object: session.recorded(object) };
       if (!name && generateName)
         throw new KubectlError(`from ${generateName}: cannot use generate name with apply`);
@@ -53,7 +53,7 @@ export const apply: Verb = {
       if (printer === undefined) session.report(result, outcome);
       else items.push(result.object);
     });
-    if (count + session.errors.length === 0) throw new KubectlError('no objects passed to apply');
+    if (selectedCount + session.errors.length === 0) throw new KubectlError('no objects passed to apply');
     if (items[0] !== undefined && session.errors.length === 0)
       printer?.(items.length === 1 ? items[0] : { apiVersion: 'v1', kind: 'List', metadata: {}, items });
   },

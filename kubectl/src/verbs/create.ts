@@ -17,13 +17,13 @@ export const create: Verb = {
   ],
   run: async (session) => {
     requireOnlyFiles(session);
-    const count = await forEachManifest(session, async (manifest, file) => {
+    const manifestCount = await forEachManifest(session, async (manifest, file) => {
       const saved = session.args.has('save-config')
         ? withLastApplied(manifest.object)
         : withUpdatedLastApplied(manifest).object;
       const newObject = { ...manifest, object: session.recorded(saved) };
       session.report(await session.write('POST', newObject).catch(when('creating', file)), 'created');
     });
-    if (count === 0) throw new KubectlError('no objects passed to create');
+    if (manifestCount === 0) throw new KubectlError('no objects passed to create');
   },
 };

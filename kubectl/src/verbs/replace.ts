@@ -18,10 +18,10 @@ export const replace: Verb = {
     if ((args.integer('grace-period') ?? -1) >= 0)
       throw new KubectlError('--grace-period must have --force specified');
     if (args.durationMs('timeout')) throw new KubectlError('--timeout must have --force specified');
-    const count = await forEachManifest(session, (manifest, file) =>
+    const manifestCount = await forEachManifest(session, (manifest, file) =>
       replaceObject(session, withUpdatedLastApplied(manifest)).catch(when('replacing', file)),
     );
-    if (count === 0) throw new KubectlError('no objects passed to replace');
+    if (manifestCount === 0) throw new KubectlError('no objects passed to replace');
   },
 };
 

@@ -35,7 +35,7 @@ t.test('the rollout stage depends on the workload kind, its update strategy and 
 });
 
 t.test('the pod counts have the same names for every workload kind', async (t) => {
-  const counts = { isObserved: true, desired: 4, updated: 1, ready: 3, available: 2 };
+  const expectedCounts = { isObserved: true, desired: 4, updated: 1, ready: 3, available: 2 };
   const replicas = { replicas: 5, updatedReplicas: 1, readyReplicas: 3, availableReplicas: 2 };
   const daemons = {
     desiredNumberScheduled: 4,
@@ -44,8 +44,8 @@ t.test('the pod counts have the same names for every workload kind', async (t) =
     numberAvailable: 2,
   };
   for (const kind of ['Deployment', 'StatefulSet'])
-    t.strictSame(rolloutProgress(workload(kind, { replicas: 4 }, replicas)), { ...counts, old: 4 });
-  t.strictSame(rolloutProgress(workload('DaemonSet', {}, daemons)), { ...counts, old: 0 });
+    t.strictSame(rolloutProgress(workload(kind, { replicas: 4 }, replicas)), { ...expectedCounts, old: 4 });
+  t.strictSame(rolloutProgress(workload('DaemonSet', {}, daemons)), { ...expectedCounts, old: 0 });
 });
 
 t.test('a Deployment with surplus pods is not settled', async (t) => {

@@ -22,8 +22,8 @@ function matchesPrefixes(actualErrors: readonly string[], expectedPrefixes: read
  * total, so that rows are not lost unnoticed.
  */
 export function testTables(tables: readonly Table[], atLeast: number): void {
-  const count = tables.reduce((sum, [, rows]) => sum + rows.length, 0);
-  t.test(`at least ${atLeast} rows`, async (t) => t.ok(count >= atLeast, String(count)));
+  const rowCount = tables.reduce((sum, [, rows]) => sum + rows.length, 0);
+  t.test(`at least ${atLeast} rows`, async (t) => t.ok(rowCount >= atLeast, String(rowCount)));
   for (const [kindName, rows, body] of tables)
     t.test(`validation of ${kindName} matches Kubernetes`, async (t) => {
       const kind = findResourceByName(kindName);

@@ -244,7 +244,7 @@ for (const [name, verdict, history] of txns)
  * between its call and its return.
  */
 function simulateHistory(
-  count: number,
+  operationCount: number,
   clients: number,
   lostEvery: number,
 ): HistoryEntry<RegisterOperation>[] {
@@ -254,7 +254,7 @@ function simulateHistory(
     return seed / 2 ** 32;
   };
   const idleAtMs = Array.from({ length: clients }, () => 0);
-  const planned = Array.from({ length: count }, (_, number) => {
+  const planned = Array.from({ length: operationCount }, (_, number) => {
     const client = number % clients;
     const calledAtMs = (idleAtMs[client] ?? 0) + random();
     const effectMs = calledAtMs + random() * 5;

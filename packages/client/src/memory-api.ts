@@ -44,7 +44,7 @@ export class MemoryApi implements ApiTransport {
   readonly #objects = new Map<string, Map<string, KubeObject>>();
   readonly #watchers = new Set<(change: Change) => void>();
   readonly #changes: Change[] = [];
-  readonly #counts = new Map<string, number>();
+  readonly #writeCounts = new Map<string, number>();
   /** All write requests, including failed requests. */
   readonly writes: ApiWrite[] = [];
   /** Called before each request. If it returns a status code, the request fails with it. */
@@ -77,8 +77,8 @@ export class MemoryApi implements ApiTransport {
   }
 
   /** The number of write requests with this method and resource, such as `POST pods/binding`. */
-  count(name: string): number {
-    return this.#counts.get(name) ?? 0;
+  writeCount(name: string): number {
+    return this.#writeCounts.get(name) ?? 0;
   }
 
   /** The Events that were written. */
@@ -100,7 +100,7 @@ export class MemoryApi implements ApiTransport {
     if (method !== 'GET') {
       this.writes.push({ request, body });
       const name = `${method} ${resourceNameOf(target)}`;
-      this.#counts.set(name, this.count(name) + 1);
+      this.#writeCounts.set(name, this.writeCount(name) + 1);
     }
     const refused = this.refuse?.(method, path);
     if (refused !== undefined) return errorResponse(refused, `refused: ${path}`);

@@ -112,5 +112,5 @@ t.test("a node's Lease is created once, and then renewed", async (t) => {
   });
   api.refuse = () => 500;
   await t.rejects(renewNodeLease(new Client(api), node, 0), { code: 500 });
-  t.equal(api.count('POST leases'), 1);
+  t.equal(api.writeCount('POST leases'), 1);
 });

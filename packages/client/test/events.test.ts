@@ -107,7 +107,7 @@ t.test('a recorder rate-limits bursts, survives API errors, and writes nothing a
   api.refuse = () => 500;
   for (let count = 0; count < 1_002; count += 1) recorder.record(pod, pulled);
   await pass(1);
-  t.strictSame([api.count('POST events'), api.count('PATCH events')], [1, 24]);
+  t.strictSame([api.writeCount('POST events'), api.writeCount('PATCH events')], [1, 24]);
   api.refuse = undefined;
   const childRecorder = recorder.as('other');
   t.equal(recorder.as('other'), childRecorder);

@@ -29,7 +29,7 @@ t.test('objects are created, patched, bound and deleted as by an apiserver', asy
   await pods.delete(web);
   for (const call of [bind, () => pods.get('shop', 'web'), () => client.read('/api/v1/others', {})])
     await t.rejects(call, { code: 404 });
-  t.strictSame([api.writes.length, api.count('POST pods'), api.count('POST pods/binding')], [8, 2, 3]);
+  t.strictSame([api.writes.length, api.writeCount('POST pods'), api.writeCount('POST pods/binding')], [8, 2, 3]);
 });
 
 t.test('a watch delivers the changes of one kind after a resourceVersion, until aborted', async (t) => {

@@ -17,9 +17,9 @@ const directory = mkdtempSync(join(tmpdir(), 'kubelab-connect-'));
 t.teardown(() => rmSync(directory, { recursive: true, force: true }));
 
 async function credentials(name: string): Promise<TlsMaterial> {
-  const counts = { etcdMembers: 1, apiservers: 1, electedInstances: 1, nodes: 1 };
+  const componentCounts = { etcdMembers: 1, apiservers: 1, electedInstances: 1, nodes: 1 };
   const requests = componentCertificates({
-    ...counts,
+    ...componentCounts,
     addressesOf: () => [],
     kubernetesServiceAddress: '10.96.0.1',
   });

@@ -51,9 +51,9 @@ async function get(port: number, path: string, certName: string | undefined): Pr
 }
 
 t.test('any component may read health; only monitoring and operators may read metrics', async (t) => {
-  const counts = { etcdMembers: 1, apiservers: 1, electedInstances: 1, nodes: 1 };
+  const componentCounts = { etcdMembers: 1, apiservers: 1, electedInstances: 1, nodes: 1 };
   const requests = componentCertificates({
-    ...counts,
+    ...componentCounts,
     addressesOf: () => [],
     kubernetesServiceAddress: '10.96.0.1',
   });

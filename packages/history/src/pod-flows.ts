@@ -51,11 +51,11 @@ export function flowText(flow: PodFlow, formatBytes: (bytes: number) => string):
     receivedBytesPerSecond: received,
     retransmits,
   } = flow;
-  const count = `${connections} connection${connections === 1 ? '' : 's'}`;
-  if (stalled > 0) return `${stalled} of ${count} without a response for ${Math.round(stalledMs / 1_000)} s`;
+  const countText = `${connections} connection${connections === 1 ? '' : 's'}`;
+  if (stalled > 0) return `${stalled} of ${countText} without a response for ${Math.round(stalledMs / 1_000)} s`;
   const traffic =
     sent + received === 0 ? 'idle' : `${formatBytes(sent)}/s sent, ${formatBytes(received)}/s received`;
-  return `${count}, ${traffic}${retransmits === 0 ? '' : `, ${retransmits} retransmitted`}`;
+  return `${countText}, ${traffic}${retransmits === 0 ? '' : `, ${retransmits} retransmitted`}`;
 }
 
 function flowOf({ pod, timeMs, periodMs }: ObservedPod, flow: ObservedFlow): PodFlow {

@@ -35,7 +35,7 @@ async function setUpCache(t: Test) {
   };
   const layer = randomBytes(1_000);
   registry.addImage('app', 'latest', [layer]);
-  const downloads = () => registry.count(new RegExp(`GET .*${digestOf(layer)}`));
+  const downloads = () => registry.countRequests(new RegExp(`GET .*${digestOf(layer)}`));
   return { folder, directory, root: join(directory, 'layers-1'), registry, layer, open, run: pullIntoNewStore, downloads };
 }
 

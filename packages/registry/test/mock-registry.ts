@@ -60,7 +60,7 @@ export class MockRegistry {
     return `127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
   }
 
-  count(pattern: RegExp): number {
+  countRequests(pattern: RegExp): number {
     return this.requests.filter((request) => pattern.test(request)).length;
   }
 

@@ -124,7 +124,7 @@ t.test('a registry that is the target of a redirect gets its own token, and no p
     [...new Set(back.headers.flatMap(({ authorization }) => authorization ?? []))],
     ['Bearer good'],
   );
-  t.equal(back.count(/token/), 1);
+  t.equal(back.countRequests(/token/), 1);
 });
 
 t.test('when a token server redirects, the password is sent only to the same origin', async (t) => {

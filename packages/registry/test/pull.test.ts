@@ -23,7 +23,7 @@ t.test('an image is fetched once; later pulls only check whether the tag has mov
   t.strictSame(registry.requests, ['HEAD /v2/team/app/manifests/v1']);
   const moved = registry.addImage('team/app', 'v1', [...layers, layer()]);
   t.equal((await pull(`${host}/team/app:v1`)).digest, moved.digest);
-  t.equal(registry.count(/blobs/), 2, 'the new layer and the configuration');
+  t.equal(registry.countRequests(/blobs/), 2, 'the new layer and the configuration');
   t.match(await store.find(`${host}/team/app@${moved.digest}`), { digest: moved.digest });
   t.equal(await store.find(`${host}/team/other@${moved.digest}`), undefined);
   await t.rejects(pull(`${host}/team/app:v9`), {
@@ -48,7 +48,7 @@ t.test('an interrupted download resumes, also after the process was killed', asy
     return true;
   };
   await pull(`${host}/app`);
-  t.equal(registry.count(new RegExp(digestOf(data))), 3);
+  t.equal(registry.countRequests(new RegExp(digestOf(data))), 3);
   t.match(registry.headers.at(-1)?.range, /^bytes=[1-9]\d+-$/);
   // Simulates the partial download that a killed process leaves.
   rmSync(store.blobPath(digestOf(data)));
@@ -88,7 +88,7 @@ t.test('several processes fetch a blob only once', async (t) => {
   registry.addImage('b', 'latest', [shared, layer()]);
   const stores = [1, 2, 3].map(() => new ImageStore(world, store.directory));
   await Promise.all(stores.flatMap((store) => [pull(`${host}/a`, { store }), pull(`${host}/b`, { store })]));
-  t.equal(registry.count(/GET .*blobs/), 4, 'three layers and one configuration');
+  t.equal(registry.countRequests(/GET .*blobs/), 4, 'three layers and one configuration');
   await store.remove(`${host}/a:latest`);
   await store.collect();
   t.ok(existsSync(store.blobPath(digestOf(shared))), 'the other image needs the shared layer');

@@ -22,7 +22,7 @@ export function createMessageCollector(
     bytesMax,
   });
   const startedAtMs = clock.nowMs();
-  let count = 0;
+  let totalCount = 0;
   const followers = new Set<MessageListener>();
   const capturing = new Set<MessageListener>();
   const remove = (follower: MessageListener) => {
@@ -45,7 +45,7 @@ export function createMessageCollector(
     isCapturing: () => capturing.size > 0,
     record: (received, readContent) => {
       const message = truncateMessage(received);
-      count += 1;
+      totalCount += 1;
       latest.add(
         message,
         recordBytes + (message.hop ? hopBytes : 0) + message.kind.length + message.key.length,
@@ -55,7 +55,7 @@ export function createMessageCollector(
     recent: () => latest.all(),
     log: () => {
       const records = latest.all();
-      if (records.length === count) return { records, sinceMs: startedAtMs, hasDropped: false };
+      if (records.length === totalCount) return { records, sinceMs: startedAtMs, hasDropped: false };
       // Some records with the oldest timestamp may already be evicted, so the log is complete only from the
       // next millisecond.
       const sinceMs = (records[0]?.timeMs ?? startedAtMs) + 1;

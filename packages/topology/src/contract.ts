@@ -13,7 +13,7 @@ export interface Description<Kind extends string = string> {
   /** The component's compiled entry point, relative to the project's root. */
   readonly main: string;
   /** The number of instances in a new cluster, numbered from 0. `Topology.numbers` replaces it. */
-  readonly count: (topology: Topology) => number;
+  readonly instanceCount: (topology: Topology) => number;
   /** Each node has one instance. An instance has the same number as its node, starting at 1. */
   readonly perNode?: true;
   /** Replaces `kind` in the names of instances. */

@@ -21,7 +21,7 @@ export function numbersOf(topology: Topology, description: Description): readonl
   const upTo = (count: number, first: number) => Array.from({ length: count }, (_, at) => first + at);
   const nodes = topology.numbers?.kubelet ?? upTo(topology.nodes, 1);
   if (description.perNode) return nodes;
-  const count = description.count(topology);
+  const count = description.instanceCount(topology);
   const isOnNodes = topology.containers === true && description.container.address === 'machine';
   // Instance N shares the network of node N + 1, so its number follows from the node's number.
   return isOnNodes ? nodes.slice(0, count).map((node) => node - 1) : upTo(count, 0);

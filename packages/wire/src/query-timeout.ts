@@ -89,12 +89,12 @@ function currentSlowdown({ clock, disk }: QueryWorld): Promise<number> {
   const atMs = clock.monotonicMs();
   if (previous !== undefined && atMs - previous.atMs < tickMs) return previous.slowdown;
   const cpus = previous?.cpus ?? readProc(disk, 'stat').then((text) => text.match(/^cpu\d/gm)?.length ?? 0);
-  const slowdown = cpus.then(async (count) => {
-    if (count === 0) return 1;
+  const slowdown = cpus.then(async (cpuCount) => {
+    if (cpuCount === 0) return 1;
     // The fourth field is RUNNABLE/ALL. Subtract one for this thread, which is runnable while it reads the
     // file.
     const otherRunnable = Number(/(\d+)\//.exec(await readProc(disk, 'loadavg'))?.[1] ?? 1) - 1;
-    return Math.min(slowdownMax, Math.max(1, otherRunnable / count));
+    return Math.min(slowdownMax, Math.max(1, otherRunnable / cpuCount));
   });
   samples.set(disk, { atMs, cpus, slowdown });
   return slowdown;

@@ -36,8 +36,8 @@ function listenTo(connection: Connection): ReceivedEvents {
   return received;
 }
 
-const runEventLoop = async (count = 4) => {
-  for (let turn = 0; turn < count; turn += 1) await new Promise((resolve) => setImmediate(resolve));
+const runEventLoop = async (turns = 4) => {
+  for (let turn = 0; turn < turns; turn += 1) await new Promise((resolve) => setImmediate(resolve));
 };
 const send = (connection: Connection, ...parts: string[]) =>
   connection.send(parts.map((part) => Buffer.from(part)));

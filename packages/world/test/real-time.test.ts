@@ -24,7 +24,7 @@ t.test('one-second intervals fire together, even if they were started at differe
   secondTimer.cancel();
   const apartMs = Math.abs((firstTickTimes.at(-1) ?? 0) - (second.at(-1) ?? 0)) % 1_000;
   t.ok(Math.min(apartMs, 1_000 - apartMs) < 200, `${apartMs} ms apart`);
-  const counts = [firstTickTimes.length, second.length];
+  const countsAtCancel = [firstTickTimes.length, second.length];
   await realTimers.sleep(1_600);
-  t.strictSame([firstTickTimes.length, second.length], counts, 'cancelled');
+  t.strictSame([firstTickTimes.length, second.length], countsAtCancel, 'cancelled');
 });

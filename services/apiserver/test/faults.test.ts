@@ -243,13 +243,13 @@ async function testStaleLists(t: Test): Promise<void> {
   await server.call('DELETE', `${configMaps}/old`);
   const after = await revision();
   const fieldSelector = 'metadata.name=old';
-  const count = async (query: Record<string, string>) =>
+  const countListed = async (query: Record<string, string>) =>
     (await server.call('GET', configMaps, { query: { ...query, fieldSelector } })).at('items.length');
   const resourceVersionMatch = 'NotOlderThan';
-  t.equal(await count({ resourceVersion: '0', limit: '500' }), 1);
-  t.equal(await count({ resourceVersion: revisionBefore, resourceVersionMatch }), 1);
-  t.equal(await count({ resourceVersion: after, resourceVersionMatch }), 0, 'never older than requested');
-  t.equal(await count({}), 0, 'a consistent list is current');
+  t.equal(await countListed({ resourceVersion: '0', limit: '500' }), 1);
+  t.equal(await countListed({ resourceVersion: revisionBefore, resourceVersionMatch }), 1);
+  t.equal(await countListed({ resourceVersion: after, resourceVersionMatch }), 0, 'never older than requested');
+  t.equal(await countListed({}), 0, 'a consistent list is current');
   t.match(fault.warnings, [/without a resourceVersion/]);
   t.match(inject(t, { effect: 'staleList', revision: 1e9 }).warnings, [/^lists are current until/]);
   const watchList = {

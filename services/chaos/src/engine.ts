@@ -76,7 +76,7 @@ export class ChaosEngine {
       calls,
       processes,
       store: this.#store,
-      count: this.#recordActivities.bind(this),
+      onActivity: this.#recordActivities.bind(this),
     });
     this.#reconfigure();
     this.#stopFollowing = onChange(calls.addresses, () => {

@@ -27,7 +27,7 @@ export interface ReconcilerDependencies {
   readonly processes: ProcessControl;
   readonly store: FaultStore;
   /** Receives a component's report about its traffic faults. */
-  readonly count: (name: string, activities: readonly FaultActivity[]) => Promise<void>;
+  readonly onActivity: (name: string, activities: readonly FaultActivity[]) => Promise<void>;
 }
 
 /**
@@ -100,7 +100,7 @@ export class Reconciler {
     faults = () => trafficFaultsFor(name, this.#dependencies.store.active),
   ): Promise<void> {
     return syncTrafficFaults(this.#dependencies.calls, name, faults, (activities) =>
-      this.#dependencies.count(name, activities),
+      this.#dependencies.onActivity(name, activities),
     );
   }
 

@@ -158,7 +158,7 @@ t.test('default DaemonSet tolerations override only matching template toleration
     { ...forever, effect: 'NoSchedule' },
     { key: 'node.kubernetes.io/unreachable', effect: 'NoExecute' },
   ];
-  for (const [hostNetwork, count] of [
+  for (const [hostNetwork, expectedCount] of [
     [false, 9],
     [true, 10],
   ] as const) {
@@ -168,7 +168,7 @@ t.test('default DaemonSet tolerations override only matching template toleration
       tolerations: [{ tolerationSeconds: 5, ...forever }, ...unrelatedTolerations],
     };
     const tolerations = pinToNode({ ...aNew, spec }, 'a').spec?.tolerations ?? [];
-    t.strictSame([tolerations.slice(0, 4), tolerations.length], [[forever, ...unrelatedTolerations], count]);
+    t.strictSame([tolerations.slice(0, 4), tolerations.length], [[forever, ...unrelatedTolerations], expectedCount]);
   }
 });
 

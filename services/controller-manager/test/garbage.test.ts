@@ -50,7 +50,7 @@ const startWithDeployment = async (t: Parameters<typeof TestCluster.start>[0]) =
   return cluster;
 };
 /** Returns the numbers of Deployments, ReplicaSets and pods. */
-const counts = async (cluster: TestCluster) => [
+const countObjects = async (cluster: TestCluster) => [
   (await cluster.list(deploymentKind)).length,
   (await cluster.list(replicaSetKind)).length,
   (await cluster.listPods()).length,
@@ -59,8 +59,8 @@ const counts = async (cluster: TestCluster) => [
 t.test('background: the owner is deleted immediately, its dependents afterwards', async (t) => {
   const cluster = await startWithDeployment(t);
   await cluster.delete(deploymentKind, 'web', { propagationPolicy: 'Background' });
-  t.equal((await counts(cluster))[0], 0);
-  await cluster.until('all gone', async () => (await counts(cluster)).join() === '0,0,0');
+  t.equal((await countObjects(cluster))[0], 0);
+  await cluster.until('all gone', async () => (await countObjects(cluster)).join() === '0,0,0');
   t.strictSame(cluster.errors, []);
 });
 
@@ -69,7 +69,7 @@ t.test('foreground: the owner is deleted last', async (t) => {
   await cluster.delete(deploymentKind, 'web', { propagationPolicy: 'Foreground' });
   let ownerDeletedFirst = false;
   await cluster.until('all gone', async () => {
-    const [owners = 0, sets = 0, pods = 0] = await counts(cluster);
+    const [owners = 0, sets = 0, pods = 0] = await countObjects(cluster);
     if (owners === 0 && sets + pods > 0) ownerDeletedFirst = true;
     return owners + sets + pods === 0;
   });
@@ -79,7 +79,7 @@ t.test('foreground: the owner is deleted last', async (t) => {
 t.test('orphan: the dependents stay without their owner', async (t) => {
   const cluster = await startWithDeployment(t);
   await cluster.delete(deploymentKind, 'web', { propagationPolicy: 'Orphan' });
-  await cluster.until('the owner is gone', async () => (await counts(cluster)).join() === '0,1,2');
+  await cluster.until('the owner is gone', async () => (await countObjects(cluster)).join() === '0,1,2');
   const [set] = await cluster.list<ReplicaSet>(replicaSetKind);
   t.strictSame(set?.metadata.ownerReferences ?? [], []);
   await cluster.create(deploymentKind, deployment());
@@ -88,7 +88,7 @@ t.test('orphan: the dependents stay without their owner', async (t) => {
     return now?.metadata.ownerReferences?.[0]?.kind === 'Deployment';
   });
   await cluster.advance(3_000);
-  t.strictSame(await counts(cluster), [1, 1, 2], 'the same template creates no new objects');
+  t.strictSame(await countObjects(cluster), [1, 1, 2], 'the same template creates no new objects');
 });
 
 t.test('an owner with another uid does not count; the reference to a missing owner is removed', async (t) => {
@@ -278,7 +278,7 @@ t.test('a deleted namespace is emptied first; every namespace gets the root CA',
   const clearFinalizers = { metadata: { finalizers: [] } };
   await cluster.act(() => cluster.client.for(configMapKind).patch(target, 'merge', clearFinalizers));
   await cluster.until('gone', async () => (await cluster.find(namespaceKind, 'team')) === undefined);
-  t.strictSame(await counts(cluster), [0, 0, 0]);
+  t.strictSame(await countObjects(cluster), [0, 0, 0]);
 });
 
 t.test('a custom kind that is removed meanwhile does not block the deletion of its namespace', async (t) => {

@@ -196,9 +196,9 @@ class FakeKubelet {
       pod.spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms;
     const pinned = terms?.[0]?.matchFields?.[0]?.values?.[0];
     if (pinned !== undefined) return pinned;
-    const count = (name: string) => this.#pods.list().filter(({ spec }) => spec?.nodeName === name).length;
+    const countPodsOn = (name: string) => this.#pods.list().filter(({ spec }) => spec?.nodeName === name).length;
     const nodeNames = this.#nodes.list().map(({ metadata }) => metadata.name);
-    return nodeNames.sort((a, b) => count(a) - count(b) || (a < b ? -1 : 1))[0];
+    return nodeNames.sort((a, b) => countPodsOn(a) - countPodsOn(b) || (a < b ? -1 : 1))[0];
   }
 
   #once(what: string, afterMs: number, run: () => Promise<unknown>): void {

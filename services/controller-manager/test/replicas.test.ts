@@ -96,13 +96,13 @@ t.test('failed pod creation sets ReplicaFailure, records an Event and backs off'
 t.test('minReadySeconds: a ready pod is not available yet', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(replicaSetKind, set('web', 1, { minReadySeconds: 30 }));
-  const counts = async () => (await cluster.get<ReplicaSet>(replicaSetKind, 'web')).status;
-  await cluster.until('ready', async () => (await counts())?.readyReplicas === 1);
-  t.not((await counts())?.availableReplicas, 1);
+  const readStatus = async () => (await cluster.get<ReplicaSet>(replicaSetKind, 'web')).status;
+  await cluster.until('ready', async () => (await readStatus())?.readyReplicas === 1);
+  t.not((await readStatus())?.availableReplicas, 1);
   await cluster.advance(29_000);
-  t.not((await counts())?.availableReplicas, 1);
+  t.not((await readStatus())?.availableReplicas, 1);
   await cluster.advance(3_000);
-  t.equal((await counts())?.availableReplicas, 1);
+  t.equal((await readStatus())?.availableReplicas, 1);
 });
 
 t.test('a ReplicationController works like a ReplicaSet, with a simple selector', async (t) => {

@@ -89,7 +89,7 @@ t.test('follow mode fetches only new lines and adds them to the histogram locall
     pod: 'a',
   });
   await reader.readFirst();
-  await reader.count(2_000);
+  await reader.readHistogram(2_000);
   t.strictSame([await reader.readNewer(), await reader.readNewer()], [true, false]);
   t.match(queries, [{ pod: 'a' }, { sinceMs: 1_000, untilMs: 2_000 }, { after: 'end' }, { after: 'later' }]);
   t.strictSame(reader.histogram?.counts, [1, 1, 1]);

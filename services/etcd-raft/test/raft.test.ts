@@ -309,12 +309,12 @@ t.test('a leader serves reads without heartbeats until its lease expires', async
 t.test('followers reply only to heartbeats whose replies are needed', async (t) => {
   const rafts = electedGroup();
   const counts = { heartbeat: 0, heartbeatReply: 0 };
-  const count = ({ type }: RaftMessage) => {
+  const countMessage = ({ type }: RaftMessage) => {
     if (type === 'heartbeat' || type === 'heartbeatReply') counts[type] += 1;
     return true;
   };
   live(rafts, 10);
-  live(rafts, 100, count);
+  live(rafts, 100, countMessage);
   t.strictSame(
     counts,
     { heartbeat: 200, heartbeatReply: 40 },

@@ -200,11 +200,11 @@ scenario('Events are found after they have expired', async ({ t, a, report, sett
   report(a, 3, event('started', 'second', 7));
   report(a, 4, { ...event('pulled', 'first', 2), type: 'deleted' });
   await settle();
-  const counts = async (query: object) =>
+  const queryEventCounts = async (query: object) =>
     (await queryHistory<EventList>('events', query)).events.map(({ event }) => event.count);
-  t.strictSame(await counts({ uid: 'first' }), [2]);
-  t.strictSame(await counts({ kind: 'Pod', name: 'web' }), [2, 7]);
-  t.strictSame(await counts({ namespace: 'other' }), []);
+  t.strictSame(await queryEventCounts({ uid: 'first' }), [2]);
+  t.strictSame(await queryEventCounts({ kind: 'Pod', name: 'web' }), [2, 7]);
+  t.strictSame(await queryEventCounts({ namespace: 'other' }), []);
 });
 
 scenario(

@@ -55,9 +55,9 @@ for (const [index, [name, lasting]] of Object.entries(lastingFailures).entries()
   t.test(`with ${name}, the work for a new failure does not grow`, async (t) => {
     const schedule = randomSchedule(lasting, { seed: index, count: 100, lateShare: 0 });
     const replay = createReplay(schedule);
-    const counts: number[] = [];
-    for (const second of schedule.startSeconds) counts.push(await replay.updateAt(second + 5));
-    const largest = Math.max(...counts);
+    const recordCounts: number[] = [];
+    for (const second of schedule.startSeconds) recordCounts.push(await replay.updateAt(second + 5));
+    const largest = Math.max(...recordCounts);
     t.ok(
       largest < 100 && schedule.arrivals.length > 300,
       `${largest} of ${schedule.arrivals.length} records`,

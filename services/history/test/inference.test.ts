@@ -84,7 +84,7 @@ t.test('a machine that was removed afterwards keeps its incident', async (t) => 
 });
 
 t.test('a Service that keeps a pod recovers after its last failed connection', async (t) => {
-  const count = {
+  const connectionCount = {
     fromMs: atSecond(1),
     toMs: atSecond(2),
     succeeded: 4,
@@ -96,10 +96,10 @@ t.test('a Service that keeps a pod recovers after its last failed connection', a
   const broken = {
     service: 'default/broken',
     endpoints: [{ timeMs: atSecond(-100), ready: 0 }],
-    connections: [count],
+    connections: [connectionCount],
   };
   const records = [createStep(0, 'node-2', 'component.silent'), createStep(86, 'node-2', 'component.answering')];
-  t.match(reports(records, [{ service: 'default/web', endpoints, connections: [count] }, broken]), [
+  t.match(reports(records, [{ service: 'default/web', endpoints, connections: [connectionCount] }, broken]), [
     {
       recoveredMs: atSecond(2),
       effect: {

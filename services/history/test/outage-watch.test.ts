@@ -120,7 +120,7 @@ async function reportedImmediately({
   const endpoints = new EndpointSeries(() => undefined);
   endpoints.load({ service: 'shop/web', timeMs: lostMs - 60_000, ready: 1 });
   endpoints.load({ service: 'shop/web', timeMs: lostMs, ready: 0 });
-  let count = 0;
+  let outageCount = 0;
   const watch = new OutageWatch({
     world,
     telemetry,
@@ -128,11 +128,11 @@ async function reportedImmediately({
     endpoints,
     traffic: new RecentTraffic(),
     gather: () => evidenceOf([unselected], { nowMs: telemetry.tracer.nowMs(), edits }),
-    store: () => count++,
+    store: () => outageCount++,
   });
   watch.doubt(web, lostMs).dueMs -= lateMs;
   await simulation.run({ untilMs: 750 });
-  return count;
+  return outageCount;
 }
 
 t.test('a watch that has fallen behind reports a long outage without a second examination', async (t) => {

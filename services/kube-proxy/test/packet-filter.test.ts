@@ -70,9 +70,9 @@ function filterWith(policies: NetworkPolicy[], localNode: Node, exitCodes: numbe
     },
   });
   /** Applies the policies, and returns the commands since the last call. */
-  const apply = async (count: number) => {
+  const apply = async (expectedCount: number) => {
     filter.soon();
-    for (let turn = 0; turn < 1_000 && commands.length < count; turn += 1) await real.timers.sleep(5);
+    for (let turn = 0; turn < 1_000 && commands.length < expectedCount; turn += 1) await real.timers.sleep(5);
     await real.timers.sleep(60);
     return commands.splice(0);
   };

@@ -35,7 +35,7 @@ t.test('registration is retried until the API accepts it', async (t) => {
   const { api, heartbeat, readyStatus } = setUp(t);
   api.refuse = (method) => (method === 'POST' ? 500 : undefined);
   heartbeat.start();
-  await eventually('a second attempt', () => api.count('POST nodes') >= 2);
+  await eventually('a second attempt', () => api.writeCount('POST nodes') >= 2);
   t.equal(heartbeat.registered, false);
   api.refuse = undefined;
   await eventually('registered', () => heartbeat.registered);

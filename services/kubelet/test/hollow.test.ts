@@ -38,7 +38,7 @@ interface Fleet {
  * its API and clock, which simulates a kubelet restart.
  */
 function startFleet(
-  count: number,
+  nodeCount: number,
   options: { readonly on?: Fleet; readonly startDelayMs?: number } = {},
 ): Fleet {
   const simulation = options.on?.simulation ?? createSimulation({ seed: 1 });
@@ -47,7 +47,7 @@ function startFleet(
   const { log } = silentTelemetry(world, 'kubelet', 'hollow');
   const client = new Client(api);
   const wheel = new TimingWheel(world);
-  const shared = { world, log, client, wheel, nodes: hollowNodeSpecs(count) };
+  const shared = { world, log, client, wheel, nodes: hollowNodeSpecs(nodeCount) };
   const events = new EventRecorder({ world, log, client, component: 'kubelet' });
   const warnings: string[] = [];
   const pods = new HollowPods({
@@ -228,7 +228,7 @@ t.test("a pod runs with an IP from its node's CIDR after one status write, then 
   await cluster.pass(1_000);
   t.match(cluster.pod('web')?.status, { phase: 'Running', podIP: /^10\.128\.2\.\d+$/, hostIP: '127.0.0.1' });
   t.equal(readyOf(cluster.pod('web')), 'True', 'probes do not delay a hollow pod');
-  t.equal(cluster.api.count('PATCH pods/status'), 1);
+  t.equal(cluster.api.writeCount('PATCH pods/status'), 1);
   cluster.remove('web');
   await cluster.pass(1_000);
   t.equal(cluster.pod('web'), undefined);
@@ -343,7 +343,7 @@ t.test('rules and annotations change pods that already run', async (t) => {
   cluster.setRules({ a: '[{ readyDelay: 5s }]' });
   await cluster.pass(2_000);
   t.equal(
-    cluster.api.count('PATCH pods/status'),
+    cluster.api.writeCount('PATCH pods/status'),
     1,
     'a readyDelay that has already elapsed causes no status write',
   );

@@ -105,7 +105,7 @@ const byZone: DomainQuery = {
   key: 'k',
   topologyKey: zone,
   includes: ({ unschedulable }) => !unschedulable,
-  count: ({ pods }) => pods.length,
+  countPods: ({ pods }) => pods.length,
 };
 
 t.test('counts by topology domain follow changes of nodes and pods', async (t) => {
@@ -113,26 +113,26 @@ t.test('counts by topology domain follow changes of nodes and pods', async (t) =
   const snapshot = new Snapshot();
   const put = (name: string, zoneName: string, overrides = {}) =>
     cache.putNode(node(name, { labels: { [zone]: zoneName }, ...overrides }));
-  const counts = () => {
+  const countPodsByZone = () => {
     snapshot.update(cache);
-    return Object.fromEntries([...snapshot.count(byZone).values()].map(([value, { totalPods }]) => [value, totalPods]));
+    return Object.fromEntries([...snapshot.countByDomain(byZone).values()].map(([value, { totalPods }]) => [value, totalPods]));
   };
   put('a1', 'a');
   put('b1', 'b');
-  t.strictSame(counts(), { a: 0, b: 0 });
+  t.strictSame(countPodsByZone(), { a: 0, b: 0 });
   cache.putPod(info('x', { on: 'a1' }), 'a1');
-  t.strictSame(counts(), { a: 1, b: 0 });
+  t.strictSame(countPodsByZone(), { a: 1, b: 0 });
   put('a1', 'c');
-  t.strictSame(counts(), { b: 0, c: 1 });
+  t.strictSame(countPodsByZone(), { b: 0, c: 1 });
   put('b1', 'b', { unschedulable: true });
-  t.strictSame(counts(), { c: 1 });
+  t.strictSame(countPodsByZone(), { c: 1 });
   cache.removeNode('a1');
-  t.strictSame(counts(), {});
+  t.strictSame(countPodsByZone(), {});
 });
 
 t.test('a snapshot caches the counts of the 256 most recently used queries', async (t) => {
   const snapshot = new Snapshot();
-  const count = (index: number) => snapshot.count({ ...byZone, key: `query-${index}` });
+  const count = (index: number) => snapshot.countByDomain({ ...byZone, key: `query-${index}` });
   const [oldPod, second] = Array.from({ length: 256 }, (_, index) => count(index));
   t.equal(count(0), oldPod);
   count(256);
@@ -145,7 +145,7 @@ t.test('domain counts are recomputed correctly after the change log overflows', 
   const snapshot = new Snapshot();
   cache.putNode(node('a', { labels: { [zone]: 'a' } }));
   snapshot.update(cache);
-  snapshot.count(byZone);
+  snapshot.countByDomain(byZone);
   for (let index = 0; index < 20_100; index += 1) {
     if (index % 2 === 0) cache.assume(info('x'), 'a');
     else cache.forget(info('x'));
@@ -153,7 +153,7 @@ t.test('domain counts are recomputed correctly after the change log overflows', 
   }
   cache.assume(info('y'), 'a');
   snapshot.update(cache);
-  t.equal(snapshot.count(byZone).in('a'), 1);
+  t.equal(snapshot.countByDomain(byZone).in('a'), 1);
 });
 
 t.test('DomainCounts finds the lowest pod count, optionally overriding one domain’s count', async (t) => {

@@ -201,7 +201,7 @@ t.test('a preemption that failed is repeated after a backoff', async (t) => {
   api.refuse = (method) => (method === 'DELETE' ? 500 : undefined);
   put(makePod('high', { priority: 10, ...withRequests('4') }));
   await advance(500);
-  t.equal(api.count('DELETE pods'), 1);
+  t.equal(api.writeCount('DELETE pods'), 1);
   api.refuse = undefined;
   await advance(1_000);
   t.equal(on('high'), 'a');
@@ -406,10 +406,10 @@ t.test('a pod that waits for its volume is nominated to its node, until the bind
   t.equal(nominated(), 'a');
   api.put('pods', makePod('web', { containers }));
   await advance(1_000);
-  t.equal(api.count('POST pods/binding'), 1, 'the nominated pod counts once');
+  t.equal(api.writeCount('POST pods/binding'), 1, 'the nominated pod counts once');
   api.refuse = (_method, path) => (path.includes('persistentvolumeclaims') ? 403 : undefined);
   api.put('persistentvolumeclaims', claim('data'));
   await advance(10_000);
   t.equal(nominated(), undefined);
-  t.ok(api.count('PATCH persistentvolumeclaims') < 8, 'the attempts have a back-off');
+  t.ok(api.writeCount('PATCH persistentvolumeclaims') < 8, 'the attempts have a back-off');
 });

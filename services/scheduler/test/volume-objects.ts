@@ -80,10 +80,10 @@ export const user = (name: string, nodeName: string, ...pvcNames: string[]): Pod
   spec: { ...podWithPvcs(...pvcNames).spec, containers: [], nodeName },
 });
 export const noNodesMessage = (why: string, prefix = '0/2 nodes are available:') => `${prefix} ${why}.`;
-export const csiNode = (name: string, count: number): CSINode => ({
+export const csiNode = (name: string, volumeLimit: number): CSINode => ({
   apiVersion: 'storage.k8s.io/v1',
   kind: 'CSINode',
   metadata: { name },
-  spec: { drivers: [{ name: 'd', nodeID: name, allocatable: { count } }] },
+  spec: { drivers: [{ name: 'd', nodeID: name, allocatable: { count: volumeLimit } }] },
 });
 export const csi = (volumeHandle: string) => ({ csi: { driver: 'd', volumeHandle } });

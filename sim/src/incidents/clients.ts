@@ -41,7 +41,7 @@ export class SteadyWriter {
   constructor(world: World) {
     const { clock, timers } = world;
     const context = { world, telemetry: silentTelemetry(world, 'client', world.host), links: createLinks() };
-    let count = 0;
+    let tickCount = 0;
     const writers = apiservers.map((address) => {
       const connect = () => connectApiserver(context, { addresses: [address], tls });
       let idleConnection: ReturnType<typeof connect> | undefined;
@@ -50,7 +50,7 @@ export class SteadyWriter {
         const transport = idleConnection ?? connect();
         idleConnection = undefined;
         this.#pendingSinceMs ??= clock.nowMs();
-        const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: `write-${count}` } };
+        const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: `write-${tickCount}` } };
         const request = {
           path: '/api/v1/namespaces/default/configmaps',
           body: Buffer.from(JSON.stringify(object)),
@@ -75,12 +75,12 @@ export class SteadyWriter {
       };
     });
     timers.setInterval(() => {
-      count += 1;
+      tickCount += 1;
       const isDue =
         clock.nowMs() < this.alertUntilMs ||
         this.#pendingSinceMs !== undefined ||
-        count % idleSlowdownFactor === 0;
-      if (isDue) void writers[count % writers.length]?.();
+        tickCount % idleSlowdownFactor === 0;
+      if (isDue) void writers[tickCount % writers.length]?.();
     }, writeEveryMs / writers.length);
   }
 }

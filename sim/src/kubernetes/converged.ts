@@ -189,15 +189,15 @@ function checkVolumes(history: History): string[] {
 
 function checkQuotas(history: History): string[] {
   return history.list<ResourceQuota>('ResourceQuota').flatMap(({ metadata, status }) => {
-    const count = (kind: string, counts: (object: KubeObject) => boolean = () => true) =>
+    const countObjects = (kind: string, isCounted: (object: KubeObject) => boolean = () => true) =>
       history
         .list(kind)
-        .filter((object) => object.metadata.namespace === metadata.namespace && counts(object)).length;
+        .filter((object) => object.metadata.namespace === metadata.namespace && isCounted(object)).length;
     const actual = {
-      pods: count('Pod', (pod) => !is<Pod>(pod, 'Pod') || !isTerminal(pod)),
-      services: count('Service'),
-      persistentvolumeclaims: count('PersistentVolumeClaim'),
-      'count/jobs.batch': count('Job'),
+      pods: countObjects('Pod', (pod) => !is<Pod>(pod, 'Pod') || !isTerminal(pod)),
+      services: countObjects('Service'),
+      persistentvolumeclaims: countObjects('PersistentVolumeClaim'),
+      'count/jobs.batch': countObjects('Job'),
     };
     return Object.entries(actual).flatMap(([name, number]) =>
       status?.used?.[name] === String(number)

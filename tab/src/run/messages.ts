@@ -23,7 +23,7 @@ interface SentMessage {
 export class Messages {
   readonly #cluster: Cluster;
   readonly #sent = new Map<number, SentMessage>();
-  #count = 0;
+  #sentCount = 0;
   #hash = 0x811c9dc5;
   /**
    * The term of the latest election seen, and the index of the new leader's first log entry. The election
@@ -73,9 +73,9 @@ export class Messages {
     let hash = Math.imul(this.#hash ^ Math.round(arrivesAtMs * 1_000), 0x01000193);
     for (let at = 0; at < data.length; at += 1) hash = Math.imul(hash ^ (data[at] ?? 0), 0x01000193);
     this.#hash = hash;
-    this.#count += 1;
-    this.#sent.set(this.#count, { flight });
-    if (this.#count % pruneEvery === 0) this.#pruneDelivered();
+    this.#sentCount += 1;
+    this.#sent.set(this.#sentCount, { flight });
+    if (this.#sentCount % pruneEvery === 0) this.#pruneDelivered();
   }
 
   #pruneDelivered(): void {

@@ -13,7 +13,7 @@ declare const self: { readonly scheduler?: { yield?(): Promise<void> } };
  * messages from the dashboard.
  */
 const messageEvery = 32;
-let count = 0;
+let immediateCount = 0;
 const waiting: Immediate[] = [];
 const { port1, port2 } = new MessageChannel();
 const runNext = () => waiting.shift()?.callback?.();
@@ -24,8 +24,8 @@ port1.start();
 export function setImmediate(callback: () => void): Immediate {
   const immediate = { callback };
   waiting.push(immediate);
-  count += 1;
-  if (self.scheduler?.yield === undefined || count % messageEvery === 0) port2.postMessage(0);
+  immediateCount += 1;
+  if (self.scheduler?.yield === undefined || immediateCount % messageEvery === 0) port2.postMessage(0);
   else void self.scheduler.yield().then(runNext);
   return immediate;
 }

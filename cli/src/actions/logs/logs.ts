@@ -61,16 +61,16 @@ export async function printLogs(
   const { follow = false } = request;
   const filter = { ...request.filter, traceId: await expandTraceId(queryLogs, request.filter.traceId) };
   const usesDefaultTail = follow && filter.sinceMs === undefined;
-  const count = request.tail ?? (usesDefaultTail ? defaultFollowTail : Number.POSITIVE_INFINITY);
+  const lineLimit = request.tail ?? (usesDefaultTail ? defaultFollowTail : Number.POSITIVE_INFINITY);
   const printer = new LogPrinter(terminal, request.output, world.clock.nowMs());
   const seen = new SeenGaps();
   let position = '';
   let printed = 0;
   let laterGaps: Gap[] = [];
-  for await (const { lines, gaps, older, ...page } of storedPages(queryLogs, filter, count)) {
+  for await (const { lines, gaps, older, ...page } of storedPages(queryLogs, filter, lineLimit)) {
     // Omits gaps that are older than the first line shown by --tail. Defers gaps that are newer than this
     // page's last line.
-    const beginsTail = printed === 0 && (older !== undefined || count === 0);
+    const beginsTail = printed === 0 && (older !== undefined || lineLimit === 0);
     const fromMs = beginsTail ? (lines[0]?.timeMs ?? Number.POSITIVE_INFINITY) : 0;
     const toMs = lines.at(-1)?.timeMs ?? 0;
     const unprinted = [...laterGaps, ...seen.add(gaps)].filter(({ timeMs }) => timeMs >= fromMs);
@@ -85,7 +85,7 @@ export async function printLogs(
     position = page.position;
   }
   await printer.print(withGaps([], laterGaps));
-  if (printed === 0 && count > 0) {
+  if (printed === 0 && lineLimit > 0) {
     const { message, isUnknown } = await explainNoLines(queryLogs, filter, request.components);
     if (isUnknown && (!follow || filter.component !== undefined)) throw new UsageError(message);
     printer.note(follow ? `${message}. Waiting for new lines.` : message);

@@ -127,8 +127,8 @@ export function junitXml({ title, seconds, plans, findings }: Report): string {
       .map((finding) => ({ plan: 'no faults', kind: 'none', seconds, body: failure(finding) })),
     ...plans.map((result) => ({ ...result, body: bodyOf(result) })),
   ];
-  const count = (tag: string) => cases.filter(({ body }) => body.startsWith(`<${tag}`)).length;
-  const totals = `tests="${cases.length}" failures="${count('failure')}" errors="0" skipped="${count('skipped')}"`;
+  const countElements = (tag: string) => cases.filter(({ body }) => body.startsWith(`<${tag}`)).length;
+  const totals = `tests="${cases.length}" failures="${countElements('failure')}" errors="0" skipped="${countElements('skipped')}"`;
   return [
     '<?xml version="1.0" encoding="UTF-8"?>',
     '<testsuites>',

@@ -43,7 +43,7 @@ export function adaptServices(keys: BackupKeys, { network }: RestoreTarget): str
     .flatMap(({ spec }) => (spec?.cidrs ?? []).flatMap(parseCidrs));
   const isStillValid = (address: string) => isInRanges([...ranges, ...added], address);
   const taken = new Set<string>();
-  let count = 0;
+  let movedCount = 0;
   // The apiserver recreates the IPAddress objects for the new addresses.
   editObjects<IPAddress>(keys, 'networking.k8s.io/ipaddresses/', ({ metadata, spec }) =>
     spec?.parentRef?.resource === 'services' && !isStillValid(metadata.name) ? 'delete' : undefined,
@@ -65,7 +65,7 @@ export function adaptServices(keys: BackupKeys, { network }: RestoreTarget): str
       return newIp;
     });
     if (oldIps.every(isStillValid)) return undefined;
-    count += 1;
+    movedCount += 1;
     for (const address of oldIps) keys.delete(`${allocationPrefix}${address}`);
     for (const address of after) keys.put(`${allocationPrefix}${address}`, serviceKey);
     Object.assign(spec, { clusterIP: after[0], clusterIPs: after });
@@ -76,7 +76,7 @@ export function adaptServices(keys: BackupKeys, { network }: RestoreTarget): str
     if (metadata.name === 'kubernetes' && spec !== undefined) spec.cidrs = network.serviceCidr.split(',');
     return undefined;
   });
-  return count === 0 ? [] : [`${counted(count, 'Service')} with new addresses in ${network.serviceCidr}`];
+  return movedCount === 0 ? [] : [`${counted(movedCount, 'Service')} with new addresses in ${network.serviceCidr}`];
 }
 
 function moveLoadBalancer({ spec, status }: Service, ranges: readonly Cidr[]): void {

@@ -126,10 +126,10 @@ export function longestSilence(
 
 export function reportLines(report: CheckReport): string[] {
   const { operations, latencyMs, checked, faults, longestUnavailability: unavailability } = report;
-  const count = (kind: InjectedFault['kind']) => faults.filter((fault) => fault.kind === kind).length;
+  const countFaults = (kind: InjectedFault['kind']) => faults.filter((fault) => fault.kind === kind).length;
   const kinds = (['kill', 'pause', 'partition'] as const)
-    .filter((kind) => count(kind) > 0)
-    .map((kind) => counted(count(kind), kind));
+    .filter((kind) => countFaults(kind) > 0)
+    .map((kind) => counted(countFaults(kind), kind));
   const number = (value: number) => value.toLocaleString('en-US');
   return [
     `operations    ${number(operations.answered)} completed, ${number(operations.unknownFate)} with unknown outcome, ${number(operations.refused)} refused; ${number(operations.perSecond)}/s for ${report.seconds.toFixed(0)} s`,

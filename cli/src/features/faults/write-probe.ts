@@ -25,7 +25,7 @@ export class WriteProbe {
   readonly #world: Pick<World, 'clock' | 'timers'>;
   #isStopping = false;
   #running: Promise<void> | undefined;
-  #count = 0;
+  #writeCount = 0;
   #failed = 0;
   #repeated = 0;
   #longestMs = 0;
@@ -50,7 +50,7 @@ export class WriteProbe {
     this.#isStopping = true;
     await this.#running;
     return {
-      count: this.#count,
+      count: this.#writeCount,
       failed: this.#failed,
       repeated: this.#repeated,
       longestMs: this.#longestMs,
@@ -73,8 +73,8 @@ export class WriteProbe {
     const { clock, timers } = this.#world;
     while (!this.#isStopping) {
       const startMs = clock.monotonicMs();
-      this.#count += 1;
-      if (await this.#write(this.#count, attemptMs)) this.#acknowledged = this.#count;
+      this.#writeCount += 1;
+      if (await this.#write(this.#writeCount, attemptMs)) this.#acknowledged = this.#writeCount;
       else this.#failed += 1;
       this.#longestMs = Math.max(this.#longestMs, clock.monotonicMs() - startMs);
       await timers.sleep(pauseMs);

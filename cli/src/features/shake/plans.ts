@@ -39,14 +39,14 @@ export function triggersOf(
   entryType: 'write' | 'event',
   stableNames: StableNames,
 ): Trigger[] {
-  const counts = new Map<string, number>();
+  const occurrences = new Map<string, number>();
   return entries.flatMap((entry) => {
     if (entry.step !== step || entry.is !== entryType || (entry.is === 'write' && !entry.hadEffect))
       return [];
     const object = stableNames.label(entry.target);
     const key = `${entry.action} ${object}`;
-    const occurrence = (counts.get(key) ?? 0) + 1;
-    counts.set(key, occurrence);
+    const occurrence = (occurrences.get(key) ?? 0) + 1;
+    occurrences.set(key, occurrence);
     return [{ action: entry.action, object, occurrence }];
   });
 }

@@ -44,7 +44,7 @@ export class State {
     const generated = new Set<string>();
     for (const entry of entries) {
       if (entry.is !== 'change' || entry.step > step) continue;
-      this.#count(stableNames.labelWithOwner(entry.target), entry);
+      this.#applyChange(stableNames.labelWithOwner(entry.target), entry);
       const label = stableNames.label(entry.target);
       this.#addPlaceholders(label, entry);
       if (isGenerated(label)) generated.add(entry.target.name);
@@ -78,7 +78,7 @@ export class State {
     this.#placeholders.set(target.name, isDeleted ? `${name} (deleted)` : name);
   }
 
-  #count(label: string, { step, type, target, object }: Change): void {
+  #applyChange(label: string, { step, type, target, object }: Change): void {
     const group = this.#groups.get(label) ?? { existence: 0, creations: 0, deletions: 0, members: new Map() };
     this.#groups.set(label, group);
     if (step >= 0) this.touched.add(label);

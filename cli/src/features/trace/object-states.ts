@@ -98,7 +98,7 @@ export interface ObjectStates {
 /** Returns the states that history-0 has recorded, and fills the gaps from etcd. */
 export async function statesOf(sources: Sources): Promise<ObjectStates> {
   const links = await linksOf(sources);
-  countVersions(links);
+  inferVersions(links);
   const states: StoredState[] = [];
   let followsGap = false;
   for (const [index, link] of links.entries()) {
@@ -175,7 +175,7 @@ function follows({ previous }: RevisionLink, previousLink: RevisionLink | undefi
 }
 
 /** Fills in unknown versions, by counting writes forwards and backwards from the known ones. */
-function countVersions(links: readonly RevisionLink[]): void {
+function inferVersions(links: readonly RevisionLink[]): void {
   const pairs = links.flatMap((link, index) => {
     const previousLink = links[index - 1];
     return link.previous === previousLink?.revision ? [{ before: previousLink, link, writes: link.record?.heartbeats ?? 1 }] : [];

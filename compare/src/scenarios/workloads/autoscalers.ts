@@ -5,7 +5,7 @@ import type { Event } from '@kubelab/api';
 import type { Scenario, Session } from '../../contract.js';
 import { autoscaler, labels, replicaSet, template } from './manifests.js';
 import { withMetrics } from './metrics-adapter.js';
-import { condition, count, reach } from './steps.js';
+import { condition, untilCount, reach } from './steps.js';
 
 const web = 'horizontalpodautoscalers/web';
 const average = { type: 'AverageValue', averageValue: '1' };
@@ -85,7 +85,7 @@ export const autoscalerScenarios: readonly Scenario[] = [
       await session.create(replicaSet({ replicas: 4 }));
       await reach(session, 'replicasets/web', { readyReplicas: 4 });
       await session.create(autoscaler());
-      await count(session, 'pods', 3);
+      await untilCount(session, 'pods', 3);
       await session.snapshot('lowered');
     },
   },

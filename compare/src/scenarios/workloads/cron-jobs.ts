@@ -3,7 +3,7 @@
 import type { Job } from '@kubelab/api';
 import type { Scenario, Session } from '../../contract.js';
 import { cronJob } from './manifests.js';
-import { condition, count, exitPod, reach, setSpec } from './steps.js';
+import { condition, untilCount, exitPod, reach, setSpec } from './steps.js';
 
 const web = 'cronjobs/web';
 
@@ -70,12 +70,12 @@ export const cronJobScenarios: readonly Scenario[] = [
       await exitPod(session, 1);
       await untilNoActiveJob(session);
       await setSpec(session, web, { failedJobsHistoryLimit: 0 });
-      await count(session, 'jobs', 0);
+      await untilCount(session, 'jobs', 0);
       await session.snapshot('a failed Job is removed');
       await makeDue(session, 2);
       await untilJobsReady(session);
       await session.kubectl('delete jobs --all');
-      await count(session, 'pods', 0);
+      await untilCount(session, 'pods', 0);
       await session.snapshot('an active Job is missing');
     },
   },

@@ -3,7 +3,7 @@
 
 import type { Scenario, Session } from '../../contract.js';
 import { daemonSet, labels, template } from './manifests.js';
-import { count, exitPod, makeReady, reach, setImage, setSpec } from './steps.js';
+import { untilCount, exitPod, makeReady, reach, setImage, setSpec } from './steps.js';
 
 const web = 'daemonsets/web';
 
@@ -86,7 +86,7 @@ export const daemonSetScenarios: readonly Scenario[] = [
     run: async (session) => {
       await startDaemonSet(session);
       await session.delete(web, { propagationPolicy: 'Orphan' });
-      await count(session, 'daemonsets', 0);
+      await untilCount(session, 'daemonsets', 0);
       await startDaemonSet(session);
       await session.snapshot('adopted without a rollout');
       await session.kubectl('delete controllerrevisions --all --wait=false');
@@ -109,7 +109,7 @@ export const daemonSetScenarios: readonly Scenario[] = [
       await setSpec(session, web, { revisionHistoryLimit: 5 });
       await session.snapshot('misscheduled');
       await session.patch('nodes/a', { metadata: { labels: { app: null } } });
-      await count(session, 'pods', 1);
+      await untilCount(session, 'pods', 1);
       await session.snapshot('removed');
     },
   },

@@ -3,7 +3,7 @@
 
 import type { Scenario, Session } from '../../contract.js';
 import { deployment, labels, replicaSet, serviceAccount, template } from './manifests.js';
-import { condition, count, makeReady, reach, runningPod, setImage, setSpec } from './steps.js';
+import { condition, untilCount, makeReady, reach, runningPod, setImage, setSpec } from './steps.js';
 
 const web = 'deployments/web';
 const rolling = (maxSurge: number | string, maxUnavailable: number | string) => ({
@@ -265,7 +265,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
       await session.create(deployment({ replicas: 0 }, { name: 'w'.repeat(250) }));
-      await count(session, 'replicasets', 1);
+      await untilCount(session, 'replicasets', 1);
       await session.settle();
       session.record('Events', (await session.list('events')).length);
       session.record(

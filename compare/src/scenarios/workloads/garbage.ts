@@ -3,7 +3,7 @@
 
 import type { Scenario, Session } from '../../contract.js';
 import { configMap, deployment, template } from './manifests.js';
-import { count, makeReady, ownerReferenceTo } from './steps.js';
+import { untilCount, makeReady, ownerReferenceTo } from './steps.js';
 
 const withFinalizer = { finalizers: ['example.com/keep'] };
 const blocking = { blockOwnerDeletion: true };
@@ -29,7 +29,7 @@ export const garbageScenarios: readonly Scenario[] = [
       await session.delete('deployments/web', foreground);
       await session.snapshot('the owners wait');
       await session.kubelet.holdTermination(false);
-      await count(session, 'deployments', 0);
+      await untilCount(session, 'deployments', 0);
       await session.snapshot('gone');
     },
   },
@@ -44,7 +44,7 @@ export const garbageScenarios: readonly Scenario[] = [
       await session.create(deployment({ template: template('unready') }));
       await session.snapshot('adopted');
       await session.kubectl('delete deployment web');
-      await count(session, 'pods', 0);
+      await untilCount(session, 'pods', 0);
       await session.snapshot('gone');
     },
   },

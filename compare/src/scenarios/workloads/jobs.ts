@@ -2,7 +2,7 @@
 
 import type { Scenario, Session } from '../../contract.js';
 import { job, jobTemplate, labels, makePod } from './manifests.js';
-import { condition, count, exitPod, reach, runningPod, setSpec } from './steps.js';
+import { condition, untilCount, exitPod, reach, runningPod, setSpec } from './steps.js';
 
 const web = 'jobs/web';
 const indexed = (podCount: number) => ({ completionMode: 'Indexed', completions: podCount, parallelism: podCount });
@@ -232,10 +232,10 @@ export const jobScenarios: readonly Scenario[] = [
       await startJob(session, 1, { manualSelector: true, selector: { matchLabels: labels } });
       await session.snapshot('an adopted pod is tracked');
       await session.patch('pods/stray', { metadata: { labels: null } });
-      await count(session, 'pods', 2);
+      await untilCount(session, 'pods', 2);
       await reach(session, web, { ready: 1 });
       await session.delete(web);
-      await count(session, 'jobs', 0);
+      await untilCount(session, 'jobs', 0);
       await session.snapshot('released pods and orphans are not');
     },
   },
@@ -263,7 +263,7 @@ export const jobScenarios: readonly Scenario[] = [
         metadata: { finalizers: ['example.com/keep'] },
         spec: { ttlSecondsAfterFinished: 1 },
       });
-      await count(session, 'pods', 0);
+      await untilCount(session, 'pods', 0);
       await session.snapshot('expired');
     },
   },
@@ -293,7 +293,7 @@ export const jobScenarios: readonly Scenario[] = [
         (await session.list('pods')).map(({ metadata }) => metadata.finalizers ?? []),
       );
       await session.kubelet.holdTermination(false);
-      await count(session, 'jobs', 0);
+      await untilCount(session, 'jobs', 0);
     },
   },
 ];

@@ -3,7 +3,7 @@
 
 import type { Scenario } from '../../contract.js';
 import { labels, makePod, replicaSet, replicationController, template } from './manifests.js';
-import { condition, count, exitPod, reach, runningPod, setSpec } from './steps.js';
+import { condition, untilCount, exitPod, reach, runningPod, setSpec } from './steps.js';
 
 const web = 'replicasets/web';
 
@@ -14,7 +14,7 @@ export const replicaSetScenarios: readonly Scenario[] = [
     run: async (session) => {
       await session.create(replicaSet());
       await exitPod(session, 1);
-      await count(session, 'pods', 2);
+      await untilCount(session, 'pods', 2);
       await session.snapshot('a failed pod stays');
       await session.kubelet.holdTermination(true);
       await session.delete(`pods/${await runningPod(session)}`);
@@ -56,7 +56,7 @@ export const replicaSetScenarios: readonly Scenario[] = [
       await session.create(replicaSet({ replicas: 6 }));
       for (const replicas of [5, 4, 3, 2, 1]) {
         await setSpec(session, web, { replicas });
-        await count(session, 'pods', replicas);
+        await untilCount(session, 'pods', replicas);
         session.record(
           `${replicas} left`,
           (await session.list('pods')).map(({ metadata }) => metadata.name),
@@ -93,10 +93,10 @@ export const replicaSetScenarios: readonly Scenario[] = [
       await session.kubectl('scale rc web --replicas=3');
       await session.snapshot('scaled');
       await session.delete('replicationcontrollers/web');
-      await count(session, 'replicationcontrollers', 0);
+      await untilCount(session, 'replicationcontrollers', 0);
       await session.snapshot('the pods are orphans');
       await session.create(replicationController({ replicas: 0 }));
-      await count(session, 'pods', 0);
+      await untilCount(session, 'pods', 0);
       await session.snapshot('adopted and deleted');
     },
   },

@@ -3,7 +3,7 @@
 
 import type { Scenario, Session } from '../../contract.js';
 import { makePod, serviceAccount, statefulSet, template } from './manifests.js';
-import { count, makeReady, reach, setImage, setSpec } from './steps.js';
+import { untilCount, makeReady, reach, setImage, setSpec } from './steps.js';
 
 const web = 'statefulsets/web';
 const parallel = { podManagementPolicy: 'Parallel' };
@@ -135,7 +135,7 @@ export const statefulSetScenarios: readonly Scenario[] = [
     run: async (session) => {
       await startStatefulSet(session, 2);
       await session.delete(web, { propagationPolicy: 'Orphan' });
-      await count(session, 'statefulsets', 0);
+      await untilCount(session, 'statefulsets', 0);
       await session.create(makePod('stranger'));
       await session.snapshot('orphans');
       await startStatefulSet(session, 2);
@@ -155,7 +155,7 @@ export const statefulSetScenarios: readonly Scenario[] = [
       await setSpec(session, web, { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' } });
       await session.snapshot('owned by the set', ignoreFailedBinding);
       await session.delete(web);
-      await count(session, 'persistentvolumeclaims', 1);
+      await untilCount(session, 'persistentvolumeclaims', 1);
       await session.snapshot('deleted', ignoreFailedBinding);
     },
   },
@@ -171,7 +171,7 @@ export const statefulSetScenarios: readonly Scenario[] = [
       await setSpec(session, web, { replicas: 1 });
       await session.snapshot('owned by the pod', ignoreFailedBinding);
       await session.kubelet.holdTermination(false);
-      await count(session, 'persistentvolumeclaims', 1);
+      await untilCount(session, 'persistentvolumeclaims', 1);
       await session.snapshot('deleted', ignoreFailedBinding);
     },
   },

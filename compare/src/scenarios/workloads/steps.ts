@@ -32,7 +32,7 @@ export function condition(session: Session, target: string, typeOrReason: string
   );
 }
 
-export function count(session: Session, resource: string, expectedCount: number): Promise<void> {
+export function untilCount(session: Session, resource: string, expectedCount: number): Promise<void> {
   return session.until(`${expectedCount} ${resource}`, async () => (await session.list(resource)).length === expectedCount);
 }
 

@@ -6,7 +6,7 @@ import { configMapValidator, secretValidator } from '../validate/cluster/config.
 import { secretWarner } from '../warnings/cluster.js';
 import type { BuiltInKind } from './contract.js';
 
-const count = (value: object | undefined) => Object.keys(value ?? {}).length;
+const countKeys = (value: object | undefined) => Object.keys(value ?? {}).length;
 
 export const configMap: BuiltInKind = {
   apiVersion: 'v1',
@@ -15,7 +15,7 @@ export const configMap: BuiltInKind = {
   validator: configMapValidator,
   columns: [
     nameColumn,
-    column<ConfigMap>('Data', (object) => count(object.data) + count(object.binaryData)),
+    column<ConfigMap>('Data', (object) => countKeys(object.data) + countKeys(object.binaryData)),
     ageColumn,
   ],
 };
@@ -28,7 +28,7 @@ export const secret: BuiltInKind = {
   columns: [
     nameColumn,
     column<Secret>('Type', ({ type }) => type ?? ''),
-    column<Secret>('Data', (object) => count(object.data)),
+    column<Secret>('Data', (object) => countKeys(object.data)),
     ageColumn,
   ],
 };

@@ -203,10 +203,10 @@ class Estimator {
     this.#locals.length -= fold.variable2 === undefined ? 1 : 2;
     const result = this.of(fold.result);
     this.#locals.pop();
-    const count = range.size ?? unknownSize;
-    const cost = sum(range.cost, init.cost, result.cost, product(count, sum(step.cost, condition.cost)));
+    const iterationCount = range.size ?? unknownSize;
+    const cost = sum(range.cost, init.cost, result.cost, product(iterationCount, sum(step.cost, condition.cost)));
     if (fold.init.node === 'const') return { cost, size: init.size };
-    return { cost, size: count, entries: step.entries };
+    return { cost, size: iterationCount, entries: step.entries };
   }
 }
 

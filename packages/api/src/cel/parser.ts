@@ -146,10 +146,10 @@ class Parser {
       const value = after.value;
       return this.#member({ node: 'const', at: firstToken.at, value: -value });
     }
-    let count = 0;
-    while (this.#accept(firstToken.text) !== undefined) count += 1;
+    let operatorCount = 0;
+    while (this.#accept(firstToken.text) !== undefined) operatorCount += 1;
     const operand = this.#is('!') || this.#is('-') ? this.#unary() : this.#member(this.#primary());
-    if (count % 2 === 0) return operand;
+    if (operatorCount % 2 === 0) return operand;
     return callNode(firstToken.at, firstToken.text === '!' ? '!_' : '-_', operand);
   }
 

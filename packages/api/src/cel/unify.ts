@@ -10,11 +10,11 @@ const nullable = new Set(['opaque', 'struct', 'timestamp', 'duration']);
  */
 export class TypeBindings {
   #bindings = new Map<string, Type>();
-  #count = 0;
+  #parameterCount = 0;
 
   fresh(): Type {
-    this.#count += 1;
-    return { kind: 'param', name: `_var${this.#count}`, params: [] };
+    this.#parameterCount += 1;
+    return { kind: 'param', name: `_var${this.#parameterCount}`, params: [] };
   }
 
   /**

@@ -32,13 +32,13 @@ function shareItems(items: unknown[], similar: readonly unknown[]): boolean {
 function shareFields(fields: JsonObject, similar: JsonObject): boolean {
   const similarKeys = Object.keys(similar);
   let isEqual = true;
-  let count = 0;
+  let keyCount = 0;
   for (const key in fields) {
-    const isInOrder = key === similarKeys[count];
-    count += 1;
+    const isInOrder = key === similarKeys[keyCount];
+    keyCount += 1;
     const isShared = (isInOrder || Object.hasOwn(similar, key)) && share(fields[key], similar[key]);
     if (isShared) fields[key] = similar[key];
     isEqual &&= isShared && isInOrder;
   }
-  return isEqual && count === similarKeys.length;
+  return isEqual && keyCount === similarKeys.length;
 }

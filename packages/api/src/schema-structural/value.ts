@@ -225,11 +225,11 @@ function checkEnum(schema: Schema, value: unknown, path: string, { errors }: Res
 function checkObject(schema: Schema, object: JsonObject, path: string, old: unknown, result: Result): void {
   const { errors } = result;
   const { minProperties, maxProperties, required = [] } = schema;
-  const count = Object.keys(object).length;
-  if (minProperties !== undefined && count < minProperties)
-    errors.push(invalid(path, count, `should have at least ${minProperties} properties`));
-  if (maxProperties !== undefined && count > maxProperties)
-    errors.push(fieldErrors.tooMany(displayPath(path), count, maxProperties));
+  const propertyCount = Object.keys(object).length;
+  if (minProperties !== undefined && propertyCount < minProperties)
+    errors.push(invalid(path, propertyCount, `should have at least ${minProperties} properties`));
+  if (maxProperties !== undefined && propertyCount > maxProperties)
+    errors.push(fieldErrors.tooMany(displayPath(path), propertyCount, maxProperties));
   const fieldPath = (name: string) => (path === '' ? name : `${path}.${name}`);
   const additional = additionalOf(schema);
   const oldObject = isObject(old) ? old : {};

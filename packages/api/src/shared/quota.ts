@@ -78,18 +78,18 @@ function isPodResource(resource: string): boolean {
 
 /** The usage of an object, for all resources that a quota may limit. */
 export function quotaUsage(kind: KindInfo, object: KubeObject, nowMs = 0): Resources {
-  const count = { [countName(kind)]: '1' };
-  if (isResourceClaim(kind)) return { ...count, ...deviceUsage(object as ResourceClaim) };
-  if (kind.group !== '') return count;
+  const objectCount = { [countName(kind)]: '1' };
+  if (isResourceClaim(kind)) return { ...objectCount, ...deviceUsage(object as ResourceClaim) };
+  if (kind.group !== '') return objectCount;
   switch (kind.resource) {
     case 'pods':
-      return { ...count, ...podUsage(object as Pod, nowMs) };
+      return { ...objectCount, ...podUsage(object as Pod, nowMs) };
     case 'services':
-      return { ...count, ...serviceUsage(object as Service) };
+      return { ...objectCount, ...serviceUsage(object as Service) };
     case 'persistentvolumeclaims':
-      return { ...count, ...pvcUsage(object as PersistentVolumeClaim) };
+      return { ...objectCount, ...pvcUsage(object as PersistentVolumeClaim) };
     default:
-      return countedByPlural.has(kind.resource) ? { ...count, [kind.resource]: '1' } : count;
+      return countedByPlural.has(kind.resource) ? { ...objectCount, [kind.resource]: '1' } : objectCount;
   }
 }
 

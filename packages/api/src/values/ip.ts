@@ -32,8 +32,8 @@ function isIpv6(text: string): boolean {
   const mapped = tail.includes('.');
   if (mapped && !ipv4.test(tail)) return false;
   const hex = groups.flat().slice(0, mapped ? -1 : undefined);
-  const count = hex.length + (mapped ? 2 : 0);
-  const whole = halves.length === 1 ? count === 8 : count <= 7;
+  const groupCount = hex.length + (mapped ? 2 : 0);
+  const whole = halves.length === 1 ? groupCount === 8 : groupCount <= 7;
   return whole && hex.every((group) => /^[0-9a-fA-F]{1,4}$/.test(group));
 }
 

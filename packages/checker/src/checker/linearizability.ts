@@ -165,18 +165,18 @@ class Search<State, Operation> {
     this.#completed = completed.length;
     this.#remaining = completed.length;
     this.#placedBits = new Uint32Array(Math.ceil(this.#entries.length / 32) + 1);
-    const count = this.#entries.length;
-    this.#nextNode = new Int32Array(1 + 2 * count).fill(-1);
-    this.#previous = new Int32Array(1 + 2 * count).fill(-1);
+    const entryCount = this.#entries.length;
+    this.#nextNode = new Int32Array(1 + 2 * entryCount).fill(-1);
+    this.#previous = new Int32Array(1 + 2 * entryCount).fill(-1);
     this.#link();
   }
 
   #link(): void {
-    const count = this.#entries.length;
+    const entryCount = this.#entries.length;
     const events: { readonly node: number; readonly atMs: number; readonly isReturn: boolean }[] = [];
     this.#entries.forEach((entry, index) => {
       events.push({ node: 1 + index, atMs: entry.calledAtMs, isReturn: false });
-      if (hasResponse(entry)) events.push({ node: 1 + count + index, atMs: entry.returnedAtMs, isReturn: true });
+      if (hasResponse(entry)) events.push({ node: 1 + entryCount + index, atMs: entry.returnedAtMs, isReturn: true });
     });
     // At equal times calls sort before returns: an operation called at the moment of
     // another's return may precede it.

@@ -133,8 +133,8 @@ function describeEntry<State, Operation>(model: Model<State, Operation>, entry: 
 
 /** The x position of each column. Columns are wide enough for the labels of each bar. */
 function columnEdges(bars: readonly Bar[], left: number): number[] {
-  const count = Math.max(...bars.map((bar) => bar.to)) + 1;
-  const widths = Array.from({ length: count - 1 }, () => columnMin);
+  const columnCount = Math.max(...bars.map((bar) => bar.to)) + 1;
+  const widths = Array.from({ length: columnCount - 1 }, () => columnMin);
   for (const bar of [...bars].sort((a, b) => a.to - a.from - (b.to - b.from))) {
     const neededWidth = Math.max(bar.call.length, bar.answer.length + 3, 6) * characterWidth + 26;
     const currentWidth = widths.slice(bar.from, bar.to).reduce((sum, width) => sum + width, 0);

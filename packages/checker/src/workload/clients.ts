@@ -75,7 +75,7 @@ type Attempt<T> = { readonly answer: T } | 'refused' | 'unknown';
 
 class Client {
   readonly #dependencies: ClientDependencies;
-  #count = 0;
+  #operationCount = 0;
 
   constructor(dependencies: ClientDependencies) {
     this.#dependencies = dependencies;
@@ -83,7 +83,7 @@ class Client {
 
   async operate(): Promise<void> {
     const { world, workload } = this.#dependencies;
-    this.#count += 1;
+    this.#operationCount += 1;
     const { register, read, set, txn, serializable } = workload.mix;
     const draw = world.random.next() * (register + read + set + txn + serializable);
     if (draw < register) await this.#operateOnRegister();
@@ -95,7 +95,7 @@ class Client {
 
   /** A new value for each operation, so that a value identifies its writer. */
   #uniqueValue(): string {
-    return `${this.#dependencies.name}.${this.#count}`;
+    return `${this.#dependencies.name}.${this.#operationCount}`;
   }
 
   #registerKey(): string {

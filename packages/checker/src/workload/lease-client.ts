@@ -27,13 +27,13 @@ export interface LeaseClientDependencies {
  */
 export async function runLeaseClient(dependencies: LeaseClientDependencies): Promise<void> {
   const { world, stop } = dependencies;
-  for (let count = 0; !stop(); count += 1) {
-    await runOneLease(dependencies, count);
+  for (let leaseNumber = 0; !stop(); leaseNumber += 1) {
+    await runOneLease(dependencies, leaseNumber);
     await world.timers.sleep(world.random.next() * pollMs);
   }
 }
 
-async function runOneLease(dependencies: LeaseClientDependencies, count: number): Promise<void> {
+async function runOneLease(dependencies: LeaseClientDependencies, leaseNumber: number): Promise<void> {
   const { name, world, store, recorder, prefix, ttlSeconds, deadlineMs, stop } = dependencies;
   const now = () => world.clock.monotonicMs();
   const id = BigInt(1 + world.random.int(2 ** 40));
@@ -42,15 +42,15 @@ async function runOneLease(dependencies: LeaseClientDependencies, count: number)
   const granted = await attempt(recorder, store.leaseGrant({ id, ttl: ttlSeconds }, options));
   if (typeof granted === 'string') return;
   const lease: LeaseRecord = {
-    name: `lease ${count} of ${name}`,
+    name: `lease ${leaseNumber} of ${name}`,
     renewals: [{ calledAtMs: grantedAtMs, returnedAtMs: now(), ttlMs: granted.answer.ttl * 1000 }],
     revokedAtMs: undefined,
     alive: [],
     goneAtMs: undefined,
   };
   recorder.leases.push(lease);
-  const key = encoder.encode(`${prefix}lease/${name}.${count}`);
-  const put = { type: 'put' as const, key, value: encoder.encode(`${name}.${count}`), lease: id };
+  const key = encoder.encode(`${prefix}lease/${name}.${leaseNumber}`);
+  const put = { type: 'put' as const, key, value: encoder.encode(`${name}.${leaseNumber}`), lease: id };
   try {
     await store.txn({ compare: [], success: [put], failure: [] }, options);
     recorder.answered += 1;

@@ -11,7 +11,7 @@ const periodMs = 1_000;
 export type CountedOutcome = 'succeeded' | 'retried' | 'failed' | 'denied';
 
 /** The totals for one Service port in one period. packages/history reads them as a ConnectionCount. */
-interface Count {
+interface PortCount {
   fromMs: number;
   toMs: number;
   succeeded: number;
@@ -30,7 +30,7 @@ interface Count {
 export class ConnectionCounter {
   readonly #timers: Timers;
   readonly #journal: Journal;
-  readonly #counts = new Map<string, Count>();
+  readonly #counts = new Map<string, PortCount>();
   #timer: Timer | undefined;
 
   constructor(timers: Timers, journal: Journal) {

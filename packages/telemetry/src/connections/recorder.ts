@@ -171,7 +171,7 @@ export class HopTrace {
   }
 
   /** Counts bytes from and to the client. */
-  count(direction: 'sent' | 'received', bytes: number): void {
+  countBytes(direction: 'sent' | 'received', bytes: number): void {
     if (direction === 'sent') this.#sentBytes += bytes;
     else this.#receivedBytes += bytes;
     if (this.#timer === undefined && !this.#hasEnded && isWatched(this.#options)) this.#recordLater();

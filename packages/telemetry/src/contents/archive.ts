@@ -54,15 +54,15 @@ export class MessageArchive {
   readonly #lists = new Map<string, ListedMessage[]>();
   readonly #contents = { routine: new Contents(), ordinary: new Contents(), decisive: new Contents() };
   readonly #writes = new Map<number, WriteDifference>();
-  #count = 0;
+  #lastId = 0;
 
   constructor(perList: number) {
     this.#perList = perList;
   }
 
   add({ content, ...record }: CapturedRecord): ListedMessage {
-    this.#count += 1;
-    const message = { id: this.#count, ...record };
+    this.#lastId += 1;
+    const message = { id: this.#lastId, ...record };
     const rank = rankOf(record);
     const key = `${record.from}>${record.to} ${rank}`;
     const list = this.#lists.get(key) ?? [];

@@ -30,7 +30,7 @@ export const apiserver = describe({
   kind: 'apiserver',
   about: 'Serves the Kubernetes API: validates each request, and reads and writes objects in etcd.',
   main: 'services/apiserver/dist/src/main.js',
-  count: (topology) => topology.apiservers,
+  instanceCount: (topology) => topology.apiservers,
   calledKinds: ['etcd-raft'],
   identity: {
     groups: [groups.apiservers],

@@ -9,7 +9,7 @@ export const chaos = describe({
   kind: 'chaos',
   about: 'Injects and heals faults on request, and checks what clients observed during them.',
   main: 'services/chaos/dist/src/main.js',
-  count: () => 1,
+  instanceCount: () => 1,
   observer: true,
   calledKinds: ['apiserver'],
   identity: { user: (name) => `kubelab:${name}`, groups: [groups.operators] },

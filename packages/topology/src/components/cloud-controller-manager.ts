@@ -10,7 +10,7 @@ export const cloudControllerManager = describe({
   about: 'Acts as the cloud provider: assigns load balancer addresses, serves Ingresses, and attaches disks.',
   main: 'services/cloud-controller-manager/dist/src/main.js',
   // In containers an instance shares a node's machine, so Ingresses need a standby in case that node fails.
-  count: (topology) => (topology.containers === true && topology.nodes > 1 ? 2 : 1),
+  instanceCount: (topology) => (topology.containers === true && topology.nodes > 1 ? 2 : 1),
   elected: true,
   calledKinds: ['apiserver'],
   identity: { user: () => 'system:cloud-controller-manager' },

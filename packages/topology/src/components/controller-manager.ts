@@ -9,7 +9,7 @@ export const controllerManager = describe({
   kind: 'controller-manager',
   about: 'Runs the controllers, which move the actual state of the cluster toward the desired state.',
   main: 'services/controller-manager/dist/src/main.js',
-  count: (topology) => topology.electedInstances,
+  instanceCount: (topology) => topology.electedInstances,
   elected: true,
   calledKinds: ['apiserver'],
   identity: { user: () => 'system:kube-controller-manager', sharedKeys: ['sa.key', 'ca.key'] },

@@ -9,7 +9,7 @@ export const dashboard = describe({
   kind: 'dashboard',
   about: 'Serves the dashboard, which shows the messages between all other components.',
   main: 'services/dashboard/dist/src/main.js',
-  count: () => 1,
+  instanceCount: () => 1,
   observer: true,
   calledKinds: [],
   waitsFor: ['apiserver'],

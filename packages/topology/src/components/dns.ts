@@ -8,7 +8,7 @@ export const dns = describe({
   kind: 'dns',
   about: 'Resolves DNS queries from pods, such as the name of a Service.',
   main: 'services/dns/dist/src/main.js',
-  count: (topology) => topology.dnsServers ?? 0,
+  instanceCount: (topology) => topology.dnsServers ?? 0,
   calledKinds: ['apiserver'],
   identity: { user: () => 'kubelab:dns' },
   ports: { wire: { offset: 71, container: 6500 } },

@@ -8,7 +8,7 @@ export const endpoint = describe({
   kind: 'endpoint',
   about: 'The API address for kubectl: forwards each connection to a healthy apiserver.',
   main: 'services/kube-proxy/dist/src/endpoint-main.js',
-  count: (topology) => topology.machines ?? 1,
+  instanceCount: (topology) => topology.machines ?? 1,
   calledKinds: [],
   waitsFor: ['apiserver'],
   identity: {},

@@ -9,7 +9,7 @@ export const etcdRaft = describe({
   kind: 'etcd-raft',
   about: 'An etcd member: stores all objects, and replicates each write to the other members with Raft.',
   main: 'services/etcd-raft/dist/src/main.js',
-  count: (topology) => topology.etcdMembers,
+  instanceCount: (topology) => topology.etcdMembers,
   calledKinds: ['etcd-raft'],
   identity: { groups: [groups.etcdMembers] },
   ports: {

@@ -9,7 +9,7 @@ export const history = describe({
   kind: 'history',
   about: 'Records incidents, logs, object changes, traces and resource usage, even during an outage.',
   main: 'services/history/dist/src/main.js',
-  count: (topology) => (topology.withoutHistory === true ? 0 : 1),
+  instanceCount: (topology) => (topology.withoutHistory === true ? 0 : 1),
   observer: true,
   calledKinds: [],
   identity: { user: () => 'kubelab:history', groups: [groups.operators] },

@@ -9,7 +9,7 @@ export const hollowKubelet = describe({
   kind: 'hollow-kubelet',
   about: 'Simulates many nodes, whose pods become ready without running anything.',
   main: 'services/kubelet/dist/src/hollow-main.js',
-  count: (topology) => topology.hollowKubelets ?? 0,
+  instanceCount: (topology) => topology.hollowKubelets ?? 0,
   calledKinds: ['apiserver'],
   identity: { user: (name) => `kubelab:${name}`, groups: [groups.hollowNodes] },
   ports: { wire: { offset: 53, container: 6500 } },

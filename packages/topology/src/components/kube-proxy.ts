@@ -8,7 +8,7 @@ export const kubeProxy = describe({
   kind: 'kube-proxy',
   about: 'Implements Services on a node: forwards each connection to one of their pods.',
   main: 'services/kube-proxy/dist/src/main.js',
-  count: (topology) => topology.nodes,
+  instanceCount: (topology) => topology.nodes,
   perNode: true,
   calledKinds: ['apiserver'],
   identity: { user: () => 'system:kube-proxy' },

@@ -23,7 +23,7 @@ export const kubelet = describe({
   kind: 'kubelet',
   about: 'The kubelet of a node: it runs the pods that are bound to the node, and reports their state.',
   main: 'services/kubelet/dist/src/main.js',
-  count: (topology) => topology.nodes,
+  instanceCount: (topology) => topology.nodes,
   perNode: true,
   instancePrefix: 'node',
   calledKinds: ['apiserver'],

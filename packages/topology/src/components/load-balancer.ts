@@ -11,7 +11,7 @@ export const loadBalancer = describe({
   kind: 'load-balancer',
   about: 'Publishes Services on your machine: forwards each NodePort connection to a healthy node.',
   main: 'services/kube-proxy/dist/src/load-balancer-main.js',
-  count: (topology) => (topology.nodePorts === undefined ? 0 : 1),
+  instanceCount: (topology) => (topology.nodePorts === undefined ? 0 : 1),
   // Nodes are not listed: the load balancer checks their health, but must start without waiting for them.
   calledKinds: ['apiserver'],
   identity: { user: () => 'kubelab:load-balancer' },

@@ -9,7 +9,7 @@ export const scheduler = describe({
   kind: 'scheduler',
   about: 'Chooses a node for each new pod.',
   main: 'services/scheduler/dist/src/main.js',
-  count: (topology) => topology.electedInstances,
+  instanceCount: (topology) => topology.electedInstances,
   elected: true,
   calledKinds: ['apiserver'],
   identity: { user: () => 'system:kube-scheduler' },

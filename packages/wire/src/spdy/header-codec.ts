@@ -31,8 +31,8 @@ export class HeaderCodec {
       offset += 4 + length;
       return Buffer.from(data.subarray(offset - length, offset)).toString('utf8');
     };
-    const count = data.length >= 4 ? view.getUint32(0) : 0;
-    for (let index = 0; index < count; index += 1) headers.set(readText().toLowerCase(), readText());
+    const headerCount = data.length >= 4 ? view.getUint32(0) : 0;
+    for (let index = 0; index < headerCount; index += 1) headers.set(readText().toLowerCase(), readText());
     return headers;
   }
 

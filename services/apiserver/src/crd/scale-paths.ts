@@ -53,9 +53,9 @@ function valueErrors(object: KubeObject, path: readonly string[], type: 'int64' 
     const why = `${field} accessor error: ${goText(value)} is of the type ${goType(value)}, expected ${type}`;
     return [fieldErrors.invalid(field, type === 'string' ? '' : 0, why)];
   }
-  const count = type === 'string' ? 0 : Number(value);
-  if (count < 0) return [fieldErrors.invalid(field, value, 'should be a non-negative integer')];
-  return count > replicasMax
+  const replicas = type === 'string' ? 0 : Number(value);
+  if (replicas < 0) return [fieldErrors.invalid(field, value, 'should be a non-negative integer')];
+  return replicas > replicasMax
     ? [fieldErrors.invalid(field, value, `should be less than or equal to ${replicasMax}`)]
     : [];
 }

@@ -243,7 +243,7 @@ export class Storage {
   }
 
   /** Number of objects for each loaded kind. */
-  counts(): { readonly kind: KindInfo; readonly count: number }[] {
+  objectCounts(): { readonly kind: KindInfo; readonly count: number }[] {
     return [...this.#caches.values()]
       .filter((cache) => cache.loaded)
       .map(({ kind, size }) => ({ kind, count: size }));

@@ -56,8 +56,8 @@ export async function postReview(
     ...(service && (await resolveService(lookup, service).catch(rejectWithUrl))),
   };
   let reply = await callWebhook(target, body).catch(rejectWithUrl);
-  for (let count = 1, redirectUrl = redirectOf(reply, url); redirectUrl !== undefined; count += 1) {
-    if (count === redirectsMax) throw new Error(`Post "${reply.location}": stopped after ${count} redirects`);
+  for (let redirectCount = 1, redirectUrl = redirectOf(reply, url); redirectUrl !== undefined; redirectCount += 1) {
+    if (redirectCount === redirectsMax) throw new Error(`Post "${reply.location}": stopped after ${redirectCount} redirects`);
     reply = await callWebhook({ ...target, url: redirectUrl }, body).catch(rejectWithUrl);
     redirectUrl = redirectOf(reply, redirectUrl);
   }

@@ -10,7 +10,7 @@ t.test('deletecollection stops at a rejected object, except in a terminating nam
   const create = (path: string, name: string, spec?: object) =>
     call('POST', path, { body: { metadata: { name }, spec } });
   const maps = '/api/v1/namespaces/team/configmaps';
-  const count = async () => propertiesOf((await call('GET', maps)).at('items')).length;
+  const countConfigMaps = async () => propertiesOf((await call('GET', maps)).at('items')).length;
   await create('/api/v1/namespaces', 'team');
   for (let number = 100; number < 170; number += 1) await create(maps, `map-${number}`);
   const admission = '/apis/admissionregistration.k8s.io/v1';
@@ -29,9 +29,9 @@ t.test('deletecollection stops at a rejected object, except in a terminating nam
 
   t.equal((await call('DELETE', maps)).code, 422);
   // Of the 70 ConfigMaps, only the two that sort before the protected map-102 are deleted.
-  t.equal(await count(), 68);
+  t.equal(await countConfigMaps(), 68);
 
   await call('DELETE', '/api/v1/namespaces/team');
   t.equal((await call('DELETE', maps)).code, 422);
-  t.equal(await count(), 1);
+  t.equal(await countConfigMaps(), 1);
 });

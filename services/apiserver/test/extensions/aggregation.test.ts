@@ -130,7 +130,7 @@ t.test('an extension apiserver', async (t) => {
   });
 
   t.test('unauthorized or ambiguous requests do not reach the extension server', async (t) => {
-    const count = extension.seen.length;
+    const requestsBefore = extension.seen.length;
     const nobody = { name: 'nobody', groups: ['system:authenticated'] };
     t.equal((await call('GET', flunders, { user: nobody })).code, 403);
     const root = '/apis/wardle.example.com/v1alpha1/namespaces';
@@ -152,7 +152,7 @@ t.test('an extension apiserver', async (t) => {
       403,
       'a group with leading whitespace is rejected, because an HTTP header would lose the whitespace',
     );
-    t.equal(extension.seen.length, count);
+    t.equal(extension.seen.length, requestsBefore);
   });
 
   t.test('a redirect is not passed to the client, which would follow it with its credentials', async (t) => {

@@ -137,11 +137,11 @@ t.test('a CRD with a random schema causes no server error', async (t) => {
 t.test('custom objects with random content cause no unexpected server error', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
-  let count = 0;
+  let crdCount = 0;
   await fc.assert(
     fc.asyncProperty(sound, fc.array(value, { minLength: 4, maxLength: 4 }), async (spec, values) => {
-      count += 1;
-      const plural = `x${count}`;
+      crdCount += 1;
+      const plural = `x${crdCount}`;
       const made = await server.call('POST', definitions, { body: definition(plural, { spec }) });
       if (made.code !== 201) throw new Error(made.text);
       const collection = `/apis/fuzz.example.com/v1/${plural}`;

@@ -279,7 +279,7 @@ t.test('deletions with any options delete only the named objects', async (t) => 
     ),
     fc.uint8Array({ maxLength: 40 }),
   );
-  const count = async () => {
+  const countConfigMaps = async () => {
     const response = await send(server, { method: 'GET', path: '/api/v1/configmaps' });
     return (response.text.match(/"name":"c\d+"/g) ?? []).length;
   };
@@ -292,7 +292,7 @@ t.test('deletions with any options delete only the named objects', async (t) => 
     });
   });
   await checkProperty(t, 'a deletion', property, runCount / 2);
-  t.equal(await count(), 12);
+  t.equal(await countConfigMaps(), 12);
 });
 
 t.test('the apiserver is still healthy after fuzzing', async (t) => {

@@ -10,8 +10,8 @@ import { bytesOf } from '../../src/storage/keys.js';
 import { Pace } from '../../src/storage/pace.js';
 import { decodeAll } from '../../src/storage/stored-object.js';
 
-const count = 1_000;
-const values = Array.from({ length: count }, (_, index) => ({
+const podCount = 1_000;
+const values = Array.from({ length: podCount }, (_, index) => ({
   key: bytesOf(`/registry/core/pods/default/p-${String(index).padStart(4, '0')}`),
   value: bytesOf(
     JSON.stringify({
@@ -54,8 +54,8 @@ function countingClock() {
 t.test('a long range is decoded in several event loop turns', async (t) => {
   const clock = countingClock();
   const { objects } = await decodeAll(podKind, values, new Pace(clock));
-  t.equal(objects.length, count);
-  t.ok(clock.turns() >= count / 10, `${clock.turns()} turns`);
+  t.equal(objects.length, podCount);
+  t.ok(clock.turns() >= podCount / 10, `${clock.turns()} turns`);
   t.ok(clock.longestMs() <= 10, `${clock.longestMs()} pieces in one turn`);
 });
 
@@ -94,9 +94,9 @@ t.test('a long list of any format is sent in pieces of limited size', async (t) 
       }
     })();
     const fullBody = await gather(watched);
-    t.ok(clock.turns() >= count / 10, `${accept}: ${clock.turns()} turns`);
+    t.ok(clock.turns() >= podCount / 10, `${accept}: ${clock.turns()} turns`);
     t.ok(clock.longestMs() <= 10, `${accept}: ${clock.longestMs()} pieces in one turn`);
     t.ok(longest <= 160 * 1024, `${accept}: ${longest} bytes at once`);
-    t.ok(fullBody.byteLength > count * 100);
+    t.ok(fullBody.byteLength > podCount * 100);
   }
 });

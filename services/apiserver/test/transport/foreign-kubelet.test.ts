@@ -79,8 +79,8 @@ t.test('kubelet errors are reported with their cause, and redirects are not foll
 
 t.test("no request is sent if the node's address presents another component's certificate", async (t) => {
   let requests = 0;
-  const count: RequestListener = (_request, response) => void response.end(String(++requests));
-  await registerNode(t, 'mistaken', count, server.identities.reader);
+  const countRequest: RequestListener = (_request, response) => void response.end(String(++requests));
+  await registerNode(t, 'mistaken', countRequest, server.identities.reader);
   const page = await server.call('GET', '/api/v1/nodes/mistaken/proxy/pods');
   t.match(page.json, { code: 503, message: /belongs to another component/ });
   t.equal(requests, 0);

@@ -64,13 +64,13 @@ export class OperationLog {
 
   /** Counts the writes in the period that got no response, and so may or may not have been applied. */
   ambiguousWrites(fromMs: Moment, toMs: Moment): number {
-    return count(this.#ambiguous, fromMs, toMs);
+    return countBetween(this.#ambiguous, fromMs, toMs);
   }
 
   /** Returns undefined if no write is known to be lost, but the outcome of some is unknown. */
   lostWrites(fromMs: Moment, toMs: Moment): number | undefined {
-    const lost = count(this.#lost, fromMs, toMs);
-    return lost === 0 && count(this.#unseen, fromMs, toMs) > 0 ? undefined : lost;
+    const lost = countBetween(this.#lost, fromMs, toMs);
+    return lost === 0 && countBetween(this.#unseen, fromMs, toMs) > 0 ? undefined : lost;
   }
 
   /** Returns whether a write that was called after this moment has been acknowledged. */
@@ -129,6 +129,6 @@ export function writeOutcomes({ watches, writes, revisions }: Recorder): WriteOu
   };
 }
 
-function count(moments: readonly Moment[], fromMs: Moment, toMs: Moment): number {
+function countBetween(moments: readonly Moment[], fromMs: Moment, toMs: Moment): number {
   return moments.filter((atMs) => atMs >= fromMs && atMs <= toMs).length;
 }

@@ -13,7 +13,7 @@ const taskMsMax = 120_000;
 export class CallerTasks<Task> {
   readonly #world: World;
   readonly #waiting = new Map<unknown, { task: Task; resolve(error: string | undefined): void }>();
-  #count = 0;
+  #taskCount = 0;
 
   constructor(world: World) {
     this.#world = world;
@@ -24,8 +24,8 @@ export class CallerTasks<Task> {
    */
   async request(task: Task, signal: AbortSignal, announce: (id: string) => void): Promise<void> {
     if (signal.aborted) throw new StepFailure('interrupted');
-    this.#count += 1;
-    const id = `t${this.#count}`;
+    this.#taskCount += 1;
+    const id = `t${this.#taskCount}`;
     const result = new Promise<string | undefined>((resolve) => this.#waiting.set(id, { task, resolve }));
     const giveUp = () =>
       this.#waiting.get(id)?.resolve('the client that started the scenario did not respond');

@@ -17,15 +17,15 @@ import { ignoreNotFound } from './objects.js';
 import type { Condition, ConditionResult } from './scenario.js';
 
 export async function checkDeployment(
-  { namespace, name, count, image }: Condition & { is: 'deployment' },
+  { namespace, name, count: replicasMin, image }: Condition & { is: 'deployment' },
   client: Client,
 ): Promise<ConditionResult> {
   const deployment = await client.for<Deployment>(deploymentKind).get(namespace, name);
   const { metadata, spec, status } = deployment;
   const desiredReplicas = spec?.replicas ?? 1;
   const { observedGeneration, replicas = 0, updatedReplicas = 0, availableReplicas = 0 } = status ?? {};
-  if (desiredReplicas < count)
-    return { holds: false, saw: `${name} is scaled to ${desiredReplicas}, but needs at least ${count}` };
+  if (desiredReplicas < replicasMin)
+    return { holds: false, saw: `${name} is scaled to ${desiredReplicas}, but needs at least ${replicasMin}` };
   if (
     image !== undefined &&
     !spec?.template.spec?.containers.some((container) => runsImage(container, image))

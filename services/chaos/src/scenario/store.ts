@@ -29,14 +29,14 @@ export async function rewrite(
   { client }: ScenarioDependencies,
   { target, bytes, times, untilFull }: Step & { do: 'rewrite' },
 ): Promise<string> {
-  for (let count = 1; count <= times; count += 1) {
+  for (let writeNumber = 1; writeNumber <= times; writeNumber += 1) {
     try {
       await client
         .for(kindInfoOf(target))
-        .patch(target, 'merge', { data: { content: `${count}`.padEnd(bytes, '.') } });
+        .patch(target, 'merge', { data: { content: `${writeNumber}`.padEnd(bytes, '.') } });
     } catch (error) {
       if (untilFull && error instanceof ApiError && error.message.includes('database space exceeded'))
-        return `write ${count} failed: ${error.message}`;
+        return `write ${writeNumber} failed: ${error.message}`;
       throw error;
     }
   }

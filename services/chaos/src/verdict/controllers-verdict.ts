@@ -192,13 +192,13 @@ export class ControllersVerdict {
       ...statefulSets.list().map((set) => [set.metadata.uid, labelOf('StatefulSet', set)] as const),
       ...daemonSets.list().map((set) => [set.metadata.uid, labelOf('DaemonSet', set)] as const),
     ]);
-    const counts = new Map<string, number>();
+    const readyCounts = new Map<string, number>();
     for (const pod of pods.list()) {
       const label = labels.get(ownerOf(pod.metadata));
       if (label === undefined || !isReady(pod) || pod.metadata.deletionTimestamp !== undefined) continue;
-      counts.set(label, (counts.get(label) ?? 0) + 1);
+      readyCounts.set(label, (readyCounts.get(label) ?? 0) + 1);
     }
-    this.#dependencies.readiness.set(this.#dependencies.world.clock.monotonicMs(), counts);
+    this.#dependencies.readiness.set(this.#dependencies.world.clock.monotonicMs(), readyCounts);
   }
 }
 

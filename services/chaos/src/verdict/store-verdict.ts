@@ -280,7 +280,7 @@ export class StoreVerdict {
     const { revisions } = recorder;
     log.take(recorder);
     log.judged(writeOutcomes(recorder));
-    const count = recorder.answered;
+    const answeredCount = recorder.answered;
     if (this.#latest !== undefined) revisions.push(this.#latest);
     const bounds = { lateMs: 0, earlyMs: 0, disturbedAtMs: [] };
     const { finding, undecided } = judge(recorder, bounds, { configurationsMax });
@@ -289,7 +289,7 @@ export class StoreVerdict {
       undefined,
     );
     this.#closingWindows.delete(window);
-    this.#operations += count;
+    this.#operations += answeredCount;
     this.#unknown += recorder.unknown;
     this.#judgedWindows += 1;
     this.#checkedToMs = closedAt.epochMs;

@@ -68,9 +68,9 @@ export const serviceController: CloudController = {
         failures.delete(key);
         return undefined;
       }
-      const count = failures.get(key) ?? 0;
-      failures.set(key, count + 1);
-      return { requeueAfterMs: Math.min(retryMaxMs, retryMinMs * 2 ** count) };
+      const failureCount = failures.get(key) ?? 0;
+      failures.set(key, failureCount + 1);
+      return { requeueAfterMs: Math.min(retryMaxMs, retryMinMs * 2 ** failureCount) };
     };
   },
 };

@@ -75,8 +75,8 @@ export class RequestReports {
         recordOutcome(route?.forbidden === undefined ? 'failed' : 'denied', status);
       },
       closed: (isComplete) => {
-        trace?.count('sent', socket.bytesRead - (this.#readBefore.get(socket) ?? 0));
-        trace?.count('received', socket.bytesWritten - writtenBefore);
+        trace?.countBytes('sent', socket.bytesRead - (this.#readBefore.get(socket) ?? 0));
+        trace?.countBytes('received', socket.bytesWritten - writtenBefore);
         this.#readBefore.set(socket, socket.bytesRead);
         if (outcome === undefined) trace?.end('reset', 'the client left before a pod answered');
         else if (outcome !== 'succeeded') trace?.giveUp(route ? undefined : 'no rule of an Ingress matches');

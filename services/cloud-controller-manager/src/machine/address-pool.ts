@@ -57,9 +57,9 @@ export class AddressPool {
   take(holder: string): string | undefined {
     const existingAddress = this.#addresses.get(holder);
     if (existingAddress !== undefined) return existingAddress;
-    const count = sizeOfCidr(this.#cidr) - 2;
-    for (let step = 1; step <= count; step += 1) {
-      const offset = 1 + ((this.#lastOffset - 1 + step + count) % count);
+    const usableCount = sizeOfCidr(this.#cidr) - 2;
+    for (let step = 1; step <= usableCount; step += 1) {
+      const offset = 1 + ((this.#lastOffset - 1 + step + usableCount) % usableCount);
       const address = addressInCidr(this.#cidr, offset);
       if (address === undefined || !this.reserve(holder, address)) continue;
       this.#lastOffset = offset;

@@ -133,9 +133,9 @@ export async function slowStart<T>(
   onNotCreated: () => void,
 ): Promise<ApiError | undefined> {
   const { trace: _, ...untraced } = callContext;
-  const count = items.length;
-  for (let done = 0, batch = 1; done < count; ) {
-    const size = Math.min(batch, count - done);
+  const totalCount = items.length;
+  for (let done = 0, batch = 1; done < totalCount; ) {
+    const size = Math.min(batch, totalCount - done);
     const creations = items
       .slice(done, done + size)
       .map((item, index) => create(item, done + index < tracedMax ? callContext : untraced));
@@ -145,7 +145,7 @@ export async function slowStart<T>(
     batch = Math.min(2 * batch, inFlightMax);
     if (firstFailure === undefined) continue;
     const failed = failures.filter((failure) => !mayHaveHappened(failure)).length;
-    for (let missing = failed + count - done; missing > 0; missing -= 1) onNotCreated();
+    for (let missing = failed + totalCount - done; missing > 0; missing -= 1) onNotCreated();
     return firstFailure;
   }
   return undefined;

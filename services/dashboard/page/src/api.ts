@@ -289,8 +289,8 @@ export function follow<T>(
 
 /** Creates a trace that every component records. It can be viewed at `#/traces/ID`. */
 export function sampledTraceparent(): { readonly traceparent: string; readonly traceId: string } {
-  const hex = (count: number) =>
-    Array.from(crypto.getRandomValues(new Uint8Array(count)), (byte) =>
+  const hex = (byteCount: number) =>
+    Array.from(crypto.getRandomValues(new Uint8Array(byteCount)), (byte) =>
       byte.toString(16).padStart(2, '0'),
     ).join('');
   const traceId = hex(16);

@@ -67,8 +67,8 @@ export function readQuery(message: Buffer): Received | undefined {
   const flags = headerFlags & (opcodeMask | RECURSION_DESIRED | CHECKING_DISABLED);
   const broken = (rcode: Rcode): Received => ({ kind: 'broken', id, flags, rcode });
   if ((headerFlags & opcodeMask) !== 0) return broken(rcodes.notImplemented);
-  const counts = [4, 6, 8, 10].map((offset) => message.readUInt16BE(offset));
-  const [questions, answers, authorities, additionals = 0] = counts;
+  const sectionCounts = [4, 6, 8, 10].map((offset) => message.readUInt16BE(offset));
+  const [questions, answers, authorities, additionals = 0] = sectionCounts;
   if (questions !== 1 || answers !== 0 || authorities !== 0 || additionals > additionalsMax)
     return broken(rcodes.formatError);
   const labels = labelsOf(message);

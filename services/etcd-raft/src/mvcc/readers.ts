@@ -8,7 +8,7 @@ import type { Timers } from '@kubelab/world';
  */
 export class Readers {
   readonly #timers: Pick<Timers, 'setImmediate'>;
-  #count = 0;
+  #readerCount = 0;
   #waiting: (() => void)[] = [];
   #generation = 0;
 
@@ -36,18 +36,18 @@ export class Readers {
    */
   hold(): () => void {
     let isHeld = true;
-    this.#count += 1;
+    this.#readerCount += 1;
     return () => {
       if (!isHeld) return;
       isHeld = false;
-      this.#count -= 1;
-      if (this.#count === 0) this.#wake();
+      this.#readerCount -= 1;
+      if (this.#readerCount === 0) this.#wake();
     };
   }
 
   /** Resolves when there are no readers, or the state of `generation` was replaced. */
   async ended(generation: number): Promise<void> {
-    while (this.#count > 0 && generation === this.#generation)
+    while (this.#readerCount > 0 && generation === this.#generation)
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
   }
 

@@ -176,10 +176,10 @@ export function describeMessage(fields: Uint8Array): { kind: string; key: string
       const prevIndex = reader.uint();
       reader.uint();
       const commit = reader.uint();
-      const count = reader.uint();
+      const entryCount = reader.uint();
       return {
         kind,
-        key: count === 0 ? `${term} commit ${commit}` : `${term} idx ${prevIndex + 1}..${prevIndex + count}`,
+        key: entryCount === 0 ? `${term} commit ${commit}` : `${term} idx ${prevIndex + 1}..${prevIndex + entryCount}`,
       };
     }
     case 'commit':

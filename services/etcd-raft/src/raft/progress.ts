@@ -73,12 +73,12 @@ export class Progress {
     }
   }
 
-  sent(lastIndex: number, count: number, bytes: number): void {
+  sent(lastIndex: number, entryCount: number, bytes: number): void {
     if (this.state === 'probe') {
       this.#probing = true;
       return;
     }
-    if (count === 0) return;
+    if (entryCount === 0) return;
     this.next = lastIndex + 1;
     this.#inflight.push({ lastIndex, bytes });
     this.#inflightBytes += bytes;

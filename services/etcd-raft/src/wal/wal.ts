@@ -280,8 +280,8 @@ function decodeRecord(path: string, bytes: Uint8Array, isSegmentHead: boolean): 
     throw new BytesError(`a record has the unknown flags ${bits}`);
   const hardState = (bits & recordFlags.hardState) === 0 ? undefined : readHardState(reader);
   const snapshot = (bits & recordFlags.snapshot) === 0 ? undefined : readMetadata(reader);
-  const count = reader.uint();
-  return { hardState, snapshot, entries: decodeEntries(reader.rest(), count) };
+  const entryCount = reader.uint();
+  return { hardState, snapshot, entries: decodeEntries(reader.rest(), entryCount) };
 }
 
 function readMetadata(reader: ByteReader): SnapshotMetadata {

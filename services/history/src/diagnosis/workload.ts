@@ -44,8 +44,8 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
   if (!isObserved(workload))
     return awaitsController('has a change that the controller-manager has not observed yet');
   if (wanted === 0) return offFinding('matches no node', /nodeSelector|nodeAffinity|tolerations/);
-  const count = `has ${ready} of ${wanted} pods ready`;
-  if (isComplete(workload) && !isJob) return finding('works', ref, count);
+  const readyText = `has ${ready} of ${wanted} pods ready`;
+  if (isComplete(workload) && !isJob) return finding('works', ref, readyText);
   const sets =
     ref.kind === 'Deployment'
       ? (await evidence.list('ReplicaSet', ref.namespace)).filter(ownedBy([workload]))
@@ -72,7 +72,7 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
   if (strategyFinding !== undefined) return strategyFinding;
   const failed = conditionOf(workload, 'Failed');
   const jobText = failed?.status === 'True' ? `has failed: ${failed.message}` : 'has not completed';
-  const text = isJob ? jobText : isRollingOut(workload) ? `${count}, and its rollout is incomplete` : count;
+  const text = isJob ? jobText : isRollingOut(workload) ? `${readyText}, and its rollout is incomplete` : readyText;
   const diagnosis =
     cause === undefined
       ? awaitsController(

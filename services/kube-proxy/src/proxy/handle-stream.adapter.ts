@@ -158,19 +158,19 @@ export class HandleStream implements TcpStream {
    * Handles a completed read. Returns the buffer for the next read, or undefined to reuse the current one.
    */
   #onRead(): Uint8Array | undefined {
-    const count = this.#nodeTcp.state[this.#nodeTcp.readBytesOrError] ?? 0;
+    const bytesOrError = this.#nodeTcp.state[this.#nodeTcp.readBytesOrError] ?? 0;
     const buffer = this.#buffer;
-    if (count === 0 || buffer === undefined) return undefined;
-    if (count < 0) {
+    if (bytesOrError === 0 || buffer === undefined) return undefined;
+    if (bytesOrError < 0) {
       this.#isReadClosed = true;
-      if (count === endOfStream && !this.#isReset) this.#reader.ended();
+      if (bytesOrError === endOfStream && !this.#isReset) this.#reader.ended();
       else this.#reader.broken();
       return undefined;
     }
     const { bytes } = buffer;
-    this.#reader.data(count === bytes.length ? bytes : bytes.subarray(0, count));
+    this.#reader.data(bytesOrError === bytes.length ? bytes : bytes.subarray(0, bytesOrError));
     if (this.#isPaused || this.#isClosed) return undefined;
-    const nextBuffer = buffer.next(count);
+    const nextBuffer = buffer.next(bytesOrError);
     return nextBuffer === bytes ? undefined : nextBuffer;
   }
 }

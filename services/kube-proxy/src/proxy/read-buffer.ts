@@ -19,11 +19,11 @@ export class ReadBuffer {
     inUseCount += 1;
   }
 
-  /** Chooses the buffer for the next read, when `count` bytes have been read and used. */
-  next(count: number): Buffer {
+  /** Chooses the buffer for the next read, when `bytesRead` bytes have been read and used. */
+  next(bytesRead: number): Buffer {
     const { length } = this.bytes;
-    if (length === smallBytes && count === length) this.#replace(takeFromPool(pools.large, largeBytes));
-    else if (length === largeBytes && count < smallBytes)
+    if (length === smallBytes && bytesRead === length) this.#replace(takeFromPool(pools.large, largeBytes));
+    else if (length === largeBytes && bytesRead < smallBytes)
       this.#replace(takeFromPool(pools.small, smallBytes));
     return this.bytes;
   }

@@ -283,7 +283,7 @@ class Pipe implements StreamReader {
   }
 
   data(bytes: Uint8Array): void {
-    this.#connection.trace?.count(this.#way === 'toBackend' ? 'sent' : 'received', bytes.length);
+    this.#connection.trace?.countBytes(this.#way === 'toBackend' ? 'sent' : 'received', bytes.length);
     if (this.#onFirstBytes !== undefined) {
       this.#onFirstBytes();
       this.#onFirstBytes = undefined;

@@ -84,7 +84,7 @@ export class UdpFlow {
   send(data: Uint8Array, nowMs: number): void {
     this.#lastMs = nowMs;
     this.#isStream ||= nowMs - this.#startedAtMs > streamAfterMs;
-    this.#options.report?.trace?.count('sent', data.byteLength);
+    this.#options.report?.trace?.countBytes('sent', data.byteLength);
     this.#retain(data, nowMs);
     if (this.#connected) this.#transmit(data);
     else if (this.#socket === undefined) this.#connect();

@@ -92,7 +92,7 @@ export class UdpServer {
       choose: (refused) => choose(client, refused, report),
       answer: (data, { answered, backend }) => {
         if (!answered && backend !== undefined) onFirstResponse?.(backend);
-        report?.trace?.count('received', data.byteLength);
+        report?.trace?.countBytes('received', data.byteLength);
         report?.settle('succeeded');
         // send() would throw for port 0. Errors from a client that has gone away are ignored.
         if (client.port !== 0 && !this.#closed)

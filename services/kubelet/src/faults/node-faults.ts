@@ -83,7 +83,7 @@ export class NodeFaults implements FaultableNode {
   }
 
   async list(): Promise<FaultActivity[]> {
-    await this.#serialize(() => this.#cuts.count());
+    await this.#serialize(() => this.#cuts.refreshCounters());
     const activityOf = async (fault: NodeFault) => ({
       id: fault.id,
       hits: this.#cuts.hits(fault.id),

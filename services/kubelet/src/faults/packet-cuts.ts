@@ -5,7 +5,7 @@ import { nodeNames } from '../runtime/namespace/records.js';
 import { systemPath } from '../runtime/namespace/shell.js';
 import { type Cut, type CutNode, cutChains, droppedPackets } from './cut-table.js';
 
-const countEveryMs = 2_000;
+const counterRefreshMs = 2_000;
 
 const tableOf = (dataDirectory: string) => `inet ${nodeNames(dataDirectory).bridge}-cut`;
 const deleteTableCommands = (table: string) => `add table ${table}\ndelete table ${table}\n`;
@@ -64,12 +64,12 @@ export class PacketCuts {
   }
 
   /**
-   * Reads the drop counters, at most every `countEveryMs`. That limit is ignored while a fault has no hits,
+   * Reads the drop counters, at most every `counterRefreshMs`. That limit is ignored while a fault has no hits,
    * so that a reported zero is never stale.
    */
-  async count(): Promise<void> {
+  async refreshCounters(): Promise<void> {
     const nowMs = this.#world.clock.monotonicMs();
-    const isDue = nowMs - this.#countedAtMs >= countEveryMs;
+    const isDue = nowMs - this.#countedAtMs >= counterRefreshMs;
     if (![...this.#earlierHits.keys()].some((id) => isDue || this.hits(id) === 0)) return;
     this.#countedAtMs = nowMs;
     try {

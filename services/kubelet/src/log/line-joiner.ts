@@ -61,13 +61,13 @@ export class LineJoiner {
 
   /** Resumes from a saved `position`, or starts at the beginning of the log. */
   constructor(position = '') {
-    const [count = 0, outPart = 0, out = 0, errPart = 0, err = 0] = position.split('-').map(Number);
+    const [lineCount = 0, outPart = 0, out = 0, errPart = 0, err = 0] = position.split('-').map(Number);
     const [o = '', e = ''] = position
       .split('-')
       .slice(5)
       .map((hex) => Buffer.from(hex, 'hex').toString('latin1'));
     this.#carried = { o, e };
-    this.#lineCount = count;
+    this.#lineCount = lineCount;
     this.#resumed = { o: { part: outPart, offset: out }, e: { part: errPart, offset: err } };
     this.place = isBefore(this.#resumed.o, this.#resumed.e) ? this.#resumed.o : this.#resumed.e;
   }

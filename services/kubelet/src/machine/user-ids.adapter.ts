@@ -28,11 +28,11 @@ export const isInUserNamespace = (): boolean => userIdCount() < 2 ** 32 - 1;
 export const mapsSingleId = (uidMap: string): boolean => mappedIdCount(uidMap) === 1;
 
 function mappedIdCount(uidMap: string): number {
-  const counts = uidMap
+  const rangeLengths = uidMap
     .trim()
     .split('\n')
     .map((line) => Number(line.trim().split(/\s+/)[2]));
-  return counts.reduce((sum, count) => sum + count, 0);
+  return rangeLengths.reduce((sum, count) => sum + count, 0);
 }
 
 function readMap(fileName = 'uid_map'): string {

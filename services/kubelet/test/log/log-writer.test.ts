@@ -39,11 +39,11 @@ async function startWriter(t: Test) {
     await stopLogWriter(world, dataDirectory);
     rmSync(dataDirectory, { recursive: true });
   });
-  let count = 0;
+  let containerCount = 0;
   /** Starts a container's command in the same way as the runtimes. */
   const runContainer = (script: string, env: NodeJS.ProcessEnv = { PATH: process.env.PATH }) => {
-    count += 1;
-    const directory = `${dataDirectory}/pods/p/containers/c_${count}`;
+    containerCount += 1;
+    const directory = `${dataDirectory}/pods/p/containers/c_${containerCount}`;
     mkdirSync(directory, { recursive: true });
     const shim = shimCommand({ directory, input: '', logWriter: writer.control }, ['/bin/sh', '-c', script]);
     const child = spawn(shim.command, shim.args, {
@@ -125,15 +125,15 @@ t.test('a full log is rotated; readers follow, and the oldest files are deleted'
   await waitUntilDrained(directory);
   t.strictSame(readdirSync(`${directory}/log`), ['0', '1']);
   const reader = new LogReader(world, `${directory}/log`);
-  let count = 0;
+  let linesRead = 0;
   for (let entries = await reader.next(); entries.length > 0; entries = await reader.next())
     for (const { content, endsLine } of entries) {
-      if (endsLine) count += 1;
-      if (endsLine && content.length === 100 && Number(Buffer.from(content).toString()) !== count)
+      if (endsLine) linesRead += 1;
+      if (endsLine && content.length === 100 && Number(Buffer.from(content).toString()) !== linesRead)
         t.fail('lost');
     }
   await reader.close();
-  t.equal(count, lines);
+  t.equal(linesRead, lines);
   const tailLines = (await logTail(world, `${directory}/log`, lines - 1)).split('\n');
   t.strictSame([Number(tailLines[0]), tailLines.length], [2, lines]);
   const written = 4_000;

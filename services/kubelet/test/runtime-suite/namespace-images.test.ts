@@ -62,7 +62,7 @@ t.test('all nodes of a machine share images', async (t) => {
   await t.test('two nodes that need an image at the same time fetch and unpack it once', async (t) => {
     const [imageOnA, second] = await Promise.all([nodeA.pull(app, undefined), nodeB.pull(app, undefined)]);
     t.equal(imageOnA.rootfs, second.rootfs);
-    t.equal(registry.count(/GET .*blobs/), 3);
+    t.equal(registry.countRequests(/GET .*blobs/), 3);
     t.equal(readFileSync(`${imageOnA.rootfs}/etc/name`, 'utf8'), 'app');
     t.strictSame(await nodeB.present(app), imageOnA);
   });

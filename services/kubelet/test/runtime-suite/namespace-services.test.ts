@@ -44,7 +44,7 @@ async function untilResponds(
   options?: Partial<ProbeRequest>,
 ): Promise<string> {
   const missing = new Set(responses);
-  for (let count = 0; missing.size > 0 && count < 200; count += 1) {
+  for (let attempt = 0; missing.size > 0 && attempt < 200; attempt += 1) {
     const response = await from.request(to, options);
     if (!responses.includes(response)) return response;
     missing.delete(response);
@@ -164,7 +164,7 @@ async function testSharedMachine(t: Test): Promise<void> {
     await runScript(machine.world, 'nft flush ruleset');
     const response = () => b.request(hostPort(ipv4.service, 80), shortWait);
     const expected = `${ipA} ${ipB}`;
-    for (let count = 0; count < 200 && (await response()) !== expected; count += 1)
+    for (let attempt = 0; attempt < 200 && (await response()) !== expected; attempt += 1)
       await world.timers.sleep(100);
     t.equal(await response(), expected);
   });
@@ -231,7 +231,7 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
     const sticky = service('web', { ...web.spec, sessionAffinity: 'ClientIP' });
     await apply([sticky], { web: [ipA, ipC] });
     const firstResponse = await b.request(serviceAddress);
-    for (let count = 0; count < 12; count += 1) t.equal(await b.request(serviceAddress), firstResponse);
+    for (let attempt = 0; attempt < 12; attempt += 1) t.equal(await b.request(serviceAddress), firstResponse);
     const otherEndpoint = firstResponse.startsWith(ipA) ? ipC : ipA;
     await apply([sticky], { web: [otherEndpoint] });
     t.equal(await b.request(serviceAddress), `${otherEndpoint} ${of(ipB)}`);

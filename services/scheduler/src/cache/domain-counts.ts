@@ -11,7 +11,7 @@ export interface DomainQuery {
   /** Whether the node is included in the counts. */
   includes(node: NodeInfo): boolean;
   /** The number of matching pods on the node. */
-  count(node: NodeInfo): number;
+  countPods(node: NodeInfo): number;
 }
 
 interface Domain {
@@ -42,7 +42,7 @@ export class DomainCounts {
     const previousCount = this.#countsByNode.get(name);
     const value = getField(node?.labels, this.#query.topologyKey);
     const counted = node !== undefined && value !== undefined && this.#query.includes(node);
-    const totalPods = counted ? this.#query.count(node) : 0;
+    const totalPods = counted ? this.#query.countPods(node) : 0;
     if (counted && previousCount?.value === value && previousCount.totalPods === totalPods) return;
     this.#minima = undefined;
     if (previousCount !== undefined) {

@@ -10,7 +10,7 @@ import { TermIndex } from './term-index.js';
  */
 const changesMax = 20_000;
 /** The maximum number of `DomainCounts` cached between cycles. The least recently used entry is evicted. */
-const countsMax = 256;
+const cachedQueriesMax = 256;
 
 interface CachedCounts {
   readonly counts: DomainCounts;
@@ -77,7 +77,7 @@ export class Snapshot {
   }
 
   /** Returns the number of matching pods per domain, updated by the changes since the last call. */
-  count(query: DomainQuery): DomainCounts {
+  countByDomain(query: DomainQuery): DomainCounts {
     let cached = this.#countsByQuery.get(query.key);
     const end = this.#changesStart + this.#changes.length;
     if (cached === undefined || cached.position < this.#changesStart) {
@@ -91,7 +91,7 @@ export class Snapshot {
     cached.position = end;
     this.#countsByQuery.delete(query.key);
     this.#countsByQuery.set(query.key, cached);
-    if (this.#countsByQuery.size > countsMax) {
+    if (this.#countsByQuery.size > cachedQueriesMax) {
       const [oldest = ''] = this.#countsByQuery.keys();
       this.#countsByQuery.delete(oldest);
     }

@@ -33,11 +33,11 @@ export class TermIndex {
     if (countBefore === 0 && countAfter === 0) return;
     const sameLabels = oldNode?.labels === after?.labels;
     const retained = sameLabels ? commonPrefixLength(oldNode?.pods ?? [], after?.pods ?? []) : 0;
-    if (oldNode !== undefined) this.#count(oldNode, retained, -1);
-    if (after !== undefined) this.#count(after, retained, 1);
+    if (oldNode !== undefined) this.#adjustCounts(oldNode, retained, -1);
+    if (after !== undefined) this.#adjustCounts(after, retained, 1);
   }
 
-  #count(node: NodeInfo, from: number, sign: 1 | -1): void {
+  #adjustCounts(node: NodeInfo, from: number, sign: 1 | -1): void {
     for (let index = from; index < node.pods.length; index += 1) {
       const info = node.pods[index];
       if (info === undefined) continue;

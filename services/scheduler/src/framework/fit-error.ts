@@ -20,15 +20,15 @@ export interface Diagnosis {
 export function fitMessage(diagnosis: Diagnosis): string {
   const prefix = `0/${diagnosis.nodes} nodes are available:`;
   if (diagnosis.refused !== undefined) return `${prefix} ${diagnosis.refused.reasons.join(', ')}.`;
-  const counts = new Map<string, number>();
+  const nodeCountByReason = new Map<string, number>();
   const add = (status: Status, nodes: number) => {
-    for (const reason of status.reasons) counts.set(reason, (counts.get(reason) ?? 0) + nodes);
+    for (const reason of status.reasons) nodeCountByReason.set(reason, (nodeCountByReason.get(reason) ?? 0) + nodes);
   };
   for (const [status, nodes] of countStatuses(diagnosis.refusals)) add(status, nodes);
   const absent = diagnosis.nodes - diagnosis.refusals.length;
   if (absent > 0 && diagnosis.absent !== undefined) add(diagnosis.absent, absent);
   // Sorts as text, like Kubernetes: `10 x` is before `2 y`.
-  const reasons = [...counts].map(([reason, count]) => `${count} ${reason}`).sort();
+  const reasons = [...nodeCountByReason].map(([reason, count]) => `${count} ${reason}`).sort();
   return reasons.length === 0 ? prefix : `${prefix} ${reasons.join(', ')}.`;
 }
 

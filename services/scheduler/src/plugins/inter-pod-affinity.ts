@@ -92,11 +92,11 @@ function countMatching(
   const selectorTexts = selectors.map(
     ({ term, namespaces }) => `${term.selector.text}@${[...namespaces].sort().join(',')}`,
   );
-  return snapshot.count({
+  return snapshot.countByDomain({
     key: `affinity|${topologyKey}|${selectorTexts.join('&')}`,
     topologyKey,
     includes: () => true,
-    count: ({ pods }) => {
+    countPods: ({ pods }) => {
       let count = 0;
       for (const otherPod of pods) {
         if (
@@ -120,7 +120,7 @@ interface TopologyCounts {
   in(value: string): number;
   readonly added: Map<string, number>;
   /** Whether tentatively adding or removing this pod changes the counts. */
-  counts(otherPod: PodInfo): boolean;
+  matchesPod(otherPod: PodInfo): boolean;
 }
 
 class AffinityFilter implements NodeFilter {
@@ -147,7 +147,7 @@ class AffinityFilter implements NodeFilter {
       topologyKey,
       in: (value) => counts.in(value),
       added,
-      counts: matchesAffinity,
+      matchesPod: matchesAffinity,
     }));
     this.#isFirstOfGroup = () =>
       matchesAffinity(info) &&
@@ -163,7 +163,7 @@ class AffinityFilter implements NodeFilter {
         topologyKey: term.topologyKey,
         in: (value) => counts.in(value),
         added: new Map(),
-        counts: matches,
+        matchesPod: matches,
       };
     });
     const existingAntiAffinity: TopologyCounts[] = [];
@@ -176,7 +176,7 @@ class AffinityFilter implements NodeFilter {
         topologyKey,
         in: (value) => domains.get(value) ?? 0,
         added: new Map(),
-        counts: hasTerm,
+        matchesPod: hasTerm,
       });
     }
     this.#existingAntiAffinity = existingAntiAffinity;
@@ -208,18 +208,18 @@ class AffinityFilter implements NodeFilter {
   }
 
   addPod(added: PodInfo, node: NodeInfo): void {
-    this.#count(added, node, 1);
+    this.#adjustCounts(added, node, 1);
   }
 
   removePod(removed: PodInfo, node: NodeInfo): void {
-    this.#count(removed, node, -1);
+    this.#adjustCounts(removed, node, -1);
   }
 
-  #count(otherPod: PodInfo, { labels }: NodeInfo, sign: 1 | -1): void {
+  #adjustCounts(otherPod: PodInfo, { labels }: NodeInfo, sign: 1 | -1): void {
     for (const list of [this.#affinity, this.#antiAffinity, this.#existingAntiAffinity]) {
       for (const topology of list) {
         const value = getField(labels, topology.topologyKey);
-        if (value === undefined || !topology.counts(otherPod)) continue;
+        if (value === undefined || !topology.matchesPod(otherPod)) continue;
         const sum = (topology.added.get(value) ?? 0) + sign;
         if (sum === 0) topology.added.delete(value);
         else topology.added.set(value, sum);

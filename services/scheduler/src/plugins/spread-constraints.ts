@@ -163,6 +163,6 @@ export function spreadQuery(
     key,
     topologyKey: constraint.topologyKey,
     includes: (node) => hasAllKeys(node.labels, required) && includesNode(constraint, info, node),
-    count: (node) => countMatchingPods(node, info.namespace, selector),
+    countPods: (node) => countMatchingPods(node, info.namespace, selector),
   };
 }

@@ -61,9 +61,9 @@ export function topologySpread(args: TopologySpreadArgs, { listers }: Pick<Handl
         helps: ({ pod, namespace }, event) => {
           if (!('pod' in event)) return false;
           return constraintsOf(pod, 'DoNotSchedule').some(({ selector }) => {
-            const counts = (other: Pod | undefined) =>
+            const isCounted = (other: Pod | undefined) =>
               other?.metadata.namespace === namespace && selector.matches(other.metadata.labels);
-            return counts(event.pod.before) !== counts(event.pod.after);
+            return isCounted(event.pod.before) !== isCounted(event.pod.after);
           });
         },
       },
@@ -110,7 +110,7 @@ class SpreadFilter implements NodeFilter {
     this.#constraints = constraints;
     this.#hard = constraints.map((constraint) => ({
       constraint,
-      counts: snapshot.count(spreadQuery(constraint, info, constraints)),
+      counts: snapshot.countByDomain(spreadQuery(constraint, info, constraints)),
       self: constraint.selector.matches(info.labels) ? 1 : 0,
       added: new Map(),
     }));
@@ -129,14 +129,14 @@ class SpreadFilter implements NodeFilter {
   }
 
   addPod(added: PodInfo, node: NodeInfo): void {
-    this.#count(added, node, 1);
+    this.#adjustCounts(added, node, 1);
   }
 
   removePod(removed: PodInfo, node: NodeInfo): void {
-    this.#count(removed, node, -1);
+    this.#adjustCounts(removed, node, -1);
   }
 
-  #count(other: PodInfo, node: NodeInfo, sign: 1 | -1): void {
+  #adjustCounts(other: PodInfo, node: NodeInfo, sign: 1 | -1): void {
     // Terminating pods are not part of the counts.
     if (other.namespace !== this.#info.namespace || other.terminating) return;
     if (!hasAllKeys(node.labels, this.#constraints)) return;
@@ -167,7 +167,7 @@ function spreadScorer(
   const soft = constraints.map((constraint) => {
     const isHost = constraint.topologyKey === hostname;
     const size = isHost ? counted.length : countDomains(counted, constraint.topologyKey);
-    const counts = snapshot.count(spreadQuery(constraint, info, required));
+    const counts = snapshot.countByDomain(spreadQuery(constraint, info, required));
     return { constraint, counts, weight: Math.log(size + 2) };
   });
   const isIgnored = (node: NodeInfo) =>

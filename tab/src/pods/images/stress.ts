@@ -8,19 +8,19 @@ const secondMs = 1_000;
 export const stress: Program = async (task, args) => {
   const options = new Options(args, 'c|cpu= m|vm= vm-bytes= vm-hang= vm-keep t|timeout=');
   const container = containerOf(task);
-  const count = (name: string) => Math.max(0, options.number(name, 0));
+  const workerCount = (name: string) => Math.max(0, options.number(name, 0));
   const [, amount, unit = 'B'] =
     /^(\d+)([BKMG])?$/.exec(options.text('vm-bytes')?.toUpperCase() ?? '256M') ?? [];
-  const bytes = count('m') * parseNumber(amount) * 2 ** (10 * 'BKMG'.indexOf(unit));
+  const bytes = workerCount('m') * parseNumber(amount) * 2 ** (10 * 'BKMG'.indexOf(unit));
   const seconds = options.has('t')
     ? parseNumber(options.text('t')?.replace(/s$/, ''))
     : Number.POSITIVE_INFINITY;
-  task.stdout(`stress: info: [1] dispatching hogs: ${count('c')} cpu, 0 io, ${count('m')} vm, 0 hdd\n`);
+  task.stdout(`stress: info: [1] dispatching hogs: ${workerCount('c')} cpu, 0 io, ${workerCount('m')} vm, 0 hdd\n`);
   container.allocate(bytes);
   try {
     for (let second = 0; second < seconds; second += 1) {
       await sleep(task, secondMs);
-      container.work(count('c') * secondMs);
+      container.work(workerCount('c') * secondMs);
     }
   } finally {
     container.allocate(-bytes);

@@ -17,10 +17,10 @@ export function tracedServer(server: Server, trace: HopTrace, timers: Timers): S
     sizeOf: (response: T) => number,
   ) => {
     idleTimer.cancel();
-    trace.count('sent', sentBytes);
+    trace.countBytes('sent', sentBytes);
     try {
       const response = await handle();
-      trace.count('received', sizeOf(response));
+      trace.countBytes('received', sizeOf(response));
       trace.end('ok');
       return response;
     } catch (error) {
@@ -46,8 +46,8 @@ export function tracedServer(server: Server, trace: HopTrace, timers: Timers): S
   if (redis !== undefined)
     traced.redis = (command) => {
       const response = redis(command);
-      trace.count('sent', command.join(' ').length);
-      trace.count('received', response.length);
+      trace.countBytes('sent', command.join(' ').length);
+      trace.countBytes('received', response.length);
       return response;
     };
   return traced;

@@ -111,7 +111,7 @@ export class Interpreter implements RunningShell {
     try {
       return await this.#call(task, body);
     } catch (error) {
-      if (error instanceof Jump && error.kind === 'return') return error.count;
+      if (error instanceof Jump && error.kind === 'return') return error.argument;
       throw error;
     } finally {
       this.state.canReturn = canReturn;
@@ -340,7 +340,7 @@ export class Interpreter implements RunningShell {
     shell.#activeAliases = new Set(this.#activeAliases);
     return fork(task, 'sh', (child) =>
       shell.#run(child, command).catch((error: unknown) => {
-        if (error instanceof Jump) return error.count;
+        if (error instanceof Jump) return error.argument;
         throw error;
       }),
     );
@@ -366,7 +366,7 @@ export class Interpreter implements RunningShell {
         code = await this.#run(task, body);
       } catch (error) {
         if (!(error instanceof Jump) || error.kind === 'exit' || error.kind === 'return') throw error;
-        if (error.count > 1) throw new Jump(error.kind, error.count - 1);
+        if (error.argument > 1) throw new Jump(error.kind, error.argument - 1);
         if (error.kind === 'break') return 0;
         code = 0;
         this.state.lastCode = 0;
@@ -429,7 +429,7 @@ async function expandCommand(words: readonly Word[], expansions: Expansions): Pr
 }
 
 function exitCodeAfter(error: unknown): number {
-  if (error instanceof Jump) return error.count;
+  if (error instanceof Jump) return error.argument;
   if (error instanceof ProgramError) return error.exitCode;
   throw error;
 }

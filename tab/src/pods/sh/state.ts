@@ -69,12 +69,12 @@ export function subshellState(parent: ShellState): ShellState {
 export class Jump extends Error {
   readonly kind: 'exit' | 'return' | 'break' | 'continue';
   /** The exit code, or the number of loops to leave. */
-  readonly count: number;
+  readonly argument: number;
 
   constructor(kind: Jump['kind'], count: number) {
     super(kind);
     this.kind = kind;
-    this.count = count;
+    this.argument = count;
   }
 }
 

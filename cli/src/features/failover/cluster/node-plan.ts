@@ -45,9 +45,9 @@ export function planNodes(
     return { name, builtIn: { ...machine.labels, [hostnameLabel]: name }, labels: {}, groups: [] };
   });
   for (const group of groups) assign(group, nodesNeeded(group, groups), candidates);
-  const count = Math.max(nodesMin, candidates.findLastIndex((node) => node.groups.length > 0) + 1);
+  const nodeCount = Math.max(nodesMin, candidates.findLastIndex((node) => node.groups.length > 0) + 1);
   const capacity = capacityFor(groups, machine);
-  return candidates.slice(0, count).map((node, index) => {
+  return candidates.slice(0, nodeCount).map((node, index) => {
     for (const [key, value] of domainsOf(groups, index)) tryLabels(node, { [key]: value }, node.groups);
     return { labels: node.labels, ...capacity };
   });

@@ -104,16 +104,16 @@ export async function readObjects(
   const { type, path } = await detectSource(disk, sourcePath);
   if (type === 'file' || type === 'folder') {
     const objects: KubeObject[] = [];
-    let count = 0;
+    let parsedCount = 0;
     for (const file of type === 'file' ? [path] : await manifestFiles(disk, path)) {
       const parse = (text: string): KubeObject[] => {
         const parsedObjects = parseManifests(withoutHelmPreamble(text));
-        count += parsedObjects.length;
+        parsedCount += parsedObjects.length;
         return installedObjects(parsedObjects, file, nodeFinder(text));
       };
       objects.push(...parseUserFile(file, await readUserBytes(disk, file), parse));
     }
-    if (count === 0) throw new UserFileError({ file: path }, 'there is no object');
+    if (parsedCount === 0) throw new UserFileError({ file: path }, 'there is no object');
     return objects;
   }
   if (renderer === undefined) throw new UserFileError({ file: path }, 'expected a plain manifest');

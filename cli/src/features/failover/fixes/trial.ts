@@ -58,8 +58,8 @@ export async function tryFixes(
     return undefined;
   };
   try {
-    for (let count = 1; patches.length > 0; count += 1) {
-      const nextPatches = await attempt(count === attemptsMax);
+    for (let attemptNumber = 1; patches.length > 0; attemptNumber += 1) {
+      const nextPatches = await attempt(attemptNumber === attemptsMax);
       if (nextPatches === undefined) break;
       patches = nextPatches;
     }

@@ -91,10 +91,10 @@ async function incidentsOf(
 async function retryNotes(history: HistoryClient, { fromMs, toMs }: CaseResult): Promise<string[]> {
   const { services } = await history.query<Availability>('availability', { sinceMs: fromMs, untilMs: toMs });
   return services.flatMap(({ service, connections }) => {
-    const count = connections.reduce((sum, { retried = 0 }) => sum + retried, 0);
-    return count === 0
+    const retryCount = connections.reduce((sum, { retried = 0 }) => sum + retried, 0);
+    return retryCount === 0
       ? []
-      : `kube-proxy diverted ${count} of the connections to ${service} from a failing pod. Kubernetes does not do that.`;
+      : `kube-proxy diverted ${retryCount} of the connections to ${service} from a failing pod. Kubernetes does not do that.`;
   });
 }
 

@@ -52,18 +52,18 @@ export function trialCluster(context: RowContext, original: Installation): Trial
   let { session } = context;
   let installation = original;
   let previous: CaseRun | undefined;
-  let count = 0;
+  let installCount = 0;
   return {
     progress: session.progress,
     install: async (objects) => {
       const test = { ...session.test, objects };
       const removalError = await installation.remove();
       if (removalError !== undefined) throw new UsageError(removalError);
-      count += 1;
+      installCount += 1;
       previous = undefined;
       session = { ...session, test, progress: (text) => context.session.progress(`patched: ${text}`) };
       installation = new Installation(session);
-      await context.evidence.record(session, `patched-${count}-setup`, () => installation.install());
+      await context.evidence.record(session, `patched-${installCount}-setup`, () => installation.install());
     },
     runCase: async (id) => {
       const testCase = session.test.cases.find((known) => known.id === id);
@@ -73,7 +73,7 @@ export function trialCluster(context: RowContext, original: Installation): Trial
       const { run, result } = await runRow(
         { ...context, session },
         testCase,
-        `patched-${count}-${testCase.id}`,
+        `patched-${installCount}-${testCase.id}`,
       );
       previous = run;
       return result;

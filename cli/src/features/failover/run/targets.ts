@@ -95,9 +95,9 @@ export class Targets {
   record(podKeys: readonly string[], isRepresentative: boolean): void {
     const isHit = ({ metadata }: Pod): boolean => podKeys.includes(podKey(metadata));
     for (const coverage of this.#coverage.values()) {
-      const count = untestedPods(coverage).filter(isHit).length;
-      coverage.remaining -= count;
-      if (count > 0 && isRepresentative && !isStateful(coverage)) coverage.remaining = 0;
+      const hitCount = untestedPods(coverage).filter(isHit).length;
+      coverage.remaining -= hitCount;
+      if (hitCount > 0 && isRepresentative && !isStateful(coverage)) coverage.remaining = 0;
       for (const { metadata } of coverage.current.pods.filter(isHit)) coverage.tested.add(metadata.name);
     }
   }

@@ -106,9 +106,9 @@ function checkDevice(device: Cursor<Device>): void {
   device.at('name').format(dnsLabel);
   checkList(device.at('taints'), checkTaint, { max: 16 });
   const [attributes, capacities] = [device.at('attributes'), device.at('capacity')];
-  const count = attributes.entries().length + capacities.entries().length;
-  if (count > deviceListMax)
-    device.invalid(`the total number of attributes and capacities must not exceed ${deviceListMax}`, count);
+  const entryCount = attributes.entries().length + capacities.entries().length;
+  if (entryCount > deviceListMax)
+    device.invalid(`the total number of attributes and capacities must not exceed ${deviceListMax}`, entryCount);
   for (const [name, attribute] of attributes.entries()) {
     checkAttributeName(name.reportedAt(attributes, `[${shortened(name.text)}]`));
     attribute.ifSet('string')?.maxBytes(64);

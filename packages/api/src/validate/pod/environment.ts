@@ -88,11 +88,11 @@ function checkVariableSource(variable: Cursor<EnvVar>): void {
   }
   source.ifSet('fileKeyRef')?.check(checkFileReference);
   const lastChoices = hasFeature(source, 'EnvFiles') ? ', `secretKeyRef` or `fileKeyRef`' : ' or `secretKeyRef`';
-  const count = variableSources.filter((name) => source.fields[name] !== undefined).length;
-  if (count === 0)
+  const sourceCount = variableSources.filter((name) => source.fields[name] !== undefined).length;
+  if (sourceCount === 0)
     source.invalid(`must specify one of: \`fieldRef\`, \`resourceFieldRef\`, \`configMapKeyRef\`${lastChoices}`, '');
   else if (variable.fields.value) source.invalid('may not be specified when `value` is not empty', '');
-  else if (count > 1) source.invalid(severalText, '');
+  else if (sourceCount > 1) source.invalid(severalText, '');
 }
 
 function checkFileReference(reference: Cursor<FileKeySelector>): void {

@@ -40,7 +40,7 @@ export function checkWindowsOptions(options: Cursor<WindowsSecurityContextOption
 
 export function checkHostProcesses(spec: Cursor<PodSpec>, containers: readonly Cursor<Container>[]): void {
   const podHostProcess = spec.fields.securityContext?.windowsOptions?.hostProcess;
-  let count = 0;
+  let hostProcessCount = 0;
   for (const container of containers) {
     const hostProcess = container.ifSet('securityContext')?.ifSet('windowsOptions')?.ifSet('hostProcess');
     if (podHostProcess !== undefined)
@@ -48,10 +48,10 @@ export function checkHostProcesses(spec: Cursor<PodSpec>, containers: readonly C
         podHostProcess,
         `pod hostProcess value must be identical if both are specified, was ${podHostProcess}`,
       );
-    if (hostProcess?.value ?? podHostProcess) count += 1;
+    if (hostProcess?.value ?? podHostProcess) hostProcessCount += 1;
   }
-  if (count === 0) return;
-  if (count < containers.length)
+  if (hostProcessCount === 0) return;
+  if (hostProcessCount < containers.length)
     spec.invalid(
       'If pod contains any hostProcess containers then all containers must be HostProcess containers',
       '',

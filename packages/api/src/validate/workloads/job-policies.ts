@@ -54,21 +54,21 @@ export function checkSuccessPolicy(spec: Cursor<JobSpec>): void {
     ?.need('rules', 'at least one rules must be specified when the successPolicy is specified');
   rules?.maxItems(rulesMax);
   for (const rule of rules?.items() ?? []) {
-    const [indexes, count] = [rule.ifSet('succeededIndexes'), rule.ifSet('succeededCount')];
-    if (!indexes && !count)
+    const [indexes, succeededCount] = [rule.ifSet('succeededIndexes'), rule.ifSet('succeededCount')];
+    if (!indexes && !succeededCount)
       rule.required('at least one of succeededCount or succeededIndexes must be specified');
     indexes?.maxBytes(64 * 1024);
     const total = checkIndexes(rule, 'succeededIndexes', completions).reduce(
       (sum, [from, to]) => sum + to - from + 1,
       0,
     );
-    count?.atLeast(0);
-    count?.atMost(
+    succeededCount?.atLeast(0);
+    succeededCount?.atMost(
       completions,
       `must be less than or equal to ${completions} (the number of specified completions)`,
     );
     if (indexes)
-      count?.atMost(
+      succeededCount?.atMost(
         total,
         `must be less than or equal to ${total} (the number of indexes in the specified succeededIndexes field)`,
       );

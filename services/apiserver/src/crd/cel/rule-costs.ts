@@ -22,7 +22,7 @@ function overBudgetMessage(what: string, cost: number, limit: number): string {
  * Returns how often a schema's children can occur in an object, if its own values can occur `count` times.
  * Undefined if the schema sets no limit.
  */
-export function childCount(schema: Schema, count: number | undefined): number | undefined {
+export function childOccurrencesMax(schema: Schema, count: number | undefined): number | undefined {
   const childrenMax =
     schema.type === 'array'
       ? schema.maxItems

@@ -29,7 +29,7 @@ import {
   types,
   type Value,
 } from '@kubelab/api/cel';
-import { childCount, RuleCosts } from './rule-costs.js';
+import { childOccurrencesMax, RuleCosts } from './rule-costs.js';
 import { itemName, propertyName, type SchemaType, SchemaTypes, valueName } from './schema-type.js';
 
 /** Kubernetes' cost limits for one rule and for all rules of an object. */
@@ -79,10 +79,10 @@ export interface CompiledRules {
 /** Compiles all x-kubernetes-validations of a schema. `path` is the schema's position in its CRD. */
 export function compileRules(schema: Schema, path: string): CompiledRules {
   const compiler = new Compiler(schema);
-  const place = { path, name: 'object', isResource: true, count: 1 };
+  const place = { path, name: 'object', isResource: true, occurrencesMax: 1 };
   const root = compiler.node(schema, place);
   const { errors } = compiler;
-  if (compiler.count > rulesMax) errors.push(fieldErrors.tooMany(path, compiler.count, rulesMax));
+  if (compiler.ruleCount > rulesMax) errors.push(fieldErrors.tooMany(path, compiler.ruleCount, rulesMax));
   return {
     errors,
     costErrors: compiler.costs.finish(path),
@@ -106,7 +106,7 @@ interface SchemaLocation {
   /** The name of the schema's type in error messages. */
   readonly name: string;
   /** How often the schema's values can occur in an object. Undefined if there is no limit. */
-  readonly count: number | undefined;
+  readonly occurrencesMax: number | undefined;
   readonly isResource: boolean;
   /**
    * The path of the outermost list without keys around the schema. Its items cannot be correlated with the
@@ -137,7 +137,7 @@ class Compiler {
   readonly #types = new SchemaTypes();
   readonly #schemasWithRules = new Set<Schema>();
   readonly errors: FieldError[] = [];
-  count = 0;
+  ruleCount = 0;
 
   constructor(schema: Schema) {
     findSchemasWithRules(schema, this.#schemasWithRules);
@@ -146,13 +146,13 @@ class Compiler {
   node(schema: Schema, place: SchemaLocation): RuleNode | undefined {
     if (!this.#schemasWithRules.has(schema)) return undefined;
     const { path, name: typeName, keylessList } = place;
-    const count = childCount(schema, place.count);
+    const occurrencesMax = childOccurrencesMax(schema, place.occurrencesMax);
     const properties = new Map<string, RuleNode>();
     for (const [name, property] of propertiesOf(schema)) {
       const inner = this.node(property, {
         path: `${path}.properties[${name}]`,
         name: propertyName(typeName, name),
-        count,
+        occurrencesMax,
         isResource: isEmbedded(property),
         keylessList,
       });
@@ -166,7 +166,7 @@ class Compiler {
         : this.node(items, {
             path: `${path}.items`,
             name: itemName(typeName),
-            count,
+            occurrencesMax,
             isResource: isEmbedded(items),
             keylessList: keylessList ?? (schema['x-kubernetes-list-type'] === 'map' ? undefined : path),
           });
@@ -176,12 +176,12 @@ class Compiler {
         : this.node(additional, {
             path: `${path}.additionalProperties`,
             name: valueName(typeName),
-            count,
+            occurrencesMax,
             isResource: isEmbedded(additional),
             keylessList,
           });
     const validations = schema['x-kubernetes-validations'] ?? [];
-    this.count += validations.length;
+    this.ruleCount += validations.length;
     const { type, rules } = this.#rules(schema, validations, place);
     return { schema, type, rules, properties, items: itemsNode, additional: additionalNode };
   }
@@ -191,7 +191,7 @@ class Compiler {
     validations: readonly Rule[],
     place: SchemaLocation,
   ): { type: Type; rules: CompiledRule[] } {
-    if (validations.length === 0 || this.count > rulesMax) return { type: types.dyn, rules: [] };
+    if (validations.length === 0 || this.ruleCount > rulesMax) return { type: types.dyn, rules: [] };
     const schemaType = this.#types.of(schema, place.isResource, place.name) ?? { type: types.dyn, bytesMin: 2 };
     // Rules are not evaluated for null.
     const type = { ...schemaType.type, isNullable: false };
@@ -214,13 +214,13 @@ class Compiler {
     rule: Rule,
     place: SchemaLocation,
   ): CompiledRule[] {
-    const { path, count } = place;
+    const { path, occurrencesMax } = place;
     const errorCount = this.errors.length;
     const compile = (what: 'rule' | 'messageExpression') => {
       const field = `${path}.${what}`;
       const program = this.#compile(environment, rule, what, field);
       const cost = program?.estimate().max ?? 0;
-      this.costs.add(what, { field, cost, count: what === 'rule' ? count : 1, bytesMin: schemaType.bytesMin });
+      this.costs.add(what, { field, cost, count: what === 'rule' ? occurrencesMax : 1, bytesMin: schemaType.bytesMin });
       return program;
     };
     const program = compile('rule');

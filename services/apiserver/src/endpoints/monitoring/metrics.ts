@@ -150,7 +150,7 @@ export function registerScrapeTimeMetrics(metrics: Metrics, flow: FlowControl, s
     inFlight.set({ request_kind: 'readOnly' }, flow.running.readOnly);
     inFlight.set({ request_kind: 'mutating' }, flow.running.mutating);
     objects.clear();
-    for (const { kind, count } of storage.counts())
+    for (const { kind, count } of storage.objectCounts())
       if (kind.storedAs === undefined)
         objects.set(
           { resource: kind.group === '' ? kind.resource : `${kind.resource}.${kind.group}` },

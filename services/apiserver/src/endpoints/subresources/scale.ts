@@ -120,7 +120,7 @@ function negativeReplicas({ name }: ObjectCall, replicas: number): Error {
 
 function scaleOf(object: KubeObject, paths: ScalePaths): Scale {
   const { name, namespace, uid, resourceVersion, creationTimestamp } = object.metadata;
-  const count = (path: readonly string[]) => {
+  const replicasAt = (path: readonly string[]) => {
     const value = getAt(object, path);
     return typeof value === 'number' ? value : 0;
   };
@@ -130,9 +130,9 @@ function scaleOf(object: KubeObject, paths: ScalePaths): Scale {
     kind: 'Scale',
     apiVersion: 'autoscaling/v1',
     metadata: { name, namespace, uid, resourceVersion, creationTimestamp },
-    spec: count(paths.spec) === 0 ? {} : { replicas: count(paths.spec) },
+    spec: replicasAt(paths.spec) === 0 ? {} : { replicas: replicasAt(paths.spec) },
     status: {
-      replicas: count(paths.status),
+      replicas: replicasAt(paths.status),
       ...(typeof selectorString === 'string' && selectorString !== '' ? { selector: selectorString } : {}),
     },
   };

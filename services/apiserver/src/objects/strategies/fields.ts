@@ -38,12 +38,12 @@ export const storageClassStrategy: Strategy = {
   },
 };
 
-function countSpecChange({ metadata, spec }: KubeObject, old: KubeObject): void {
+function bumpGenerationOnSpecChange({ metadata, spec }: KubeObject, old: KubeObject): void {
   if (!deepEqual(spec, old.spec)) metadata.generation = (old.metadata.generation ?? 0) + 1;
 }
 
 /** A new CSIDriver has no generation, but each change of its spec increments the generation. */
-export const csiDriverStrategy: Strategy = { prepareUpdate: countSpecChange };
+export const csiDriverStrategy: Strategy = { prepareUpdate: bumpGenerationOnSpecChange };
 
 /** Makes the stored version's default metric visible in `autoscaling/v1`. */
 function showDefaultMetric(object: KubeObject): void {
@@ -61,7 +61,7 @@ export function autoscalerStrategy(cluster: Versioned): Strategy {
     },
     prepareUpdate: (object, old) => {
       showDefaultMetric(object);
-      if (hasGeneration) countSpecChange(object, old);
+      if (hasGeneration) bumpGenerationOnSpecChange(object, old);
     },
   };
 }

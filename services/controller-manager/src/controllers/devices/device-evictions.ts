@@ -113,14 +113,14 @@ async function reportProgress(
   const affected = uses.filter(
     ({ device }) => taintsDevice(rule, device) && toleratedUntilMs(device, taint) < never,
   );
-  const count = new Set(affected.map(({ pod }) => pod)).size;
+  const affectedPodCount = new Set(affected.map(({ pod }) => pod)).size;
   const evicts = rule.spec.taint.effect === taint.effect;
-  const progress = count > 0 ? 'PodsPendingEviction' : 'Completed';
+  const progress = affectedPodCount > 0 ? 'PodsPendingEviction' : 'Completed';
   const condition = {
     type: 'EvictionInProgress',
-    status: evicts && count > 0 ? 'True' : 'False',
+    status: evicts && affectedPodCount > 0 ? 'True' : 'False',
     reason: evicts ? progress : 'NoEffect',
-    message: `Pods that ${evicts ? 'await their eviction' : 'the effect NoExecute would evict'}: ${count}`,
+    message: `Pods that ${evicts ? 'await their eviction' : 'the effect NoExecute would evict'}: ${affectedPodCount}`,
     observedGeneration: rule.metadata.generation,
     lastTransitionTime: '',
   };

@@ -135,7 +135,7 @@ async function deleteKind(
   callContext: CallContext,
 ): Promise<number> {
   const client = context.client.for(kind);
-  const count = (counts: Map<string, number>, key: string) => counts.set(key, (counts.get(key) ?? 0) + 1);
+  const increment = (counts: Map<string, number>, key: string) => counts.set(key, (counts.get(key) ?? 0) + 1);
   try {
     if (!kind.verbs.includes('list')) {
       await deleteAll(client, namespace, [], callContext);
@@ -146,8 +146,8 @@ async function deleteKind(
     if (live.length > 0) await deleteAll(client, namespace, live, callContext);
     const remaining = live.length === 0 ? items : (await client.list({ namespace }, callContext)).items;
     for (const { metadata } of remaining) {
-      count(left.kinds, `${kind.resource}.${kind.group}`);
-      for (const held of metadata.finalizers ?? []) count(left.finalizers, held);
+      increment(left.kinds, `${kind.resource}.${kind.group}`);
+      for (const held of metadata.finalizers ?? []) increment(left.finalizers, held);
     }
     return live.length;
   } catch (error) {

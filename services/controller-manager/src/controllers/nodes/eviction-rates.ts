@@ -27,15 +27,15 @@ function zoneOf(node: Node): string {
 }
 
 export function zoneStates(nodes: readonly Node[]): Map<string, ZoneState> {
-  const counts = new Map<string, { healthy: number; unhealthy: number }>();
+  const countsByZone = new Map<string, { healthy: number; unhealthy: number }>();
   for (const node of nodes) {
-    const count = counts.get(zoneOf(node)) ?? { healthy: 0, unhealthy: 0 };
-    if (isHealthy(node)) count.healthy += 1;
-    else count.unhealthy += 1;
-    counts.set(zoneOf(node), count);
+    const zoneCounts = countsByZone.get(zoneOf(node)) ?? { healthy: 0, unhealthy: 0 };
+    if (isHealthy(node)) zoneCounts.healthy += 1;
+    else zoneCounts.unhealthy += 1;
+    countsByZone.set(zoneOf(node), zoneCounts);
   }
   return new Map(
-    [...counts].map(([zone, { healthy, unhealthy }]) => {
+    [...countsByZone].map(([zone, { healthy, unhealthy }]) => {
       if (healthy === 0 && unhealthy > 0) return [zone, 'full'];
       const isPartial = unhealthy > 2 && unhealthy / (unhealthy + healthy) >= unhealthyFraction;
       return [zone, isPartial ? 'partial' : 'normal'];

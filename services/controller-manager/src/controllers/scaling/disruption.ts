@@ -112,7 +112,7 @@ function recordProblems(
   if (typeof expected === 'string') {
     const message = `Failed to calculate the number of expected pods: ${expected}`;
     recordEvent('Warning', 'CalculateExpectedPodCountFailed', message);
-  } else if (!countsPods(budget) && pods.some((pod) => controllerOf(pod) === undefined)) {
+  } else if (!hasAbsoluteMinimum(budget) && pods.some((pod) => controllerOf(pod) === undefined)) {
     const selector = formatGoSelector(budget.spec?.selector);
     const message =
       `Pods selected by this PodDisruptionBudget (selector: ${selector}) were found to be unmanaged. ` +
@@ -143,7 +143,7 @@ interface Expected {
  * Whether `minAvailable` is an integer. Such a budget counts all matching pods, and does not need the scale
  * of their controllers.
  */
-function countsPods({ spec }: Budget): boolean {
+function hasAbsoluteMinimum({ spec }: Budget): boolean {
   return spec?.maxUnavailable === undefined && typeof spec?.minAvailable !== 'string';
 }
 
@@ -160,7 +160,7 @@ async function computeExpectedCounts(
   const { maxUnavailable, minAvailable } = budget.spec ?? {};
   if (maxUnavailable === undefined && minAvailable === undefined)
     return { expectedPods: 0, desiredHealthy: 0 };
-  if (countsPods(budget)) return { expectedPods: pods.length, desiredHealthy: Number(minAvailable) };
+  if (hasAbsoluteMinimum(budget)) return { expectedPods: pods.length, desiredHealthy: Number(minAvailable) };
   const expected = await scaleOfOwners(context, pods, callContext);
   if (typeof expected === 'string') return expected;
   if (maxUnavailable !== undefined) {
@@ -179,11 +179,11 @@ async function scaleOfOwners(
   pods: readonly Pod[],
   callContext: CallContext,
 ): Promise<number | string> {
-  const counts = new Map<string, number>();
+  const scalesByOwner = new Map<string, number>();
   for (const pod of pods) {
     const owner = controllerOf(pod);
     const { namespace } = pod.metadata;
-    if (owner === undefined || counts.has(owner.uid)) continue;
+    if (owner === undefined || scalesByOwner.has(owner.uid)) continue;
     const kind = kindOfReference(context, owner);
     if (kind === undefined) return `no matches for kind "${owner.kind}" in version "${owner.apiVersion}"`;
     if (!hasScale(kind)) return `${resourceOf(kind)} does not implement the scale subresource`;
@@ -196,10 +196,10 @@ async function scaleOfOwners(
     const ownerScale = await ignoringNotFound(getScale(context, { namespace, ...top }, callContext));
     if (ownerScale?.scale.metadata.uid !== top.uid) return `found no controllers for pod "${pod.metadata.name}"`;
     // Marks the direct owner as visited. Only the top-level owner contributes its scale.
-    counts.set(owner.uid, 0);
-    counts.set(top.uid, ownerScale.replicas);
+    scalesByOwner.set(owner.uid, 0);
+    scalesByOwner.set(top.uid, ownerScale.replicas);
   }
-  return [...counts.values()].reduce((sum, count) => sum + count, 0);
+  return [...scalesByOwner.values()].reduce((sum, count) => sum + count, 0);
 }
 
 function budgetStatus(

@@ -26,8 +26,8 @@ export function topologyOf(node: Node): string {
 
 function zoneAndCpuOf({ metadata, status }: Node): { zone: string; cpu: number } | undefined {
   const labels = metadata.labels ?? {};
-  const counts = isTrue(status?.conditions, 'Ready') && !controlPlaneLabels.some((name) => name in labels);
-  return counts
+  const isEligible = isTrue(status?.conditions, 'Ready') && !controlPlaneLabels.some((name) => name in labels);
+  return isEligible
     ? { zone: labels[zoneLabel] ?? '', cpu: quantityValue(status?.allocatable?.cpu ?? '0') }
     : undefined;
 }

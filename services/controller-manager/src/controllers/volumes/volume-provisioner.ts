@@ -27,14 +27,14 @@ function nodeFor(context: ControllerContext, selected: string | undefined): Node
   const nodes = context.informer<Node>(nodeKind);
   if (selected !== undefined) return nodes.get(selected);
   const volumes = context.informer<PersistentVolume>(persistentVolumeKind).list();
-  const count = (node: Node) =>
+  const volumeCountOf = (node: Node) =>
     volumes.filter((volume) =>
       JSON.stringify(volume.spec?.nodeAffinity ?? '').includes(JSON.stringify(hostnameOf(node))),
     ).length;
   const ready = nodes
     .list()
     .filter((node) => isTrue(node.status?.conditions, 'Ready') && node.spec?.unschedulable !== true);
-  return ready.sort((a, b) => count(a) - count(b) || (a.metadata.name < b.metadata.name ? -1 : 1))[0];
+  return ready.sort((a, b) => volumeCountOf(a) - volumeCountOf(b) || (a.metadata.name < b.metadata.name ? -1 : 1))[0];
 }
 
 const hostnameOf = ({ metadata }: Node): string => metadata.labels?.[hostnameLabel] ?? metadata.name;

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import { countText, durationText } from '../model/format.js';
-import { type Counts, endOf, periodOf } from './model/counts.js';
+import { type LogHistogram, endOf, periodOf } from './model/counts.js';
 import { momentText } from './times.js';
 
 const height = 100;
@@ -8,7 +8,7 @@ const arrowSteps: Readonly<Record<string, number>> = { ArrowLeft: -1, ArrowRight
 
 /** Shows the number of log lines over time. A click, a drag, or the arrow keys and Enter select a period. */
 export function Histogram(props: {
-  readonly histogram: Counts;
+  readonly histogram: LogHistogram;
   readonly onSelect: (period: { readonly sinceMs: number; readonly untilMs: number }) => void;
 }) {
   const { histogram, onSelect } = props;

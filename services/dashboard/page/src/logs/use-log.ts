@@ -33,7 +33,7 @@ export function useLog(filter: LogFilter, follows: boolean) {
   };
   const catchUp = async () => {
     if (reader.log === undefined) await reader.readFirst().then(draw);
-    if (reader.histogram === undefined) await reader.count(clusterNowMs()).then(draw);
+    if (reader.histogram === undefined) await reader.readHistogram(clusterNowMs()).then(draw);
     else if (await reader.readNewer()) draw();
   };
   useEffect(() => {

@@ -192,14 +192,14 @@ export function drawnRows(allRows: readonly Row[], filter: string): { rows: Row[
     const pods = headers.some(matches) ? rowPods : rowPods.filter(matches);
     if (pods.length === 0 && !headers.some(matches)) continue;
     if (rows.length === drawnMax.rows || room === 0) return { rows, isCut: true };
-    const count = Math.min(pods.length, room, drawnMax.podsOfRow);
-    const isWhole = count === pods.length;
+    const podCount = Math.min(pods.length, room, drawnMax.podsOfRow);
+    const isWhole = podCount === pods.length;
     rows.push({
       headers,
-      pods: isWhole ? pods : pods.toSorted((a, b) => isReady(a) - isReady(b)).slice(0, count),
+      pods: isWhole ? pods : pods.toSorted((a, b) => isReady(a) - isReady(b)).slice(0, podCount),
     });
     isCut ||= !isWhole;
-    room -= count;
+    room -= podCount;
   }
   return { rows, isCut };
 }

@@ -34,10 +34,10 @@ type MachineOf = (pod: PodCell) => string;
 
 /** Reduces a row to the counts on which the layout depends. */
 export function shapeOf({ headers, pods }: Row, machineOf: MachineOf, hasContainers: boolean): RowShape {
-  const counts: Record<string, number> = Object.create(null);
-  for (const name of pods.map(machineOf)) counts[name] = (counts[name] ?? 0) + 1;
+  const podsPerMachine: Record<string, number> = Object.create(null);
+  for (const name of pods.map(machineOf)) podsPerMachine[name] = (podsPerMachine[name] ?? 0) + 1;
   const containers = hasContainers ? Math.max(0, ...pods.map((pod) => pod.containers.length)) : 0;
-  return { heads: headers.length, counts, containers };
+  return { heads: headers.length, counts: podsPerMachine, containers };
 }
 
 export function chartOf(

@@ -19,8 +19,8 @@ export interface ElectionLayout {
 }
 
 /** Places the members clockwise on an ellipse, so that three members form a triangle. */
-export function electionLayout(count: number, frame: Size): ElectionLayout {
-  const rows = Math.ceil(count / 2);
+export function electionLayout(memberCount: number, frame: Size): ElectionLayout {
+  const rows = Math.ceil(memberCount / 2);
   const heightUnits = rows * card.height + (rows - 1) * spacing.between + 2 * spacing.edge;
   const fitting = Math.min(
     (widthShareMax * frame.width) / (2 * card.width),
@@ -33,12 +33,12 @@ export function electionLayout(count: number, frame: Size): ElectionLayout {
     x: Math.min(frame.width - size.width - 2 * spacing.edge * font, 1.9 * size.width),
     y: Math.min(height - size.height - 2 * spacing.edge * font, (rows - 1) * 2.2 * size.height),
   };
-  const boxes = Array.from({ length: count }, (_, index) => {
+  const boxes = Array.from({ length: memberCount }, (_, index) => {
     // The top row has one member if the count is odd, and two if it is even.
-    const isEven = count % 2 === 0;
-    const side = Math.sin((2 * Math.PI * (index + (isEven ? 0.5 : 0))) / count);
-    const row = Math.min(index, count - index - (isEven ? 1 : 0));
-    const narrowest = count <= 4 ? 1 : Math.min(1, (size.width + spacing.between * font) / spread.x);
+    const isEven = memberCount % 2 === 0;
+    const side = Math.sin((2 * Math.PI * (index + (isEven ? 0.5 : 0))) / memberCount);
+    const row = Math.min(index, memberCount - index - (isEven ? 1 : 0));
+    const narrowest = memberCount <= 4 ? 1 : Math.min(1, (size.width + spacing.between * font) / spread.x);
     const column = Math.sign(side) * Math.max(narrowest, Math.abs(side));
     const y = rows === 1 ? 0 : row / (rows - 1) - 0.5;
     return {

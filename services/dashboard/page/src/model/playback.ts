@@ -90,19 +90,19 @@ export class Playback {
 
   /** Returns the messages after `fromT` up to `toT`, counted by link and kind. */
   flows(fromT: number, toT: number): PlaybackFlow[] {
-    const counts = new Map<
+    const flowsByKey = new Map<
       string,
       { from: string; to: string; kind: string; messages: number; bytes: number }
     >();
     for (const { kind, bytes, ...ends } of this.messages(fromT, toT)) {
       const [from, to] = [this.endOf(ends.from), this.endOf(ends.to)];
       const key = `${from}|${to}|${kind}`;
-      const count = counts.get(key) ?? { from, to, kind, messages: 0, bytes: 0 };
-      count.messages += 1;
-      count.bytes += bytes;
-      counts.set(key, count);
+      const flow = flowsByKey.get(key) ?? { from, to, kind, messages: 0, bytes: 0 };
+      flow.messages += 1;
+      flow.bytes += bytes;
+      flowsByKey.set(key, flow);
     }
-    return [...counts.values()];
+    return [...flowsByKey.values()];
   }
 
   messages(fromT: number, toT: number): MessageRecord[] {

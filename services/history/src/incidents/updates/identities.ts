@@ -73,8 +73,8 @@ function match(
       }
     };
     // If an incident was split, the part that contains its first failure keeps the ID.
-    for (const count of [1, forever]) {
-      const byMark = Multimap.of(unmatched, ({ marks }) => marks.slice(0, count));
+    for (const markCount of [1, forever]) {
+      const byMark = Multimap.of(unmatched, ({ marks }) => marks.slice(0, markCount));
       matchBy(({ marks }) => marks.flatMap((mark) => byMark.list(mark)));
     }
     matchBy(({ incident }) =>

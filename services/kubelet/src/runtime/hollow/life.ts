@@ -54,14 +54,14 @@ export function readyMsOf(annotations: Annotations, container: string): number {
 export function lifecycleOf(annotations: Annotations, container: string, attempt: number): HollowLifecycle {
   const setting = (key: string) => hollowSetting(annotations, key, container);
   const duration = (key: string) => periodMs(setting(key) ?? '');
-  const count = (key: string) => {
+  const readInteger = (key: string) => {
     const text = setting(key);
     return text !== undefined && /^\d{1,6}$/.test(text) ? Number(text) : undefined;
   };
-  const failures = count('failures');
+  const failures = readInteger('failures');
   const failing = failures !== undefined && attempt < failures;
   const exitCode =
-    failures === undefined ? (count('exit-code') ?? 0) : failing ? (count('exit-code') ?? 1) : 0;
+    failures === undefined ? (readInteger('exit-code') ?? 0) : failing ? (readInteger('exit-code') ?? 1) : 0;
   const isOomKilled = setting('oom-killed') === 'true' && (failures === undefined || failing);
   return {
     // A run that is meant to fail needs a finite duration.

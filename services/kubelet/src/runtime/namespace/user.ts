@@ -100,19 +100,19 @@ export function assertIdsExist({ uid, groups }: Identity, sandbox: PodSandbox): 
   if (hasSingleId()) return; // A nested user namespace maps any id to the single one.
   const hasUserNamespace = firstHostIdOf(sandbox) !== undefined;
   const requiredIds = [
-    { kind: 'user', id: uid, count: hasUserNamespace ? idsPerPod : userIdCount(), file: '/etc/subuid' },
+    { kind: 'user', id: uid, idCount: hasUserNamespace ? idsPerPod : userIdCount(), file: '/etc/subuid' },
     {
       kind: 'group',
       id: Math.max(...groups),
-      count: hasUserNamespace ? idsPerPod : groupIdCount(),
+      idCount: hasUserNamespace ? idsPerPod : groupIdCount(),
       file: '/etc/subgid',
     },
   ];
-  for (const { kind, id, count, file } of requiredIds) {
-    if (id < count) continue;
+  for (const { kind, id, idCount, file } of requiredIds) {
+    if (id < idCount) continue;
     const why = hasUserNamespace
-      ? `a pod with hostUsers: false has the ids 0 to ${count - 1}`
-      : `this cluster has the ids 0 to ${count - 1}; give the user who runs kubelab a range of at least ${id} ids in ${file}, and start it again`;
+      ? `a pod with hostUsers: false has the ids 0 to ${idCount - 1}`
+      : `this cluster has the ids 0 to ${idCount - 1}; give the user who runs kubelab a range of at least ${id} ids in ${file}, and start it again`;
     throw new RuntimeError(`the container cannot have the ${kind} ${id}: ${why}`, {
       reason: 'CreateContainerError',
     });

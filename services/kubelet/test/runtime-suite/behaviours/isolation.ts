@@ -177,9 +177,9 @@ export const isolation: readonly Behaviour[] = [
         ...neverRestart,
         containers: [script('echo $$$$; ls /proc | grep -c "^[0-9]"')],
       });
-      const [pid, count] = (await pod.output()).split('\n');
+      const [pid, processCount] = (await pod.output()).split('\n');
       assert.equal(pid, '1');
-      assert.ok(Number(count) <= 4, `${count} processes`);
+      assert.ok(Number(processCount) <= 4, `${processCount} processes`);
     },
   },
   {

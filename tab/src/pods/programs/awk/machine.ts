@@ -48,10 +48,10 @@ export class Machine {
         this.#evaluate(statement.expression);
         return undefined;
       case 'print':
-        this.#write(memory.count(this.#join(statement.args, 'OFS') + memory.setting('ORS')));
+        this.#write(memory.trackSize(this.#join(statement.args, 'OFS') + memory.setting('ORS')));
         return undefined;
       case 'printf':
-        this.#write(memory.count(this.#evaluateText({ kind: 'call', name: 'sprintf', args: statement.args })));
+        this.#write(memory.trackSize(this.#evaluateText({ kind: 'call', name: 'sprintf', args: statement.args })));
         return undefined;
       case 'if':
         return this.run(this.holds(statement.condition) ? statement.body : statement.otherwise);
@@ -170,7 +170,7 @@ export class Machine {
     if (target.kind !== 'variable')
       throw new ProgramError('the second argument of split() must be an array', 2);
     const items = splitText(
-      this.memory.count(text),
+      this.memory.trackSize(text),
       separator === undefined ? this.memory.setting('FS') : this.#regexText(separator),
       { isRegex: separator?.kind === 'regex' },
     );

@@ -28,20 +28,20 @@ export class Memory {
     if (this.isArray(name)) throw new ProgramError(`${name} is an array`, 2);
     return {
       get: () => this.#variables.get(name),
-      set: (value) => this.#variables.set(name, this.count(value)),
+      set: (value) => this.#variables.set(name, this.trackSize(value)),
     };
   }
 
   /** Reading an element creates it, as in every awk. */
   element(name: string, key: string): Reference {
     const array = this.array(name);
-    if (!array.has(key)) array.set(this.count(key), undefined);
-    return { get: () => array.get(key), set: (value) => array.set(key, this.count(value)) };
+    if (!array.has(key)) array.set(this.trackSize(key), undefined);
+    return { get: () => array.get(key), set: (value) => array.set(key, this.trackSize(value)) };
   }
 
   field(position: Value): Reference {
     const index = fieldIndex(position);
-    if (index === 0) return { get: () => this.#record, set: (value) => this.setRecord(this.count(value)) };
+    if (index === 0) return { get: () => this.#record, set: (value) => this.setRecord(this.trackSize(value)) };
     return {
       get: () => (index > this.#fields.length ? '' : this.#fields[index - 1]),
       set: (value) => {
@@ -80,7 +80,7 @@ export class Memory {
   }
 
   /** Counts a value towards the limit on all text that a run stores and prints. */
-  count<T extends Value>(value: T): T {
+  trackSize<T extends Value>(value: T): T {
     this.#storedLength += typeof value === 'number' ? 1 : toText(value).length;
     if (this.#storedLength <= storedLengthMax) return value;
     throw new ProgramError(`a program may store and print at most ${storedLengthMax} characters`, 2);
@@ -95,7 +95,7 @@ export class Memory {
     const separator = this.setting('OFS');
     const [first = '', ...otherFields] = this.#fields.map(toText);
     this.#record = inputValue(
-      this.count(otherFields.reduce((joinedText, text) => checkLength(joinedText + separator + text), first)),
+      this.trackSize(otherFields.reduce((joinedText, text) => checkLength(joinedText + separator + text), first)),
     );
   }
 }

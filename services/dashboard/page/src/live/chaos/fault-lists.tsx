@@ -126,14 +126,14 @@ function Details({ record }: { readonly record: FaultRecord }) {
   if (report === undefined)
     return <p class="fault-details muted">{error ?? 'No report: the verdict was off during this fault.'}</p>;
   const ms = (value: number | null) => (value === null ? '–' : durationText(value));
-  const count = (value: number | null) => (value === null ? '–' : String(value));
+  const formatCount = (value: number | null) => (value === null ? '–' : String(value));
   const facts: readonly (readonly [string, string])[] = [
     ['Without a leader', ms(report.leaderlessMs)],
-    ['Lost writes', count(report.lostWrites)],
-    ['Ambiguous writes', count(report.ambiguousWrites)],
+    ['Lost writes', formatCount(report.lostWrites)],
+    ['Ambiguous writes', formatCount(report.ambiguousWrites)],
     ['Watch gap', ms(report.watchResumeGapMs)],
     ['Rescheduled after', ms(report.rescheduleMs)],
-    ['Failed requests', count(report.failedRequests)],
+    ['Failed requests', formatCount(report.failedRequests)],
     ['Longest outage', ms(report.longestSilenceMs)],
   ];
   return (

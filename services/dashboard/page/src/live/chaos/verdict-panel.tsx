@@ -63,8 +63,8 @@ function Lines({ report }: { readonly report: VerdictReport }) {
   const waiting = controllers.waitingFor.slice(0, 3).join(', ');
   const { outageMs, lastFailure, skipped } = services;
   const failure = outageMs === undefined ? lastFailure : `no response for ${durationText(outageMs)}`;
-  const counts = `${countText(services.requests)} requests, ${countText(services.failed)} failed`;
-  const responses = failure === undefined ? counts : `${counts}: ${failure}`;
+  const countsText = `${countText(services.requests)} requests, ${countText(services.failed)} failed`;
+  const responses = failure === undefined ? countsText : `${countsText}: ${failure}`;
   return (
     <ul class="verdict-lines">
       <Line

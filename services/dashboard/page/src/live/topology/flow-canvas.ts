@@ -160,12 +160,12 @@ export class FlowCanvas {
       const line = this.#line(key);
       if (line === undefined || !this.#linkKeys.has(key) || this.#hidden.has(group)) continue;
       const back = !key.startsWith(`${from}|`);
-      const count = Math.min(messages, sparksPerFlow, sparksMax - this.#sparks.length);
+      const sparkCount = Math.min(messages, sparksPerFlow, sparksMax - this.#sparks.length);
       const flightMs = Math.max(flightMsMin, line.track.length / pixelsPerMs);
-      const messagesPerSpark = messages / Math.max(1, count);
+      const messagesPerSpark = messages / Math.max(1, sparkCount);
       const size = messagesPerSpark <= 1 ? 0 : messagesPerSpark <= 4 ? 1 : 2;
-      for (let spark = 0; spark < count; spark += 1) {
-        const startMs = nowMs + ((spark + 0.5) / count) * spreadMs;
+      for (let spark = 0; spark < sparkCount; spark += 1) {
+        const startMs = nowMs + ((spark + 0.5) / sparkCount) * spreadMs;
         this.#sparks.push({ back, startMs, flightMs, size, group, ...line });
       }
     }

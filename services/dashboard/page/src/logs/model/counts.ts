@@ -1,12 +1,12 @@
 import type { LogResponse } from '@kubelab/history/logs';
 
 /** The number of log lines per time bucket, which the Logs view draws as a bar chart. */
-export type Counts = NonNullable<LogResponse['histogram']>;
+export type LogHistogram = NonNullable<LogResponse['histogram']>;
 
 export const targetBucketCount = 90;
 const bucketsMax = 2 * targetBucketCount;
 
-export function endOf({ fromMs, bucketMs, counts }: Counts): number {
+export function endOf({ fromMs, bucketMs, counts }: LogHistogram): number {
   return fromMs + bucketMs * counts.length;
 }
 
@@ -14,7 +14,7 @@ export function endOf({ fromMs, bucketMs, counts }: Counts): number {
  * Returns a histogram that also counts the given line timestamps. Appends buckets as needed, and doubles the
  * bucket width when there would be more than `bucketsMax`.
  */
-export function withTimes(histogram: Counts, timesMs: readonly number[]): Counts {
+export function withTimes(histogram: LogHistogram, timesMs: readonly number[]): LogHistogram {
   const { fromMs } = histogram;
   let { bucketMs } = histogram;
   let counts = [...histogram.counts];
@@ -35,7 +35,7 @@ export function withTimes(histogram: Counts, timesMs: readonly number[]): Counts
 }
 
 /** Returns the period that covers two buckets and all between them. */
-export function periodOf({ fromMs, bucketMs }: Counts, ends: readonly [number, number]) {
+export function periodOf({ fromMs, bucketMs }: LogHistogram, ends: readonly [number, number]) {
   return {
     sinceMs: Math.floor(fromMs + bucketMs * Math.min(...ends)),
     untilMs: Math.ceil(fromMs + bucketMs * (Math.max(...ends) + 1)),

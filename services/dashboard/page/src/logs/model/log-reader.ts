@@ -1,6 +1,6 @@
 import type { LogFilter, LogQuery, LogResponse } from '@kubelab/history/logs';
 import { linesMax } from '../../objects/model/log-lines.js';
-import { targetBucketCount, type Counts, withTimes } from './counts.js';
+import { targetBucketCount, type LogHistogram, withTimes } from './counts.js';
 import { LogRows } from './rows.js';
 
 const pageLines = 1_000;
@@ -18,7 +18,7 @@ export class LogReader {
   #countedUntilMs = 0;
   /** Undefined until the first response. */
   log: LogRows | undefined;
-  histogram: Counts | undefined;
+  histogram: LogHistogram | undefined;
 
   constructor(queryLogs: (query: LogQuery) => Promise<LogResponse>, filter: LogFilter) {
     this.#queryLogs = (query) => queryLogs({ ...filter, ...query });
@@ -32,7 +32,7 @@ export class LogReader {
   }
 
   /** Loads the histogram. This scans the whole time range, so call it only once, after `readFirst`. */
-  async count(nowMs: number): Promise<void> {
+  async readHistogram(nowMs: number): Promise<void> {
     const { sinceMs, untilMs = nowMs } = this.#filter;
     const countSince = async (fromMs: number) => {
       const period = { sinceMs: Math.max(0, Math.floor(Math.min(fromMs, untilMs - targetBucketCount))), untilMs };

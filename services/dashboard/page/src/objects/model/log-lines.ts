@@ -24,7 +24,7 @@ export class LogLines {
   readonly #showTimes: boolean;
   #lines: LogLine[] = [];
   #rest = '';
-  #count = 0;
+  #totalCount = 0;
   #latestTimestamp = { time: '', lines: 0 };
   /** The number of lines with the latest timestamp that the new stream will repeat. */
   #repeated = 0;
@@ -40,12 +40,12 @@ export class LogLines {
     if (lines === 0) return { tailLines };
     // All lines were written at the same time, and there may have been more than requested. Limit the next
     // request too, so that no older ones appear.
-    return lines === this.#count && lines >= tailLines ? { sinceTime, tailLines } : { sinceTime };
+    return lines === this.#totalCount && lines >= tailLines ? { sinceTime, tailLines } : { sinceTime };
   }
 
   /** The number of dropped lines. */
   get dropped(): number {
-    return this.#count - this.#lines.length;
+    return this.#totalCount - this.#lines.length;
   }
 
   lines(): readonly LogLine[] {
@@ -96,9 +96,9 @@ export class LogLines {
     const time = line.slice(0, textOffset(line)).trimEnd();
     if (this.#isRepeated(time)) return;
     this.#latestTimestamp = { time, lines: time === this.#latestTimestamp.time ? this.#latestTimestamp.lines + 1 : 1 };
-    this.#count += 1;
+    this.#totalCount += 1;
     to.push({
-      number: this.#count,
+      number: this.#totalCount,
       text: stripAnsiCodes(this.#showTimes ? line : line.slice(textOffset(line))),
     });
   }

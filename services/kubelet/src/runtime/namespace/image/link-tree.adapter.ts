@@ -24,10 +24,10 @@ export async function linkTree(
   { from, to }: { readonly from: string; readonly to: string },
 ): Promise<void> {
   try {
-    let count = 0;
+    let linkedCount = 0;
     for (const _ of linkEntries(Buffer.from(from), Buffer.from(to))) {
-      count += 1;
-      if (count % entriesPerTurn === 0) await nextTurn();
+      linkedCount += 1;
+      if (linkedCount % entriesPerTurn === 0) await nextTurn();
     }
   } catch (error) {
     if (!(error instanceof Error && 'code' in error)) throw error;

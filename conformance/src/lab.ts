@@ -52,7 +52,7 @@ export class Lab {
   }
 
   /** Runs the registered clean-up functions in reverse order. */
-  async end(): Promise<void> {
+  async tearDown(): Promise<void> {
     for (const undo of this.#cleanUps.reverse()) await undo().catch(() => undefined);
   }
 

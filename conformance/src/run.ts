@@ -94,6 +94,6 @@ async function runOne(
       : { area, title, state: 'fails', note, tookMs };
   } finally {
     stop.abort();
-    await Promise.allSettled([limit, lab.end()]);
+    await Promise.allSettled([limit, lab.tearDown()]);
   }
 }

@@ -93,9 +93,9 @@ t.test(
       'the container output has no JSON or warnings',
     );
     await takeSteps(t, afterComposeUp, onlyDocker);
-    const end = up.output().stdout.split('\n').slice(-30).join('\n');
-    const [link = ''] = /http:\S+login\?token=\S+/.exec(end) ?? [];
-    t.ok(link, 'the link is among the last lines', { end });
+    const lastLines = up.output().stdout.split('\n').slice(-30).join('\n');
+    const [link = ''] = /http:\S+login\?token=\S+/.exec(lastLines) ?? [];
+    t.ok(link, 'the link is among the last lines', { end: lastLines });
     const signedIn = await fetch(link, { redirect: 'manual' });
     t.match(signedIn.headers.get('set-cookie'), /HttpOnly/i, 'the link sets a session cookie');
     cleanUps.push(await mockDockerHub(cluster));
@@ -182,11 +182,11 @@ t.test('the state is the same after all containers have exited and started', asy
     ['down', 'up', '--detach'],
     ['stop', 'start'],
   ] as const;
-  for (const [end, ...begin] of restartCommands.slice(0, isBrief ? 1 : 2)) {
-    await cluster.compose(end);
+  for (const [stopCommand, ...begin] of restartCommands.slice(0, isBrief ? 1 : 2)) {
+    await cluster.compose(stopCommand);
     await cluster.compose(...(begin as [string]));
     await cluster.untilReady();
-    t.strictSame(await namesOf(cluster.kubectl, 'configmaps'), configMapsBefore, `after ${end}`);
+    t.strictSame(await namesOf(cluster.kubectl, 'configmaps'), configMapsBefore, `after ${stopCommand}`);
     await untilEchoRuns(cluster);
     const responds = async () => (await curl('http://127.0.0.1:30080/')).code === 200;
     await until('the NodePort answers', responds, { timeoutMs: waitTimeoutMs });
@@ -196,7 +196,7 @@ t.test('the state is the same after all containers have exited and started', asy
     const after = await lastIncident();
     t.equal(
       after,
-      end === 'down' ? incident : 'the whole cluster stopped unexpectedly',
+      stopCommand === 'down' ? incident : 'the whole cluster stopped unexpectedly',
       `stop is an incident, and down is none (the last incident: ${after})`,
     );
   }

@@ -19,7 +19,7 @@ export interface GuideShell {
   close(): Promise<void>;
 }
 
-const endMark = 'the command has ended with ';
+const exitCodeMarker = 'the command has ended with ';
 
 export function guideShell(program: string, args: readonly string[], options: SpawnOptions): GuideShell {
   const shell = spawn(program, args, { ...options, stdio: ['pipe', 'pipe', 'inherit'] });
@@ -27,11 +27,11 @@ export function guideShell(program: string, args: readonly string[], options: Sp
   const lines = createInterface({ input: shell.stdout })[Symbol.asyncIterator]();
   return {
     type: async (command) => {
-      shell.stdin.write(`{ ${command}\n} </dev/null 2>&1\necho "\n${endMark}$?"\n`);
+      shell.stdin.write(`{ ${command}\n} </dev/null 2>&1\necho "\n${exitCodeMarker}$?"\n`);
       const output: string[] = [];
       for (let line = await lines.next(); line.done !== true; line = await lines.next()) {
-        if (line.value.startsWith(endMark))
-          return { output: output.join('\n'), code: Number(line.value.slice(endMark.length)) };
+        if (line.value.startsWith(exitCodeMarker))
+          return { output: output.join('\n'), code: Number(line.value.slice(exitCodeMarker.length)) };
         output.push(line.value);
       }
       throw new Error(`the shell has ended during '${command}':\n${output.join('\n')}`);

@@ -34,12 +34,12 @@ export async function runLab(t: Test, cluster: TestCluster, name: string): Promi
   for (const { report } of events.at(-1)?.faults ?? [])
     for (const line of report?.text ?? []) t.comment(line);
   t.equal(code, 0, stderr);
-  const end = events.at(-1);
-  t.equal(end?.done, true, 'the lab reports that it is done');
-  t.equal(end?.failed, 0);
-  t.equal(end?.passed, new Set(events.flatMap(({ step }) => step ?? [])).size, 'every step passed');
-  t.not(end?.verdict?.state, 'violated');
-  const faults = end?.faults ?? [];
+  const finalEvent = events.at(-1);
+  t.equal(finalEvent?.done, true, 'the lab reports that it is done');
+  t.equal(finalEvent?.failed, 0);
+  t.equal(finalEvent?.passed, new Set(events.flatMap(({ step }) => step ?? [])).size, 'every step passed');
+  t.not(finalEvent?.verdict?.state, 'violated');
+  const faults = finalEvent?.faults ?? [];
   t.ok(faults.length > 0, 'the lab injected a fault');
   for (const { text, report } of faults) t.ok(report !== undefined, `${text} has its report`);
 }

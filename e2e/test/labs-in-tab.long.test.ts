@@ -82,8 +82,8 @@ function customScenario(...steps: readonly string[]): string {
   return 'kubelab scenario run own.yaml';
 }
 
-for (const end of ['an interruption', 'a crash of chaos-0'])
-  t.test(`a temporary RBAC grant is minimal, and everything is undone after ${end}`, options, async (t) => {
+for (const abortCause of ['an interruption', 'a crash of chaos-0'])
+  t.test(`a temporary RBAC grant is minimal, and everything is undone after ${abortCause}`, options, async (t) => {
     const scenario = await startCommand(
       customScenario(
         applyPriorityClass('name: lab-own, finalizers: [example.com/stay]'),
@@ -106,7 +106,7 @@ for (const end of ['an interruption', 'a crash of chaos-0'])
       'patch clusterroles/kubelab:scenario-loan',
     ])
       t.notOk(await isAllowed(request), request);
-    if (end === 'an interruption') await simulation.apply({ type: 'cancel', of: scenario.id });
+    if (abortCause === 'an interruption') await simulation.apply({ type: 'cancel', of: scenario.id });
     else await mustSucceed('kubelab kill chaos-0');
     await pass(simulation, 12_000);
     await expectNoTemporaryGrant(t, runCommand);

@@ -56,15 +56,15 @@ t.test(
     // V8 accepts cached code only if its version tag matches, and the tag depends on V8's flags.
     const tag = "process.on('exit', () => console.log(require('node:v8').cachedDataVersionTag()));";
     writeFileSync(join(folder, 'tag.cjs'), tag);
-    const tagAtEnd = (...args: readonly string[]) =>
+    const cacheTagAtExit = (...args: readonly string[]) =>
       spawnSync(process.execPath, ['--require', './tag.cjs', ...args], { cwd: folder, encoding: 'utf8' })
         .stdout;
     const common = ['--name', 'x', '--listen', '127.0.0.1:1', '--log-level', 'silent'];
     const tls = ['ca-file', 'cert-file', 'key-file'].flatMap((flag) => [`--${flag}`, '/nowhere']);
     const program = ['dist/endpoint.mjs', ...common, ...tls, '--forward', '127.0.0.1:2=127.0.0.1:3'];
-    const withoutFlags = tagAtEnd('--eval', '');
+    const withoutFlags = cacheTagAtExit('--eval', '');
     t.match(withoutFlags, /^\d+\n$/);
-    t.equal(tagAtEnd('--max-semi-space-size=1', ...program), withoutFlags);
+    t.equal(cacheTagAtExit('--max-semi-space-size=1', ...program), withoutFlags);
     t.ok(readdirSync(join(folder, 'dist/endpoint')).some((name) => name.endsWith('.cache')));
   },
 );

@@ -108,14 +108,14 @@ function sendInput(socket: WebSocket, stdio: Stdio, { stdin: hasStdin, tty }: St
     stdin.pause();
     socket.send(framed(channels.stdin, bytes), (error) => error || stdin.resume());
   };
-  const end = () => socket.send(Uint8Array.of(closeChannel, channels.stdin));
+  const sendEof = () => socket.send(Uint8Array.of(closeChannel, channels.stdin));
   setRaw(true);
   resize();
   stdout.on('resize', resize);
-  stdin.on('data', forwardInput).on('end', end);
+  stdin.on('data', forwardInput).on('end', sendEof);
   return () => {
     stdout.off('resize', resize);
-    stdin.off('data', forwardInput).off('end', end).pause();
+    stdin.off('data', forwardInput).off('end', sendEof).pause();
     setRaw(false);
   };
 }

@@ -125,9 +125,9 @@ export function objectPrinter(
  */
 function jsonOutput(value: object): string {
   const text = goJson(value, '    ');
-  const end = ',\n    "kind": "List",\n    "metadata": {}\n}';
-  if (!text.endsWith(end)) return text;
-  const items = text.slice(text.indexOf('"items"'), -end.length);
+  const listSuffix = ',\n    "kind": "List",\n    "metadata": {}\n}';
+  if (!text.endsWith(listSuffix)) return text;
+  const items = text.slice(text.indexOf('"items"'), -listSuffix.length);
   return `{\n    "kind": "List",\n    "apiVersion": "v1",\n    "metadata": {},\n    ${items}\n}`;
 }
 

@@ -84,9 +84,9 @@ const trailerBytes = 5;
 function readIfWhole(path) {
   try {
     const file = readFileSync(path);
-    const end = file.length - trailerBytes;
-    const code = file.subarray(0, end);
-    return file.readUInt32LE(end) === checksumOf(code) ? { code, provisional: file.at(-1) === 1 } : undefined;
+    const codeEnd = file.length - trailerBytes;
+    const code = file.subarray(0, codeEnd);
+    return file.readUInt32LE(codeEnd) === checksumOf(code) ? { code, provisional: file.at(-1) === 1 } : undefined;
   } catch {
     return undefined; // The cache file is missing, empty, or owned by another user.
   }

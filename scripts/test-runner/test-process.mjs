@@ -77,10 +77,10 @@ export async function runGroup(files, options, onResult) {
   const args = [largeYoungHeap, 'scripts/test-runner/group-main.mjs', String(limitSeconds), ...files];
   const child = startNode(args, { ...options, fileCount: files.length }, (text) => {
     output += text;
-    for (let end = endOfFile.exec(output); end !== null; end = endOfFile.exec(output)) {
+    for (let marker = endOfFile.exec(output); marker !== null; marker = endOfFile.exec(output)) {
       child.restartTimeout();
-      finishFile({ output: output.slice(0, end.index), ...JSON.parse(end[1] ?? '') });
-      output = output.slice(end.index + end[0].length);
+      finishFile({ output: output.slice(0, marker.index), ...JSON.parse(marker[1] ?? '') });
+      output = output.slice(marker.index + marker[0].length);
     }
     // If a file prints too much, the end of its output is the more useful part.
     if (output.length > outputCharactersMax) output = output.slice(-outputCharactersMax / 2);

@@ -125,12 +125,12 @@ t.test('a paused or partitioned node is detected after 30 to 55 s', async (t) =>
     ['paused', () => simulation.pause('node-2'), () => simulation.resume('node-2')],
     ['cut off', () => cut(true), () => cut(false)],
   ];
-  for (const [what, begin, end] of faults) {
+  for (const [what, begin, healFault] of faults) {
     begin();
     const seconds = await scene.secondsUntil('node-2 is lost', async () => (await scene.lost()).length > 0);
     t.ok(seconds >= 30 && seconds <= 55, `${what}: after ${seconds} s`);
     t.strictSame(await scene.lost(), ['node-2']);
-    end();
+    healFault();
     await scene.calm();
   }
 });

@@ -88,8 +88,8 @@ export async function fill(
       if (!stream.send(batchOf(firstLine, startMs))) throw new Error('history-0 has ended the stream');
       await stream.writable();
     }
-    const end: KubeletMessage = { type: 'end', id: 'all' };
-    stream.send({ head: end, payload: noBytes });
+    const endMessage: KubeletMessage = { type: 'end', id: 'all' };
+    stream.send({ head: endMessage, payload: noBytes });
     // Waits for history-0's reply to the end message.
     await stream[Symbol.asyncIterator]().next();
   } finally {

@@ -53,7 +53,7 @@ export class SteadyWorkload {
     process.kill(pid, 'SIGKILL');
   }
 
-  async end(): Promise<void> {
+  async remove(): Promise<void> {
     await this.#client.for(podKind).delete(logger);
     await this.#client.for(deploymentKind).delete(web);
   }

@@ -73,7 +73,7 @@ async function measureCluster({ root, seconds }: Options, report: SteadyReport):
     const work = new SteadyWorkload(await cluster.connect(), processes);
     await work.begin();
     const phases = await runRounds({ work, sample, show }, seconds * 1000);
-    await work.end();
+    await work.remove();
     await sleep(idleMs);
     const idle = await show('after five idle minutes', [await sample()]);
     report.summary({ fresh, ...phases, idle }, machine(root));

@@ -92,7 +92,7 @@ function addProcesses(byHand: Command, host: CommandHost, getDataDirectory: () =
       .argument('<name...>')
       .addHelpText('after', byHandExamples(`${action} scheduler-0`))
       .action(async (names: string[]) =>
-        (await import('../actions/by-hand/end.js')).end(host, getDataDirectory(), action, names),
+        (await import('../actions/by-hand/end.js')).killOrStop(host, getDataDirectory(), action, names),
       );
 }
 

@@ -55,7 +55,7 @@ export class Mirror {
     if (this.#watched.has(key)) return;
     const objects = new Map<string, KubeObject>();
     this.#watched.set(key, objects);
-    const onEnd = () => {
+    const forgetResource = () => {
       this.#watched.delete(key);
       this.#needsDiscovery = true;
     };
@@ -63,10 +63,10 @@ export class Mirror {
     // Listing a custom resource fails if its CRD was deleted, is still loading, or has a failing conversion
     // webhook. The next refresh retries.
     const list = await this.#api.must<KubeObject & { items: KubeObject[] }>({ path }, [404, 429, 500, 503]);
-    if (list === undefined) return onEnd();
+    if (list === undefined) return forgetResource();
     const { apiVersion, kind } = resource;
     for (const item of list.items) this.#apply(objects, 'ADDED', { ...item, apiVersion, kind });
-    this.#follow(objects, path, list.metadata.resourceVersion).then(onEnd, onEnd);
+    this.#follow(objects, path, list.metadata.resourceVersion).then(forgetResource, forgetResource);
   }
 
   async #follow(objects: Map<string, KubeObject>, path: string, resourceVersion?: string): Promise<void> {

@@ -30,19 +30,19 @@ const errors: Readonly<Record<string, Outcome>> = {
 
 class Connection {
   readonly socket: Socket;
-  end: Outcome | undefined;
+  closeReason: Outcome | undefined;
   replies = 0;
 
   constructor(host: string) {
     this.socket = connect({ host, port, noDelay: true });
     this.socket.on('data', () => (this.replies += 1));
-    this.socket.on('end', () => (this.end ??= 'closed'));
-    this.socket.on('error', ({ code = '' }: NodeJS.ErrnoException) => (this.end ??= errors[code] ?? 'reset'));
+    this.socket.on('end', () => (this.closeReason ??= 'closed'));
+    this.socket.on('error', ({ code = '' }: NodeJS.ErrnoException) => (this.closeReason ??= errors[code] ?? 'reset'));
     this.socket.write('x');
   }
 
   get state(): Outcome {
-    return this.end ?? (this.replies > 0 ? 'works' : 'hangs');
+    return this.closeReason ?? (this.replies > 0 ? 'works' : 'hangs');
   }
 }
 
@@ -83,7 +83,7 @@ async function client(hosts: string[]): Promise<void> {
   );
   for (const { busy, idle } of paths) {
     idle.socket.setKeepAlive(true, 1_000);
-    setInterval(() => busy.end ?? busy.socket.write('x'), 500);
+    setInterval(() => busy.closeReason ?? busy.socket.write('x'), 500);
   }
   print('ready');
   await once(input, 'line');
@@ -96,7 +96,7 @@ async function client(hosts: string[]): Promise<void> {
     return {
       fresh: fresh.state === 'hangs' ? waiting : fresh.state,
       busy: busy.state,
-      idle: idle.end ?? 'open',
+      idle: idle.closeReason ?? 'open',
     };
   };
   print(await Promise.all(paths.map(observe)));

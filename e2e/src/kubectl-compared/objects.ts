@@ -142,10 +142,10 @@ export const staticObjects = [
   ...['2', '500m', '1500m', '1'].map((size, index) => widget(`w${index * 4}`, { size, n: [3, -10, -2, 20][index] })),
 ];
 
-const loggingContainer = (name: string, end: string) =>
-  `{ name: ${name}, image: busybox, args: [-c, "echo ${name} 1; echo ${name} 2; ${end}"], env: [{ name: WHO, value: ${name} }] }`;
-const loggingPodSpec = (end: string) =>
-  `spec: { restartPolicy: Never, terminationGracePeriodSeconds: 0, containers: [${loggingContainer('app', end)}, ${loggingContainer('side', end)}] }`;
+const loggingContainer = (name: string, lastCommand: string) =>
+  `{ name: ${name}, image: busybox, args: [-c, "echo ${name} 1; echo ${name} 2; ${lastCommand}"], env: [{ name: WHO, value: ${name} }] }`;
+const loggingPodSpec = (lastCommand: string) =>
+  `spec: { restartPolicy: Never, terminationGracePeriodSeconds: 0, containers: [${loggingContainer('app', lastCommand)}, ${loggingContainer('side', lastCommand)}] }`;
 
 /** The pods of the cluster that has a kubelet. */
 export const runningObjects = [

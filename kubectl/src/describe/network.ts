@@ -119,14 +119,14 @@ export function describeNetworkPolicy({ metadata, spec }: NetworkPolicy): Lines 
 }
 
 function ruleLines({ ports = [], from, to }: PolicyRule, direction: 'ingress' | 'egress'): Lines {
-  const [title, end] = direction === 'ingress' ? ['From', 'source'] : ['To', 'destination'];
+  const [title, peerRole] = direction === 'ingress' ? ['From', 'source'] : ['To', 'destination'];
   const peers = from ?? to ?? [];
   return [
     ports.length === 0 && 'To Port: <any> (traffic allowed to all ports)',
     ports.map(({ port = '<any>', endPort, protocol }) =>
       endPort ? `To Port Range: ${port}-${endPort}/${protocol}` : `To Port: ${port}/${protocol}`,
     ),
-    peers.length === 0 && `${title}: <any> (traffic not restricted by ${end})`,
+    peers.length === 0 && `${title}: <any> (traffic not restricted by ${peerRole})`,
     peers.map(({ namespaceSelector, podSelector, ipBlock }) =>
       section(title, [
         namespaceSelector && `NamespaceSelector: ${selectorText(namespaceSelector)}`,

@@ -167,14 +167,14 @@ t.test('a key that is not a string is refused', async (t) => {
 t.test('a body of 600 kB is parsed quickly', async (t) => {
   const podYaml =
     '- kind: Pod\n  metadata: {name: a, labels: {a: b}}\n  spec:\n    containers:\n      - name: "c"\n';
-  for (const [what, unit, end] of [
+  for (const [what, unit, suffix] of [
     ['objects', podYaml, ''],
     ['items', '- a\n', ''],
     ['flow style', '- {a: 1}\n', ''],
     ['empty lines before the document', '\n', '---\na: 1'],
     ['empty lines of Windows', ' \r\n', '---\na: 1'],
   ] as const) {
-    const text = unit.repeat(600_000 / unit.length) + end;
+    const text = unit.repeat(600_000 / unit.length) + suffix;
     const cpuBefore = process.cpuUsage();
     parseYaml(text);
     const { user, system } = process.cpuUsage(cpuBefore);

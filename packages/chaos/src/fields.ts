@@ -122,7 +122,7 @@ export class FieldReader {
   }
 
   /** Reads one end of a link: a target or `*`. */
-  end(field: string): string {
+  readLinkEndpoint(field: string): string {
     const value = this.take(field);
     return value === '*' ? '*' : requireTarget(value, this.path(field), ", or '*' for every component");
   }

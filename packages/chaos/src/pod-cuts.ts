@@ -14,7 +14,7 @@ export interface PodCut {
   /** The pods that are cut off. In a partition, they are the smaller side. */
   readonly targets: ReadonlySet<string>;
   /** Whether the fault blocks a connection that `client` has opened to `server`. */
-  blocks(ends: { readonly client: string; readonly server: string }): boolean;
+  blocks(connection: { readonly client: string; readonly server: string }): boolean;
 }
 
 interface LabelledPod extends FaultPod {

@@ -14,11 +14,11 @@ t.test('a process watch reports an exit only while nothing listens at its addres
     tls,
   });
   t.equal(clientProcess.address.host, '127.0.0.1');
-  let ends = 0;
-  const watch = clientProcess.watch({ address, to: 'server', ended: () => ends++ });
+  let exitCount = 0;
+  const watch = clientProcess.watch({ address, to: 'server', ended: () => exitCount++ });
   const stateLater = async () => {
     await pass(10_000);
-    return { ends, hasResponded: watch.hasResponded, hasEnded: await finish(watch.confirmExited()) };
+    return { ends: exitCount, hasResponded: watch.hasResponded, hasEnded: await finish(watch.confirmExited()) };
   };
   t.strictSame(await stateLater(), { ends: 1, hasResponded: false, hasEnded: true });
   await listen();

@@ -52,7 +52,7 @@ export interface RunningComponent {
   /**
    * Kills everything else that a machine failure would kill, such as a kubelet's pods. Called after stop().
    */
-  endMachine?(): Promise<void>;
+  killPods?(): Promise<void>;
   /** Freezes or resumes a kubelet's pods, when its whole node is paused. */
   pauseMachine?(isPaused: boolean): Promise<void>;
 }

@@ -116,7 +116,7 @@ async function stop(options: SelfControlOptions, wholeNode: boolean): Promise<vo
         'invalidArgument',
         `to continue, send { action: ${isPaused ? 'resume' : 'start'} }`,
       );
-    if (withPods) await (action === 'stop' ? component?.endMachine?.() : component?.pauseMachine?.(true));
+    if (withPods) await (action === 'stop' ? component?.killPods?.() : component?.pauseMachine?.(true));
     isPaused = action === 'pause';
   };
   await serveOnHoldPort(options, {
@@ -258,7 +258,7 @@ async function stopComponent(options: SelfControlOptions, wholeNode = false): Pr
   onStopped();
   try {
     await component?.stop();
-    if (wholeNode) await component?.endMachine?.();
+    if (wholeNode) await component?.killPods?.();
   } catch (error) {
     context.telemetry.log.error({ error }, 'the component could not stop all its work');
   }

@@ -23,7 +23,7 @@ await runComponent({
       role: () => 'standing',
       ready: () => true,
       stop: () => server.close(0),
-      endMachine: () => withoutDiskFaults(world).disk.writeFileAtomic(file, 'the machine ended'),
+      killPods: () => withoutDiskFaults(world).disk.writeFileAtomic(file, 'the machine ended'),
     };
   },
 });

@@ -1,7 +1,7 @@
 import { shortKey } from '@kubelab/telemetry/connections';
 import type { ObservedFlow, ObservedPod } from './sockets.js';
 
-export interface FlowEnd {
+export interface FlowEndpoint {
   readonly kind: 'pod' | 'service' | 'address';
   /** `NAMESPACE/NAME`, or the address. */
   readonly key: string;
@@ -10,8 +10,8 @@ export interface FlowEnd {
 /** The open TCP connections from one client to one port of a server. Bytes are from the client's view. */
 export interface PodFlow {
   readonly id: string;
-  readonly client: FlowEnd;
-  readonly server: FlowEnd;
+  readonly client: FlowEndpoint;
+  readonly server: FlowEndpoint;
   readonly port: number;
   readonly connections: number;
   readonly stalled: number;
@@ -33,12 +33,12 @@ export function podFlows(pods: readonly ObservedPod[]): PodFlow[] {
   return [...byId.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
 }
 
-export function flowEndText({ kind, key }: FlowEnd): string {
+export function flowEndText({ kind, key }: FlowEndpoint): string {
   return `${kind === 'service' ? 'service/' : ''}${shortKey(key)}`;
 }
 
-export function involves({ client, server }: PodFlow, end: FlowEnd): boolean {
-  return [client, server].some(({ kind, key }) => kind === end.kind && key === end.key);
+export function involves({ client, server }: PodFlow, endpoint: FlowEndpoint): boolean {
+  return [client, server].some(({ kind, key }) => kind === endpoint.kind && key === endpoint.key);
 }
 
 /** `2 connections, 300 B/s sent, 80 B/s received` */
@@ -61,9 +61,9 @@ export function flowText(flow: PodFlow, formatBytes: (bytes: number) => string):
 function flowOf({ pod, timeMs, periodMs }: ObservedPod, flow: ObservedFlow): PodFlow {
   const { port, connections, stalled, stalledSinceMs = timeMs, sentBytes, receivedBytes, retransmits } = flow;
   const isClient = flow.direction === 'out';
-  const podEnd: FlowEnd = { kind: 'pod', key: pod };
-  const client = isClient ? podEnd : peerOf(flow);
-  const server = isClient ? peerOf(flow) : podEnd;
+  const podEndpoint: FlowEndpoint = { kind: 'pod', key: pod };
+  const client = isClient ? podEndpoint : peerOf(flow);
+  const server = isClient ? peerOf(flow) : podEndpoint;
   const perSecond = (bytes: number) => (periodMs === 0 ? 0 : Math.ceil((bytes * 1_000) / periodMs));
   return {
     id: `${flowEndText(client)} > ${flowEndText(server)}:${port}`,
@@ -79,7 +79,7 @@ function flowOf({ pod, timeMs, periodMs }: ObservedPod, flow: ObservedFlow): Pod
   };
 }
 
-function peerOf({ peerPod, peerService, peerAddress }: ObservedFlow): FlowEnd {
+function peerOf({ peerPod, peerService, peerAddress }: ObservedFlow): FlowEndpoint {
   if (peerPod !== undefined) return { kind: 'pod', key: peerPod };
   return peerService === undefined
     ? { kind: 'address', key: peerAddress }

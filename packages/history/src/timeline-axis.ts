@@ -260,15 +260,15 @@ function bars(rows: readonly TimelineRow[], scale: TimeScale, links: TimelineLin
  */
 function background(incident: Incident, scale: TimeScale): Markup {
   const { startMs, recoveredMs, state, effect, repairedMs } = incident;
-  const end = recoveredMs === undefined ? Number(state === 'ongoing') : scale.positionOf(recoveredMs);
+  const recoveryPosition = recoveredMs === undefined ? Number(state === 'ongoing') : scale.positionOf(recoveredMs);
   const outage = {
     class: 'story-outage',
     style:
       effect === undefined
-        ? rangeStyle(scale.positionOf(startMs), Math.max(scale.positionOf(startMs), end))
+        ? rangeStyle(scale.positionOf(startMs), Math.max(scale.positionOf(startMs), recoveryPosition))
         : intervalStyle({ fromMs: startMs, toMs: repairedMs }, scale),
   };
-  const recovery = { class: classes('story-flag', { 'is-late': end > 0.5 }), style: `left:${percent(end)}` };
+  const recovery = { class: classes('story-flag', { 'is-late': recoveryPosition > 0.5 }), style: `left:${percent(recoveryPosition)}` };
   return element(
     'div',
     { class: 'story-scale' },

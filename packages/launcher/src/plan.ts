@@ -135,15 +135,15 @@ export class Plan {
   }
 
   when(value: Variable, condition: Condition, then: () => void, otherwise?: () => void): void {
-    const [yes, no, end] = [{ stepIndex: 0 }, { stepIndex: 0 }, { stepIndex: 0 }];
+    const [yes, no, endLabel] = [{ stepIndex: 0 }, { stepIndex: 0 }, { stepIndex: 0 }];
     const next = signs[condition].map((holds) => (holds ? yes : no));
     this.#appendStep(operations.add, [value, 0], value, next);
     yes.stepIndex = this.#steps.length;
     then();
-    if (otherwise !== undefined) this.#goTo(end);
+    if (otherwise !== undefined) this.#goTo(endLabel);
     no.stepIndex = this.#steps.length;
     otherwise?.();
-    end.stepIndex = this.#steps.length;
+    endLabel.stepIndex = this.#steps.length;
   }
 
   whenEqual(left: Variable, right: number | Variable, then: () => void, otherwise?: () => void): void {
@@ -153,9 +153,9 @@ export class Plan {
 
   /** Runs the steps of `body` once. `leave` skips the rest of them. */
   block(body: (leave: () => void) => void): void {
-    const end = { stepIndex: 0 };
-    body(() => this.#goTo(end));
-    end.stepIndex = this.#steps.length;
+    const endLabel = { stepIndex: 0 };
+    body(() => this.#goTo(endLabel));
+    endLabel.stepIndex = this.#steps.length;
   }
 
   /** Repeats the steps of `body` until they reach `leave`. */

@@ -9,9 +9,9 @@ export function prefixEnd(prefix: Key): Key {
     const byte = prefix[index] ?? 0xff;
     if (byte === 0xff) continue;
     // Copy explicitly: slice() of a Buffer would share its memory and change the prefix.
-    const end = new Uint8Array(prefix.subarray(0, index + 1));
-    end[index] = byte + 1;
-    return end;
+    const endKey = new Uint8Array(prefix.subarray(0, index + 1));
+    endKey[index] = byte + 1;
+    return endKey;
   }
   return new Uint8Array([0]);
 }

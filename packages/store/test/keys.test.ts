@@ -5,15 +5,15 @@ t.test(
   'prefixEnd() returns the first key after all keys with the prefix, and does not modify its input',
   async (t) => {
     // Each case is a prefix and its expected range end, in hex.
-    const ends = [
+    const cases = [
       ['612f', '6130'],
       ['61ff', '62'],
       ['ffff', '00'],
       ['', '00'],
     ] as const;
-    for (const [hex, end] of ends)
+    for (const [hex, expectedEnd] of cases)
       for (const prefix of [Buffer.from(hex, 'hex'), new Uint8Array(Buffer.from(hex, 'hex'))]) {
-        t.equal(Buffer.from(prefixEnd(prefix)).toString('hex'), end);
+        t.equal(Buffer.from(prefixEnd(prefix)).toString('hex'), expectedEnd);
         t.equal(Buffer.from(prefix).toString('hex'), hex);
       }
   },

@@ -43,13 +43,13 @@ export class SavedMessages {
     const { kind } = record;
     if (electionKinds.has(kind)) this.#addElection(record);
     else if (kind.startsWith('Heartbeat')) {
-      this.#endRepeats();
+      this.#flushRepeats();
       this.#heartbeats.add(record);
     } else if (!kind.startsWith('debug.')) this.#recentMessages.add(truncateMessage(record));
   }
 
   connectionLost(): void {
-    this.#endRepeats();
+    this.#flushRepeats();
     for (const record of [...this.#recentMessages.all(), ...this.#heartbeats.all()]) this.#save('lastMessages', record);
   }
 
@@ -57,13 +57,13 @@ export class SavedMessages {
     const previous = this.#repeats.get(record.kind);
     const isRepeat =
       previous?.record.key === record.key && record.timeMs - previous.record.timeMs < repeatWindowMs;
-    if (previous !== undefined && !isRepeat) this.#endRepeats();
+    if (previous !== undefined && !isRepeat) this.#flushRepeats();
     const count = isRepeat ? previous.count + 1 : 1;
     this.#repeats.set(record.kind, { record, count });
     if (count <= repeatsMax) this.#save('elections', record);
   }
 
-  #endRepeats(): void {
+  #flushRepeats(): void {
     if (this.#repeats.size === 0) return;
     for (const { record, count } of this.#repeats.values()) {
       if (count > repeatsMax) this.#save('elections', record);

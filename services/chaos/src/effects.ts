@@ -71,12 +71,12 @@ function resolverOf(cluster: ClusterView): Resolver {
  */
 function requireSelectors(fault: TrafficFault): void {
   if (!('from' in fault)) return;
-  for (const end of ['from', 'to'] as const) {
+  for (const side of ['from', 'to'] as const) {
     try {
-      parseLabelSelector(fault[end].selector ?? '');
+      parseLabelSelector(fault[side].selector ?? '');
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      throw new FaultError(`fault.${end}`, error.message);
+      throw new FaultError(`fault.${side}`, error.message);
     }
   }
 }

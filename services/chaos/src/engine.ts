@@ -250,14 +250,14 @@ export class ChaosEngine {
     if (record?.state !== 'active' || record.fault.durationMs === undefined) return;
     const { clock, timers } = this.#dependencies.world;
     const leftMs = Math.max(0, record.injectedAtMs + record.fault.durationMs - clock.nowMs());
-    const end = () => {
+    const onExpiry = () => {
       this.#timers.delete(id);
       this.heal(id).catch((error: unknown) =>
         this.#dependencies.log.error({ id, error }, 'cannot be healed'),
       );
     };
     this.#timers.get(id)?.cancel();
-    this.#timers.set(id, timers.setTimeout(end, leftMs));
+    this.#timers.set(id, timers.setTimeout(onExpiry, leftMs));
   }
 
   /* ------------------------------------------------------------ healing */

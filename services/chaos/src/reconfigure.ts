@@ -9,8 +9,8 @@ import type { FaultEntry } from './state-file.js';
 export function reconfigured(entry: FaultEntry, componentNames: readonly string[]): FaultEntry | undefined {
   const { record, effects, ending } = entry;
   if (isTrafficFault(record.fault) && !ending) {
-    const ends = effects.find((effect) => effect.kind === 'traffic')?.ends;
-    const current = trafficEffects(record.fault, componentNames, ends);
+    const trafficEndpoints = effects.find((effect) => effect.kind === 'traffic')?.ends;
+    const current = trafficEffects(record.fault, componentNames, trafficEndpoints);
     const targets = current.map(({ at }) => at);
     if (targets.join() === record.targets.join()) return undefined;
     return { ...entry, effects: current, record: { ...record, targets } };

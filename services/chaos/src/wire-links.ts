@@ -17,11 +17,11 @@ function isClientOf(client: string, server: string): boolean {
 /** Explains why a link fault cannot be set between two components, and suggests an alternative. */
 export function whyNotLinked(from: string, to: string): string {
   const pair = `${from} and ${to}`;
-  for (const end of [from, to]) {
-    if (isObserver(end))
-      return `the links of ${end} cannot have faults, because ${end} is needed to heal faults`;
-    if (kindOf(end) === 'endpoint')
-      return `${end} forwards raw HTTPS traffic, which link faults do not affect: kill, pause or stop ${end}, or the apiserver behind it`;
+  for (const component of [from, to]) {
+    if (isObserver(component))
+      return `the links of ${component} cannot have faults, because ${component} is needed to heal faults`;
+    if (kindOf(component) === 'endpoint')
+      return `${component} forwards raw HTTPS traffic, which link faults do not affect: kill, pause or stop ${component}, or the apiserver behind it`;
   }
   const kinds = [kindOf(from), kindOf(to)];
   if (kinds.every((kind) => kind === 'kube-proxy' || kind === 'kubelet' || kind === 'load-balancer'))

@@ -153,9 +153,9 @@ t.test('the watch of a removed apiserver is checked for gaps up to its last even
   for (const version of [1, 2, 3]) ledger.wrote(event(version));
   ledger.event('complete', event(1));
   ledger.event('skipping', event(2));
-  ledger.end('complete');
+  ledger.removeWatch('complete');
   t.equal(ledger.counts().gaps, 0);
-  ledger.end('skipping');
+  ledger.removeWatch('skipping');
   t.match(ledger.counts(), { gaps: 1, example: /^skipping skipped/ });
 });
 

@@ -92,7 +92,7 @@ t.test('a report contains the measurements between injection and recovery', (t) 
   raft.add(2_000, viewsWithLeader('b', 2), 3);
   watches.begin('watch of apiserver-0', 1_080);
   watches.begin('watch of apiserver-0', 1_300);
-  watches.end('watch of apiserver-0', 1_580);
+  watches.endGap('watch of apiserver-0', 1_580);
   readiness.set(
     500,
     new Map([

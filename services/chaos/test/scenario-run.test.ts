@@ -38,19 +38,19 @@ function report(state: VerdictState): VerdictReport {
 
 /**
  * Runs a scenario that expects a certain verdict (the result of the consistency checks), and returns its last
- * event. The fake verdict's state is `during` while it runs and `atEnd` after it was stopped.
+ * event. The fake verdict's state is `during` while it runs and `finalState` after it was stopped.
  */
-async function outcome(expected: string, during: VerdictState, atEnd: VerdictState) {
+async function outcome(expected: string, during: VerdictState, finalState: VerdictState) {
   const { events } = await runScenario(
     `title: a test\nsteps:\n  - expect: verdict ${expected}\n`,
     during,
-    atEnd,
+    finalState,
   );
   return events.at(-1);
 }
 
 /** Runs a scenario. Calls proceed() ten seconds after a step begins to wait for the user. */
-async function runScenario(scenarioYaml: string, during: VerdictState, atEnd: VerdictState, stepwise = false) {
+async function runScenario(scenarioYaml: string, during: VerdictState, finalState: VerdictState, stepwise = false) {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('chaos-0');
   let running = false;
@@ -63,7 +63,7 @@ async function runScenario(scenarioYaml: string, during: VerdictState, atEnd: Ve
       running = true;
       return report(during);
     },
-    stop: async () => report(atEnd),
+    stop: async () => report(finalState),
   };
   const client = new Client({ request: unused, stream: unused, close: async () => undefined });
   const events: ScenarioEvent[] = [];

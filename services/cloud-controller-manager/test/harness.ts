@@ -13,11 +13,11 @@ export class CloudCluster extends SimulatedCluster {
   #done: Promise<void> = Promise.resolve();
 
   /** Starts a cluster that is stopped at the end of the test. The controllers start with `startControllers`. */
-  static async start(t: { teardown(end: () => Promise<void>): unknown }): Promise<CloudCluster> {
+  static async start(t: { teardown(cleanUp: () => Promise<void>): unknown }): Promise<CloudCluster> {
     const simulated = await simulateApiserver();
     const cluster = new CloudCluster(simulated);
     t.teardown(async () => {
-      await cluster.end();
+      await cluster.stopControllers();
       await cluster.act(() => simulated.apiserver.stop());
     });
     await cluster.until('the apiserver is ready', () => simulated.apiserver.ready());
@@ -39,7 +39,7 @@ export class CloudCluster extends SimulatedCluster {
   }
 
   /** Stops the controllers, as if their process had been killed. */
-  async end(): Promise<void> {
+  async stopControllers(): Promise<void> {
     this.#stopping.abort();
     await this.act(() => this.#done);
   }

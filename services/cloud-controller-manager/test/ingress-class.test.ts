@@ -77,7 +77,7 @@ t.test('a deleted kubelab IngressClass is recreated only when the controller res
   await cluster.delete(ingressClassKind, 'kubelab');
   await cluster.advance(60_000);
   t.equal(await isDefault(cluster), undefined);
-  await cluster.end();
+  await cluster.stopControllers();
   startIngressController(cluster);
   await cluster.until('the class exists again', async () => (await isDefault(cluster)) !== undefined);
   t.strictSame(cluster.errors, []);

@@ -46,7 +46,7 @@ t.test('an existing Ingress Service gets the configured NodePorts as soon as the
     return service?.spec?.ports?.map(({ nodePort = 0 }) => nodePort).join();
   };
   await cluster.until('the Service has no NodePorts', async () => (await nodePorts()) === '0,0,0,0');
-  await cluster.end();
+  await cluster.stopControllers();
   await cluster.balancer('other', { type: 'NodePort', ports: [{ port: 80, nodePort: 31_443 }] });
   startIngressController(cluster, { http: 31_080, https: 31_443 });
   await cluster.until('there is an event', async () => (await cluster.events('NodePortTaken')).length > 0);

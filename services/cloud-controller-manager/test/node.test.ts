@@ -68,7 +68,7 @@ t.test("a Node is deleted only if it was removed from the provider's list and is
     return nodes.filter(({ spec }) => spec?.providerID !== undefined).length === 2;
   });
   for (const name of ['node-1', 'by-hand']) await markUnreachable(cluster, name);
-  await cluster.end();
+  await cluster.stopControllers();
   cluster.startControllers(machineProvider({ loadBalancers, nodes: ['node-1'] }));
   await cluster.advance(60_000);
   t.strictSame(await listNodeNames(), ['by-hand', 'node-1', 'node-2'], 'node-2 is still ready');

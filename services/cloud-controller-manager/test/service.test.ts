@@ -44,7 +44,7 @@ t.test(
     cluster.startControllers(machineProvider({ loadBalancers: { range: '127.160.0.0/30' } }));
     for (const name of ['a', 'b']) await cluster.balancer(name);
     const originalAddresses = [await cluster.published('a'), await cluster.published('b')];
-    await cluster.end();
+    await cluster.stopControllers();
     await cluster.patch(serviceKind, 'a', { spec: { type: 'ClusterIP' } });
     await cluster.balancer('c');
     const { resourceVersion } = (await cluster.get(serviceKind, 'b')).metadata;
@@ -166,7 +166,7 @@ t.test('after a change of the range, Services get new addresses', async (t) => {
   cluster.startControllers(machineProvider({ loadBalancers: { range } }));
   await cluster.balancer('a');
   await cluster.published('a');
-  await cluster.end();
+  await cluster.stopControllers();
   cluster.startControllers(machineProvider({ loadBalancers: { range: '127.161.0.0/16' } }));
   await cluster.until('a has moved', async () => (await cluster.addressOf('a')) === '127.161.0.1');
   t.strictSame(cluster.errors, []);

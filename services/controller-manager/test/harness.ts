@@ -57,7 +57,7 @@ export class TestCluster extends SimulatedCluster {
 
   /** Starts a cluster that is stopped at the end of the test. */
   static async start(
-    t: { teardown(end: () => Promise<void>): unknown },
+    t: { teardown(cleanUp: () => Promise<void>): unknown },
     setup: ClusterSetup,
   ): Promise<TestCluster> {
     const simulated = await simulateApiserver(setup.seed, setup.serviceCidr, setup.kubernetesVersion);

@@ -69,9 +69,9 @@ t.test('the Completed Event is sent once, even if the status write is retried', 
     controllers: ['job'],
     script: () => exits(),
     refuse: ({ method, path, body }) => {
-      const isEnd =
+      const isCompletionWrite =
         method === 'PUT' && path.endsWith('/status') && /"Complete"/.test(new TextDecoder().decode(body));
-      if (!isEnd || refused === 2) return undefined;
+      if (!isCompletionWrite || refused === 2) return undefined;
       refused += 1;
       return 'not now';
     },

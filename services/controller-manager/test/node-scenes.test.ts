@@ -188,7 +188,7 @@ t.test('a kubelet is watched as long as one of its nodes has its address', async
   const ports = () => [...state.open.keys()];
   for (const [name, port] of Object.entries({ a: 1, b: 1, c: 2, d: 0, e: 65_536 })) look(name, port);
   look('f', 9, 'Hostname');
-  for (const end of state.open.values()) end();
+  for (const simulateExit of state.open.values()) simulateExit();
   t.strictSame([...state.reported], ['a', 'b']);
   silence.forget('a');
   look('b', 1);

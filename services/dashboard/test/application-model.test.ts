@@ -217,14 +217,14 @@ t.test('a connection is drawn through its visible hops, and a failed attempt sto
       return `${[...new Set(stations)].join(' ')}${isFailed ? ' failed' : ''}`;
     });
   };
-  const ends = ['default/app0-0 failed', 'default/app0-2'];
+  const expectedEnds = ['default/app0-0 failed', 'default/app0-2'];
   t.strictSame(
     stopsDrawn(application),
-    ends.map((end) => `visitors load-balancer-0 kube-proxy-2 ${end}`),
+    expectedEnds.map((end) => `visitors load-balancer-0 kube-proxy-2 ${end}`),
   );
   t.strictSame(
     stopsDrawn(['pods', 'services']),
-    ends.map((end) => `visitors service ${end}`),
+    expectedEnds.map((end) => `visitors service ${end}`),
   );
 });
 

@@ -282,7 +282,7 @@ t.test('log chunks are reassembled into a bounded list of lines without ANSI cod
   ]);
   t.equal(log.dropped, 1);
   log.push('09:04 rest');
-  log.end();
+  log.endStream();
   t.equal(log.lines().at(-1)?.text, 'rest');
   log.push(`09:05 ${'x'.repeat(20_000)}`);
   t.equal(log.lines().length, 3, 'a very long line is split');

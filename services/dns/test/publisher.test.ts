@@ -72,12 +72,12 @@ function response(code: number, value: object) {
 const simulation = createSimulation({ seed: 1 });
 const advance = (ms: number) => simulation.run({ untilMs: simulation.nowMs + ms });
 
-/** Starts two servers. `ends` maps the name of a server to a function that reports its exit to its peer. */
+/** Starts two servers. `exitCallbacks` maps the name of a server to a function that reports its exit to its peer. */
 async function startBoth(api = new FakeApi()) {
-  const ends = new Map<string, () => void>();
+  const exitCallbacks = new Map<string, () => void>();
   const silent = new Set<string>();
   const watch: WatchProcess = ({ to, ended = () => {} }) => {
-    ends.set(to, ended);
+    exitCallbacks.set(to, ended);
     return {
       endedAtMs: 0,
       hasResponded: true,
@@ -112,7 +112,7 @@ async function startBoth(api = new FakeApi()) {
     startPublisher('dns-1', { 'dns-0': { host: 'dns-0', port: 1 } }),
   ] as const;
   await advance(10);
-  return { api, servers, ends, silent, peersOfDns0 };
+  return { api, servers, exitCallbacks, silent, peersOfDns0 };
 }
 
 t.test('DNS servers create their Service and add themselves to it', async (t) => {
@@ -124,9 +124,9 @@ t.test('DNS servers create their Service and add themselves to it', async (t) =>
 });
 
 t.test('a running server that is wrongly reported as exited ends up ready again', async (t) => {
-  const { api, ends } = await startBoth();
+  const { api, exitCallbacks } = await startBoth();
   const originalSlice = api.slicesByName.get('kube-dns-dns-1');
-  ends.get('dns-0')?.();
+  exitCallbacks.get('dns-0')?.();
   await advance(0);
   // The exit report was false: dns-0 still runs, and marks itself ready again when its informer shows the
   // change.
@@ -159,7 +159,7 @@ t.test('an unresponsive server is removed, but is not removed again after it add
 });
 
 t.test('a removed peer is taken out of the endpoints, and a new peer is watched', async (t) => {
-  const { api, servers, ends, peersOfDns0 } = await startBoth();
+  const { api, servers, exitCallbacks, peersOfDns0 } = await startBoth();
   const slice = api.slicesByName.get('kube-dns-dns-1');
   await servers[1].stop();
   if (slice !== undefined) api.write(slice);
@@ -167,7 +167,7 @@ t.test('a removed peer is taken out of the endpoints, and a new peer is watched'
   peersOfDns0.set({ 'dns-2': { host: 'dns-2', port: 1 } });
   await advance(10);
   t.strictSame(api.ready(), ['dns-0']);
-  t.ok(ends.has('dns-2'));
+  t.ok(exitCallbacks.has('dns-2'));
 });
 
 t.test('publishing continues after one attempt to create the Service fails', async (t) => {

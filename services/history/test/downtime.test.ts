@@ -51,22 +51,22 @@ await t.test('history-0 determines when it went down, and what else stopped mean
   t.ok(Math.abs((incidents[0]?.startMs ?? 0) - fromMs) <= 500);
 });
 
-for (const end of ['a kill of everything', 'a restart of Docker', 'down'])
-  await t.test(`${end} is ${end === 'down' ? 'no' : 'one'} incident`, async (t) => {
+for (const stopCause of ['a kill of everything', 'a restart of Docker', 'down'])
+  await t.test(`${stopCause} is ${stopCause === 'down' ? 'no' : 'one'} incident`, async (t) => {
     const { simulation, compose, run, pass, start: startComponent, history, restart, queryHistory } = await setUp();
-    if (end === 'a kill of everything') simulation.crash('history-0');
+    if (stopCause === 'a kill of everything') simulation.crash('history-0');
     else await run(history.running.stop());
     for (const name of componentNames) simulation.crash(name);
     // `kubelab down` removes the containers, so history-0 restarts with a new container ID.
-    if (end === 'down') compose.container = 'second';
+    if (stopCause === 'down') compose.container = 'second';
     await pass(30);
     for (const name of componentNames) await startComponent(name);
     const incidents = await restart();
     t.strictSame(
       incidents.map(({ title }) => title),
-      end === 'down' ? [] : ['the whole cluster stopped unexpectedly'],
+      stopCause === 'down' ? [] : ['the whole cluster stopped unexpectedly'],
     );
-    if (end === 'a restart of Docker') {
+    if (stopCause === 'a restart of Docker') {
       const { steps } = await run(queryHistory<Incident>('incident', { id: 1 }));
       t.match(
         steps[0]?.text,
@@ -77,7 +77,7 @@ for (const end of ['a kill of everything', 'a restart of Docker', 'down'])
     const { api } = await run(queryHistory<Availability>('availability'));
     t.strictSame(
       api.noWrites.map(({ fromMs, toMs = 0 }) => Math.round((toMs - fromMs) / 2_000) * 2),
-      end === 'down' ? [] : [30],
+      stopCause === 'down' ? [] : [30],
     );
   });
 

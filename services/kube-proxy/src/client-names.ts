@@ -58,17 +58,17 @@ export class ClientNames {
     onSearch: (search: Promise<unknown>) => void,
   ): HopClient | Promise<HopClient> => {
     const { world, loadBalancerIps, podsAreProcesses } = this.#options;
-    const ends = { client: parseSocket(hopStart.source), service: parseSocket(hopStart.destination) };
-    const source = ends.client.address;
+    const socketPair = { client: parseSocket(hopStart.source), service: parseSocket(hopStart.destination) };
+    const source = socketPair.client.address;
     if (loadBalancerIps.includes(source)) return { isRelayed: true };
-    if (![ends.service.address, '127.0.0.1', '::1'].includes(source)) return this.#identifyByAddress(source, hopStart);
+    if (![socketPair.service.address, '127.0.0.1', '::1'].includes(source)) return this.#identifyByAddress(source, hopStart);
     // Searches are rate-limited, so connections that enter the cluster from outside are skipped.
     const isExternalEntry =
-      ends.service.address === '127.0.0.1' || hopStart.service.startsWith(`${systemServices.ingress}:`);
+      socketPair.service.address === '127.0.0.1' || hopStart.service.startsWith(`${systemServices.ingress}:`);
     const maySearch = isWatched && hopStart.protocol === 'TCP' && !isExternalEntry;
     if (!maySearch || this.#searches >= searchesMax) return {};
     if (world.clock.monotonicMs() < this.#nextSearchMs || !podsAreProcesses()) return {};
-    const search = this.#processAddress(ends);
+    const search = this.#processAddress(socketPair);
     onSearch(search);
     return search.then((address) => this.#identifyByAddress(address, hopStart));
   };
@@ -95,14 +95,14 @@ export class ClientNames {
     this.#podWatch = undefined;
   }
 
-  async #processAddress(ends: {
+  async #processAddress(socketPair: {
     client: SocketAddress;
     service: SocketAddress;
   }): Promise<string | undefined> {
     const { world } = this.#options;
     const startMs = world.clock.monotonicMs();
     this.#searches += 1;
-    const address = await this.#socketOwners.podAddressAsync({ protocol: 'TCP', ...ends });
+    const address = await this.#socketOwners.podAddressAsync({ protocol: 'TCP', ...socketPair });
     this.#searches -= 1;
     const cooldownMs = (world.clock.monotonicMs() - startMs) / searchShare;
     this.#nextSearchMs = Math.max(this.#nextSearchMs, startMs - searchBurstMs) + cooldownMs;

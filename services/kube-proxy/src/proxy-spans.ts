@@ -50,7 +50,7 @@ export class ProxySpans {
     this.#changedServices.clear();
     const endpoints = this.#endpointChanges.splice(0);
     const applied = apply();
-    const end = () => {
+    const endSpans = () => {
       for (const span of spans) span.end();
       for (const { change, trace } of endpoints) {
         const { subject, service, pod, isAdded } = change;
@@ -63,8 +63,8 @@ export class ProxySpans {
         });
       }
     };
-    if (applied === undefined) end();
-    else void applied.finally(end);
+    if (applied === undefined) endSpans();
+    else void applied.finally(endSpans);
   }
 
   /**

@@ -191,7 +191,7 @@ t.test(
     await once(server.listen(0, hosts.pod), 'listening');
     const port = listeningPort(server);
     const dependencies = dependenciesOf('kube-proxy');
-    const ends = {
+    const socketPair = {
       protocol: 'TCP' as const,
       client: { address: '', port: 0 },
       service: { address: hosts.proxy, port },
@@ -202,7 +202,7 @@ t.test(
       role: 'kube-proxy',
       identify: ({ source }, _isWatched, searching) => {
         const [address = '', clientPort] = source.split(':');
-        ends.client = { address, port: Number(clientPort) };
+        socketPair.client = { address, port: Number(clientPort) };
         searching(new Promise(() => undefined));
         return {};
       },
@@ -221,7 +221,7 @@ t.test(
     const [socket] = await once(server, 'connection');
     t.equal(String(await once(socket, 'data')), 'hi');
     const owners = new SocketOwners(world.clock);
-    t.strictSame([await owners.podAddressAsync(ends), owners.podAddress(ends)], ['10.1.2.3', '10.1.2.3']);
+    t.strictSame([await owners.podAddressAsync(socketPair), owners.podAddress(socketPair)], ['10.1.2.3', '10.1.2.3']);
   },
 );
 

@@ -84,7 +84,7 @@ t.test(
       const observed: object[] = [];
       const expected: object[] = [];
       for (let step = 0; step < 15; step += 1) {
-        const ends = pick([
+        const podPair = pick([
           appToDb,
           { from: appToDb.to, to: appToDb.from },
           { ...appToDb, to: podRef('other') },
@@ -93,7 +93,7 @@ t.test(
         else
           list.push({
             id: `f${step}`,
-            fault: { ...pick(faultTemplates), ...ends, oneWay: pick([true, false]) },
+            fault: { ...pick(faultTemplates), ...podPair, oneWay: pick([true, false]) },
           });
         await faults.set(list);
         const tcp = linkToDb(faults, 'TCP');

@@ -36,7 +36,7 @@ t.test('when a kube-proxy exits, another on the machine immediately takes over i
     await proxy.settled();
     return {
       proxy,
-      end: () => {
+      stop: () => {
         proxy.stop();
         neighbours.close();
       },
@@ -44,13 +44,13 @@ t.test('when a kube-proxy exits, another on the machine immediately takes over i
   };
   let proxies = [await startProxy(), await startProxy(), await startProxy()];
   t.teardown(() => {
-    for (const { end } of proxies) end();
+    for (const { stop } of proxies) stop();
   });
   const boundCount = () => proxies.reduce((sum, { proxy }) => sum + proxy.bound().length, 0);
   t.equal(boundCount(), listeners.length);
   while (proxies.length > 1) {
     const [firstProxy, ...otherProxies] = proxies;
-    firstProxy?.end();
+    firstProxy?.stop();
     const startMs = world.clock.monotonicMs();
     proxies = otherProxies;
     while (boundCount() < listeners.length && world.clock.monotonicMs() - startMs < 5_000)

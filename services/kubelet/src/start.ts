@@ -231,10 +231,10 @@ function machineControl(
   world: World,
   config: KubeletConfig,
   { freezer }: NodeFaults,
-): Pick<RunningComponent, 'endMachine' | 'pauseMachine'> {
+): Pick<RunningComponent, 'killPods' | 'pauseMachine'> {
   const { dataDirectory, network, telemetry } = config;
   return {
-    endMachine: async () => {
+    killPods: async () => {
       const problem = await stopAllPods(world, { dataDirectory, network, keepsCuts: true });
       if (problem !== undefined) telemetry.log.warn({ dataDirectory }, problem);
     },
@@ -341,7 +341,7 @@ function createNodeShutdown(dependencies: {
     log,
     ...periods,
     listPods: () => pods.pods(),
-    end: (pod, graceMs) => pods.manager.shutDown(pod, graceMs),
+    terminate: (pod, graceMs) => pods.manager.shutDown(pod, graceMs),
     running: async (pod) =>
       (await runtime.ListContainers(pod.metadata.uid)).filter(({ state }) => state === 'CONTAINER_RUNNING')
         .length,

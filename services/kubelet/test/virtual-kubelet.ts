@@ -113,7 +113,7 @@ export function virtualKubelet(
     shutdownGracePeriodMs: 30_000,
     shutdownGracePeriodCriticalPodsMs: 10_000,
     listPods: () => pods.list(),
-    end: (pod, graceMs) => manager.shutDown(pod, graceMs),
+    terminate: (pod, graceMs) => manager.shutDown(pod, graceMs),
     running: async (pod) =>
       (await runtime.ListContainers(pod.metadata.uid)).filter(({ state }) => state === 'CONTAINER_RUNNING')
         .length,

@@ -60,11 +60,11 @@ export class FaultInjector {
     });
   }
 
-  endAfter(durationMs: number, end: () => void): void {
+  endAfter(durationMs: number, onEnd: () => void): void {
     const { simulation } = this.#dependencies;
     simulation.schedule(durationMs, () => {
       this.disturbedAtMs.push(simulation.nowMs);
-      end();
+      onEnd();
     });
   }
 

@@ -87,7 +87,7 @@ export class Processes implements InstanceDriver {
   async stop(name: string): Promise<void> {
     const managed = this.named(name);
     await managed?.stop(stopGraceMs);
-    if (managed !== undefined) await this.endPodsOf(managed);
+    if (managed !== undefined) await this.killPodsOf(managed);
   }
 
   /**
@@ -105,7 +105,7 @@ export class Processes implements InstanceDriver {
   }
 
   /** Kills a kubelet's pods, which keep running when it stops, as in Kubernetes. Ignores other components. */
-  async endPodsOf({ spec }: ManagedProcess, { keepsCuts = false } = {}): Promise<void> {
+  async killPodsOf({ spec }: ManagedProcess, { keepsCuts = false } = {}): Promise<void> {
     if (spec.kind !== 'kubelet') return;
     const dataDirectory = `${this.#cluster.dataDirectory}/${spec.name}`;
     const problem = await stopAllPods(this.#host.world, { dataDirectory, keepsCuts });

@@ -86,7 +86,7 @@ export async function startSupervisor(options: SupervisorOptions): Promise<Super
   const stopEverything = async () => {
     await reconfigurer.stop();
     await stopInOrder(context.world, processes.all);
-    await Promise.all(processes.all.map((managed) => processes.endPodsOf(managed)));
+    await Promise.all(processes.all.map((managed) => processes.killPodsOf(managed)));
     prober.close();
     await server.close(0);
     if (usesHostNetwork) await releaseRanges(context.world, cluster);
@@ -190,7 +190,7 @@ async function control(
   }
   // Stopping a whole node also kills its pods. Stopping only the kubelet does not.
   if (!wholeNode || (action !== 'kill' && action !== 'stop')) return;
-  for (const managed of targets) await dependencies.processes.endPodsOf(managed, { keepsCuts: true });
+  for (const managed of targets) await dependencies.processes.killPodsOf(managed, { keepsCuts: true });
 }
 
 /**

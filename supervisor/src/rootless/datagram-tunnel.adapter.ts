@@ -13,9 +13,9 @@ export function relayDatagrams(stream: Socket, udp: UdpSocket): void {
   stream.on('data', (data: Buffer) => {
     buffered = Buffer.concat([buffered, data]);
     while (buffered.length >= lengthBytes && buffered.length >= lengthBytes + buffered.readUInt16BE()) {
-      const end = lengthBytes + buffered.readUInt16BE();
-      udp.send(buffered.subarray(lengthBytes, end));
-      buffered = buffered.subarray(end);
+      const datagramEnd = lengthBytes + buffered.readUInt16BE();
+      udp.send(buffered.subarray(lengthBytes, datagramEnd));
+      buffered = buffered.subarray(datagramEnd);
     }
   });
   udp.on('message', (message) => {

@@ -79,14 +79,14 @@ export function parseAuthority(authority: string): Address | undefined {
 async function handleTryPort({ method, url = '' }: IncomingMessage, response: ServerResponse): Promise<void> {
   const [, protocol, authority = ''] = /^\/try-port\/(TCP|UDP)\/(127\..*)$/.exec(url) ?? [];
   const target = parseAuthority(authority);
-  const end = (status: number, text: string) =>
+  const respond = (status: number, text: string) =>
     void response.writeHead(status, { allow: 'CONNECT', connection: 'close' }).end(text);
   if (method !== 'GET' || target === undefined || !isIPv4(target.host))
-    return end(405, 'only CONNECT and GET /try-port are supported\n');
+    return respond(405, 'only CONNECT and GET /try-port are supported\n');
   try {
-    end(200, (await tryPort(target.host, target.port, protocol === 'UDP' ? 'UDP' : 'TCP')) ?? '');
+    respond(200, (await tryPort(target.host, target.port, protocol === 'UDP' ? 'UDP' : 'TCP')) ?? '');
   } catch (error) {
-    end(500, String(error));
+    respond(500, String(error));
   }
 }
 

@@ -25,11 +25,11 @@ const idsPerUser = 65_536;
  * `165536-231071`. Pure.
  */
 export function freeRange(...files: readonly string[]): string {
-  const ends = files
+  const rangeEnds = files
     .flatMap((file) => file.split('\n'))
     .map((line) => rangeLine.exec(line) ?? [])
     .map(([, , start = '0', count = '0']) => Number(start) + Number(count));
-  const start = Math.max(firstId, ...ends);
+  const start = Math.max(firstId, ...rangeEnds);
   return `${start}-${start + idsPerUser - 1}`;
 }
 

@@ -25,7 +25,7 @@ export function serveSupervisor(
     for (const { name } of targets
       .map(({ definition }) => definition)
       .filter(({ kind }) => kind === 'kubelet')) {
-      if (wholeNode && (action === 'kill' || action === 'stop')) pods.endMachine(name);
+      if (wholeNode && (action === 'kill' || action === 'stop')) pods.powerOffMachine(name);
       if (action === 'resume' || (wholeNode && action === 'pause'))
         pods.pauseMachine(name, action === 'pause');
     }

@@ -79,11 +79,11 @@ export class SimulatedPods {
       readFile: (path: string) => machine.disk.get(diskPath(path)),
     };
     const kubelet = await startKubeletOn(kubeletMachine, world, { ...config, containerRestartBackoffMs });
-    return { ...kubelet, endMachine: async () => this.endMachine(nodeName) };
+    return { ...kubelet, killPods: async () => this.powerOffMachine(nodeName) };
   }
 
   /** Kills the node's containers, as a power cut does. */
-  endMachine(nodeName: string): void {
+  powerOffMachine(nodeName: string): void {
     this.#machines.get(nodeName)?.powerOff();
     this.pauseMachine(nodeName, false);
   }

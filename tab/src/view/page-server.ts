@@ -10,7 +10,7 @@ import { type ActiveRun, type Exchange, reloadReason, serveRequest, serveSocket 
 import { startViewer } from './viewer.js';
 
 const progressEveryMs = 100;
-const endNotice = `A cluster in a tab runs for at most ${limits.runUsMax / 3_600e6} hours. Rewind it, or start over.`;
+const timeLimitNotice = `A cluster in a tab runs for at most ${limits.runUsMax / 3_600e6} hours. Rewind it, or start over.`;
 
 type DashboardMessage = Extract<ToWorker, { id: number }>;
 export type Post = (message: FromWorker) => void;
@@ -120,7 +120,7 @@ export class DashboardServer {
     this.#report(copy);
     const player = new Player({ clock: realClock, timers: realTimers }, run, {
       changed: (time, rate) => this.#post({ type: 'time', time, rate, moment: encodeMoment(run.moment()) }),
-      ended: () => this.#setPhase({ type: 'ready', notice: endNotice }),
+      ended: () => this.#setPhase({ type: 'ready', notice: timeLimitNotice }),
       failed: (error) => this.#fail(error),
     });
     const viewer = await startViewer(run.cluster, player.timersBetweenAdvances());

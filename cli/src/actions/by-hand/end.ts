@@ -9,7 +9,7 @@ import type { CommandHost } from '../../host/command-host.js';
  * Implements `kubelab by-hand kill` and `stop` for manually started components. `kill` sends SIGKILL. `stop`
  * sends SIGTERM, so that the component can shut down gracefully.
  */
-export async function end(
+export async function killOrStop(
   host: CommandHost,
   directory: string,
   action: 'kill' | 'stop',

@@ -37,8 +37,8 @@ export class IncidentUpdates {
       state === 'ongoing' || !isNewPhase
         ? []
         : [effect === undefined ? 'The cluster has recovered.' : effect.noticed];
-    const end = state === 'resolved' ? [`Resolved. './kubelab incidents ${id}' shows the report.`] : [];
-    const lines = [effect?.failure ?? title, ...outcome, ...remedies, ...end]
+    const resolutionLines = state === 'resolved' ? [`Resolved. './kubelab incidents ${id}' shows the report.`] : [];
+    const lines = [effect?.failure ?? title, ...outcome, ...remedies, ...resolutionLines]
       .map((text) => `Incident ${id}: ${printable(text)}`)
       .filter((line) => !this.#reported.has(deduplicationKey(line)));
     for (const line of lines) this.#reported.add(deduplicationKey(line));

@@ -116,7 +116,7 @@ export class RunningClusterDriver implements RestoreDriver {
     return Math.max(0, ...(await Promise.all(this.#members.map((name) => this.#revisionOf(name)))));
   }
 
-  async halt({ endsPods }: { readonly endsPods: boolean }): Promise<void> {
+  async halt({ killsPods }: { readonly killsPods: boolean }): Promise<void> {
     const members = this.#members;
     await this.#control(this.#hasContainers ? 'restart' : 'stop', members, {
       text: `restores ${this.#backup.name}`,
@@ -133,12 +133,12 @@ export class RunningClusterDriver implements RestoreDriver {
     const { isOfThisVersion, minors } = this.#backup;
     const restarted =
       isOfThisVersion && minors.saved === minors.after ? elected : [...apiservers, ...elected];
-    this.#awaited = [...apiservers, ...elected, ...(endsPods ? this.#nodes : [])];
+    this.#awaited = [...apiservers, ...elected, ...(killsPods ? this.#nodes : [])];
     await Promise.all([
       this.#control('restart', restarted, {
         text: 'restarts the components that have cached the old state',
       }),
-      endsPods && this.#killPods(),
+      killsPods && this.#killPods(),
       this.#hasContainers &&
         runAllToCompletion(members, (name) =>
           this.#untilStatus(name, 'leave the old store', ({ role }) => role === fencedRole),

@@ -19,9 +19,9 @@ export interface RestoreDriver {
   revision(): Promise<number>;
   /**
    * Stops the fenced members of the old store, and resets all components that cache its state. With
-   * `endsPods`, no pod runs afterwards.
+   * `killsPods`, no pod runs afterwards.
    */
-  halt(options: { readonly endsPods: boolean }): Promise<void>;
+  halt(options: { readonly killsPods: boolean }): Promise<void>;
   /** Starts the members of the new store, and resolves when the cluster uses it. */
   resume(revision: number): Promise<void>;
   close(): Promise<void>;
@@ -89,7 +89,7 @@ export async function runRestore(
   try {
     progress('stop the old etcd cluster');
     await runAllToCompletion(members, (name) => site.member(name).fence(id));
-    await site.halt({ endsPods: volumes.length > 0 });
+    await site.halt({ killsPods: volumes.length > 0 });
     if (volumes.length > 0) progress(`replace the data of ${counted(volumes.length, 'volume')}`);
     for (const { path, node } of volumes) await site.volumes(node).install(path);
     const store = { members: plan.members, revision: nextRevision(highest, clock.nowMs()) };

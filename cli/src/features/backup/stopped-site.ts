@@ -53,11 +53,11 @@ export function stoppedClusterDriver(host: CommandHost, cluster: ClusterOptions)
     member: (name) => localMember(host, cluster, name),
     volumes: () => volumes,
     revision: async () => 0,
-    halt: async ({ endsPods }) => {
+    halt: async ({ killsPods }) => {
       await writeCluster(world, withSettledMembers(cluster));
       // If the supervisor was killed, pods may still be running, unless they ran in the cluster's private
       // Linux namespaces.
-      if (!endsPods || placement !== 'machine') return;
+      if (!killsPods || placement !== 'machine') return;
       for (const name of namesIn(cluster, 'kubelet'))
         await stopAllPods(world, { dataDirectory: `${dataDirectory}/${name}` });
     },

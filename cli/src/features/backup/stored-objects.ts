@@ -31,11 +31,11 @@ export function editObjects<T extends KubeObject>(
     const object = parseStoredObject<T>(value);
     if (object === undefined) continue;
     // Keeps the trailing line feed, which marks values that the apiserver need not upgrade.
-    const end = value.at(-1) === 0x0a ? '\n' : '';
+    const suffix = value.at(-1) === 0x0a ? '\n' : '';
     const originalJson = JSON.stringify(object);
     if (edit(object) === 'delete') keys.delete(decoder.decode(key));
     else if (JSON.stringify(object) !== originalJson)
-      keys.put(decoder.decode(key), `${JSON.stringify(object)}${end}`);
+      keys.put(decoder.decode(key), `${JSON.stringify(object)}${suffix}`);
   }
 }
 

@@ -14,10 +14,10 @@ const connectMsMax = 5_000;
 export function isListening(address: Address): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ ...address, timeout: connectMsMax });
-    const end = (listens: boolean) => () => {
+    const resolveWith = (listens: boolean) => () => {
       socket.destroy();
       resolve(listens);
     };
-    socket.once('connect', end(true)).once('timeout', end(true)).on('error', end(false));
+    socket.once('connect', resolveWith(true)).once('timeout', resolveWith(true)).on('error', resolveWith(false));
   });
 }

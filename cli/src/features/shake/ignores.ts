@@ -20,8 +20,8 @@ export function parseIgnore(text: string): IgnoreRule | undefined {
   const [, resource, name = '*', path] =
     /^([a-z0-9.*-]+)(?:\/([^/\s:]+(?::[^/\s:.][^/\s:]*)*))?(?::(\..+))?$/.exec(text) ?? [];
   if (resource === undefined) return undefined;
-  const pattern = (glob: string, end: string) =>
-    new RegExp(`^${glob.split(/\*+/).map(escapeRegExp).join('.*')}${end}`);
+  const pattern = (glob: string, endPattern: string) =>
+    new RegExp(`^${glob.split(/\*+/).map(escapeRegExp).join('.*')}${endPattern}`);
   return {
     resource: pattern(resource, '($|\\.)'),
     name: pattern(name, '$'),

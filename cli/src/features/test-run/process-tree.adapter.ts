@@ -110,11 +110,11 @@ class SpawnedTree implements ProcessTree {
   }
 
   end(graceMs: number): Promise<void> {
-    this.#ending ??= this.#end(graceMs);
+    this.#ending ??= this.#terminate(graceMs);
     return this.#ending;
   }
 
-  async #end(graceMs: number): Promise<void> {
+  async #terminate(graceMs: number): Promise<void> {
     const killAtMs = performance.now() + graceMs;
     let running = this.#runningPids([]);
     if (graceMs > 0) sendSignal(running, 'SIGTERM');

@@ -216,9 +216,9 @@ export const writeScenarios: readonly Scenario[] = [
         session.record(`the period after ${gracePeriodSeconds}`, metadata?.deletionGracePeriodSeconds);
         return Date.parse(metadata?.deletionTimestamp ?? '');
       };
-      const firstEndMs = await remove(300);
+      const firstDeadlineMs = await remove(300);
       await sleep(3_000);
-      session.record('milliseconds earlier', firstEndMs - (await remove(200)));
+      session.record('milliseconds earlier', firstDeadlineMs - (await remove(200)));
       await remove(2);
     },
   },

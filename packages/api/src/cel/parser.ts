@@ -236,13 +236,13 @@ class Parser {
   }
 
   /** Parses elements up to `end`, with an optional comma after the last one. */
-  #items<T>(end: string, item: () => T): T[] {
+  #items<T>(closingSymbol: string, item: () => T): T[] {
     const items: T[] = [];
-    while (!this.#is(end)) {
+    while (!this.#is(closingSymbol)) {
       items.push(item());
       if (this.#accept(',') === undefined) break;
     }
-    this.#expect(end);
+    this.#expect(closingSymbol);
     return items;
   }
 

@@ -95,9 +95,9 @@ class Parser {
     if (nextToken.type !== 'identifier') throw parseError(`${foundText(nextToken)}, expected: identifier`);
     const key = nextToken.text;
     assertKey(key);
-    const end = this.peek();
+    const tokenAfterKey = this.peek();
     if (negated) return { key, operator: 'DoesNotExist', values: [] };
-    if (end.type === 'end' || end.type === ',') return { key, operator: 'Exists', values: [] };
+    if (tokenAfterKey.type === 'end' || tokenAfterKey.type === ',') return { key, operator: 'Exists', values: [] };
     const token = this.take(true);
     const operator = operators[token.type];
     if (operator === undefined)

@@ -14,11 +14,11 @@ export function pemBlocks(encoded: string): PemBlock[] {
   return parts.flatMap((part) => {
     const [beginLine = '', ...lines] = part.split('\n').map((line) => line.trimEnd());
     const [, type] = /^-----BEGIN (.*)-----$/.exec(beginLine) ?? [];
-    const end = lines.indexOf(`-----END ${type}-----`);
-    if (type === undefined || end < 0) return [];
+    const contentEnd = lines.indexOf(`-----END ${type}-----`);
+    if (type === undefined || contentEnd < 0) return [];
     const contentStart = lines.findIndex((line) => !line.includes(':'));
-    const content = lines.slice(contentStart, end).join('').replace(/[ \t]/g, '');
+    const content = lines.slice(contentStart, contentEnd).join('').replace(/[ \t]/g, '');
     if (content.length % 4 !== 0 || !/^[A-Za-z\d+/]*={0,2}$/.test(content)) return [];
-    return [{ type, hasHeaders: contentStart > 0, text: `${beginLine}\n${content}\n${lines[end]}\n` }];
+    return [{ type, hasHeaders: contentStart > 0, text: `${beginLine}\n${content}\n${lines[contentEnd]}\n` }];
   });
 }

@@ -43,15 +43,15 @@ export function compilePattern(source: string, { prefersLongest = false } = {}):
     },
     replace: (text, replacement) => {
       const matcher = pattern.matcher(text);
-      let [result, end, index] = ['', 0, 0];
+      let [result, previousEnd, index] = ['', 0, 0];
       while (matcher.find()) {
         // As in Go, an empty match directly after the previous match is skipped.
-        if (index > 0 && matcher.end() === end) continue;
+        if (index > 0 && matcher.end() === previousEnd) continue;
         const groups = Array.from({ length: matcher.groupCount() + 1 }, (_, at) => matcher.group(at) ?? '');
-        result += text.slice(end, matcher.start()) + replacement(groups, index++);
-        end = matcher.end();
+        result += text.slice(previousEnd, matcher.start()) + replacement(groups, index++);
+        previousEnd = matcher.end();
       }
-      return result + text.slice(end);
+      return result + text.slice(previousEnd);
     },
   };
   cache.set(key, { pattern: compiled, size });

@@ -92,12 +92,12 @@ export function checkedEvents(text: string) {
  */
 function scalarValuesOf({ source, events }: Parsed): unknown[] {
   const schema = new Schema([...scalarTags, seqTag, mapTag, ...unknownTags]);
-  const end: Event = { type: EVENT_POP };
+  const popEvent: Event = { type: EVENT_POP };
   const documents: Event[] = [];
   let document: Event | undefined;
   for (const event of events) {
     if (event.type === EVENT_DOCUMENT) document = event;
-    if (event.type === EVENT_SCALAR && document !== undefined) documents.push(document, event, end);
+    if (event.type === EVENT_SCALAR && document !== undefined) documents.push(document, event, popEvent);
   }
   try {
     return constructFromEvents(documents, { source, schema });

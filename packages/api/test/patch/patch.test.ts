@@ -245,11 +245,11 @@ t.test('repeated copies of a document into itself are refused', async (t) => {
 
 t.test('a patch cannot nest a document too deeply', async (t) => {
   const chain = (levels: number): object => (levels === 0 ? {} : { a: chain(levels - 1) });
-  const end = '/a'.repeat(90);
+  const deepestPath = '/a'.repeat(90);
   const nestingMoves = Array.from({ length: 90 }, (_, at) => ({
     op: 'move',
     from: `/${at}`,
-    path: `/${at + 1}${end}`,
+    path: `/${at + 1}${deepestPath}`,
   }));
   const chains = Object.fromEntries(Array.from({ length: 91 }, (_, at) => [String(at), chain(90)]));
   const expectedError = /^422 .*nested deeper than 100 levels$/;

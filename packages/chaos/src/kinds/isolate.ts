@@ -76,10 +76,10 @@ function podEffects(
 ): Effect[] {
   const selected = requireLookupResults(cluster).pods(target);
   const byNode = podsByNode(cluster, selected, 'cut');
-  const ends = { from: { uids: selected.map(({ uid }) => uid) }, to: allAddresses };
+  const sides = { from: { uids: selected.map(({ uid }) => uid) }, to: allAddresses };
   return [
     ...byNode.map(([instance, pods]): Effect => ({ kind: 'node', at: instance, fault: { ...cut, pods } })),
-    ...(from === undefined ? proxyCuts(cluster, ends, oneWay) : []),
+    ...(from === undefined ? proxyCuts(cluster, sides, oneWay) : []),
   ];
 }
 

@@ -36,8 +36,8 @@ export const link: FaultType<LinkFault> = {
       ...fields.bandwidth(),
       ...(blocked ? { blocked } : {}),
     };
-    const from = fields.end('from');
-    const to = fields.end('to');
+    const from = fields.readLinkEndpoint('from');
+    const to = fields.readLinkEndpoint('to');
     if (from === to && from !== '*') throw new FaultError(fields.path('to'), `${to} has no link to itself`);
     if (Object.keys(effects).length === 0)
       throw new FaultError(
@@ -48,10 +48,10 @@ export const link: FaultType<LinkFault> = {
   },
   describe: (fault) => `link ${fault.from} -> ${fault.to}: ${describeDisturbance(fault)}`,
   effects({ kind, from: senders, to: receivers, durationMs, messages, ...disturbance }, cluster) {
-    const ends = (end: string, field: string) =>
-      end === '*' ? cluster.instanceNames : cluster.instances(end, field);
-    const pairs = ends(senders, 'from').flatMap((from) =>
-      ends(receivers, 'to').flatMap((to) => (from === to ? [] : { from, to })),
+    const resolveEndpoint = (endpoint: string, field: string) =>
+      endpoint === '*' ? cluster.instanceNames : cluster.instances(endpoint, field);
+    const pairs = resolveEndpoint(senders, 'from').flatMap((from) =>
+      resolveEndpoint(receivers, 'to').flatMap((to) => (from === to ? [] : { from, to })),
     );
     const fault = messages === undefined ? disturbance : { ...disturbance, kinds: messages };
     return cluster.links(pairs, 'to').map(({ from, to }) => ({ kind, at: from, to, fault }));

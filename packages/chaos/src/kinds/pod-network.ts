@@ -14,7 +14,7 @@ import { trafficCarriers, trafficEffects } from '../traffic.js';
 
 const targetOf = (pods: PodSet): string => `pod/${describePodSet(pods)}`;
 
-const podEnds = [
+const podSetInputs = [
   input.text('from', 'Between these pods', 'db-0, shop/app=db or shop/*'),
   input.text('to', 'And these', 'app=db'),
 ];
@@ -33,7 +33,7 @@ const betweenPods: Pick<FaultType<PodNetworkFault>, 'describe' | 'effects' | 'sc
 export const podPartition: FaultType<PodNetworkFault> = {
   ...betweenPods,
   kind: 'podPartition',
-  parse: (fields) => ({ kind: 'podPartition', ...parseEnds(fields) }),
+  parse: (fields) => ({ kind: 'podPartition', ...parseSides(fields) }),
   rules: [
     {
       rule: "!(self.kind in ['podPartition', 'podDelay', 'podLink']) || (has(self.from) && has(self.to))",
@@ -47,7 +47,7 @@ export const podPartition: FaultType<PodNetworkFault> = {
   form: {
     title: 'Pod partition',
     about: 'Nothing passes between two sets of pods. Name a pod, or select pods by their labels.',
-    fields: [...podEnds, input.flag('oneWay', 'Only connections from the first')],
+    fields: [...podSetInputs, input.flag('oneWay', 'Only connections from the first')],
     submitText: () => 'Separate the pods',
   },
 };
@@ -56,10 +56,10 @@ export const podDelay: FaultType<PodNetworkFault> = {
   ...betweenPods,
   kind: 'podDelay',
   parse(fields) {
-    const ends = parseEnds(fields);
+    const sides = parseSides(fields);
     const { delayMs } = fields.duration('delay', { least: 1, most: faultLimits.delayMsMax });
     if (delayMs === undefined) throw new FaultError(fields.path('delay'), 'must be a duration such as 200ms');
-    return { kind: 'podDelay', ...ends, delayMs };
+    return { kind: 'podDelay', ...sides, delayMs };
   },
   rules: [
     { rule: "self.kind != 'podDelay' || has(self.delay)", message: 'podDelay needs a delay, such as 200ms' },
@@ -76,7 +76,7 @@ export const podDelay: FaultType<PodNetworkFault> = {
     title: 'Pod delay',
     about: 'Data between two sets of pods arrives late, in each direction.',
     fields: [
-      ...podEnds,
+      ...podSetInputs,
       input.number('delayMs', 'Delay', 'ms', '200'),
       input.flag('oneWay', 'Only data from the first'),
     ],
@@ -88,7 +88,7 @@ export const podLink: FaultType<PodNetworkFault> = {
   ...betweenPods,
   kind: 'podLink',
   parse(fields) {
-    const ends = parseEnds(fields);
+    const sides = parseSides(fields);
     const disturbance = {
       ...fields.duration('delay', { most: faultLimits.delayMsMax }),
       ...fields.duration('jitter', { most: faultLimits.delayMsMax }),
@@ -96,7 +96,7 @@ export const podLink: FaultType<PodNetworkFault> = {
       ...fields.bandwidth(),
       ...(fields.flag('reset') ? { reset: true } : {}),
     };
-    if (Object.values(disturbance).some(Boolean)) return { kind: 'podLink', ...ends, ...disturbance };
+    if (Object.values(disturbance).some(Boolean)) return { kind: 'podLink', ...sides, ...disturbance };
     throw new FaultError(
       fields.path('lossRate'),
       'this fault has no effect: set delay, jitter, lossRate, bandwidth or reset',
@@ -109,9 +109,9 @@ export const podLink: FaultType<PodNetworkFault> = {
       podsByNode(cluster, pods, 'cut'); // Throws if a pod's packets cannot be filtered.
       return { uids: pods.map(({ uid }) => uid) };
     };
-    const ends = { from: pin(fault.from), to: pin(fault.to) };
-    if (new Set([...ends.from.uids, ...ends.to.uids]).size > 1)
-      return trafficEffects(fault, cluster.instanceNames, ends);
+    const sides = { from: pin(fault.from), to: pin(fault.to) };
+    if (new Set([...sides.from.uids, ...sides.to.uids]).size > 1)
+      return trafficEffects(fault, cluster.instanceNames, sides);
     throw new FaultError('fault.to', `must select different pods than ${describePodSet(fault.from)}`);
   },
   properties: { reset: flag('For podLink: resets TCP connections when they send data.') },
@@ -130,7 +130,7 @@ export const podLink: FaultType<PodNetworkFault> = {
     about:
       'Packets between two sets of pods are dropped, delayed or throttled, or their connections are reset.',
     fields: [
-      ...podEnds,
+      ...podSetInputs,
       { ...input.number('lossPercent', 'Loss', '%', '10'), toFaultFields: (typed) => ({ lossRate: `${typed}%` }) },
       input.number('delayMs', 'Delay', 'ms'),
       input.number('jitterMs', 'Jitter', 'ms'),
@@ -151,7 +151,7 @@ function argumentFields(command: string, positionals: readonly string[], options
   return { from, to, lossRate: loss, ...otherOptions };
 }
 
-function parseEnds(fields: FieldReader): Pick<PodNetworkFault, 'from' | 'to' | 'oneWay'> {
+function parseSides(fields: FieldReader): Pick<PodNetworkFault, 'from' | 'to' | 'oneWay'> {
   const from = parsePodSet(fields.take('from'), fields.path('from'));
   const to = parsePodSet(fields.take('to'), fields.path('to'));
   if (from.name !== undefined && from.name === to.name && from.namespace === to.namespace)

@@ -41,9 +41,9 @@ export function relayPlan(architecture: Architecture): Uint8Array {
   const plan = new Plan(architecture);
   const header = plan.memory(new Uint8Array(headerBytes));
   const buffer = plan.memory(new Uint8Array(bufferBytes));
-  const end = plan.allocateWords(endBytes + relayEndType * 2 ** 32, 0, 0);
+  const endMessage = plan.allocateWords(endBytes + relayEndType * 2 ** 32, 0, 0);
   const requestBytes = { address: header };
-  const status = { address: end + 16 };
+  const status = { address: endMessage + 16 };
   const socket = plan.variable();
   plan.attempt('prctl', PR.SET_NAME, relayName);
   const ownNamespace = open(plan, '/proc/self/ns/net', O.RDONLY);
@@ -66,7 +66,7 @@ export function relayPlan(architecture: Architecture): Uint8Array {
       plan.whenEqual(status, -errno.AGAIN, () => plan.set(status, 0));
       plan.attempt('close', socket);
     });
-    send(end, endBytes);
+    send(endMessage, endBytes);
     // Buffer the output until no request is pending, because waking Node.js costs more than producing a
     // response.
     const nextRequest = plan.attempt('recvfrom', 0, header, 1, MSG.PEEK | MSG.DONTWAIT);

@@ -93,17 +93,17 @@ export class ConnectionJoiner {
     const hop = lastHop({ hops });
     if (hops.at(-2)?.abandoned?.includes(hop.source)) return undefined;
     const { id, startMs, durationMs, sentBytes, receivedBytes, outcome, reason } = hop;
-    const end = { durationMs, sentBytes, receivedBytes, outcome, reason };
+    const resultFields = { durationMs, sentBytes, receivedBytes, outcome, reason };
     const reportedConnection = this.#joined.get(id);
     if (reportedConnection !== undefined && reportedConnection.id !== id)
       // A component that crashes cannot record that the connection closed, so use the outcome of the previous
       // hop.
       return reportedConnection.outcome === 'open' && outcome !== 'open'
-        ? { ...reportedConnection, ...end, isUpdate: true }
+        ? { ...reportedConnection, ...resultFields, isUpdate: true }
         : undefined;
     const service = serviceOf(hop);
     const questions = reportedConnection?.questions ?? this.#takeQueries(hops[0], service);
-    return { id, service, startMs, questions, hops, isUpdate: reportedConnection !== undefined, ...end };
+    return { id, service, startMs, questions, hops, isUpdate: reportedConnection !== undefined, ...resultFields };
   }
 
   #addQuery({ timeMs, to: server, kind, key }: MessageRecord, source: string): void {

@@ -82,9 +82,9 @@ export function watchContent(path: string, bytes: Uint8Array): MessageContent | 
   };
   let rest = bytes;
   while (rest.byteLength > 0 && events.length < eventsMax) {
-    const end = rest.indexOf(lineFeed) + 1 || rest.byteLength;
-    events.push(decodeForDisplay(rest.subarray(0, end), filter));
-    rest = rest.subarray(end);
+    const lineEnd = rest.indexOf(lineFeed) + 1 || rest.byteLength;
+    events.push(decodeForDisplay(rest.subarray(0, lineEnd), filter));
+    rest = rest.subarray(lineEnd);
   }
   if (rest.byteLength > 0) events.push('(more events)');
   return { body: events.length === 1 ? events[0] : events, revisions };

@@ -18,7 +18,7 @@ const portMax = 65_535;
 interface OpenListener {
   readonly options: ListenOptions;
   readonly address: Address;
-  readonly ends: Set<ConnectionEnd>;
+  readonly serverEnds: Set<ConnectionEnd>;
 }
 
 /**
@@ -45,13 +45,13 @@ export function createInProcessNetwork(timers: Pick<Timers, 'setImmediate'>): Ne
       const port = options.address.port === 0 ? freePort(host) : options.address.port;
       const key = keyOf({ host, port });
       if (listeners.has(key)) throw new NetworkError('addressInUse', `${key} is in use`);
-      const listener: OpenListener = { options, address: { host, port }, ends: new Set() };
+      const listener: OpenListener = { options, address: { host, port }, serverEnds: new Set() };
       listeners.set(key, listener);
       return {
         address: listener.address,
         close: async () => {
           if (listeners.get(key) === listener) listeners.delete(key);
-          for (const end of [...listener.ends]) end.close(1001, 'the listener closed');
+          for (const end of [...listener.serverEnds]) end.close(1001, 'the listener closed');
         },
       };
     },
@@ -67,7 +67,7 @@ export function createInProcessNetwork(timers: Pick<Timers, 'setImmediate'>): Ne
       connections += 1;
       const onClosed = (end: ConnectionEnd) => {
         connections -= 1;
-        listener.ends.delete(end);
+        listener.serverEnds.delete(end);
       };
       const server: ConnectionEnd = new ConnectionEnd(
         timers,
@@ -85,7 +85,7 @@ export function createInProcessNetwork(timers: Pick<Timers, 'setImmediate'>): Ne
       );
       server.otherEnd = client;
       client.otherEnd = server;
-      listener.ends.add(server);
+      listener.serverEnds.add(server);
       options.accept(server);
       return client;
     },

@@ -83,7 +83,7 @@ function collectOutput(stream: NodeJS.ReadableStream | null, bytesMax: number): 
   return () => new Uint8Array(Buffer.concat(chunks));
 }
 
-const runToEnd: Processes['run'] = async (options) => {
+const runToCompletion: Processes['run'] = async (options) => {
   const child = spawn(options.command, options.args, {
     env: options.env,
     cwd: options.workingDirectory,
@@ -137,7 +137,7 @@ async function isOfThisBoot({ startToken }: ProcessReference): Promise<boolean> 
 }
 
 async function psStat(pid: number): Promise<{ state: string; startToken: string } | undefined> {
-  const { exitCode, stdout } = await runToEnd({
+  const { exitCode, stdout } = await runToCompletion({
     command: 'ps',
     args: ['-o', 'stat=,lstart=', '-p', String(pid)],
     env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' },
@@ -161,7 +161,7 @@ async function isAlive(reference: ProcessReference): Promise<boolean> {
 /** The World's Processes, implemented with real child processes and signals. */
 export const realProcesses: Processes = {
   spawn: spawnChild,
-  run: runToEnd,
+  run: runToCompletion,
   interactive: startInteractive,
   reference: async (pid) => {
     const stat = await statOf(pid);

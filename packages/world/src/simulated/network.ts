@@ -288,7 +288,7 @@ class ConnectionEnd implements Connection {
         return;
       }
       if (this.#kernel.nowMs - this.#stalledSinceMs > stallMs) {
-        this.#end(1006, 'the link is broken');
+        this.#finishClose(1006, 'the link is broken');
         this.#pipe.otherEnd(this).breakLater();
         return;
       }
@@ -337,11 +337,11 @@ class ConnectionEnd implements Connection {
       this.#arrivalMs - this.#kernel.nowMs,
     );
     this.#kernel.scheduleOn(this.#otherHost, delayMs, () => otherEnd.endFromPeer(code, reason));
-    this.#kernel.scheduleOn(this.host, 0, () => this.#end(code, reason));
+    this.#kernel.scheduleOn(this.host, 0, () => this.#finishClose(code, reason));
   }
 
   endFromPeer(code: number, reason: string): void {
-    this.#end(code, reason);
+    this.#finishClose(code, reason);
   }
 
   /** The other host disappeared without closing the connection. */
@@ -349,7 +349,7 @@ class ConnectionEnd implements Connection {
     this.#kernel.scheduleOn(
       this.host,
       this.#network.delayMs(this.#otherHost, this.host) + this.#random.next() * 50,
-      () => this.#end(1006, ''),
+      () => this.#finishClose(1006, ''),
     );
   }
 
@@ -361,7 +361,7 @@ class ConnectionEnd implements Connection {
     this.#network.drop(this.#pipe);
   }
 
-  #end(code: number, reason: string): void {
+  #finishClose(code: number, reason: string): void {
     if (this.#closed !== undefined) return;
     this.#closed = { code, reason };
     this.#waiting = [];

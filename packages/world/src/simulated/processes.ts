@@ -16,7 +16,7 @@ export interface Behaviour {
 
 interface Running {
   readonly reference: ProcessReference;
-  readonly end: (exitCode: number | null, signal: string | null) => void;
+  readonly exit: (exitCode: number | null, signal: string | null) => void;
 }
 
 /** Simulated child processes: no program runs. A crash of the host kills them all. */
@@ -85,11 +85,11 @@ export class SimulatedProcesses {
       onExit = resolve;
     });
     const reference = { pid, startToken: `${pid}@${this.#kernel.nowMs}` };
-    const end = (code: number | null, signal: string | null) => {
+    const exit = (code: number | null, signal: string | null) => {
       if (this.#running.delete(pid)) onExit({ exitCode: code, signal });
     };
-    this.#running.set(pid, { reference, end });
-    if (runMs !== undefined) this.#kernel.schedule(runMs, () => end(exitCode, null));
+    this.#running.set(pid, { reference, exit });
+    if (runMs !== undefined) this.#kernel.schedule(runMs, () => exit(exitCode, null));
     return { pid, exited, kill: (signal) => void this.#signal(reference, signal) };
   }
 
@@ -109,7 +109,7 @@ export class SimulatedProcesses {
         if (echoes) output.push(data);
       },
       endInput: () => {
-        if (echoes) this.#running.get(child.pid)?.end(exitCode, null);
+        if (echoes) this.#running.get(child.pid)?.exit(exitCode, null);
       },
       resize: async () => {},
       release: () => output.end(),
@@ -119,7 +119,7 @@ export class SimulatedProcesses {
   #signal(reference: ProcessReference, signal: Signal): boolean {
     const running = this.#running.get(reference.pid);
     if (running === undefined || running.reference.startToken !== reference.startToken) return false;
-    if (['SIGTERM', 'SIGKILL', 'SIGINT', 'SIGHUP'].includes(signal)) running.end(null, signal);
+    if (['SIGTERM', 'SIGKILL', 'SIGINT', 'SIGHUP'].includes(signal)) running.exit(null, signal);
     return true;
   }
 }

@@ -13,7 +13,7 @@ const eventPrefixes = {
   ADDED: encoder.encode('{"type":"ADDED","object":'),
   MODIFIED: encoder.encode('{"type":"MODIFIED","object":'),
 };
-const end = encoder.encode('}\n');
+const eventSuffix = encoder.encode('}\n');
 
 /** The content type of a watch. Streams other than JSON lines carry the parameter `stream=watch`. */
 export function watchType({ type }: AcceptedForm): string {
@@ -49,7 +49,7 @@ export class EventEncoder {
   }
 
   event(type: 'ADDED' | 'MODIFIED', stored: StoredObject): Uint8Array {
-    if (this.#isPlainJson) return stored.encoded(type, () => Buffer.concat([eventPrefixes[type], stored.json, end]));
+    if (this.#isPlainJson) return stored.encoded(type, () => Buffer.concat([eventPrefixes[type], stored.json, eventSuffix]));
     const { form } = this.#form;
     if (form === 'object') return stored.encoded(this.#cacheKey(type), () => this.#frameOf(type, stored));
     if (form === 'partial')

@@ -11,16 +11,16 @@ export function holdSeatsUntilRead(
   body: AsyncIterable<StreamChunk>,
   { release, signal, timeoutMs }: { release: Release; signal: AbortSignal; timeoutMs: number },
 ): AsyncIterable<StreamChunk> {
-  const timer = timers.setTimeout(() => end(), timeoutMs);
-  const end = () => {
+  const timer = timers.setTimeout(() => releaseSeats(), timeoutMs);
+  const releaseSeats = () => {
     timer.cancel();
-    signal.removeEventListener('abort', end);
+    signal.removeEventListener('abort', releaseSeats);
     release();
   };
   // Also release on abort, because a client that disconnects before the response starts never reads the body.
-  if (signal.aborted) end();
-  else signal.addEventListener('abort', end, { once: true });
-  return held(body, () => end);
+  if (signal.aborted) releaseSeats();
+  else signal.addEventListener('abort', releaseSeats, { once: true });
+  return held(body, () => releaseSeats);
 }
 
 /** Calls `hold` when reading of the stream begins, and the function that it returned when reading ends. */

@@ -150,14 +150,14 @@ function startStream(
     ),
     world.timers.setInterval(() => bookmarks && sendBookmark(), bookmarkEveryMs),
   ];
-  const end = () => {
+  const stopWatch = () => {
     for (const timer of timers) timer.cancel();
     unsubscribe();
     gate.close();
     queue.finish(undefined);
   };
-  call.signal.addEventListener('abort', end, { once: true });
-  if (call.signal.aborted) end();
+  call.signal.addEventListener('abort', stopWatch, { once: true });
+  if (call.signal.aborted) stopWatch();
   queue.overflow = () => {
     const why = `the watcher is too slow: more than ${queueMax} events are pending; start a new watch`;
     queue.finish(encode.error(statusErrors.expired(why)));
@@ -168,7 +168,7 @@ function startStream(
       : undefined;
   const state = initialEvents(initial, running, storage.beginWork());
   return {
-    body: chunks(state, initialEventsBookmark, queue, end),
+    body: chunks(state, initialEventsBookmark, queue, stopWatch),
     offerChunks: (take) => {
       queue.take = take;
     },
@@ -217,14 +217,14 @@ async function* chunks(
   state: AsyncIterable<StreamChunk>,
   initialEventsBookmark: Uint8Array | undefined,
   queue: EventQueue,
-  end: () => void,
+  stopWatch: () => void,
 ): AsyncGenerator<StreamChunk> {
   try {
     yield* state;
     if (initialEventsBookmark !== undefined) yield { bytes: initialEventsBookmark, trace: undefined };
     yield* queue.drain();
   } finally {
-    end();
+    stopWatch();
   }
 }
 

@@ -170,7 +170,7 @@ export class Storage {
       // The store does not respond. Clients notice the removal when they list again.
       if (!(error instanceof ApiError)) throw error;
     } finally {
-      cache.end();
+      cache.stopAndCloseWatches();
     }
   }
 

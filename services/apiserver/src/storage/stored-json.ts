@@ -10,11 +10,11 @@ import type { KeyValue } from '@kubelab/store';
  */
 const prefixPattern = /^\{"kind":"\w+","apiVersion":"[\w./]+","metadata":\{(?=")/;
 const prefixBytesMax = 300;
-const lineEnd = 0x0a;
+const lineFeed = 0x0a;
 
 /** Values end with a line feed, except those of earlier releases (earlier-values.ts). */
 export function isCurrentValue(value: Uint8Array): boolean {
-  return value[value.byteLength - 1] === lineEnd;
+  return value[value.byteLength - 1] === lineFeed;
 }
 
 /**
@@ -47,7 +47,7 @@ function withRevision(
 ): Buffer | undefined {
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
   const insertOffset = prefixPattern.exec(bytes.toString('latin1', 0, prefixBytesMax))?.[0].length;
-  const isOneLine = bytes.indexOf(lineEnd) === bytes.byteLength - 1;
+  const isOneLine = bytes.indexOf(lineFeed) === bytes.byteLength - 1;
   if (insertOffset === undefined || !isOneLine || bytes.includes('"resourceVersion"')) return undefined;
   return insertResourceVersion(bytes, insertOffset, revision, allocate);
 }

@@ -122,7 +122,7 @@ export class WatchCache implements FeedListener {
     this.#feed.unlisten(this.#prefix, this);
   }
 
-  end(): void {
+  stopAndCloseWatches(): void {
     this.stop();
     this.#waiters.rejectAll(initializingError());
     for (const subscriber of [...this.#subscribers]) subscriber.ended?.();

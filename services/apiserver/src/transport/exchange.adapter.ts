@@ -152,7 +152,7 @@ export async function readBody(
   };
   const received = new Promise<void>((resolve, reject) => {
     let size = 0;
-    const end = () => (refusal === undefined ? resolve() : reject(refusal));
+    const settle = () => (refusal === undefined ? resolve() : reject(refusal));
     request.on('data', (chunk: Buffer) => {
       size += chunk.length;
       try {
@@ -168,7 +168,7 @@ export async function readBody(
       }
     });
     const broken = () => reject(refusal ?? statusErrors.badRequest('the body of the request is incomplete'));
-    request.on('end', end).on('close', () => request.readableEnded || broken());
+    request.on('end', settle).on('close', () => request.readableEnded || broken());
     if (request.destroyed) broken();
   });
   try {
@@ -248,17 +248,17 @@ export async function writeStreamedBody(
 /** Resolves when the stream takes more data or has closed. Destroys the stream of a stalled client. */
 function waitForDrain({ timers }: World, stream: Writable): Promise<void> {
   return new Promise((resolve) => {
-    const end = () => {
+    const settle = () => {
       timer.cancel();
-      stream.off('drain', end).off('close', end).off('error', end);
+      stream.off('drain', settle).off('close', settle).off('error', settle);
       resolve();
     };
     const timer = timers.setTimeout(() => {
       // Without an error, HTTP/2 clients would take the part that they received for the whole body.
       stream.destroy(new Error('the client has stopped reading'));
-      end();
+      settle();
     }, stalledMs);
-    stream.on('drain', end).on('close', end).on('error', end);
+    stream.on('drain', settle).on('close', settle).on('error', settle);
   });
 }
 

@@ -100,7 +100,7 @@ export async function serveHttps(
     close: async () => {
       for (const socket of upgraded) socket.destroy();
       const closed = new Promise<void>((resolve) => server.close(() => resolve()));
-      streams.end();
+      streams.abortAll();
       http2.finish();
       await waitForResponses(options.world, closed);
       server.closeAllConnections();

@@ -22,7 +22,7 @@ export class OpenStreams {
     return () => this.#open.delete(request);
   }
 
-  end(): void {
+  abortAll(): void {
     this.#isStopping = true;
     for (const request of this.#open) request.abort();
   }

@@ -226,8 +226,8 @@ t.test('a stopping server closes watches and followed logs, but does not truncat
     streams.add(request, reply, query);
     return request;
   });
-  streams.end();
-  for (const [index, [name, , , ends]] of cases.entries()) t.equal(requests[index]?.signal.aborted, ends, name);
+  streams.abortAll();
+  for (const [index, [name, , , isAborted]] of cases.entries()) t.equal(requests[index]?.signal.aborted, isAborted, name);
 });
 
 t.test('a client that sends its body too slowly gets 504', async (t) => {

@@ -144,10 +144,10 @@ t.test('HTTPS', async (t) => {
           ...tls,
         });
         sent.on('error', () => {}); // The test aborts this request.
-        const end = () => sent.destroy();
+        const abortUpload = () => sent.destroy();
         // Without permission, the response comes before the body.
-        if (who === undefined) sent.on('response', () => resolve(end));
-        sent.write(incompleteBody, () => resolve(end));
+        if (who === undefined) sent.on('response', () => resolve(abortUpload));
+        sent.write(incompleteBody, () => resolve(abortUpload));
       });
     const post = (bytes: number) => {
       const headers = { 'content-type': 'application/json' };
@@ -162,7 +162,7 @@ t.test('HTTPS', async (t) => {
       return refused.code === 429 && refused.headers['retry-after'] === '1';
     });
     t.equal((await post(10_000)).code, 400, 'a small body is still read');
-    for (const end of [...anonymousUploads, ...authorizedUploads]) end();
+    for (const abortUpload of [...anonymousUploads, ...authorizedUploads]) abortUpload();
     await eventually('the memory is free again', async () => (await post(bodyBytes)).code === 400);
   });
 

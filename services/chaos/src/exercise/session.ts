@@ -54,7 +54,7 @@ export class ExerciseSession {
       );
     starter.onStep(0, exercise.steps.length);
     return this.#serialized(async (cluster) => {
-      await this.#end(cluster);
+      await this.#endAttempt(cluster);
       await requirePermissions(cluster.client, starter.user, () => permissionsOfExercise(exercise));
       try {
         // Delete leftovers first: restoring an etcd backup can bring back the namespace of an earlier
@@ -68,7 +68,7 @@ export class ExerciseSession {
         await this.#save({ solved, attempt: { ...attempt, isOpen: true } });
         return viewOf(attempt);
       } catch (error) {
-        const cleanUpError = await this.#end(cluster).then(
+        const cleanUpError = await this.#endAttempt(cluster).then(
           () => '',
           (failure: unknown) => `; ${stepErrorText(failure)}`,
         );
@@ -98,10 +98,10 @@ export class ExerciseSession {
   }
 
   end(): Promise<void> {
-    return this.#serialized((cluster) => this.#end(cluster));
+    return this.#serialized((cluster) => this.#endAttempt(cluster));
   }
 
-  async #end(cluster: ScenarioDependencies): Promise<void> {
+  async #endAttempt(cluster: ScenarioDependencies): Promise<void> {
     const { solved, attempt } = await this.#file.read();
     if (attempt === undefined) return;
     await this.#save({ solved, attempt: { ...attempt, isOpen: false } });

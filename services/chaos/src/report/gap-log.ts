@@ -22,7 +22,7 @@ export class GapLog {
     if (this.#gaps.length > gapsMax) this.#gaps.shift();
   }
 
-  end(who: string, toMs: number): void {
+  endGap(who: string, toMs: number): void {
     this.#gaps = this.#gaps.map((gap) =>
       gap.who === who && gap.toMs === Number.POSITIVE_INFINITY ? { ...gap, toMs } : gap,
     );

@@ -79,7 +79,7 @@ export class WatchLedger {
   }
 
   /** Unregisters a watch, after checking that it has delivered every event up to its current position. */
-  end(watch: string): void {
+  removeWatch(watch: string): void {
     const position = this.#positions.get(watch);
     if (position === undefined) return;
     for (const [version, storedEvent] of this.#eventsByVersion) {

@@ -89,7 +89,7 @@ export class WatchVerdict {
       stop: () => controller.abort(),
       end: () => {
         controller.abort();
-        for (const { name } of watches) this.#ledger.end(name);
+        for (const { name } of watches) this.#ledger.removeWatch(name);
       },
     };
   }
@@ -198,7 +198,7 @@ export class WatchVerdict {
         if (disconnect.signal.aborted) return;
         const nowMs = world.clock.monotonicMs();
         this.#lastEventMs.set(name, nowMs);
-        gaps.end(name, nowMs);
+        gaps.endGap(name, nowMs);
         this.#recordEvent(name, event);
       }
       // The server closed the watch normally; the caller resumes it.

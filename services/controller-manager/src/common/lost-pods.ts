@@ -60,12 +60,12 @@ export class LostPods {
           !isTerminal(old) &&
           pod.metadata.deletionTimestamp === undefined
         )
-          this.#recordEnd(pod, `has ${pod.status?.phase === 'Failed' ? 'failed' : 'finished'}`);
+          this.#recordRemoval(pod, `has ${pod.status?.phase === 'Failed' ? 'failed' : 'finished'}`);
       },
       deleted: (pod) => {
         if (isActive(pod)) this.#recordLoss(pod, false);
         this.#deletedByOwner.delete(pod.metadata.uid ?? '');
-        this.#recordEnd(pod, 'is gone');
+        this.#recordRemoval(pod, 'is gone');
       },
     });
   }
@@ -128,7 +128,7 @@ export class LostPods {
     if (this.#losses.size > lostMax) this.#losses.delete(oldest);
   }
 
-  #recordEnd(pod: Pod, end: string): void {
+  #recordRemoval(pod: Pod, outcome: string): void {
     const subject = podSubject(pod);
     // Look for causes only within this pod's lifetime: older trace steps concern an earlier pod of that name.
     const withinMs = this.#context.world.clock.nowMs() - Date.parse(pod.metadata.creationTimestamp ?? '');
@@ -136,7 +136,7 @@ export class LostPods {
     this.#context.tracer?.recordStep({
       kind: 'pod.removed',
       subject,
-      text: `sees that pod ${keyOf(pod)} ${end}`,
+      text: `sees that pod ${keyOf(pod)} ${outcome}`,
       causes: kinds.map((kind) => ({ kind, subject, withinMs, otherwise: true })),
     });
   }

@@ -271,18 +271,18 @@ export function follow<T>(
 ): () => void {
   const query = new URLSearchParams({ component, method });
   const socket = transport.openSocket(`/dashboard/stream?${query}`);
-  let end: { error: string | undefined } | undefined;
+  let streamResult: { error: string | undefined } | undefined;
   socket.addEventListener('open', () => socket.send(JSON.stringify(head)));
   socket.addEventListener('message', ({ data }: MessageEvent<string>) => {
     const frame: { head?: T; end?: true; error?: { message: string } } = JSON.parse(data);
     if (frame.head !== undefined) handlers.message(frame.head);
-    else end = { error: frame.error?.message };
+    else streamResult = { error: frame.error?.message };
   });
   socket.addEventListener('close', () =>
-    handlers.closed(end === undefined ? 'the connection broke' : end.error),
+    handlers.closed(streamResult === undefined ? 'the connection broke' : streamResult.error),
   );
   return () => {
-    end = { error: undefined };
+    streamResult = { error: undefined };
     socket.close();
   };
 }

@@ -42,16 +42,16 @@ export class NetworkExchange implements Exchange {
   #queryUdp(server: Address, query: Query, id: number): Promise<UpstreamResponse> {
     return new Promise((resolve, reject) => {
       const socket = createSocket(server.host.includes(':') ? 'udp6' : 'udp4');
-      const end = (settle: () => void) => {
+      const finish = (settle: () => void) => {
         timer.cancel();
         socket.close();
         settle();
       };
-      const timer = this.#timeout(server, (error) => end(() => reject(error)));
-      socket.once('error', (error) => end(() => reject(error)));
+      const timer = this.#timeout(server, (error) => finish(() => reject(error)));
+      socket.once('error', (error) => finish(() => reject(error)));
       socket.on('message', (message) => {
         const answer = readUpstreamResponse(message, id, query);
-        if (answer !== undefined) end(() => resolve(answer));
+        if (answer !== undefined) finish(() => resolve(answer));
       });
       // A connected socket only receives packets of this server. connect() gets no callback, so that its
       // failure is emitted as 'error'.
@@ -71,18 +71,18 @@ export class NetworkExchange implements Exchange {
   ): Promise<UpstreamResponse> {
     return new Promise((resolve, reject) => {
       const socket = this.#egressSocket === undefined ? connect(server) : connect(this.#egressSocket);
-      const end = (settle: () => void) => {
+      const finish = (settle: () => void) => {
         timer.cancel();
         socket.destroy();
         settle();
       };
-      const fail = (error: Error) => end(() => reject(error));
+      const fail = (error: Error) => finish(() => reject(error));
       const timer = this.#timeout(server, fail);
       socket.once('error', fail);
       socket.once('close', () => fail(new Error(`${server.host} closed the connection without an answer`)));
       const received = new FrameDecoder((message) => {
         const answer = readUpstreamResponse(message, id, query);
-        if (answer !== undefined) end(() => resolve(answer));
+        if (answer !== undefined) finish(() => resolve(answer));
         else if (transport === 'tcp') fail(new Error(`${server.host} did not answer the question`));
       });
       const send = () => void socket.write(framed(writeQuery(id, query)));
@@ -125,13 +125,13 @@ function tunnel(
   let head: Buffer = Buffer.alloc(0);
   const readHeaders = (data: Buffer) => {
     head = Buffer.concat([head, data]);
-    const end = head.indexOf('\r\n\r\n');
-    if (end < 0) {
+    const headersEnd = head.indexOf('\r\n\r\n');
+    if (headersEnd < 0) {
       if (head.length > connectHeadBytesMax)
         handlers.failed(new Error('the egress socket does not speak HTTP'));
       return;
     }
-    const [status = ''] = head.toString('latin1', 0, end).split('\r\n');
+    const [status = ''] = head.toString('latin1', 0, headersEnd).split('\r\n');
     if (!/^HTTP\/1\.[01] 2\d\d/.test(status)) {
       handlers.failed(new Error(`the egress socket refused ${hostText}: ${status}`));
       return;
@@ -139,7 +139,7 @@ function tunnel(
     socket.off('data', readHeaders);
     socket.on('data', handlers.data);
     handlers.ready();
-    if (head.length > end + 4) handlers.data(head.subarray(end + 4));
+    if (head.length > headersEnd + 4) handlers.data(head.subarray(headersEnd + 4));
   };
   socket.on('data', readHeaders);
   const protocol = transport === 'udp' ? 'Kubelab-Protocol: UDP\r\n' : '';

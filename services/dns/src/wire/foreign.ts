@@ -26,16 +26,16 @@ export function readUpstreamResponse(
   id: number,
   { questionBytes }: Query,
 ): UpstreamResponse | undefined {
-  const end = headerBytes + questionBytes.length;
-  if (message.length < end || message.readUInt16BE(0) !== id) return undefined;
+  const questionEnd = headerBytes + questionBytes.length;
+  if (message.length < questionEnd || message.readUInt16BE(0) !== id) return undefined;
   const flags = message.readUInt16BE(2);
   // Require the response (QR) flag and exactly one question.
   if ((flags & 0x8000) === 0 || message.readUInt16BE(4) !== 1) return undefined;
   const sentQuestion = Buffer.from(questionBytes).toString('latin1').toLowerCase();
-  if (message.toString('latin1', headerBytes, end).toLowerCase() !== sentQuestion) return undefined;
+  if (message.toString('latin1', headerBytes, questionEnd).toLowerCase() !== sentQuestion) return undefined;
   const lifetimes: number[] = [];
   let ttlSeconds: number | undefined;
-  let offset = end;
+  let offset = questionEnd;
   // These header offsets hold the numbers of answer, authority and additional records.
   const recordCount = [6, 8, 10].reduce((sum, position) => sum + message.readUInt16BE(position), 0);
   for (let record = 0; record < recordCount; record += 1) {

@@ -73,11 +73,11 @@ export function readQuery(message: Buffer): Received | undefined {
     return broken(rcodes.formatError);
   const labels = labelsOf(message);
   if (labels === undefined) return broken(rcodes.formatError);
-  const end = headerBytes + labels.reduce((bytes, label) => bytes + 1 + label.length, 1) + 4;
+  const questionEnd = headerBytes + labels.reduce((bytes, label) => bytes + 1 + label.length, 1) + 4;
   const packet = decoded(message);
   const type = packet?.questions?.[0]?.type;
   if (packet === undefined || type === undefined) return broken(rcodes.formatError);
-  if (message.readUInt16BE(end - 2) !== classInternet) return broken(rcodes.refused);
+  if (message.readUInt16BE(questionEnd - 2) !== classInternet) return broken(rcodes.refused);
   const option = packet.additionals?.find((record) => record.type === 'OPT');
   const edns = option === undefined ? undefined : ednsOf(option);
   return {
@@ -87,7 +87,7 @@ export function readQuery(message: Buffer): Received | undefined {
       flags,
       edns,
       question: { labels: labels.map((label) => label.toLowerCase()), type },
-      questionBytes: message.subarray(headerBytes, end),
+      questionBytes: message.subarray(headerBytes, questionEnd),
     },
   };
 }

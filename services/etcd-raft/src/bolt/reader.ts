@@ -141,10 +141,10 @@ export class BoltReader {
       const element = pageHeaderBytes + index * elementBytes;
       const key = element + bytes.readUInt32LE(element + 4);
       const value = key + bytes.readUInt32LE(element + 8);
-      const end = value + bytes.readUInt32LE(element + 12);
-      if (end > bytes.byteLength) throw this.#damaged(`an entry goes beyond page ${header.page}`);
+      const valueEnd = value + bytes.readUInt32LE(element + 12);
+      if (valueEnd > bytes.byteLength) throw this.#damaged(`an entry goes beyond page ${header.page}`);
       const isBucket = (bytes.readUInt32LE(element) & bucketFlag) !== 0;
-      elements.push({ key: bytes.subarray(key, value), value: bytes.subarray(value, end), isBucket });
+      elements.push({ key: bytes.subarray(key, value), value: bytes.subarray(value, valueEnd), isBucket });
     }
     return elements;
   }

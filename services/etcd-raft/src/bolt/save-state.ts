@@ -50,7 +50,7 @@ function releasingIterator(
   release: () => void,
   yieldToEventLoop: () => Promise<void>,
 ): AsyncIterableIterator<Uint8Array> {
-  const end = () => {
+  const finish = () => {
     release();
     return { done: true as const, value: undefined };
   };
@@ -62,15 +62,15 @@ function releasingIterator(
       await yieldToEventLoop();
       try {
         const result = chunks.next();
-        return result.done === true ? end() : result;
+        return result.done === true ? finish() : result;
       } catch (error) {
-        end();
+        finish();
         throw error;
       }
     },
     return: async () => {
       chunks.return();
-      return end();
+      return finish();
     },
   };
 }

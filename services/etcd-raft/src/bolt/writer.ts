@@ -114,7 +114,7 @@ function* bucketPages(bucket: PlannedBucket): Generator<Uint8Array, void, undefi
   const leaf = new Leaf(0);
   let page = bucket.firstPage;
   let nodes = new TreeLevel();
-  const end = (): Uint8Array | undefined => {
+  const flushLeaf = (): Uint8Array | undefined => {
     const { bytes } = leaf;
     const full = out.reserve(bytes);
     const { target, offset } = out;
@@ -131,13 +131,13 @@ function* bucketPages(bucket: PlannedBucket): Generator<Uint8Array, void, undefi
       const keyBytes = piece.keyBytes(at);
       const valueBytes = piece.valueBytes(at);
       if (!leaf.fits(keyBytes + valueBytes)) {
-        const full = end();
+        const full = flushLeaf();
         if (full !== undefined) yield full;
       }
       leaf.add(piece, at, keyBytes, valueBytes);
     }
   }
-  const lastLeafChunk = end();
+  const lastLeafChunk = flushLeaf();
   if (lastLeafChunk !== undefined) yield lastLeafChunk;
   for (const branches of bucket.levels) {
     const parentLevel = new TreeLevel();
@@ -259,7 +259,7 @@ class Leaf {
  */
 class TreeLevel {
   readonly #pages: number[] = [];
-  readonly #ends: number[] = [];
+  readonly #keyEnds: number[] = [];
   #keys = Buffer.alloc(1024);
 
   get length(): number {
@@ -267,7 +267,7 @@ class TreeLevel {
   }
 
   add(key: Buffer, page: number): void {
-    const start = this.#ends.at(-1) ?? 0;
+    const start = this.#keyEnds.at(-1) ?? 0;
     const end = start + key.byteLength;
     if (end > this.#keys.byteLength) {
       const grown = Buffer.alloc(2 * end);
@@ -275,12 +275,12 @@ class TreeLevel {
       this.#keys = grown;
     }
     this.#keys.set(key, start);
-    this.#ends.push(end);
+    this.#keyEnds.push(end);
     this.#pages.push(page);
   }
 
   key(at: number): Buffer {
-    return this.#keys.subarray(at === 0 ? 0 : this.#ends[at - 1], this.#ends[at]);
+    return this.#keys.subarray(at === 0 ? 0 : this.#keyEnds[at - 1], this.#keyEnds[at]);
   }
 
   page(at: number): number {

@@ -111,7 +111,7 @@ function registerUnary(grpc: Server, handler: UnaryGrpcHandler, context: Context
  */
 function registerStream(grpc: Server, handler: StreamGrpcHandler, context: Context): void {
   const handle = (incoming: ServerDuplexStream<Buffer, Buffer>) => {
-    const { caller, over, end } = beginCall(handler.path, incoming, context);
+    const { caller, over, abortCall } = beginCall(handler.path, incoming, context);
     recordMessage(handler.path, 0, caller, context);
     const rejection = accessError(caller, handler.path, context);
     if (rejection !== undefined) {
@@ -126,7 +126,7 @@ function registerStream(grpc: Server, handler: StreamGrpcHandler, context: Conte
     };
     caller.signal.addEventListener('abort', onClose, { once: true });
     const stopWatchingLeader = requiresLeader(incoming)
-      ? context.leader.whenLost(() => end(storeError('noLeader')))
+      ? context.leader.whenLost(() => abortCall(storeError('noLeader')))
       : () => undefined;
     // By default the call would be destroyed when its input has been read, and
     // its status would never be sent.
@@ -156,10 +156,10 @@ function beginCall(
   path: string,
   incoming: AnyCall,
   { closing, telemetry }: Context,
-): { readonly caller: Caller; readonly over: () => void; readonly end: (why: StoreError) => void } {
+): { readonly caller: Caller; readonly over: () => void; readonly abortCall: (why: StoreError) => void } {
   const closed = new AbortController();
-  const end = (why: StoreError) => closed.abort(why);
-  const stop = () => end(serverStopped());
+  const abortCall = (why: StoreError) => closed.abort(why);
+  const stop = () => abortCall(serverStopped());
   incoming.on('cancelled', () => closed.abort());
   closing.signal.addEventListener('abort', stop, { once: true });
   if (closing.signal.aborted) stop();
@@ -169,7 +169,7 @@ function beginCall(
   return {
     caller: callerOf({ metadata, identity, signal: closed.signal }),
     over: () => closing.signal.removeEventListener('abort', stop),
-    end,
+    abortCall,
   };
 }
 

@@ -75,7 +75,7 @@ export class Readers {
     const generation = this.#generation;
     const release = this.hold();
     let isFinished = false;
-    const end = () => {
+    const finish = () => {
       isFinished = true;
       release();
       return { done: true as const, value: undefined };
@@ -85,15 +85,15 @@ export class Readers {
         return this;
       },
       next: () => {
-        if (isFinished) return end();
+        if (isFinished) return finish();
         if (generation === this.#generation) {
           const step = chunks.next();
-          return step.done === true ? end() : step;
+          return step.done === true ? finish() : step;
         }
-        end();
+        finish();
         throw new Error('the state was replaced while a snapshot of it was read: take another one');
       },
-      return: end,
+      return: finish,
     };
   }
 

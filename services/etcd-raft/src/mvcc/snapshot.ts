@@ -81,9 +81,9 @@ export function* writeSnapshot(
       versions += 1;
     }
   if (used > frameHeaderBytes) yield sealFrame(kinds.versions, framed.subarray(0, used));
-  const end = Buffer.alloc(4);
-  end.writeUInt32BE(crc);
-  yield frame(kinds.end, Buffer.concat([encodeDoubles(meta.length, versions), end]));
+  const crcBytes = Buffer.alloc(4);
+  crcBytes.writeUInt32BE(crc);
+  yield frame(kinds.end, Buffer.concat([encodeDoubles(meta.length, versions), crcBytes]));
 }
 
 function encodeDoubles(...values: readonly number[]): Buffer {
@@ -128,7 +128,7 @@ export async function readSnapshot(
     rest = joined.subarray(await reader.read(joined));
   }
   if (rest.byteLength > 0) throw new SnapshotError('the snapshot ends within a frame');
-  return reader.end();
+  return reader.finish();
 }
 
 class SnapshotReader {
@@ -163,19 +163,19 @@ class SnapshotReader {
       const length = bytes.readUInt32BE(offset);
       if (length > payloadBytesMax)
         throw new SnapshotError(`a frame of ${length} bytes: the snapshot is damaged`);
-      const end = offset + frameHeaderBytes + length;
-      if (end > bytes.byteLength) break;
-      if (crc32c(bytes.subarray(offset + 8, end)) !== bytes.readUInt32BE(offset + 4))
+      const frameEnd = offset + frameHeaderBytes + length;
+      if (frameEnd > bytes.byteLength) break;
+      if (crc32c(bytes.subarray(offset + 8, frameEnd)) !== bytes.readUInt32BE(offset + 4))
         throw new SnapshotError('a checksum is wrong: the snapshot is damaged');
-      this.#readFrame(bytes.readUInt8(offset + 8), bytes.subarray(offset + frameHeaderBytes, end));
+      this.#readFrame(bytes.readUInt8(offset + 8), bytes.subarray(offset + frameHeaderBytes, frameEnd));
       this.#crc = crc32c(bytes.subarray(offset + 4, offset + 8), this.#crc);
-      offset = end;
+      offset = frameEnd;
       await this.#target.afterFrame();
     }
     return offset;
   }
 
-  end(): BackendState {
+  finish(): BackendState {
     if (!this.#hasReadEnd || this.#state === undefined) throw new SnapshotError('the snapshot has no end');
     return this.#state;
   }
@@ -205,9 +205,9 @@ class SnapshotReader {
 
   #readRecords(payload: Buffer): void {
     for (let offset = 0; offset < payload.byteLength; ) {
-      const end = offset + 4 + payload.readUInt32BE(offset);
-      if (end > payload.byteLength) throw new SnapshotError('a version is too short');
-      const record = payload.subarray(offset + 4, end);
+      const recordEnd = offset + 4 + payload.readUInt32BE(offset);
+      if (recordEnd > payload.byteLength) throw new SnapshotError('a version is too short');
+      const record = payload.subarray(offset + 4, recordEnd);
       const version = readRecord(record);
       const { main, sub } = version;
       if (main < this.#lastRevision.main || (main === this.#lastRevision.main && sub <= this.#lastRevision.sub))
@@ -215,7 +215,7 @@ class SnapshotReader {
       this.#lastRevision = { main, sub };
       this.#target.version(version, record.subarray(record.byteLength - version.bodyLength));
       this.#versions += 1;
-      offset = end;
+      offset = recordEnd;
     }
   }
 

@@ -126,7 +126,7 @@ export class WatchHub {
         watcher.progressRequested = true;
         if (watcher.state === 'synced' || watcher.state === 'future') this.#sendProgress(watcher);
       },
-      cancel: () => this.#end(watcher),
+      cancel: () => this.#removeWatcher(watcher),
     };
   }
 
@@ -259,7 +259,7 @@ export class WatchHub {
         if (watcher.state === 'waiting') this.#resume(watcher);
       },
       // The reader is gone.
-      () => this.#end(watcher),
+      () => this.#removeWatcher(watcher),
     );
   }
 
@@ -376,14 +376,14 @@ export class WatchHub {
     else this.#groupsByKey.set(group.low, otherGroups);
   }
 
-  #end(watcher: Watcher): void {
+  #removeWatcher(watcher: Watcher): void {
     this.#detach(watcher);
     watcher.state = 'ended';
     this.#watchers.delete(watcher);
   }
 
   #cancel(watcher: Watcher, reason: { readonly compactRevision: number; readonly message: string }): void {
-    this.#end(watcher);
+    this.#removeWatcher(watcher);
     watcher.sink.canceled(reason);
   }
 }

@@ -23,10 +23,10 @@ export function packEntries(entries: readonly Entry[], compress: Compress): LogE
   const encodedBytesOf = ({ data, headBytes }: Entry) =>
     new Uint8Array(data.buffer, data.byteOffset - headBytes, headBytes + data.byteLength);
   const block = compress(entries.map(encodedBytesOf));
-  let end = 0;
+  let endOffset = 0;
   return entries.map(({ index, term, type, headBytes, data: { byteLength: dataBytes } }) => {
-    end += headBytes + dataBytes;
-    return { index, term, type, headBytes, block, dataStart: end - dataBytes, dataBytes };
+    endOffset += headBytes + dataBytes;
+    return { index, term, type, headBytes, block, dataStart: endOffset - dataBytes, dataBytes };
   });
 }
 

@@ -72,7 +72,7 @@ export class SnapshotStore {
     try {
       await writer.frame(encodeMetadata(metadata));
       for (const chunk of chunks) if (chunk.byteLength > 0) await writer.frame(chunk);
-      await writer.end();
+      await writer.writeTrailer();
       await file.sync();
     } finally {
       await file.close();
@@ -235,7 +235,7 @@ class FrameWriter {
     await this.#write([encodeFrameHeader(payload.byteLength, crc), payload]);
   }
 
-  end(): Promise<void> {
+  writeTrailer(): Promise<void> {
     return this.#write([encodeFrameHeader(0, this.checksum)]);
   }
 
@@ -295,7 +295,7 @@ class SnapshotReader {
     const length = view.getUint32(0, true);
     const crc = view.getUint32(4, true);
     if (length === 0) {
-      if (crc === this.#checksum && start === this.#bytes) this.#end();
+      if (crc === this.#checksum && start === this.#bytes) this.#markVerified();
       return undefined;
     }
     if (length > frameBytesMax || start + length > this.#bytes) return undefined;
@@ -305,7 +305,7 @@ class SnapshotReader {
     return payload;
   }
 
-  #end(): void {
+  #markVerified(): void {
     if (this.#metadata === undefined) return;
     this.wholeBytes = this.#bytes;
     this.whole = {

@@ -54,7 +54,7 @@ export interface TestStore {
   /** Closes the store and opens it again from its files. A store in memory is then empty. */
   reopen(): Promise<TestStore>;
   /** Closes the store and removes its files. */
-  end(): Promise<void>;
+  dispose(): Promise<void>;
 }
 
 export interface BackendKind {
@@ -74,7 +74,7 @@ function openStore(backend: Backend, openAgain: () => TestStore, remove: () => v
       await store.close('reopened');
       return openAgain();
     },
-    end: async () => {
+    dispose: async () => {
       await store.close('ended');
       remove();
     },

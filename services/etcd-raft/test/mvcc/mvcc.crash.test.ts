@@ -25,7 +25,7 @@ t.test('after a crash, an LMDB store contains no partial or duplicated commits',
       if (durable >= applied + 20) setTimeout(() => child.kill('SIGKILL'), crash * 3);
     });
     await new Promise((resolve) => child.once('close', resolve));
-    const { store, end } = openLmdb(directory, () => undefined);
+    const { store, dispose } = openLmdb(directory, () => undefined);
     const index = store.appliedIndex;
     t.ok(index >= durable, `${index} of at least ${durable} commits`);
     t.ok(index > applied);
@@ -40,7 +40,7 @@ t.test('after a crash, an LMDB store contains no partial or duplicated commits',
     t.equal(store.revision, 1 + 2 * index);
     await store.physicallyCompacted();
     applied = index;
-    await end();
+    await dispose();
   }
   rmSync(directory, { recursive: true });
 });
@@ -51,9 +51,9 @@ t.test('after a crash during a restore into LMDB, the store is empty', async (t)
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   await new Promise((resolve) => child.once('close', resolve));
-  const { store, end } = openLmdb(directory, () => undefined);
+  const { store, dispose } = openLmdb(directory, () => undefined);
   t.strictSame([store.revision, store.durableIndex, store.counts.versions], [1, 0, 0]);
   t.equal(store.meta.get('n'), undefined);
-  await end();
+  await dispose();
   rmSync(directory, { recursive: true });
 });

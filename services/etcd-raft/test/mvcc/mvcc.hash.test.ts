@@ -21,7 +21,7 @@ async function hashKv(store: MvccStore, revision: number): Promise<number | stri
 // The expected hashes come from Debian's etcd 3.4.23 (etcdctl endpoint hashkv) after the same requests.
 for (const kind of kinds)
   t.test(`${kind.name}: hashKv matches etcd, also after compaction and when empty`, async (t) => {
-    const { store, end } = kind.open();
+    const { store, dispose } = kind.open();
     for (let index = 0; index < 200; index += 1)
       store.txn(request(put(`key-${index % 40}`, 'v'.repeat(index), index % 3 === 0 ? 7n : 0n)), undefined);
     store.commit(1);
@@ -40,7 +40,7 @@ for (const kind of kinds)
     store.txn(request(put('a', 'b')), undefined);
     t.equal(await hashKv(store, 0), 3131720560);
     t.strictSame([await hashKv(store, 201), await hashKv(store, 300)], ['compacted', 'futureRevision']);
-    await end();
+    await dispose();
   });
 
 t.test('hash() covers the metadata, too', async (t) => {
@@ -51,7 +51,7 @@ t.test('hash() covers the metadata, too', async (t) => {
   t.not(firstFixture.store.hashNow().hash, secondFixture.store.hashNow().hash);
   secondFixture.store.meta.put('lease/1', bytes('x'));
   t.strictSame(await firstFixture.store.hash(), secondFixture.store.hashNow());
-  await Promise.all([firstFixture.end(), secondFixture.end()]);
+  await Promise.all([firstFixture.dispose(), secondFixture.dispose()]);
 });
 
 t.test('CRC-32C of a buffer equals the byte-by-byte result, at any offset and length', async (t) => {

@@ -102,7 +102,7 @@ async function checkAgainstModel(kind: BackendKind, steps: readonly Step[]): Pro
     await opened.store.defragment();
     assertSameHistory(opened, model);
   } finally {
-    await opened.end();
+    await opened.dispose();
   }
 }
 

@@ -51,7 +51,7 @@ for (const from of kinds)
             if (JSON.stringify(target.store.hashNow()) !== JSON.stringify(hash))
               throw new Error('another state after reopening');
           }
-          await Promise.all([source.end(), target.end()]);
+          await Promise.all([source.dispose(), target.dispose()]);
         },
       );
       const numRuns = from.isDurable || to.isDurable ? 12 : 100;
@@ -62,7 +62,7 @@ for (const kind of kinds)
   t.test(
     `${kind.name}: a snapshot comes in chunks of about 256 KiB; compaction waits for its reader`,
     async (t) => {
-      const { store, end } = kind.open();
+      const { store, dispose } = kind.open();
       for (let index = 0; index < 20_000; index += 1)
         store.txn(request(put(`k${index % 10_000}`, 'v'.repeat(100))), undefined);
       store.commit(1);
@@ -92,7 +92,7 @@ for (const kind of kinds)
       abandoned.return?.();
       await store.physicallyCompacted();
       t.equal(store.counts.versions, 10_001, 'an abandoned snapshot does not block compaction');
-      await end();
+      await dispose();
     },
   );
 
@@ -105,7 +105,7 @@ for (const kind of kinds)
       source.store.meta.put('a', bytes('b'));
       source.store.commit(1);
       const whole = Buffer.concat([...source.store.snapshot()]);
-      await source.end();
+      await source.dispose();
       const flipped = (index: number) => {
         const bad = Buffer.from(whole);
         bad.writeUInt8(bad.readUInt8(index) ^ 0x10, index);
@@ -134,14 +134,14 @@ for (const kind of kinds)
         opened = await opened.reopen();
         t.equal(opened.store.revision, 1);
         t.equal(opened.store.durableIndex, 0);
-        await opened.end();
+        await opened.dispose();
       }
     },
   );
 
 for (const kind of kinds)
   t.test(`${kind.name}: defragmentation releases the space that compaction freed`, async (t) => {
-    const { store, end } = kind.open();
+    const { store, dispose } = kind.open();
     for (let index = 0; index < 6000; index += 1) store.txn(request(put(`k${index % 30}`, 'v'.repeat(1000))), undefined);
     store.commit(1);
     store.compact(store.revision);
@@ -154,12 +154,12 @@ for (const kind of kinds)
     const result = store.range({ key: bytes('k2') });
     t.equal('kvs' in result && text(result.kvs[0]?.value ?? bytes('')), 'x');
     t.match(store.range(everything), { count: 29 });
-    await end();
+    await dispose();
   });
 
 for (const kind of kinds)
   t.test(`${kind.name}: reading a snapshot fails while the state is replaced`, async (t) => {
-    const { store, end } = kind.open();
+    const { store, dispose } = kind.open();
     for (let index = 0; index < 50; index += 1) store.txn(request(put('k', `${index}`)), undefined);
     store.commit(1);
     const chunks = [...store.snapshot()];
@@ -183,12 +183,12 @@ for (const kind of kinds)
     store.commit(3);
     await store.physicallyCompacted();
     t.equal(store.counts.versions, 2, 'compaction is no longer blocked');
-    await end();
+    await dispose();
   });
 
 for (const kind of kinds)
   t.test(`${kind.name}: a snapshot that reuses its memory has the same bytes`, async (t) => {
-    const { store, end } = kind.open();
+    const { store, dispose } = kind.open();
     for (let index = 0; index < 400; index += 1)
       store.txn(request(put(`k${index}`, `${index}`.repeat(index === 200 ? 100_000 : 1_000))), undefined);
     store.commit(1);
@@ -201,7 +201,7 @@ for (const kind of kinds)
     const chunks = [...store.snapshot()];
     t.ok(Buffer.concat(copies).equals(Buffer.concat(chunks)));
     t.ok(buffers.size < new Set(chunks.map((chunk) => chunk.buffer)).size);
-    await end();
+    await dispose();
   });
 
 for (const kind of kinds.filter(({ isDurable }) => isDurable))
@@ -218,5 +218,5 @@ for (const kind of kinds.filter(({ isDurable }) => isDurable))
     const hash = store.hashNow();
     const reopened = await opened.reopen();
     t.strictSame(reopened.store.hashNow(), hash);
-    await reopened.end();
+    await reopened.dispose();
   });

@@ -58,7 +58,7 @@ t.test("invalid arguments get etcd's error messages", async (t) => {
 });
 
 t.test('refused requests change nothing, not even the revision', async (t) => {
-  const { store, leases, end } = memory.open();
+  const { store, leases, dispose } = memory.open();
   // The third argument is a lease id. Only leases 1 to 9 exist in the test store.
   store.txn(request(put('a', '1', 3n)), undefined);
   const refused: readonly (readonly [TxnRequest, string])[] = [
@@ -79,11 +79,11 @@ t.test('refused requests change nothing, not even the revision', async (t) => {
     { succeeded: true, revision: 2 },
     'the branch that is not taken is not checked',
   );
-  await end();
+  await dispose();
 });
 
 t.test('nested comparisons see the state before the transaction; reads see its writes', async (t) => {
-  const { store, end } = memory.open();
+  const { store, dispose } = memory.open();
   const exists = { key: bytes('a'), target: 'version', result: 'greater', number: 0 } as const;
   const result = store.txn(
     request(
@@ -100,11 +100,11 @@ t.test('nested comparisons see the state before the transaction; reads see its w
     rangeResult.kvs.map((kv) => `${text(kv.value)} ${kv.modRevision}`),
     ['1 2', 'unseen 2'],
   );
-  await end();
+  await dispose();
 });
 
 t.test('one transaction can delete all keys and put them again, in one revision', async (t) => {
-  const { store, end } = memory.open();
+  const { store, dispose } = memory.open();
   store.txn(request(put('a', '1'), put('b', '1')), undefined);
   const result = store.txn(request(remove('\0', '\0'), put('b', '2')), undefined);
   t.match(result, { revision: 3, responses: [{ deleted: 2 }, { type: 'put' }] });
@@ -124,7 +124,7 @@ t.test('one transaction can delete all keys and put them again, in one revision'
   store.commit(1);
   await store.physicallyCompacted();
   t.match(store.range(everything), { count: 1, kvs: [{ version: 1, createRevision: 3, modRevision: 3 }] });
-  await end();
+  await dispose();
 });
 
 t.test('each revision keeps the trace context of its write', async (t) => {
@@ -146,6 +146,6 @@ t.test('each revision keeps the trace context of its write', async (t) => {
         ['delete', trace],
       ],
     );
-    await opened.end();
+    await opened.dispose();
   }
 });

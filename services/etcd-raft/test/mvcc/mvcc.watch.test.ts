@@ -139,7 +139,7 @@ function storeStep(store: MvccStore, model: Model, action: Step, index: number):
 
 t.test('each watch gets its events once and in order, however its reader pauses and resumes', async (t) => {
   const property = fc.asyncProperty(fc.array(watchStep, { minLength: 20, maxLength: 80 }), async (steps) => {
-    const { store, end } = memory.open();
+    const { store, dispose } = memory.open();
     const model = new Model();
     const watches: TestWatch[] = [];
     for (const [index, action] of steps.entries()) {
@@ -157,7 +157,7 @@ t.test('each watch gets its events once and in order, however its reader pauses 
     for (const { reader } of watches) reader.goOn();
     await waitUntilSynced(store);
     for (const testWatch of watches) checkWatch(testWatch, model);
-    await end();
+    await dispose();
   });
   await t.resolves(fc.assert(property, { numRuns: 300 }));
 });
@@ -206,7 +206,7 @@ function checkWatch(testWatch: TestWatch, model: Model): void {
 
 for (const kind of kinds)
   t.test(`${kind.name}: a slow reader delays no other watch, and catches up from history`, async (t) => {
-    const { store, end } = kind.open();
+    const { store, dispose } = kind.open();
     const slow = new Reader();
     const fast = new Reader();
     slow.room = 1;
@@ -224,11 +224,11 @@ for (const kind of kinds)
     await waitUntilSynced(store);
     t.strictSame(slow.received, fast.received);
     t.ok(slow.responses.length < 50, 'missed events arrive in few responses');
-    await end();
+    await dispose();
   });
 
 t.test('watches with identical filters share response objects', async (t) => {
-  const { store, end } = memory.open();
+  const { store, dispose } = memory.open();
   const readers = [new Reader(), new Reader()];
   for (const reader of readers) store.hub.watch({ key: bytes('a'), rangeEnd: bytes('b') }, reader);
   const prevKvReader = new Reader();
@@ -239,11 +239,11 @@ t.test('watches with identical filters share response objects', async (t) => {
   store.commit(2);
   t.equal(readers[0]?.responses[0], readers[1]?.responses[0]);
   t.strictSame(prevKvReader.received, ['put a=1 2', 'put a=2 3 was 1']);
-  await end();
+  await dispose();
 });
 
 t.test('a large revision is sent in fragments if allowed, and resumes between them', async (t) => {
-  const { store, end } = memory.open();
+  const { store, dispose } = memory.open();
   const whole = new Reader();
   const parts = new Reader();
   store.hub.watch(everything, whole);
@@ -271,11 +271,11 @@ t.test('a large revision is sent in fragments if allowed, and resumes between th
     ],
   );
   t.strictSame(parts.received, whole.received);
-  await end();
+  await dispose();
 });
 
 t.test('a watch from before the compacted revision is cancelled with that revision', async (t) => {
-  const { store, end } = memory.open();
+  const { store, dispose } = memory.open();
   for (let i = 1; i <= 9; i += 1)
     store.txn(request(i === 5 ? remove('a') : put('a', `${i}`)), undefined);
   store.compact(6);
@@ -289,11 +289,11 @@ t.test('a watch from before the compacted revision is cancelled with that revisi
   t.strictSame(early.canceledWith, [{ compactRevision: 6, message }]);
   t.strictSame(early.responses, []);
   t.strictSame(late.received, ['delete a= 6', 'put a=6 7', 'put a=7 8', 'put a=8 9', 'put a=9 10']);
-  await end();
+  await dispose();
 });
 
 t.test('a paused watch whose history is compacted is cancelled, and skips no events', async (t) => {
-  const { store, end } = memory.open();
+  const { store, dispose } = memory.open();
   const reader = new Reader();
   store.hub.watch(everything, reader);
   reader.room = 0;
@@ -306,13 +306,13 @@ t.test('a paused watch whose history is compacted is cancelled, and skips no eve
   t.strictSame(reader.events, []);
   t.equal(reader.canceledWith[0]?.compactRevision, 8);
   t.strictSame(store.hub.counts, { watches: 0, behind: 0 });
-  await end();
+  await dispose();
 });
 
 t.test(
   'progress is sent on request once the watch has caught up, and to idle watches at each tick',
   async (t) => {
-    const { store, end } = memory.open();
+    const { store, dispose } = memory.open();
     const [requesting, idle, busy] = [new Reader(), new Reader(), new Reader()];
     const watch = store.hub.watch({ key: bytes('a') }, requesting);
     store.hub.watch({ key: bytes('b'), progressNotify: true }, idle);
@@ -341,12 +341,12 @@ t.test(
     );
     store.hub.tick();
     t.equal(busy.responses.length, 2);
-    await end();
+    await dispose();
   },
 );
 
 t.test('a watch from a future revision gets no earlier events', async (t) => {
-  const { store, end } = memory.open();
+  const { store, dispose } = memory.open();
   const reader = new Reader();
   const { header } = store.hub.watch({ ...everything, startRevision: 4 }, reader);
   t.equal(header.revision, 1);
@@ -357,24 +357,24 @@ t.test('a watch from a future revision gets no earlier events', async (t) => {
   await waitUntilSynced(store);
   await nextTurn();
   t.strictSame(reader.received, ['put a=3 4', 'put a=4 5']);
-  await end();
+  await dispose();
 });
 
 t.test('cancelled watches get no further events; closing the store cancels all watches', async (t) => {
-  const { store, end } = memory.open();
+  const { store, dispose } = memory.open();
   const [gone, active] = [new Reader(), new Reader()];
   store.hub.watch(everything, gone).cancel();
   store.hub.watch(everything, active);
   store.txn(request(put('a', '1')), undefined);
   store.commit(1);
-  await end();
+  await dispose();
   t.strictSame([gone.responses.length, gone.canceledWith.length], [0, 0]);
   t.strictSame(active.canceledWith, [{ compactRevision: 0, message: 'ended' }]);
 });
 
 t.test('watches continue after a restored snapshot', async (t) => {
   const ahead = memory.open();
-  const { store, end } = memory.open();
+  const { store, dispose } = memory.open();
   const reader = new Reader();
   store.hub.watch(everything, reader);
   for (const replica of [ahead.store, store]) {
@@ -397,7 +397,7 @@ t.test('watches continue after a restored snapshot', async (t) => {
     11,
     "a watch behind the snapshot's compaction is cancelled",
   );
-  await Promise.all([end(), ahead.end()]);
+  await Promise.all([dispose(), ahead.dispose()]);
 });
 
 t.test('an interval index finds the same intervals as a full scan', async (t) => {

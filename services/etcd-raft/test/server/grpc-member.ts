@@ -40,7 +40,7 @@ export async function startGrpcMember(
   const tlsOf = async (commonName: string, organizations: readonly string[]) => {
     const name = commonName.replaceAll(':', '-');
     await ensurePki(world, directory, [{ name, commonName, organizations, hosts: ['localhost'] }]);
-    const file = (end: string) => `${directory}/${end}`;
+    const file = (fileName: string) => `${directory}/${fileName}`;
     return loadTls(world, {
       caFile: file('ca.crt'),
       certFile: file(`${name}.crt`),

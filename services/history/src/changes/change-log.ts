@@ -112,8 +112,8 @@ export class ChangeLog implements LaneSink {
 }
 
 function parse(line: string): StoredChange {
-  const end = line.indexOf(objectField);
-  return { change: JSON.parse(end < 0 ? line : `${line.slice(0, end)}}`), line };
+  const objectStart = line.indexOf(objectField);
+  return { change: JSON.parse(objectStart < 0 ? line : `${line.slice(0, objectStart)}}`), line };
 }
 
 function isByProgram({ change }: StoredChange): boolean {

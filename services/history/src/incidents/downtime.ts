@@ -70,7 +70,7 @@ export class Downtime {
       if (!isWithoutDown || this.#exits.size <= sources.list().length / 2) return;
       this.#recordClusterCrash();
     }
-    for (const [instance, end] of this.#exits) void this.#record(instance, end);
+    for (const [instance, exit] of this.#exits) void this.#record(instance, exit);
     this.#exits.clear();
   }
 

@@ -8,7 +8,7 @@ const statesMax = 512;
 /** Special table entries that are not states. */
 const unknown = 0;
 const matches = -1;
-const endsWithoutMatch = -2;
+const noMatchEntry = -2;
 /** The state at the beginning of a line. */
 const startState = 1;
 
@@ -78,7 +78,7 @@ export class Automaton {
       nextState = follow(restored);
       if (nextState === null) throw new Error('an empty cache has room for a state');
     }
-    const entry = nextState.isMatch ? matches : byte === newline ? endsWithoutMatch : this.#numberOf(nextState);
+    const entry = nextState.isMatch ? matches : byte === newline ? noMatchEntry : this.#numberOf(nextState);
     if (byte < 0x80) this.#table[scan.state * 256 + byte] = entry;
     else if (entry === matches) endLine(scan, true);
     else {

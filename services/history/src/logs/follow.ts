@@ -27,12 +27,12 @@ export async function follow(
   after: readonly LogOffset[],
   { linesMax, bytesMax }: PageLimits,
 ): Promise<FollowResult> {
-  const ends = store.ends();
-  const readers = store.parts.map((part, index) => blocksOf(part, scanner, after[index], ends[index]));
+  const endOffsets = store.endOffsets();
+  const readers = store.parts.map((part, index) => blocksOf(part, scanner, after[index], endOffsets[index]));
   const nextBlocks: (PlacedBlock | undefined)[] = [];
   for (const reader of readers) nextBlocks.push((await reader.next()).value);
   const lines: FollowResult['lines'][number][] = [];
-  const places = () => ends.map((end, index) => nextBlocks[index]?.place ?? end);
+  const places = () => endOffsets.map((endOffset, index) => nextBlocks[index]?.place ?? endOffset);
   let bytes = 0;
   for (;;) {
     const orders = nextBlocks.map((head) => head?.block.head.order ?? Number.POSITIVE_INFINITY);
@@ -56,16 +56,16 @@ async function* blocksOf(
   { of, log }: LogPart,
   { selection }: Scanner,
   after: LogOffset | undefined,
-  end: LogOffset | undefined,
+  endOffset: LogOffset | undefined,
 ): AsyncGenerator<PlacedBlock, undefined> {
-  if (after === undefined || end === undefined || (selection.of ?? of) !== of) return;
+  if (after === undefined || endOffset === undefined || (selection.of ?? of) !== of) return;
   // Segment numbering starts over after a part has been emptied.
-  const from = after.segment > end.segment ? { segment: 0, block: 0, line: 0 } : after;
+  const from = after.segment > endOffset.segment ? { segment: 0, block: 0, line: 0 } : after;
   for (const segment of log.segments(selection)) {
     const { number } = segment;
-    if (number < from.segment || number > end.segment) continue;
+    if (number < from.segment || number > endOffset.segment) continue;
     for (const block of await log.read(segment, number === from.segment ? from.block : 0)) {
-      if (number === end.segment && block.start >= end.block) return;
+      if (number === endOffset.segment && block.start >= endOffset.block) return;
       const line = number === from.segment && block.start === from.block ? from.line : 0;
       yield { place: { segment: number, block: block.start, line }, block };
     }

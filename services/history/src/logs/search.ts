@@ -44,27 +44,27 @@ export async function search(
   const histogram = requestedHistogram(fields, world.clock.nowMs());
   const selection = await selectionOf(query);
   const scanner = new Scanner(selection, new Pace(world, signal));
-  const ends = store.ends();
+  const endOffsets = store.endOffsets();
   const newest = after === undefined ? new NewestLines(limits, before) : undefined;
-  await scan(store, scanner, ends, { newest, histogram });
+  await scan(store, scanner, endOffsets, { newest, histogram });
   const rest = { histogram, gaps: await gapsOf(gaps, selection) };
   if (newest !== undefined) {
     const { lines, older } = newest.result();
-    return { lines, older: older?.join('-'), position: formatPosition(ends), ...rest };
+    return { lines, older: older?.join('-'), position: formatPosition(endOffsets), ...rest };
   }
-  const followed = await follow(store, scanner, after ?? ends, limits);
+  const followed = await follow(store, scanner, after ?? endOffsets, limits);
   const lines = followed.lines.map(({ line }) => line).sort((a, b) => a.timeMs - b.timeMs);
   return { lines, position: formatPosition(followed.places), ...rest };
 }
 
 /**
- * Reads the segments up to `ends`, newest first. Unless a histogram is requested, segments that cannot
+ * Reads the segments up to `endOffsets`, newest first. Unless a histogram is requested, segments that cannot
  * contribute to the page are skipped.
  */
 async function scan(
   { parts }: LogStore,
   scanner: Scanner,
-  ends: readonly LogOffset[],
+  endOffsets: readonly LogOffset[],
   {
     newest,
     histogram,
@@ -73,7 +73,7 @@ async function scan(
   const { selection } = scanner;
   const segments = parts.flatMap(({ of, log }, index) =>
     (selection.of ?? of) === of
-      ? log.segments(selection).map((segment) => ({ log, segment, end: ends[index] }))
+      ? log.segments(selection).map((segment) => ({ log, segment, end: endOffsets[index] }))
       : [],
   );
   segments.sort((a, b) => b.segment.toMs - a.segment.toMs || b.segment.number - a.segment.number);

@@ -88,7 +88,7 @@ export class LogStore {
   }
 
   /** Returns the offset after the last block of each part. */
-  ends(): LogOffset[] {
+  endOffsets(): LogOffset[] {
     return this.parts.map(({ log }) => {
       const last = log.segments().at(-1);
       return { segment: last?.number ?? 0, block: last?.bytes ?? 0, line: 0 };

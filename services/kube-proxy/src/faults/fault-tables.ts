@@ -122,7 +122,7 @@ function filterRules(active: ActivePodFault, family: Family, podCidrs: readonly 
   );
   // Skip packets that involve no local pod. If nodes share a network, this table sees other nodes' traffic
   // too.
-  const local = ['saddr', 'daddr'].map((end) => `${ip} ${end} != ${podCidr}`).join(' ');
+  const local = ['saddr', 'daddr'].map((addressField) => `${ip} ${addressField} != ${podCidr}`).join(' ');
   return [`${local} return`, ...blocked.map((match) => `${match} counter drop`), ...unknown];
 }
 

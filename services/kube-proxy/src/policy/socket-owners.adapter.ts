@@ -60,8 +60,8 @@ export class SocketOwners {
    * Returns the POD_IP environment variable of the process that owns the client's socket. Returns undefined
    * if the process is not found or does not belong to a pod.
    */
-  podAddress(ends: SocketEnds): string | undefined {
-    const search = this.#search(ends);
+  podAddress(connection: SocketEnds): string | undefined {
+    const search = this.#search(connection);
     let step = search.next();
     while (!step.done) {
       const [kind, ...paths] = step.value;
@@ -71,8 +71,8 @@ export class SocketOwners {
   }
 
   /** Like `podAddress`, but does not block the event loop. */
-  async podAddressAsync(ends: SocketEnds): Promise<string | undefined> {
-    const search = this.#search(ends);
+  async podAddressAsync(connection: SocketEnds): Promise<string | undefined> {
+    const search = this.#search(connection);
     let step = search.next();
     while (!step.done) {
       const [kind, ...paths] = step.value;
@@ -82,13 +82,13 @@ export class SocketOwners {
     return step.value;
   }
 
-  *#search(ends: SocketEnds): Search {
+  *#search(connection: SocketEnds): Search {
     const second = Math.floor(this.#clock.monotonicMs() / 1_000);
     if (second !== this.#second) this.#searches = 0;
     this.#second = second;
     this.#searches += 1;
     if (this.#searches > searchesPerSecondMax) return undefined;
-    const inode = yield* inodeOf(ends);
+    const inode = yield* inodeOf(connection);
     const pid = inode === undefined ? undefined : yield* this.#holderOf(`socket:[${inode}]`);
     if (pid === undefined) return undefined;
     this.#recentPids = [pid, ...this.#recentPids.filter((recentPid) => recentPid !== pid)].slice(

@@ -82,7 +82,7 @@ function matchesOf(node: CutNode, { addresses, peers }: Cut): Match[] {
 
 function peerMatches(localRange: string, { range, port }: Peer): Match[] {
   const ip = familyOf(localRange);
-  const atPort = (end: string) => (port === undefined ? '' : ` meta l4proto { tcp, udp } th ${end} ${port}`);
+  const atPort = (field: string) => (port === undefined ? '' : ` meta l4proto { tcp, udp } th ${field} ${port}`);
   return (['prerouting', 'forward', 'postrouting'] as const).flatMap((hook): Match[] => [
     ['out', hook, `${ip} saddr ${localRange} ${ip} daddr ${range}${atPort('dport')}`],
     ['in', hook, `${ip} saddr ${range} ${ip} daddr ${localRange}${atPort('sport')}`],

@@ -111,10 +111,10 @@ export function countLines(data: Uint8Array): { readonly lines: number; readonly
 export function tailOffset(
   data: Uint8Array,
   count: number,
-  isEnd: boolean,
+  isNewestFile: boolean,
 ): { readonly offset: number; readonly left: number | undefined } {
   let left = count;
-  let isLast = isEnd;
+  let isLast = isNewestFile;
   for (let end = data.length; end > 0; ) {
     const start = end < 2 ? 0 : data.lastIndexOf(newline, end - 2) + 1;
     if (isLast || data[timeEndOf(data, start) + tagAt] === fullLineTag) {

@@ -18,7 +18,7 @@ export interface NodeShutdownDependencies extends ShutdownPeriods {
   /** The pods as read from the API. */
   readonly listPods: () => readonly Pod[];
   /** Terminates the pod within this grace period. */
-  readonly end: (pod: Pod, graceMs: number) => void;
+  readonly terminate: (pod: Pod, graceMs: number) => void;
   /** Returns the number of running containers of the pod. */
   readonly running: (pod: Pod) => Promise<number>;
   /** Reports that the node is not ready. Failures are ignored. */
@@ -63,9 +63,9 @@ export class NodeShutdown {
   }
 
   async #terminateGroup(isInGroup: (pod: Pod) => boolean, periodMs: number): Promise<void> {
-    const { world, listPods, end, running } = this.#dependencies;
+    const { world, listPods, terminate, running } = this.#dependencies;
     const deadlineMs = world.clock.monotonicMs() + periodMs;
-    for (const pod of listPods()) if (isInGroup(pod) && !isTerminal(pod)) end(pod, periodMs);
+    for (const pod of listPods()) if (isInGroup(pod) && !isTerminal(pod)) terminate(pod, periodMs);
     while (world.clock.monotonicMs() < deadlineMs) {
       const stillRunning = await Promise.all(
         listPods()

@@ -50,8 +50,8 @@ t.test("containerd's shorter or non-UTC timestamps are normalized", (t) => {
 t.test('tail counts lines, not log entries', (t) => {
   const log = Buffer.concat([encoded('a\nb'), encoded('b\nc'), encoded('c')]);
   // Returns the text of the last `count` lines, and how many lines remain to be found in the previous file.
-  const readTail = (count: number, isEnd = true) => {
-    const { offset, left } = tailOffset(log, count, isEnd);
+  const readTail = (count: number, isNewestFile = true) => {
+    const { offset, left } = tailOffset(log, count, isNewestFile);
     const contents = parseEntries(log.subarray(offset)).entries.map(({ content }) => toText(content));
     return [contents.join(''), left];
   };

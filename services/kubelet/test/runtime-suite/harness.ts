@@ -141,7 +141,7 @@ export class Node {
     this.kubelet = await startKubeletOn(open, this.directory, this.api, restartBackoffMs);
   }
 
-  async end(): Promise<void> {
+  async destroy(): Promise<void> {
     if (this.runtimeName === 'process') return this.kubelet.destroy();
     if (this.runtimeName === 'cri') {
       return this.kubelet.destroy().finally(async () => (await containerd)?.stop());

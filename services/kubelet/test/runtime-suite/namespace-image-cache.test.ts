@@ -166,7 +166,7 @@ test('a container cannot write to the cache or to its hard links, even through a
   const node = await Node.start('namespace');
   const { directory } = node;
   const cache = await openCache(world.disk, { directory, bytesMax: 1e8 }, world.disk.remove);
-  t.teardown(() => cache.close().finally(() => node.end()));
+  t.teardown(() => cache.close().finally(() => node.destroy()));
   await new ImageStore(world, `${directory}/store`).bindCache(cache.binding);
   const paths = Object.entries({ above: directory, within: `${cache.binding.root}/unpacked` });
   const writes =

@@ -73,8 +73,8 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
   const missing = await missingForNamespaces(world);
   if (missing.length > 0) return void t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
   const node = await Node.start('namespace', 'built-in');
-  t.teardown(() => node.end());
-  process.once('SIGTERM', () => void node.end().finally(() => process.exit(1)));
+  t.teardown(() => node.destroy());
+  process.once('SIGTERM', () => void node.destroy().finally(() => process.exit(1)));
 
   await t.test('images of an OCI layout: layers, whiteouts, links, configuration', async (t) => {
     writeOciLayout(`${node.directory}/images/lab/tool`, {
@@ -422,7 +422,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
     const whileRunning = hostResourcesOf(node.directory);
     t.strictSame(whileRunning.mounts, []);
     t.ok(whileRunning.processes.length > 0 && whileRunning.links.length > 0);
-    await node.end();
+    await node.destroy();
     t.strictSame(hostResourcesOf(node.directory), noResources);
   });
 });

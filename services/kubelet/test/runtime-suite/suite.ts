@@ -48,9 +48,9 @@ export async function runSuite(
   ociRuntime?: OciRuntimeName,
 ): Promise<void> {
   const node = await Node.start(runtime, ociRuntime);
-  t.teardown(() => node.end());
+  t.teardown(() => node.destroy());
   // The test runner stops overdue tests with a signal. The node must be removed in that case too.
-  process.once('SIGTERM', () => void node.end().finally(() => process.exit(1)));
+  process.once('SIGTERM', () => void node.destroy().finally(() => process.exit(1)));
   const { unlimited } = node;
   if (unlimited !== undefined) skipCgroupTests(t, unlimited);
   const supported = behaviours.filter(

@@ -80,10 +80,10 @@ async function startServer(t: { teardown(after: () => void): void }, knownName: 
   socket.on('message', (message, { port, address }) => {
     // The query name follows the 12-byte DNS header. It ends with a zero byte, followed by 4 bytes of type
     // and class.
-    const end = message.indexOf(0, 12) + 5;
-    const labels = message.toString('latin1', 12, end - 5).replace(/[^\w-]/g, '.');
-    const isFound = labels.slice(1) === knownName && message.readUInt16BE(end - 4) === 1;
-    const headerAndQuestion = Buffer.from(message.subarray(0, end));
+    const questionEnd = message.indexOf(0, 12) + 5;
+    const labels = message.toString('latin1', 12, questionEnd - 5).replace(/[^\w-]/g, '.');
+    const isFound = labels.slice(1) === knownName && message.readUInt16BE(questionEnd - 4) === 1;
+    const headerAndQuestion = Buffer.from(message.subarray(0, questionEnd));
     // Sets the flags to NOERROR or NXDOMAIN, and then the record counts.
     headerAndQuestion.writeUInt16BE(isFound ? 0x8180 : 0x8183, 2);
     headerAndQuestion.writeUInt32BE(isFound ? 0x0001_0001 : 0x0001_0000, 4);

@@ -79,16 +79,16 @@ export class Snapshot {
   /** Returns the number of matching pods per domain, updated by the changes since the last call. */
   countByDomain(query: DomainQuery): DomainCounts {
     let cached = this.#countsByQuery.get(query.key);
-    const end = this.#changesStart + this.#changes.length;
+    const logEnd = this.#changesStart + this.#changes.length;
     if (cached === undefined || cached.position < this.#changesStart) {
-      cached = { counts: new DomainCounts(query), position: end };
+      cached = { counts: new DomainCounts(query), position: logEnd };
       for (const node of this.#nodes) cached.counts.take(node.name, node);
     }
-    for (let index = cached.position; index < end; index += 1) {
+    for (let index = cached.position; index < logEnd; index += 1) {
       const name = this.#changes[index - this.#changesStart] ?? '';
       cached.counts.take(name, this.#byName.get(name));
     }
-    cached.position = end;
+    cached.position = logEnd;
     this.#countsByQuery.delete(query.key);
     this.#countsByQuery.set(query.key, cached);
     if (this.#countsByQuery.size > cachedQueriesMax) {

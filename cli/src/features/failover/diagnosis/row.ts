@@ -84,10 +84,10 @@ function failedPeriods(result: CaseResult, endMs: number): Period[] {
     // A built-in test case stops at its first failed round, so only its last fault matters.
     if (name !== 'steps' && index < faults.length - 1) return [];
     const toMs = fault.healedMs ?? Math.min(whole.toMs, endMs);
-    const end = { fromMs: Math.max(fault.fromMs, toMs - persistentMs), toMs };
+    const finalPeriod = { fromMs: Math.max(fault.fromMs, toMs - persistentMs), toMs };
     const afterwards = { ...whole, fromMs: fault.toMs + healthyMs };
     const failsLater = violates(result, 'stays-up') || result.figures?.recoveryMs === null;
-    return [...(violates(result, 'recovers') ? [end] : []), ...(failsLater ? [afterwards] : [])];
+    return [...(violates(result, 'recovers') ? [finalPeriod] : []), ...(failsLater ? [afterwards] : [])];
   });
 }
 

@@ -63,8 +63,8 @@ async function readFromNode(
     const whole = Buffer.concat(chunks);
     // Drops the last line if the byte limit truncated it, because a partial credential would escape
     // redaction.
-    const end = whole.length < bytesMax ? undefined : -1;
-    return whole.toString().split('\n').slice(0, end).filter(Boolean);
+    const sliceEnd = whole.length < bytesMax ? undefined : -1;
+    return whole.toString().split('\n').slice(0, sliceEnd).filter(Boolean);
   } finally {
     stream.cancel();
   }

@@ -25,14 +25,14 @@ export const networkPolicyValidator: Validator<NetworkPolicy> = {
 };
 
 function checkPolicyPort(range: Cursor<NetworkPolicyPort>): void {
-  const [port, end] = [range.ifSet('port'), range.ifSet('endPort')];
+  const [port, endPort] = [range.ifSet('port'), range.ifSet('endPort')];
   range.ifSet('protocol')?.oneOf(['TCP', 'UDP', 'SCTP']);
   if (typeof port?.value !== 'number')
-    end?.invalid(`may not be specified when \`port\` is ${port ? 'non-numeric' : 'not specified'}`);
+    endPort?.invalid(`may not be specified when \`port\` is ${port ? 'non-numeric' : 'not specified'}`);
   port?.check(checkPort);
-  if (typeof port?.value !== 'number' || end === undefined) return;
-  if (end.number < port.value) end.invalid('must be greater than or equal to `port`', port.value);
-  checkPort(end);
+  if (typeof port?.value !== 'number' || endPort === undefined) return;
+  if (endPort.number < port.value) endPort.invalid('must be greater than or equal to `port`', port.value);
+  checkPort(endPort);
 }
 
 function checkPeer(peer: Cursor<NetworkPolicyPeer>): void {

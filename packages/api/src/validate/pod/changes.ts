@@ -129,13 +129,13 @@ export function checkResize(spec: Cursor<PodSpec>, old: Pod): void {
       resources: container.at('resources'),
       oldResources: old.spec?.[list]?.[at]?.resources ?? {},
       keepsPolicy: deepEqual(container.fields.resizePolicy, old.spec?.[list]?.[at]?.resizePolicy),
-      ends: !canResizeInitContainers && list === 'initContainers' && container.fields.restartPolicy !== 'Always',
+      isImmutable: !canResizeInitContainers && list === 'initContainers' && container.fields.restartPolicy !== 'Always',
       list,
     })),
   );
   const podLevel = { resources: spec.at('resources'), oldResources: old.spec?.resources ?? {} };
-  pairs.push({ ...podLevel, keepsPolicy: true, ends: false, list: 'containers' });
-  for (const { resources, oldResources } of pairs.filter(({ ends }) => !ends))
+  pairs.push({ ...podLevel, keepsPolicy: true, isImmutable: false, list: 'containers' });
+  for (const { resources, oldResources } of pairs.filter(({ isImmutable }) => !isImmutable))
     for (const name of ['requests', 'limits'] as const)
       if (Object.keys(oldResources[name] ?? {}).some((key) => getField(resources.fields[name], key) === undefined))
         resources.at(name).forbidden(`resource ${name} cannot be removed`);
@@ -145,8 +145,8 @@ export function checkResize(spec: Cursor<PodSpec>, old: Pod): void {
     { ...requests, ...resizable },
     claims,
   ];
-  for (const { resources, oldResources, ends, keepsPolicy, list } of pairs) {
-    if (ends && !deepEqual(resources.fields, oldResources))
+  for (const { resources, oldResources, isImmutable, keepsPolicy, list } of pairs) {
+    if (isImmutable && !deepEqual(resources.fields, oldResources))
       spec.forbidden('resources for non-sidecar init containers are immutable');
     else if (!keepsPolicy || !deepEqual(nonResizable(resources.fields), nonResizable(oldResources)))
       spec.forbidden(

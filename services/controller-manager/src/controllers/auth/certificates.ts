@@ -231,7 +231,7 @@ export const podCertificateCleaner: Controller = {
 function cleanerOf<T extends KubeObject>(
   name: string,
   kind: KindInfo,
-  endMsOf: (request: T) => number,
+  expiryMsOf: (request: T) => number,
 ): Controller {
   return {
     name,
@@ -242,7 +242,7 @@ function cleanerOf<T extends KubeObject>(
       return async (key, callContext) => {
         const request = requests.get(key);
         if (request === undefined) return undefined;
-        const leftMs = endMsOf(request) - context.world.clock.nowMs();
+        const leftMs = expiryMsOf(request) - context.world.clock.nowMs();
         if (leftMs > 0) return { requeueAfterMs: leftMs };
         const preconditions = { uid: request.metadata.uid };
         await ignoringNotFound(context.client.for(kind).delete(request.metadata, { preconditions }, callContext));
@@ -259,7 +259,7 @@ function cleanerOf<T extends KubeObject>(
 export function expiresAtMs({ metadata, status }: Csr): number {
   const createdMs = Date.parse(metadata.creationTimestamp ?? '');
   const decisions = (status?.conditions ?? []).filter(({ type }) => /^(Approved|Denied|Failed)$/.test(type));
-  const ends = decisions.map(({ type, lastUpdateTime }) => {
+  const expiryTimesMs = decisions.map(({ type, lastUpdateTime }) => {
     const sinceMs = Date.parse(lastUpdateTime ?? metadata.creationTimestamp ?? '');
     return (
       sinceMs +
@@ -268,6 +268,6 @@ export function expiresAtMs({ metadata, status }: Csr): number {
   });
   // A request that is approved but not signed yet is kept as long as a pending one.
   const isWaiting =
-    isTrue(status?.conditions, 'Approved') && (status?.certificate ?? '') === '' && ends.length === 1;
-  return ends.length === 0 || isWaiting ? createdMs + retentionMs.pending : Math.min(...ends);
+    isTrue(status?.conditions, 'Approved') && (status?.certificate ?? '') === '' && expiryTimesMs.length === 1;
+  return expiryTimesMs.length === 0 || isWaiting ? createdMs + retentionMs.pending : Math.min(...expiryTimesMs);
 }

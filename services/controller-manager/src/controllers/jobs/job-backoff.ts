@@ -12,13 +12,13 @@ const delayMsAfter = (failures: number): number => delaysMs[Math.min(failures, d
 /** Returns when the pod's last container exited, or else when it became unready, or else was deleted. */
 function finishedAtMs(pod: Pod): number {
   const { containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};
-  const ends = [...containerStatuses, ...initContainerStatuses].map(({ state }) =>
+  const exitTimesMs = [...containerStatuses, ...initContainerStatuses].map(({ state }) =>
     Date.parse(state?.terminated?.finishedAt ?? ''),
   );
   const ready = readyCondition(pod);
   const { deletionTimestamp = '', deletionGracePeriodSeconds = 0, creationTimestamp = '' } = pod.metadata;
   const times = [
-    Math.max(...ends),
+    Math.max(...exitTimesMs),
     ready?.status === 'False' ? Date.parse(ready.lastTransitionTime ?? '') : Number.NaN,
     Date.parse(deletionTimestamp) - deletionGracePeriodSeconds * 1000,
   ];

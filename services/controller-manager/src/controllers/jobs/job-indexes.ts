@@ -5,14 +5,14 @@ export const indexFailureKey = 'batch.kubernetes.io/job-index-failure-count';
 /** The annotation with the number of earlier failures that the podFailurePolicy has ignored. */
 export const indexIgnoredKey = 'batch.kubernetes.io/job-index-ignored-failure-count';
 
-/** Parses `1,3-5,7`. Ignores indexes that are not below `end`. */
-export function parseIndexes(text: string | undefined, end: number): Set<number> {
+/** Parses `1,3-5,7`. Ignores indexes that are not below `indexCount`. */
+export function parseIndexes(text: string | undefined, indexCount: number): Set<number> {
   const indexes = new Set<number>();
   for (const part of (text ?? '').split(',')) {
     const match = /^(\d+)(?:-(\d+))?$/.exec(part.trim());
     if (match === null) continue;
     const first = Number(match[1]);
-    const last = Math.min(Number(match[2] ?? match[1]), end - 1);
+    const last = Math.min(Number(match[2] ?? match[1]), indexCount - 1);
     for (let index = first; index <= last; index += 1) indexes.add(index);
   }
   return indexes;

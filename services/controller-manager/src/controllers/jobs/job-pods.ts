@@ -68,14 +68,14 @@ function surplus(job: Job, active: readonly Pod[], desiredCount: number): Pod[] 
 
 /** Returns the first `count` indexes that have neither a result nor a pod. */
 function pendingIndexes(job: Job, { status }: PodAccounting, busy: readonly Pod[], count: number): number[] {
-  const end = job.spec?.completions ?? 0;
+  const indexCount = job.spec?.completions ?? 0;
   const taken = new Set([
-    ...parseIndexes(status.completedIndexes, end),
-    ...parseIndexes(status.failedIndexes, end),
+    ...parseIndexes(status.completedIndexes, indexCount),
+    ...parseIndexes(status.failedIndexes, indexCount),
     ...busy.map(indexOf),
   ]);
   const open: number[] = [];
-  for (let index = 0; index < end && open.length < count; index += 1) if (!taken.has(index)) open.push(index);
+  for (let index = 0; index < indexCount && open.length < count; index += 1) if (!taken.has(index)) open.push(index);
   return open;
 }
 

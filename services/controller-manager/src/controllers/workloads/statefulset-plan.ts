@@ -30,18 +30,18 @@ export interface Layout {
 
 export function layOut(set: StatefulSet, pods: readonly Pod[]): Layout {
   const startOrdinal = set.spec?.ordinals?.start ?? 0;
-  const end = startOrdinal + (set.spec?.replicas ?? 1);
+  const endOrdinal = startOrdinal + (set.spec?.replicas ?? 1);
   const byOrdinal = new Map<number, Pod>();
   for (const pod of pods) {
     const ordinal = ordinalOf(set, pod.metadata.name);
     if (ordinal !== undefined) byOrdinal.set(ordinal, pod);
   }
-  const slots = Array.from({ length: end - startOrdinal }, (_, offset) => ({
+  const slots = Array.from({ length: endOrdinal - startOrdinal }, (_, offset) => ({
     ordinal: startOrdinal + offset,
     pod: byOrdinal.get(startOrdinal + offset),
   }));
   const condemned = [...byOrdinal]
-    .filter(([ordinal]) => ordinal < startOrdinal || ordinal >= end)
+    .filter(([ordinal]) => ordinal < startOrdinal || ordinal >= endOrdinal)
     .sort(([a], [b]) => b - a)
     .map(([ordinal, pod]) => ({ ordinal, pod }));
   return { slots, condemned };

@@ -134,9 +134,9 @@ export function machineLayout(contents: MachineContents, top: number, room: Size
     const belowVisitors = visitors === undefined ? 0 : bottomOf([visitors]) + (isBare ? 24 : 6);
     const bandsY = Math.max(isBare ? y : y + cardsHeight + titleHeight, belowVisitors);
     const shapes = bandShapes(contents, { names: tierNodes.map(({ name }) => name), width, y: bandsY, tier });
-    const ends = shapes.map((shape) => shape.y + shape.height + (isBare ? 0 : padding));
+    const bandBottoms = shapes.map((shape) => shape.y + shape.height + (isBare ? 0 : padding));
     const height =
-      Math.max(ends.at(-1) ?? bandsY + (rows ? emptyHeight : 0), y + (tiers === 1 ? spare : 0)) - y;
+      Math.max(bandBottoms.at(-1) ?? bandsY + (rows ? emptyHeight : 0), y + (tiers === 1 ? spare : 0)) - y;
     const boxes = tierNodes.map(({ name, cards }, index): Machine => {
       const x = left + gutterOf(contents) + index * (width + gap);
       for (const card of cards) places.push({ ...card, x: x + card.x, y: y + card.y, railX: x + card.railX });

@@ -2,7 +2,7 @@
 // of the topology diagram.
 
 import type { PodCut } from '@kubelab/chaos';
-import type { FlowEnd, PodFlow } from '@kubelab/history/pod-flows';
+import type { FlowEndpoint, PodFlow } from '@kubelab/history/pod-flows';
 import type { Box } from './boxes.js';
 import type { Chart } from './chart.js';
 import { type DrawnCurve, drawCurve } from './pod-curves.js';
@@ -66,7 +66,7 @@ export function podProblemsOf(
 }
 
 export function podLinksOf(allFlows: readonly PodFlow[], cuts: readonly PodCut[], chart: Chart): PodLink[] {
-  const boxOf = ({ kind, key }: FlowEnd) =>
+  const boxOf = ({ kind, key }: FlowEndpoint) =>
     kind === 'pod'
       ? chart.pods.get(key)
       : chart.heads.find(({ head }) => head.kind === kind && head.key === key);

@@ -8,7 +8,7 @@ export interface ClusterWorker {
    */
   readonly name: string;
   post(message: ToWorker): void;
-  end(): void;
+  terminate(): void;
 }
 
 /**
@@ -45,7 +45,7 @@ export function openWorker(
   const opened: ClusterWorker = {
     name,
     post: (message) => port.postMessage(message),
-    end: () => opened.post({ type: 'end' }),
+    terminate: () => opened.post({ type: 'end' }),
   };
   port.onmessage = ({ data }: MessageEvent<FromWorker>) => receive(data, opened);
   worker.onerror = (event: ErrorEvent) => {

@@ -76,7 +76,7 @@ function forgetRun(transport: WorkerTransport, toMs: number): void {
   phase.value = { type: 'replaying', doneMs: 0, totalMs: toMs };
   inputs.value = [];
   transcript = new Transcript();
-  transport.endAll();
+  transport.failAll();
   announceRewind();
 }
 

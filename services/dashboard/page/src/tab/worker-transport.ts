@@ -25,7 +25,7 @@ export class WorkerTransport implements Transport {
   }
 
   /** Fails all open calls, requests and sockets. Called on a rewind, when another worker takes over. */
-  endAll(): void {
+  failAll(): void {
     for (const id of [...this.#readers.keys()])
       this.receive(id, { type: 'end', error: 'The cluster was rewound.' });
   }

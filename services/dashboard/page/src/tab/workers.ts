@@ -49,17 +49,17 @@ export class Workers {
       if (spare?.atMs !== atMs || spare.isInherited) worker.post({ type: 'trail', site, moment, atMs });
       return { worker, atMs };
     });
-    for (const { worker } of this.#spares) worker.end();
+    for (const { worker } of this.#spares) worker.terminate();
     this.#spares = placed;
   }
 
   /** Replaces the active worker with the closest spare at or before `toMs`, or with a new worker. */
   rewind(toMs: number): void {
-    this.active.end();
+    this.active.terminate();
     const spare = this.#takeSpare(toMs)?.worker;
     if (spare !== undefined && !this.#failed.has(spare)) this.active = spare;
     else {
-      spare?.end();
+      spare?.terminate();
       this.active = this.#open();
     }
   }

@@ -78,12 +78,12 @@ export interface Action extends Disturbance {
 export function actionsIn(events: readonly Event[]): Action[] {
   const finished: Action[] = [];
   const open = new Multimap<string, Action>();
-  const close = (key: string, toMs: number, ends: (action: Action) => boolean = () => true) => {
+  const close = (key: string, toMs: number, shouldClose: (action: Action) => boolean = () => true) => {
     const actions = open.list(key);
-    finished.push(...actions.filter(ends).map((action) => ({ ...action, toMs })));
+    finished.push(...actions.filter(shouldClose).map((action) => ({ ...action, toMs })));
     open.set(
       key,
-      actions.filter((action) => !ends(action)),
+      actions.filter((action) => !shouldClose(action)),
     );
   };
   for (const event of events) {

@@ -49,7 +49,7 @@ export async function startExport(
   const encoding = encodings[protocol];
   const post = connect({ url, headers, contentType: encoding.contentType, deadlineMs, log });
   const saved = hasPosition ? new TextDecoder().decode(await world.disk.readFile(path)) : '';
-  const places = parsePosition(store, saved) ?? store.ends();
+  const places = parsePosition(store, saved) ?? store.endOffsets();
   return { ended: new Exporter({ ...context, store, post, encoding, path }, places).run() };
 }
 
@@ -100,7 +100,7 @@ class Exporter {
   /** Returns true if more lines remain to be exported. */
   async #exportBatch(): Promise<boolean> {
     const { world, store, telemetry } = this.#dependencies;
-    const ends = formatPosition(store.ends());
+    const endPosition = formatPosition(store.endOffsets());
     const isBehind = ({ log }: LogStore['parts'][number], index: number) =>
       (log.segments()[0]?.number ?? 0) > (this.#places[index]?.segment ?? 0) + 1;
     if (store.parts.some(isBehind)) this.#reportOverrun();
@@ -110,7 +110,7 @@ class Exporter {
       if (lines.length > 0 && !(await this.#deliver(lines))) return false;
       this.#places = places;
       if (world.clock.monotonicMs() - this.#savedMs >= saveEveryMs) await this.#save();
-      return lines.length > 0 && formatPosition(places) !== ends;
+      return lines.length > 0 && formatPosition(places) !== endPosition;
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       telemetry.log.warn({ error }, 'the logs could not be read for export; retrying');

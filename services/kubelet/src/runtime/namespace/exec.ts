@@ -37,7 +37,7 @@ export async function execIn(
     const argv = await execCommand(dependencies, bundle, { directory, process, pid: init.pid });
     // The pod's environment is passed in files, so that it cannot affect the programs that run outside the
     // container.
-    const options = { argv, env: {}, workingDirectory: '/', tty: false, endSignal: 'SIGTERM' } as const;
+    const options = { argv, env: {}, workingDirectory: '/', tty: false, killSignal: 'SIGTERM' } as const;
     const streams = await startExec(world, containerDirectory, options);
     await waitUntilRunning(world, directory, streams);
     return {

@@ -80,10 +80,10 @@ export async function startExec(
     readonly workingDirectory: string;
     readonly tty: boolean;
     /** The signal that kills the command immediately. Default: SIGKILL. */
-    readonly endSignal?: Signal;
+    readonly killSignal?: Signal;
   },
 ): Promise<CommandStreams> {
-  const { argv, env, workingDirectory, tty, endSignal = 'SIGKILL' } = options;
+  const { argv, env, workingDirectory, tty, killSignal = 'SIGKILL' } = options;
   const [command = '', ...args] = argv;
   const child = await world.processes
     .interactive({ command, args, env, workingDirectory, terminal: tty })
@@ -98,7 +98,7 @@ export async function startExec(
       await writeRecord(world, path, reference);
     }
   } catch (error) {
-    child.kill(endSignal);
+    child.kill(killSignal);
     throw error;
   }
   let hasExited = false;
@@ -122,7 +122,7 @@ export async function startExec(
     close: () => {
       // If the command has already exited, signal the rest of its process group only if the signal is
       // SIGKILL.
-      if (!hasExited || endSignal === 'SIGKILL') child.kill(endSignal);
+      if (!hasExited || killSignal === 'SIGKILL') child.kill(killSignal);
       child.release();
     },
   };
@@ -143,13 +143,13 @@ export async function execPids(world: World, directory: string): Promise<number[
 export async function killExecs(
   world: World,
   directory: string,
-  endSignal: Signal = 'SIGKILL',
+  killSignal: Signal = 'SIGKILL',
 ): Promise<void> {
   const folder = `${directory}/execs`;
   if (!(await world.disk.exists(folder))) return;
   for (const name of await world.disk.list(folder)) {
     const reference = await readRecord<ProcessReference>(world, `${folder}/${name}`);
-    if (reference !== undefined) await world.processes.signal(reference, endSignal, { group: true });
+    if (reference !== undefined) await world.processes.signal(reference, killSignal, { group: true });
     await world.disk.remove(`${folder}/${name}`);
   }
 }

@@ -37,9 +37,9 @@ const selfSign: Program = (task, args) => {
   if (!options.has('nodes') || !subject || bits === undefined) throw new ProgramError(usage);
   const hosts = options.all('addext').flatMap(parseAltNames);
   const nowMs = world.clock.nowMs();
-  const end = new Date(nowMs + parseCount(options.text('days') ?? '30') * 86_400_000);
+  const notAfter = new Date(nowMs + parseCount(options.text('days') ?? '30') * 86_400_000);
   const key = generateKey(world.random, Number(bits));
-  const certificate = certificatePem(key, { subject, hosts, validity: [new Date(nowMs), end] });
+  const certificate = certificatePem(key, { subject, hosts, validity: [new Date(nowMs), notAfter] });
   const [keyFile = 'privkey.pem', file] = [options.text('keyout'), options.text('out')];
   files.write(pathOf(task, keyFile), keyPem(key));
   if (file === undefined) task.stdout(certificate);

@@ -46,17 +46,17 @@ export function withEvent(run: LabRun, event: ScenarioEvent): LabRun {
 
 /** Returns the slides that the lab has reached. */
 export function slidesOf({ steps, lessons, result }: LabRun): LabSlide[] {
-  const between = (firstStep: number, end = Number.POSITIVE_INFINITY) =>
-    [...steps.keys()].filter((step) => step >= firstStep && step < end);
+  const between = (firstStep: number, endStep = Number.POSITIVE_INFINITY) =>
+    [...steps.keys()].filter((step) => step >= firstStep && step < endStep);
   const slides: LabSlide[] = [{ kind: 'goal', steps: between(0, lessons[0]?.step) }];
   for (const [index, reached] of lessons.entries()) {
     slides.push({ kind: 'question', ...reached });
     // Stop at an unanswered question. A reload loses predictions, so a question also counts as answered if
     // its step has started.
     if (reached.expected === undefined && !steps.has(reached.step)) break;
-    const end = lessons[index + 1]?.step;
-    const isComplete = end !== undefined || result !== undefined;
-    slides.push({ kind: 'outcome', steps: between(reached.step, end), isComplete, ...reached });
+    const endStep = lessons[index + 1]?.step;
+    const isComplete = endStep !== undefined || result !== undefined;
+    slides.push({ kind: 'outcome', steps: between(reached.step, endStep), isComplete, ...reached });
   }
   return slides;
 }

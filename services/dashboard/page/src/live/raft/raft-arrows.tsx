@@ -51,14 +51,14 @@ export function RaftArrows({
         <ul style={{ backgroundSize: percent(1) }}>
           {arrows.map(({ from, to, text, look }) => {
             const fromColumn = memberNames.indexOf(from);
-            const end = memberNames.indexOf(to);
+            const toColumn = memberNames.indexOf(to);
             return (
               <li
                 key={`${look} ${from} ${to}`}
-                class={`raft-arrow-${look} ${end < fromColumn ? 'raft-arrow-left' : ''}`}
+                class={`raft-arrow-${look} ${toColumn < fromColumn ? 'raft-arrow-left' : ''}`}
                 style={{
-                  marginLeft: percent(Math.min(fromColumn, end) + 0.5),
-                  width: percent(Math.abs(end - fromColumn)),
+                  marginLeft: percent(Math.min(fromColumn, toColumn) + 0.5),
+                  width: percent(Math.abs(toColumn - fromColumn)),
                 }}
                 aria-label={`${from} to ${to}: ${text}`}
               >

@@ -19,10 +19,10 @@ export function RecordedMessages(props: {
   const [a, b] = selected.split('|');
   const filterText = filter.value.toLowerCase();
   const matches = playback.messages(t - lookBackMs, t).filter(({ from, to, kind, key }) => {
-    const [sender, end] = [playback.endOf(from), playback.endOf(to)];
+    const [sender, receiver] = [playback.endOf(from), playback.endOf(to)];
     const isSelected =
       selected === '' ||
-      (b === undefined ? sender === a || end === a : (sender === a && end === b) || (sender === b && end === a));
+      (b === undefined ? sender === a || receiver === a : (sender === a && receiver === b) || (sender === b && receiver === a));
     return isSelected && `${from} ${to} ${kind} ${key}`.toLowerCase().includes(filterText);
   });
   const shown = matches.slice(-shownMax).reverse();

@@ -28,7 +28,7 @@ export function Pod(props: {
   const reported = isUnknown ? `${pod.node} is NotReady` : `${isUnconfirmed ? 'was ' : ''}${statusText}`;
   const state = `${problem?.state ?? reported}${restarts > 0 ? `, ${counted(restarts, 'restart')}` : ''}`;
   // Always show the name's suffix, which distinguishes the pods of a workload. Only the prefix is truncated.
-  const end = name.slice(name.lastIndexOf('-') + 1).slice(-6);
+  const nameSuffix = name.slice(name.lastIndexOf('-') + 1).slice(-6);
   return (
     <a
       class={`pod pod-${isUnknown ? 'lost' : (problem?.tone ?? (isUnconfirmed ? 'unconfirmed' : tone))} pod-${look} ${highlightClass(partsOfPod(pod))}`}
@@ -40,8 +40,8 @@ export function Pod(props: {
     >
       {look === 'small' ? null : (
         <span class="pod-name">
-          {look === 'named' && name.length > 6 ? null : <span>{name.slice(0, -end.length)}</span>}
-          {end}
+          {look === 'named' && name.length > 6 ? null : <span>{name.slice(0, -nameSuffix.length)}</span>}
+          {nameSuffix}
         </span>
       )}
       {look === 'line' ? <span class="pod-state">{state}</span> : null}

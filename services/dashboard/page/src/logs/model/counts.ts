@@ -35,9 +35,9 @@ export function withTimes(histogram: LogHistogram, timesMs: readonly number[]): 
 }
 
 /** Returns the period that covers two buckets and all between them. */
-export function periodOf({ fromMs, bucketMs }: LogHistogram, ends: readonly [number, number]) {
+export function periodOf({ fromMs, bucketMs }: LogHistogram, bucketIndexes: readonly [number, number]) {
   return {
-    sinceMs: Math.floor(fromMs + bucketMs * Math.min(...ends)),
-    untilMs: Math.ceil(fromMs + bucketMs * (Math.max(...ends) + 1)),
+    sinceMs: Math.floor(fromMs + bucketMs * Math.min(...bucketIndexes)),
+    untilMs: Math.ceil(fromMs + bucketMs * (Math.max(...bucketIndexes) + 1)),
   };
 }

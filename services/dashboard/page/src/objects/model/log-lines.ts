@@ -72,7 +72,7 @@ export class LogLines {
   }
 
   /** Ends the stream. An unfinished last line counts as a line. */
-  end(): void {
+  endStream(): void {
     if (this.#rest !== '') this.push('\n');
   }
 

@@ -71,15 +71,15 @@ function podFindings(pod: Pod): Finding[] {
 
 function containerFindings({ name, state, lastState, restartCount, ready }: ContainerStatus): Finding[] {
   const { waiting, terminated } = state ?? {};
-  const end = terminated ?? lastState?.terminated;
+  const lastExit = terminated ?? lastState?.terminated;
   const restarts = restartCount === 1 ? 'once' : `${restartCount} times`;
   const sentences = [
-    end === undefined
+    lastExit === undefined
       ? ''
-      : `Container ${name} exited with ${exitText(end)}: ${end.reason ?? 'no reason given'}.`,
+      : `Container ${name} exited with ${exitText(lastExit)}: ${lastExit.reason ?? 'no reason given'}.`,
     restartCount === 0 ? '' : `It was restarted ${restarts}.`,
   ];
-  const lines = [sentences.join(' ').trim(), end?.message?.trim() ?? '', waiting?.message ?? ''];
+  const lines = [sentences.join(' ').trim(), lastExit?.message?.trim() ?? '', waiting?.message ?? ''];
   const about = { text: lines.filter((line) => line !== '').join('\n'), container: name };
   if (waiting !== undefined && !normalWaits.has(waiting.reason ?? ''))
     return [{ tone: 'bad', title: waiting.reason ?? 'Waiting', ...about }];

@@ -172,7 +172,7 @@ async function readInto(response: Response, log: LogLines, scheduleDraw: () => v
     log.push(value);
     scheduleDraw();
   }
-  log.end();
+  log.endStream();
   scheduleDraw();
 }
 

@@ -78,7 +78,7 @@ function Containers({ containers }: { readonly containers: readonly ContainerSta
       </thead>
       <tbody>
         {containers.map(({ name, state, lastState, ready, restartCount, image }) => {
-          const end = state?.terminated ?? lastState?.terminated;
+          const lastExit = state?.terminated ?? lastState?.terminated;
           return (
             <tr key={name}>
               <td>{name}</td>
@@ -87,7 +87,7 @@ function Containers({ containers }: { readonly containers: readonly ContainerSta
               </td>
               <td>{ready ? 'yes' : 'no'}</td>
               <td>{restartCount}</td>
-              <td>{end === undefined ? '–' : `${end.reason ?? 'Ended'}, ${exitText(end)}`}</td>
+              <td>{lastExit === undefined ? '–' : `${lastExit.reason ?? 'Ended'}, ${exitText(lastExit)}`}</td>
               <td class="muted">{image}</td>
             </tr>
           );

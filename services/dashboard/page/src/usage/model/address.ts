@@ -97,9 +97,9 @@ export function periodChanges({ sinceMs, untilMs }: Period, nowMs: number): Quer
 }
 
 /** Moves both ends of a period by these fractions of its length. */
-export function shiftPeriod({ sinceMs, untilMs }: Period, [startShift, end]: readonly [number, number]): Period {
+export function shiftPeriod({ sinceMs, untilMs }: Period, [startShift, endShift]: readonly [number, number]): Period {
   const lengthMs = untilMs - sinceMs;
-  return { sinceMs: sinceMs + startShift * lengthMs, untilMs: untilMs + end * lengthMs };
+  return { sinceMs: sinceMs + startShift * lengthMs, untilMs: untilMs + endShift * lengthMs };
 }
 
 /** Returns the changes that drill down into a series: a namespace has workloads, and a workload has pods. */

@@ -60,8 +60,8 @@ export function isAtPrompt({ isReading, output }: CommandRun): boolean {
 
 /** Whether another line must follow: after a backslash, or within a here-document. */
 export function isUnfinished(text: string): boolean {
-  const end = /(?<!<)<<-?\s*['"]?(\w+)/.exec(text)?.[1];
-  return text.endsWith('\\') || (end !== undefined && !text.split('\n').some((line) => line.trim() === end));
+  const heredocDelimiter = /(?<!<)<<-?\s*['"]?(\w+)/.exec(text)?.[1];
+  return text.endsWith('\\') || (heredocDelimiter !== undefined && !text.split('\n').some((line) => line.trim() === heredocDelimiter));
 }
 
 /** Extends the last word of the line to the longest common prefix of the candidates. */

@@ -36,7 +36,7 @@ t.test('the state says why an add-on is not ready', async (t) => {
   const addonObjects = (await objects('logs')).filter(isWorkload);
   const [store, collector] = addonObjects;
   const deploymentStatus = { observedGeneration: 1, replicas: 1, updatedReplicas: 1, readyReplicas: 1 };
-  const nodes = {
+  const daemonSetStatus = {
     observedGeneration: 1,
     desiredNumberScheduled: 2,
     updatedNumberScheduled: 2,
@@ -45,7 +45,7 @@ t.test('the state says why an add-on is not ready', async (t) => {
   const stateWith = (deployment: object, daemonSet: object = {}, pods: Pod[] = []) => {
     const present = [
       { ...store, status: { ...deploymentStatus, ...deployment } } as Deployment,
-      { ...collector, status: { ...nodes, ...daemonSet } } as DaemonSet,
+      { ...collector, status: { ...daemonSetStatus, ...daemonSet } } as DaemonSet,
     ];
     return stateOf({ addonObjects, present, pods });
   };
@@ -72,12 +72,12 @@ t.test('the state says why an add-on is not ready', async (t) => {
 });
 
 t.test('if a cluster cannot run images, the error says what to do', async (t) => {
-  const nodes = (...runtimes: readonly string[]) =>
+  const makeNodes = (...runtimes: readonly string[]) =>
     runtimes.map((name) => ({ status: { nodeInfo: { containerRuntimeVersion: `${name}://1` } } }) as Node);
-  t.equal(whyNoImages(nodes('hollow', 'namespace'), false), undefined);
-  t.match(whyNoImages(nodes('process', 'hollow'), false), 'up --runtime namespace');
-  t.match(whyNoImages(nodes('process'), true), 'KUBELAB_RUNTIME=namespace');
-  t.match(whyNoImages(nodes('hollow'), false), 'need a node that runs pods');
+  t.equal(whyNoImages(makeNodes('hollow', 'namespace'), false), undefined);
+  t.match(whyNoImages(makeNodes('process', 'hollow'), false), 'up --runtime namespace');
+  t.match(whyNoImages(makeNodes('process'), true), 'KUBELAB_RUNTIME=namespace');
+  t.match(whyNoImages(makeNodes('hollow'), false), 'need a node that runs pods');
 });
 
 t.test('unreachable, altered or incomplete CRD downloads are rejected with a suggested fix', async (t) => {

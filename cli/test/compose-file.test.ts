@@ -60,8 +60,8 @@ t.test('compose-file replaces only its own files, and refuses sizes beyond the l
   const folder = t.testdir({ 'notes.md': 'mine' });
   t.match(composeFile(join(folder, 'notes.md')), { status: 1, stderr: /exists/ });
   t.equal(readFileSync(join(folder, 'notes.md'), 'utf8'), 'mine');
-  for (const nodes of ['--nodes=1', '--nodes=4'])
-    t.match(composeFile(nodes, join(folder, 'a.yml')), { status: 0, stderr: /COMPOSE_FILE=/ });
+  for (const nodesFlag of ['--nodes=1', '--nodes=4'])
+    t.match(composeFile(nodesFlag, join(folder, 'a.yml')), { status: 0, stderr: /COMPOSE_FILE=/ });
   t.match(readFileSync(join(folder, 'a.yml'), 'utf8'), '  node-4:');
   for (const wrong of ['--nodes=0', '--nodes=21', '--members=10', '--node-ports=80-90'])
     t.match(composeFile(wrong), { status: 2, stderr: /must be/ }, wrong);

@@ -17,7 +17,7 @@ const cluster: ClusterOptions = {
   runtime: 'namespace',
 };
 
-function node(podCIDR: string, address: string, kubeletVersion: string): Node {
+function makeNode(podCIDR: string, address: string, kubeletVersion: string): Node {
   const status = { addresses: [{ type: 'InternalIP', address }], nodeInfo: { kubeletVersion } };
   return JSON.parse(JSON.stringify({ metadata: { name: 'a' }, spec: { podCIDR }, status }));
 }
@@ -61,18 +61,18 @@ t.test('only the API and DNS are served at the advertised address', async (t) =>
 
 t.test('a new node gets routes to the pods of all other nodes', async (t) => {
   const nodes = [
-    node('10.64.1.0/24', '10.64.1.1', 'v1.33.0+kubelab'),
-    node('10.64.128.0/24', '192.0.2.8', 'v1.34.3'),
+    makeNode('10.64.1.0/24', '10.64.1.1', 'v1.33.0+kubelab'),
+    makeNode('10.64.128.0/24', '192.0.2.8', 'v1.34.3'),
   ];
   t.strictSame(routes(networkCommands(processJoinNetwork(cluster, '192.0.2.7'), nodes)), [
     '10.64.0.0/16 via 192.0.2.7',
     '10.64.128.0/24 via 192.0.2.8',
   ]);
   const containers = [
-    node('10.244.1.0/24', '172.30.64.101', 'v1.33.0+kubelab'),
-    node('10.244.128.0/24', 'not an address', 'v1.34.3'),
-    node('0.0.0.0/0', '172.30.64.201', 'v1.34.3'),
-    node('10.244.0.0/14', '172.30.64.202', 'v1.34.3'),
+    makeNode('10.244.1.0/24', '172.30.64.101', 'v1.33.0+kubelab'),
+    makeNode('10.244.128.0/24', 'not an address', 'v1.34.3'),
+    makeNode('0.0.0.0/0', '172.30.64.201', 'v1.34.3'),
+    makeNode('10.244.0.0/14', '172.30.64.202', 'v1.34.3'),
   ];
   t.strictSame(routes(networkCommands(containerJoinNetwork('172.30.64.10:6443'), containers)), [
     'unreachable 10.244.0.0/16',
@@ -106,7 +106,7 @@ t.test("a starting Compose node never forwards a new node's pod traffic out of t
   const { router, firstMachine: joined, second: machine, leaving } = await twoMachines(t);
   countIcmpErrors(router);
   machine.run(sysctlsOf('docker-compose.yml'));
-  const nodes = [node('10.244.2.0/24', '192.0.2.2', 'v1.34.0+kubelab')];
+  const nodes = [makeNode('10.244.2.0/24', '192.0.2.2', 'v1.34.0+kubelab')];
   const commands = networkCommands(containerJoinNetwork('192.0.2.2:6443'), nodes).join('\n');
   joined.run(`nft() { false; }; ${commands}`);
   t.equal(leaving('10.244.2.6'), 1, 'without nftables, the node still gets its routes');

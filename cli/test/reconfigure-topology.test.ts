@@ -121,11 +121,11 @@ t.test('cluster.json keeps the topology, and has format 1 if the topology is unc
     const { format } = JSON.parse(Buffer.from(await world.disk.readFile('/d/cluster.json')).toString());
     return { format, read: await readCluster(world, '/d') };
   };
-  const node = beginChange(
+  const nodeAddition = beginChange(
     baseCluster,
     addition('node', { memory: '1Gi', label: ['a=b'], taint: ['c:NoSchedule'] }),
   );
-  const { cluster } = beginChange(node.cluster, addition('scheduler', { program: 'mine' }, ['--v=2']));
+  const { cluster } = beginChange(nodeAddition.cluster, addition('scheduler', { program: 'mine' }, ['--v=2']));
   const results = stored(baseCluster).then(async (baseResult) => [baseResult, await stored(cluster)]);
   await simulation.run({ untilMs: 10_000 });
   const [first, second] = await results;

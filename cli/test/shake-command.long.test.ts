@@ -12,7 +12,7 @@ import type { Report } from '../src/features/shake/contract.js';
 
 const examples = fileURLToPath(new URL('../../../examples/shake', import.meta.url));
 const main = fileURLToPath(new URL('../../../dist/kubelab.mjs', import.meta.url));
-const node = shellQuote(process.execPath);
+const nodePath = shellQuote(process.execPath);
 const shake = 'kubelab shake --crds crds.yaml --no-controllers --no-scheduler --patience 1s';
 const timeout = 450_000;
 const definition =
@@ -69,7 +69,7 @@ webhooks: [{name: shops.example.com, sideEffects: None, admissionReviewVersions:
 const file = (name: string) => shellQuote(join(folder, name));
 
 async function runShell(line: string, interruptAt?: RegExp) {
-  const script = `kubelab() { exec ${node} ${shellQuote(main)} "$@"; }; ${line}`;
+  const script = `kubelab() { exec ${nodePath} ${shellQuote(main)} "$@"; }; ${line}`;
   const child = spawn('sh', ['-c', script], { cwd: examples, env: { ...process.env, INIT_CWD: examples } });
   const output = { stdout: '', stderr: '' };
   for (const stream of ['stdout', 'stderr'] as const)
@@ -88,7 +88,7 @@ t.test(
   'a finding for an operator with leader election comes with a command to reproduce it',
   { timeout },
   async (t) => {
-    const operator = `${node} ${file("it's elected.mjs")} state-in-memory '--kubeconfig={kubeconfig}'`;
+    const operator = `${nodePath} ${file("it's elected.mjs")} state-in-memory '--kubeconfig={kubeconfig}'`;
     const shakeResult = await runShell(
       `${shake} --steps 1 --kinds restart -o json --junit ${file('out/shake.xml')} shop.yaml -- ${operator}`,
     );
@@ -109,7 +109,7 @@ t.test(
   async (t) => {
     const { code, stdout, stderr } = await runShell(
       `${shake.replace('crds.yaml', file('config/crd'))} --kinds down --jobs 2 --verbose ${file('v2.yaml')} \
-      -- ${node} ${file('hooked.mjs')} {webhook-port}`,
+      -- ${nodePath} ${file('hooked.mjs')} {webhook-port}`,
     );
     t.equal(code, 0, code === 0 ? '' : stdout + stderr);
     t.match(stdout, '0 findings; 2 of 2 plans passed');
@@ -118,7 +118,7 @@ t.test(
 );
 
 t.test('an operator that never settles is reported even without a fault', { timeout }, async (t) => {
-  t.match(await runShell(`${shake} shop.yaml -- ${node} dist/shop.js status-loop`), {
+  t.match(await runShell(`${shake} shop.yaml -- ${nodePath} dist/shop.js status-loop`), {
     code: 1,
     stdout: /no faults\n.*\n.*does not settle: .*books changes in \.status\.checkedAt/,
   });
@@ -129,7 +129,7 @@ t.test('the exit code is 2 for invalid input or an operator that cannot start', 
     "shop.yaml -- sh -c 'printf oops; exit 7'": /exited with 7 before its first request.*\n.*\n {2}oops/,
     '--timeout 200ms shop.yaml -- sleep 600': /sent no request within 200 ?ms/,
     [`${file('fault.yaml')} -- true`]: /fault\.yaml, line 2: shake cannot run/,
-    [`${file('typo.yaml')} -- ${node} dist/shop.js`]: /fails without faults: line 2, .* no kind 'shoop'/,
+    [`${file('typo.yaml')} -- ${nodePath} dist/shop.js`]: /fails without faults: line 2, .* no kind 'shoop'/,
   };
   for (const [rest, stderr] of Object.entries(rows))
     t.match(await runShell(`${shake} ${rest}`), { code: 2, stderr }, rest);

@@ -7,15 +7,15 @@ import { type ConnectionObjects, explainConnection } from '../src/features/why/e
 
 const terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: false };
 
-const makePod = (name: string, node: number, phase = 'Running'): Pod => ({
+const makePod = (name: string, nodeNumber: number, phase = 'Running'): Pod => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name, namespace: 'default', labels: { app: name.split('-')[0] ?? '' } },
   spec: {
-    nodeName: `node-${node}`,
+    nodeName: `node-${nodeNumber}`,
     containers: [{ name: 'main', ports: [{ name: 'http', containerPort: 8080 }] }],
   },
-  status: { phase, podIP: `10.244.${node}.7`, hostIP: `192.0.2.${node}` },
+  status: { phase, podIP: `10.244.${nodeNumber}.7`, hostIP: `192.0.2.${nodeNumber}` },
 });
 const service: Service = {
   apiVersion: 'v1',

@@ -39,9 +39,9 @@ const growsAndShrinks: ClusterTest = {
       'node-4 added',
       'adding a node also works with the CLI on the host',
     );
-    const node = await kubectl.json('get', 'node', '--selector=topology.kubernetes.io/zone=b');
+    const zoneNodes = await kubectl.json('get', 'node', '--selector=topology.kubernetes.io/zone=b');
     t.strictSame(
-      node.items().map((item) => [item.at('metadata.name'), item.at('status.capacity.cpu')]),
+      zoneNodes.items().map((item) => [item.at('metadata.name'), item.at('status.capacity.cpu')]),
       [['node-3', '3']],
     );
     const grown = await startTimesOf(cluster);

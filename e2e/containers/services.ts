@@ -127,13 +127,13 @@ export const serviceRows: readonly ClusterTest[] = [
   {
     title: 'Services answer while the machine of the Ingress is disconnected',
     run: async (t, cluster) => {
-      const node = await ingressMachine(cluster);
-      const container = await cluster.container(`machine-${node}`);
+      const nodeNumber = await ingressMachine(cluster);
+      const container = await cluster.container(`machine-${nodeNumber}`);
       await docker('network', 'disconnect', cluster.network, container);
       try {
-        t.pass(`after ${await untilServed(cluster, `without machine-${node}`, recoveryMs)} ms`);
+        t.pass(`after ${await untilServed(cluster, `without machine-${nodeNumber}`, recoveryMs)} ms`);
       } finally {
-        await docker('network', 'connect', `--ip=${cluster.net}.${100 + node}`, cluster.network, container);
+        await docker('network', 'connect', `--ip=${cluster.net}.${100 + nodeNumber}`, cluster.network, container);
         await cluster.untilReady();
       }
       await untilServed(cluster, 'after the machine is back', waitTimeoutMs);

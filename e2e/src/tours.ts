@@ -15,7 +15,7 @@ export interface Step {
 const noOutput = /^$/;
 const twoNodes = /node-1 +Ready .*\nnode-2 +Ready /;
 
-export const startWithNode: readonly Step[] = [
+export const npmStartSteps: readonly Step[] = [
   { command: 'npm start -- --detach', prints: /login\?token=/ },
   { command: 'export KUBECONFIG=$PWD/.kubelab/kubeconfig', prints: noOutput },
   { command: 'kubectl get nodes', prints: twoNodes },
@@ -128,7 +128,7 @@ export const readmeSteps: readonly Step[] = [
   composeUp,
   ...afterComposeUp,
   ...killAndTrace,
-  ...startWithNode,
+  ...npmStartSteps,
   ...lostNode,
   ...tour,
 ];

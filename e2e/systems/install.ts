@@ -49,10 +49,10 @@ export async function installDebian(system: RootFileSystem, root: string): Promi
 /** Builds the system's root file system in `root`, including Node.js. */
 export async function install(system: System, root: string): Promise<void> {
   await installDebian(system, root);
-  const node = await fetchNode(system.node);
+  const nodeFolder = await fetchNode(system.node);
   const prefix = join(root, system.nodePrefix);
   mkdirSync(prefix, { recursive: true });
-  await mustRun('cp', ['--archive', '--link', ...readdirSync(node).map((name) => join(node, name)), prefix]);
+  await mustRun('cp', ['--archive', '--link', ...readdirSync(nodeFolder).map((name) => join(nodeFolder, name)), prefix]);
 }
 
 function addUser({ user }: RootFileSystem, root: string): void {

@@ -120,7 +120,7 @@ t.test('a PVC gets a volume on the node of its pod, and the data survive the pod
   await apply(buildPod('writer', 'echo kept > note'));
   await untilSucceeded('writer');
   t.equal(await kubectl('get', 'pvc', 'data', '-o=jsonpath={.status.phase}'), 'Bound');
-  const node = await kubectl('get', 'pod', 'writer', '-o=jsonpath={.spec.nodeName}');
+  const writerNode = await kubectl('get', 'pod', 'writer', '-o=jsonpath={.spec.nodeName}');
   await kubectl('delete', 'pod', 'writer');
 
   await apply(buildPod('reader', 'cat note'));
@@ -128,7 +128,7 @@ t.test('a PVC gets a volume on the node of its pod, and the data survive the pod
   t.equal(await kubectl('logs', 'reader'), 'kept\n');
   t.equal(
     await kubectl('get', 'pod', 'reader', '-o=jsonpath={.spec.nodeName}'),
-    node,
+    writerNode,
     'the pod is scheduled to the node of the volume',
   );
 

@@ -136,8 +136,8 @@ t.test('requests of the dashboard are made as the signed-in user', async (t) => 
     200,
     'a client certificate authenticates over HTTPS',
   );
-  const node = await statusWithCertificate(certificate('node-1'), 18_298, '/dashboard/traces');
-  t.equal(node, 403, 'only operators may read traces');
+  const statusForNode = await statusWithCertificate(certificate('node-1'), 18_298, '/dashboard/traces');
+  t.equal(statusForNode, 403, 'only operators may read traces');
   t.equal(
     await statusWithCertificate(certificate('node-1'), 18_298, '/dashboard/message'),
     403,

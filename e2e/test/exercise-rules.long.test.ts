@@ -27,9 +27,9 @@ for (const { name, runsInTab } of exercises)
     t.test(`only correct solutions pass exercise ${name}`, options, (t) => tryRepairs(t, runCommand, name));
 
 t.test('an exercise can be ended unsolved, which reverts its changes', options, async (t) => {
-  const nodes = "kubectl get nodes -o 'jsonpath={.items[*].spec}{.items[*].metadata.labels}'";
+  const getNodesCommand = "kubectl get nodes -o 'jsonpath={.items[*].spec}{.items[*].metadata.labels}'";
   await mustSucceed('kubelab exercise end && kubectl taint node node-1 mine=yes:PreferNoSchedule');
-  const nodesBefore = await mustSucceed(nodes);
+  const nodesBefore = await mustSucceed(getNodesCommand);
   for (const name of [
     'frozen',
     'first-birthday',
@@ -40,7 +40,7 @@ t.test('an exercise can be ended unsolved, which reverts its changes', options, 
   ])
     await mustSucceed(`kubelab exercise start ${name}`);
   await mustSucceed('kubectl label node node-1 tried=this && kubelab exercise end && kubelab status');
-  t.equal(await mustSucceed(nodes), nodesBefore);
+  t.equal(await mustSucceed(getNodesCommand), nodesBefore);
   t.match(await runCommand('kubelab exercise hint'), { code: 1, output: /no exercise is open/ });
 });
 

@@ -126,9 +126,9 @@ t.test('all versions of kubectl create, bind, check and reconcile roles', async 
       timeoutMs: waitTimeoutMs,
     });
     t.equal(await can('get', '/metrics', '--as', 'ann'), 'no', title);
-    const node = ['--as', 'system:node:node-1', '--as-group', 'system:nodes'];
+    const asNode = ['--as', 'system:node:node-1', '--as-group', 'system:nodes'];
     t.equal(
-      await can('get', 'secrets/x', ...node),
+      await can('get', 'secrets/x', ...asNode),
       "no - no relationship found between node 'node-1' and this object",
       title,
     );

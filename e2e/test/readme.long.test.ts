@@ -6,7 +6,7 @@ import { isBrief } from '../src/brief.js';
 import { root } from '../src/cluster.js';
 import { mustRun, run } from '../src/run.js';
 import { takeSteps } from '../src/take-steps.js';
-import { startWithNode, tour } from '../src/tours.js';
+import { npmStartSteps, tour } from '../src/tours.js';
 import { reserveEchoPort, untilSubnetIsFree } from '../src/turns.js';
 
 /** A copy of the checkout, because the commands use its `.kubelab` folder and the default ports. */
@@ -33,5 +33,5 @@ t.test("the README's Node.js quick start and the tour work as written", async (t
   // A shortened test run stops after the first kill, because the Docker Compose test covers the whole tour.
   const afterFirstKill = tour.findIndex(({ command }) => command.endsWith('kill leader')) + 1;
   const steps = isBrief ? tour.slice(0, afterFirstKill) : tour;
-  await takeSteps(t, [...startWithNode, ...steps], { cwd: copy, env });
+  await takeSteps(t, [...npmStartSteps, ...steps], { cwd: copy, env });
 });

@@ -108,8 +108,8 @@ export async function runGroup(files, options, onResult) {
  * @param {(text: string) => void} onText
  */
 function startNode(args, { env, limitSeconds, fileCount = 1, isolate, tree }, onText) {
-  const node = [process.execPath, '--enable-source-maps', ...(isolate ? [] : speedFlags)];
-  const child = spawn('/bin/sh', [...timed, ...node, ...args], {
+  const nodeCommand = [process.execPath, '--enable-source-maps', ...(isolate ? [] : speedFlags)];
+  const child = spawn('/bin/sh', [...timed, ...nodeCommand, ...args], {
     cwd: root,
     env: { ...env, TAP_TIMEOUT: String(limitSeconds * fileCount) },
     detached: true,

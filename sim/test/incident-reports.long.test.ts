@@ -246,16 +246,16 @@ for (const seed of seeds)
           `${active} (the active one) went down: resolved`,
         ],
       );
-      const [node, , manager] = incidents;
-      if (node === undefined || manager === undefined) return;
-      t.strictSame(mainChain(node), ['component.silent', ...eviction]);
-      t.match(findStep(node, 'node.lost')?.wait, { setting: '--node-monitor-grace-period-ms', value: '40 s' });
+      const [nodeIncident, , manager] = incidents;
+      if (nodeIncident === undefined || manager === undefined) return;
+      t.strictSame(mainChain(nodeIncident), ['component.silent', ...eviction]);
+      t.match(findStep(nodeIncident, 'node.lost')?.wait, { setting: '--node-monitor-grace-period-ms', value: '40 s' });
       t.not(
-        findStep(node, 'pod.evicted')?.instance,
+        findStep(nodeIncident, 'pod.evicted')?.instance,
         active,
         'the new controller-manager leader evicts the pod',
       );
-      t.equal(findStep(node, 'connection.lost')?.instance, 'node-2', "the node's own steps arrive afterwards");
+      t.equal(findStep(nodeIncident, 'connection.lost')?.instance, 'node-2', "the node's own steps arrive afterwards");
       t.strictSame(mainChain(manager), ['component.ended', 'lease.holderLost', 'lease.acquired']);
     });
 

@@ -4,7 +4,7 @@ import type { CustomResourceDefinition, Schema } from '@kubelab/api';
 interface CrdSize {
   readonly name: string;
   /** Number of schema nodes in each version. */
-  readonly nodes: number;
+  readonly nodeCount: number;
   readonly versions?: readonly string[];
   /** Whether schema fields have descriptions. Default: true. Argo CD's largest CRD has none. */
   readonly isDescribed?: boolean;
@@ -28,9 +28,9 @@ export const bundles: readonly Bundle[] = [
   {
     name: 'Argo CD',
     definitions: [
-      { name: 'application', nodes: 2_500 },
-      { name: 'applicationset', nodes: 7_000, isDescribed: false },
-      { name: 'appproject', nodes: 100 },
+      { name: 'application', nodeCount: 2_500 },
+      { name: 'applicationset', nodeCount: 7_000, isDescribed: false },
+      { name: 'appproject', nodeCount: 100 },
     ],
     otherObjectCount: 56,
     configMapBytes: 1_000,
@@ -38,20 +38,20 @@ export const bundles: readonly Bundle[] = [
   {
     name: 'Kyverno',
     definitions: [
-      { name: 'clusterpolicy', nodes: 3_000, versions: ['v1', 'v2beta1'] },
-      { name: 'policy', nodes: 3_000, versions: ['v1', 'v2beta1'] },
+      { name: 'clusterpolicy', nodeCount: 3_000, versions: ['v1', 'v2beta1'] },
+      { name: 'policy', nodeCount: 3_000, versions: ['v1', 'v2beta1'] },
       ...['cleanuppolicy', 'clustercleanuppolicy'].map((name) => ({
         name,
-        nodes: 450,
+        nodeCount: 450,
         versions: ['v2', 'v2beta1'],
       })),
       ...['exception', 'mutating', 'validating', 'generating', 'deleting', 'imagevalidating'].map((name) => ({
         name,
-        nodes: 500,
+        nodeCount: 500,
       })),
       ...['report', 'clusterreport', 'ephemeralreport', 'updaterequest'].map((name) => ({
         name,
-        nodes: 200,
+        nodeCount: 200,
       })),
     ],
     otherObjectCount: 60,
@@ -60,14 +60,14 @@ export const bundles: readonly Bundle[] = [
   {
     name: 'kube-prometheus-stack',
     definitions: [
-      { name: 'prometheus', nodes: 4_000 },
-      { name: 'prometheusagent', nodes: 3_500 },
-      { name: 'alertmanagerconfig', nodes: 3_200 },
-      { name: 'scrapeconfig', nodes: 2_900 },
-      { name: 'alertmanager', nodes: 2_500 },
-      { name: 'thanosruler', nodes: 2_400 },
-      ...['podmonitor', 'probe', 'servicemonitor'].map((name) => ({ name, nodes: 300 })),
-      { name: 'prometheusrule', nodes: 30 },
+      { name: 'prometheus', nodeCount: 4_000 },
+      { name: 'prometheusagent', nodeCount: 3_500 },
+      { name: 'alertmanagerconfig', nodeCount: 3_200 },
+      { name: 'scrapeconfig', nodeCount: 2_900 },
+      { name: 'alertmanager', nodeCount: 2_500 },
+      { name: 'thanosruler', nodeCount: 2_400 },
+      ...['podmonitor', 'probe', 'servicemonitor'].map((name) => ({ name, nodeCount: 300 })),
+      { name: 'prometheusrule', nodeCount: 30 },
     ],
     otherObjectCount: 120,
     configMapBytes: 40_000,
@@ -84,7 +84,7 @@ export function bundleObjects(bundle: Bundle, group: string): object[] {
 }
 
 function generateCrd(size: CrdSize, group: string): CustomResourceDefinition {
-  const { name, nodes, versions = ['v1'], isDescribed = true } = size;
+  const { name, nodeCount, versions = ['v1'], isDescribed = true } = size;
   const plural = `${name}s`;
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
@@ -108,7 +108,7 @@ function generateCrd(size: CrdSize, group: string): CustomResourceDefinition {
               apiVersion: { type: 'string' },
               kind: { type: 'string' },
               metadata: { type: 'object' },
-              spec: isDescribed ? objectSchema(nodes) : withoutDescriptions(objectSchema(nodes)),
+              spec: isDescribed ? objectSchema(nodeCount) : withoutDescriptions(objectSchema(nodeCount)),
               status: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },
             },
           },

@@ -5,7 +5,7 @@ import type { ApiCluster } from '../api/server.js';
 import { watchBoundPods } from './bound-pods.js';
 import { type Measurement, memoryOf, type Suite } from './measurement.js';
 
-const nodes = 500;
+const nodeCount = 500;
 /** Each pod requests one CPU, so the pods of the Deployment `low` fill all nodes. */
 const podsPerNode = 10;
 const namespaceObjects = 5_000;
@@ -25,10 +25,10 @@ export const controlPlaneSuite: Suite = async function* (cluster) {
   await untilIdle(cluster);
   yield memoryOf('control plane: memory when idle', cluster.pids);
 
-  await addNodes(cluster, 1, nodes);
+  await addNodes(cluster, 1, nodeCount);
   const containers = [{ name: 'c', image: 'app', resources: { requests: { cpu: '1', memory: '64Mi' } } }];
   yield await timed(cluster, '5,000 pods of a Deployment created and bound on 500 nodes', () =>
-    deploy(cluster, 'low', nodes * podsPerNode, { containers, terminationGracePeriodSeconds: 0 }),
+    deploy(cluster, 'low', nodeCount * podsPerNode, { containers, terminationGracePeriodSeconds: 0 }),
   );
   yield memoryOf('control plane: memory with these pods', cluster.pids);
 
@@ -37,7 +37,7 @@ export const controlPlaneSuite: Suite = async function* (cluster) {
     value: 1_000,
   });
   yield await timed(cluster, '500 pods preempt others and are bound', () =>
-    deploy(cluster, 'high', nodes, { containers, priorityClassName: 'high' }),
+    deploy(cluster, 'high', nodeCount, { containers, priorityClassName: 'high' }),
   );
 
   const namespace = '/api/v1/namespaces/full';

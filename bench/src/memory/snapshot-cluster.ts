@@ -30,13 +30,13 @@ export async function runSnapshotCluster(run: SnapshotRun, signal: AbortSignal):
   // Pods mount the Node.js installation directory (the parent of `bin`). The copy is placed in the checkout,
   // because some other directories, such as /dev/shm, are not visible to pods.
   const prefix = join(run.root, 'bench/dist/node-copy');
-  const node = join(prefix, 'bin/node');
-  mkdirSync(dirname(node), { recursive: true });
+  const nodePath = join(prefix, 'bin/node');
+  mkdirSync(dirname(nodePath), { recursive: true });
   mkdirSync(run.directory, { recursive: true });
-  copyFileSync(process.execPath, node);
+  copyFileSync(process.execPath, nodePath);
   try {
     const main = fileURLToPath(new URL('./snapshot-cluster-main.js', import.meta.url));
-    const child = spawn(node, [main, JSON.stringify(run)], { signal, stdio: ['ignore', 'pipe', 'inherit'] });
+    const child = spawn(nodePath, [main, JSON.stringify(run)], { signal, stdio: ['ignore', 'pipe', 'inherit'] });
     const [output, [code]] = await Promise.all([text(child.stdout), once(child, 'exit')]);
     if (code !== 0) throw new Error(`the cluster for heap snapshots failed with exit code ${code}`);
     return JSON.parse(output);

@@ -98,12 +98,12 @@ export async function benchNftables(
 
 /** Starts a node with HAProxy, a Service and two pods: nginx and a client. Returns the client pod's PID. */
 async function startTestNetwork(directory: string, children: ChildProcess[]): Promise<number> {
-  const [node, client, server] = [
+  const [nodePid, client, server] = [
     await startNamespace(children),
     await startNamespace(children),
     await startNamespace(children),
   ];
-  const onNode = [`--net=/proc/${node}/ns/net`];
+  const onNode = [`--net=/proc/${nodePid}/ns/net`];
   await run('nsenter', [...onNode, 'sh', '-c', setUpNode]);
   for (const [device, address, pid] of [
     ['client', clientIp, client],
@@ -159,7 +159,7 @@ async function applyRules(nsenterArgs: readonly string[]): Promise<void> {
     world,
     telemetry,
     network: 'interface',
-    nodes: () => [],
+    listNodes: () => [],
     nodeName: 'node-1',
     nodeIp,
   });

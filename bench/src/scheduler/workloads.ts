@@ -7,7 +7,7 @@ import type { KubeObject, Node, Pod } from '@kubelab/api';
 export interface Workload {
   readonly name: string;
   /** Pods that already exist and are bound when the scheduler starts. */
-  readonly existingPods: (nodes: number, podCount: number) => readonly Pod[];
+  readonly existingPods: (nodeCount: number, podCount: number) => readonly Pod[];
   readonly pendingPods: (count: number) => readonly Pod[];
   readonly objects: readonly { readonly resource: string; readonly object: KubeObject }[];
 }
@@ -147,12 +147,12 @@ export const workloads: readonly Workload[] = [
   {
     name: 'preemption',
     // All nodes are full of pods with low priority, so each new pod has to preempt one.
-    existingPods: (nodes) =>
-      generatePods(nodes * 4, (index) => {
+    existingPods: (nodeCount) =>
+      generatePods(nodeCount * 4, (index) => {
         const victim = buildPod(
           `low-${index}`,
           { app: 'low' },
-          { nodeName: `hollow-${index % nodes}`, priority: -10 },
+          { nodeName: `hollow-${index % nodeCount}`, priority: -10 },
           '900m',
         );
         return { ...victim, status: { phase: 'Running', startTime: '2026-01-01T00:00:00Z' } };

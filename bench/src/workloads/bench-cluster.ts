@@ -24,11 +24,11 @@ export class BenchCluster {
   }
 
   async up(
-    nodes: number,
+    nodeCount: number,
     hollowNodes: number,
     runtime: readonly string[] = ['--runtime', 'process'],
   ): Promise<void> {
-    await this.processes.up('--nodes', String(nodes), '--hollow-nodes', String(hollowNodes), ...runtime);
+    await this.processes.up('--nodes', String(nodeCount), '--hollow-nodes', String(hollowNodes), ...runtime);
   }
 
   /** Returns a component's process ID and address. `pid` is 0 if the component is not running. */

@@ -256,7 +256,7 @@ function createDaemonSet(lab: Lab, podSpec: object = {}): Promise<ApiObject> {
 
 async function untilOnEveryNode(lab: Lab, extraStatus: object = {}): Promise<ApiObject> {
   const set = await lab.until('daemonsets', 'web', {
-    status: { desiredNumberScheduled: (nodes: number) => nodes > 0, numberUnavailable: absent, ...extraStatus },
+    status: { desiredNumberScheduled: (nodeCount: number) => nodeCount > 0, numberUnavailable: absent, ...extraStatus },
   });
   const nodes = Number(fieldAt(set, 'status.desiredNumberScheduled'));
   return lab.until('daemonsets', 'web', { status: { numberReady: nodes, updatedNumberScheduled: nodes } });
@@ -267,13 +267,13 @@ export const daemonSets: readonly Behaviour[] = [
     'a DaemonSet has a pod on each node',
     async (lab) => {
       await createDaemonSet(lab);
-      const nodes = Number(fieldAt(await untilOnEveryNode(lab), 'status.desiredNumberScheduled'));
-      const pods = await lab.untilList('pods', 'app=web', hasLength(nodes));
-      expect(new Set(pods.map((pod) => fieldAt(pod, 'spec.nodeName'))).size, nodes, 'nodes with a pod');
+      const nodeCount = Number(fieldAt(await untilOnEveryNode(lab), 'status.desiredNumberScheduled'));
+      const pods = await lab.untilList('pods', 'app=web', hasLength(nodeCount));
+      expect(new Set(pods.map((pod) => fieldAt(pod, 'spec.nodeName'))).size, nodeCount, 'nodes with a pod');
       const { name, uid } = pods[0]?.metadata ?? { name: '', uid: '' };
       await lab.remove('pods', name);
       const isReplaced = (items: unknown) =>
-        hasLength(nodes)(items) && !including({ metadata: { uid } })(items);
+        hasLength(nodeCount)(items) && !including({ metadata: { uid } })(items);
       await lab.untilList('pods', 'app=web', isReplaced);
     },
     { needs: ['two nodes'] },

@@ -371,7 +371,7 @@ const subPaths: readonly Behaviour[] = [
 
 /** Kubernetes' conformance suite lists the subPathExpr checks under sig-node. */
 const nodeArea = areaOf('node');
-const nodes = { needs: ['nodes'] as const };
+const needsNodes = { needs: ['nodes'] as const };
 
 const expressions: readonly Behaviour[] = [
   nodeArea(
@@ -384,10 +384,10 @@ const expressions: readonly Behaviour[] = [
       });
       expect(text, 'hello\n');
     },
-    nodes,
+    needsNodes,
   ),
-  nodeArea('subPathExpr cannot be absolute', (lab) => expectConfigError(lab, '/tmp'), nodes),
-  nodeArea('subPathExpr cannot leave the volume', (lab) => expectConfigError(lab, '..'), nodes),
+  nodeArea('subPathExpr cannot be absolute', (lab) => expectConfigError(lab, '/tmp'), needsNodes),
+  nodeArea('subPathExpr cannot leave the volume', (lab) => expectConfigError(lab, '..'), needsNodes),
   nodeArea(
     'subPathExpr is mended by an annotation',
     async (lab) => {
@@ -406,7 +406,7 @@ const expressions: readonly Behaviour[] = [
       await lab.patch('pods', 'pod', { metadata: { annotations: { folder: 'good' } } });
       await untilRunning(lab);
     },
-    { ...nodes, limitMs: 90_000 },
+    { ...needsNodes, limitMs: 90_000 },
   ),
   nodeArea(
     'subPathExpr stays as the container started',
@@ -425,7 +425,7 @@ const expressions: readonly Behaviour[] = [
       await exec(lab, ['sh', '-c', 'echo hello > "$0"', '/lab/file']);
       expect((await exec(lab, ['cat', '/whole/first/file'])).out, 'hello\n');
     },
-    nodes,
+    needsNodes,
   ),
 ];
 

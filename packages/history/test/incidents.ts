@@ -34,9 +34,9 @@ export function incidentOf(inputs: readonly StepInput[], fields: Partial<Inciden
 export function lostNode(podCount: number): Incident {
   const steps: StepInput[] = [];
   const add = (step: StepInput) => steps[steps.push(step) - 1] ?? step;
-  const node = { instance: 'node-1', subject: 'component/node-1' };
+  const nodeFields = { instance: 'node-1', subject: 'component/node-1' };
   const ended = add({
-    ...node,
+    ...nodeFields,
     atMs: 0,
     kind: 'component.ended',
     text: 'ends',
@@ -79,6 +79,6 @@ export function lostNode(podCount: number): Incident {
     const bound = addPodStep(created, 100, 'scheduler-1', 'pod.bound', 'binds', `new-${podIndex}`);
     addPodStep(bound, 200, 'node-2', 'pod.ready', 'finds ready', `new-${podIndex}`);
   }
-  add({ ...node, atMs: 3_600_000, kind: 'component.ready', text: 'is ready', after: [ended] });
+  add({ ...nodeFields, atMs: 3_600_000, kind: 'component.ready', text: 'is ready', after: [ended] });
   return incidentOf(steps, { recoveredMs: startMs + 10_400 });
 }

@@ -53,8 +53,8 @@ function isSamePod(from: Party, to: Party): boolean {
 function isNodeOf(party: Party, counterpart: Party): boolean {
   if (!('pod' in counterpart) || !hasOwnNetwork(counterpart.pod)) return false;
   const { hostIP, hostIPs = [] } = counterpart.pod.status ?? {};
-  const node = [hostIP, ...hostIPs.map(({ ip }) => ip)];
+  const nodeAddresses = [hostIP, ...hostIPs.map(({ ip }) => ip)];
   const addresses =
     'address' in party ? [party.address] : hasOwnNetwork(party.pod) ? [] : addressesOf(party.pod);
-  return addresses.some((address) => node.includes(address));
+  return addresses.some((address) => nodeAddresses.includes(address));
 }

@@ -26,7 +26,7 @@ export const namespaces: readonly Namespace[] = namespaceNames.map((name) => ({
  */
 export const pods: readonly Pod[] = namespaceNames.flatMap((namespace, row) =>
   podNames.map((name, column) => {
-    const node = column === 0 ? 1 : 2;
+    const nodeNumber = column === 0 ? 1 : 2;
     return {
       apiVersion: 'v1',
       kind: 'Pod',
@@ -42,7 +42,7 @@ export const pods: readonly Pod[] = namespaceNames.flatMap((namespace, row) =>
           },
         ],
       },
-      status: { podIP: `10.244.${node}.${10 * (row + 1) + column}`, hostIP: `192.0.2.${node}` },
+      status: { podIP: `10.244.${nodeNumber}.${10 * (row + 1) + column}`, hostIP: `192.0.2.${nodeNumber}` },
     };
   }),
 );

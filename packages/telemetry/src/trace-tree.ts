@@ -21,13 +21,13 @@ export function joinTrace(spans: readonly SpanRecord[]): {
     siblings.push(span);
     children.set(span.parentSpanId, siblings);
   }
-  const nodes = (list: readonly SpanRecord[]): TraceNode[] =>
+  const toNodes = (list: readonly SpanRecord[]): TraceNode[] =>
     list
       .toSorted((a, b) => a.startMs - b.startMs || a.endMs - b.endMs)
-      .map((span) => ({ span, children: nodes(children.get(span.spanId) ?? []) }));
+      .map((span) => ({ span, children: toNodes(children.get(span.spanId) ?? []) }));
   const uniqueSpans = [...byId.values()];
   return {
-    roots: nodes(uniqueSpans.filter((span) => span.parentSpanId === '')),
-    orphans: nodes(uniqueSpans.filter((span) => span.parentSpanId !== '' && !byId.has(span.parentSpanId))),
+    roots: toNodes(uniqueSpans.filter((span) => span.parentSpanId === '')),
+    orphans: toNodes(uniqueSpans.filter((span) => span.parentSpanId !== '' && !byId.has(span.parentSpanId))),
   };
 }

@@ -51,8 +51,8 @@ t.test('values of Secrets are not printed', async (t) => {
 });
 
 t.test('each added or removed taint is listed by key and effect', async (t) => {
-  const node = (effect: string) => ({ spec: { taints: [{ key: 'down', effect }] } });
-  t.strictSame(changesOf(node('NoSchedule'), node('NoExecute')), [
+  const taintedNode = (effect: string) => ({ spec: { taints: [{ key: 'down', effect }] } });
+  t.strictSame(changesOf(taintedNode('NoSchedule'), taintedNode('NoExecute')), [
     'taint down:NoExecute added',
     'taint down:NoSchedule removed',
   ]);

@@ -19,12 +19,12 @@ export function numbersOf(topology: Topology, description: Description): readonl
   const chosen = topology.numbers?.[description.kind];
   if (chosen !== undefined) return chosen;
   const upTo = (count: number, first: number) => Array.from({ length: count }, (_, at) => first + at);
-  const nodes = topology.numbers?.kubelet ?? upTo(topology.nodes, 1);
-  if (description.perNode) return nodes;
+  const nodeNumbers = topology.numbers?.kubelet ?? upTo(topology.nodes, 1);
+  if (description.perNode) return nodeNumbers;
   const count = description.instanceCount(topology);
   const isOnNodes = topology.containers === true && description.container.address === 'machine';
   // Instance N shares the network of node N + 1, so its number follows from the node's number.
-  return isOnNodes ? nodes.slice(0, count).map((node) => node - 1) : upTo(count, 0);
+  return isOnNodes ? nodeNumbers.slice(0, count).map((node) => node - 1) : upTo(count, 0);
 }
 
 /**

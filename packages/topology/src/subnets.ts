@@ -5,8 +5,8 @@ export const subnetCount = 31;
 
 export function addressesInSubnet(subnet: number) {
   return {
-    node: (node: number) => `127.32.${subnet}.${node}`,
-    podCidr: (node: number) => `127.${64 + subnet}.${node}.0/24`,
+    node: (nodeNumber: number) => `127.32.${subnet}.${nodeNumber}`,
+    podCidr: (nodeNumber: number) => `127.${64 + subnet}.${nodeNumber}.0/24`,
     /** Contains the pod CIDRs of all nodes. */
     podRange: `127.${64 + subnet}.0.0/16`,
     serviceCidr: `127.${96 + subnet}.0.0/16`,

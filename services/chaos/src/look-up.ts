@@ -44,7 +44,7 @@ export async function lookUp(
 ): Promise<LookupResults> {
   const kubelets = calls.componentNames.filter((name) => kindOf(name) === 'kubelet');
   const podsByTarget = new Map<string, readonly FaultPod[]>();
-  const nodes = new Map<string, readonly string[]>();
+  const nodesByTarget = new Map<string, readonly string[]>();
   for (const target of lookups.targets) {
     const resolvedTarget = await resolveTarget(client, target, kubelets).catch((error: unknown) =>
       throwLookupError(target, error),
@@ -55,9 +55,9 @@ export async function lookUp(
       throw new WireError('invalidArgument', problem);
     }
     podsByTarget.set(target, resolvedTarget.pods);
-    nodes.set(target, resolvedTarget.nodes);
+    nodesByTarget.set(target, resolvedTarget.nodes);
   }
-  const inspected = lookups.inspects ? [...new Set([...nodes.values()].flat())] : [];
+  const inspected = lookups.inspects ? [...new Set([...nodesByTarget.values()].flat())] : [];
   const facts = new Map(
     await Promise.all(inspected.map(async (node) => [node, await inspect(calls, node)] as const)),
   );
@@ -68,7 +68,7 @@ export async function lookUp(
   );
   return {
     pods: (target) => podsByTarget.get(target) ?? [],
-    nodes: (target) => nodes.get(target) ?? [],
+    nodes: (target) => nodesByTarget.get(target) ?? [],
     facts: (node) => facts.get(node) ?? `${node} was not inspected`,
     peers: (service) => peers.get(service) ?? [],
   };

@@ -19,10 +19,10 @@ t.test('a node gets its provider ID, and its other fields are unchanged', async 
   const cluster = await CloudCluster.start(t);
   const { metadata, spec } = await cluster.addNode('node-1');
   cluster.startControllers(machineProvider({ loadBalancers, nodes: ['node-1'] }));
-  const node = () => cluster.get<Node>(nodeKind, 'node-1');
-  await cluster.until('the ID is there', async () => (await node()).spec?.providerID === 'kubelab://node-1');
-  t.strictSame((await node()).metadata.labels, metadata.labels);
-  t.strictSame({ ...(await node()).spec, providerID: undefined }, { ...spec, providerID: undefined });
+  const getNode = () => cluster.get<Node>(nodeKind, 'node-1');
+  await cluster.until('the ID is there', async () => (await getNode()).spec?.providerID === 'kubelab://node-1');
+  t.strictSame((await getNode()).metadata.labels, metadata.labels);
+  t.strictSame({ ...(await getNode()).spec, providerID: undefined }, { ...spec, providerID: undefined });
   t.strictSame(cluster.errors, []);
 });
 
@@ -43,9 +43,9 @@ t.test(
       instances: { metadata: async () => metadata, exists: async () => true },
     };
     cluster.startControllers(cloud);
-    const node = () => cluster.get<Node>(nodeKind, 'node-1');
-    await cluster.until('the node is initialized', async () => (await node()).spec?.taints?.length === 1);
-    const { spec, status, metadata: nodeMetadata } = await node();
+    const getNode = () => cluster.get<Node>(nodeKind, 'node-1');
+    await cluster.until('the node is initialized', async () => (await getNode()).spec?.taints?.length === 1);
+    const { spec, status, metadata: nodeMetadata } = await getNode();
     t.strictSame(spec?.taints, [userTaint]);
     t.equal(spec?.providerID, 'test://1');
     t.strictSame(status?.addresses, metadata.addresses);

@@ -101,7 +101,7 @@ t.test(
 );
 
 t.test('each signer rejects invalid subjects, SANs and usages', async (t) => {
-  const node = {
+  const nodeSubject = {
     commonName: 'system:node:n',
     organizations: ['system:nodes'],
     dnsNames: [],
@@ -136,7 +136,7 @@ t.test('each signer rejects invalid subjects, SANs and usages', async (t) => {
   ];
   for (const [signer, requested, usages, why] of table)
     t.equal(
-      rejectionReason(`kubernetes.io/${signer}`, { ...node, ...requested }, usages),
+      rejectionReason(`kubernetes.io/${signer}`, { ...nodeSubject, ...requested }, usages),
       why,
       `${signer} ${JSON.stringify(requested)}`,
     );

@@ -74,7 +74,7 @@ t.test("only kubelab's kubelets are monitored for process exits, not upstream ku
   };
   const limits = { silenceMs: 40_000, restartMs: 5_000 };
   const heartbeats = new NodeHeartbeats({ world, watchProcess }, { limits, lookEveryMs: 1_000 });
-  const node = (kubeletVersion: string): Node =>
+  const makeNode = (kubeletVersion: string): Node =>
     JSON.parse(
       JSON.stringify({
         metadata: { name: 'a' },
@@ -85,6 +85,6 @@ t.test("only kubelab's kubelets are monitored for process exits, not upstream ku
         },
       }),
     );
-  t.equal(heartbeats.lossOf(node('v1.34.3')), undefined);
-  t.throws(() => heartbeats.lossOf(node('v1.33.0+kubelab')), /watched/);
+  t.equal(heartbeats.lossOf(makeNode('v1.34.3')), undefined);
+  t.throws(() => heartbeats.lossOf(makeNode('v1.33.0+kubelab')), /watched/);
 });

@@ -12,7 +12,7 @@ import { taintsFor } from '../src/controllers/nodes/node-taints.js';
 import { atSecond, baseObject, podInState, Scene } from './scene.js';
 
 const taint = (state: string, effect: string) => ({ key: `node.kubernetes.io/${state}`, effect });
-function node(name: string, status = 'True', spec: Node['spec'] = {}, heartbeat = 0): Node {
+function makeNode(name: string, status = 'True', spec: Node['spec'] = {}, heartbeat = 0): Node {
   const conditions = [
     { type: 'Custom', status: 'True' },
     { type: 'Ready', status, lastHeartbeatTime: atSecond(heartbeat) },
@@ -23,15 +23,15 @@ function node(name: string, status = 'True', spec: Node['spec'] = {}, heartbeat 
 t.test('a node is lost after 40 s without a heartbeat, once the Lease watch gets an event', async (t) => {
   const scene = new Scene(
     nodeLifecycleController,
-    node('a'),
-    node('b'),
+    makeNode('a'),
+    makeNode('b'),
     podInState('Ready', 'x'),
     podInState('Running', 'y'),
   );
   const foreignLease = baseObject('Lease', 'a');
   scene.refusals.set('PATCH pods', apiError('NotFound', 'gone'));
   await scene.run(39_500);
-  t.strictSame(await scene.put(foreignLease, node('a'), node('b', 'True', {}, 39)).run(5_000), []);
+  t.strictSame(await scene.put(foreignLease, makeNode('a'), makeNode('b', 'True', {}, 39)).run(5_000), []);
   t.strictSame(await scene.put(foreignLease).run(1_000), ['PATCH nodes/a']);
   t.hasStrict(scene.status, {
     conditions: [
@@ -46,7 +46,7 @@ t.test('a node is lost after 40 s without a heartbeat, once the Lease watch gets
   );
   await scene
     .put(
-      node(
+      makeNode(
         'a',
         'True',
         { taints: [taint('unreachable', 'NoExecute'), { key: 'k', effect: 'NoSchedule' }] },
@@ -54,7 +54,7 @@ t.test('a node is lost after 40 s without a heartbeat, once the Lease watch gets
       ),
     )
     .run();
-  await scene.remove(node('b')).run();
+  await scene.remove(makeNode('b')).run();
   t.equal(
     scene.events.map((event) => event.split(':')[0]).join(),
     'RegisteredNode,RegisteredNode,NodeNotReady,NodeNotReady,RemovingNode',
@@ -67,8 +67,8 @@ t.test('a node is lost after 40 s without a heartbeat, once the Lease watch gets
 
 t.test('at most one node is tainted NoExecute per ten seconds, and none if no node is Ready', async (t) => {
   const [noSchedule, noExecute] = [taint('not-ready', 'NoSchedule'), taint('not-ready', 'NoExecute')];
-  const unready = (name: string, taints = [noSchedule]) => node(name, 'False', { taints });
-  const scene = new Scene(nodeLifecycleController, unready('a'), unready('b'), node('c'));
+  const unready = (name: string, taints = [noSchedule]) => makeNode(name, 'False', { taints });
+  const scene = new Scene(nodeLifecycleController, unready('a'), unready('b'), makeNode('c'));
   t.strictSame(await scene.run(), ['PATCH nodes/a']);
   scene.put(unready('a', [noSchedule, noExecute]));
   t.strictSame([await scene.run(9_900), await scene.run(200)], [[], ['PATCH nodes/b']]);
@@ -88,9 +88,9 @@ t.test('in a mostly unhealthy zone, evictions slow down, or stop if the zone is 
     [40, 51, 0.01],
     [4, 4, 0.1],
   ] as const) {
-    const nodes = Array.from({ length: nodeCount }, (_, index) => node('n', index < unhealthy ? 'False' : 'True'));
+    const nodes = Array.from({ length: nodeCount }, (_, index) => makeNode('n', index < unhealthy ? 'False' : 'True'));
     const elsewhere = {
-      ...node('e'),
+      ...makeNode('e'),
       ...baseObject('Node', 'e', { labels: { 'topology.kubernetes.io/zone': 'e' } }),
     };
     t.equal(evictionsPerSecond('/', [elsewhere, ...nodes]), rate, `${unhealthy} of ${nodeCount}`);
@@ -103,7 +103,7 @@ t.test('user-defined taints are preserved, and beta labels are synced with stabl
     taint('disk-pressure', 'NoExecute'),
     taint('not-ready', 'PreferNoSchedule'),
   ];
-  t.strictSame(taintsFor(node('a', 'True', { taints }), true, ''), taints);
+  t.strictSame(taintsFor(makeNode('a', 'True', { taints }), true, ''), taints);
   const labels = {
     'kubernetes.io/os': 'linux',
     'kubernetes.io/arch': 'arm',

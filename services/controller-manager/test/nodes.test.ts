@@ -284,15 +284,15 @@ t.test('pods of a node that was deleted while no controller ran are removed', as
   t.strictSame(cluster.errors, []);
 });
 
-const node = (name: string, zone: string, ready: boolean): Node => ({
+const makeNode = (name: string, zone: string, ready: boolean): Node => ({
   apiVersion: 'v1',
   kind: 'Node',
   metadata: { name, labels: { 'topology.kubernetes.io/zone': zone } },
   status: { conditions: [{ type: 'Ready', status: ready ? 'True' : 'Unknown' }] },
 });
 const zone = (name: string, up: number, down: number) => [
-  ...Array.from({ length: up }, (_, at) => node(`${name}-up-${at}`, name, true)),
-  ...Array.from({ length: down }, (_, at) => node(`${name}-down-${at}`, name, false)),
+  ...Array.from({ length: up }, (_, at) => makeNode(`${name}-up-${at}`, name, true)),
+  ...Array.from({ length: down }, (_, at) => makeNode(`${name}-down-${at}`, name, false)),
 ];
 t.test('the state of a zone determines its eviction rate', async (t) => {
   const table: readonly (readonly [what: string, nodes: Node[], perSecond: number])[] = [

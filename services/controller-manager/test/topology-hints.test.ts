@@ -21,7 +21,7 @@ const auto: Service = {
     annotations: { 'service.kubernetes.io/topology-mode': 'Auto' },
   },
 };
-const node = (
+const makeNode = (
   name: string,
   zone: string,
   cpu: string,
@@ -44,7 +44,7 @@ const zoneHints = (allEndpoints: readonly Endpoint[]) =>
   allEndpoints.map(({ zone = '', hints }) => `${zone}>${(hints?.forZones ?? []).map(({ name }) => name).join()}`);
 
 t.test('mode Auto: zones get endpoints in proportion to their CPUs, local endpoints first', async (t) => {
-  const two = [node('x', 'a', '4'), node('y', 'b', '4')];
+  const two = [makeNode('x', 'a', '4'), makeNode('y', 'b', '4')];
   const cases: readonly (readonly [string, readonly Node[], Endpoint[], readonly string[]])[] = [
     ['even', two, endpoints('a', 'a', 'b', 'b'), ['a>a', 'a>a', 'b>b', 'b>b']],
     [
@@ -56,18 +56,18 @@ t.test('mode Auto: zones get endpoints in proportion to their CPUs, local endpoi
     ['a zone without endpoints', two, endpoints('a', 'a'), ['a>a', 'a>b']],
     [
       'a bigger zone',
-      [node('x', 'a', '6'), node('y', 'b', '2')],
+      [makeNode('x', 'a', '6'), makeNode('y', 'b', '2')],
       endpoints('a', 'a', 'b', 'b'),
       ['a>a', 'a>a', 'b>b', 'b>a'],
     ],
     ['fewer endpoints than zones', two, endpoints('a'), ['a>']],
-    ['one zone only', [node('x', 'a', '4')], endpoints('a', 'a'), ['a>', 'a>']],
-    ['a node without a zone', [...two, node('z', '', '4')], endpoints('a', 'b'), ['a>', 'b>']],
+    ['one zone only', [makeNode('x', 'a', '4')], endpoints('a', 'a'), ['a>', 'a>']],
+    ['a node without a zone', [...two, makeNode('z', '', '4')], endpoints('a', 'b'), ['a>', 'b>']],
     ['an endpoint without a zone', two, endpoints('a', ''), ['a>', '>']],
-    ['too unfair', [node('x', 'a', '9'), node('y', 'b', '1')], endpoints('a', 'b'), ['a>', 'b>']],
+    ['too unfair', [makeNode('x', 'a', '9'), makeNode('y', 'b', '1')], endpoints('a', 'b'), ['a>', 'b>']],
     [
       'control planes do not count',
-      [...two, node('z', '', '4', { 'node-role.kubernetes.io/control-plane': '' })],
+      [...two, makeNode('z', '', '4', { 'node-role.kubernetes.io/control-plane': '' })],
       endpoints('a', 'b'),
       ['a>a', 'b>b'],
     ],
@@ -101,8 +101,8 @@ t.test('slices have hints, and lose them when a zone disappears', async (t) => {
   });
   const labels = { app: 'web' };
   await cluster.create(serviceKind, { ...auto, spec: { selector: labels, ports: [{ port: 80 }] } });
-  await cluster.addNode('node-a', node('node-a', 'a', '8'));
-  await cluster.addNode('node-b', node('node-b', 'b', '8'));
+  await cluster.addNode('node-a', makeNode('node-a', 'a', '8'));
+  await cluster.addNode('node-b', makeNode('node-b', 'b', '8'));
   // Both pods run in zone a, so deleting node-b changes no pod: only the node's event can remove the hints.
   for (const name of ['web-0', 'web-1'])
     await cluster.create(podKind, {

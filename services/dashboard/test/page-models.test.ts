@@ -113,23 +113,23 @@ const span = (spanId: string, instance: string, name: string, startMs: number): 
 });
 
 t.test('a trace is laid out as a tree, a sequence diagram and a main path', async (t) => {
-  const node = (record: SpanRecord, ...children: TraceNode[]): TraceNode => ({ span: record, children });
+  const buildNode = (record: SpanRecord, ...children: TraceNode[]): TraceNode => ({ span: record, children });
   const tree = [
-    node(
+    buildNode(
       span('1', 'apiserver-0', 'POST deployments', 0),
-      node(
+      buildNode(
         { ...span('2', 'apiserver-0', 'store txn', 1), kind: 'client' },
-        node(span('3', 'etcd-raft-0', 'raft propose', 2)),
+        buildNode(span('3', 'etcd-raft-0', 'raft propose', 2)),
       ),
-      node(
+      buildNode(
         span('4', 'apiserver-1', 'watch deployments', 3),
-        node(span('5', 'controller-manager-0', 'reconcile deployment', 4)),
+        buildNode(span('5', 'controller-manager-0', 'reconcile deployment', 4)),
       ),
-      node(
+      buildNode(
         span('6', 'apiserver-1', 'watch deployments', 3),
-        node(
+        buildNode(
           span('7', 'controller-manager-0', 'reconcile deployment', 5),
-          node(span('8', 'apiserver-1', 'POST replicasets', 6)),
+          buildNode(span('8', 'apiserver-1', 'POST replicasets', 6)),
         ),
       ),
     ),

@@ -118,7 +118,7 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
   };
   const watchOptions = { world, log, client, nodeName: config.nodeName, changed: scheduleSync };
   const allNodes = new ClusterNodes(watchOptions);
-  const rules = kernelRules(config, { world, telemetry, watch, nodes: () => allNodes.list() });
+  const rules = kernelRules(config, { world, telemetry, watch, listNodes: () => allNodes.list() });
   const pods: NodePods = new NodePods({ ...watchOptions, hosts: hosts.udp });
   const served = [config.debug, faults.service()];
   const server = await serveWire(context, { address: config.listen, tls, services: served });
@@ -208,7 +208,7 @@ function onTopologyChange(nodes: Informer<Node>, changed: () => void): void {
 /** Returns the manager of the nftables rules for Services, or undefined in userspace mode. */
 function kernelRules(
   { proxyMode, nodeName, nodeIp, nodeIpv6, network, simulatedPlane }: KubeProxyConfig,
-  dependencies: Pick<NodeServicesOptions, 'world' | 'telemetry' | 'nodes' | 'watch'>,
+  dependencies: Pick<NodeServicesOptions, 'world' | 'telemetry' | 'listNodes' | 'watch'>,
 ): NodeServices | undefined {
   if (simulatedPlane !== undefined) return undefined;
   const options = { ...dependencies, nodeName, nodeIp, nodeIpv6, network };

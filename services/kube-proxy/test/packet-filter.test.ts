@@ -9,7 +9,7 @@ const real = createRealWorld({ host: 'kube-proxy-test' });
 const { log } = silentTelemetry(real, 'kube-proxy', 'test');
 
 /** Returns a Node whose NetworkPolicies condition says whether it can filter packets. */
-const node = (status: 'True' | 'False'): Node => ({
+const createNode = (status: 'True' | 'False'): Node => ({
   apiVersion: 'v1',
   kind: 'Node',
   metadata: { name: 'node-1' },
@@ -81,7 +81,7 @@ function filterWith(policies: NetworkPolicy[], localNode: Node, exitCodes: numbe
 
 t.test('the nftables table exists only while there are NetworkPolicies', async (t) => {
   const policies = [deny];
-  const { filter, apply } = filterWith(policies, node('True'));
+  const { filter, apply } = filterWith(policies, createNode('True'));
   t.teardown(() => filter.stop());
   const [firstCommand = '', ...otherCommands] = await apply(1);
   t.match(firstCommand, /^nft add table ip kubelab_10\.244\.1\.0\ndelete table [\s\S]* drop\n/);
@@ -93,7 +93,7 @@ t.test('the nftables table exists only while there are NetworkPolicies', async (
 });
 
 t.test('after a failure, the whole table is written again', async (t) => {
-  const { filter, apply } = filterWith([deny], node('True'), [1]);
+  const { filter, apply } = filterWith([deny], createNode('True'), [1]);
   t.teardown(() => filter.stop());
   const [failed, again] = await apply(2);
   t.ok(failed);
@@ -101,7 +101,7 @@ t.test('after a failure, the whole table is written again', async (t) => {
 });
 
 t.test('policies are not written on a node that cannot filter packets', async (t) => {
-  const { filter, apply } = filterWith([deny], node('False'));
+  const { filter, apply } = filterWith([deny], createNode('False'));
   t.teardown(() => filter.stop());
   t.strictSame(await apply(0), []);
 });

@@ -189,12 +189,12 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
   const kubeletPort = server.address.port;
   const nodeIpServer = await serveAtNodeIp(context, config, kubeletPort, service);
   const podCidrs = ipv6 === undefined ? [podCidr] : [podCidr, ipv6.podCidr];
-  const node = { ...shared, podCidrs, kubeletPort, machine, dataDirectory, thresholds, runtimeInfo };
-  const heartbeat = new Heartbeat({ ...node, capacity: allocatable, traits: config.traits });
+  const nodeOptions = { ...shared, podCidrs, kubeletPort, machine, dataDirectory, thresholds, runtimeInfo };
+  const heartbeat = new Heartbeat({ ...nodeOptions, capacity: allocatable, traits: config.traits });
   const networkReconcilers = createNetworkReconcilers(shared, config, podNetwork);
   const periods = config.shutdown ?? noGracefulShutdown;
   const shutdown = createNodeShutdown({ world, log, runtime, pods, heartbeat, periods });
-  const housekeeping = new Housekeeping({ ...node, runtime, pods, stats, metrics, imageGc: config.imageGc });
+  const housekeeping = new Housekeeping({ ...nodeOptions, runtime, pods, stats, metrics, imageGc: config.imageGc });
   await csi.start();
   housekeeping.start();
   pods.start();

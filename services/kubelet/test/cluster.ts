@@ -76,8 +76,8 @@ export async function startKubeletOn<R extends ContainerRuntime>(
   const shared = { world, log, client, runtime, events };
   const backoff = new Backoff(restartBackoffMs);
   const metrics = new KubeletMetrics();
-  const node = { nodeName: 'node-1', dataDirectory: `${directory}/node` };
-  const logs = new LogCatalogue({ ...shared, ...node, podOf: (key) => loop.pod(key) });
+  const nodeOptions = { nodeName: 'node-1', dataDirectory: `${directory}/node` };
+  const logs = new LogCatalogue({ ...shared, ...nodeOptions, podOf: (key) => loop.pod(key) });
   const loop: PodSyncLoop = new PodSyncLoop({
     ...shared,
     runtime: logs.runtime,

@@ -6,7 +6,7 @@ import { NodeRoutes } from '../src/node/routes.js';
 import { eventually, world } from './cluster.js';
 
 t.test('a node routes to other nodes only, retries on failure, and restores a deleted route', async (t) => {
-  const node = (name: string, number: number): Node => ({
+  const makeNode = (name: string, number: number): Node => ({
     apiVersion: 'v1',
     kind: 'Node',
     metadata: { name },
@@ -23,7 +23,7 @@ t.test('a node routes to other nodes only, retries on failure, and restores a de
   };
   const { spawn, interactive, reference, isAlive, signal } = world.processes;
   const processes = { spawn, interactive, reference, isAlive, signal, run };
-  const list = { metadata: { resourceVersion: '1' }, items: [node('node-1', 1), node('node-2', 2)] };
+  const list = { metadata: { resourceVersion: '1' }, items: [makeNode('node-1', 1), makeNode('node-2', 2)] };
   const never = new Promise<never>(() => {});
   const client = new Client({
     request: async () => ({ code: 200, headers: {}, body: new TextEncoder().encode(JSON.stringify(list)) }),

@@ -85,7 +85,7 @@ export class Scheduler {
     this.#statuses = new StatusWriter({ world, log, client });
     const sizes = () => ({
       queue: this.#queue?.sizes,
-      cache: { nodes: this.#cache.nodes, pods: this.#cache.podCount },
+      cache: { nodes: this.#cache.nodeCount, pods: this.#cache.podCount },
     });
     this.#metrics = dependencies.metrics && new SchedulerMetrics(world, dependencies.metrics, sizes);
     const handle: Handle = {

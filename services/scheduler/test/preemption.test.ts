@@ -31,7 +31,7 @@ interface Case extends Partial<ClusterOptions> {
   readonly nodes: readonly Node[];
   /** The pod to schedule. */
   readonly preemptor?: Pod;
-  readonly node?: string;
+  readonly expectedNode?: string;
   readonly victims?: readonly string[];
   readonly message?: string;
 }
@@ -41,7 +41,7 @@ const cases: readonly Case[] = [
     title: 'a pod with a lower priority is preempted',
     nodes: [a],
     pods: [lowPriorityPod('x', 'a')],
-    node: 'a',
+    expectedNode: 'a',
     victims: ['x'],
     message: noNodesMessage(1, 'Insufficient cpu'),
   },
@@ -50,14 +50,14 @@ const cases: readonly Case[] = [
     nodes: [a],
     pods: [lowPriorityPod('x', 'a', { priority: 5 }), lowPriorityPod('y', 'a', { priority: 1 })],
     preemptor: highPriorityPod({ ...withRequests('2') }),
-    node: 'a',
+    expectedNode: 'a',
     victims: ['y'],
   },
   {
     title: 'all that are needed',
     nodes: [a],
     pods: [lowPriorityPod('x', 'a'), lowPriorityPod('y', 'a')],
-    node: 'a',
+    expectedNode: 'a',
     victims: ['x', 'y'],
   },
   {
@@ -68,7 +68,7 @@ const cases: readonly Case[] = [
       lowPriorityPod('new', 'a', { started: '2026-02-01T00:00:00Z' }),
     ],
     preemptor: highPriorityPod({ ...withRequests('2') }),
-    node: 'a',
+    expectedNode: 'a',
     victims: ['new'],
   },
   {
@@ -118,7 +118,7 @@ const cases: readonly Case[] = [
     nodes: [a, b],
     pods: [lowPriorityPod('x', 'a', { labels: { app: 'x' } }), lowPriorityPod('y', 'b', { priority: 5 })],
     ...budgets(budget('x', 0)),
-    node: 'b',
+    expectedNode: 'b',
     victims: ['y'],
   },
   {
@@ -126,7 +126,7 @@ const cases: readonly Case[] = [
     nodes: [a, b],
     pods: [lowPriorityPod('x', 'a', { labels: { app: 'x' } }), lowPriorityPod('y', 'b', { priority: 5 })],
     ...budgets(budget('x', 1)),
-    node: 'a',
+    expectedNode: 'a',
     victims: ['x'],
   },
   {
@@ -134,7 +134,7 @@ const cases: readonly Case[] = [
     nodes: [a],
     pods: [lowPriorityPod('x', 'a', { labels: { app: 'x' } })],
     ...budgets(budget('x', 0)),
-    node: 'a',
+    expectedNode: 'a',
     victims: ['x'],
   },
   {
@@ -142,7 +142,7 @@ const cases: readonly Case[] = [
     nodes: [a, b],
     pods: [lowPriorityPod('x', 'a', { labels: { app: 'x' } }), lowPriorityPod('y', 'b', { priority: 5 })],
     ...budgets(budget('x', 0, { x: 'now' })),
-    node: 'a',
+    expectedNode: 'a',
     victims: ['x'],
   },
   {
@@ -151,14 +151,14 @@ const cases: readonly Case[] = [
     pods: [lowPriorityPod('x', 'a', { labels: { app: 'x' } }), lowPriorityPod('y', 'a', { priority: 5 })],
     ...budgets(budget('x', 0)),
     preemptor: highPriorityPod({ ...withRequests('2') }),
-    node: 'a',
+    expectedNode: 'a',
     victims: ['y'],
   },
   {
     title: 'the node whose most important victim has the lowest priority',
     nodes: [a, b],
     pods: [lowPriorityPod('x', 'a', { priority: 5 }), lowPriorityPod('y', 'b', { priority: 3 })],
-    node: 'b',
+    expectedNode: 'b',
     victims: ['y'],
   },
   {
@@ -171,7 +171,7 @@ const cases: readonly Case[] = [
       lowPriorityPod('y2', 'b', { priority: 1, ...withRequests('2') }),
     ],
     preemptor: highPriorityPod({ ...withRequests('4') }),
-    node: 'b',
+    expectedNode: 'b',
     victims: ['y1', 'y2'],
   },
   {
@@ -183,7 +183,7 @@ const cases: readonly Case[] = [
       lowPriorityPod('y', 'b', { ...withRequests('4') }),
     ],
     preemptor: highPriorityPod({ ...withRequests('4') }),
-    node: 'b',
+    expectedNode: 'b',
     victims: ['y'],
   },
   {
@@ -193,7 +193,7 @@ const cases: readonly Case[] = [
       lowPriorityPod('x', 'a', { started: '2026-01-01T00:00:00Z' }),
       lowPriorityPod('y', 'b', { started: '2026-02-01T00:00:00Z' }),
     ],
-    node: 'b',
+    expectedNode: 'b',
     victims: ['y'],
   },
   {
@@ -204,7 +204,7 @@ const cases: readonly Case[] = [
       priority: 1,
       containers: [{ name: 'c', ports: [{ containerPort: 80, hostPort: 80 }] }],
     }),
-    node: 'a',
+    expectedNode: 'a',
     victims: ['x'],
   },
   {
@@ -223,7 +223,7 @@ const cases: readonly Case[] = [
       }),
     ],
     preemptor: makePod('high', { priority: 1, labels: { app: 'high' } }),
-    node: 'a',
+    expectedNode: 'a',
     victims: ['x'],
   },
   {
@@ -242,7 +242,7 @@ const cases: readonly Case[] = [
         },
       ],
     }),
-    node: 'a',
+    expectedNode: 'a',
     victims: ['x'],
   },
 ];
@@ -250,7 +250,7 @@ const cases: readonly Case[] = [
 for (const {
   title,
   preemptor = highPriorityPod(),
-  node: expectedNode,
+  expectedNode: expectedNode,
   victims = [],
   message,
   ...shape

@@ -48,11 +48,11 @@ export function swarmContainers(topology: Topology): SwarmContainer[] {
     const machine = ((firstMachine - 1 + instance.index) % machines) + 1;
     return { name: instance.name, machine, components: [instance] };
   });
-  const nodes = instances
+  const nodeContainers = instances
     .filter(({ description }) => description.kind === 'kubelet')
     .map((kubelet): SwarmContainer => {
       const otherComponents = instancesOn(kubelet.index).filter((instance) => instance !== kubelet);
       return { name: machineName(kubelet.index), machine: kubelet.index, components: [kubelet, ...otherComponents] };
     });
-  return [...standalone, ...nodes];
+  return [...standalone, ...nodeContainers];
 }

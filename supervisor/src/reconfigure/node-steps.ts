@@ -34,23 +34,23 @@ function withApi<T>(dependencies: StepDependencies, use: (client: Client) => Pro
   return withApiClient(dependencies.context, { cluster: dependencies.cluster(), tls: dependencies.tls }, use);
 }
 
-async function podsOn(client: Client, node: string): Promise<Pod[]> {
-  return (await client.for<Pod>(podKind).list({ fieldSelector: `spec.nodeName=${node}` })).items;
+async function podsOn(client: Client, nodeName: string): Promise<Pod[]> {
+  return (await client.for<Pod>(podKind).list({ fieldSelector: `spec.nodeName=${nodeName}` })).items;
 }
 
-async function volumesOn(client: Client, node: string): Promise<PersistentVolume[]> {
+async function volumesOn(client: Client, nodeName: string): Promise<PersistentVolume[]> {
   const { items } = await client.for<PersistentVolume>(knownKind('', 'v1', 'PersistentVolume')).list();
-  return items.filter(isLocallyProvisioned).filter((volume) => isOnlyOn(volume, node));
+  return items.filter(isLocallyProvisioned).filter((volume) => isOnlyOn(volume, nodeName));
 }
 
-function isOnlyOn({ spec }: PersistentVolume, node: string): boolean {
+function isOnlyOn({ spec }: PersistentVolume, nodeName: string): boolean {
   const terms = spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];
   return (
     terms.length > 0 &&
     terms.every(({ matchExpressions = [] }) =>
       matchExpressions.some(
         ({ key, operator, values }) =>
-          key === 'kubernetes.io/hostname' && operator === 'In' && values?.join() === node,
+          key === 'kubernetes.io/hostname' && operator === 'In' && values?.join() === nodeName,
       ),
     )
   );

@@ -74,13 +74,13 @@ export function componentsOf(mirror: StoreMirror, pods: SimulatedPods, site: Sit
     ...definePair('controller-manager', startSimulatedControllers),
     ...definePair('scheduler', startSimulatedScheduler),
     ...nodeNumbers.flatMap((index) => {
-      const node = { apiservers, index, nodeName: `node-${index}` };
+      const nodeConfig = { apiservers, index, nodeName: `node-${index}` };
       return [
-        ...define('kubelet', [node.nodeName], (world, config) =>
-          pods.startKubelet(world, { ...config, ...node }),
+        ...define('kubelet', [nodeConfig.nodeName], (world, config) =>
+          pods.startKubelet(world, { ...config, ...nodeConfig }),
         ),
         ...define('kube-proxy', [`kube-proxy-${index}`], (world, config) =>
-          pods.startKubeProxy(world, { ...config, ...node }),
+          pods.startKubeProxy(world, { ...config, ...nodeConfig }),
         ),
       ];
     }),

@@ -68,14 +68,14 @@ export function startShell(context: ShellEnvironment): Shell {
   const settings = { namespace: 'default' };
   const ports = new LocalPorts();
   // These folders are on a disk of their own, which the dashboard's editor does not list.
-  const node = {
+  const hiddenMounts = {
     disk: new Map([['.kube/config', defaultKubeconfig]]),
     mounts: ['/.kube', '/tmp'].map((path) => ({ containerPath: path, hostPath: path })),
   };
   const history: string[] = [];
   const machine = {
     world,
-    files: new Files(context.files, { node }),
+    files: new Files(context.files, { node: hiddenMounts }),
     tasks: new Set<Task>(),
     adviceIfMissing: "; 'help' lists the commands",
   };

@@ -46,10 +46,10 @@ export function componentServices(topology: Topology): ComposeService[] {
   const instances = instancesOf(topology);
   const instancesOn = (node: number | undefined) => instances.filter((instance) => machineOf(instance) === node);
   const serviceOf = (instance: Instance) => componentService(layout, instance);
-  const nodes = [...new Set(instances.flatMap((instance) => machineOf(instance) ?? []))].sort((a, b) => a - b);
+  const nodeNumbers = [...new Set(instances.flatMap((instance) => machineOf(instance) ?? []))].sort((a, b) => a - b);
   return [
     ...instancesOn(undefined).map(serviceOf),
-    ...nodes.flatMap((node) => [
+    ...nodeNumbers.flatMap((node) => [
       machineService(
         node,
         networkFields(

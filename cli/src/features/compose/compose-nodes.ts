@@ -34,7 +34,7 @@ export const hostMountSecurityOptions = [
   'label=disable',
 ];
 
-const lockPathOf = (node: number) => `${nodesFolder}/${machineName(node)}`;
+const lockPathOf = (nodeNumber: number) => `${nodesFolder}/${machineName(nodeNumber)}`;
 
 /**
  * Returns the entry point that starts a component only after the supervisor allows it to join the cluster.
@@ -55,16 +55,16 @@ export const nodeSettings = {
  * Returns a node's machine-N service. `network` contains the Compose fields for its IP address and published
  * ports.
  */
-export function machineService(node: number, network: ComposeService['fields']): ComposeService {
+export function machineService(nodeNumber: number, network: ComposeService['fields']): ComposeService {
   return {
-    name: machineName(node),
+    name: machineName(nodeNumber),
     comment: [
-      `Holds the network namespace of node ${node}. Killing or starting this container kills or starts the whole node.`,
-      `Pausing it has no effect. To pause the node: docker compose pause node-${node} kube-proxy-${node}`,
+      `Holds the network namespace of node ${nodeNumber}. Killing or starting this container kills or starts the whole node.`,
+      `Pausing it has no effect. To pause the node: docker compose pause node-${nodeNumber} kube-proxy-${nodeNumber}`,
     ],
     fields: {
       '<<': '*component',
-      entrypoint: [`${scripts}/machine.sh`, lockPathOf(node), machineIp(netExpression, node)],
+      entrypoint: [`${scripts}/machine.sh`, lockPathOf(nodeNumber), machineIp(netExpression, nodeNumber)],
       stop_grace_period: '0s',
       // A change of the runtime makes Compose recreate the machine, which clears the addresses of old pods.
       environment: { KUBELAB_RUNTIME: runtimeExpression },
@@ -87,14 +87,14 @@ export function machineService(node: number, network: ComposeService['fields']):
  * Returns the fields of a component that shares the network of a node. `volumes` lists the component's
  * existing mounts.
  */
-export function fieldsOnMachine(node: number, { name, description }: Instance, volumes: readonly string[]) {
-  const onMachine = [`${scripts}/on-machine.sh`, lockPathOf(node)];
+export function fieldsOnMachine(nodeNumber: number, { name, description }: Instance, volumes: readonly string[]) {
+  const onMachine = [`${scripts}/on-machine.sh`, lockPathOf(nodeNumber)];
   const shared = {
     entrypoint: [...onMachine, ...admissionEntrypoint(name)],
     volumes: [...volumes, ...(kindsWithDisks.includes(description.kind) ? ['disks:/disks'] : [])],
     // Compose derives a dependency with `restart: true` from this, so `docker compose restart` waits for the
     // machine. An entry in `depends_on` would replace it, and Compose 1.29 rejects `restart` there.
-    network_mode: `service:${machineName(node)}`,
+    network_mode: `service:${machineName(nodeNumber)}`,
     // A change of these variables recreates the machine. The label makes Compose 1.29 recreate this container
     // too. Otherwise it would refer to the old machine's network and could never start again.
     labels: { 'kubelab.machine': `${runtimeExpression},\${KUBELAB_PORT_PREFIX:-}` },

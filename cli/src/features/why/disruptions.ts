@@ -5,7 +5,7 @@ import {
   type Finding,
   finding,
   get,
-  nodeFailure,
+  diagnoseNotReady,
   probablyBecause,
   refOf,
   worst,
@@ -53,7 +53,7 @@ export function kindFailure(evidence: LiveEvidence, kind: string): Finding | und
 export async function nodeDisruption(evidence: LiveEvidence, name: string): Promise<Finding | undefined> {
   const ref = { kind: 'Node', namespace: '', name };
   const node = await get(evidence, 'Node', ref);
-  const notReady = node && nodeFailure(node);
+  const notReady = node && diagnoseNotReady(node);
   const kubeletFailure = componentFailure(evidence, name);
   const nodeFault = evidence.faults.find(
     ({ nodes, fault }) => fault.kind !== 'partition' && nodes?.includes(name),

@@ -91,9 +91,9 @@ export function explainConnection(
           ? index.targetAt(destination.address, destination.port)
           : { to: { pod }, port: destination.port };
       const verdict = allowed(index, { from: { pod: source.pod }, ...policyTarget, protocol });
-      const node = verdict.egress.allowed ? pod?.spec?.nodeName : source.pod.spec?.nodeName;
+      const enforcingNode = verdict.egress.allowed ? pod?.spec?.nodeName : source.pod.spec?.nodeName;
       const isDropped = isDirect && !verdict.allowed;
-      if (isDropped && node !== undefined && !canFilter(objects.nodes, node)) unfiltered.add(node);
+      if (isDropped && enforcingNode !== undefined && !canFilter(objects.nodes, enforcingNode)) unfiltered.add(enforcingNode);
       return { ...destination, open: verdict.allowed && destination.problem === undefined, verdict };
     });
   return {

@@ -8,10 +8,10 @@ const priorityPod = (name: string, priorityClassName: string, cpu: number, nodeN
   makePod(appMetadata(name, name), { priorityClassName, nodeName, ...requesting({ cpu }) });
 
 /** Creates three PriorityClasses and nodes with 4 CPUs. Victims stay terminating until `finish` is called. */
-async function setUp(session: Session, ...nodes: string[]): Promise<void> {
+async function setUp(session: Session, ...nodeNames: string[]): Promise<void> {
   for (const [name, value] of Object.entries({ low: 1, middle: 10, high: 100 }))
     await session.create(manifest('scheduling.k8s.io/v1', 'PriorityClass', name, { value }));
-  for (const name of nodes) await session.kubelet.addNode(name, withCapacity({ cpu: '4' }));
+  for (const name of nodeNames) await session.kubelet.addNode(name, withCapacity({ cpu: '4' }));
   await session.kubelet.holdTermination(true);
 }
 

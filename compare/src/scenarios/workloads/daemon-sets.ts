@@ -7,9 +7,9 @@ import { untilCount, exitPod, makeReady, reach, setImage, setSpec } from './step
 
 const web = 'daemonsets/web';
 
-async function startDaemonSet(session: Session, spec: object = {}, nodes = 1): Promise<void> {
+async function startDaemonSet(session: Session, spec: object = {}, nodeCount = 1): Promise<void> {
   await session.create(daemonSet(spec));
-  await reach(session, web, { numberAvailable: nodes });
+  await reach(session, web, { numberAvailable: nodeCount });
 }
 
 export const daemonSetScenarios: readonly Scenario[] = [

@@ -22,7 +22,7 @@ export function compileNodeTerms(terms: readonly NodeSelectorTerm[]): NodeMatche
  * Returns a matcher for spec.nodeSelector and the required node affinity. Returns undefined if the pod has
  * neither.
  */
-export function requiredNodeAffinity(pod: Pod): NodeMatcher | undefined {
+export function compileRequiredAffinity(pod: Pod): NodeMatcher | undefined {
   const selector = Object.entries(pod.spec?.nodeSelector ?? {});
   const required = pod.spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
   if (selector.length === 0 && required === undefined) return undefined;

@@ -97,7 +97,7 @@ class NodeReader {
     for (let event = this.#take(); event !== undefined && event.type !== EVENT_POP; event = this.#take()) {
       if (event.type === EVENT_DOCUMENT) throw new Error('a YAML document begins within another');
       const anchor = this.#text.slice(event.anchorStart, event.anchorEnd);
-      const node = event.type === EVENT_ALIAS ? this.#anchors.get(anchor) : this.#node(event);
+      const node = event.type === EVENT_ALIAS ? this.#anchors.get(anchor) : this.#readNode(event);
       if (node === undefined) throw new Error(`the YAML parser has accepted the unknown anchor ${anchor}`);
       if (anchor !== '') this.#anchors.set(anchor, node);
       nodes.push(node);
@@ -105,7 +105,7 @@ class NodeReader {
     return nodes;
   }
 
-  #node(event: Extract<Event, { tagStart: number }>): YamlNode {
+  #readNode(event: Extract<Event, { tagStart: number }>): YamlNode {
     if (event.type === EVENT_SCALAR) return this.#scalar(event);
     const line = this.#advanceTo(event.start);
     const items = this.#children();

@@ -16,11 +16,11 @@ export const cloudControllerManager = describe({
   identity: { user: () => 'system:cloud-controller-manager' },
   ports: { wire: { offset: 73, container: 10_258 } },
   flags: (site) => {
-    const nodes = site.peers('kubelet').map(({ name }) => name);
+    const nodeNames = site.peers('kubelet').map(({ name }) => name);
     return {
       apiserver: addressList(site.peers('apiserver')),
       'load-balancer-cidr': site.network.loadBalancerCidr,
-      nodes: nodes.length === 0 ? undefined : nodes.join(','),
+      nodes: nodeNames.length === 0 ? undefined : nodeNames.join(','),
       'ingress-host': site.containerIp,
       'ingress-node-ports': site.topology.nodePorts && ingressNodePorts.join(','),
       'has-standby': site.peers('cloud-controller-manager').length > 1 || undefined,

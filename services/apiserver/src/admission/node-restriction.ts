@@ -58,34 +58,34 @@ const kubeletLabelDomains = ['kubelet.kubernetes.io', 'node.kubernetes.io'];
  * (https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/#noderestriction).
  */
 export function restrictNode(scope: RequestScope, graph: NodeGraph, write: NodeWrite): void {
-  const node = nodeNameOf(scope.user);
-  if (node === undefined) return;
+  const nodeName = nodeNameOf(scope.user);
+  if (nodeName === undefined) return;
   const { kind, object, operation } = write;
   const refuse = (why: string) => statusErrors.forbidden(kind, object.metadata.name, why);
-  if (node === '') throw refuse(`could not determine node from user "${scope.user.name}"`);
+  if (nodeName === '') throw refuse(`could not determine node from user "${scope.user.name}"`);
   switch (`${kind.group}/${kind.kind}`) {
     case '/Pod':
-      restrictPod(node, graph, write, refuse);
+      restrictPod(nodeName, graph, write, refuse);
       return;
     case '/Node':
-      restrictOwnNode(node, write, refuse);
+      restrictOwnNode(nodeName, write, refuse);
       return;
     case '/PersistentVolumeClaim':
-      restrictClaim(node, write, refuse);
+      restrictClaim(nodeName, write, refuse);
       return;
     case 'coordination.k8s.io/Lease':
       if (object.metadata.namespace !== 'kube-node-lease')
         throw refuse('can only access leases in the "kube-node-lease" system namespace');
-      if (object.metadata.name !== node)
+      if (object.metadata.name !== nodeName)
         throw refuse('can only access node lease with the same name as the requesting node');
       return;
     case 'storage.k8s.io/CSINode':
-      if (object.metadata.name !== node)
+      if (object.metadata.name !== nodeName)
         throw refuse('can only access CSINode with the same name as the requesting node');
       return;
     case 'resource.k8s.io/ResourceSlice': {
       const slice = operation === 'CREATE' ? object : (write.old ?? object);
-      if (nodeOf(slice) !== node)
+      if (nodeOf(slice) !== nodeName)
         throw refuse(
           operation === 'CREATE'
             ? 'can only create ResourceSlice with the same NodeName as the requesting node'
@@ -103,59 +103,59 @@ function nodeOf(slice: KubeObject): unknown {
   return typeof slice.spec === 'object' && slice.spec !== null ? propertiesOf(slice.spec).nodeName : '';
 }
 
-function restrictPod(node: string, graph: NodeGraph, write: NodeWrite, refuse: Refuse): void {
+function restrictPod(nodeName: string, graph: NodeGraph, write: NodeWrite, refuse: Refuse): void {
   const pod = write.object as Pod;
   if (write.operation === 'CREATE') {
-    restrictMirrorPod(node, graph, pod, refuse);
+    restrictMirrorPod(nodeName, graph, pod, refuse);
     return;
   }
   if (write.operation === 'DELETE') {
-    if (pod.spec?.nodeName !== node)
-      throw refuse(`node "${node}" can only delete pods with spec.nodeName set to itself`);
+    if (pod.spec?.nodeName !== nodeName)
+      throw refuse(`node "${nodeName}" can only delete pods with spec.nodeName set to itself`);
     return;
   }
   const old = (write.old ?? write.object) as Pod;
   if (write.subresource === '')
-    throw refuse(`unexpected operation "UPDATE", node "${node}" can only create and delete mirror pods`);
+    throw refuse(`unexpected operation "UPDATE", node "${nodeName}" can only create and delete mirror pods`);
   if (write.subresource !== undefined && write.subresource !== 'status')
     throw refuse(
       `unexpected pod subresource "${write.subresource}", only 'status' and 'eviction' are allowed`,
     );
-  if (old.spec?.nodeName !== node)
-    throw refuse(`node "${node}" can only update pod status for pods with spec.nodeName set to itself`);
+  if (old.spec?.nodeName !== nodeName)
+    throw refuse(`node "${nodeName}" can only update pod status for pods with spec.nodeName set to itself`);
   if (!deepEqual(old.metadata.labels ?? {}, pod.metadata.labels ?? {}))
-    throw refuse(`node "${node}" cannot update labels through pod status`);
+    throw refuse(`node "${nodeName}" cannot update labels through pod status`);
   if (!deepEqual(old.status?.resourceClaimStatuses ?? [], pod.status?.resourceClaimStatuses ?? []))
-    throw refuse(`node "${node}" cannot update resource claim statues`);
+    throw refuse(`node "${nodeName}" cannot update resource claim statues`);
 }
 
 /**
  * Checks mirror pods, which represent a kubelet's static pods. They cannot
  * refer to secrets or other objects.
  */
-function restrictMirrorPod(node: string, graph: NodeGraph, pod: Pod, refuse: Refuse): void {
+function restrictMirrorPod(nodeName: string, graph: NodeGraph, pod: Pod, refuse: Refuse): void {
   if (pod.metadata.annotations?.[mirrorAnnotation] === undefined)
     throw refuse(
-      `pod does not have "${mirrorAnnotation}" annotation, node "${node}" can only create mirror pods`,
+      `pod does not have "${mirrorAnnotation}" annotation, node "${nodeName}" can only create mirror pods`,
     );
-  if (pod.spec?.nodeName !== node)
-    throw refuse(`node "${node}" can only create pods with spec.nodeName set to itself`);
+  if (pod.spec?.nodeName !== nodeName)
+    throw refuse(`node "${nodeName}" can only create pods with spec.nodeName set to itself`);
   const owners = pod.metadata.ownerReferences ?? [];
   const [owner] = owners;
   if (owners.length > 1)
-    throw refuse(`node "${node}" can only create pods with a single owner reference set to itself`);
-  if (owner === undefined || owner.apiVersion !== 'v1' || owner.kind !== 'Node' || owner.name !== node)
-    throw refuse(`node "${node}" can only create pods with an owner reference set to itself`);
+    throw refuse(`node "${nodeName}" can only create pods with a single owner reference set to itself`);
+  if (owner === undefined || owner.apiVersion !== 'v1' || owner.kind !== 'Node' || owner.name !== nodeName)
+    throw refuse(`node "${nodeName}" can only create pods with an owner reference set to itself`);
   if (owner.controller !== true)
-    throw refuse(`node "${node}" can only create pods with a controller owner reference set to itself`);
+    throw refuse(`node "${nodeName}" can only create pods with a controller owner reference set to itself`);
   if (owner.blockOwnerDeletion === true)
-    throw refuse(`node "${node}" must not set blockOwnerDeletion on an owner reference`);
-  const uid = graph.node(node)?.metadata.uid;
-  if (uid === undefined) throw statusErrors.notFound(nodeKind, node);
-  if (owner.uid !== uid) throw refuse(`node ${node} UID mismatch: expected ${owner.uid} got ${uid}`);
+    throw refuse(`node "${nodeName}" must not set blockOwnerDeletion on an owner reference`);
+  const uid = graph.getNode(nodeName)?.metadata.uid;
+  if (uid === undefined) throw statusErrors.notFound(nodeKind, nodeName);
+  if (owner.uid !== uid) throw refuse(`node ${nodeName} UID mismatch: expected ${owner.uid} got ${uid}`);
   const referenced = firstReference(pod);
   if (referenced !== undefined)
-    throw refuse(`node "${node}" can not create pods that reference ${referenced}`);
+    throw refuse(`node "${nodeName}" can not create pods that reference ${referenced}`);
 }
 
 /**
@@ -163,12 +163,12 @@ function restrictMirrorPod(node: string, graph: NodeGraph, pod: Pod, refuse: Ref
  * budget.
  */
 export function assertEvictsOwnPod(user: UserInfo, { metadata, spec }: Pod): void {
-  const node = nodeNameOf(user);
-  if (node !== undefined && node !== spec?.nodeName)
+  const nodeName = nodeNameOf(user);
+  if (nodeName !== undefined && nodeName !== spec?.nodeName)
     throw statusErrors.forbidden(
       podKind,
       metadata.name,
-      `node ${node} can only evict pods with spec.nodeName set to itself`,
+      `node ${nodeName} can only evict pods with spec.nodeName set to itself`,
     );
 }
 
@@ -189,29 +189,29 @@ export async function assertOwnRequest(user: UserInfo, kind: KindInfo, object: K
     );
 }
 
-function restrictOwnNode(node: string, write: NodeWrite, refuse: Refuse): void {
+function restrictOwnNode(nodeName: string, write: NodeWrite, refuse: Refuse): void {
   const newNode = write.object as Node;
   const { name, labels } = newNode.metadata;
-  if (name !== node) throw refuse(`node "${node}" is not allowed to modify node "${name}"`);
+  if (name !== nodeName) throw refuse(`node "${nodeName}" is not allowed to modify node "${name}"`);
   const old = write.operation === 'UPDATE' ? (write.old as Node | undefined) : undefined;
   if (write.operation === 'CREATE') {
     if (newNode.spec?.configSource !== undefined)
-      throw refuse(`node "${node}" is not allowed to create pods with a non-nil configSource`);
+      throw refuse(`node "${nodeName}" is not allowed to create pods with a non-nil configSource`);
     const forbidden = forbiddenLabels(labels, undefined);
     if (forbidden.length > 0)
-      throw refuse(`node "${node}" is not allowed to set the following labels: ${forbidden.join(', ')}`);
+      throw refuse(`node "${nodeName}" is not allowed to set the following labels: ${forbidden.join(', ')}`);
   }
   if (old === undefined) return;
   const source = newNode.spec?.configSource;
   if (source !== undefined && !deepEqual(source, old.spec?.configSource))
-    throw refuse(`node "${node}" is not allowed to update configSource to a new non-nil configSource`);
+    throw refuse(`node "${nodeName}" is not allowed to update configSource to a new non-nil configSource`);
   if (!deepEqual(newNode.spec?.taints ?? [], old.spec?.taints ?? []))
-    throw refuse(`node "${node}" is not allowed to modify taints`);
+    throw refuse(`node "${nodeName}" is not allowed to modify taints`);
   const forbidden = forbiddenLabels(labels, old.metadata.labels);
   if (forbidden.length > 0) throw refuse(`is not allowed to modify labels: ${forbidden.join(', ')}`);
   const owners = (version: Node) => version.metadata.ownerReferences ?? [];
   if (!deepEqual(owners(newNode), owners(old)))
-    throw refuse(`node "${node}" is not allowed to modify ownerReferences`);
+    throw refuse(`node "${nodeName}" is not allowed to modify ownerReferences`);
 }
 
 type Labels = Readonly<Record<string, string>> | undefined;
@@ -229,7 +229,7 @@ function isForbiddenLabel(key: string): boolean {
   return !kubeletLabels.has(key) && !kubeletLabelDomains.some(within);
 }
 
-function restrictClaim(node: string, write: NodeWrite, refuse: Refuse): void {
+function restrictClaim(nodeName: string, write: NodeWrite, refuse: Refuse): void {
   if (write.operation !== 'UPDATE') throw refuse('may only update PVC status');
   const comparable = (claim: KubeObject) => {
     const { metadata, status, ...rest } = claim as PersistentVolumeClaim;
@@ -245,7 +245,7 @@ function restrictClaim(node: string, write: NodeWrite, refuse: Refuse): void {
   };
   if (!deepEqual(comparable(write.object), comparable(write.old ?? write.object)))
     throw refuse(
-      `node "${node}" is not allowed to update fields other than status.capacity and status.conditions`,
+      `node "${nodeName}" is not allowed to update fields other than status.capacity and status.conditions`,
     );
 }
 
@@ -265,8 +265,8 @@ export function assertTokenForOwnPod(
     readonly bound: { apiVersion: string; kind: string; name: string; uid: string } | undefined;
   },
 ): void {
-  const node = nodeNameOf(user);
-  if (node === undefined) return;
+  const nodeName = nodeNameOf(user);
+  if (nodeName === undefined) return;
   const { graph } = authorizer;
   const { bound, kind, name, namespace, audiences } = requested;
   const refuse = (why: string) => statusErrors.forbidden(kind, name, why);
@@ -278,7 +278,7 @@ export function assertTokenForOwnPod(
   const { uid } = pod.metadata;
   const differs = `the UID in the bound object reference (${bound.uid}) does not match the UID in record`;
   if (bound.uid !== uid) throw refuse(`${differs}. The object might have been deleted and then recreated`);
-  if (pod.spec?.nodeName !== node)
+  if (pod.spec?.nodeName !== nodeName)
     throw refuse('node requested token bound to a pod scheduled on a different node');
   if (audiences.length > 1) throw refuse('node may only request 0 or 1 audiences');
   const [audience = ''] = audiences;

@@ -10,15 +10,15 @@ export async function assertCertificateForOwnPod(
   { authorizer, storage }: PluginDependencies,
   { scope: { user }, kind, object }: Attributes,
 ): Promise<void> {
-  const node = nodeNameOf(user);
-  if (node === undefined) return;
+  const nodeName = nodeNameOf(user);
+  if (nodeName === undefined) return;
   const { spec } = object as PodCertificateRequest;
   const { name, namespace = '' } = object.metadata;
-  const refuse = (why: string) => statusErrors.forbidden(kind, name, `node "${node}" ${why}`);
-  if (spec.nodeName !== node || spec.nodeUID !== authorizer.graph.node(node)?.metadata.uid)
+  const refuse = (why: string) => statusErrors.forbidden(kind, name, `node "${nodeName}" ${why}`);
+  if (spec.nodeName !== nodeName || spec.nodeUID !== authorizer.graph.getNode(nodeName)?.metadata.uid)
     throw refuse('can only request pod certificates with its own name and UID');
   const pod = authorizer.graph.getPod(namespace, spec.podName);
-  if (pod?.spec?.nodeName !== node || pod.metadata.uid !== spec.podUID)
+  if (pod?.spec?.nodeName !== nodeName || pod.metadata.uid !== spec.podUID)
     throw refuse(`has no pod "${namespace}/${spec.podName}" with the UID ${spec.podUID}`);
   // This also excludes mirror pods, which have no service account.
   const account = await storage.get(serviceAccountKind, namespace, spec.serviceAccountName);

@@ -22,7 +22,7 @@ export type AuthorizationMode = (typeof authorizationModes)[number];
  * modes.
  */
 export class Authorizer {
-  readonly #node: NodeAuthorizer;
+  readonly #nodeAuthorizer: NodeAuthorizer;
   readonly #rbac: Rbac;
   readonly #modes: readonly AuthorizationMode[];
   /** Objects to which the pods of each node refer. NodeRestriction uses them too. */
@@ -39,7 +39,7 @@ export class Authorizer {
     this.#modes = modes;
     this.#onAllowed = onAllowed;
     this.graph = new NodeGraph(storage);
-    this.#node = new NodeAuthorizer(this.graph);
+    this.#nodeAuthorizer = new NodeAuthorizer(this.graph);
     this.#rbac = new Rbac(storage);
   }
 
@@ -52,7 +52,7 @@ export class Authorizer {
         abstentions.push({ allowed: false, reason: 'Everything is forbidden.' });
         continue;
       }
-      const decision = (mode === 'Node' ? this.#node : this.#rbac).authorize(user, attributes);
+      const decision = (mode === 'Node' ? this.#nodeAuthorizer : this.#rbac).authorize(user, attributes);
       if (decision.allowed) {
         this.#onAllowed(mode);
         return decision;

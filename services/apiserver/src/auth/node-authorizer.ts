@@ -35,138 +35,138 @@ export class NodeAuthorizer {
   }
 
   authorize(user: UserInfo, attributes: Attributes): Decision {
-    const node = nodeNameOf(user);
-    if (node === undefined) return noOpinion;
-    if (node === '') return abstain(`unknown node for user "${user.name}"`);
-    const decision = 'path' in attributes ? undefined : this.#decidePerNode(node, attributes);
+    const nodeName = nodeNameOf(user);
+    if (nodeName === undefined) return noOpinion;
+    if (nodeName === '') return abstain(`unknown node for user "${user.name}"`);
+    const decision = 'path' in attributes ? undefined : this.#decidePerNode(nodeName, attributes);
     return decision ?? (rules.some((rule) => ruleAllows(rule, attributes)) ? allowed : noOpinion);
   }
 
   /** Decides about resources for which permissions differ between nodes. Returns undefined for others. */
-  #decidePerNode(node: string, attributes: ResourceAttributes): Decision | undefined {
+  #decidePerNode(nodeName: string, attributes: ResourceAttributes): Decision | undefined {
     switch (`${attributes.group}/${attributes.resource}`) {
       case '/secrets':
-        return this.#authorizeRead(node, 'secrets', attributes);
+        return this.#authorizeRead(nodeName, 'secrets', attributes);
       case '/configmaps':
-        return this.#authorizeRead(node, 'configmaps', attributes);
+        return this.#authorizeRead(nodeName, 'configmaps', attributes);
       case '/persistentvolumeclaims':
         return attributes.subresource === 'status'
-          ? this.#updateStatus(node, 'persistentvolumeclaims', attributes)
-          : this.#get(node, 'persistentvolumeclaims', attributes);
+          ? this.#updateStatus(nodeName, 'persistentvolumeclaims', attributes)
+          : this.#get(nodeName, 'persistentvolumeclaims', attributes);
       case '/persistentvolumes':
-        return this.#get(node, 'persistentvolumes', { ...attributes, namespace: '' });
+        return this.#get(nodeName, 'persistentvolumes', { ...attributes, namespace: '' });
       case 'resource.k8s.io/resourceclaims':
-        return this.#get(node, 'resourceclaims', attributes);
+        return this.#get(nodeName, 'resourceclaims', attributes);
       case 'storage.k8s.io/volumeattachments':
-        return this.#get(node, 'volumeattachments', attributes);
+        return this.#get(nodeName, 'volumeattachments', attributes);
       case '/serviceaccounts':
         return attributes.verb === 'get'
-          ? this.#get(node, 'serviceaccounts', attributes)
-          : this.#createToken(node, attributes);
+          ? this.#get(nodeName, 'serviceaccounts', attributes)
+          : this.#createToken(nodeName, attributes);
       case 'coordination.k8s.io/leases':
-        return authorizeLease(node, attributes);
+        return authorizeLease(nodeName, attributes);
       case 'storage.k8s.io/csinodes':
-        return authorizeCsiNode(node, attributes);
+        return authorizeCsiNode(nodeName, attributes);
       case '/nodes':
-        return authorizeNode(node, attributes);
+        return authorizeNode(nodeName, attributes);
       case '/pods':
-        return this.#authorizePod(node, attributes);
+        return this.#authorizePod(nodeName, attributes);
       case 'certificates.k8s.io/podcertificaterequests':
-        return this.#createOrRead(node, 'podcertificaterequests', attributes);
+        return this.#createOrRead(nodeName, 'podcertificaterequests', attributes);
       default:
         return undefined;
     }
   }
 
-  #authorizeRead(node: string, vertex: Vertex, attributes: ResourceAttributes): Decision {
+  #authorizeRead(nodeName: string, vertex: Vertex, attributes: ResourceAttributes): Decision {
     if (!['get', 'list', 'watch'].includes(attributes.verb))
       return abstain('can only read resources of this type');
     if (attributes.subresource !== '') return abstain('cannot read subresource');
     if (attributes.namespace === '') return abstain('can only read namespaced object of this type');
-    return this.#authorizeRelated(node, vertex, attributes);
+    return this.#authorizeRelated(nodeName, vertex, attributes);
   }
 
-  #get(node: string, vertex: Vertex, attributes: ResourceAttributes): Decision {
+  #get(nodeName: string, vertex: Vertex, attributes: ResourceAttributes): Decision {
     if (attributes.verb !== 'get') return abstain('can only get individual resources of this type');
     if (attributes.subresource !== '') return abstain('cannot get subresource');
-    return this.#authorizeRelated(node, vertex, attributes);
+    return this.#authorizeRelated(nodeName, vertex, attributes);
   }
 
-  #updateStatus(node: string, vertex: Vertex, attributes: ResourceAttributes): Decision {
+  #updateStatus(nodeName: string, vertex: Vertex, attributes: ResourceAttributes): Decision {
     if (attributes.verb !== 'update' && attributes.verb !== 'patch')
       return abstain('can only get/update/patch this type');
-    return this.#authorizeRelated(node, vertex, attributes);
+    return this.#authorizeRelated(nodeName, vertex, attributes);
   }
 
-  #createToken(node: string, attributes: ResourceAttributes): Decision {
+  #createToken(nodeName: string, attributes: ResourceAttributes): Decision {
     if (attributes.verb !== 'create' || attributes.name === '')
       return abstain('can only create tokens for individual service accounts');
     if (attributes.subresource !== 'token')
       return abstain('can only create token subresource of serviceaccount');
-    return this.#authorizeRelated(node, 'serviceaccounts', attributes);
+    return this.#authorizeRelated(nodeName, 'serviceaccounts', attributes);
   }
 
-  #authorizePod(node: string, attributes: ResourceAttributes): Decision {
+  #authorizePod(nodeName: string, attributes: ResourceAttributes): Decision {
     const { verb, subresource } = attributes;
     if (subresource === 'status') return verb === 'update' || verb === 'patch' ? allowed : noOpinion;
     if (subresource === 'eviction') return verb === 'create' ? allowed : noOpinion;
-    return subresource === '' && verb === 'delete' ? allowed : this.#createOrRead(node, 'pods', attributes);
+    return subresource === '' && verb === 'delete' ? allowed : this.#createOrRead(nodeName, 'pods', attributes);
   }
 
   /** For kinds with a `spec.nodeName`. NodeRestriction checks new objects. */
-  #createOrRead(node: string, vertex: Vertex, attributes: ResourceAttributes): Decision {
+  #createOrRead(nodeName: string, vertex: Vertex, attributes: ResourceAttributes): Decision {
     const { verb, subresource, name, fieldSelector = [] } = attributes;
     if (subresource !== '') return noOpinion;
     if (verb === 'create') return allowed;
-    if (verb === 'get') return this.#get(node, vertex, attributes);
+    if (verb === 'get') return this.#get(nodeName, vertex, attributes);
     if (verb !== 'list' && verb !== 'watch') return noOpinion;
     if (
       fieldSelector.some(
         (requirement) =>
-          requirement.field === 'spec.nodeName' && requirement.equal && requirement.value === node,
+          requirement.field === 'spec.nodeName' && requirement.equal && requirement.value === nodeName,
       )
     )
       return allowed;
-    if (name !== '') return this.#authorizeRelated(node, vertex, attributes);
+    if (name !== '') return this.#authorizeRelated(nodeName, vertex, attributes);
     return abstain(`can only list/watch ${vertex} with spec.nodeName field selector`);
   }
 
-  #authorizeRelated(node: string, vertex: Vertex, { namespace, name }: ResourceAttributes): Decision {
+  #authorizeRelated(nodeName: string, vertex: Vertex, { namespace, name }: ResourceAttributes): Decision {
     if (name === '') return abstain('No Object name found');
-    if (this.#graph.leads(node, { vertex, namespace, name })) return allowed;
-    return abstain(`no relationship found between node '${node}' and this object`);
+    if (this.#graph.leads(nodeName, { vertex, namespace, name })) return allowed;
+    return abstain(`no relationship found between node '${nodeName}' and this object`);
   }
 }
 
 const ownVerbs = ['get', 'create', 'update', 'patch', 'delete'];
 
-function authorizeLease(node: string, { verb, namespace, name }: ResourceAttributes): Decision {
+function authorizeLease(nodeName: string, { verb, namespace, name }: ResourceAttributes): Decision {
   if (!ownVerbs.includes(verb)) return abstain('can only get, create, update, patch, or delete a node lease');
   if (namespace !== leaseNamespace)
     return abstain(`can only access leases in the "${leaseNamespace}" system namespace`);
   // The name of a new object is not known yet. NodeRestriction checks it.
-  if (verb !== 'create' && name !== node)
+  if (verb !== 'create' && name !== nodeName)
     return abstain('can only access node lease with the same name as the requesting node');
   return allowed;
 }
 
-function authorizeCsiNode(node: string, { verb, subresource, name }: ResourceAttributes): Decision {
+function authorizeCsiNode(nodeName: string, { verb, subresource, name }: ResourceAttributes): Decision {
   if (!ownVerbs.includes(verb)) return abstain('can only get, create, update, patch, or delete a CSINode');
   if (subresource !== '') return abstain('cannot authorize CSINode subresources');
-  if (verb !== 'create' && name !== node)
+  if (verb !== 'create' && name !== nodeName)
     return abstain('can only access CSINode with the same name as the requesting node');
   return allowed;
 }
 
-function authorizeNode(node: string, { verb, subresource, name }: ResourceAttributes): Decision {
+function authorizeNode(nodeName: string, { verb, subresource, name }: ResourceAttributes): Decision {
   if (subresource === 'status') return verb === 'update' || verb === 'patch' ? allowed : noOpinion;
   if (subresource !== '') return noOpinion;
   if (verb === 'create' || verb === 'update' || verb === 'patch') return allowed;
   if (!['get', 'list', 'watch'].includes(verb)) return noOpinion;
-  if (name === node) return allowed;
+  if (name === nodeName) return allowed;
   return abstain(
     name === ''
-      ? `node '${node}' cannot read all nodes, only its own Node object`
-      : `node '${node}' cannot read '${name}', only its own Node object`,
+      ? `node '${nodeName}' cannot read all nodes, only its own Node object`
+      : `node '${nodeName}' cannot read '${name}', only its own Node object`,
   );
 }

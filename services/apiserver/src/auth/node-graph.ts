@@ -45,18 +45,18 @@ export class NodeGraph {
   }
 
   /** Whether a pod or attachment of the node references the object, directly or through a PVC. */
-  leads(node: string, to: { vertex: Vertex; namespace: string; name: string }): boolean {
+  leads(nodeName: string, to: { vertex: Vertex; namespace: string; name: string }): boolean {
     const { vertex, namespace, name } = to;
-    if (vertex === 'pods') return this.getPod(namespace, name)?.spec?.nodeName === node;
-    if (vertex === 'volumeattachments') return this.#attachment(name)?.spec.nodeName === node;
+    if (vertex === 'pods') return this.getPod(namespace, name)?.spec?.nodeName === nodeName;
+    if (vertex === 'volumeattachments') return this.#attachment(name)?.spec.nodeName === nodeName;
     if (vertex === 'podcertificaterequests') {
       const request = this.#lookUp('certificates.k8s.io', 'PodCertificateRequest', namespace, name);
-      return (request as PodCertificateRequest | undefined)?.spec.nodeName === node;
+      return (request as PodCertificateRequest | undefined)?.spec.nodeName === nodeName;
     }
     const targetKey = `${vertex}/${namespace}/${name}`;
     for (const stored of this.#storage.cache(podKind).values()) {
       const pod = stored.object as Pod;
-      if (pod.spec?.nodeName !== node) continue;
+      if (pod.spec?.nodeName !== nodeName) continue;
       // Pods of all namespaces count: volumes are cluster-scoped, and their secrets may be in any namespace.
       const references = this.#referencesOf(stored, pod);
       if (references.has(targetKey)) return true;
@@ -72,7 +72,7 @@ export class NodeGraph {
     return this.#storage.cache(podKind).get(key)?.object as Pod | undefined;
   }
 
-  node(name: string): KubeObject | undefined {
+  getNode(name: string): KubeObject | undefined {
     return this.#lookUp('', 'Node', '', name);
   }
 

@@ -18,7 +18,7 @@ export interface KubeletLink {
    */
   command(type: 'exec' | 'attach', request: CommandRequest): WireStream;
   /** Opens one TCP connection to a port of the pod. */
-  port(pod: PodOfNode, port: number): WireStream;
+  port(pod: KubeletPodRef, port: number): WireStream;
   /** Reads one of the kubelet's HTTP endpoints, such as /metrics. `path` may have a query. */
   page(path: string): Promise<KubeletPage>;
   /** Returns the usage of the node and its pods, in the format of stats/snapshot.ts in services/kubelet. */
@@ -37,13 +37,13 @@ export interface LinkOptions {
   readonly call?: { readonly signal: AbortSignal; readonly trace: Traceparent } | undefined;
 }
 
-export interface PodOfNode {
+export interface KubeletPodRef {
   readonly namespace: string;
   readonly pod: string;
   readonly uid: string;
 }
 
-export interface KubeletContainerRef extends PodOfNode {
+export interface KubeletContainerRef extends KubeletPodRef {
   readonly container: string;
 }
 

@@ -3,7 +3,7 @@ import {
   type CommandRequest,
   type KubeletLink,
   type LinkOptions,
-  type PodOfNode,
+  type KubeletPodRef,
   responseDeadlineMs,
 } from './contract.js';
 import { KubeletHttps } from './https.adapter.js';
@@ -19,7 +19,7 @@ const pageBytesMax = 32 * 2 ** 20;
  */
 export function httpsLink(options: LinkOptions): KubeletLink {
   const kubelet = new KubeletHttps(options);
-  const pathOf = (verb: string, { namespace, pod }: PodOfNode, ...rest: readonly string[]) =>
+  const pathOf = (verb: string, { namespace, pod }: KubeletPodRef, ...rest: readonly string[]) =>
     ['', verb, namespace, pod, ...rest].map(encodeURIComponent).join('/');
   return {
     logs: async function* (container, query): AsyncGenerator<Message> {

@@ -1,6 +1,6 @@
 import { hasForeignKubelet, type Node, type Pod, statusErrors } from '@kubelab/api';
 import type { Address } from '@kubelab/world';
-import type { KubeletLink, LinkOptions, PodOfNode } from './contract.js';
+import type { KubeletLink, LinkOptions, KubeletPodRef } from './contract.js';
 import { wireLink } from './wire-link.js';
 
 /**
@@ -31,6 +31,6 @@ export function kubeletAddress(node: Node): Address {
   return address;
 }
 
-export function podOfNode({ metadata: { namespace = '', name, uid = '' } }: Pod): PodOfNode {
+export function kubeletPodRef({ metadata: { namespace = '', name, uid = '' } }: Pod): KubeletPodRef {
   return { namespace, pod: name, uid };
 }

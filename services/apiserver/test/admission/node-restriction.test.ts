@@ -2,12 +2,12 @@ import t from 'tap';
 import type { UserInfo } from '../../src/index.js';
 import { eventually, readyServer } from '../harness.js';
 
-const node = (name: string): UserInfo => ({
+const nodeUser = (name: string): UserInfo => ({
   name: `system:node:${name}`,
   groups: ['system:nodes', 'system:authenticated'],
 });
-const asNode1 = { user: node('node-1') };
-const asNode2 = { user: node('node-2') };
+const asNode1 = { user: nodeUser('node-1') };
+const asNode2 = { user: nodeUser('node-2') };
 const merge = { 'content-type': 'application/merge-patch+json' };
 
 /** https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/#noderestriction */

@@ -359,13 +359,13 @@ t.test('authorization', async (t) => {
       call('POST', path, { user: who, body: { spec: { resourceAttributes: attributes } } });
     t.equal((await authorize(user('somebody'))).at('status.allowed'), false);
     t.equal((await authorize(user('chief', 'system:masters'))).at('status.allowed'), true);
-    const nodes = { verb: 'list', resource: 'nodes' };
-    t.strictSame((await authorize(user('system:kube-scheduler'), nodes)).at('status'), {
+    const listNodesAttributes = { verb: 'list', resource: 'nodes' };
+    t.strictSame((await authorize(user('system:kube-scheduler'), listNodesAttributes)).at('status'), {
       allowed: true,
       reason:
         'RBAC: allowed by ClusterRoleBinding "system:kube-scheduler" of ClusterRole "system:kube-scheduler" to User "system:kube-scheduler"',
     });
-    const both = { resourceAttributes: nodes, nonResourceAttributes: { path: '/', verb: 'get' } };
+    const both = { resourceAttributes: listNodesAttributes, nonResourceAttributes: { path: '/', verb: 'get' } };
     t.equal((await call('POST', path, { body: { spec: both } })).code, 422);
     t.equal((await call('POST', path, { body: { spec: {} } })).code, 422);
     const rules = '/apis/authorization.k8s.io/v1/selfsubjectrulesreviews';

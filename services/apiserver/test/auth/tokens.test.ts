@@ -128,16 +128,16 @@ t.test('tokens of service accounts', async (t) => {
     await call('POST', '/api/v1/nodes', { body: { metadata: { name: 'short' } } });
     const bound = (kind: string, name: string) =>
       requestToken(server, 'passing', { boundObjectRef: { apiVersion: 'v1', kind, name } });
-    const [secret, node, unbound] = [
+    const [secret, nodeToken, unbound] = [
       await bound('Secret', 'leash'),
       await bound('Node', 'short'),
       await requestToken(server, 'passing'),
     ];
-    for (const token of [secret, node, unbound]) t.equal((await whoami(server, token)).code, 201);
+    for (const token of [secret, nodeToken, unbound]) t.equal((await whoami(server, token)).code, 201);
     await call('DELETE', '/api/v1/namespaces/default/secrets/leash');
     await eventually('the secret is gone', async () => (await whoami(server, secret)).code === 401);
     await call('DELETE', '/api/v1/nodes/short');
-    await eventually('the node is gone', async () => (await whoami(server, node)).code === 401);
+    await eventually('the node is gone', async () => (await whoami(server, nodeToken)).code === 401);
     await call('DELETE', `${accounts}/passing`);
     await eventually('the account is gone', async () => (await whoami(server, unbound)).code === 401);
     await createServiceAccount(server, 'passing');

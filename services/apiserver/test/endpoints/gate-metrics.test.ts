@@ -20,8 +20,8 @@ t.test('a server counts decisions by authorizer, and measures admission plugins'
   t.teardown(() => server.stop());
   const { call } = server;
   const maps = '/api/v1/namespaces/default/configmaps';
-  const node = { name: 'system:node:n', groups: ['system:nodes', 'system:authenticated'] };
-  t.equal((await call('GET', '/apis/node.k8s.io/v1/runtimeclasses', { user: node })).code, 200);
+  const nodeUser = { name: 'system:node:n', groups: ['system:nodes', 'system:authenticated'] };
+  t.equal((await call('GET', '/apis/node.k8s.io/v1/runtimeclasses', { user: nodeUser })).code, 200);
   t.equal((await call('POST', maps, { body: { metadata: { name: 'a' } } })).code, 201);
   const inMissingNamespace = '/api/v1/namespaces/none/configmaps';
   t.equal((await call('POST', inMissingNamespace, { body: { metadata: { name: 'a' } } })).code, 404);

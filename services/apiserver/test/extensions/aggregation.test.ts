@@ -324,8 +324,8 @@ t.test('built-in and custom API groups have local APIServices', async (t) => {
   await eventually('removed', async () => (await call('GET', `${apiServices}/v1.example.com`)).code === 404);
 
   const metrics = { name: 'v1beta1.metrics.k8s.io' };
-  const nodes = '/apis/metrics.k8s.io/v1beta1/nodes';
-  t.equal((await call('GET', nodes)).at('kind'), 'NodeMetricsList');
+  const nodeMetricsPath = '/apis/metrics.k8s.io/v1beta1/nodes';
+  t.equal((await call('GET', nodeMetricsPath)).at('kind'), 'NodeMetricsList');
   await post(server, apiServices, {
     metadata: metrics,
     spec: {
@@ -337,7 +337,7 @@ t.test('built-in and custom API groups have local APIServices', async (t) => {
       service: { name: 'metrics-server', namespace: 'kube-system' },
     },
   });
-  await eventually('proxied to metrics-server', async () => (await call('GET', nodes)).code === 503);
+  await eventually('proxied to metrics-server', async () => (await call('GET', nodeMetricsPath)).code === 503);
   await call('DELETE', `${apiServices}/${metrics.name}`);
-  await eventually('the built-in API is back', async () => (await call('GET', nodes)).code === 200);
+  await eventually('the built-in API is back', async () => (await call('GET', nodeMetricsPath)).code === 200);
 });

@@ -26,13 +26,13 @@ export async function cleanUp(
   { world, engine, processes, calls }: ExerciseDependencies,
   cluster: ScenarioDependencies,
   exercise: Exercise,
-  nodes: readonly NodeSettings[],
+  savedNodes: readonly NodeSettings[],
 ): Promise<void> {
   const stopped = exercise.steps.flatMap((step) => processesStoppedBy(step, calls.componentNames));
   await Promise.all(stopped.map((request) => processes.running(request)));
   await healFaults(engine, faultReason);
   const client = withShortDeadline(cluster.client);
-  for (const node of nodes) await withRetry(world, () => restoreNode(client, node));
+  for (const node of savedNodes) await withRetry(world, () => restoreNode(client, node));
   const runner = new StepRunner(cluster, faultReason);
   for (const step of exercise.cleanUp)
     await runner.take(step, new AbortController().signal).catch(ignoreIfDeleted);

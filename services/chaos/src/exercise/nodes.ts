@@ -30,12 +30,12 @@ function isFromController({ key }: Taint): boolean {
 
 /** Restores the saved settings of a node, unless the node was deleted. Rejects with ApiError. */
 export async function restoreNode(client: Client, savedSettings: NodeSettings): Promise<void> {
-  const nodes = client.for<Node>(nodeKind);
+  const nodeClient = client.for<Node>(nodeKind);
   for (let attempt = 1; ; attempt += 1) {
     try {
-      const node = await nodes.get(undefined, savedSettings.name);
+      const node = await nodeClient.get(undefined, savedSettings.name);
       if (!deepEqual(settingsOf(node), savedSettings))
-        await nodes.patch({ name: savedSettings.name }, 'merge', restorePatch(savedSettings, node));
+        await nodeClient.patch({ name: savedSettings.name }, 'merge', restorePatch(savedSettings, node));
       return;
     } catch (error) {
       if (isNotFound(error)) return;

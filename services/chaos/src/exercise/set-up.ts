@@ -82,9 +82,9 @@ export async function setUp(
           ),
         );
       case 'patchNodes': {
-        const nodes = client.for<Node>(nodeKind);
-        const { items } = await nodes.list();
-        return Promise.all(items.map(({ metadata: { name } }) => nodes.patch({ name }, 'merge', step.merge)));
+        const nodeClient = client.for<Node>(nodeKind);
+        const { items } = await nodeClient.list();
+        return Promise.all(items.map(({ metadata: { name } }) => nodeClient.patch({ name }, 'merge', step.merge)));
       }
       default:
         return runner.take(step, caller.signal);

@@ -6,15 +6,15 @@ const triesMax = 10;
 
 /** Sets or removes the taint by which an administrator confirms that a node is off. Rejects with ApiError. */
 export async function setOutOfService(client: Client, nodeName: string, isOut: boolean): Promise<void> {
-  const nodes = client.for<Node>(nodeKind);
+  const nodeClient = client.for<Node>(nodeKind);
   for (let attempt = 1; ; attempt += 1) {
-    const { metadata, spec } = await nodes.get(undefined, nodeName);
+    const { metadata, spec } = await nodeClient.get(undefined, nodeName);
     const taints = [
       ...(spec?.taints ?? []).filter(({ key }) => key !== taint.key),
       ...(isOut ? [taint] : []),
     ];
     try {
-      await nodes.patch({ name: nodeName }, 'merge', {
+      await nodeClient.patch({ name: nodeName }, 'merge', {
         metadata: { resourceVersion: metadata.resourceVersion },
         spec: { taints },
       });

@@ -192,9 +192,9 @@ export class ServiceVerdict {
 
   #target(): { host: string; port: number; path: string } | undefined {
     const { nodeAddresses, service: find, namespace } = this.#dependencies;
-    const nodes = nodeAddresses();
+    const hosts = nodeAddresses();
     this.#nodeIndex += 1;
-    const host = nodes[this.#nodeIndex % Math.max(1, nodes.length)];
+    const host = hosts[this.#nodeIndex % Math.max(1, hosts.length)];
     const port = find(`${namespace}/${appName}`)?.spec?.ports?.[0]?.nodePort;
     return host === undefined || port === undefined ? undefined : { host, port, path: '/healthz' };
   }

@@ -100,8 +100,8 @@ export async function detachFromStaleNodes(
   callContext: CallContext,
 ): Promise<void> {
   const { entries } = await context.csi.listVolumes({});
-  const nodes = entries.find(({ volume }) => volume?.volumeId === volumeId)?.status?.publishedNodeIds ?? [];
-  for (const nodeId of nodes) {
+  const attachedNodes = entries.find(({ volume }) => volume?.volumeId === volumeId)?.status?.publishedNodeIds ?? [];
+  for (const nodeId of attachedNodes) {
     const name = attachmentName({ driver: context.driver, volumeHandle: volumeId }, nodeId);
     try {
       await context.client.for(volumeAttachmentKind).get(undefined, name, callContext);

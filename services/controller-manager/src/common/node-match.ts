@@ -1,7 +1,7 @@
 import {
   type Node,
   type Pod,
-  requiredNodeAffinity,
+  compileRequiredAffinity,
   type Taint,
   type Toleration,
   tolerates,
@@ -11,7 +11,7 @@ import {
 export function fitsNode(pod: Pod, node: Node): boolean {
   const { nodeName = '' } = pod.spec ?? {};
   if (nodeName !== '' && nodeName !== node.metadata.name) return false;
-  return requiredNodeAffinity(pod)?.(node) ?? true;
+  return compileRequiredAffinity(pod)?.(node) ?? true;
 }
 
 /** Returns the taints that have one of the given effects and no matching toleration. */

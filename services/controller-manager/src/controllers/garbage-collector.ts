@@ -72,7 +72,7 @@ export const garbageCollector: Controller = {
 class Graph {
   readonly #context: ControllerContext;
   readonly #queue: WorkQueue;
-  readonly #nodes = new Map<string, GraphNode>();
+  readonly #nodesByUid = new Map<string, GraphNode>();
   readonly #dependents = new Map<string, Set<string>>();
   /**
    * The kinds of deleted objects that still have dependents. A custom kind may be removed together with its
@@ -86,12 +86,12 @@ class Graph {
   }
 
   node(uid: string): GraphNode | undefined {
-    return this.#nodes.get(uid);
+    return this.#nodesByUid.get(uid);
   }
 
   dependents(uid: string): GraphNode[] {
     return [...(this.#dependents.get(uid) ?? [])].flatMap(
-      (dependentUid) => this.#nodes.get(dependentUid) ?? [],
+      (dependentUid) => this.#nodesByUid.get(dependentUid) ?? [],
     );
   }
 
@@ -104,7 +104,7 @@ class Graph {
    * before.
    */
   revisitDependentsOf({ kind }: KindInfo): void {
-    for (const [uid, { object }] of this.#nodes)
+    for (const [uid, { object }] of this.#nodesByUid)
       if (ownersOf(object).some((owner) => owner.kind === kind)) this.#queue.add(uid);
   }
 
@@ -113,7 +113,7 @@ class Graph {
     this.#context.informer<KubeObject>(kind).handle({
       changed: (object, old, trace) => {
         const uid = object.metadata.uid ?? '';
-        this.#nodes.set(uid, { kind, object });
+        this.#nodesByUid.set(uid, { kind, object });
         const hasSameOwners = old !== undefined && deepEqual(ownersOf(old), ownersOf(object));
         if (old !== undefined && !hasSameOwners) this.#unlink(old, trace);
         for (const owner of ownersOf(object))
@@ -125,7 +125,7 @@ class Graph {
       },
       deleted: (object, trace) => {
         const uid = object.metadata.uid ?? '';
-        this.#nodes.delete(uid);
+        this.#nodesByUid.delete(uid);
         this.#unlink(object, trace);
         if (this.#dependents.has(uid)) this.#deleted.set(uid, kind);
         for (const dependent of this.#dependents.get(uid) ?? []) queue.add(dependent, trace);
@@ -148,9 +148,9 @@ class Graph {
 
   /** Removes the objects of a custom kind that is no longer served. */
   forget(kind: KindInfo): void {
-    for (const [uid, node] of this.#nodes) {
+    for (const [uid, node] of this.#nodesByUid) {
       if (node.kind !== kind) continue;
-      this.#nodes.delete(uid);
+      this.#nodesByUid.delete(uid);
       this.#unlink(node.object, undefined);
       for (const dependent of this.#dependents.get(uid) ?? []) this.#queue.add(dependent);
     }

@@ -89,11 +89,11 @@ export class BucketPlanner {
     const fanout = Math.max(fanoutMin, Math.floor((pageBytes - pageHeaderBytes) / elementMax));
     const branchPages = pagesFor(pageHeaderBytes + fanout * elementMax);
     const levels: number[] = [];
-    for (let nodes = this.#leaves; nodes > 1; ) {
-      nodes = Math.ceil(nodes / fanout);
-      levels.push(nodes);
+    for (let nodeCount = this.#leaves; nodeCount > 1; ) {
+      nodeCount = Math.ceil(nodeCount / fanout);
+      levels.push(nodeCount);
     }
-    const branches = levels.reduce((sum, nodes) => sum + nodes, 0);
+    const branches = levels.reduce((sum, nodeCount) => sum + nodeCount, 0);
     return { leaves: this.#leaves, levels, branchPages, pages: this.#pages + branches * branchPages };
   }
 

@@ -19,7 +19,7 @@ export { readyCount, serviceOf } from './endpoints.js';
 export { gatherEvidence, type RecordedEvidence } from './evidence.js';
 export { because, finding, get, isProblem, probablyBecause, refOf, worst } from './findings.js';
 export { listeningOn } from './listening.js';
-export { nodeFailure } from './node.js';
+export { diagnoseNotReady } from './node.js';
 export {
   acceptsConnections,
   respondsToClients,

@@ -1,7 +1,7 @@
 import { isKubeObject, type Service } from '@kubelab/api';
 import type { Evidence, Finding, ObjectChange } from './contract.js';
 import { because, conditionOf, finding, get, refOf, timeOf } from './findings.js';
-import { nodeFailure } from './node.js';
+import { diagnoseNotReady } from './node.js';
 import { diagnosePod } from './pod.js';
 import { controllerOf, is, selects } from './workload-state.js';
 
@@ -34,7 +34,7 @@ export async function diagnoseLostPod(
   const ref = refOf(pod);
   const nodeName = pod.spec?.nodeName ?? '';
   const node = await get(evidence, 'Node', { namespace: '', name: nodeName });
-  const failure = node && nodeFailure(node);
+  const failure = node && diagnoseNotReady(node);
   const disruption = conditionOf(pod, 'DisruptionTarget');
   const isBare = controllerOf(pod) === undefined;
   if (disruption?.status === 'True') {

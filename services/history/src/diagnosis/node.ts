@@ -4,7 +4,7 @@ import type { Evidence, Finding } from './contract.js';
 import { conditionOf, finding, refOf } from './findings.js';
 
 /** Returns the finding for a NotReady node, or undefined if the node is Ready. */
-export function nodeFailure(node: Node): Finding | undefined {
+export function diagnoseNotReady(node: Node): Finding | undefined {
   const { status, message = 'its kubelet has never reported' } = conditionOf(node, 'Ready') ?? {};
   if (status === 'True') return undefined;
   const remedy =
@@ -23,7 +23,7 @@ export function customTaints({ spec }: Node) {
 /** Reports whether a node can run new pods, from its readiness, pressure conditions, cordon and taints. */
 export async function diagnoseNode(evidence: Evidence, node: Node): Promise<Finding> {
   const ref = refOf(node);
-  const failure = nodeFailure(node);
+  const failure = diagnoseNotReady(node);
   if (failure !== undefined) return failure;
   const pressure = node.status?.conditions?.find(
     ({ type, status }) => /Pressure$|Unavailable$/.test(type) && status === 'True',

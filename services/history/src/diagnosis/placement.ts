@@ -1,8 +1,8 @@
-import { type KubeObject, type Pod, requiredNodeAffinity, tolerates } from '@kubelab/api';
+import { type KubeObject, type Pod, compileRequiredAffinity, tolerates } from '@kubelab/api';
 import { becameTrue, blame, type Suspect } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
 import { because, conditionOf, finding, markExpected, refOf } from './findings.js';
-import { customTaints, nodeFailure } from './node.js';
+import { customTaints, diagnoseNotReady } from './node.js';
 import { isNew } from './on-time.js';
 import { is } from './workload-state.js';
 
@@ -49,7 +49,7 @@ export async function diagnosePlacement(evidence: Evidence, pod: Pod, source: Re
   }
   const text = `cannot be scheduled: ${message.replace(/ (no new claims|preemption:).*/, '')}`;
   if (pod.status?.nominatedNodeName) return finding('waiting', ref, text);
-  const matches = requiredNodeAffinity(pod) ?? (() => true);
+  const matches = compileRequiredAffinity(pod) ?? (() => true);
   const admits = (node: KubeObject | undefined) =>
     is('Node', node) &&
     matches(node) &&
@@ -58,7 +58,7 @@ export async function diagnosePlacement(evidence: Evidence, pod: Pod, source: Re
       pod.spec?.tolerations?.some((toleration) => tolerates(toleration, taint)),
     );
   const nodes = await evidence.list('Node');
-  const [failure] = nodes.filter(admits).flatMap((node) => nodeFailure(node) ?? []);
+  const [failure] = nodes.filter(admits).flatMap((node) => diagnoseNotReady(node) ?? []);
   // The pod might fit on the node that has failed, so no change is blamed.
   if (failure !== undefined) return because(ref, text, failure);
   const fields = reasons.flatMap(([pattern, field]) => (pattern.test(text) ? [field] : [])).join('|');

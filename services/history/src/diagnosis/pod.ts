@@ -4,7 +4,7 @@ import { diagnoseContainer } from './container.js';
 import type { Evidence, Finding, Ref } from './contract.js';
 import { because, conditionOf, finding, get, markExpected, refOf, warningOf, worst } from './findings.js';
 import { diagnoseConfigError, diagnoseMissing } from './missing.js';
-import { nodeFailure } from './node.js';
+import { diagnoseNotReady } from './node.js';
 import { isNew, isTerminatingOnTime } from './on-time.js';
 import { diagnosePlacement } from './placement.js';
 import { controllerOf, isReady, sourceOf } from './workload-state.js';
@@ -37,7 +37,7 @@ export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding
   if (spec?.nodeName) {
     const nodeRef = { kind: 'Node', namespace: '', name: spec.nodeName };
     const node = await get(evidence, 'Node', nodeRef);
-    const failure = node === undefined ? await diagnoseMissing(evidence, nodeRef, source) : nodeFailure(node);
+    const failure = node === undefined ? await diagnoseMissing(evidence, nodeRef, source) : diagnoseNotReady(node);
     const isMisnamed = failure?.changes.some(({ kind }) => kind !== 'Node');
     if (failure !== undefined)
       return because(ref, `is on ${spec.nodeName}`, isMisnamed ? failure : { ...failure, isFault: true });

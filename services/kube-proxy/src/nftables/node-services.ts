@@ -24,7 +24,7 @@ export interface NodeServicesOptions {
   readonly network: 'loopback' | 'interface';
   readonly watch?: TableWatch | undefined;
   /** All nodes of the cluster; undefined until they are known. Only called on the network `loopback`. */
-  readonly nodes: () => readonly Node[] | undefined;
+  readonly listNodes: () => readonly Node[] | undefined;
 }
 
 export type KnownServices = Pick<RulesInput, 'services' | 'slices' | 'servesExternalIp'>;
@@ -59,9 +59,9 @@ export class NodeServices {
     serviceState: KnownServices,
     { node, hostPorts }: { readonly node: Node | undefined; readonly hostPorts: readonly DesiredListener[] },
   ): Promise<void> {
-    const { nodeName, network, nodes } = this.#options;
+    const { nodeName, network, listNodes } = this.#options;
     const nodeIps = [...this.#tablesByNodeIp.keys()];
-    const allNodes = network === 'loopback' ? nodes() : [];
+    const allNodes = network === 'loopback' ? listNodes() : [];
     if (allNodes === undefined) return;
     const listeners = desiredListeners({
       ...serviceState,

@@ -283,8 +283,8 @@ function masqueradeMatches(
 function firewallChain(parts: TableParts, listener: DesiredListener): string | undefined {
   const { sourceRanges } = listener;
   if (sourceRanges === undefined) return undefined;
-  const node = parseIp(parts.input.nodeIp);
-  const allowsNode = node !== undefined && sourceRanges.some((range) => containsIp(range, node));
+  const nodeAddress = parseIp(parts.input.nodeIp);
+  const allowsNode = nodeAddress !== undefined && sourceRanges.some((range) => containsIp(range, nodeAddress));
   return addChain(parts, 'firewall', chainSuffixOf(listener), [
     ...sourceRanges.flatMap((range) => sourceMatch(range, parts.family)).map((from) => `${from} return`),
     ...(allowsNode ? ['fib saddr type local return'] : []),

@@ -30,21 +30,21 @@ export class HandleStream implements TcpStream {
   #isEnding = false;
   #isClosed = false;
 
-  constructor(node: NodeTcp, handle: TcpHandle) {
-    this.#nodeTcp = node;
+  constructor(nodeTcp: NodeTcp, handle: TcpHandle) {
+    this.#nodeTcp = nodeTcp;
     this.#handle = handle;
     handle.setNoDelay(true);
   }
 
   /** `to.host` is an IP address. */
   static connect(
-    node: NodeTcp,
+    nodeTcp: NodeTcp,
     to: { readonly host: string; readonly port: number },
     done: (isConnected: boolean) => void,
   ): HandleStream {
-    const handle = new node.Tcp(node.socketType);
-    const stream = new HandleStream(node, handle);
-    const request = new node.ConnectRequest();
+    const handle = new nodeTcp.Tcp(nodeTcp.socketType);
+    const stream = new HandleStream(nodeTcp, handle);
+    const request = new nodeTcp.ConnectRequest();
     request.oncomplete = (status) => {
       if (!stream.#isClosed) done(status === 0);
     };

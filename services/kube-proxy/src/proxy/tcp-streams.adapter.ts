@@ -13,17 +13,17 @@ import type { ConnectStream, TcpStream } from './tcp-stream.js';
  * and `pauseOnConnect`.
  */
 export function acceptStreams(server: Server, accept: (client: TcpStream) => void): void {
-  const node = nodeTcp;
+  const bindings = nodeTcp;
   const listening = propertiesOf(server)._handle;
   if (
-    node !== undefined &&
+    bindings !== undefined &&
     typeof listening === 'object' &&
     listening !== null &&
     'onconnection' in listening
   ) {
     listening.onconnection = (status: number, handle: unknown) => {
       // Ignore a failed accept, for example for lack of file descriptors. It affects only that client.
-      if (status === 0 && handle instanceof node.Tcp) accept(new HandleStream(node, handle));
+      if (status === 0 && handle instanceof bindings.Tcp) accept(new HandleStream(bindings, handle));
     };
     return;
   }

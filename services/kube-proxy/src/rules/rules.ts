@@ -157,7 +157,7 @@ function serviceListeners(
     const protocol = port.protocol ?? 'TCP';
     if (protocol !== 'TCP' && protocol !== 'UDP') return [];
     const name = portName(service, port);
-    const endpointsOf = endpointsByNode(slices, port);
+    const endpointsOf = createEndpointLookup(slices, port);
     const places = hasLocalTrafficPolicy(service) || slices.some(hasHints) ? input.places : undefined;
     return addressesOf(service, port, input).map((address): DesiredListener => {
       const { host } = address;
@@ -183,7 +183,7 @@ function serviceListeners(
 }
 
 /** Calculates the endpoints once for each node and type of address. */
-function endpointsByNode(slices: readonly EndpointSlice[], port: ServicePort) {
+function createEndpointLookup(slices: readonly EndpointSlice[], port: ServicePort) {
   const cache = new Map<string, PortEndpoints>();
   return (node: NodeTopology, addressType: AddressType): PortEndpoints => {
     const key = `${addressType} ${node.nodeName}`;

@@ -71,7 +71,7 @@ export class VolumeManager implements CsiVolumes {
   readonly #options: VolumeManagerOptions;
   readonly #records: MountRecords;
   readonly #drivers: Drivers;
-  readonly #node: Informer<Node>;
+  readonly #nodeInformer: Informer<Node>;
   readonly #csiDriverInformer: Informer<CSIDriver>;
   /** Has two keys: `use` updates the Node's `volumesInUse`, and `drivers` scans for plugins. */
   readonly #queue: WorkQueue;
@@ -91,7 +91,7 @@ export class VolumeManager implements CsiVolumes {
       sockets,
       publish: (drivers) => publishDrivers(client, nodeName, drivers),
     });
-    this.#node = new Informer(client, nodeKind, { world, log, fieldSelector: `metadata.name=${nodeName}` });
+    this.#nodeInformer = new Informer(client, nodeKind, { world, log, fieldSelector: `metadata.name=${nodeName}` });
     this.#csiDriverInformer = new Informer(client, csiDriverKind, { world, log });
     this.#queue = new WorkQueue(world);
   }
@@ -99,7 +99,7 @@ export class VolumeManager implements CsiVolumes {
   async start(): Promise<void> {
     const { log, wake } = this.#options;
     await this.#records.load();
-    this.#node.handle({
+    this.#nodeInformer.handle({
       changed: (node, old) => {
         // A recreated Node has no drivers and volumes, so report them again.
         if (old === undefined) this.rescan();
@@ -109,7 +109,7 @@ export class VolumeManager implements CsiVolumes {
         this.#waiting.clear();
       },
     });
-    this.#node.start();
+    this.#nodeInformer.start();
     this.#csiDriverInformer.start();
     const reconcile = async (key: string) =>
       key === 'use' ? void (await this.#reportVolumesInUse()) : this.#syncDrivers();
@@ -120,7 +120,7 @@ export class VolumeManager implements CsiVolumes {
 
   stop(): void {
     this.#queue.stop();
-    this.#node.stop();
+    this.#nodeInformer.stop();
     this.#csiDriverInformer.stop();
     this.#drivers.close();
   }
@@ -131,7 +131,7 @@ export class VolumeManager implements CsiVolumes {
   }
 
   async setUp(request: CsiRequest): Promise<string> {
-    if (!this.#csiDriverInformer.synced || !this.#node.synced) throw this.#pendingError(request);
+    if (!this.#csiDriverInformer.synced || !this.#nodeInformer.synced) throw this.#pendingError(request);
     const source = sourceOf(request);
     const settings = this.#csiDriverInformer.get(source.driver)?.spec;
     const isPersistent = source.mode === 'Persistent';
@@ -185,7 +185,7 @@ export class VolumeManager implements CsiVolumes {
     const { world, client } = this.#options;
     const target = this.#records.targetOf(record);
     this.#published.delete(target);
-    if (record.isAttached) this.#assertAttached(request, this.#node.get(this.#options.nodeName));
+    if (record.isAttached) this.#assertAttached(request, this.#nodeInformer.get(this.#options.nodeName));
     await this.#records.add(record);
     const publishContext = record.isAttached ? await this.#claimAttachment(operation) : {};
     const stagingTargetPath = this.#stagingPathOf(record);

@@ -97,13 +97,13 @@ const ruleFields: Readonly<Record<string, FieldType>> = {
 /** Parses a list of rules in YAML or JSON. An empty text has no rules. Throws UserFileError. */
 export function parsePodRules(text: string): ParsedRule[] {
   const rules = parseFirstDocument(text) ?? [];
-  const [node, second] = yamlNodes(text);
+  const [rootNode, second] = yamlNodes(text);
   if (!Array.isArray(rules) || rules.length > rulesMax || second !== undefined)
     throw new UserFileError({}, `the rules must be a single list with at most ${rulesMax} entries`);
   return rules.map((rule: unknown, index) => {
     const ruleError = (path: string, reason: string) =>
       new UserFileError(
-        { line: node && lineOfField(node, `${index}.${path}`) },
+        { line: rootNode && lineOfField(rootNode, `${index}.${path}`) },
         `rule ${index + 1}: ${reason}`,
       );
     if (!isObject(rule)) throw ruleError('', 'a rule must be a map');

@@ -57,7 +57,7 @@ const shutdownDeadlineMs = 5_000;
  */
 export class Heartbeat {
   readonly #options: HeartbeatOptions;
-  readonly #node: Informer<Node>;
+  readonly #nodeInformer: Informer<Node>;
   #wakeUp = new AbortController();
   #isStopped = false;
   registered = false;
@@ -67,8 +67,8 @@ export class Heartbeat {
     this.#options = options;
     const { client, world, log, nodeName } = options;
     const fieldSelector = `metadata.name=${nodeName}`;
-    this.#node = new Informer<Node>(client, nodeKind, { world, log, fieldSelector });
-    this.#node.handle({
+    this.#nodeInformer = new Informer<Node>(client, nodeKind, { world, log, fieldSelector });
+    this.#nodeInformer.handle({
       changed: (node) => {
         if (!this.#hasExpectedReadiness(node)) this.#wakeUp.abort();
       },
@@ -77,7 +77,7 @@ export class Heartbeat {
   }
 
   start(): void {
-    this.#node.start();
+    this.#nodeInformer.start();
     void this.#run();
   }
 
@@ -95,7 +95,7 @@ export class Heartbeat {
 
   stop(): void {
     this.#isStopped = true;
-    this.#node.stop();
+    this.#nodeInformer.stop();
     this.#wakeUp.abort();
   }
 
@@ -111,7 +111,7 @@ export class Heartbeat {
       this.#wakeUp = new AbortController();
       let delayMs = renewEveryMs;
       try {
-        const node = this.#node.get(this.#options.nodeName) ?? (await this.#register());
+        const node = this.#nodeInformer.get(this.#options.nodeName) ?? (await this.#register());
         const nowMs = world.clock.monotonicMs();
         if (!this.#hasExpectedReadiness(node) || nowMs - statusAtMs >= statusEveryMs) {
           await this.#reportStatus(node);

@@ -34,7 +34,7 @@ interface Route {
  */
 export class NodeRoutes {
   readonly #options: NodeRoutesOptions;
-  readonly #nodes: Informer<Node>;
+  readonly #nodeInformer: Informer<Node>;
   readonly #queue: WorkQueue;
   /**
    * The routes that were set. They are needed for removal, because a Node that was deleted or
@@ -49,15 +49,15 @@ export class NodeRoutes {
     const { world, log, client } = options;
     this.#options = options;
     this.#queue = new WorkQueue(world);
-    this.#nodes = new Informer<Node>(client, nodeKind, { world, log });
+    this.#nodeInformer = new Informer<Node>(client, nodeKind, { world, log });
     const add: InformerHandlers<Node>['deleted'] = ({ metadata }, trace) =>
       this.#queue.add(metadata.name, trace);
-    this.#nodes.handle({ changed: (node, _old, trace) => add(node, trace), deleted: add });
+    this.#nodeInformer.handle({ changed: (node, _old, trace) => add(node, trace), deleted: add });
   }
 
   start(): void {
     const { world, log } = this.#options;
-    this.#nodes.start();
+    this.#nodeInformer.start();
     this.#timer = world.timers.setInterval(() => {
       this.#findLost().catch((error: unknown) => log.warn({ error }, 'the routes could not be read'));
     }, checkEveryMs);
@@ -65,7 +65,7 @@ export class NodeRoutes {
   }
 
   async stop(): Promise<void> {
-    this.#nodes.stop();
+    this.#nodeInformer.stop();
     this.#queue.stop();
     this.#timer?.cancel();
     const { world, log, sharedRange } = this.#options;
@@ -90,7 +90,7 @@ export class NodeRoutes {
   async #reconcile(name: string): Promise<undefined> {
     const { world, nodeName, sharedRange } = this.#options;
     if (name === nodeName) return undefined;
-    const node = this.#nodes.get(name);
+    const node = this.#nodeInformer.get(name);
     const desiredRoute =
       sharedRange === undefined || isForeignNodeIn(node, sharedRange) ? routeOf(node) : undefined;
     const installedRoute = this.#installed.get(name);

@@ -166,7 +166,7 @@ async function openBothRuntimes(
 ): Promise<{ readonly runtime: RuntimeByHandler } & Pick<NamespaceRuntime, 'unlimited' | 'ociRuntime'>> {
   const { architecture, nodePath } = options.machine;
   const { dataDirectory, podCidr, registries, imageStore = `${dataDirectory}/images` } = options;
-  const node = { addresses: new PodAddresses(podCidr), logs: new LogWriterProcess({ ...options, nodePath }) };
+  const sharedState = { addresses: new PodAddresses(podCidr), logs: new LogWriterProcess({ ...options, nodePath }) };
   const isProcess = ({ runtimeHandler }: PodSandbox) => runtimeHandler === 'process';
   const namespace = await NamespaceRuntime.open({
     ...options,
@@ -174,11 +174,11 @@ async function openBothRuntimes(
     nodePath,
     imageStore,
     registries,
-    shared: { ...node, owns: (sandbox) => !isProcess(sandbox) },
+    shared: { ...sharedState, owns: (sandbox) => !isProcess(sandbox) },
   });
   const processes = await openProcessRuntime({
     ...options,
-    shared: { ...node, owns: isProcess },
+    shared: { ...sharedState, owns: isProcess },
     addressDevice: nodeNames(dataDirectory).bridge,
     noRegistries:
       'the pod runs as a host process and cannot pull images; remove its runtimeClassName to run it in a container',

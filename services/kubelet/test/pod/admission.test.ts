@@ -7,7 +7,7 @@ import type { PodMemory } from '../../src/pod/memory.js';
 import { type VirtualKubelet, virtualKubelet } from '../virtual-kubelet.js';
 
 /** Tests kubelet admission, which rejects pods that are assigned to a node that cannot run them. */
-const node = { cpu: '2', memory: '1Gi', pods: '3' };
+const allocatable = { cpu: '2', memory: '1Gi', pods: '3' };
 const withRequests = (requests: object) => ({
   containers: [{ name: 'main', image: 'web', resources: { requests } }],
 });
@@ -22,7 +22,7 @@ const running = ['Running', undefined, undefined];
 const rejected = (reason: string, why: string) => ['Failed', reason, `Pod was rejected: ${why}`];
 
 t.test('a host port is used by one pod only', async (t) => {
-  const kubelet = virtualKubelet(node);
+  const kubelet = virtualKubelet(allocatable);
   t.teardown(() => kubelet.stop());
   kubelet.add('one', withHostPort({}));
   kubelet.add('two', withHostPort({ hostIP: '127.0.0.1' }));
@@ -42,7 +42,7 @@ t.test('a host port is used by one pod only', async (t) => {
 });
 
 t.test("a pod's requests must fit into the capacity that the other pods leave free", async (t) => {
-  const kubelet = virtualKubelet(node);
+  const kubelet = virtualKubelet(allocatable);
   t.teardown(() => kubelet.stop());
   kubelet.add('one', withRequests({ cpu: '1500m' }));
   await kubelet.pass(1_000);
@@ -72,7 +72,7 @@ t.test("a pod's requests must fit into the capacity that the other pods leave fr
 });
 
 t.test('the requests of terminated pods do not use up capacity', async (t) => {
-  const kubelet = virtualKubelet(node);
+  const kubelet = virtualKubelet(allocatable);
   t.teardown(() => kubelet.stop());
   const exitsSoon = { 'main.hollow.kubelab.dev/run-duration': '1s' };
   kubelet.add('one', { ...withRequests({ cpu: '2' }), restartPolicy: 'Never' }, exitsSoon);
@@ -84,7 +84,7 @@ t.test('the requests of terminated pods do not use up capacity', async (t) => {
 });
 
 t.test('the latest labels of the node must match the selector', async (t) => {
-  const kubelet = virtualKubelet(node);
+  const kubelet = virtualKubelet(allocatable);
   t.teardown(() => kubelet.stop());
   const label = (disk: string) =>
     kubelet.api.put('nodes', {
@@ -106,7 +106,7 @@ t.test('the latest labels of the node must match the selector', async (t) => {
 });
 
 t.test('admission counts the host ports of pods that started before a kubelet restart', async (t) => {
-  const kubelet = virtualKubelet(node);
+  const kubelet = virtualKubelet(allocatable);
   t.teardown(() => kubelet.stop());
   await kubelet.runtime.RunPodSandbox({
     name: 'old',
@@ -125,8 +125,8 @@ t.test('admission counts the host ports of pods that started before a kubelet re
     client: new Client(kubelet.api),
     runtime: kubelet.runtime,
     pods: { get: (key) => createPod(key.replace('default/', '')) },
-    allocations: new Allocations(node, () => {}),
-    allocatable: node,
+    allocations: new Allocations(allocatable, () => {}),
+    allocatable: allocatable,
     events: { record: () => {} },
   });
   const memory: PodMemory = { knownSinceMs: 0, containers: new Map(), messages: new Map() };

@@ -13,10 +13,10 @@ const withRequests = (cpu: string, memory = '64Mi', overrides: object = {}) => (
 const mainStatus = (pod: Pod | undefined) => pod?.status?.containerStatuses?.[0];
 const conditionOf = (pod: Pod | undefined, type: string) =>
   pod?.status?.conditions?.find((condition) => condition.type === type);
-const node = { cpu: '2', memory: '1Gi' };
+const nodeResources = { cpu: '2', memory: '1Gi' };
 
 t.test('a resize with enough room is applied without a restart, and the status shows it', async (t) => {
-  const kubelet = virtualKubelet(node);
+  const kubelet = virtualKubelet(nodeResources);
   kubelet.add('web', withRequests('500m'));
   await kubelet.pass(1_000);
   t.match(mainStatus(kubelet.pod('web')), {
@@ -42,7 +42,7 @@ t.test('a resize with enough room is applied without a restart, and the status s
 });
 
 t.test('a resize beyond the capacity of the node is Infeasible; the pod continues', async (t) => {
-  const kubelet = virtualKubelet(node);
+  const kubelet = virtualKubelet(nodeResources);
   kubelet.add('web', withRequests('500m'));
   await kubelet.pass(1_000);
   kubelet.change('web', withRequests('3'));
@@ -62,7 +62,7 @@ t.test('a resize beyond the capacity of the node is Infeasible; the pod continue
 });
 
 t.test('a resize is Deferred until another pod frees the required resources', async (t) => {
-  const kubelet = virtualKubelet(node);
+  const kubelet = virtualKubelet(nodeResources);
   kubelet.add('web', withRequests('500m'));
   kubelet.add('other', withRequests('1'));
   await kubelet.pass(1_000);
@@ -83,7 +83,7 @@ t.test(
   'resizePolicy RestartContainer restarts the container, with restartPolicy Always or OnFailure',
   async (t) => {
     for (const restartPolicy of ['Always', 'OnFailure']) {
-      const kubelet = virtualKubelet(node);
+      const kubelet = virtualKubelet(nodeResources);
       const resizePolicy = [{ resourceName: 'memory', restartPolicy: 'RestartContainer' }];
       kubelet.add('web', { ...withRequests('500m', '64Mi', { resizePolicy }), restartPolicy });
       await kubelet.pass(1_000);
@@ -105,7 +105,7 @@ t.test(
 );
 
 t.test('if the runtime cannot resize, the resize stays in progress with its error', async (t) => {
-  const kubelet = virtualKubelet(node);
+  const kubelet = virtualKubelet(nodeResources);
   kubelet.add('web', withRequests('500m'));
   await kubelet.pass(1_000);
   kubelet.runtime.refusal = 'no such cgroup';

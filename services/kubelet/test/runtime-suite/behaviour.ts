@@ -1,4 +1,4 @@
-import type { Node, RuntimeUnderTest } from './harness.js';
+import type { TestNode, RuntimeUnderTest } from './harness.js';
 
 /**
  * A test case that the runtime suite runs against each container runtime. Each case is also a row of the
@@ -14,10 +14,10 @@ export interface Behaviour {
   /** The first containerd version that supports this behaviour instead of rejecting the pod. */
   readonly sinceContainerd?: string;
   /** Runs the test on a node, and throws if it fails. */
-  readonly run: (node: Node) => Promise<void>;
+  readonly run: (node: TestNode) => Promise<void>;
   /** Creates the pod for the runtimes that are expected to reject it. */
   readonly refusedPod?: (
-    node: Node,
+    node: TestNode,
     name: string,
   ) => { readonly events: () => string[]; until: TestPodUntil };
 }

@@ -70,7 +70,7 @@ const openers: Readonly<Record<RuntimeUnderTest, Opener>> = {
 let containerd: Promise<Containerd> | undefined;
 
 /** The fixture of the runtime test suite: a kubelet with one container runtime and an in-memory apiserver. */
-export class Node {
+export class TestNode {
   readonly runtimeName: RuntimeUnderTest;
   readonly directory: string;
   readonly api: PodApi;
@@ -80,7 +80,7 @@ export class Node {
 
   readonly #octet: number;
 
-  private constructor(fields: Pick<Node, 'runtimeName' | 'directory' | 'api' | 'kubelet'>, octet: number) {
+  private constructor(fields: Pick<TestNode, 'runtimeName' | 'directory' | 'api' | 'kubelet'>, octet: number) {
     this.runtimeName = fields.runtimeName;
     this.directory = fields.directory;
     this.api = fields.api;
@@ -88,7 +88,7 @@ export class Node {
     this.#octet = octet;
   }
 
-  static async start(runtimeName: RuntimeUnderTest, ociRuntime?: OciRuntimeName): Promise<Node> {
+  static async start(runtimeName: RuntimeUnderTest, ociRuntime?: OciRuntimeName): Promise<TestNode> {
     const directory = freshDirectory();
     const api = new PodApi();
     for (const [image, entrypoint] of [
@@ -103,7 +103,7 @@ export class Node {
     const octet = 1 + world.random.int(250);
     const open = (nodeDirectory: string) => openers[runtimeName](nodeDirectory, octet, ociRuntime);
     const kubelet = await startKubeletOn(open, directory, api, restartBackoffMs);
-    return new Node({ runtimeName, directory, api, kubelet }, octet);
+    return new TestNode({ runtimeName, directory, api, kubelet }, octet);
   }
 
   get nodeIp(): string {
@@ -125,8 +125,8 @@ export class Node {
    * Returns a view of this node that tracks its pods separately, so that each test case deletes only the pods
    * that it created.
    */
-  forOneCase(): Node {
-    return new Node(this, this.#octet);
+  forOneCase(): TestNode {
+    return new TestNode(this, this.#octet);
   }
 
   /** Deletes the pods without a grace period. */
@@ -156,16 +156,16 @@ export class Node {
 
 /** A pod under test. */
 export class TestPod {
-  readonly node: Node;
+  readonly node: TestNode;
   readonly name: string;
 
-  private constructor(node: Node, name: string) {
+  private constructor(node: TestNode, name: string) {
     this.node = node;
     this.name = name;
   }
 
   static create(
-    node: Node,
+    node: TestNode,
     name: string,
     spec: Partial<NonNullable<Pod['spec']>>,
     metadata: object = {},

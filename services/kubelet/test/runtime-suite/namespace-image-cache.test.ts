@@ -20,7 +20,7 @@ import t, { type Test } from 'tap';
 import { missingForNamespaces } from '../../src/runtime/namespace/host/preflight.js';
 import { copyTools } from '../../src/runtime/namespace/host/tools.js';
 import { NamespaceImages } from '../../src/runtime/namespace/image/images.js';
-import { Node, script, TestPod, world } from './harness.js';
+import { TestNode, script, TestPod, world } from './harness.js';
 import { tarArchive } from './tar-archive.js';
 
 const missing = await missingForNamespaces(world);
@@ -163,7 +163,7 @@ test('stored blobs are verified, also those of earlier releases, which have no c
 });
 
 test('a container cannot write to the cache or to its hard links, even through a hostPath volume', async (t) => {
-  const node = await Node.start('namespace');
+  const node = await TestNode.start('namespace');
   const { directory } = node;
   const cache = await openCache(world.disk, { directory, bytesMax: 1e8 }, world.disk.remove);
   t.teardown(() => cache.close().finally(() => node.destroy()));

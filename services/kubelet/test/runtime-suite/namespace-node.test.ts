@@ -24,7 +24,7 @@ import {
 import { nodeNames } from '../../src/runtime/namespace/records.js';
 import { killGroup } from '../../src/runtime/namespace/sandbox.js';
 import { recordedProcess } from '../../src/runtime/recorded.js';
-import { Node, script, TestPod, world } from './harness.js';
+import { TestNode, script, TestPod, world } from './harness.js';
 import { forwardPackets } from './network-lab.js';
 import { writeOciLayout } from './oci-layout.js';
 import { skipCgroupTests } from './without-cgroups.js';
@@ -72,7 +72,7 @@ const noResources = { processes: [], links: [], mounts: [], groups: [] };
 t.test('the namespace runtime: images, networking, mount safety, restarts and cleanup', async (t) => {
   const missing = await missingForNamespaces(world);
   if (missing.length > 0) return void t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
-  const node = await Node.start('namespace', 'built-in');
+  const node = await TestNode.start('namespace', 'built-in');
   t.teardown(() => node.destroy());
   process.once('SIGTERM', () => void node.destroy().finally(() => process.exit(1)));
 

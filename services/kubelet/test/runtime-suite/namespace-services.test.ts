@@ -19,7 +19,7 @@ import {
   ipv6Of,
   killHosts,
   networkOf,
-  node,
+  makeNode,
   service,
   slice,
   startHost,
@@ -109,7 +109,7 @@ async function startSharedMachine(t: Test) {
     outside.world,
     'ip route add default via 203.0.113.1; ip -6 route add default via fd00:203::1',
   );
-  const nodes = [node(1), node(2)];
+  const nodes = [makeNode(1), makeNode(2)];
   const watch = new TableWatch({ world: machine.world, log: telemetry.log });
   const proxies = nodes.map(
     ({ metadata }, index) =>
@@ -118,7 +118,7 @@ async function startSharedMachine(t: Test) {
         telemetry,
         watch,
         network: 'loopback',
-        nodes: () => nodes,
+        listNodes: () => nodes,
         nodeName: metadata.name,
         nodeIp: `10.94.${index + 1}.1`,
         nodeIpv6: `fd00:0:0:${index + 1}::1`,
@@ -322,7 +322,7 @@ async function testTwoMachines(t: Test): Promise<void> {
     world: nodeA.world,
     telemetry,
     network: 'interface',
-    nodes: () => [],
+    listNodes: () => [],
     nodeName: 'node-1',
     nodeIp: '198.18.0.1',
   });
@@ -336,7 +336,7 @@ async function testTwoMachines(t: Test): Promise<void> {
         ],
         slices: [slice('web', endpoints)],
       },
-      { node: node(1), hostPorts: [] },
+      { node: makeNode(1), hostPorts: [] },
     );
   await apply('Cluster', [ipC]);
   t.equal(

@@ -89,7 +89,7 @@ export async function connectHosts(
   await runScript(peer.world, configureVeth, [device, ...peerAddresses]);
 }
 
-export const node = (number: number): Node & { readonly spec: { readonly podCIDR: string } } => ({
+export const makeNode = (number: number): Node & { readonly spec: { readonly podCIDR: string } } => ({
   apiVersion: 'v1',
   kind: 'Node',
   metadata: { name: `node-${number}` },
@@ -100,7 +100,7 @@ export const node = (number: number): Node & { readonly spec: { readonly podCIDR
 });
 export const networkOf = (number: number, serviceCidr: string): PodNetwork => ({
   name: `kl-${String(number).padStart(8, '0')}`,
-  podCidr: node(number).spec.podCIDR,
+  podCidr: makeNode(number).spec.podCIDR,
   serviceCidr,
   ipv6Cidr: `fd00:0:0:${number}::/64`,
 });

@@ -17,7 +17,7 @@ import { processes } from './behaviours/processes.js';
 import { settings } from './behaviours/settings.js';
 import { usage } from './behaviours/usage.js';
 import { hasContainerd } from './containerd.js';
-import { Node, type RuntimeUnderTest, world } from './harness.js';
+import { TestNode, type RuntimeUnderTest, world } from './harness.js';
 import { nodeFacilities } from './node-services.js';
 import { skipCgroupTests } from './without-cgroups.js';
 
@@ -47,7 +47,7 @@ export async function runSuite(
   runtime: RuntimeUnderTest,
   ociRuntime?: OciRuntimeName,
 ): Promise<void> {
-  const node = await Node.start(runtime, ociRuntime);
+  const node = await TestNode.start(runtime, ociRuntime);
   t.teardown(() => node.destroy());
   // The test runner stops overdue tests with a signal. The node must be removed in that case too.
   process.once('SIGTERM', () => void node.destroy().finally(() => process.exit(1)));
@@ -84,7 +84,7 @@ export async function runSuiteWith(t: Test, ociRuntime: OciRuntimeName): Promise
   t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
 }
 
-async function verify(behaviour: Behaviour, node: Node): Promise<void> {
+async function verify(behaviour: Behaviour, node: TestNode): Promise<void> {
   const refusal = behaviour.refused?.[node.runtimeName];
   const { sinceContainerd } = behaviour;
   const isSupported = node.runtimeName === 'cri' && sinceContainerd !== undefined && hasContainerd(sinceContainerd);

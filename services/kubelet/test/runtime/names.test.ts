@@ -49,9 +49,9 @@ t.test('/etc/hosts says whether it has the pod’s names or those of the node', 
   const pod = sandbox('/x', dnsConfig);
   const files = await podFiles(world, pod);
   t.match(files['etc-hosts'], /^# Kubernetes-managed hosts file\.\n127\.0\.0\.1\tlocalhost\n/);
-  const node = await podFiles(world, { ...pod, hostNetwork: true });
+  const hostNetworkFiles = await podFiles(world, { ...pod, hostNetwork: true });
   const text = readFileSync('/etc/hosts', 'utf8');
-  t.ok(node['etc-hosts'].startsWith(`# Kubernetes-managed hosts file (host network).\n${text}`));
+  t.ok(hostNetworkFiles['etc-hosts'].startsWith(`# Kubernetes-managed hosts file (host network).\n${text}`));
 });
 
 t.test('a resolv.conf left by the namespace runtime is ignored if it cannot be mounted', async (t) => {

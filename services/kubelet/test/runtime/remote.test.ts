@@ -91,11 +91,11 @@ t.test('volumes are not deleted with the folders in which their subPaths are mou
   );
   await assertRetained('the runtime refuses a container twice, and the pod is removed');
 
-  const node = `'${directory}/no de'`;
+  const quotedDataDirectory = `'${directory}/no de'`;
   const removeNodeScript = `
-    await world.disk.writeFileAtomic(${node} + '/remote.json', '{"socket": "/nowhere"}');
-    await endRemoteNode(world, ${node}).catch(() => undefined);
-    await world.disk.remove(${node});`;
+    await world.disk.writeFileAtomic(${quotedDataDirectory} + '/remote.json', '{"socket": "/nowhere"}');
+    await endRemoteNode(world, ${quotedDataDirectory}).catch(() => undefined);
+    await world.disk.remove(${quotedDataDirectory});`;
   t.equal(await runInMountNamespace(`${createTwice}${removeNodeScript}`), '');
   await assertRetained('the node ends without its runtime, and its data directory is deleted');
 });

@@ -28,13 +28,13 @@ const octet = 1 + world.random.int(250);
  */
 const open = (runtime: RuntimeName) => async (directory: string) => {
   const network = runtime === 'process' ? '127.94' : '10.94';
-  const node = { dataDirectory: `${directory}/node`, imageDirectory: `${directory}/images` };
+  const nodeDirectories = { dataDirectory: `${directory}/node`, imageDirectory: `${directory}/images` };
   const opened = await openRuntime({
     world,
     log,
     machine,
     runtime,
-    ...node,
+    ...nodeDirectories,
     network: 'loopback',
     serviceCidr: '',
     podCidr: `${network}.${octet}.0/24`,

@@ -28,7 +28,7 @@ export class SchedulerCache {
   readonly #changed = new Set<string>();
   #generation = 0;
 
-  get nodes(): number {
+  get nodeCount(): number {
     return this.#nodes.size;
   }
 

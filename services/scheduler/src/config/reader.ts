@@ -18,10 +18,10 @@ export class ConfigReader {
   readonly value: unknown;
   readonly path: string;
   /** The YAML node that provides the line number. An absent value uses the node of its nearest ancestor. */
-  readonly #node: YamlNode | undefined;
+  readonly #yamlNode: YamlNode | undefined;
 
   constructor(value: unknown, path: string, node?: YamlNode) {
-    this.#node = node;
+    this.#yamlNode = node;
     this.value = value;
     this.path = path;
   }
@@ -31,21 +31,21 @@ export class ConfigReader {
   }
 
   fail(problem: string): never {
-    throw new ConfigError(`${this.path}: ${problem}`, this.#node?.line);
+    throw new ConfigError(`${this.path}: ${problem}`, this.#yamlNode?.line);
   }
 
   field(name: string): ConfigReader {
-    if (this.isAbsent) return new ConfigReader(undefined, `${this.path}.${name}`, this.#node);
+    if (this.isAbsent) return new ConfigReader(undefined, `${this.path}.${name}`, this.#yamlNode);
     if (typeof this.value !== 'object' || Array.isArray(this.value)) this.fail('must be an object');
     return new ConfigReader(
       propertiesOf(this.value)[name],
       `${this.path}.${name}`,
-      this.#entry(name)?.node ?? this.#node,
+      this.#entry(name)?.node ?? this.#yamlNode,
     );
   }
 
   #entry(name: string) {
-    return this.#node?.is === 'map' ? this.#node.fields.get(name) : undefined;
+    return this.#yamlNode?.is === 'map' ? this.#yamlNode.fields.get(name) : undefined;
   }
 
   /** Rejects unknown fields, such as misspelt ones. */
@@ -62,7 +62,7 @@ export class ConfigReader {
     if (this.isAbsent) return [];
     if (!Array.isArray(this.value)) this.fail('must be a list');
     const items: readonly unknown[] = this.value;
-    const nodes = this.#node?.is === 'list' ? this.#node.items : [];
+    const nodes = this.#yamlNode?.is === 'list' ? this.#yamlNode.items : [];
     return items.map((item, index) => new ConfigReader(item, `${this.path}[${index}]`, nodes[index]));
   }
 

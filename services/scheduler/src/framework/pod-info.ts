@@ -1,4 +1,4 @@
-import { type HostPort, hostPortsOf, type NodeMatcher, type Pod, requiredNodeAffinity } from '@kubelab/api';
+import { type HostPort, hostPortsOf, type NodeMatcher, type Pod, compileRequiredAffinity } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import { type AffinityTerm, compileTerm } from './affinity-term.js';
 import { type Amounts, podRequests } from './amounts.js';
@@ -93,7 +93,7 @@ export function createPodInfo(pod: Pod): PodInfo {
     scoredRequests: podRequests(pod, { withDefaults: true }),
     hostPorts: hostPortsOf(pod),
     affinities: affinitiesOf(pod),
-    requiredNodes: requiredNodeAffinity(pod),
+    requiredNodes: compileRequiredAffinity(pod),
     claims: claimNames(pod).map(({ name }) => `${namespace}/${name}`),
     terminating: pod.metadata.deletionTimestamp !== undefined,
     startedMs: started === undefined ? Number.POSITIVE_INFINITY : Date.parse(started),

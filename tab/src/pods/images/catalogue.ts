@@ -49,7 +49,7 @@ const nodeScriptImage = (scripts: Readonly<Record<string, Program>>): Entry => (
   memoryMi: 12,
 });
 const shellImage: Entry = { cmd: ['sh'], optionsTo: ['sh'] };
-const node: Entry = { entrypoint: ['node'], programs: { node: nodeWith({}) } };
+const nodeImage: Entry = { entrypoint: ['node'], programs: { node: nodeWith({}) } };
 const pause: Entry = { entrypoint: ['pause'], programs: { pause: (task) => untilTerminated(task) } };
 const serverImage = (name: string, program: Program): Entry => ({
   cmd: [name],
@@ -92,8 +92,8 @@ const entries: ReadonlyMap<string, Entry> = new Map(
     'kubelab/echo': nodeScriptImage({ 'server.mjs': echoServer, 'get.mjs': echoGet }),
     'kubelab/web': nodeScriptImage({ 'server.mjs': webServer }),
     'kubelab/webhook': nodeScriptImage({ 'server.mjs': webhookServer }),
-    'kubelab/node': node,
-    node,
+    'kubelab/node': nodeImage,
+    node: nodeImage,
     nginx: nginxOn(80),
     'registry.k8s.io/nginx-slim': nginxOn(80),
     'nginxinc/nginx-unprivileged': { ...nginxOn(8080), user: '101' },

@@ -4,7 +4,7 @@ import {
   type PodSpec,
   podResources,
   quantityValue,
-  requiredNodeAffinity,
+  compileRequiredAffinity,
 } from '@kubelab/api';
 import { nodesMax } from '@kubelab/supervisor/cluster';
 import type { NodeSettingsInput } from '../../reconfigure/node-settings.js';
@@ -97,7 +97,7 @@ function isEligible(node: Node, spec: PodSpec): boolean {
   if (spec.nodeName && spec.nodeName !== node.metadata.name) return false;
   const required = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
   if (required && !required.nodeSelectorTerms) return false;
-  const matches = requiredNodeAffinity({ apiVersion: 'v1', kind: 'Pod', metadata: { name: '' }, spec });
+  const matches = compileRequiredAffinity({ apiVersion: 'v1', kind: 'Pod', metadata: { name: '' }, spec });
   return matches?.(node) ?? true;
 }
 

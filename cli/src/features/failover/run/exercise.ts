@@ -28,7 +28,7 @@ export class FaultPhase {
   readonly #client: RunningClient;
   readonly #findings: Findings;
   /** The nodes that the last fault may have taken down. */
-  #nodes: readonly string[] = [];
+  #faultedNodes: readonly string[] = [];
   #servedPorts: ServedPorts = new Map();
 
   constructor(session: Session, testCase: TestCase, client: RunningClient, findings: Findings) {
@@ -43,7 +43,7 @@ export class FaultPhase {
     const testCase = this.#case;
     if (testCase.observationMs > 0) this.#servedPorts = await servedPorts(this.#session);
     if (testCase.name === 'steps') {
-      this.#nodes = (await readyNodes(this.#session)).map(({ metadata }) => metadata.name);
+      this.#faultedNodes = (await readyNodes(this.#session)).map(({ metadata }) => metadata.name);
       await attempt(this.#findings, () => runSteps(this.#session, testCase, this.#findings));
       await this.#awaitRecovery();
     } else await this.#runRounds(testCase);
@@ -62,7 +62,7 @@ export class FaultPhase {
     while (victim !== undefined) {
       this.isIntact = false;
       const period = await runSuiteFault({ ...suiteCase, session, findings, operations, victim });
-      this.#nodes = period.node === undefined ? [] : [period.node];
+      this.#faultedNodes = period.node === undefined ? [] : [period.node];
       // Record whether the fault affected the client. If not, another replica may be serving the client or be
       // the leader.
       targets.record(
@@ -110,8 +110,8 @@ export class FaultPhase {
       return this.#hasFailed() || isCrashLooping(session, baselinePods);
     };
     const findObstacle = async (): Promise<string | undefined> => {
-      const ready = this.#nodes.length === 0 ? [] : await readyNodes(session);
-      const missing = this.#nodes.find((name) => !ready.some(({ metadata }) => metadata.name === name));
+      const ready = this.#faultedNodes.length === 0 ? [] : await readyNodes(session);
+      const missing = this.#faultedNodes.find((name) => !ready.some(({ metadata }) => metadata.name === name));
       const incomplete = missing ? `${missing} is not Ready` : await applicationObstacle(session);
       readySinceMs = incomplete === undefined ? (readySinceMs ?? this.#nowMs()) : undefined;
       const currentObstacle = readySinceMs === undefined ? incomplete : await this.#client.healthObstacle(readySinceMs);

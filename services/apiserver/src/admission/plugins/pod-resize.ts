@@ -27,7 +27,7 @@ export function podResizeValidator({ authorizer }: PluginDependencies): Admissio
       if (subresource !== 'resize' || old === undefined || !hasFeature(scope.world, 'PodResizeValidator'))
         return;
       const pod: Pod = object;
-      const node: Node | undefined = authorizer.graph.node(pod.spec?.nodeName ?? '');
+      const node: Node | undefined = authorizer.graph.getNode(pod.spec?.nodeName ?? '');
       if (node === undefined || deepEqual(requests(pod), requests(old))) return;
       const shortages = Object.entries(scales).flatMap(([name, scale]) => {
         const requested = Math.round(quantityValue(requests(pod)[name]) * scale);

@@ -12,7 +12,7 @@ export function podTopologyLabels({ authorizer }: PluginDependencies): Admission
       const { metadata, spec }: Pod = object;
       const isPlaced = operation === 'CREATE' || subresource === 'binding';
       if (!isPlaced || !spec?.nodeName || !hasFeature(scope.world, 'PodTopologyLabelsAdmission')) return;
-      const ofNode = authorizer.graph.node(spec.nodeName)?.metadata.labels;
+      const ofNode = authorizer.graph.getNode(spec.nodeName)?.metadata.labels;
       for (const key of copiedLabels) {
         const value = ofNode?.[key];
         // By default, an existing pod label is not overwritten, because the selector of the pod's owner may

@@ -80,7 +80,7 @@ export interface CompiledRules {
 export function compileRules(schema: Schema, path: string): CompiledRules {
   const compiler = new Compiler(schema);
   const place = { path, name: 'object', isResource: true, occurrencesMax: 1 };
-  const root = compiler.node(schema, place);
+  const root = compiler.compileNode(schema, place);
   const { errors } = compiler;
   if (compiler.ruleCount > rulesMax) errors.push(fieldErrors.tooMany(path, compiler.ruleCount, rulesMax));
   return {
@@ -95,7 +95,7 @@ export function compileRules(schema: Schema, path: string): CompiledRules {
     validate: (object, old, warn = () => undefined) => {
       if (root === undefined || errors.length > 0) return [];
       const evaluator = new RuleEvaluator(warn);
-      evaluator.node(root, { value: object, old, path: '' });
+      evaluator.validateNode(root, { value: object, old, path: '' });
       return evaluator.errors;
     },
   };
@@ -143,13 +143,13 @@ class Compiler {
     findSchemasWithRules(schema, this.#schemasWithRules);
   }
 
-  node(schema: Schema, place: SchemaLocation): RuleNode | undefined {
+  compileNode(schema: Schema, place: SchemaLocation): RuleNode | undefined {
     if (!this.#schemasWithRules.has(schema)) return undefined;
     const { path, name: typeName, keylessList } = place;
     const occurrencesMax = childOccurrencesMax(schema, place.occurrencesMax);
     const properties = new Map<string, RuleNode>();
     for (const [name, property] of propertiesOf(schema)) {
-      const inner = this.node(property, {
+      const inner = this.compileNode(property, {
         path: `${path}.properties[${name}]`,
         name: propertyName(typeName, name),
         occurrencesMax,
@@ -163,7 +163,7 @@ class Compiler {
     const itemsNode =
       items === undefined
         ? undefined
-        : this.node(items, {
+        : this.compileNode(items, {
             path: `${path}.items`,
             name: itemName(typeName),
             occurrencesMax,
@@ -173,7 +173,7 @@ class Compiler {
     const additionalNode =
       additional === undefined
         ? undefined
-        : this.node(additional, {
+        : this.compileNode(additional, {
             path: `${path}.additionalProperties`,
             name: valueName(typeName),
             occurrencesMax,
@@ -319,12 +319,12 @@ class RuleEvaluator {
     const value = node.schema.default;
     const errorCount = this.errors.length;
     for (const old of [value, undefined])
-      if (this.errors.length === errorCount) this.node(node, { value, old, path: `${path}.default` });
+      if (this.errors.length === errorCount) this.validateNode(node, { value, old, path: `${path}.default` });
     if (node.items !== undefined) this.defaults(node.items, `${path}.items`);
     for (const [name, property] of node.properties) this.defaults(property, `${path}.properties[${name}]`);
   }
 
-  node(node: RuleNode, position: Omit<Position, 'schema'>): void {
+  validateNode(node: RuleNode, position: Omit<Position, 'schema'>): void {
     const parent = { schema: node.schema, ...position };
     const { value, old, path } = parent;
     // Rules of nullable fields apply only to non-null values.
@@ -332,7 +332,7 @@ class RuleEvaluator {
     this.#rules(node, parent);
     if (Array.isArray(value) && node.items !== undefined)
       for (const [index, item] of value.entries())
-        this.node(node.items, {
+        this.validateNode(node.items, {
           value: item,
           old: oldItem(node.schema, old, item),
           path: `${path}[${index}]`,
@@ -344,7 +344,7 @@ class RuleEvaluator {
       const inner = isEntry ? node.additional : node.properties.get(name);
       if (inner === undefined) continue;
       const here = isEntry ? `${path}[${name}]` : path === '' ? name : `${path}.${name}`;
-      this.node(inner, {
+      this.validateNode(inner, {
         value: item,
         old: isObject(old) ? getField(old, name) : undefined,
         path: here,

@@ -1,7 +1,7 @@
 import { type Pod, podKind, statusErrors } from '@kubelab/api';
 import { noBytes, type WireContext, WireError } from '@kubelab/wire';
 import type { TlsMaterial } from '@kubelab/world';
-import { podOfNode } from '../../kubelets/open.js';
+import { kubeletPodRef } from '../../kubelets/open.js';
 import type { ApiReply, CommandStreamsWanted } from '../../request/contract.js';
 import { readBoolean } from '../../request/request-info.js';
 import { textReply } from '../negotiate.js';
@@ -40,7 +40,7 @@ export async function serveExecOrAttach(
   assertUpgradable(request);
   const kubelet = await dialKubelet(request, pod, context, tls);
   const type = subresource === 'exec' ? 'exec' : 'attach';
-  const stream = kubelet.command(type, { container, command, ...podOfNode(pod), ...requestedStreams });
+  const stream = kubelet.command(type, { container, command, ...kubeletPodRef(pod), ...requestedStreams });
   const close = () => kubelet.close();
   try {
     const firstMessage = await stream[Symbol.asyncIterator]().next();
@@ -69,7 +69,7 @@ export async function servePortForward(
     throw statusErrors.badRequest(`ports: at most ${portsMax}, each from 1 to 65535`);
   assertUpgradable(request);
   const kubelet = await dialKubelet(request, pod, context, tls);
-  const dial = (port: number) => kubelet.port(podOfNode(pod), port);
+  const dial = (port: number) => kubelet.port(kubeletPodRef(pod), port);
   const close = () => kubelet.close();
   return { ...upgraded, upgrade: { type: 'portForward', ports, dial, close } };
 }

@@ -18,7 +18,7 @@ import {
 import { type WireContext, WireError } from '@kubelab/wire';
 import type { TlsMaterial } from '@kubelab/world';
 import type { KubeletLink } from '../../kubelets/contract.js';
-import { openKubelet, podOfNode } from '../../kubelets/open.js';
+import { openKubelet, kubeletPodRef } from '../../kubelets/open.js';
 import { checkPreconditions } from '../../objects/preconditions.js';
 import type { ApiCall, ApiReply, StreamChunk } from '../../request/contract.js';
 import { readBoolean } from '../../request/request-info.js';
@@ -68,15 +68,15 @@ async function bind(request: ObjectCall, object: JsonObject): Promise<void> {
   });
   const { annotations } = body.metadata;
   const target = isObject(body.target) ? body.target : {};
-  const node = typeof target.name === 'string' ? target.name : '';
+  const nodeName = typeof target.name === 'string' ? target.name : '';
   if ((target.kind || 'Node') !== 'Node') {
     const { message } = fieldErrors.notSupported('', target.kind, ['Node', '<empty>']);
     throw apiError(
       '',
-      node === '' ? `[target.kind: ${message}, target.name: Required value]` : `target.kind: ${message}`,
+      nodeName === '' ? `[target.kind: ${message}, target.name: Required value]` : `target.kind: ${message}`,
     );
   }
-  if (node === '') throw apiError('', 'target.name: Required value');
+  if (nodeName === '') throw apiError('', 'target.name: Required value');
   // Treats a request to the resource `bindings`, which has no subresource, like one to pods/binding.
   const asBinding = { ...scope, request: { verb: 'create', subresource: 'binding' } };
   const ref = { kind: podKind, namespace, name };
@@ -85,7 +85,7 @@ async function bind(request: ObjectCall, object: JsonObject): Promise<void> {
     const conflict = bindingConflict(pod);
     if (conflict !== undefined) throw statusErrors.conflict(bindingResource, name, `pod ${name} ${conflict}`);
     if (pod.spec === undefined) return;
-    pod.spec.nodeName = node;
+    pod.spec.nodeName = nodeName;
     if (annotations !== undefined) pod.metadata.annotations = { ...pod.metadata.annotations, ...annotations };
     const conditions = pod.status?.conditions ?? [];
     const conditionIndex = conditions.findIndex(({ type }) => type === 'PodScheduled');
@@ -140,21 +140,21 @@ export async function podLog(request: ObjectCall, context: WireContext, tls: Tls
   checkLogOptions(request);
   const pod = (await apiObjects.get({ kind: podKind, namespace, name })) as Pod;
   const container = containerName(pod, call.query.container?.[0]);
-  const node = pod.spec?.nodeName ?? '';
-  if (node === '') return { code: 204, headers: { 'content-type': 'text/plain' }, body: new Uint8Array(0) };
+  const nodeName = pod.spec?.nodeName ?? '';
+  if (nodeName === '') return { code: 204, headers: { 'content-type': 'text/plain' }, body: new Uint8Array(0) };
   const options: Record<string, string> = {};
   for (const parameter of logParameters)
     if (call.query[parameter]?.[0] !== undefined) options[parameter] = call.query[parameter][0];
   for (const parameter of logSwitches) if (readBoolean(call.query, parameter)) options[parameter] = 'true';
   const kubelet = await dialKubelet(request, pod, context, tls);
-  const iterator = kubelet.logs({ container, ...podOfNode(pod) }, options)[Symbol.asyncIterator]();
+  const iterator = kubelet.logs({ container, ...kubeletPodRef(pod) }, options)[Symbol.asyncIterator]();
   try {
     // The first message only confirms that the container and its log exist.
     const firstMessage = await iterator.next();
     if (firstMessage.done === true) throw new WireError('internal', 'the kubelet ended the log before it began');
   } catch (error) {
     kubelet.close();
-    throw logError(error, node);
+    throw logError(error, nodeName);
   }
   const chunks = async function* (): AsyncGenerator<StreamChunk> {
     try {
@@ -214,7 +214,7 @@ export async function dialKubelet(
   return openKubelet(node, { context, tls, call });
 }
 
-function logError(error: unknown, node: string): unknown {
+function logError(error: unknown, nodeName: string): unknown {
   if (!(error instanceof WireError)) return error;
   switch (error.code) {
     case 'invalidArgument':
@@ -223,6 +223,6 @@ function logError(error: unknown, node: string): unknown {
     case 'notFound':
       return apiError('NotFound', error.message);
     default:
-      return statusErrors.internal(`the kubelet of ${node} did not answer: ${error.message}`);
+      return statusErrors.internal(`the kubelet of ${nodeName} did not answer: ${error.message}`);
   }
 }

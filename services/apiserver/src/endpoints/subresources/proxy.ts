@@ -12,7 +12,7 @@ import {
 } from '@kubelab/api';
 import { type WireContext, WireError } from '@kubelab/wire';
 import type { TlsMaterial } from '@kubelab/world';
-import { kubeletAddress, openKubelet, podOfNode } from '../../kubelets/open.js';
+import { kubeletAddress, openKubelet, kubeletPodRef } from '../../kubelets/open.js';
 import type { ApiCall, ApiReply } from '../../request/contract.js';
 import { searchOf, splitProxyPath } from '../../request/request-info.js';
 import { type ProxyTarget, proxyHttp } from '../../streaming/http-proxy.adapter.js';
@@ -99,7 +99,7 @@ export async function throughKubelet(
   tls: TlsMaterial,
 ): Promise<Target> {
   const kubelet = await dialKubelet(request, pod, context, tls);
-  const stream = kubelet.port(podOfNode(pod), port);
+  const stream = kubelet.port(kubeletPodRef(pod), port);
   return { host: pod.status?.podIP ?? pod.metadata.name, port, stream, done: () => kubelet.close() };
 }
 

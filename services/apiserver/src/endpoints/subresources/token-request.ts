@@ -183,11 +183,11 @@ async function boundObjects(
           `cannot bind token for serviceaccount "${name}" to pod running with different serviceaccount name.`,
         );
       if (bound.uid !== '' && bound.uid !== pod.metadata.uid) throw uidConflict(bound);
-      const node = pod.spec.nodeName ?? '';
-      if (node === '') return { pod: toBoundObject(pod) };
+      const nodeName = pod.spec.nodeName ?? '';
+      if (nodeName === '') return { pod: toBoundObject(pod) };
       // The token contains the node's name even if the node no longer exists.
-      const uid = (await apiObjects.storage.get(nodeKind, '', node))?.metadata.uid;
-      return { pod: toBoundObject(pod), node: { name: node, uid } };
+      const uid = (await apiObjects.storage.get(nodeKind, '', nodeName))?.metadata.uid;
+      return { pod: toBoundObject(pod), node: { name: nodeName, uid } };
     }
     case 'Node':
       return { node: toBoundObject(await getBoundObject(nodeKind, '')) };

@@ -4,7 +4,7 @@ import {
   type Node,
   nodeKind,
   type Pod,
-  requiredNodeAffinity,
+  compileRequiredAffinity,
 } from '@kubelab/api';
 import type { Client, EventRecorder } from '@kubelab/client';
 import type { ContainerRuntime } from '../../runtime/cri.js';
@@ -87,7 +87,7 @@ export class Admission {
   /** Reads the Node from the API, because a pod may be bound right after a change of the labels. */
   async #matchesNode(pod: Pod): Promise<boolean> {
     const { client, nodeName } = this.#dependencies;
-    const matches = requiredNodeAffinity(pod);
+    const matches = compileRequiredAffinity(pod);
     if (matches === undefined || nodeName === undefined || isStaticPod(pod)) return true;
     return matches(await client.for<Node>(nodeKind).get(undefined, nodeName));
   }

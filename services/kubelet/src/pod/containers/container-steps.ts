@@ -97,10 +97,10 @@ export class ContainerSteps {
     const subject = podSubject(pod);
     const kind = after === undefined ? 'pod.started' : 'container.restarted';
     own.hasCrashLoop = after !== undefined && own.crashedRun === after.id;
-    const node = `component/${pod.spec?.nodeName}` as const;
+    const nodeSubject = `component/${pod.spec?.nodeName}` as const;
     const restartCause: StepCause = own.hasCrashLoop
       ? { kind: 'container.crashed', subject }
-      : { kind: 'component.started', subject: node, withinMs: 60_000 };
+      : { kind: 'component.started', subject: nodeSubject, withinMs: 60_000 };
     memory.lastStart = { kind, subject };
     this.#tracer?.recordStep({
       kind,

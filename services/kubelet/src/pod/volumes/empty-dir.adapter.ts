@@ -29,11 +29,11 @@ export async function emptyDirOf(
  * Returns the size of a memory-backed emptyDir: the smallest of the volume's sizeLimit, the pod's memory
  * limit and the node's memory. Returns 0 if none is set.
  */
-export function memoryVolumeBytes({ spec }: Pod, { emptyDir }: Volume, node: Allocatable): number {
+export function memoryVolumeBytes({ spec }: Pod, { emptyDir }: Volume, allocatable: Allocatable): number {
   const containers = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
   const isLimited = containers.every(({ resources }) => resources?.limits?.memory !== undefined);
   const containersLimit = spec !== undefined && isLimited ? podResources(spec, 'limits').memory : undefined;
-  const sizes = [emptyDir?.sizeLimit, spec?.resources?.limits?.memory ?? containersLimit, node.memory]
+  const sizes = [emptyDir?.sizeLimit, spec?.resources?.limits?.memory ?? containersLimit, allocatable.memory]
     .map((size) => Math.ceil(quantityValue(size)))
     .filter((bytes) => bytes > 0);
   return sizes.length === 0 ? 0 : Math.min(...sizes);

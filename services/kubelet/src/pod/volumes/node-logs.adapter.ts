@@ -36,7 +36,7 @@ export function collectsLogs({ spec }: Pod): boolean {
  * Maps a hostPath for pod logs to the node's private /var/log, which is created if needed. Other paths are
  * returned unchanged.
  */
-export async function nodePathOf(path: string, sandbox: PodSandbox): Promise<string> {
+export async function redirectLogPath(path: string, sandbox: PodSandbox): Promise<string> {
   const suffix = belowVarLog(path);
   if (suffix === undefined) return path;
   const root = varLogOf(sandbox);

@@ -17,7 +17,7 @@ import { writePayload } from './atomic-writer.adapter.js';
 import type { CsiRequest, CsiVolumes } from './csi-contract.js';
 import { emptyDirOf, memoryVolumeBytes, mountMemoryVolume } from './empty-dir.adapter.js';
 import { checkHostPath, makeProvisionedFolder, separateHostPath } from './host-path.adapter.js';
-import { nodePathOf } from './node-logs.adapter.js';
+import { redirectLogPath } from './node-logs.adapter.js';
 import { volumeFiles } from './volume-files.js';
 import {
   applyFsGroup,
@@ -92,7 +92,7 @@ async function setUpVolume(volume: Volume, context: VolumeContext): Promise<stri
   const directory = `${sandbox.directory}/volumes/${volume.name}`;
   const { hostPath, emptyDir, persistentVolumeClaim, ephemeral } = volume;
   if (hostPath !== undefined)
-    return setUpHostPath(await nodePathOf(hostPath.path, sandbox), hostPath.type ?? '', context);
+    return setUpHostPath(await redirectLogPath(hostPath.path, sandbox), hostPath.type ?? '', context);
   if (persistentVolumeClaim !== undefined || ephemeral !== undefined) return setUpClaim(volume, context);
   if (volume.csi !== undefined) return setUpCsi({ volume }, context);
   if (emptyDir !== undefined) return setUpEmptyDir(volume, context);

@@ -19,19 +19,19 @@ export async function tearDownNamespaceNode(
   { keepsNetwork = false } = {},
 ): Promise<void> {
   const { disk } = world;
-  const node = await readRecord<NodeFile>(world, `${dataDirectory}/${nodeFileName}`);
-  if (node === undefined) return;
+  const nodeFile = await readRecord<NodeFile>(world, `${dataDirectory}/${nodeFileName}`);
+  if (nodeFile === undefined) return;
   const podsDirectory = `${dataDirectory}/pods`;
   const uids = (await disk.exists(podsDirectory)) ? await disk.list(podsDirectory) : [];
   await Promise.all(uids.map((uid) => killPodProcesses(world, `${podsDirectory}/${uid}`)));
   const cgroups = await Cgroups.open({
-    name: node.cgroup,
-    parent: node.cgroupRoot,
+    name: nodeFile.cgroup,
+    parent: nodeFile.cgroupRoot,
     sleep: (ms) => world.timers.sleep(ms),
   });
   if (typeof cgroups !== 'string') await cgroups.removeAll();
   if (keepsNetwork) return;
-  await removePodNetwork(world, node.bridge);
+  await removePodNetwork(world, nodeFile.bridge);
   await disk.remove(`${dataDirectory}/${nodeFileName}`);
 }
 

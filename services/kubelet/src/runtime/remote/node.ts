@@ -62,23 +62,23 @@ export async function openRemoteNode(
  * says so.
  */
 export async function endRemoteNode(world: World, dataDirectory: string): Promise<string | undefined> {
-  const node = await readRecord<NodeFile>(world, `${dataDirectory}/${nodeFileName}`);
-  if (node === undefined) return undefined;
+  const nodeFile = await readRecord<NodeFile>(world, `${dataDirectory}/${nodeFileName}`);
+  if (nodeFile === undefined) return undefined;
   // Unmount the volumes, so that deleting the data directory does not delete their files.
   await removeWithMounts(world, `${dataDirectory}/${subPathsFolder}`);
-  const runtime = new RemoteRuntime({ world, dataDirectory, socket: node.socket, nodeIp: '' });
+  const runtime = new RemoteRuntime({ world, dataDirectory, socket: nodeFile.socket, nodeIp: '' });
   try {
     const problem = await connectionProblem(runtime);
     if (problem !== undefined) {
-      await removePodNetwork(world, node.network);
-      return `${node.socket} is not responding, so its remaining pods were not stopped: ${problem}`;
+      await removePodNetwork(world, nodeFile.network);
+      return `${nodeFile.socket} is not responding, so its remaining pods were not stopped: ${problem}`;
     }
     const sandboxes = await runtime.ListPodSandbox();
     await Promise.all(sandboxes.map(({ id }) => runtime.StopPodSandbox(id)));
   } finally {
     runtime.close();
   }
-  await removePodNetwork(world, node.network);
+  await removePodNetwork(world, nodeFile.network);
   await world.disk.remove(`${dataDirectory}/${nodeFileName}`);
   return undefined;
 }
@@ -88,9 +88,9 @@ export async function stopRemotePod(
   world: World,
   { dataDirectory, uid }: { readonly dataDirectory: string; readonly uid: string },
 ): Promise<void> {
-  const node = await readRecord<NodeFile>(world, `${dataDirectory}/${nodeFileName}`);
-  if (node === undefined) return;
-  const runtime = new RemoteRuntime({ world, dataDirectory, socket: node.socket, nodeIp: '' });
+  const nodeFile = await readRecord<NodeFile>(world, `${dataDirectory}/${nodeFileName}`);
+  if (nodeFile === undefined) return;
+  const runtime = new RemoteRuntime({ world, dataDirectory, socket: nodeFile.socket, nodeIp: '' });
   try {
     for (const sandbox of await runtime.ListPodSandbox())
       if (sandbox.uid === uid) await runtime.StopPodSandbox(sandbox.id);

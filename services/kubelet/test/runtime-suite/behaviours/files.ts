@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import type { KubeObject } from '@kubelab/api';
 import type { Behaviour } from '../behaviour.js';
-import { type Node, script, TestPod, textOf, uniqueName, world } from '../harness.js';
+import { type TestNode, script, TestPod, textOf, uniqueName, world } from '../harness.js';
 
 const neverRestart = { restartPolicy: 'Never' };
 const create = TestPod.create;
 
-function put(node: Node, kind: 'configmaps' | 'secrets', name: string, values: Record<string, string>): void {
+function put(node: TestNode, kind: 'configmaps' | 'secrets', name: string, values: Record<string, string>): void {
   const object: KubeObject & { data: Record<string, string> } = {
     apiVersion: 'v1',
     kind: kind === 'secrets' ? 'Secret' : 'ConfigMap',

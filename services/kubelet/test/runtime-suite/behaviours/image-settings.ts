@@ -1,20 +1,20 @@
 import assert from 'node:assert/strict';
 import type { Container } from '@kubelab/api';
 import type { Behaviour } from '../behaviour.js';
-import { type Node, script, TestPod, textOf } from '../harness.js';
+import { type TestNode, script, TestPod, textOf } from '../harness.js';
 
 /** The runtimes that skip most of these tests, with the reason. */
 const not = { process: 'processes have no OCI images' };
 
 /** Starts a pod that runs the test image defined in app-image.ts. */
-const createAppPod = (node: Node, name: string, container: Container, spec: object = {}) =>
+const createAppPod = (node: TestNode, name: string, container: Container, spec: object = {}) =>
   TestPod.create(node, name, {
     restartPolicy: 'Never',
     containers: [{ image: 'app', ...container }],
     ...spec,
   });
 
-const withImageVolume = (node: Node, name: string, reference: string, container: Container) =>
+const withImageVolume = (node: TestNode, name: string, reference: string, container: Container) =>
   TestPod.create(node, name, {
     restartPolicy: 'Never',
     volumes: [{ name: 'image', image: { reference } }],

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readlink } from 'node:fs/promises';
 import { get } from 'node:http';
 import type { Behaviour } from '../behaviour.js';
-import { type Node, script, TestPod, textOf, uniqueName, world } from '../harness.js';
+import { type TestNode, script, TestPod, textOf, uniqueName, world } from '../harness.js';
 
 const neverRestart = { restartPolicy: 'Never' };
 const create = TestPod.create;
@@ -417,7 +417,7 @@ export const isolation: readonly Behaviour[] = [
 const sysctls = [{ name: 'net.ipv4.ip_unprivileged_port_start', value: '81' }];
 
 /** Returns the response to a request through a forwarded port. */
-async function getViaPortForward(node: Node, sandbox: string): Promise<string> {
+async function getViaPortForward(node: TestNode, sandbox: string): Promise<string> {
   const streams = await node.kubelet.runtime.PortForward(sandbox, 8080);
   await streams.write(new TextEncoder().encode('GET / HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n'));
   const text = await textOf(streams.data);

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { chmod, mkdir, stat, symlink, writeFile } from 'node:fs/promises';
 import { localProvisioner, type PodSpec, provisionedByAnnotation, type Volume } from '@kubelab/api';
 import type { Behaviour } from '../behaviour.js';
-import { type Node, script, TestPod } from '../harness.js';
+import { type TestNode, script, TestPod } from '../harness.js';
 
 /** The runtimes that skip these tests, with the reason. */
 const not = { process: 'everything runs as the kubelet’s user' };
 
 /** Runs a shell script in a pod that mounts `volume` at /v, and returns its output. */
 function runWithVolume(
-  node: Node,
+  node: TestNode,
   name: string,
   scriptText: string,
   { volume, subPath, ...spec }: Partial<PodSpec> & { volume: Omit<Volume, 'name'>; subPath?: string },
@@ -24,7 +24,7 @@ function runWithVolume(
 }
 
 /** Stores a PersistentVolume and a PVC that is bound to it. */
-export function createBoundPvc({ api }: Node, name: string, spec: object, annotations = {}) {
+export function createBoundPvc({ api }: TestNode, name: string, spec: object, annotations = {}) {
   const volume = { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name, annotations }, spec };
   const claim = {
     apiVersion: 'v1',

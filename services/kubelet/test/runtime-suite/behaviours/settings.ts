@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { mkdir } from 'node:fs/promises';
 import type { Behaviour } from '../behaviour.js';
-import { type Node, script, TestPod } from '../harness.js';
+import { type TestNode, script, TestPod } from '../harness.js';
 import { createBoundPvc } from './owners.js';
 
 const neverRestart = { restartPolicy: 'Never' };
 const create = TestPod.create;
 
-const recursivelyReadOnly = (node: Node, name: string, recursiveReadOnly: string) =>
+const recursivelyReadOnly = (node: TestNode, name: string, recursiveReadOnly: string) =>
   create(node, name, {
     ...neverRestart,
     volumes: [{ name: 'dev', hostPath: { path: '/dev' } }],
@@ -18,7 +18,7 @@ const recursivelyReadOnly = (node: Node, name: string, recursiveReadOnly: string
     ],
   });
 
-const withAppArmor = (node: Node, name: string) =>
+const withAppArmor = (node: TestNode, name: string) =>
   create(node, name, {
     securityContext: { appArmorProfile: { type: 'Localhost', localhostProfile: 'kubelab-test-absent' } },
     containers: [script('true')],

@@ -5,7 +5,7 @@ import { readMachine } from '../../../src/machine/machine.adapter.js';
 import { Cadvisor } from '../../../src/stats/cadvisor.js';
 import { log } from '../../cluster.js';
 import type { Behaviour } from '../behaviour.js';
-import { type Node, TestPod, world } from '../harness.js';
+import { type TestNode, TestPod, world } from '../harness.js';
 
 const mebibyte = 2 ** 20;
 
@@ -13,7 +13,7 @@ const mebibyte = 2 ** 20;
  * Reads /metrics/cadvisor. The returned function looks up the pod's value of the metric `container_<name>`,
  * or NaN if the metric is missing.
  */
-export async function scrapeCadvisor({ kubelet: { runtime }, directory }: Node, podName: string) {
+export async function scrapeCadvisor({ kubelet: { runtime }, directory }: TestNode, podName: string) {
   const cadvisor = new Cadvisor({ world, log, runtime, machine: readMachine(), dataDirectory: directory });
   const lines = (await cadvisor.page()).split('\n').filter((line) => line.includes(`pod="${podName}"`));
   return (name: string) =>

@@ -24,12 +24,12 @@ export function ConnectionPanel(props: {
   const { service, startMs, durationMs, sentBytes, receivedBytes } = connection;
   const { protocol, status } = lastHop(connection);
   const remark = remarkOn(connection);
-  const nodes = failedAttempts(connection)
+  const failedNodes = failedAttempts(connection)
     .filter(({ result }) => result !== 'denied')
     .map(({ name, node }) => node ?? name);
   const absent = components.value.find(
     ({ name, state, sinceMs }) =>
-      nodes.includes(name) && (state === 'down' || state === 'silent') && sinceMs < startMs + pollMs,
+      failedNodes.includes(name) && (state === 'down' || state === 'silent') && sinceMs < startMs + pollMs,
   );
   return (
     <>

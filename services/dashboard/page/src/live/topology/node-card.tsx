@@ -5,7 +5,7 @@ import { boxStyle } from './box-style.js';
 import { highlightClass } from './scene.js';
 
 /** The clickable card of one component, such as apiserver-0, in the topology diagram. */
-export function NodeCard(props: {
+export function ComponentCard(props: {
   readonly place: Placed;
   readonly card: Card;
   readonly selected: boolean;

@@ -14,7 +14,7 @@ import { brokenLinks } from './broken-links.js';
 import { FlowCanvas, type SparkClock } from './flow-canvas.js';
 import { MachineBox } from './machine-box.js';
 import { MessageArrow } from './message-arrow.js';
-import { NodeCard } from './node-card.js';
+import { ComponentCard } from './node-card.js';
 import { onDemand } from './on-demand.js';
 import type { Placement } from './placement.js';
 import { useChart } from './use-chart.js';
@@ -169,7 +169,7 @@ export function Plane(props: PlaneProps) {
         </div>
         <ul class="plane-layer plane-nodes" style={scaled}>
           {[...(layout?.places.values() ?? [])].map((place) => (
-            <NodeCard
+            <ComponentCard
               key={place.name}
               place={place}
               card={card(place.name)}

@@ -33,8 +33,8 @@ export function TreeTab({ object }: { readonly object: JsonObject }) {
     const unmounted = new AbortController();
     const refresh = async () => {
       try {
-        const { nodes, refused, failed } = await listCandidates(object, kinds.value ?? [], unmounted.signal);
-        setTrees(ownerTrees(nodes, ownedOf(object, '')));
+        const { objects, refused, failed } = await listCandidates(object, kinds.value ?? [], unmounted.signal);
+        setTrees(ownerTrees(objects, ownedOf(object, '')));
         const notes = [
           ...omitted(refused, 'you lack permission to read them'),
           ...omitted(failed, 'the request for them failed'),
@@ -110,18 +110,18 @@ async function listCandidates(
   object: JsonObject,
   allKinds: readonly Kind[],
   signal: AbortSignal,
-): Promise<{ readonly nodes: SummarizedObject[]; readonly refused: string[]; readonly failed: string[] }> {
+): Promise<{ readonly objects: SummarizedObject[]; readonly refused: string[]; readonly failed: string[] }> {
   const { namespace } = isObject(object.metadata) ? object.metadata : {};
   const scope = typeof namespace === 'string' ? namespace : '';
   const kindsToList = allKinds.filter(({ resource, group }) => resource !== 'events' && group !== 'metrics.k8s.io');
-  const nodes: SummarizedObject[] = [];
+  const objects: SummarizedObject[] = [];
   const refused: string[] = [];
   const failed: string[] = [];
   const work = kindsToList.values();
   const reader = async () => {
     for (const kind of work) {
       try {
-        nodes.push(...(await readKind(kind, scope, signal)));
+        objects.push(...(await readKind(kind, scope, signal)));
       } catch (error) {
         if (signal.aborted) throw error;
         if (error instanceof ApiError && error.code === 403) refused.push(kind.resource);
@@ -130,7 +130,7 @@ async function listCandidates(
     }
   };
   await Promise.all(Array.from({ length: requestsMax }, reader));
-  return { nodes, refused, failed };
+  return { objects, refused, failed };
 }
 
 async function readKind(kind: Kind, namespace: string, signal: AbortSignal): Promise<SummarizedObject[]> {

@@ -12,12 +12,12 @@ export async function cgroupStats(
   containers: readonly (readonly [id: string, file: ContainerFile])[],
   { withDetails = false, withPressure = false }: StatsRequest,
 ): Promise<ContainerStats[]> {
-  const node = withPressure && cgroups.version === 2 ? await cgroups.pressure() : undefined;
+  const nodePressure = withPressure && cgroups.version === 2 ? await cgroups.pressure() : undefined;
   return Promise.all(
     containers.map(async ([id, { config, podSandboxId }]) => {
       const group = cgroupNameOf(config);
-      const pressure = node && {
-        node,
+      const pressure = nodePressure && {
+        node: nodePressure,
         pod: await cgroups.pressure(podSandboxId),
         container: await cgroups.pressure(podSandboxId, group),
       };

@@ -272,7 +272,7 @@ const onNode = (name: string) => ({
     ],
   },
 });
-const running = { phase: 'Running', podIP: '10.244.1.5', conditions: [{ type: 'Ready', status: 'True' }] };
+const runningStatus = { phase: 'Running', podIP: '10.244.1.5', conditions: [{ type: 'Ready', status: 'True' }] };
 /** The objects in a backup of a two-node Docker Compose cluster. */
 const fromCompose = {
   'core/configmaps/default/kube-root-ca.crt': { data: { 'ca.crt': 'old' } },
@@ -284,8 +284,8 @@ const fromCompose = {
   'core/services/default/headless': { spec: { clusterIP: 'None', clusterIPs: ['None'] } },
   'core/nodes/node-1': { spec: { podCIDRs: ['10.244.1.0/24'] } },
   'core/nodes/node-2': { spec: { podCIDRs: ['10.244.2.0/24'] } },
-  'core/pods/default/stays': { spec: { nodeName: 'node-1' }, status: running },
-  'core/pods/default/moves': { spec: { nodeName: 'node-2' }, status: running },
+  'core/pods/default/stays': { spec: { nodeName: 'node-1' }, status: runningStatus },
+  'core/pods/default/moves': { spec: { nodeName: 'node-2' }, status: runningStatus },
   'core/pods/default/done': { spec: { nodeName: 'node-1' }, status: { phase: 'Succeeded' } },
   'core/pods/default/daemon': {
     metadata: { ownerReferences: [{ kind: 'DaemonSet' }] },

@@ -136,9 +136,9 @@ t.test('starting one container leaves the other killed containers down', async (
     1,
     'set-up does not repeat its message',
   );
-  const running = await cluster.compose('ps', '--services', '--status=running');
-  t.match(running, 'scheduler-0');
-  t.notMatch(running, /etcd-raft-1|apiserver-1|supervisor/);
+  const runningServices = await cluster.compose('ps', '--services', '--status=running');
+  t.match(runningServices, 'scheduler-0');
+  t.notMatch(runningServices, /etcd-raft-1|apiserver-1|supervisor/);
   await cluster.compose('start', 'etcd-raft-1', 'apiserver-1', 'supervisor');
   await cluster.untilReady();
 });

@@ -34,24 +34,24 @@ interface ClusterAccess {
 export function embeddedCluster({ nodes }: { readonly nodes: number }): EmbeddedCluster {
   let child: ChildProcess | undefined;
   let cluster: ClusterAccess | undefined;
-  const running = (): ClusterAccess => {
+  const requireStarted = (): ClusterAccess => {
     if (cluster === undefined) throw new Error('the cluster has not been started');
     return cluster;
   };
-  const directory = () => dirname(running().kubeconfig);
+  const directory = () => dirname(requireStarted().kubeconfig);
   return {
     get kubeconfig() {
-      return running().kubeconfig;
+      return requireStarted().kubeconfig;
     },
     get directory() {
       return directory();
     },
     get port() {
-      return Number(new URL(running().url).port);
+      return Number(new URL(requireStarted().url).port);
     },
     kubectl: (path = defaultKubectl()) => {
       const cacheDirectory = join(directory(), 'kubectl-cache');
-      return createKubectl(path, { kubeconfig: running().kubeconfig, cacheDirectory });
+      return createKubectl(path, { kubeconfig: requireStarted().kubeconfig, cacheDirectory });
     },
     up: async () => {
       const main = fileURLToPath(new URL('./embedded-main.js', import.meta.url));

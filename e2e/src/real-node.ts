@@ -97,7 +97,7 @@ export async function startRealNode(name: string, programs: readonly string[]): 
     remove: async () => {
       holder.stdin.end();
       await exited;
-      await Promise.all(daemons.map((running) => running.stop()));
+      await Promise.all(daemons.map((daemonProcess) => daemonProcess.stop()));
       rmSync(folder, { recursive: true, force: true });
     },
   };

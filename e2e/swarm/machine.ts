@@ -65,7 +65,7 @@ export class Machine {
 
   /** Simulates a power failure. The link goes down first, so that other machines see no connection close. */
   async kill(): Promise<void> {
-    const child = this.#running();
+    const child = this.#requireProcess();
     await mustRun('ip', ['link', 'delete', this.#link]);
     child.kill('SIGKILL');
     this.#process = undefined;
@@ -74,7 +74,7 @@ export class Machine {
 
   /** Runs a program on the machine and returns its output. Rejects if it fails. */
   run(...command: readonly string[]): Promise<string> {
-    const namespaces = `/proc/${this.#running().pid}/ns`;
+    const namespaces = `/proc/${this.#requireProcess().pid}/ns`;
     if (readlinkSync(`${namespaces}/mnt`) === readlinkSync('/proc/self/ns/mnt'))
       throw new Error(`machine ${this.number} has not booted`);
     const enter = [
@@ -93,7 +93,7 @@ export class Machine {
     return this.run('bash', '-e', '-o', 'pipefail', '-c', commands);
   }
 
-  #running(): ChildProcess {
+  #requireProcess(): ChildProcess {
     if (this.#process === undefined) throw new Error(`machine ${this.number} is off`);
     return this.#process;
   }

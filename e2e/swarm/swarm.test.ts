@@ -62,10 +62,10 @@ async function readyPods(machine: Machine): Promise<Map<string, unknown>> {
 }
 
 /** Waits until all pods are ready on these machines, and returns their names. */
-function untilPodsOn(running: readonly Machine[]): Promise<string[]> {
-  const nodes: unknown[] = running.map(nodeOf);
+function untilPodsOn(runningMachines: readonly Machine[]): Promise<string[]> {
+  const nodes: unknown[] = runningMachines.map(nodeOf);
   const areReady = async () => {
-    const pods = await readyPods(running[0] ?? firstMachine);
+    const pods = await readyPods(runningMachines[0] ?? firstMachine);
     if (pods.size === replicas && [...pods.values()].every((node) => nodes.includes(node)))
       return [...pods.keys()];
     throw new Error(`ready are: ${[...pods].join(' ')}`);
@@ -74,16 +74,16 @@ function untilPodsOn(running: readonly Machine[]): Promise<string[]> {
 }
 
 /** Waits until each of the machines reaches each pod by the Service's name, without a failure. */
-async function untilServed(running: readonly Machine[]): Promise<void> {
+async function untilServed(runningMachines: readonly Machine[]): Promise<void> {
   const untilServedOn = (machine: Machine) => {
     const isServed = async () => {
-      const pods = await untilPodsOn(running);
+      const pods = await untilPodsOn(runningMachines);
       const responses = await runOnNode(machine, 'node', '--eval', serviceClientScript);
       return pods.every((pod) => responses.includes(pod));
     };
     return until(`all pods answer ${nodeOf(machine)} through the Service`, isServed, waitOptions);
   };
-  await Promise.all(running.map(untilServedOn));
+  await Promise.all(runningMachines.map(untilServedOn));
 }
 
 /**
@@ -129,10 +129,10 @@ function startWriters(prefix: string): Map<Machine, Load> {
   return new Map(machines.map((machine) => [machine, writer(machine)]));
 }
 
-async function untilWriting(writers: ReadonlyMap<Machine, Load>, running: readonly Machine[]): Promise<void> {
+async function untilWriting(writers: ReadonlyMap<Machine, Load>, runningMachines: readonly Machine[]): Promise<void> {
   const sinceMs = performance.now();
   for (const [machine, load] of writers) {
-    if (!running.includes(machine)) continue;
+    if (!runningMachines.includes(machine)) continue;
     const hasWritten = async () => {
       if (Number.isFinite(outageMs(load, sinceMs))) return true;
       throw new Error(load.attempts.at(-1)?.what);

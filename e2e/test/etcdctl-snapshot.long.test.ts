@@ -25,7 +25,7 @@ const scratch = mkdtempSync(join(tmpdir(), 'kubelab-snapshot-'));
 const path = (name: string): string => join(scratch, name);
 const pki = pkiFiles(path('pki'));
 const offlineEtcdctl = createEtcdctl({});
-const running: StoreProcess[] = [];
+const runningStores: StoreProcess[] = [];
 
 async function memberOptions(name: string): Promise<MemberOptions> {
   return { name, dataDirectory: path(name), pki, ports: await freePorts() };
@@ -33,7 +33,7 @@ async function memberOptions(name: string): Promise<MemberOptions> {
 
 async function stopAtTeardown(starting: Promise<StoreProcess>): Promise<StoreProcess> {
   const store = await starting;
-  running.push(store);
+  runningStores.push(store);
   return store;
 }
 
@@ -43,7 +43,7 @@ t.before(async () => {
 });
 
 t.teardown(async () => {
-  await Promise.all(running.map((store) => store.stop()));
+  await Promise.all(runningStores.map((store) => store.stop()));
   rmSync(scratch, { recursive: true, force: true });
 });
 

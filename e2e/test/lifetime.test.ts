@@ -40,8 +40,8 @@ t.test('the cluster stops with the process that it is bound to, and frees its po
     timeoutMs: 60_000,
   });
   const { pid: podPid }: { pid: number } = JSON.parse(body);
-  const running = await firstCluster.components();
-  const pids = [podPid, ...running.flatMap(({ pid }) => (pid === null ? [] : [pid]))];
+  const components = await firstCluster.components();
+  const pids = [podPid, ...components.flatMap(({ pid }) => (pid === null ? [] : [pid]))];
   t.ok(pids.length > 5 && pids.every(isAlive));
 
   owner.kill('SIGKILL');

@@ -87,9 +87,9 @@ t.test('a rollout with a missing image exceeds its progress deadline, and can be
   await kubectl('rollout', 'undo', 'deployment/web');
   await kubectl('rollout', 'status', 'deployment/web', '--timeout=60s');
   const images = '-o=jsonpath={.items[*].spec.containers[0].image}';
-  const running = async () => (await kubectl('get', 'pods', '-l', 'app=web', images)).split(' ');
+  const listPodImages = async () => (await kubectl('get', 'pods', '-l', 'app=web', images)).split(' ');
   // `rollout status` does not wait for pods that are being deleted.
-  await until('the broken pods are gone', async () => !(await running()).includes('no-such-image:1'), {
+  await until('the broken pods are gone', async () => !(await listPodImages()).includes('no-such-image:1'), {
     timeoutMs: 60_000,
   });
   await load.stop();

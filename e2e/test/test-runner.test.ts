@@ -133,11 +133,11 @@ t.test('Ctrl-C stops a test, its child and its detached child, and starts no oth
   const readPids = async (): Promise<number[]> => JSON.parse(readFileSync(join(folder, 'pids'), 'utf8'));
   const pids = await until('the test runs', readPids, { timeoutMs: 60_000 });
   // Zombies do not count as running, because /proc/PID/exe no longer resolves.
-  const running = () => pids.filter((pid) => existsSync(`/proc/${pid}/exe`));
-  t.equal(running().length, 3);
+  const runningPids = () => pids.filter((pid) => existsSync(`/proc/${pid}/exe`));
+  t.equal(runningPids().length, 3);
   child.kill('SIGINT');
   t.strictSame(await once(child, 'exit'), [130, null]);
-  t.strictSame(running(), []);
+  t.strictSame(runningPids(), []);
   t.notOk(existsSync(join(folder, 'ran')));
 });
 

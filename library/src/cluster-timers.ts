@@ -11,18 +11,18 @@ export interface ClusterTimers {
 }
 
 export function createClusterTimers(real: Timers): ClusterTimers {
-  const running = new Set<Timer>();
+  const activeTimers = new Set<Timer>();
   let isStopped = false;
   const startTimer = (schedule: (done: () => void) => Timer): Timer => {
     if (isStopped) return { cancel: () => {} };
-    const timer: Timer = schedule(() => running.delete(tracked));
+    const timer: Timer = schedule(() => activeTimers.delete(tracked));
     const tracked: Timer = {
       cancel: () => {
-        running.delete(tracked);
+        activeTimers.delete(tracked);
         timer.cancel();
       },
     };
-    running.add(tracked);
+    activeTimers.add(tracked);
     return tracked;
   };
   const once =
@@ -56,7 +56,7 @@ export function createClusterTimers(real: Timers): ClusterTimers {
     timers,
     cancelAll: () => {
       isStopped = true;
-      for (const timer of [...running]) timer.cancel();
+      for (const timer of [...activeTimers]) timer.cancel();
     },
   };
 }

@@ -72,7 +72,7 @@ export function checkStartOptions(options: StartOptions): CheckedOptions {
  */
 export async function runCluster(environment: Host, options: CheckedOptions): Promise<Cluster> {
   const { world, directory } = environment;
-  const running: RunningComponent[] = [];
+  const runningComponents: RunningComponent[] = [];
   const subnet = await takeSubnet(world, environment.claimSubnet);
   let stopped: Promise<void> | undefined;
   let controls: Controls | undefined;
@@ -86,7 +86,7 @@ export async function runCluster(environment: Host, options: CheckedOptions): Pr
     await settled;
     // Stops in reverse order, because nodes and controllers send their last requests to the apiserver. The
     // list is emptied, so that a stopped Cluster object does not keep its components in memory.
-    const [apiserver, ...otherComponents] = running.splice(0);
+    const [apiserver, ...otherComponents] = runningComponents.splice(0);
     await Promise.all(otherComponents.reverse().map((component) => component.stop()));
     await apiserver?.stop();
     subnet.release();
@@ -111,7 +111,7 @@ export async function runCluster(environment: Host, options: CheckedOptions): Pr
       credentials,
       tokenKeys,
       subnet,
-      running,
+      runningComponents,
       hosts: new Map(),
       proxies: [],
     };
@@ -150,7 +150,7 @@ interface StartupState extends Host {
   readonly tokenKeys: ServiceAccountKeys;
   readonly subnet: Subnet;
   /** The running components. The apiserver is first. */
-  readonly running: RunningComponent[];
+  readonly runningComponents: RunningComponent[];
   /** The host on which each component listens, by its name. */
   readonly hosts: Map<string, string>;
   readonly proxies: FaultTargets['proxies'][number][];
@@ -159,16 +159,16 @@ interface StartupState extends Host {
 }
 
 async function startControlPlane(startup: StartupState): Promise<Internals & { readonly server: string }> {
-  const { world, credentials, options, running } = startup;
+  const { world, credentials, options, runningComponents } = startup;
   const componentOf = componentConfigFactory(startup);
   const { apiserver, store } = await startApi(startup, componentOf);
-  running.push(apiserver);
+  runningComponents.push(apiserver);
   const { port } = apiserver.secureAddress;
   // Waits for the apiserver. A component that started earlier would be refused and lose time in backoff.
   await untilReady(startup);
   const common = { apiservers: [apiserver.address] };
   if (options.controllers.length > 0)
-    running.push(
+    runningComponents.push(
       await startControllerManager(world, {
         ...componentOf(
           'controller-manager',
@@ -184,7 +184,7 @@ async function startControlPlane(startup: StartupState): Promise<Internals & { r
       }),
     );
   if (options.scheduler)
-    running.push(
+    runningComponents.push(
       await startScheduler(world, {
         ...componentOf('scheduler', 'scheduler-0', credentials.named('system:kube-scheduler')),
         ...common,
@@ -316,7 +316,7 @@ async function addDashboard(startup: StartupState, server: string): Promise<{ li
     server,
     components,
   });
-  startup.running.push(dashboard);
+  startup.runningComponents.push(dashboard);
   return dashboard;
 }
 
@@ -331,19 +331,19 @@ async function startNodes(
   if (simulatedNodes > 0) {
     const { startSimulatedNodes } = await import('./simulated-nodes.js');
     startup.hollowKubelet = await startSimulatedNodes(nodeOptions, startup.options);
-    startup.running.push(startup.hollowKubelet);
+    startup.runningComponents.push(startup.hollowKubelet);
   }
   if (nodes === 0) return;
   const { startCloudControllers, startDnsServer, startNode } = await import('./nodes.js');
   const dns = await startDnsServer(nodeOptions);
-  startup.running.push(dns);
+  startup.runningComponents.push(dns);
   for (let index = 1; index <= nodes; index += 1) {
     const node = await startNode({ ...nodeOptions, dns }, index);
-    startup.running.push(node);
+    startup.runningComponents.push(node);
     startup.proxies.push(node.faults);
   }
   if (startup.options.controllers.includes('*'))
-    startup.running.push(await startCloudControllers(nodeOptions));
+    startup.runningComponents.push(await startCloudControllers(nodeOptions));
 }
 
 function componentConfigFactory(startup: StartupState): ComponentConfigFactory {
@@ -365,13 +365,13 @@ function componentConfigFactory(startup: StartupState): ComponentConfigFactory {
   };
 }
 
-function componentNamed({ running, hosts }: StartupState, name: string): RunningComponent | undefined {
-  return running.find(({ address }) => address.host === hosts.get(name));
+function componentNamed({ runningComponents, hosts }: StartupState, name: string): RunningComponent | undefined {
+  return runningComponents.find(({ address }) => address.host === hosts.get(name));
 }
 
-function untilReady({ world, options, running }: StartupState): Promise<void> {
+function untilReady({ world, options, runningComponents }: StartupState): Promise<void> {
   return until(world, options, 'the cluster is ready', async () =>
-    running.every((component) => component.ready()),
+    runningComponents.every((component) => component.ready()),
   );
 }
 

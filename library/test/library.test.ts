@@ -131,11 +131,11 @@ t.test('a stopped cluster frees its memory, although its Cluster object is still
     const { code } = await callApi(cluster, 'POST', '/api/v1/namespaces/default/configmaps', { metadata, data });
     t.equal(code, 201);
   }
-  const running = (await usedBytes()) - baselineBytes;
+  const bytesWhileRunning = (await usedBytes()) - baselineBytes;
   await cluster.stop();
-  t.ok(running > 20_000_000, `${running} bytes while it ran`);
+  t.ok(bytesWhileRunning > 20_000_000, `${bytesWhileRunning} bytes while it ran`);
   // Sockets release their last buffers a few event loop iterations later.
-  const isFree = async () => ((await usedBytes()) - baselineBytes < running / 4 ? true : undefined);
+  const isFree = async () => ((await usedBytes()) - baselineBytes < bytesWhileRunning / 4 ? true : undefined);
   t.ok(await eventually('the memory of the cluster is freed', isFree));
   t.match(cluster.url, /^https:/);
 });

@@ -21,9 +21,9 @@ async function load({ modules, testUrls }) {
 }
 
 async function runTest({ name, body }) {
-  const running = runSubtest(name, { timeout: 0, diagnostic: false, silent: true }, body);
-  await running;
-  return { outcome: running.subtest.passing() ? 'passed' : 'failed' };
+  const testRun = runSubtest(name, { timeout: 0, diagnostic: false, silent: true }, body);
+  await testRun;
+  return { outcome: testRun.subtest.passing() ? 'passed' : 'failed' };
 }
 
 // A test that waits for something that can no longer happen empties the event loop, and so fails at once.

@@ -51,11 +51,11 @@ export class ProcessTree {
     if (this.isInterrupted) return;
     this.isInterrupted = true;
     if (signal === 'SIGINT') console.error('\nStopping the tests ...');
-    await terminate(() => this.#running());
+    await terminate(() => this.#runningTargets());
     process.exit(128 + constants.signals[signal]);
   };
 
-  #running() {
+  #runningTargets() {
     if (process.platform !== 'linux') return [...this.#groups.keys()].map((leader) => -leader);
     this.#sample();
     return [...this.#ancestors].flatMap(([pid, ancestor]) => (ancestor === undefined ? [] : [pid]));
@@ -79,13 +79,13 @@ export class ProcessTree {
   }
 }
 
-/** @param {() => number[]} running Returns the remaining targets for sendSignal(). */
-async function terminate(running) {
+/** @param {() => number[]} runningTargets Returns the remaining targets for sendSignal(). */
+async function terminate(runningTargets) {
   const untilMs = performance.now() + graceMs;
   // Processes that start later are part of a cleanup, and get no SIGTERM.
-  for (const target of running()) sendSignal(target, 'SIGTERM');
-  while (running().length > 0 && performance.now() < untilMs) await sleep(100);
-  for (const target of running()) sendSignal(target, 'SIGKILL');
+  for (const target of runningTargets()) sendSignal(target, 'SIGTERM');
+  while (runningTargets().length > 0 && performance.now() < untilMs) await sleep(100);
+  for (const target of runningTargets()) sendSignal(target, 'SIGKILL');
 }
 
 /**

@@ -35,7 +35,7 @@ export class SimulatedStore {
   reconfigurer!: Reconfigurer;
   /** Members that cannot start. */
   readonly broken = new Set<string>();
-  readonly #running = new Map<string, { ready(): boolean } | undefined>();
+  readonly #runningMembers = new Map<string, { ready(): boolean } | undefined>();
   readonly #diskGenerations = new Map<string, number>();
   readonly #haveStarted = new Set<string>();
 
@@ -81,7 +81,7 @@ export class SimulatedStore {
       apply: async (cluster) => {
         this.stored = cluster;
       },
-      isReady: async (name) => this.#running.get(name)?.ready() === true,
+      isReady: async (name) => this.#runningMembers.get(name)?.ready() === true,
       start: async (name) => this.start(name),
       stop: async (name) => this.kill(name),
       erase: async (name) => {
@@ -100,8 +100,8 @@ export class SimulatedStore {
   }
 
   start(name: string): void {
-    if (this.#running.has(name) || this.broken.has(name)) return;
-    this.#running.set(name, undefined);
+    if (this.#runningMembers.has(name) || this.broken.has(name)) return;
+    this.#runningMembers.set(name, undefined);
     this.#haveStarted.add(name);
     const context = this.#contextOf(name);
     const processInfo = () => ({ pid: 0, memoryBytes: 0 });
@@ -124,7 +124,7 @@ export class SimulatedStore {
       initialClusterState: this.stored.own?.[name]?.joins ? 'existing' : 'new',
       hasher: createCheapPasswordHasher(),
     }).then(
-      (member) => this.#running.set(name, member),
+      (member) => this.#runningMembers.set(name, member),
       () =>
         context.world.timers.setTimeout(() => {
           this.kill(name);
@@ -134,7 +134,7 @@ export class SimulatedStore {
   }
 
   kill(name: string): void {
-    this.#running.delete(name);
+    this.#runningMembers.delete(name);
     this.simulation.crash(name);
   }
 

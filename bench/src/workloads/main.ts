@@ -108,15 +108,15 @@ export async function benchMemory(options: Pick<WorkloadsOptions, 'root' | 'json
 }
 
 export async function measureComponents(cluster: BenchCluster, work: () => Promise<void>): Promise<Metrics> {
-  const running = (await cluster.processes.components()).flatMap(({ name, kind, pid }) =>
+  const runningComponents = (await cluster.processes.components()).flatMap(({ name, kind, pid }) =>
     pid === null ? [] : [{ name, kind, pid }],
   );
-  const cpuSecondsBefore = new Map(running.map(({ name, pid }) => [name, processMetrics(pid).cpuSeconds]));
+  const cpuSecondsBefore = new Map(runningComponents.map(({ name, pid }) => [name, processMetrics(pid).cpuSeconds]));
   const startedMs = performance.now();
   await work();
   const seconds = (performance.now() - startedMs) / 1000;
   return new Map(
-    running.map(({ name, kind, pid }) => {
+    runningComponents.map(({ name, kind, pid }) => {
       const after = processMetrics(pid);
       const usedSeconds = after.cpuSeconds - (cpuSecondsBefore.get(name) ?? 0);
       return [name, { ...after, kind, usedSeconds, cpuPercent: (100 * usedSeconds) / seconds }];

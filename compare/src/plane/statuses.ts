@@ -87,14 +87,14 @@ function containerStatus(
   { state, exitCode, restarts = 0 }: PodReport,
   now: string,
 ): object {
-  const running = { running: { startedAt: now } };
+  const runningState = { running: { startedAt: now } };
   const terminated = (code: number, reason: string) => ({
     terminated: { exitCode: code, reason, startedAt: now, finishedAt: now },
   });
   const states = {
     pending: { waiting: { reason: 'ContainerCreating' } },
-    unready: running,
-    ready: running,
+    unready: runningState,
+    ready: runningState,
     succeeded: terminated(0, 'Completed'),
     failed: terminated(exitCode ?? 1, 'Error'),
   };
@@ -103,7 +103,7 @@ function containerStatus(
     image,
     imageID: '',
     ready: state === 'ready',
-    started: states[state] === running,
+    started: states[state] === runningState,
     restartCount: restarts,
     state: states[state],
   };

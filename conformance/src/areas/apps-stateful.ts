@@ -98,10 +98,10 @@ const sets: readonly Behaviour[] = [
   }),
   check('a parallel StatefulSet does not wait', async (lab) => {
     await createStatefulSet(lab, { replicas: 2, podManagementPolicy: 'Parallel' }, readyOnFile);
-    const running = { status: { phase: 'Running' } };
-    await lab.untilList('pods', undefined, [running, running]);
+    const runningPod = { status: { phase: 'Running' } };
+    await lab.untilList('pods', undefined, [runningPod, runningPod]);
     await lab.patch('statefulsets', 'web', { spec: { replicas: 4 } }, { sub: 'scale' });
-    await lab.untilList('pods', undefined, [running, running, running, running]);
+    await lab.untilList('pods', undefined, [runningPod, runningPod, runningPod, runningPod]);
     await lab.patch('statefulsets', 'web', { spec: { replicas: 0 } }, { sub: 'scale' });
     await lab.untilList('pods', undefined, []);
   }),

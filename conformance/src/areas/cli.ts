@@ -23,7 +23,7 @@ function createController(lab: Lab, replicas: number, podSpec: object = {}) {
   return lab.create('replicationcontrollers', { metadata: { name: 'web', labels: { app: 'web' } }, spec });
 }
 
-function running(count: number) {
+function runningPods(count: number) {
   return Array.from({ length: count }, () => ({ status: { phase: 'Running' } }));
 }
 
@@ -70,7 +70,7 @@ export const cli: readonly Behaviour[] = [
     'kubectl describe tells about pods, controllers, Services, nodes and namespaces',
     async (lab) => {
       await createController(lab, 1);
-      const [pod] = await lab.untilList('pods', 'app=web', running(1));
+      const [pod] = await lab.untilList('pods', 'app=web', runningPods(1));
       await lab.create('services', {
         metadata: { name: 'web' },
         spec: { selector: { app: 'web' }, ports: [{ port: 80 }] },
@@ -115,7 +115,7 @@ export const cli: readonly Behaviour[] = [
   }),
   checkOnNodes('kubectl expose makes Services of a controller and of a Service', async (lab) => {
     await createController(lab, 1);
-    await lab.untilList('pods', 'app=web', running(1));
+    await lab.untilList('pods', 'app=web', runningPods(1));
     await kubectlOutput(lab, ['expose', 'rc', 'web', '--name=first', '--port=1234', '--target-port=6379']);
     await kubectlOutput(lab, [
       'expose',
@@ -196,7 +196,7 @@ export const cli: readonly Behaviour[] = [
     const spec = { replicas: 2, selector: { app: 'web' }, template: template('web') };
     const manifest = { apiVersion: 'v1', kind: 'ReplicationController', metadata: { name: 'web' }, spec };
     await kubectlOutput(lab, ['create', '-f', '-'], manifest);
-    await lab.untilList('pods', 'app=web', running(2));
+    await lab.untilList('pods', 'app=web', runningPods(2));
     await kubectlOutput(lab, ['delete', '--grace-period=0', '--force', '-f', '-'], manifest);
     await lab.untilList('pods', 'app=web', []);
   }),
@@ -204,7 +204,7 @@ export const cli: readonly Behaviour[] = [
     await createController(lab, 2);
     for (const count of [2, 1, 2]) {
       await kubectlOutput(lab, ['scale', 'rc', 'web', `--replicas=${count}`, '--timeout=30s']);
-      await lab.untilList('pods', 'app=web', running(count));
+      await lab.untilList('pods', 'app=web', runningPods(count));
     }
   }),
   checkOnNodes('kubectl logs cuts the log', async (lab) => {

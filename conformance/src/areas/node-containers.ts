@@ -312,7 +312,7 @@ async function addEphemeral(lab: Lab, name: string): Promise<void> {
   await lab.until('pods', 'pod', { status: { ephemeralContainerStatuses: running } });
 }
 
-const running: readonly Behaviour[] = [
+const runningPodChecks: readonly Behaviour[] = [
   check('a running pod gets an ephemeral container', async (lab) => {
     await startPod(lab);
     await untilRunning(lab);
@@ -370,5 +370,5 @@ export const containers: readonly Behaviour[] = [
   ...terminationChecks,
   ...commands,
   ...initContainers,
-  ...running,
+  ...runningPodChecks,
 ];

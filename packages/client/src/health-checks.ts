@@ -126,7 +126,7 @@ class CheckedBackend {
   readonly address: Address;
   readonly probe: Probe;
   #isDown = false;
-  #running: { readonly sinceMs: number; readonly done: Promise<void> } | undefined;
+  #runningCheck: { readonly sinceMs: number; readonly done: Promise<void> } | undefined;
 
   constructor(address: Address, probe: Probe) {
     this.address = address;
@@ -135,18 +135,18 @@ class CheckedBackend {
 
   /** Starts a check, unless one is running. Resolves when the check finishes. */
   check(nowMs: number): Promise<void> {
-    this.#running ??= {
+    this.#runningCheck ??= {
       sinceMs: nowMs,
       done: this.probe.check().then((isReady) => {
         this.#isDown = !isReady;
-        this.#running = undefined;
+        this.#runningCheck = undefined;
       }),
     };
-    return this.#running.done;
+    return this.#runningCheck.done;
   }
 
   health(nowMs: number): Health {
     if (this.#isDown) return 'down';
-    return nowMs - (this.#running?.sinceMs ?? nowMs) >= slowMs ? 'slow' : 'well';
+    return nowMs - (this.#runningCheck?.sinceMs ?? nowMs) >= slowMs ? 'slow' : 'well';
   }
 }

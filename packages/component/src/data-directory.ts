@@ -24,8 +24,8 @@ export async function withDataDirectory(
       'the data directory cannot be locked on this file system: never start two processes on it',
     );
   try {
-    const running = await start();
-    return { ...running, stop: () => running.stop().finally(() => lock.release()) };
+    const component = await start();
+    return { ...component, stop: () => component.stop().finally(() => lock.release()) };
   } catch (error) {
     await lock.release();
     throw error;

@@ -21,10 +21,10 @@ export function debugPages(options: PagesOptions): WireService['pages'] {
   );
   const role = metrics.gauge('kubelab_component_role', '1 for the current role of the component.', ['role']);
   metrics.collect(() => {
-    const running = options.running();
-    ready.set({}, running?.ready() === true ? 1 : 0);
+    const component = options.running();
+    ready.set({}, component?.ready() === true ? 1 : 0);
     role.clear();
-    role.set({ role: running?.role() ?? '' }, 1);
+    role.set({ role: component?.role() ?? '' }, 1);
   });
   return {
     '/healthz': () => textResponse(200, 'ok'),

@@ -52,22 +52,22 @@ export function debugService(options: DebugOptions): WireService {
     authorize: (peer, method) => mayRead(peer, method) || requireOperator(peer, method),
     unary: {
       'debug.status': () => {
-        const running = options.running();
+        const component = options.running();
         const { pid, memoryBytes } = options.processInfo();
         return toResponse({
           name: options.name,
           component: options.component,
-          role: running?.role() ?? '',
-          ready: running?.ready() ?? false,
+          role: component?.role() ?? '',
+          ready: component?.ready() ?? false,
           uptimeMs: Math.round(world.clock.monotonicMs() - startedAtMs),
           startTime,
           pid,
-          memoryBytes: memoryBytes + (running?.program?.memoryBytes() ?? 0),
+          memoryBytes: memoryBytes + (component?.program?.memoryBytes() ?? 0),
           ...(options.isStrict && { strict: true }),
-          ...(running?.proxyMode && { proxyMode: running.proxyMode }),
-          ...(running?.program && {
-            program: running.program.name,
-            lastError: running.program.failure() ?? null,
+          ...(component?.proxyMode && { proxyMode: component.proxyMode }),
+          ...(component?.program && {
+            program: component.program.name,
+            lastError: component.program.failure() ?? null,
           }),
         });
       },

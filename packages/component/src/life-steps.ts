@@ -32,12 +32,12 @@ export async function withLifecycleSteps(
   const failure = { ...failureOf(instance), inferred: true, otherwise: true } as const;
   const causes = [inferredCause('component.restarted'), inferredCause('command.mended'), failure];
   tracer.recordStep({ kind: 'component.started', subject, text: 'starts', causes });
-  const running = await start();
+  const component = await start();
   const startedMs = tracer.nowMs();
   let timer: Timer | undefined;
   const pollReadiness = () => {
     const pauseMs = Math.min(readyCheckMaxMs, readyCheckMs + (tracer.nowMs() - startedMs) / 20);
-    if (!running.ready()) timer = timers.setTimeout(pollReadiness, pauseMs);
+    if (!component.ready()) timer = timers.setTimeout(pollReadiness, pauseMs);
     else {
       const causes = [{ kind: 'component.started', subject } as const];
       tracer.recordStep({ kind: 'component.ready', subject, text: 'is ready', causes });
@@ -47,7 +47,7 @@ export async function withLifecycleSteps(
   const stalls = watchOwnStalls(world, telemetry, cpuTimes);
   let isStopping = false;
   return {
-    ...running,
+    ...component,
     stop: async () => {
       timer?.cancel();
       stalls.cancel();
@@ -60,7 +60,7 @@ export async function withLifecycleSteps(
       journal.flush();
       // Yields to the event loop, so that the step is sent even if the component stops synchronously.
       await new Promise<void>((resolve) => timers.setImmediate(resolve));
-      return running.stop();
+      return component.stop();
     },
   };
 }

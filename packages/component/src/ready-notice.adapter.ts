@@ -14,12 +14,12 @@ const everyMs = 50;
  * Writes the component's role to an open file descriptor as soon as the component is ready, and closes the
  * descriptor. The parent process can thus wait for readiness without connecting to the component.
  */
-export function announceReady(fd: number, running: Pick<RunningComponent, 'role' | 'ready'>): void {
+export function announceReady(fd: number, component: Pick<RunningComponent, 'role' | 'ready'>): void {
   if (!isPipe(fd)) return;
   const pollReadiness = () => {
-    if (!running.ready()) return void setTimeout(pollReadiness, everyMs).unref();
+    if (!component.ready()) return void setTimeout(pollReadiness, everyMs).unref();
     try {
-      writeSync(fd, `${running.role()}\n`);
+      writeSync(fd, `${component.role()}\n`);
     } catch {
       // EPIPE: the reader has closed its end.
     }

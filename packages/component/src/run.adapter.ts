@@ -209,8 +209,8 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
   const world = createComponentWorld(common.name);
   const level = readLogLevel(common['log-level']);
   const logPath = common['log-file'] === '' ? undefined : common['log-file'];
-  let running: RunningComponent | undefined;
-  const readiness = { ready: () => running?.ready() ?? false };
+  let component: RunningComponent | undefined;
+  const readiness = { ready: () => component?.ready() ?? false };
   const telemetry = createTelemetry({
     component: definition.component,
     instance: common.name,
@@ -247,7 +247,7 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
       listen: common.listen,
       tls,
       files,
-      running: () => running,
+      getComponent: () => component,
       onStopped: () => health?.stop(),
     });
     const debug = debugService({
@@ -258,7 +258,7 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
       links,
       worldFaults: faulty.faults,
       isStrict: componentWorld.isStrict,
-      running: () => running,
+      running: () => component,
       processInfo: () => ({ pid: process.pid, memoryBytes: process.memoryUsage.rss() }),
     });
     const config = {
@@ -275,7 +275,7 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
     const directory = process.env.KUBELAB_HEALTH_DIRECTORY ?? '';
     if (directory !== '')
       health = keepHealthFiles({ directory, name: common.name, running: readiness, log: telemetry.log });
-    running = await withLifecycleSteps(
+    component = await withLifecycleSteps(
       world,
       telemetry,
       () => definition.start(componentWorld, { ...config, dnsFaults: () => faulty.faults.dns ?? [] }, flags),
@@ -285,13 +285,13 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
     exitOnStartError(definition.component, common.name, telemetry, error, level === 'debug');
   }
   telemetry.log.info(
-    { address: `${running.address.host}:${running.address.port}`, pid: process.pid },
+    { address: `${component.address.host}:${component.address.port}`, pid: process.pid },
     'serving',
   );
-  if (common['notification-fd'] > 0) announceReady(common['notification-fd'], running);
+  if (common['notification-fd'] > 0) announceReady(common['notification-fd'], component);
   sampleUsage(world, telemetry);
-  stopOnSignals(telemetry, running, exporter);
-  void running.failed?.then((error) => logAndExit(telemetry, 'cannot continue', error));
+  stopOnSignals(telemetry, component, exporter);
+  void component.failed?.then((error) => logAndExit(telemetry, 'cannot continue', error));
   if (common['exit-with-parent']) stopWithParent();
 }
 
@@ -368,7 +368,7 @@ function startSpanExporter({ tracer, log, metrics }: Telemetry): { stop(): Promi
 
 function stopOnSignals(
   telemetry: Telemetry,
-  running: RunningComponent,
+  component: RunningComponent,
   exporter: { stop(): Promise<void> } | undefined,
 ): void {
   let stopping = false;
@@ -376,8 +376,8 @@ function stopOnSignals(
     if (stopping) return;
     stopping = true;
     telemetry.log.info({ signal }, 'stopping');
-    setTimeout(() => process.exit(1), running.stopGraceMs ?? stopGraceMs).unref();
-    await running.stop();
+    setTimeout(() => process.exit(1), component.stopGraceMs ?? stopGraceMs).unref();
+    await component.stop();
     await exporter?.stop();
     process.exit(0);
   };

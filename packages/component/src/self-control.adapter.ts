@@ -30,7 +30,7 @@ export interface SelfControlOptions {
   readonly listen: Address;
   readonly tls: TlsMaterial;
   readonly files: { readonly ca: string; readonly cert: string; readonly key: string };
-  readonly running: () => RunningComponent | undefined;
+  readonly getComponent: () => RunningComponent | undefined;
   /** Called when the component stops while its process continues. */
   readonly onStopped: () => void;
 }
@@ -105,7 +105,7 @@ async function performAction(
  * - start, resume: the process exits to be restarted.
  */
 async function stop(options: SelfControlOptions, wholeNode: boolean): Promise<void> {
-  const component = options.running();
+  const component = options.getComponent();
   const serialize = createSerialQueue();
   let isPaused = false;
   const change = async (action: unknown, withPods: boolean): Promise<void> => {
@@ -140,7 +140,7 @@ async function stop(options: SelfControlOptions, wholeNode: boolean): Promise<vo
 }
 
 async function pauseWithMachine(options: SelfControlOptions): Promise<void> {
-  const component = options.running();
+  const component = options.getComponent();
   const resume = () =>
     component
       ?.pauseMachine?.(false)
@@ -253,8 +253,8 @@ export function holdService(
 }
 
 async function stopComponent(options: SelfControlOptions, wholeNode = false): Promise<void> {
-  const { context, running, onStopped } = options;
-  const component = running();
+  const { context, getComponent, onStopped } = options;
+  const component = getComponent();
   onStopped();
   try {
     await component?.stop();
@@ -281,7 +281,7 @@ function startHelper(options: SelfControlOptions): Promise<void> {
     'key-file': files.key,
   };
   const args = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`);
-  args.push(`--program-pid=${options.running()?.program?.pid ?? 0}`);
+  args.push(`--program-pid=${options.getComponent()?.program?.pid ?? 0}`);
   const child = spawn(process.execPath, [entry, ...args], {
     stdio: ['pipe', 'pipe', 'ignore'],
     detached: true,

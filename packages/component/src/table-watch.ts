@@ -60,9 +60,9 @@ export class TableWatch {
   }
 
   async #stopMonitor(): Promise<void> {
-    const running = this.#monitor;
+    const monitor = this.#monitor;
     this.#monitor = undefined;
-    (await running)?.kill('SIGKILL');
+    (await monitor)?.kill('SIGKILL');
   }
 
   async #startMonitor(): Promise<ChildProcess | undefined> {

@@ -13,9 +13,9 @@ t.test('standard output stays open after the readiness notification', async (t) 
 });
 
 t.test('announceReady throws FlagError if the file descriptor is not open', async (t) => {
-  const running = { role: () => '', ready: () => true };
+  const component = { role: () => '', ready: () => true };
   t.throws(
-    () => announceReady(1_000_000, running),
+    () => announceReady(1_000_000, component),
     new FlagError('--notification-fd 1000000: this file descriptor is not open'),
   );
 });

@@ -106,13 +106,13 @@ export function relayTerminal(plan: Plan, listener: Variable): () => void {
     }),
   );
   // The monitor closes this pipe when the process has exited.
-  const running = pipe(plan);
+  const exitPipe = pipe(plan);
   const output = inChild(() => {
-    plan.attempt('close', running.writer);
+    plan.attempt('close', exitPipe.writer);
     // Two `struct pollfd`: the descriptor, the wanted events from bit 32 on, and the results from bit 48 on.
     const polled = plan.allocateWords(0, 0);
     plan.set({ address: polled }, plan.compute('add', master, readable));
-    plan.set({ address: polled + 8 }, plan.compute('add', running.reader, readable));
+    plan.set({ address: polled + 8 }, plan.compute('add', exitPipe.reader, readable));
     plan.loop((leave) => {
       plan.call('poll', 'ppoll', polled, 2);
       plan.when(plan.compute('divide', { address: polled }, 2 ** 48), 'zero', leave);
@@ -120,7 +120,7 @@ export function relayTerminal(plan: Plan, listener: Variable): () => void {
     });
   });
   return () => {
-    plan.attempt('close', running.writer);
+    plan.attempt('close', exitPipe.writer);
     plan.attempt('wait4', output);
   };
 }

@@ -68,9 +68,9 @@ export class PolicyIndex {
     this.#namespaces = new Map(namespaces.map((namespace) => [namespace.metadata.name, namespace]));
     this.dnsServers = dnsServers(slices);
     this.ingressServers = ingressServers(slices);
-    const running = pods.filter((pod) => hasOwnNetwork(pod) && !isFinished(pod));
-    this.pods = [...running, ...this.dnsServers.map(({ pod }) => pod)];
-    for (const pod of running) for (const address of addressesOf(pod)) this.#podsByAddress.set(address, pod);
+    const runningPods = pods.filter((pod) => hasOwnNetwork(pod) && !isFinished(pod));
+    this.pods = [...runningPods, ...this.dnsServers.map(({ pod }) => pod)];
+    for (const pod of runningPods) for (const address of addressesOf(pod)) this.#podsByAddress.set(address, pod);
   }
 
   /**

@@ -297,11 +297,11 @@ export class ImageStore {
       'pulls',
       ignoreDamaged,
     );
-    const running = records.map(async ([path, pull]) => {
+    const activePulls = records.map(async ([path, pull]) => {
       const isFresh = Math.abs(now - pull.updatedAtMs) < staleMs;
       return isFresh || (await this.#isPulling(path)) ? [pull] : [];
     });
-    return (await Promise.all(running)).flat();
+    return (await Promise.all(activePulls)).flat();
   }
 
   /**

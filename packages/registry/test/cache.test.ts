@@ -100,10 +100,10 @@ t.test('opening the cache removes the scratch folders of killed processes only',
   const args = ['--input-type=module', '--eval', script, directory];
   t.equal(spawnSync(process.execPath, args, { cwd: import.meta.dirname }).signal, 'SIGKILL');
   t.strictSame([readdirSync(`${root}/unpacked`), readdirSync(`${root}/runs`).length], [[], 1]);
-  const running = await open();
+  const liveCache = await open();
   await (await open()).close();
-  t.strictSame(readdirSync(`${root}/runs`), running.binding.scratch.split('/').slice(-1));
-  await running.close();
+  t.strictSame(readdirSync(`${root}/runs`), liveCache.binding.scratch.split('/').slice(-1));
+  await liveCache.close();
 });
 
 t.test('the cache is private, and discards unpacked layers that other users could modify', async (t) => {

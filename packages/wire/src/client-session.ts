@@ -93,7 +93,7 @@ export class ClientSession {
   }
 
   /** The number of requests and streams in progress. */
-  get running(): number {
+  get inFlightCount(): number {
     return this.#requests.size + this.#streams.size;
   }
 
@@ -135,7 +135,7 @@ export class ClientSession {
   }
 
   #quietMs(): number {
-    if (this.running > 0) return limits.quietMs;
+    if (this.inFlightCount > 0) return limits.quietMs;
     return this.#sendsDatagrams ? limits.datagramQuietMs : limits.idleQuietMs;
   }
 
@@ -173,7 +173,7 @@ export class ClientSession {
   }
 
   #retireIfIdle(): void {
-    if (this.#retiring && this.running === 0) this.close(1000, 'done');
+    if (this.#retiring && this.inFlightCount === 0) this.close(1000, 'done');
   }
 
   #onFrame(frame: Frame): void {

@@ -168,7 +168,7 @@ class Client implements WireClient {
   #refusal(signal: AbortSignal | undefined): WireError | undefined {
     if (this.#closed) return new WireError('canceled', 'the client was closed');
     if (signal?.aborted === true) return canceled();
-    const pendingCount = this.#waiting.size + (this.#session?.running ?? 0);
+    const pendingCount = this.#waiting.size + (this.#session?.inFlightCount ?? 0);
     if (pendingCount < limits.waitingMax) return undefined;
     const text = `${pendingCount} requests wait for ${this.#options.to}`;
     return new WireError('resourceExhausted', text, { retryable: true });

@@ -278,9 +278,9 @@ export class ServerSession {
     return entry?.service.reveal?.(call.method, call.request, 'method' in frame ? undefined : frame.message);
   }
 
-  #checkLimit(running: number, max: number, what: string): void {
+  #checkLimit(runningCount: number, max: number, what: string): void {
     if (this.#draining) throw shutdownError();
-    if (running < max) return;
+    if (runningCount < max) return;
     throw new WireError('resourceExhausted', `more than ${max} ${what} run on this connection`, {
       retryable: true,
     });

@@ -383,12 +383,12 @@ t.test('an abort drops a queued request, and cancels a sent request on the serve
     await t.rejects(waiting, { code: 'canceled' });
     await hosts.serve(a, [{ unary }]);
     const later = new AbortController();
-    const running = client.request('hang', message(null), { signal: later.signal });
-    running.catch(() => undefined);
+    const sentRequest = client.request('hang', message(null), { signal: later.signal });
+    sentRequest.catch(() => undefined);
     while (!client.connected) await b.world.timers.sleep(10);
     await b.world.timers.sleep(50);
     later.abort();
-    await t.rejects(running, { code: 'canceled' });
+    await t.rejects(sentRequest, { code: 'canceled' });
     await b.world.timers.sleep(50);
     t.strictSame(serverEvents, ['aborted']);
   });

@@ -138,7 +138,7 @@ export function trackStreams(
     return { ...response, body: holdSeatsUntilRead(context.world, apiMetrics.measured(state, body), until) };
   }
   if (body instanceof Uint8Array && upgrade === undefined) return response;
-  const hold = () => apiMetrics.running(state, flow.hold());
+  const hold = () => apiMetrics.trackLongRunning(state, flow.hold());
   return {
     ...response,
     ...(body instanceof Uint8Array ? {} : { body: held(body, hold) }),

@@ -141,7 +141,7 @@ t.test('without queues, one request too many is rejected', async (t) => {
 
 t.test('a flow with many requests does not delay others', async (t) => {
   const { level, refusals, ask } = levelOf('Queue', 1);
-  const running = ask('elephant');
+  const releaseRunning = ask('elephant');
   const order: string[] = [];
   const wait = (who: string) =>
     Promise.resolve(ask(who)).then((release: Release) => {
@@ -155,7 +155,7 @@ t.test('a flow with many requests does not delay others', async (t) => {
     { code: 429 },
   );
   t.strictSame(refusals, ['queue-full']);
-  if (!(running instanceof Promise)) running();
+  if (!(releaseRunning instanceof Promise)) releaseRunning();
   await Promise.all(waiting);
   t.ok(order.indexOf('mouse') <= 1, order.join());
   t.equal(level.demandedSeats, 0);
@@ -163,7 +163,7 @@ t.test('a flow with many requests does not delay others', async (t) => {
 
 t.test('a request leaves the queue when it waited too long or its client has disconnected', async (t) => {
   const { simulation, level, refusals, ask } = levelOf('Queue', 4);
-  const running = ask('a', 4);
+  const releaseRunning = ask('a', 4);
   const disconnect = new AbortController();
   const cancelled = Promise.resolve(ask('b', 1, disconnect.signal));
   const timedOut = Promise.resolve(ask('c', 9));
@@ -174,7 +174,7 @@ t.test('a request leaves the queue when it waited too long or its client has dis
   await Promise.all(rejections);
   t.strictSame(refusals, ['cancelled', 'cancelled', 'time-out']);
   t.equal(level.demandedSeats, 4);
-  if (!(running instanceof Promise)) running();
+  if (!(releaseRunning instanceof Promise)) releaseRunning();
   t.notOk(ask('c', 9) instanceof Promise, 'an idle level admits an oversized request');
 });
 

@@ -37,7 +37,7 @@ export interface ProcessControl {
    */
   setPods(name: string, state: 'frozen' | 'running'): Promise<void>;
   /** Starts a stopped process, or resumes a paused one. */
-  running(request: ProcessRequest): Promise<void>;
+  ensureRunning(request: ProcessRequest): Promise<void>;
   /** Restarts the process with an expired certificate. */
   expire(name: string): Promise<void>;
   isExpired(name: string): Promise<boolean>;
@@ -114,7 +114,7 @@ export function supervisorControl(
       state === 'frozen'
         ? control('pause', { name, wholeNode: true })
         : control('resume', { name, wholeNode: true, podsOnly: true }),
-    running: async (request) => {
+    ensureRunning: async (request) => {
       await control('resume', request);
       await control('start', request);
     },

@@ -38,7 +38,7 @@ export interface ReconcilerDependencies {
 export class Reconciler {
   readonly #dependencies: ReconcilerDependencies;
   readonly #owned: Map<string, AppliedFaults>;
-  readonly #running = new Map<string, Promise<unknown>>();
+  readonly #queues = new Map<string, Promise<unknown>>();
 
   constructor(dependencies: ReconcilerDependencies) {
     this.#dependencies = dependencies;
@@ -68,7 +68,7 @@ export class Reconciler {
 
   /** Updates the components that have no call in progress. */
   async updateIdle(): Promise<void> {
-    const idle = [...this.concerned].filter((name) => !this.#running.has(name));
+    const idle = [...this.concerned].filter((name) => !this.#queues.has(name));
     await Promise.all(idle.map((name) => this.keep(name)));
   }
 
@@ -113,11 +113,11 @@ export class Reconciler {
   }
 
   #runSerially<T>(name: string, work: () => Promise<T>): Promise<T> {
-    const result = (this.#running.get(name) ?? Promise.resolve()).then(work);
+    const result = (this.#queues.get(name) ?? Promise.resolve()).then(work);
     // The caller receives the error; the next call must run nevertheless.
-    const release = (): void => void (this.#running.get(name) === turn && this.#running.delete(name));
+    const release = (): void => void (this.#queues.get(name) === turn && this.#queues.delete(name));
     const turn = result.then(release, release);
-    this.#running.set(name, turn);
+    this.#queues.set(name, turn);
     return result;
   }
 
@@ -204,7 +204,7 @@ export class Reconciler {
       if (affectsPods && desired.pods === 'running') await processes.setPods(name, 'running');
     } else if (state !== 'running') {
       // Resuming a kubelet also resumes its pods, but not the node's kube-proxy, which may have other faults.
-      await processes.running({ name, wholeNode: false });
+      await processes.ensureRunning({ name, wholeNode: false });
     }
     this.#recordPods(name, desired.pods);
   }

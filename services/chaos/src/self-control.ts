@@ -122,7 +122,7 @@ export function selfControl(context: WireContext, tls: TlsMaterial, calls: Compo
     asleep: (request) => hold(request, 'pause'),
     setPods: (name, pods) =>
       hold({ name, wholeNode: pods === 'frozen' }, 'pause', pods === 'frozen' ? 'freezePods' : 'resumePods'),
-    running: async ({ name }) => {
+    ensureRunning: async ({ name }) => {
       const now = await state(name);
       if (now === 'down') await queryHeld(name, 'debug.process', { action: 'start' });
       if (now === 'asleep') await resume(name);

@@ -27,7 +27,7 @@ export async function healUntrackedFaults(
     try {
       const state = await processes.state(name);
       if (dependencies.hasFault(name)) return [];
-      if (state !== 'running') await processes.running({ name, wholeNode: false });
+      if (state !== 'running') await processes.ensureRunning({ name, wholeNode: false });
       const isExpired = await processes.isExpired(name);
       if (isExpired && !dependencies.hasFault(name)) {
         healed.add(name);

@@ -53,14 +53,14 @@ async function outcome(expected: string, during: VerdictState, finalState: Verdi
 async function runScenario(scenarioYaml: string, during: VerdictState, finalState: VerdictState, stepwise = false) {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('chaos-0');
-  let running = false;
+  let isVerdictRunning = false;
   const unused = () => Promise.reject(new Error('the scenario does not use the API'));
   const verdict = {
     raft: new RaftLog(),
     wroteAfter: () => true,
-    status: () => report(running ? during : 'off'),
+    status: () => report(isVerdictRunning ? during : 'off'),
     start: () => {
-      running = true;
+      isVerdictRunning = true;
       return report(during);
     },
     stop: async () => report(finalState),

@@ -54,10 +54,10 @@ t.test('a rollout respects maxSurge and maxUnavailable, and reports its progress
   await cluster.until('rolled', async () => {
     const now = await status(cluster);
     least = Math.min(least, now?.availableReplicas ?? 0);
-    const running = (await cluster.listPods()).filter(
+    const runningCount = (await cluster.listPods()).filter(
       (pod) => pod.metadata.deletionTimestamp === undefined,
     ).length;
-    most = Math.max(most, running);
+    most = Math.max(most, runningCount);
     return isDone(cluster);
   });
   t.ok(least >= 4 && most <= 6, `between ${least} available and ${most} pods`);

@@ -205,9 +205,9 @@ t.test('a failing pod is explained by its most severe reason', async (t) => {
   const refused = { type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message: 'no cpu' };
   t.equal(topFinding({ conditions: [refused] }), 'bad Unschedulable: no cpu');
   const probe = { reason: 'Unhealthy', message: 'Readiness probe failed: 500', count: 3 };
-  const running = { containerStatuses: [{ ...main, state: { running: {} } }] };
-  t.equal(topFinding(running, probe), 'bad Unhealthy: Readiness probe failed: 500 (3 times)');
-  t.match(topFinding({ ...running, conditions: [{ type: 'Ready', status: 'True' }] }, probe), /^good Ready/);
+  const runningStatus = { containerStatuses: [{ ...main, state: { running: {} } }] };
+  t.equal(topFinding(runningStatus, probe), 'bad Unhealthy: Readiness probe failed: 500 (3 times)');
+  t.match(topFinding({ ...runningStatus, conditions: [{ type: 'Ready', status: 'True' }] }, probe), /^good Ready/);
   const mount = { reason: 'FailedMount', message: 'no such Secret', count: 1 };
   t.equal(topFinding({ containerStatuses: [creating] }, mount), 'bad FailedMount: no such Secret');
 });

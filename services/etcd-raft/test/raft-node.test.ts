@@ -56,7 +56,7 @@ interface RunningMember {
 /** A Raft cluster with simulated time, disks and network. Each member's host name is also its id. */
 class Group {
   readonly simulation: Simulation;
-  readonly running = new Map<string, RunningMember>();
+  readonly runningMembers = new Map<string, RunningMember>();
   readonly #log: Logger | undefined;
 
   constructor(seed: number, log?: Logger) {
@@ -101,7 +101,7 @@ class Group {
       services: [raftService(receiver)],
     });
     const member = { node, journal };
-    this.running.set(id, member);
+    this.runningMembers.set(id, member);
     return member;
   }
 
@@ -134,33 +134,33 @@ class Group {
   }
 
   leader(): RunningMember {
-    const member = [...this.running.values()].find(({ node }) => node.status().role === 'leader');
+    const member = [...this.runningMembers.values()].find(({ node }) => node.status().role === 'leader');
     if (member === undefined) throw new Error('nobody leads');
     return member;
   }
 
   hasLeader(): boolean {
-    return [...this.running.values()].some(({ node }) => node.status().role === 'leader');
+    return [...this.runningMembers.values()].some(({ node }) => node.status().role === 'leader');
   }
 
   of(id: string): RunningMember {
-    const member = this.running.get(id);
+    const member = this.runningMembers.get(id);
     if (member === undefined) throw new Error(id);
     return member;
   }
 
   crash(id: string): void {
-    this.running.delete(id);
+    this.runningMembers.delete(id);
     this.simulation.crash(id);
   }
 
   /** Blocks all messages between `id` and the other members. */
   cutOff(id: string): void {
-    for (const peerId of this.running.keys()) {
+    for (const peerId of this.runningMembers.keys()) {
       this.simulation.network.setFaults(id, peerId, { blocked: true });
       this.simulation.network.setFaults(peerId, id, { blocked: true });
     }
-    this.running.delete(id);
+    this.runningMembers.delete(id);
   }
 }
 
@@ -316,7 +316,7 @@ t.test('after the state has shrunk, the large entries do not stay in the log', a
     const { node } = group.leader();
     const { snapshotIndex, lastIndex } = node.status();
     t.ok(snapshotIndex < lastIndex - 5, 'the log keeps some entries');
-    for (const { journal } of group.running.values()) journal.lines = [];
+    for (const { journal } of group.runningMembers.values()) journal.lines = [];
     await propose(group, 20);
     await group.until(() => node.status().snapshotIndex >= lastIndex);
   });
@@ -336,7 +336,7 @@ t.test('timeouts can be changed at any time; impossible ones are refused', async
   const group = await startGroup(7);
   const { node } = group.leader();
   t.throws(() => node.setTimeouts({ electionTimeoutMs: 100, heartbeatIntervalMs: 100 }), RangeError);
-  for (const { node: each } of group.running.values())
+  for (const { node: each } of group.runningMembers.values())
     each.setTimeouts({ electionTimeoutMs: 3_000, heartbeatIntervalMs: 300 });
   const from = group.simulation.nowMs;
   group.cutOff(node.status().id);
@@ -347,7 +347,7 @@ t.test('timeouts can be changed at any time; impossible ones are refused', async
 t.test('a leader whose process has exited is replaced without an election timeout', async (t) => {
   for (const seed of [1, 2, 3, 4, 5]) {
     const group = await startGroup(seed);
-    for (const { node } of group.running.values())
+    for (const { node } of group.runningMembers.values())
       node.setTimeouts({ electionTimeoutMs: 3_000, heartbeatIntervalMs: 300 });
     // Let the connections age: only a long-lived connection is redialled without backoff, which is how the
     // crash is detected.

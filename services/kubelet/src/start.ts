@@ -342,7 +342,7 @@ function createNodeShutdown(dependencies: {
     ...periods,
     listPods: () => pods.pods(),
     terminate: (pod, graceMs) => pods.manager.shutDown(pod, graceMs),
-    running: async (pod) =>
+    countRunningContainers: async (pod) =>
       (await runtime.ListContainers(pod.metadata.uid)).filter(({ state }) => state === 'CONTAINER_RUNNING')
         .length,
     reportNotReady: () => heartbeat.shutDown(),

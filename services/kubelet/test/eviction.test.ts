@@ -74,7 +74,7 @@ t.test('one pod is evicted per check, until enough memory is free', async (t) =>
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('node-1');
   const { log } = silentTelemetry(world, 'kubelet', 'node-1');
-  const running = [candidate('a', 10), candidate('b', 60), candidate('c', 30)];
+  const runningCandidates = [candidate('a', 10), candidate('b', 60), candidate('c', 30)];
   const evicted: string[] = [];
   const manager = new EvictionManager({
     world,
@@ -82,7 +82,7 @@ t.test('one pod is evicted per check, until enough memory is free', async (t) =>
     thresholds: parseThresholds('nodefs.available<1Mi,memory.available<100Mi'),
     available: async (signal) =>
       signal === 'memory.available' ? (evicted.length < 2 ? 0 : 200 * mebi) : undefined,
-    candidates: async () => running.filter(({ pod }) => !evicted.includes(pod.metadata.name)),
+    candidates: async () => runningCandidates.filter(({ pod }) => !evicted.includes(pod.metadata.name)),
     evict: (pod) => void evicted.push(pod.metadata.name),
   });
   manager.start();
@@ -94,16 +94,16 @@ t.test('one pod is evicted per check, until enough memory is free', async (t) =>
 });
 
 t.test('terminated and terminating pods are not candidates', async (t) => {
-  const running = candidate('a', 1);
-  const countCandidates = (pod: Pod) => candidatesOf([pod], [running.use]).length;
-  t.equal(countCandidates(running.pod), 1);
-  t.equal(countCandidates({ ...running.pod, status: { phase: 'Succeeded' } }), 0);
+  const runningCandidate = candidate('a', 1);
+  const countCandidates = (pod: Pod) => candidatesOf([pod], [runningCandidate.use]).length;
+  t.equal(countCandidates(runningCandidate.pod), 1);
+  t.equal(countCandidates({ ...runningCandidate.pod, status: { phase: 'Succeeded' } }), 0);
   t.equal(
     countCandidates({
-      ...running.pod,
-      metadata: { ...running.pod.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' },
+      ...runningCandidate.pod,
+      metadata: { ...runningCandidate.pod.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' },
     }),
     0,
   );
-  t.equal(countCandidates({ ...running.pod, metadata: { ...running.pod.metadata, uid: 'other' } }), 0);
+  t.equal(countCandidates({ ...runningCandidate.pod, metadata: { ...runningCandidate.pod.metadata, uid: 'other' } }), 0);
 });

@@ -96,8 +96,8 @@ t.test('memory limits count the private memory of a container', async (t) => {
   api.putPod(
     shellPod('forked', allocateScript(16).replace('echo', `${workers}; echo`), never, memory('100Mi')),
   );
-  const running = (name: string) => () => main(api.pod(name))?.state?.running;
-  for (const name of ['modest', 'free', 'forked']) await eventually(`${name} runs`, running(name));
+  const runningStateGetter = (name: string) => () => main(api.pod(name))?.state?.running;
+  for (const name of ['modest', 'free', 'forked']) await eventually(`${name} runs`, runningStateGetter(name));
   const forkedStats = async () =>
     (await kubelet.runtime.ListContainerStats()).find((stats) => stats.podSandboxId === 'uid-forked');
   // Wait until the summed RSS, which counts shared pages once per worker, is well above the 100Mi limit.
@@ -111,7 +111,7 @@ t.test('memory limits count the private memory of a container', async (t) => {
   t.match(terminated, { reason: 'OOMKilled', exitCode: 137 });
   t.equal(api.pod('greedy')?.status?.phase, 'Failed');
   await kubelet.runtime.enforceMemoryLimits();
-  for (const name of ['modest', 'free', 'forked']) t.ok(running(name)(), `${name} keeps running`);
+  for (const name of ['modest', 'free', 'forked']) t.ok(runningStateGetter(name)(), `${name} keeps running`);
 
   const [modestContainer] = await kubelet.runtime.ListContainers('uid-modest');
   const amounts = { cpuPeriod: 100_000, cpuQuota: 0, cpuShares: 2 };
@@ -128,7 +128,7 @@ t.test('memory limits count the private memory of a container', async (t) => {
     memoryLimitInBytes: 40 * mebi,
   });
   await kubelet.runtime.enforceMemoryLimits();
-  t.ok(running('free')());
+  t.ok(runningStateGetter('free')());
   const command = await kubelet.runtime.Exec(unlimited?.id ?? '', ['sh', '-c', allocateScript(32)], {
     tty: false,
   });

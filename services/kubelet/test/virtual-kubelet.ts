@@ -114,7 +114,7 @@ export function virtualKubelet(
     shutdownGracePeriodCriticalPodsMs: 10_000,
     listPods: () => pods.list(),
     terminate: (pod, graceMs) => manager.shutDown(pod, graceMs),
-    running: async (pod) =>
+    countRunningContainers: async (pod) =>
       (await runtime.ListContainers(pod.metadata.uid)).filter(({ state }) => state === 'CONTAINER_RUNNING')
         .length,
     reportNotReady: async () => void runtime.calls.push(`${simulation.nowMs} not ready`),

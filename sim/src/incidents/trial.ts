@@ -55,7 +55,7 @@ export class Trial {
     }
     await scene.pass(8);
     const machines = [...scene.cluster.machines.values()];
-    caller.isRunning = (uid) => machines.some((machine) => machine.running().some((pod) => pod.uid === uid));
+    caller.isRunning = (uid) => machines.some((machine) => machine.runningSandboxes().some((pod) => pod.uid === uid));
     caller.services = ['web', ...patchedServices];
     return trial;
   }
@@ -136,7 +136,7 @@ export class Trial {
     if (action === 'change') return patchedServices;
     if (role === 'leader' || role === 'follower')
       return store.members().filter((name) => (name === store.leader()) === (role === 'leader'));
-    const podsOn = (name: string) => machines.get(name)?.running().length ?? 0;
+    const podsOn = (name: string) => machines.get(name)?.runningSandboxes().length ?? 0;
     if (role === 'node') return ['node-1', 'node-2'].sort((a, b) => podsOn(b) - podsOn(a));
     return [this.scene.active(role), `${role}-0`, `${role}-1`].filter((name) => name !== '');
   }

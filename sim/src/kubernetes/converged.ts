@@ -114,16 +114,16 @@ function checkJobs(history: History): string[] {
 function checkPods(history: History, machines: ReadonlyMap<string, Machine>): string[] {
   const allPods = history.list<Pod>('Pod');
   const unready = allPods.filter((pod) => isActive(pod) && !isReady(pod));
-  const running = [...machines].flatMap(([name, machine]) =>
-    machine.running().map(({ uid }) => `${uid} on ${name}`),
+  const runningContainers = [...machines].flatMap(([name, machine]) =>
+    machine.runningSandboxes().map(({ uid }) => `${uid} on ${name}`),
   );
   const expectedContainers = allPods
     .filter((pod) => !isTerminal(pod))
     .map(({ metadata, spec }) => `${metadata.uid} on ${spec?.nodeName}`);
-  const differ = [...running].sort().join() !== [...expectedContainers].sort().join();
+  const differ = [...runningContainers].sort().join() !== [...expectedContainers].sort().join();
   return [
     ...unready.map(({ metadata }) => `pod ${metadata.name} is not ready`),
-    ...(differ ? [`${running.length} containers run, which are not those of the ${expectedContainers.length} pods`] : []),
+    ...(differ ? [`${runningContainers.length} containers run, which are not those of the ${expectedContainers.length} pods`] : []),
   ];
 }
 

@@ -31,7 +31,7 @@ interface Host {
   readonly component: string;
   readonly start: StartComponent;
   startCount: number;
-  running: RunningComponent | undefined;
+  runningComponent: RunningComponent | undefined;
 }
 
 export interface ClusterOptions extends ObservationOptions {
@@ -113,7 +113,7 @@ export class SimulatedCluster {
       this.store.crash(name);
       return;
     }
-    host.running = undefined;
+    host.runningComponent = undefined;
     this.#simulation.crash(name);
     if (wholeNode) this.machines.get(name)?.powerOff();
     this.record();
@@ -133,7 +133,7 @@ export class SimulatedCluster {
       host.start(world, dependencies),
     ).then(
       (running) => {
-        if (host.startCount === startCount && this.#simulation.isUp(name)) host.running = running;
+        if (host.startCount === startCount && this.#simulation.isUp(name)) host.runningComponent = running;
       },
       (error: unknown) => {
         const reason = error instanceof Error ? (error.stack ?? error.message) : String(error);
@@ -146,24 +146,24 @@ export class SimulatedCluster {
   record(): void {
     const { recorder } = this.#options;
     if (recorder === undefined) return;
-    for (const [name, { running }] of this.#hosts) {
+    for (const [name, { runningComponent }] of this.#hosts) {
       const up = this.#simulation.isUp(name);
-      recorder.status(name, { up, role: running?.role() ?? '', ready: running?.ready() === true });
+      recorder.status(name, { up, role: runningComponent?.role() ?? '', ready: runningComponent?.ready() === true });
     }
   }
 
   /** Whether all components serve and are ready. */
   ready(): boolean {
-    return [...this.#hosts.values()].every(({ running }) => running?.ready() === true);
+    return [...this.#hosts.values()].every(({ runningComponent }) => runningComponent?.ready() === true);
   }
 
   describeUnready(): string {
-    const unready = [...this.#hosts].filter(([, { running }]) => running?.ready() !== true);
+    const unready = [...this.#hosts].filter(([, { runningComponent }]) => runningComponent?.ready() !== true);
     return unready.map(([name]) => name).join(', ');
   }
 
   role(name: string): string {
-    return this.#hosts.get(name)?.running?.role() ?? '';
+    return this.#hosts.get(name)?.runningComponent?.role() ?? '';
   }
 
   /** Creates a cluster-admin API client on a simulated host outside the cluster. */
@@ -174,7 +174,7 @@ export class SimulatedCluster {
   }
 
   #add(name: string, component: string, start: StartComponent): void {
-    this.#hosts.set(name, { component, start, startCount: 0, running: undefined });
+    this.#hosts.set(name, { component, start, startCount: 0, runningComponent: undefined });
   }
 
   #client(world: World, tls: TlsMaterial, addresses: readonly Address[]): Client {

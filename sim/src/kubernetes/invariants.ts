@@ -235,7 +235,7 @@ export class ClusterInvariants {
 export function checkIdentities(machines: ReadonlyMap<string, Machine>): Violation | undefined {
   const holders = new Map<string, string>();
   for (const [name, machine] of machines)
-    for (const pod of machine.running()) {
+    for (const pod of machine.runningSandboxes()) {
       const key = `${pod.namespace}/${pod.name}`;
       const other = holders.get(key);
       if (other !== undefined) return new Violation('identity', `${key} runs on ${other} and on ${name}`);

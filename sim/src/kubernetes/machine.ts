@@ -55,7 +55,7 @@ export class Machine extends HollowRuntime {
 
   /** Kills and removes all running containers. */
   powerOff(): void {
-    for (const { id } of this.running()) void this.RemovePodSandbox(id);
+    for (const { id } of this.runningSandboxes()) void this.RemovePodSandbox(id);
   }
 
   override async RunPodSandbox(config: PodSandboxConfig): Promise<PodSandbox> {

@@ -12,6 +12,6 @@ export {
   withNumbers,
   withoutKinds,
   withPhase,
-  withRunningStore,
+  withoutEtcdBootstrap,
   withSettings,
 } from './topology.js';

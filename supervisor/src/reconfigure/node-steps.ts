@@ -111,8 +111,8 @@ export function drain(dependencies: StepDependencies): Step {
       dependencies.isForced()
         ? void (await client.for(podKind).delete(pod.metadata).catch(ignoreNotFound))
         : evict(client, pod);
-    const running = pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
-    const refusal = (await Promise.all(running.map(removePod))).find((text) => text !== undefined);
+    const podsToRemove = pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+    const refusal = (await Promise.all(podsToRemove.map(removePod))).find((text) => text !== undefined);
     if (refusal !== undefined)
       return `${refusal} 'kubelab remove ${name} --force' does not wait, and deletes its local volumes`;
     // Waits until pods have terminated, not until they are gone, which finalizers can delay. Does not wait if

@@ -98,7 +98,7 @@ export function resizedNumbers(cluster: TopologyOptions, kind: string, count: nu
  * Sets `joins` on all members, so that no member bootstraps a new etcd cluster. The cluster ID is derived
  * from the list of members, so it would differ once the list changes.
  */
-export function withRunningStore<T extends TopologyOptions>(cluster: T): T {
+export function withoutEtcdBootstrap<T extends TopologyOptions>(cluster: T): T {
   return namesIn(cluster, 'etcd-raft').reduce(
     (nextCluster, name) => withSettings(nextCluster, name, { ...nextCluster.own?.[name], joins: true }),
     cluster,
@@ -122,7 +122,7 @@ export function beginChange(cluster: ClusterOptions, change: Change): StartedCha
     throw new UsageError(
       `members are added one at a time, and ${changingMember} is still ${cluster.own?.[changingMember]?.phase}; 'kubelab status' shows what it is waiting for`,
     );
-  return { ...started, cluster: withRunningStore(started.cluster) };
+  return { ...started, cluster: withoutEtcdBootstrap(started.cluster) };
 }
 
 function kindOf(cluster: TopologyOptions, name: string): ComponentKind {

@@ -29,7 +29,7 @@ export interface ProcessEnvironment {
 interface ProcessRun {
   readonly pid: number;
   readonly startedAtMs: number;
-  running?: RunningComponent;
+  component?: RunningComponent;
 }
 
 /**
@@ -59,7 +59,7 @@ export class SimulatedProcess {
 
   get #responding(): RunningComponent | undefined {
     const isReachable = this.state === 'running' && !this.#environment.expired.has(this.definition.name);
-    return isReachable ? this.#currentRun?.running : undefined;
+    return isReachable ? this.#currentRun?.component : undefined;
   }
 
   status(): ComponentStatus {
@@ -96,7 +96,7 @@ export class SimulatedProcess {
 
   async stop(): Promise<void> {
     this.resume();
-    const stopped = this.#currentRun?.running?.stop().then(
+    const stopped = this.#currentRun?.component?.stop().then(
       () => 'with exit code 0',
       (error: unknown) => this.#recordFailure(error),
     );
@@ -122,15 +122,15 @@ export class SimulatedProcess {
     const { name, kind, start } = this.definition;
     const { world, config } = processDependencies(this.#environment.boot(name), {
       component: kind,
-      running: () => run.running,
+      running: () => run.component,
       processInfo: () => ({ pid: run.pid, memoryBytes: 0 }),
     });
     const { telemetry } = config;
     this.telemetry = telemetry;
     try {
-      run.running = await withLifecycleSteps(world, telemetry, () => start(world, config));
+      run.component = await withLifecycleSteps(world, telemetry, () => start(world, config));
       sampleUsage(world, telemetry);
-      if (run.running.failed !== undefined) throw await run.running.failed;
+      if (run.component.failed !== undefined) throw await run.component.failed;
     } catch (error) {
       const exitReason = this.#recordFailure(error);
       telemetry.log.error({ error }, 'cannot go on');

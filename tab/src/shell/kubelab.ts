@@ -20,19 +20,19 @@ export async function kubelab(session: Session, task: Task, args: readonly strin
   onAbort(stopped.signal, end);
   const handlers: (() => Promise<void>)[] = [];
   const host = tabHost(session.context, world, { ...task, signal: stopped.signal });
-  const running = kubelabInTab(
+  const execution = kubelabInTab(
     { ...host, namespace: session.settings.namespace, onInterrupt: (handler) => handlers.push(handler) },
     args,
   );
   const removeAbortListener = onAbort(task.signal, () => {
     if (handlers.length === 0) return stopped.abort();
-    const cleaned = Promise.allSettled([running, ...handlers.map((handler) => handler())]);
+    const cleaned = Promise.allSettled([execution, ...handlers.map((handler) => handler())]);
     session.cleanups.push(
       Promise.race([cleaned, base.timers.sleep(cleanupMsMax)]).then(() => stopped.abort()),
     );
   });
   try {
-    return await running;
+    return await execution;
   } finally {
     removeAbortListener();
     stopped.abort();

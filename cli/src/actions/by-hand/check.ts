@@ -31,7 +31,7 @@ export async function check(host: CommandHost, directory: string): Promise<numbe
 }
 
 function rowOf({ name, pid, answer, isStatic }: ComponentFacts): string[] {
-  const running = answer === undefined ? 'silent' : answer.ready ? 'ready' : 'not ready';
-  const state = pid === undefined ? 'down' : running;
+  const runningState = answer === undefined ? 'silent' : answer.ready ? 'ready' : 'not ready';
+  const state = pid === undefined ? 'down' : runningState;
   return [name, state, answer?.role ?? '-', String(pid ?? '-'), isStatic ? firstNode : 'nobody'];
 }

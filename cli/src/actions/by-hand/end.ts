@@ -17,17 +17,17 @@ export async function killOrStop(
 ): Promise<void> {
   const cluster = await requireByHand(host, directory);
   for (const name of componentNames) requireInstance(cluster, name);
-  const running = (await componentProcesses(directory)).filter(({ name }) => componentNames.includes(name));
-  const inPod = running.find(({ isInPod }) => isInPod);
+  const runningProcesses = (await componentProcesses(directory)).filter(({ name }) => componentNames.includes(name));
+  const inPod = runningProcesses.find(({ isInPod }) => isInPod);
   if (action === 'stop' && inPod !== undefined)
     throw new UsageError(
       `${inPod.name} is a static pod, so its kubelet would restart it; to stop it, remove ${shortPath(host.root, manifestPath(cluster, inPod.name))}`,
     );
   await Promise.all(
-    running.map((target) => terminateProcess(host.world, target, action === 'kill' ? 0 : stopGraceMs)),
+    runningProcesses.map((target) => terminateProcess(host.world, target, action === 'kill' ? 0 : stopGraceMs)),
   );
   for (const name of new Set(componentNames)) {
-    const target = running.find((candidate) => candidate.name === name);
+    const target = runningProcesses.find((candidate) => candidate.name === name);
     const restartNote = target?.isInPod ? `restarting it is up to ${firstNode}` : 'nothing restarts it';
     const message = `${name} (pid ${target?.pid}) was ${action === 'kill' ? 'killed' : 'stopped'}; ${restartNote}`;
     host.terminal.print(target === undefined ? `${name} is not running` : message);

@@ -3,7 +3,7 @@ import {
   connectMembers,
   type StoreMembers,
   withPhase,
-  withRunningStore,
+  withoutEtcdBootstrap,
 } from '@kubelab/supervisor/reconfigure';
 import { UsageError } from '@kubelab/terminal';
 import type { Instance } from '@kubelab/topology';
@@ -37,7 +37,7 @@ export async function addLearner(host: CommandHost, directory: string, name: str
     );
   if (isAdded(originalCluster, name) && learner === undefined) throw new UsageError(`${name} is already a member`);
   const withJoiningMember = (cluster: ClusterOptions) =>
-    withRunningStore(withPhase(withInstance(cluster, member), name, 'joining'));
+    withoutEtcdBootstrap(withPhase(withInstance(cluster, member), name, 'joining'));
   const added = components(withJoiningMember(originalCluster)).filter((spec) => spec.name === name);
   await changeMembers(host, originalCluster, async (members) => {
     // A member that is not in cluster.json yet is listed by its URL instead of its name.

@@ -37,11 +37,11 @@ export async function listImages(
       .replace(/:[^:/]*$/, '');
     return [repository, tag, manifest.digest.slice(7, 19), megabytes(sizeBytes), source];
   });
-  const running = pulls.map((pull) => [familiarName(pull.name), '', '', progressOf(pull), 'in progress']);
+  const pullRows = pulls.map((pull) => [familiarName(pull.name), '', '', progressOf(pull), 'in progress']);
   const [headerLine = '', ...lines] = columns([
     ['REPOSITORY', 'TAG', 'DIGEST', 'SIZE', 'FROM'],
     ...rows,
-    ...running,
+    ...pullRows,
   ]);
   host.terminal.print(styled(host.terminal, 'bold', headerLine));
   for (const line of lines) host.terminal.print(line);

@@ -70,20 +70,20 @@ export async function up(
     if (lifetime.prepared) terminal.progress(`${unavailablePrefix}${feature}`);
     else unavailable.push(feature);
   };
-  const running =
+  const runningCluster =
     placementOf(host, cluster) !== 'machine'
       ? await startInside(host, cluster, tls, onUnavailable)
       : await startInThisProcess(host, started, tls);
   host.onInterrupt(async () => {
     terminal.progress('stopping ...');
-    await running.shutdown();
+    await runningCluster.shutdown();
   });
-  const done = running.done.finally(async () => {
+  const done = runningCluster.done.finally(async () => {
     await unmergeKubeconfig(host, cluster.dataDirectory);
     await world.disk.remove(paths.supervisorPid);
     await release();
   });
-  stopOnProcessExit(world, lifetime, running);
+  stopOnProcessExit(world, lifetime, runningCluster);
   try {
     const exited = done.then(() => {
       throw new UsageError('the cluster was stopped during startup');
@@ -91,15 +91,15 @@ export async function up(
     const faults = () => storedFaults(world, cluster.dataDirectory);
     await Promise.race([
       exited,
-      untilReady(world, terminal, (ready) => running.progress(ready), startedMs, faults),
+      untilReady(world, terminal, (ready) => runningCluster.progress(ready), startedMs, faults),
     ]);
   } catch (error) {
-    await running.shutdown();
+    await runningCluster.shutdown();
     throw error;
   }
   const tookMs = world.clock.monotonicMs() - startedMs;
   await printUpWelcome(host, { cluster, tls }, { ...lifetime, unavailable, tookMs, detached: false });
-  return { ...running, done };
+  return { ...runningCluster, done };
 }
 
 /** Starts the components as children of this process. */

@@ -91,10 +91,10 @@ export function quorumProblem({ components }: Facts): string | undefined {
     ({ kind, isAdded, isLearner }) => kind === 'etcd-raft' && isAdded && !isLearner,
   );
   const needed = Math.floor(voters.length / 2) + 1;
-  const running = voters.filter(isRunning).length;
+  const runningCount = voters.filter(isRunning).length;
   const down = voters.find((voter) => !isRunning(voter));
-  if (down === undefined || running >= needed) return undefined;
-  return `etcd has no quorum: it needs ${needed} of ${voters.length} members and has ${running}, so nothing can be written: '${restartCommand(down)}'`;
+  if (down === undefined || runningCount >= needed) return undefined;
+  return `etcd has no quorum: it needs ${needed} of ${voters.length} members and has ${runningCount}, so nothing can be written: '${restartCommand(down)}'`;
 }
 
 const restartCommand = ({ name, isStatic }: ComponentFacts) => startCommand(isStatic ? firstNode : name);

@@ -18,8 +18,8 @@ export async function stopComponents(
   directory: string,
   isChosen: (name: string) => boolean = () => true,
 ): Promise<boolean> {
-  const running = await componentProcesses(directory);
-  const chosen = running.filter(({ name, isInPod }) => !isInPod && isChosen(name));
+  const runningProcesses = await componentProcesses(directory);
+  const chosen = runningProcesses.filter(({ name, isInPod }) => !isInPod && isChosen(name));
   const stageOf = ({ name }: ComponentProcess) => stopStageOf(instanceNamed(name)?.description.kind ?? '');
   for (const stage of [...new Set(chosen.map(stageOf))].sort((a, b) => a - b))
     await Promise.all(
@@ -27,7 +27,7 @@ export async function stopComponents(
         .filter((target) => stageOf(target) === stage)
         .map((target) => terminateProcess(world, target, stopGraceMs)),
     );
-  return running.length > 0;
+  return runningProcesses.length > 0;
 }
 
 export async function terminateProcess(

@@ -24,7 +24,7 @@ export class WriteProbe {
   readonly #store: Store;
   readonly #world: Pick<World, 'clock' | 'timers'>;
   #isStopping = false;
-  #running: Promise<void> | undefined;
+  #writeLoop: Promise<void> | undefined;
   #writeCount = 0;
   #failed = 0;
   #repeated = 0;
@@ -42,13 +42,13 @@ export class WriteProbe {
    */
   async start(): Promise<boolean> {
     if (!(await this.#write(0, firstAttemptMs))) return false;
-    this.#running = this.#run();
+    this.#writeLoop = this.#run();
     return true;
   }
 
   async stop(): Promise<ProbedWrites> {
     this.#isStopping = true;
-    await this.#running;
+    await this.#writeLoop;
     return {
       count: this.#writeCount,
       failed: this.#failed,

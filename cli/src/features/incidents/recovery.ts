@@ -76,12 +76,12 @@ export function recoveryFromStatus(
     const source = components.some(({ kind }) => kind === 'history')
       ? "history-0 could not report the exact times; 'kubelab status' shows its state"
       : 'these times come from polling the components';
-    const running = components.filter(isNew);
+    const otherProcesses = components.filter(isNew);
     const after = `at most ${seconds(elapsedMs())}`;
-    const successor = running.find(({ kind, role }) => kind === victim.kind && role === victim.role);
+    const successor = otherProcesses.find(({ kind, role }) => kind === victim.kind && role === victim.role);
     const verb = victim.role === 'leader' ? 'leads' : 'is active';
     if (successor !== undefined) succession ??= `${successor.name} ${verb} after ${after}`;
-    if (running.some(({ name, ready }) => name === victim.name && ready))
+    if (otherProcesses.some(({ name, ready }) => name === victim.name && ready))
       back ??= restartText(victim.name, after);
     return { succession, back, source };
   };

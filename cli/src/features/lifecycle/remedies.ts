@@ -45,7 +45,7 @@ function dataLossRemedy(name: string, components: readonly ComponentStatus[]): s
   const isQuorum = (count: number): boolean => count > voters.length / 2;
   if (!isQuorum(voters.length - lost.length))
     return `the data of ${lost.join(', ')} is lost, so etcd cannot regain its quorum; run 'kubelab restore FILE' with a backup`;
-  const running = voters.filter(({ role }) => role !== '' && role !== lostRole);
-  const condition = isQuorum(running.length) ? '' : 'once the other members are back, ';
+  const runningVoters = voters.filter(({ role }) => role !== '' && role !== lostRole);
+  const condition = isQuorum(runningVoters.length) ? '' : 'once the other members are back, ';
   return `${name} has lost its data; ${condition}run 'kubelab replace ${name}'`;
 }

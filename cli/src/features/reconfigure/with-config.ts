@@ -8,7 +8,7 @@ import {
   withNumbers,
   withoutKinds,
   withPhase,
-  withRunningStore,
+  withoutEtcdBootstrap,
   withSettings,
 } from '@kubelab/supervisor/reconfigure';
 import { descriptionOf, type InstanceSettings, nameOf } from '@kubelab/topology';
@@ -57,5 +57,5 @@ function withInstances<T extends TopologyOptions>(
       phase,
     );
   }
-  return kind === 'etcd-raft' && hasRun && numbers.length !== existingNumbers.length ? withRunningStore(updatedCluster) : updatedCluster;
+  return kind === 'etcd-raft' && hasRun && numbers.length !== existingNumbers.length ? withoutEtcdBootstrap(updatedCluster) : updatedCluster;
 }

@@ -116,15 +116,15 @@ class SpawnedTree implements ProcessTree {
 
   async #terminate(graceMs: number): Promise<void> {
     const killAtMs = performance.now() + graceMs;
-    let running = this.#runningPids([]);
-    if (graceMs > 0) sendSignal(running, 'SIGTERM');
+    let runningPids = this.#runningPids([]);
+    if (graceMs > 0) sendSignal(runningPids, 'SIGTERM');
     for (
       let kills = 0;
-      running.length > 0 && kills < killWaitMsMax / pollMs;
-      running = this.#runningPids(running)
+      runningPids.length > 0 && kills < killWaitMsMax / pollMs;
+      runningPids = this.#runningPids(runningPids)
     ) {
       if (performance.now() >= killAtMs) {
-        sendSignal(running, 'SIGKILL');
+        sendSignal(runningPids, 'SIGKILL');
         kills += 1;
       }
       await sleep(pollMs);

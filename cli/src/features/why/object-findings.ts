@@ -99,10 +99,10 @@ async function disruptionsOf(
   // Among controllers, only a StatefulSet waits for a terminating pod. Other controllers have already created
   // a replacement.
   const includesTerminating = target.kind === 'Pod' || target.kind === 'StatefulSet';
-  const running = pods.filter(
+  const runningPods = pods.filter(
     (pod) => !isFinished(pod) && (includesTerminating || !pod.metadata.deletionTimestamp),
   );
-  const causes = (await Promise.all(running.map((pod) => podDisruption(evidence, pod, false)))).flatMap(
+  const causes = (await Promise.all(runningPods.map((pod) => podDisruption(evidence, pod, false)))).flatMap(
     (finding) => finding ?? [],
   );
   const cause = worst(causes);
@@ -112,7 +112,7 @@ async function disruptionsOf(
       ? cause
       : because(
           target,
-          `has ${causes.length} of ${counted(running.length, 'pod')} affected by a failure`,
+          `has ${causes.length} of ${counted(runningPods.length, 'pod')} affected by a failure`,
           cause,
         ),
   ];

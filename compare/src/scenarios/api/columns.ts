@@ -5,7 +5,7 @@ import type { Scenario } from '../../contract.js';
 import { script } from './script.js';
 
 const longAgo = "'2001-01-01T00:00:00Z'";
-const running = 'ready: true, started: true, restartCount: 1, state: {running: {}}';
+const runningStatus = 'ready: true, started: true, restartCount: 1, state: {running: {}}';
 const completed = 'state: {terminated: {exitCode: 0, reason: Completed}}';
 const crashing = `restartCount: 2, state: {waiting: {reason: CrashLoopBackOff}},
             lastState: {terminated: {exitCode: 1, finishedAt: ${longAgo}}}`;
@@ -24,18 +24,18 @@ export const columnScenarios: readonly Scenario[] = [
         MERGE v1/pods/a/status?dryRun=All table {status: {phase: Failed, reason: Evicted}}
         MERGE v1/pods/a/status?dryRun=All table {status: {phase: Succeeded, podIPs: [{ip: 10.0.0.1}],
           conditions: [{type: a, status: 'True'}]}}
-        MERGE v1/pods/a/status?dryRun=All table {status: {initContainerStatuses: [{name: s, ${running}},
+        MERGE v1/pods/a/status?dryRun=All table {status: {initContainerStatuses: [{name: s, ${runningStatus}},
           {name: i, ${crashing}}]}}
-        MERGE v1/pods/a/status?dryRun=All table {status: {initContainerStatuses: [{name: s, ${running}},
+        MERGE v1/pods/a/status?dryRun=All table {status: {initContainerStatuses: [{name: s, ${runningStatus}},
           {name: i, state: {terminated: {signal: 9, exitCode: 1}}}]}}
-        MERGE v1/pods/a/status?dryRun=All table {status: {initContainerStatuses: [{name: s, ${running}},
-          {name: i, restartCount: 7, ${completed}}], containerStatuses: [{name: a, ${running}}, {name: b,
+        MERGE v1/pods/a/status?dryRun=All table {status: {initContainerStatuses: [{name: s, ${runningStatus}},
+          {name: i, restartCount: 7, ${completed}}], containerStatuses: [{name: a, ${runningStatus}}, {name: b,
           ${crashing}}]}}
         MERGE v1/pods/a/status?dryRun=All table {status: {conditions: [{type: Initialized, status:
           'True'}], initContainerStatuses: [{name: s, ${crashing}}], containerStatuses: [{name: a,
-          ${running}}]}}
+          ${runningStatus}}]}}
         MERGE v1/pods/a/status?dryRun=All table {status: {containerStatuses: [{name: a, ${completed}},
-          {name: b, ${running}}]}}
+          {name: b, ${runningStatus}}]}}
         MERGE v1/pods/a/status?dryRun=All table {status: {containerStatuses: [{name: a, ${completed}},
           {name: b, state: {terminated: {exitCode: 2, reason: Error}}}]}}
         DELETE v1/pods/a quiet

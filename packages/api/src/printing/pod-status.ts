@@ -95,13 +95,13 @@ function initText(pod: Pod): string | undefined {
 
 function containersText(pod: Pod, base: string): string {
   let text = base;
-  let running = false;
+  let hasRunningContainer = false;
   for (const { state, ready } of [...(pod.status?.containerStatuses ?? [])].reverse()) {
     if ((state?.waiting?.reason ?? '') !== '') text = state?.waiting?.reason ?? text;
     else if (state?.terminated !== undefined) text = terminationText(state.terminated);
-    else if (ready && state?.running !== undefined) running = true;
+    else if (ready && state?.running !== undefined) hasRunningContainer = true;
   }
-  if (text !== 'Completed' || !running) return text;
+  if (text !== 'Completed' || !hasRunningContainer) return text;
   return hasCondition(pod, 'Ready') ? 'Running' : 'NotReady';
 }
 

@@ -165,11 +165,11 @@ export function containerResources(spec: PodSpec, which: 'requests' | 'limits'):
     } else peak = maxResources(peak, addResources(sidecars, resourcesOf(container)));
   }
   // A pod that is not validated yet may lack `containers`.
-  const running = (spec.containers ?? []).reduce(
+  const runningTotal = (spec.containers ?? []).reduce(
     (sum, container) => addResources(sum, resourcesOf(container)),
     sidecars,
   );
-  return maxResources(running, peak);
+  return maxResources(runningTotal, peak);
 }
 
 function maxResources(a: Resources, b: Resources): Resources {

@@ -14,7 +14,7 @@ export interface Behaviour {
   readonly echoes?: boolean;
 }
 
-interface Running {
+interface RunningProcess {
   readonly reference: ProcessReference;
   readonly exit: (exitCode: number | null, signal: string | null) => void;
 }
@@ -23,7 +23,7 @@ interface Running {
 export class SimulatedProcesses {
   readonly #kernel: Kernel;
   readonly #behaviours = new Map<string, Behaviour>();
-  readonly #running = new Map<number, Running>();
+  readonly #processesByPid = new Map<number, RunningProcess>();
   #nextPid = 100;
 
   constructor(kernel: Kernel) {
@@ -38,7 +38,7 @@ export class SimulatedProcesses {
    * Forgets all processes after a host crash. No exit status is reported, because their parents crashed too.
    */
   crash(): void {
-    this.#running.clear();
+    this.#processesByPid.clear();
   }
 
   view(): Processes {
@@ -64,9 +64,9 @@ export class SimulatedProcesses {
         await this.#kernel.delay(1);
         return this.#interactive(this.#behaviour(options.command));
       },
-      reference: async (pid) => this.#running.get(pid)?.reference,
+      reference: async (pid) => this.#processesByPid.get(pid)?.reference,
       isAlive: async (reference) =>
-        this.#running.get(reference.pid)?.reference.startToken === reference.startToken,
+        this.#processesByPid.get(reference.pid)?.reference.startToken === reference.startToken,
       signal: async (reference, signal) => this.#signal(reference, signal),
     };
   }
@@ -86,9 +86,9 @@ export class SimulatedProcesses {
     });
     const reference = { pid, startToken: `${pid}@${this.#kernel.nowMs}` };
     const exit = (code: number | null, signal: string | null) => {
-      if (this.#running.delete(pid)) onExit({ exitCode: code, signal });
+      if (this.#processesByPid.delete(pid)) onExit({ exitCode: code, signal });
     };
-    this.#running.set(pid, { reference, exit });
+    this.#processesByPid.set(pid, { reference, exit });
     if (runMs !== undefined) this.#kernel.schedule(runMs, () => exit(exitCode, null));
     return { pid, exited, kill: (signal) => void this.#signal(reference, signal) };
   }
@@ -109,7 +109,7 @@ export class SimulatedProcesses {
         if (echoes) output.push(data);
       },
       endInput: () => {
-        if (echoes) this.#running.get(child.pid)?.exit(exitCode, null);
+        if (echoes) this.#processesByPid.get(child.pid)?.exit(exitCode, null);
       },
       resize: async () => {},
       release: () => output.end(),
@@ -117,9 +117,9 @@ export class SimulatedProcesses {
   }
 
   #signal(reference: ProcessReference, signal: Signal): boolean {
-    const running = this.#running.get(reference.pid);
-    if (running === undefined || running.reference.startToken !== reference.startToken) return false;
-    if (['SIGTERM', 'SIGKILL', 'SIGINT', 'SIGHUP'].includes(signal)) running.exit(null, signal);
+    const runningProcess = this.#processesByPid.get(reference.pid);
+    if (runningProcess === undefined || runningProcess.reference.startToken !== reference.startToken) return false;
+    if (['SIGTERM', 'SIGKILL', 'SIGINT', 'SIGHUP'].includes(signal)) runningProcess.exit(null, signal);
     return true;
   }
 }

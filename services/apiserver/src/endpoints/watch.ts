@@ -114,16 +114,16 @@ function startStream(
   dependencies: WatchDependencies,
   call: ApiCall,
   options: ListOptions,
-  running: ActiveWatch,
+  activeWatch: ActiveWatch,
 ): Pick<ApiReply, 'body' | 'offerChunks'> {
-  const { cache, from, initial, selects, encode } = running;
+  const { cache, from, initial, selects, encode } = activeWatch;
   const { allowWatchBookmarks: bookmarks, sendInitialEvents } = options;
   const { world, storage } = dependencies;
   const queue = new EventQueue();
   const latestRevision = () => Math.max(from, cache.revision);
   const expired = () => encode.error(statusErrors.expired(`too old resource version: ${latestRevision()}`));
   const gate = dependencies.openGate({
-    send: createSender(dependencies, call, running, queue),
+    send: createSender(dependencies, call, activeWatch, queue),
     finish: (last) => queue.finish(last),
     expire: () => queue.finish(expired()),
   });
@@ -166,7 +166,7 @@ function startStream(
     sendInitialEvents === true && bookmarks
       ? encode.bookmark(from, { [initialEventsEnd]: 'true' })
       : undefined;
-  const state = initialEvents(initial, running, storage.beginWork());
+  const state = initialEvents(initial, activeWatch, storage.beginWork());
   return {
     body: chunks(state, initialEventsBookmark, queue, stopWatch),
     offerChunks: (take) => {

@@ -63,7 +63,7 @@ export class FlowControl {
   #flows: readonly Flow[] = [];
   #classifier = new Classifier<Flow>([]);
   /** Requests that have seats. */
-  readonly running = { readOnly: 0, mutating: 0 };
+  readonly runningRequests = { readOnly: 0, mutating: 0 };
   #streams = 0;
   #stops: (() => void)[] = [];
   #timer: Timer | undefined;
@@ -131,7 +131,7 @@ export class FlowControl {
 
   #trackExecution(flow: Flow, info: RequestInfo, seats: number, release: Release): Release {
     const kind = readingVerbs.has(info.verb) ? 'readOnly' : 'mutating';
-    this.running[kind] += 1;
+    this.runningRequests[kind] += 1;
     flow.counts.executing += 1;
     flow.counts.seats += seats;
     flow.counts.dispatched += 1;
@@ -139,7 +139,7 @@ export class FlowControl {
     return () => {
       if (!isHeld) return;
       isHeld = false;
-      this.running[kind] -= 1;
+      this.runningRequests[kind] -= 1;
       flow.counts.executing -= 1;
       flow.counts.seats -= seats;
       release();

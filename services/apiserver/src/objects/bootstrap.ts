@@ -151,12 +151,12 @@ export class Bootstrap {
   }
 
   #every(periodMs: number, work: () => Promise<void>): void {
-    let running = false;
+    let isRunning = false;
     const tick = () => {
-      if (running || !this.#done) return;
-      running = true;
+      if (isRunning || !this.#done) return;
+      isRunning = true;
       void this.#runLoggingErrors('upkeep', work).finally(() => {
-        running = false;
+        isRunning = false;
       });
     };
     this.#timers.push(this.#dependencies.world.timers.setInterval(tick, periodMs));

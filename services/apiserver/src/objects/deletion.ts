@@ -19,8 +19,8 @@ export function isAlreadyTerminating(
   { metadata }: KubeObject,
   { gracePeriodSeconds }: DeleteOptions,
 ): boolean {
-  const { deletionGracePeriodSeconds: running = 0 } = metadata;
-  return running > 0 && (gracePeriodSeconds ?? running) >= running;
+  const { deletionGracePeriodSeconds: currentGrace = 0 } = metadata;
+  return currentGrace > 0 && (gracePeriodSeconds ?? currentGrace) >= currentGrace;
 }
 
 /** Returns the object after a request to delete it, and whether it stays in the store. */

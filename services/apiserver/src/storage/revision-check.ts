@@ -5,7 +5,7 @@
  */
 export class RevisionCheck {
   readonly #fetchRevision: () => Promise<number>;
-  #running: Promise<number> | undefined;
+  #activeFetch: Promise<number> | undefined;
   #queuedFetch: Promise<number> | undefined;
 
   constructor(fetchRevision: () => Promise<number>) {
@@ -13,24 +13,24 @@ export class RevisionCheck {
   }
 
   current(): Promise<number> {
-    if (this.#running === undefined) return this.#startFetch();
-    this.#queuedFetch ??= this.#fetchAfter(this.#running);
+    if (this.#activeFetch === undefined) return this.#startFetch();
+    this.#queuedFetch ??= this.#fetchAfter(this.#activeFetch);
     return this.#queuedFetch;
   }
 
-  async #fetchAfter(running: Promise<number>): Promise<number> {
-    await running.catch(() => undefined); // The callers of the earlier request handle its error.
+  async #fetchAfter(activeFetch: Promise<number>): Promise<number> {
+    await activeFetch.catch(() => undefined); // The callers of the earlier request handle its error.
     this.#queuedFetch = undefined;
     return this.#startFetch();
   }
 
   #startFetch(): Promise<number> {
     const pending = this.#fetchRevision();
-    this.#running = pending;
-    const clearRunning = () => {
-      if (this.#running === pending) this.#running = undefined;
+    this.#activeFetch = pending;
+    const clearActiveFetch = () => {
+      if (this.#activeFetch === pending) this.#activeFetch = undefined;
     };
-    pending.then(clearRunning, clearRunning);
+    pending.then(clearActiveFetch, clearActiveFetch);
     return pending;
   }
 }

@@ -251,7 +251,7 @@ t.test('SpdyClient opens streams and reads each response until the server closes
     reset: () => {},
   });
   const client = new SpdyClient(side(toClient, toServer));
-  const running = Promise.all([connection.run(), client.run()]);
+  const bothFinished = Promise.all([connection.run(), client.run()]);
   const streams = [];
   for (const type of ['stdin', 'error']) streams.push(await client.open(new Map([['streamtype', type]])));
   const responses = streams.map(async (stream) => {
@@ -263,6 +263,6 @@ t.test('SpdyClient opens streams and reads each response until the server closes
   });
   t.strictSame(await Promise.all(responses), ['stdin: hello', 'error: hello']);
   client.close();
-  await running;
+  await bothFinished;
   await t.rejects(client.open(new Map()), /the connection has ended/);
 });

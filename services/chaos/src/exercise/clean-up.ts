@@ -29,7 +29,7 @@ export async function cleanUp(
   savedNodes: readonly NodeSettings[],
 ): Promise<void> {
   const stopped = exercise.steps.flatMap((step) => processesStoppedBy(step, calls.componentNames));
-  await Promise.all(stopped.map((request) => processes.running(request)));
+  await Promise.all(stopped.map((request) => processes.ensureRunning(request)));
   await healFaults(engine, faultReason);
   const client = withShortDeadline(cluster.client);
   for (const node of savedNodes) await withRetry(world, () => restoreNode(client, node));

@@ -80,10 +80,10 @@ export async function checkPodCopies(
     nodes.map((node) => callKubelet(dependencies, node, 'debug.pod.runs', { namespace, name })),
   );
   const failure = responses.find((response) => response.failure !== undefined)?.failure;
-  const running = nodes.filter((_, index) => responses[index]?.runs);
+  const nodesRunningPod = nodes.filter((_, index) => responses[index]?.runs);
   return {
-    holds: failure === undefined && running.length === count,
-    saw: failure ?? `${name} runs on ${running.join(' and ') || 'no node'}`,
+    holds: failure === undefined && nodesRunningPod.length === count,
+    saw: failure ?? `${name} runs on ${nodesRunningPod.join(' and ') || 'no node'}`,
   };
 }
 

@@ -80,7 +80,7 @@ export class LiveVerdict {
   readonly #apiservers: Addresses;
   readonly #poller: RaftPoller;
   #measured: Measurements = emptyMeasurements();
-  #running: RunningCheckers | undefined;
+  #checkers: RunningCheckers | undefined;
   #lastReport: VerdictReport = offReport;
   #polling: Timer | undefined;
   readonly #active = new Set<string>();
@@ -106,12 +106,12 @@ export class LiveVerdict {
 
   /** Returns whether a write that started after the monotonic time `ms` has been acknowledged. */
   wroteAfter(ms: number): boolean {
-    this.#running?.store.observe();
+    this.#checkers?.store.observe();
     return this.#measured.operations.wroteAfter(ms);
   }
 
   start(clients: number = clientsDefault): VerdictReport {
-    if (this.#running !== undefined) return this.status();
+    if (this.#checkers !== undefined) return this.status();
     const { context, tls, components } = this.#dependencies;
     const { world, telemetry } = context;
     this.#measured = { ...emptyMeasurements(), raft: this.#measured.raft };
@@ -152,23 +152,23 @@ export class LiveVerdict {
     // The requests and the watches use the same namespace, which services.start() creates.
     const starting = Promise.all([store.start(), services.start().then(() => watch.start())]);
     const sinceMs = Math.round(world.clock.nowMs());
-    this.#running = { store, watch, controllers, services, transport, sinceMs, starting };
+    this.#checkers = { store, watch, controllers, services, transport, sinceMs, starting };
     this.#poll();
     return this.status();
   }
 
   /** Stops the verdict and returns the final report, with its resulting state. */
   async stop(): Promise<VerdictReport> {
-    const running = this.#running;
-    if (running === undefined) return this.#lastReport;
-    const { store, watch, controllers, services, transport, starting } = running;
+    const checkers = this.#checkers;
+    if (checkers === undefined) return this.#lastReport;
+    const { store, watch, controllers, services, transport, starting } = checkers;
     const reportBeforeStop = this.status();
-    this.#running = undefined;
+    this.#checkers = undefined;
     const servicesStopped = services.stop();
     await Promise.all([store.stop(), watch.stop(), servicesStopped, starting]);
     // Keep the controllers' earlier state: the deletion of the verdict's own objects would show them as not
     // converged.
-    const report = { ...this.#reportOf(running), controllers: reportBeforeStop.controllers };
+    const report = { ...this.#reportOf(checkers), controllers: reportBeforeStop.controllers };
     controllers.stop();
     await transport.close();
     const state = isViolated(report) ? 'violated' : reportBeforeStop.state;
@@ -177,7 +177,7 @@ export class LiveVerdict {
   }
 
   status(): VerdictReport {
-    return this.#running === undefined ? this.#lastReport : this.#reportOf(this.#running);
+    return this.#checkers === undefined ? this.#lastReport : this.#reportOf(this.#checkers);
   }
 
   /** Reports the current state and every change, at most twice a second, until the signal aborts. */
@@ -226,9 +226,9 @@ export class LiveVerdict {
     const monotonic = (epochMs: number) => clock.monotonicMs() - (clock.nowMs() - epochMs);
     const fromMs = monotonic(record.injectedAtMs);
     const healedMs = monotonic(record.healedAtMs ?? clock.nowMs());
-    const running = this.#running;
+    const checkers = this.#checkers;
     const measured = this.#measured;
-    const getDesiredPods = () => running?.controllers.desiredPodCounts() ?? new Map<string, number>();
+    const getDesiredPods = () => checkers?.controllers.desiredPodCounts() ?? new Map<string, number>();
     const until = async (holds: () => boolean) => {
       while (!holds() && clock.monotonicMs() < healedMs + recoveryMaxMs && !this.#closed)
         await timers.sleep(pollIntervalMs);
@@ -239,14 +239,14 @@ export class LiveVerdict {
     const toMs = await until(() => hasSettled() && this.#hasRecovered(fromMs, healedMs, getDesiredPods()));
     const span = { fromMs, toMs, healedMs, desiredReplicas: getDesiredPods() };
     // A stopped verdict does not check any more operations.
-    if (running !== undefined)
-      await until(() => running !== this.#running || running.store.judgedToMs >= toMs);
-    running?.store.observe();
+    if (checkers !== undefined)
+      await until(() => checkers !== this.#checkers || checkers.store.judgedToMs >= toMs);
+    checkers?.store.observe();
     const { context, tls, components } = this.#dependencies;
     const address = currentOf(components)['history-0'];
     const incident =
       address && !this.#closed ? await incidentOfFault(context, { address, tls }, record.id) : undefined;
-    return failoverReport(record, measured, { ...span, judgedToMs: running?.store.judgedToMs }, incident);
+    return failoverReport(record, measured, { ...span, judgedToMs: checkers?.store.judgedToMs }, incident);
   }
 
   async close(): Promise<void> {
@@ -259,7 +259,7 @@ export class LiveVerdict {
   #hasRecovered(fromMs: number, healedMs: number, desiredPods: ReadonlyMap<string, number>): boolean {
     const { raft, watches, readiness } = this.#measured;
     if (raft.leader === undefined) return false;
-    if (this.#running === undefined) return true;
+    if (this.#checkers === undefined) return true;
     const arePodsRecovered = readiness
       .losses(fromMs, desiredPods)
       .every(({ wholeAtMs }) => wholeAtMs < Number.POSITIVE_INFINITY);
@@ -331,7 +331,7 @@ export class LiveVerdict {
     if (this.#polling !== undefined || this.#closed) return;
     const { clock, timers } = this.#dependencies.context.world;
     const isNearFault = this.#active.size > 0 || clock.monotonicMs() - this.#faultChangedMs < fastPollingMs;
-    if (!isNearFault && this.#running === undefined && this.#reporting === 0) return;
+    if (!isNearFault && this.#checkers === undefined && this.#reporting === 0) return;
     const sample = async () => {
       try {
         await this.#sample();

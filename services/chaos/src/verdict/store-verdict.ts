@@ -227,10 +227,10 @@ export class StoreVerdict {
   #startClient(name: string, only?: Address): { end(): void } {
     const store = this.#dependencies.connect(only);
     let isFinished = false;
-    const running = this.#runClient(name, store, () => isFinished || this.#stopping.signal.aborted)
+    const clientTask = this.#runClient(name, store, () => isFinished || this.#stopping.signal.aborted)
       .then(() => store.close())
-      .finally(() => this.#clients.delete(running));
-    this.#clients.add(running);
+      .finally(() => this.#clients.delete(clientTask));
+    this.#clients.add(clientTask);
     return {
       end: () => {
         isFinished = true;

@@ -54,7 +54,7 @@ export class WatchVerdict {
   readonly #dependencies: WatchVerdictDependencies;
   readonly #ledger = new WatchLedger();
   readonly #stopping = new AbortController();
-  readonly #running = new Set<Promise<unknown>>();
+  readonly #tasks = new Set<Promise<unknown>>();
   #apiserverWatches: PerEntry<Address, { stop(): void; end(): void }> | undefined;
   /** Monotonic time of the last event, by watch. */
   readonly #lastEventMs = new Map<string, number>();
@@ -68,8 +68,8 @@ export class WatchVerdict {
     const { signal } = this.#stopping;
     if (signal.aborted) return;
     const client = new Client(transport);
-    this.#running.add(this.#write());
-    this.#running.add(this.#watch({ name: 'watch of all apiservers', client, signal, isMeasured: true }));
+    this.#tasks.add(this.#write());
+    this.#tasks.add(this.#watch({ name: 'watch of all apiservers', client, signal, isMeasured: true }));
     this.#apiserverWatches = new PerEntry(apiservers, (name, address) => this.#watchThrough(name, address));
   }
 
@@ -81,10 +81,10 @@ export class WatchVerdict {
       { ...common, name: `watch of ${apiserver}` },
       { ...common, name: `reconnecting watch of ${apiserver}`, leaves: true },
     ];
-    const running = Promise.all(watches.map((spec) => this.#watch(spec)))
+    const watchTask = Promise.all(watches.map((spec) => this.#watch(spec)))
       .then(() => transport.close())
-      .finally(() => this.#running.delete(running));
-    this.#running.add(running);
+      .finally(() => this.#tasks.delete(watchTask));
+    this.#tasks.add(watchTask);
     return {
       stop: () => controller.abort(),
       end: () => {
@@ -98,7 +98,7 @@ export class WatchVerdict {
     this.#stopping.abort();
     this.#apiserverWatches?.stop();
     for (const watches of this.#apiserverWatches?.values() ?? []) watches.stop();
-    await Promise.all(this.#running);
+    await Promise.all(this.#tasks);
     this.#ledger.finish();
   }
 

@@ -27,7 +27,7 @@ export class MessageFeed {
   readonly #clients: ComponentClients;
   readonly #since = new Map<string, number>();
   readonly #streams = new Set<AbortController>();
-  #running: AbortController | undefined;
+  #runController: AbortController | undefined;
   #wantsContents = false;
   #listener: (record: ListedMessage) => void = () => {};
 
@@ -38,10 +38,10 @@ export class MessageFeed {
   }
 
   start(listener: (record: ListedMessage) => void): void {
-    if (this.#running !== undefined) return;
+    if (this.#runController !== undefined) return;
     this.#listener = listener;
-    this.#running = new AbortController();
-    const { signal } = this.#running;
+    this.#runController = new AbortController();
+    const { signal } = this.#runController;
     for (const name of this.#clients.names) void this.#follow(name, signal);
     const stopFollowing = this.#clients.onConnection((name, change) => {
       if (change === 'added') void this.#follow(name, signal);
@@ -76,9 +76,9 @@ export class MessageFeed {
 
   stop(): void {
     this.capture(false);
-    this.#running?.abort();
+    this.#runController?.abort();
     for (const stream of this.#streams) stream.abort();
-    this.#running = undefined;
+    this.#runController = undefined;
     this.#listener = () => {};
   }
 

@@ -22,7 +22,7 @@ export class Sweeper {
   #targetRevision = 0;
   /** The revision up to which versions have been freed. */
   #freedRevision = 0;
-  #running: Promise<void> | undefined;
+  #activeSweep: Promise<void> | undefined;
 
   constructor(dependencies: SweeperDependencies) {
     this.#dependencies = dependencies;
@@ -31,10 +31,10 @@ export class Sweeper {
   /** Starts to free the versions that a compaction at `revision` removed. A running sweep finishes first. */
   freeThrough(revision: number): void {
     this.#targetRevision = revision;
-    if (this.#running !== undefined || revision <= this.#freedRevision || this.#dependencies.isPaused())
+    if (this.#activeSweep !== undefined || revision <= this.#freedRevision || this.#dependencies.isPaused())
       return;
-    this.#running = this.#sweep().finally(() => {
-      this.#running = undefined;
+    this.#activeSweep = this.#sweep().finally(() => {
+      this.#activeSweep = undefined;
       this.freeThrough(this.#targetRevision);
     });
   }
@@ -46,7 +46,7 @@ export class Sweeper {
   }
 
   async idle(): Promise<void> {
-    while (this.#running !== undefined) await this.#running;
+    while (this.#activeSweep !== undefined) await this.#activeSweep;
   }
 
   async #sweep(): Promise<void> {

@@ -74,7 +74,7 @@ export function openSoloServer(
   if (bootstrap !== undefined) node.begin(bootstrap.configuration, bootstrap.context);
   follow(node);
   const links = new PeerLinks({ world, telemetry, links: createLinks() }, noTls);
-  const running = createEtcdServer({
+  const etcd = createEtcdServer({
     world,
     telemetry,
     node,
@@ -92,7 +92,7 @@ export function openSoloServer(
     autoCompaction: { mode: 'off' },
   });
   const close = async () => {
-    running.close();
+    etcd.close();
     await node.stop();
     await links.close();
     await state.store.close('etcdserver: server stopped');
@@ -101,7 +101,7 @@ export function openSoloServer(
     snapshot: () => Buffer.concat([...state.snapshot()]),
     restore: (snapshot) => node.restore(snapshot),
   };
-  return { server: running.server, snapshots, close };
+  return { server: etcd.server, snapshots, close };
 }
 
 /** A RaftNode without a log: proposals are committed and applied immediately. */

@@ -140,7 +140,7 @@ export async function startMember(
     throw error;
   });
   follow(node);
-  const running = createEtcdServer({
+  const etcd = createEtcdServer({
     world,
     telemetry,
     node,
@@ -152,7 +152,7 @@ export async function startMember(
     clusterId: record.clusterId,
     ...serverOptions(config),
   });
-  config.observeServer?.(running.server, {
+  config.observeServer?.(etcd.server, {
     get appliedIndex() {
       return state.appliedIndex;
     },
@@ -162,7 +162,7 @@ export async function startMember(
   const debugRaft = raftDebugService({ node, raft, clock, nameOf: memberNameResolver(record, state, peers) });
   /** Additional services for the member's listener. */
   const extraServices = [debugRaft, ...services];
-  return serve({ context, config, record, state, node, receiver, running, peers, leader, extraServices, failed });
+  return serve({ context, config, record, state, node, receiver, etcd, peers, leader, extraServices, failed });
 }
 
 interface StartedMember {
@@ -172,7 +172,7 @@ interface StartedMember {
   readonly state: StoreState;
   readonly node: RaftNode;
   readonly receiver: RaftReceiver;
-  readonly running: RunningEtcdServer;
+  readonly etcd: RunningEtcdServer;
   readonly peers: PeerLinks;
   readonly leader: () => MemberId | undefined;
   readonly extraServices: readonly WireService[];
@@ -181,7 +181,7 @@ interface StartedMember {
 
 /** Starts to serve requests. If that fails, the whole member stops. */
 async function serve(member: StartedMember): Promise<RunningComponent> {
-  const { context, config, record, state, node, running, peers } = member;
+  const { context, config, record, state, node, etcd, peers } = member;
   const leaderElsewhere = () => {
     const leader = member.leader();
     return leader === undefined || leader === record.id ? undefined : peers.nameOf(leader);
@@ -193,7 +193,7 @@ async function serve(member: StartedMember): Promise<RunningComponent> {
     return { clusterId: record.clusterId, members: state.members.list };
   };
   const stopMember = async () => {
-    running.close();
+    etcd.close();
     await node.stop();
     await peers.close();
     await state.store.close('etcdserver: server stopped');
@@ -203,17 +203,17 @@ async function serve(member: StartedMember): Promise<RunningComponent> {
       address: config.listen,
       tls: config.tls,
       services: [
-        storeService({ server: running.server, leaderElsewhere }),
-        memberService(running),
-        peerService(running.asLeader, cluster),
+        storeService({ server: etcd.server, leaderElsewhere }),
+        memberService(etcd),
+        peerService(etcd.asLeader, cluster),
         raftService(member.receiver),
         config.debug,
-        snapshotService(running.server),
+        snapshotService(etcd.server),
         bootstrapService(() => ({ clusterId: record.clusterId, started: startedMemberIds(state) })),
         ...member.extraServices,
       ],
     });
-    const gateway = await serveClients(context, config, running).catch(async (error: unknown) => {
+    const gateway = await serveClients(context, config, etcd).catch(async (error: unknown) => {
       await server.close(0);
       throw error;
     });

@@ -37,10 +37,10 @@ type Derive = (
 
 /** Uses Node's thread pool, so hashing does not block the event loop. */
 export function createPasswordHasher(): PasswordHasher {
-  let running = 0;
+  let activeCount = 0;
   const waiting: (() => void)[] = [];
   return hasherOf(cost, async (password, salt, { N, r, p }, signal) => {
-    if (running < concurrencyMax) running += 1;
+    if (activeCount < concurrencyMax) activeCount += 1;
     else if (waiting.length >= waitingMax) throw storeError('tooManyRequests');
     else await new Promise<void>((resolve) => waiting.push(resolve));
     try {
@@ -52,7 +52,7 @@ export function createPasswordHasher(): PasswordHasher {
       });
     } finally {
       const wakeNext = waiting.shift();
-      if (wakeNext === undefined) running -= 1;
+      if (wakeNext === undefined) activeCount -= 1;
       else wakeNext();
     }
   });

@@ -80,7 +80,7 @@ export class EtcdCluster {
     });
     let member: RunningMember | undefined;
     let role = '';
-    const running = await startGuardedMember(world, {
+    const component = await startGuardedMember(world, {
       name,
       telemetry,
       links,
@@ -104,13 +104,13 @@ export class EtcdCluster {
           state,
           role,
           links,
-          stop: async () => running.stop(),
-          failed: () => running.failed,
+          stop: async () => component.stop(),
+          failed: () => component.failed,
         };
         this.members.set(name, member);
       },
     });
-    if (member === undefined) throw new Error(`${name} stands by as ${running.role()}`);
+    if (member === undefined) throw new Error(`${name} stands by as ${component.role()}`);
     return member;
   }
 

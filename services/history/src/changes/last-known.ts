@@ -43,7 +43,7 @@ export function recordLastKnown(context: RecorderContext, api: ApiTransport, cha
     await aborted(source.over);
     stop();
   });
-  const running = Promise.all([following, snapshots.run()]);
+  const backgroundTasks = Promise.all([following, snapshots.run()]);
   return {
     lanes: {},
     methods: {
@@ -67,7 +67,7 @@ export function recordLastKnown(context: RecorderContext, api: ApiTransport, cha
       },
     },
     close: async () => {
-      await running;
+      await backgroundTasks;
     },
   };
 }

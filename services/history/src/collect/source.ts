@@ -27,15 +27,15 @@ export function dialSources(
   return {
     list: () => sources.values(),
     each: async (work) => {
-      const running = new Set<Promise<void>>();
+      const activeTasks = new Set<Promise<void>>();
       const startTask = (source: Source) => {
-        const done = work(source).finally(() => running.delete(done));
-        running.add(done);
+        const done = work(source).finally(() => activeTasks.delete(done));
+        activeTasks.add(done);
       };
       sourceListeners.add(startTask);
       for (const source of sources.values()) startTask(source);
       await aborted(stopping);
-      await Promise.all(running);
+      await Promise.all(activeTasks);
     },
   };
 }

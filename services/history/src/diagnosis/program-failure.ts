@@ -115,9 +115,9 @@ export function hasOldValue({ metadata, spec, status }: Pod, change: ObjectChang
   return (
     !metadata.deletionTimestamp &&
     (spec?.containers ?? []).filter(readsAtStart).some(({ name }) => {
-      const running = status?.containerStatuses?.find((candidate) => candidate.name === name)?.state?.running;
+      const runningState = status?.containerStatuses?.find((candidate) => candidate.name === name)?.state?.running;
       // startedAt is rounded down to seconds.
-      return timeOf(running?.startedAt) + 1_000 <= change.timeMs;
+      return timeOf(runningState?.startedAt) + 1_000 <= change.timeMs;
     })
   );
 }

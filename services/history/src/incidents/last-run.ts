@@ -28,16 +28,16 @@ export async function takeOverRun({ world, folder, telemetry, compose }: Recorde
   stop(): Promise<void>;
 }> {
   const { disk, timers } = world;
-  const [running, stopped] = [`${folder.path}/running`, `${folder.path}/stopped`];
-  const isOrderly = !(await disk.exists(running));
-  const path = isOrderly ? stopped : running;
+  const [runningPath, stopped] = [`${folder.path}/running`, `${folder.path}/stopped`];
+  const isOrderly = !(await disk.exists(runningPath));
+  const path = isOrderly ? stopped : runningPath;
   const markerText = (await disk.exists(path)) ? Buffer.from(await disk.readFile(path)).toString() : '';
   const [time, container] = markerText.split(' ');
   const now = () => String(Math.round(telemetry.tracer.nowMs()));
   let file: DiskFile | undefined;
   await folder.attempt(async () => {
-    await disk.writeFileAtomic(running, `${now()} ${compose?.container ?? ''}`);
-    file = await disk.open(running);
+    await disk.writeFileAtomic(runningPath, `${now()} ${compose?.container ?? ''}`);
+    file = await disk.open(runningPath);
   });
   let writing: Promise<unknown> | undefined;
   const writeHeartbeat = () => {
@@ -60,7 +60,7 @@ export async function takeOverRun({ world, folder, telemetry, compose }: Recorde
       timer.cancel();
       await writing;
       await file?.close();
-      await folder.attempt(() => disk.remove(running));
+      await folder.attempt(() => disk.remove(runningPath));
       await folder.attempt(() => disk.writeFileAtomic(stopped, `${now()} ${compose?.container ?? ''}`));
     },
   };

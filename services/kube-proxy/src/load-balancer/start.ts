@@ -72,14 +72,14 @@ export async function startLoadBalancer(world: World, config: LoadBalancerConfig
   });
   const stopping = new AbortController();
   const base = { world, log, tracer, client, events };
-  const running = runControllers([listeners, noticeController(published)], base, stopping.signal);
+  const controllersDone = runControllers([listeners, noticeController(published)], base, stopping.signal);
   return {
     address: server.address,
     role: () => 'serving',
     ready: () => isReady,
     stop: async () => {
       stopping.abort();
-      await running;
+      await controllersDone;
       for (const part of [proxy, mirror, checks, events]) part.stop();
       failures.flush();
       await server.close();

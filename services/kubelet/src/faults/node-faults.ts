@@ -110,8 +110,8 @@ export class NodeFaults implements FaultableNode {
   }
 
   async crash(podUids: readonly string[]): Promise<void> {
-    const running = await this.#runningContainers(podUids);
-    await Promise.all(running.map(({ id }) => this.#options.runtime.StopContainer(id, 0)));
+    const containers = await this.#runningContainers(podUids);
+    await Promise.all(containers.map(({ id }) => this.#options.runtime.StopContainer(id, 0)));
   }
 
   async #set(faults: readonly NodeFault[]): Promise<void> {

@@ -7,17 +7,17 @@ import type { ApiTransport } from '@kubelab/client';
  */
 export function boundedTransport(transport: ApiTransport, requestsMax: number): ApiTransport {
   const waiting: (() => void)[] = [];
-  let running = 0;
+  let activeRequests = 0;
   return {
     request: async (request) => {
-      if (running >= requestsMax) await new Promise<void>((resolve) => waiting.push(resolve));
-      else running += 1;
+      if (activeRequests >= requestsMax) await new Promise<void>((resolve) => waiting.push(resolve));
+      else activeRequests += 1;
       try {
         return await transport.request(request);
       } finally {
         // Hand the slot to the next waiting request, or free it.
         const nextWaiter = waiting.shift();
-        if (nextWaiter === undefined) running -= 1;
+        if (nextWaiter === undefined) activeRequests -= 1;
         else nextWaiter();
       }
     },

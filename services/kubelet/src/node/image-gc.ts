@@ -28,7 +28,7 @@ export interface ImageCollectorDependencies {
 export class ImageCollector {
   readonly #dependencies: ImageCollectorDependencies;
   #timer: Timer | undefined;
-  #running = false;
+  #isCollecting = false;
 
   constructor(dependencies: ImageCollectorDependencies) {
     this.#dependencies = dependencies;
@@ -38,12 +38,12 @@ export class ImageCollector {
     const { world, log, runtime } = this.#dependencies;
     if (runtime.CollectImages === undefined) return;
     this.#timer = world.timers.setInterval(() => {
-      if (this.#running) return;
-      this.#running = true;
+      if (this.#isCollecting) return;
+      this.#isCollecting = true;
       this.collect()
         .catch((error: unknown) => log.error({ error }, 'unused images could not be removed; will retry'))
         .finally(() => {
-          this.#running = false;
+          this.#isCollecting = false;
         });
     }, periodMs);
   }

@@ -20,7 +20,7 @@ export interface NodeShutdownDependencies extends ShutdownPeriods {
   /** Terminates the pod within this grace period. */
   readonly terminate: (pod: Pod, graceMs: number) => void;
   /** Returns the number of running containers of the pod. */
-  readonly running: (pod: Pod) => Promise<number>;
+  readonly countRunningContainers: (pod: Pod) => Promise<number>;
   /** Reports that the node is not ready. Failures are ignored. */
   readonly reportNotReady: () => Promise<void>;
 }
@@ -63,14 +63,14 @@ export class NodeShutdown {
   }
 
   async #terminateGroup(isInGroup: (pod: Pod) => boolean, periodMs: number): Promise<void> {
-    const { world, listPods, terminate, running } = this.#dependencies;
+    const { world, listPods, terminate, countRunningContainers } = this.#dependencies;
     const deadlineMs = world.clock.monotonicMs() + periodMs;
     for (const pod of listPods()) if (isInGroup(pod) && !isTerminal(pod)) terminate(pod, periodMs);
     while (world.clock.monotonicMs() < deadlineMs) {
       const stillRunning = await Promise.all(
         listPods()
           .filter(isInGroup)
-          .map(async (pod) => !isTerminal(pod) || (await running(pod)) > 0),
+          .map(async (pod) => !isTerminal(pod) || (await countRunningContainers(pod)) > 0),
       );
       if (!stillRunning.includes(true)) return;
       await world.timers.sleep(Math.min(checkEveryMs, Math.max(1, deadlineMs - world.clock.monotonicMs())));

@@ -392,10 +392,10 @@ export class PodManager {
     const { runtime, client } = this.#options;
     const { namespace, name, uid } = pod.metadata;
     if (sandbox !== undefined) {
-      const running = (await runtime.ListContainers(sandbox.id)).filter(
+      const runningContainers = (await runtime.ListContainers(sandbox.id)).filter(
         (run) => run.state === 'CONTAINER_RUNNING',
       );
-      for (const run of running)
+      for (const run of runningContainers)
         if (memory.ending !== true) this.#event(pod, 'Normal', 'Killing', `Stopping container ${run.name}`);
       memory.ending = true;
       await this.#stopper.stopAll(pod, sandbox);

@@ -5,20 +5,20 @@ import type { ChildProcess } from '@kubelab/world';
  * polling is needed. Containers that were started before a kubelet restart are not tracked.
  */
 export class ContainerEvents {
-  readonly #running = new Set<string>();
+  readonly #runningIds = new Set<string>();
   #onExit: (containerId: string) => void = () => {};
 
   started(containerId: string, shim: ChildProcess): void {
-    this.#running.add(containerId);
+    this.#runningIds.add(containerId);
     void shim.exited.then(() => {
-      this.#running.delete(containerId);
+      this.#runningIds.delete(containerId);
       this.#onExit(containerId);
     });
   }
 
   /** Whether the container is known to be running. False may also mean that it is untracked. */
   isKnownRunning(containerId: string): boolean {
-    return this.#running.has(containerId);
+    return this.#runningIds.has(containerId);
   }
 
   listen(onExit: (containerId: string) => void): void {

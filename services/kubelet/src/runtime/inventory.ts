@@ -91,7 +91,7 @@ export class Inventory<Sandbox extends StoredSandbox> {
   }
 
   async #hasProcesses({ id, pause }: Sandbox): Promise<boolean> {
-    const shims = this.running().map(([, file]) => (file.podSandboxId === id ? file.process : undefined));
+    const shims = this.runningContainers().map(([, file]) => (file.podSandboxId === id ? file.process : undefined));
     for (const process of [pause, ...shims])
       if (process !== undefined && (await this.#options.world.processes.isAlive(process))) return true;
     return false;
@@ -204,7 +204,7 @@ export class Inventory<Sandbox extends StoredSandbox> {
   }
 
   /** Returns the containers that have started and are not known to have exited. */
-  running(): [id: string, file: ContainerFile][] {
+  runningContainers(): [id: string, file: ContainerFile][] {
     return [...this.#containers].filter(([, file]) => file.startedAtMs > 0 && file.exitCode === undefined);
   }
 

@@ -27,7 +27,7 @@ export async function killOverMemoryLimit<Sandbox extends PodSandbox>(
   { leaders, kill }: ProcessControl,
 ): Promise<void> {
   const limitOf = ({ config }: ContainerFile) => config.linux?.resources.memoryLimitInBytes ?? 0;
-  const limited = inventory.running().filter(([, file]) => limitOf(file) > 0);
+  const limited = inventory.runningContainers().filter(([, file]) => limitOf(file) > 0);
   const table = limited.length === 0 ? undefined : await processTable();
   if (table === undefined) return;
   const enforce = async (group: readonly MemoryUsage[], limitBytes: number) => {

@@ -44,10 +44,10 @@ export class Cadvisor {
     const { world, runtime, machine, dataDirectory, nodeInterface } = this.#dependencies;
     this.#hardware ??= await readHardware(dataDirectory);
     const pods = new Map((await runtime.ListPodSandbox()).map((sandbox) => [sandbox.id, sandbox]));
-    const running = (await runtime.ListContainers()).filter(({ state }) => state === 'CONTAINER_RUNNING');
+    const runningContainers = (await runtime.ListContainers()).filter(({ state }) => state === 'CONTAINER_RUNNING');
     // Do the slow part first, so that the counters are fresh when Prometheus receives them.
-    await this.#measureFolders(running);
-    const statuses = new Map(running.map((status) => [status.id, status]));
+    await this.#measureFolders(runningContainers);
+    const statuses = new Map(runningContainers.map((status) => [status.id, status]));
     const stats = await runtime.ListContainerStats({ withDetails: true });
     const containers = stats.flatMap(({ details, ...use }): CadvisorContainer[] => {
       const [pod, status] = [pods.get(use.podSandboxId), statuses.get(use.id)];
@@ -75,11 +75,11 @@ export class Cadvisor {
     });
   }
 
-  async #measureFolders(running: readonly ContainerStatus[]): Promise<void> {
+  async #measureFolders(runningContainers: readonly ContainerStatus[]): Promise<void> {
     const atMs = this.#dependencies.world.clock.monotonicMs();
     const previousSizes = this.#folderSizes;
     this.#folderSizes = new Map();
-    for (const { id, logPath } of running.filter(({ logPath }) => logPath !== '')) {
+    for (const { id, logPath } of runningContainers.filter(({ logPath }) => logPath !== '')) {
       const cachedSize = previousSizes.get(id);
       const isFresh = cachedSize !== undefined && atMs - cachedSize.atMs < diskUsageIntervalMs;
       this.#folderSizes.set(id, isFresh ? cachedSize : { atMs, bytes: await diskUse(posix.dirname(logPath)) });

@@ -88,12 +88,12 @@ export function resourceMetrics(snapshot: StatsSnapshot): string {
 
 /** Returns the response of `/metrics` about the kubelet itself. */
 export function kubeletMetrics({ nodeName, kubelet, pods }: StatsSnapshot): string {
-  const running = pods.filter(({ containers }) => containers.length > 0).length;
+  const runningPodCount = pods.filter(({ containers }) => containers.length > 0).length;
   const containers = pods.reduce((sum, pod) => sum + pod.containers.length, 0);
   const single = (value: number, labels = {}) => [{ labels, value }];
   return [
     ...family('kubelet_node_name', 'gauge', "The node's name.", single(1, { node: nodeName })),
-    ...family('kubelet_running_pods', 'gauge', 'Pods with a running container.', single(running)),
+    ...family('kubelet_running_pods', 'gauge', 'Pods with a running container.', single(runningPodCount)),
     ...family(
       'kubelet_running_containers',
       'gauge',

@@ -72,11 +72,11 @@ export function ratesOf(input: RatesInput): { readonly pods: Measurement[]; read
     [...initialSamples.map(({ pod }) => pod), ...input.podIdentities].map((pod) => [pod.uid, pod]),
   );
   const pods = [...podsByUid.values()].flatMap(({ uid, ...podIdentity }): Measurement[] => {
-    const running = now.snapshot.pods.find((pod) => pod.uid === uid)?.containers ?? [];
+    const runningContainers = now.snapshot.pods.find((pod) => pod.uid === uid)?.containers ?? [];
     const shortLived = initialSamples.filter(
-      ({ id, pod }) => pod.uid === uid && !running.some((use) => use.id === id),
+      ({ id, pod }) => pod.uid === uid && !runningContainers.some((use) => use.id === id),
     );
-    const used = [...running, ...shortLived];
+    const used = [...runningContainers, ...shortLived];
     const restarted = restarts.get(uid) ?? 0;
     const hasRun = now.containers.some(
       ({ podSandboxId, startedAtMs }) => podSandboxId === uid && startedAtMs > 0,
@@ -95,8 +95,8 @@ export function ratesOf(input: RatesInput): { readonly pods: Measurement[]; read
         sum(used.map(({ id, cpuNanoSeconds }) => Math.max(0, cpuNanoSeconds - (earlier.get(id) ?? 0)))),
       ),
       memory:
-        running.length > 0
-          ? sum(running.map(({ memoryBytes }) => memoryBytes))
+        runningContainers.length > 0
+          ? sum(runningContainers.map(({ memoryBytes }) => memoryBytes))
           : (shortLived.at(-1)?.memoryBytes ?? 0),
       restarts: restarted,
       pods: used.length > 0 ? 1 : 0,

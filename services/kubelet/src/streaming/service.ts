@@ -43,18 +43,18 @@ export function streamingHandlers(dependencies: StreamingDependencies): NonNulla
 }
 
 function limitConcurrency(streamType: string, max: number): (handler: StreamHandler) => StreamHandler {
-  let running = 0;
+  let activeStreams = 0;
   return (handler) => async (stream, request, context) => {
-    if (running >= max)
+    if (activeStreams >= max)
       throw new WireError(
         'resourceExhausted',
         `this kubelet serves at most ${max} streams of this type (${streamType})`,
       );
-    running += 1;
+    activeStreams += 1;
     try {
       await handler(stream, request, context);
     } finally {
-      running -= 1;
+      activeStreams -= 1;
     }
   };
 }

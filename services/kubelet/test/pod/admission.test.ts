@@ -18,7 +18,7 @@ const outcome = (kubelet: VirtualKubelet, name: string) => {
   const { phase, reason, message } = kubelet.pod(name)?.status ?? {};
   return [phase, reason, message];
 };
-const running = ['Running', undefined, undefined];
+const runningStatus = ['Running', undefined, undefined];
 const rejected = (reason: string, why: string) => ['Failed', reason, `Pod was rejected: ${why}`];
 
 t.test('a host port is used by one pod only', async (t) => {
@@ -28,9 +28,9 @@ t.test('a host port is used by one pod only', async (t) => {
   kubelet.add('two', withHostPort({ hostIP: '127.0.0.1' }));
   kubelet.add('udp', withHostPort({ protocol: 'UDP' }));
   await kubelet.pass(1_000);
-  t.strictSame(outcome(kubelet, 'one'), running);
+  t.strictSame(outcome(kubelet, 'one'), runningStatus);
   t.strictSame(outcome(kubelet, 'two'), rejected('NodePorts', 'Predicate NodePorts failed'));
-  t.strictSame(outcome(kubelet, 'udp'), running);
+  t.strictSame(outcome(kubelet, 'udp'), runningStatus);
   t.ok(kubelet.events().includes('NodePorts: Predicate NodePorts failed'));
   t.notOk(kubelet.runtime.calls.some((line) => line.includes('two')));
   kubelet.remove('one', 0);
@@ -38,7 +38,7 @@ t.test('a host port is used by one pod only', async (t) => {
   t.equal(kubelet.pod('two')?.status?.phase, 'Failed', 'a rejected pod stays Failed');
   kubelet.add('next', withHostPort({}));
   await kubelet.pass(1_000);
-  t.strictSame(outcome(kubelet, 'next'), running, 'the port is free');
+  t.strictSame(outcome(kubelet, 'next'), runningStatus, 'the port is free');
 });
 
 t.test("a pod's requests must fit into the capacity that the other pods leave free", async (t) => {
@@ -59,12 +59,12 @@ t.test("a pod's requests must fit into the capacity that the other pods leave fr
     outcome(kubelet, 'memory'),
     rejected('OutOfmemory', `${messagePrefix} memory, requested: ${2 ** 31}, used: 0, capacity: ${2 ** 30}`),
   );
-  t.strictSame(outcome(kubelet, 'critical'), running);
+  t.strictSame(outcome(kubelet, 'critical'), runningStatus);
   kubelet.add('third', {});
   await kubelet.pass(1_000);
   kubelet.add('fourth', {});
   await kubelet.pass(1_000);
-  t.strictSame(outcome(kubelet, 'third'), running, 'a pod without requests fits on a full node');
+  t.strictSame(outcome(kubelet, 'third'), runningStatus, 'a pod without requests fits on a full node');
   t.strictSame(
     outcome(kubelet, 'fourth'),
     rejected('OutOfpods', `${messagePrefix} pods, requested: 1, used: 3, capacity: 3`),
@@ -80,7 +80,7 @@ t.test('the requests of terminated pods do not use up capacity', async (t) => {
   t.equal(kubelet.pod('one')?.status?.phase, 'Succeeded');
   kubelet.add('two', withRequests({ cpu: '2' }));
   await kubelet.pass(1_000);
-  t.strictSame(outcome(kubelet, 'two'), running);
+  t.strictSame(outcome(kubelet, 'two'), runningStatus);
 });
 
 t.test('the latest labels of the node must match the selector', async (t) => {
@@ -99,10 +99,10 @@ t.test('the latest labels of the node must match the selector', async (t) => {
   label('fast');
   kubelet.add('two', { nodeSelector: { disk: 'fast' } });
   await kubelet.pass(1_000);
-  t.strictSame(outcome(kubelet, 'two'), running);
+  t.strictSame(outcome(kubelet, 'two'), runningStatus);
   label('slow');
   await kubelet.pass(60_000);
-  t.strictSame(outcome(kubelet, 'two'), running, 'a label change does not affect a running pod');
+  t.strictSame(outcome(kubelet, 'two'), runningStatus, 'a label change does not affect a running pod');
 });
 
 t.test('admission counts the host ports of pods that started before a kubelet restart', async (t) => {

@@ -26,9 +26,9 @@ t.test('a restarted kubelet finds running containers, and reports exits that it 
   const never = { restartPolicy: 'Never' };
   api.putPod(shellPod('lives', 'echo $$; sleep 30'));
   api.putPod(shellPod('ends', 'while [ ! -e end ]; do sleep 0.05; done; exit 3', never));
-  const running = (name: string) => () => main(api.pod(name))?.state?.running;
-  const started = await eventually('lives runs', running('lives'));
-  await eventually('ends runs', running('ends'));
+  const runningStateOf = (name: string) => () => main(api.pod(name))?.state?.running;
+  const started = await eventually('lives runs', runningStateOf('lives'));
+  await eventually('ends runs', runningStateOf('ends'));
   const containersBefore = await firstKubelet.runtime.ListContainers('uid-lives');
   await firstKubelet.stop();
 

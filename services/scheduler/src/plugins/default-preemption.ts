@@ -42,11 +42,11 @@ export function defaultPreemption(args: PreemptionArgs, handle: Handle): Plugin 
    * Ongoing preemptions, by the preemptor's key. `isDue` is set if the queue tried to requeue the preemptor
    * while its victims were being deleted.
    */
-  const running = new Map<string, { isDue: boolean }>();
+  const activePreemptions = new Map<string, { isDue: boolean }>();
   return {
     name,
     preEnqueue: ({ key }) => {
-      const preemption = running.get(key);
+      const preemption = activePreemptions.get(key);
       if (preemption === undefined) return undefined;
       preemption.isDue = true;
       return preemptionInProgress;
@@ -59,9 +59,9 @@ export function defaultPreemption(args: PreemptionArgs, handle: Handle): Plugin 
       if (best === undefined) return noCandidateResult(failed, refusals);
       const { pod } = failed;
       const preemption = { isDue: false };
-      running.set(pod.key, preemption);
+      activePreemptions.set(pod.key, preemption);
       void evict(best, pod, handle).then((hasSucceeded) => {
-        running.delete(pod.key);
+        activePreemptions.delete(pod.key);
         if (!hasSucceeded) handle.retry(pod);
         else if (preemption.isDue) handle.activate(pod);
       });

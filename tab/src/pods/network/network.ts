@@ -61,7 +61,7 @@ export class PodNetwork {
       : requested;
     if (this.#filters.some((drops) => drops(from.ip, target))) return dropped();
     const nodeIp = this.#nodeIps.get(target.host);
-    const proxy = this.#runningPlanes(nodeIp ?? from.nodeIp).find((plane) => plane.serves(target));
+    const proxy = this.#availableDataPlanes(nodeIp ?? from.nodeIp).find((plane) => plane.serves(target));
     if (proxy !== undefined) return proxy.forward(from.ip, target, this.serverAt);
     const policyPlane = this.#dataPlanes.get(nodeIp ?? from.nodeIp ?? '');
     // Policies and link faults do not apply to connections from the pod itself or from its node.
@@ -93,7 +93,7 @@ export class PodNetwork {
     return this.#filters.some((drops) => drops('', { host: nodeIp, port: 0 }));
   }
 
-  #runningPlanes(nodeIp: string | undefined): SimulatedDataPlane[] {
+  #availableDataPlanes(nodeIp: string | undefined): SimulatedDataPlane[] {
     return [...this.#dataPlanes]
       .filter(
         ([ip, plane]) =>

@@ -145,10 +145,10 @@ export class MachineRuntime implements SimulatedRuntime {
 
   usage() {
     return [...this.#machine.sandboxes.values()].flatMap(({ id, namespace, name }) => {
-      const running = this.#machine.containersOf(id).filter(({ isRunning }) => isRunning);
-      return running.length === 0
+      const runningContainers = this.#machine.containersOf(id).filter(({ isRunning }) => isRunning);
+      return runningContainers.length === 0
         ? []
-        : [{ namespace, name, containers: running.map((container) => container.usage()) }];
+        : [{ namespace, name, containers: runningContainers.map((container) => container.usage()) }];
     });
   }
 

@@ -250,10 +250,10 @@ export class Interpreter implements RunningShell {
       return this.#substitutions > substitutionsBefore ? this.state.lastCode : 0;
     }
     const mayBeAlias = commandWords[0]?.length === 1 && plainText(commandWords[0][0]) === name;
-    const running =
+    const execution =
       (mayBeAlias ? this.#runAlias(redirectedTask, name, args) : undefined) ??
       this.#runByName(redirectedTask, name, args);
-    return running.finally(() => restoreVariables(task, shadowed));
+    return execution.finally(() => restoreVariables(task, shadowed));
   }
 
   /** Returns undefined if the name is not an alias. */
@@ -318,7 +318,7 @@ export class Interpreter implements RunningShell {
       output: new Pipe(),
       killer: new AbortController(),
     }));
-    const running = stages.map(({ command, output, killer }, index) => {
+    const stageRuns = stages.map(({ command, output, killer }, index) => {
       const reader = stages[index + 1];
       const toReader = (text: string) =>
         reader?.killer.signal.aborted ? killer.abort() : output.write(text);
@@ -330,7 +330,7 @@ export class Interpreter implements RunningShell {
         this.#subshell(stage, command),
       ).finally(() => output.end());
     });
-    const codes = await Promise.all(running);
+    const codes = await Promise.all(stageRuns);
     return codes.findLast((code) => code !== 0 || !this.state.options.has('pipefail')) ?? 0;
   }
 

@@ -16,7 +16,7 @@ export interface ShellJob {
 
 /** The background jobs of one shell. */
 export class Jobs {
-  running: readonly ShellJob[] = [];
+  runningJobs: readonly ShellJob[] = [];
   /** The PID of the most recent background job (`$!`). */
   lastPid: number | undefined;
   /** The latest jobs, also those that have exited, so that `wait` can report their exit codes. */
@@ -33,28 +33,28 @@ export class Jobs {
 
   /** Returns the jobs of a subshell, which can list and kill those of its parent, but not wait for them. */
   inherited(): Jobs {
-    const running = this.running.map((job) => ({ ...job, ended: Promise.resolve(0) }));
-    return Object.assign(new Jobs(), { running, lastPid: this.lastPid });
+    const runningJobs = this.runningJobs.map((job) => ({ ...job, ended: Promise.resolve(0) }));
+    return Object.assign(new Jobs(), { runningJobs, lastPid: this.lastPid });
   }
 
   start(task: Task, commandLine: string, work: (task: Task) => Promise<number>): ShellJob {
-    if (this.running.length >= jobsMax) throw new ProgramError(`can't fork: ${jobsMax} jobs are running`, 2);
+    if (this.runningJobs.length >= jobsMax) throw new ProgramError(`can't fork: ${jobsMax} jobs are running`, 2);
     const signal = this.#lifetime ?? task.signal;
     const killer = new AbortController();
     const ended = killable({ ...task, signal, stdin: Pipe.of('') }, killer, terminatedCode, work)
       .catch(exitCodeIfKilled(signal, terminatedCode))
       .finally(() => {
-        this.running = this.running.filter((other) => other !== job);
+        this.runningJobs = this.runningJobs.filter((other) => other !== job);
       });
     this.lastPid = (this.lastPid ?? firstPid) + 1;
     const job: ShellJob = {
-      number: (this.running.at(-1)?.number ?? 0) + 1,
+      number: (this.runningJobs.at(-1)?.number ?? 0) + 1,
       pid: this.lastPid,
       commandLine,
       killer,
       ended,
     };
-    this.running = [...this.running, job];
+    this.runningJobs = [...this.runningJobs, job];
     this.#recent = [...this.#recent, job].slice(-jobsMax);
     return job;
   }
@@ -66,6 +66,6 @@ export class Jobs {
 
   /** Finds a job by `%NUMBER` or its process id. `%%` is the latest. */
   find(jobSpec: string): ShellJob | undefined {
-    return this.running.findLast(({ number, pid }) => [`%${number}`, String(pid), '%%', '%'].includes(jobSpec));
+    return this.runningJobs.findLast(({ number, pid }) => [`%${number}`, String(pid), '%%', '%'].includes(jobSpec));
   }
 }

@@ -161,7 +161,7 @@ export function checkResize(spec: Cursor<PodSpec>, old: Pod): void {
  * supported.
  */
 function canNodeResize({ spec, status }: Pod): boolean {
-  const running = status?.containerStatuses?.find(({ state }) => state?.running !== undefined);
-  const container = spec?.containers.find(({ name }) => name === running?.name);
-  return container?.resources?.requests === undefined || running?.resources !== undefined;
+  const runningStatus = status?.containerStatuses?.find(({ state }) => state?.running !== undefined);
+  const container = spec?.containers.find(({ name }) => name === runningStatus?.name);
+  return container?.resources?.requests === undefined || runningStatus?.resources !== undefined;
 }

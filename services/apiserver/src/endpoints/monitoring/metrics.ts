@@ -42,7 +42,7 @@ export class ApiMetrics {
   readonly #durations;
   readonly #events;
   readonly #sizes;
-  readonly #running;
+  readonly #longRunningGauge;
   readonly #deprecated;
   readonly #storeSize;
 
@@ -64,7 +64,7 @@ export class ApiMetrics {
       readLabels,
       sizeBuckets,
     );
-    this.#running = metrics.gauge(
+    this.#longRunningGauge = metrics.gauge(
       'apiserver_longrunning_requests',
       'Open watches and other streams.',
       readLabels,
@@ -103,12 +103,12 @@ export class ApiMetrics {
   }
 
   /** Counts a stream until the returned function is called, which also calls `release`. */
-  running(request: MeasuredRequest, release: Release): Release {
+  trackLongRunning(request: MeasuredRequest, release: Release): Release {
     const labels = labelsOf(request);
     let isOpen = true;
-    this.#running.add(labels);
+    this.#longRunningGauge.add(labels);
     return () => {
-      if (isOpen) this.#running.add(labels, -1);
+      if (isOpen) this.#longRunningGauge.add(labels, -1);
       isOpen = false;
       release();
     };
@@ -147,8 +147,8 @@ export function registerScrapeTimeMetrics(metrics: Metrics, flow: FlowControl, s
     ['resource'],
   );
   metrics.collect(() => {
-    inFlight.set({ request_kind: 'readOnly' }, flow.running.readOnly);
-    inFlight.set({ request_kind: 'mutating' }, flow.running.mutating);
+    inFlight.set({ request_kind: 'readOnly' }, flow.runningRequests.readOnly);
+    inFlight.set({ request_kind: 'mutating' }, flow.runningRequests.mutating);
     objects.clear();
     for (const { kind, count } of storage.objectCounts())
       if (kind.storedAs === undefined)

@@ -51,9 +51,9 @@ export async function commandOverSpdy(
     reset: () => {},
   });
   const timer = world.timers.setTimeout(() => transport.close(), openTimeoutMs);
-  const running = connection.run().finally(() => upgrade.close());
+  const connectionDone = connection.run().finally(() => upgrade.close());
   try {
-    await Promise.race([allOpen, running]);
+    await Promise.race([allOpen, connectionDone]);
     timer.cancel();
     await relay(kubelet, open);
     for (const stream of open.values()) await stream.end();
@@ -61,7 +61,7 @@ export async function commandOverSpdy(
     timer.cancel();
     transport.close();
   }
-  await running;
+  await connectionDone;
 }
 
 async function relay(

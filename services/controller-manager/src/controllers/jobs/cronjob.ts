@@ -287,14 +287,14 @@ async function startDueJob(
   }
   if (jobs.some((job) => job.metadata.name === jobNameFor(cronJob, atMs)))
     return withLastScheduleTime(input, atMs);
-  const running = jobs.filter(({ metadata }) => status.active?.some(({ uid }) => uid === metadata.uid));
-  if (concurrencyPolicy === 'Forbid' && running.length > 0) {
+  const activeJobs = jobs.filter(({ metadata }) => status.active?.some(({ uid }) => uid === metadata.uid));
+  if (concurrencyPolicy === 'Forbid' && activeJobs.length > 0) {
     const message = 'Not starting job because prior execution is running and concurrency policy is Forbid';
     recordEvent(context, cronJob, 'Normal', 'JobAlreadyActive', message);
     return undefined;
   }
   if (concurrencyPolicy === 'Replace') {
-    for (const job of running) await removeJob(context, cronJob, job, callContext);
+    for (const job of activeJobs) await removeJob(context, cronJob, job, callContext);
   }
   const created = await createJob(context, cronJob, atMs, callContext);
   if (created === undefined) return undefined;

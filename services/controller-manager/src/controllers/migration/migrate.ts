@@ -26,7 +26,7 @@ interface Stage {
   readonly message: string;
 }
 
-const running: Stage = { type: 'Running', message: 'The migration is running' };
+const runningStage: Stage = { type: 'Running', message: 'The migration is running' };
 
 /**
  * Runs a StorageVersionMigration: rewrites all objects of a resource, so that they are stored in the current
@@ -62,10 +62,10 @@ export async function migrate(
   const started = await updateMigrationStatus(
     context,
     { ...migration, status: { resourceVersion, ...migration.status } },
-    running,
+    runningStage,
     callContext,
   );
-  if (definition) await updateCrdStatus(context, definition, running, callContext);
+  if (definition) await updateCrdStatus(context, definition, runningStage, callContext);
   const outcome = await rewrite(context, kind, items, callContext);
   // Update the CRD first, so that a client which waits for the migration may remove old versions.
   if (definition) await updateCrdStatus(context, definition, outcome, callContext);

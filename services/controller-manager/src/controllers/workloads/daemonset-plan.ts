@@ -149,10 +149,10 @@ export function planDaemons(daemons: DaemonSetState): DaemonPlan & { readonly en
       continue;
     }
     ended.push(...staying.filter(isFinished));
-    const running = staying.filter(isActive);
+    const activePods = staying.filter(isActive);
     // Without a surge, a terminating pod still occupies its node.
     if (shouldRun && (surges ? staying : pods).length === 0) create.push(name);
-    remove.push(...(surges ? surplusOfSurge(daemons, running) : running.slice(1)));
+    remove.push(...(surges ? surplusOfSurge(daemons, activePods) : activePods.slice(1)));
   }
   return { create, remove, ended };
 }
@@ -161,11 +161,11 @@ export function planDaemons(daemons: DaemonSetState): DaemonPlan & { readonly en
  * Returns the pods to delete from a node when maxSurge is set. The node keeps its oldest updated pod. Until
  * that pod is available, the node also keeps its oldest outdated pod.
  */
-function surplusOfSurge({ isUpdated, isAvailable }: DaemonSetState, running: readonly Pod[]): Pod[] {
-  const fresh = running.find(isUpdated);
-  const old = running.find((pod) => !isUpdated(pod));
+function surplusOfSurge({ isUpdated, isAvailable }: DaemonSetState, activePods: readonly Pod[]): Pod[] {
+  const fresh = activePods.find(isUpdated);
+  const old = activePods.find((pod) => !isUpdated(pod));
   const isNeeded = (pod: Pod) => fresh === undefined || (isReady(pod) && !isAvailable(fresh));
-  return running.filter((pod) => pod !== fresh && !(pod === old && isNeeded(pod)));
+  return activePods.filter((pod) => pod !== fresh && !(pod === old && isNeeded(pod)));
 }
 
 /** Plans the next steps of a rolling update. Call it if `planDaemons` leaves nothing to do. */

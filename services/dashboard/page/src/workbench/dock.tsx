@@ -5,7 +5,7 @@ import { Icon } from '../ui/icon.js';
 import { useKeys } from '../ui/use-keys.js';
 import { Editor } from './editor.js';
 import { MessageFilters, Messages } from './messages.js';
-import { running } from './shell.js';
+import { runningCommand } from './shell.js';
 import { pane, panes, showPane } from './state.js';
 import { Terminal } from './terminal.js';
 
@@ -30,7 +30,7 @@ export function Dock() {
   useLayoutEffect(() => {
     if (focusRequests.value > 0) dock.current?.querySelector('textarea')?.focus({ preventScroll: true });
   }, [focusRequests.value]);
-  const isEditing = useComputed(() => running.value?.edit !== undefined).value;
+  const isEditing = useComputed(() => runningCommand.value?.edit !== undefined).value;
   useEffect(() => {
     if (!isEditing) return undefined;
     enter('Editor');

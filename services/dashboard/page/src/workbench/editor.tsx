@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { storedList } from '../ui/stored.js';
 import { CodeField } from './code-field.js';
-import { runCommand, running } from './shell.js';
+import { runCommand, runningCommand } from './shell.js';
 import { attempt, cluster } from './state.js';
 
 const example = `apiVersion: apps/v1
@@ -34,7 +34,7 @@ const draft = storedList(sessionStorage, 'kubelab-draft');
  * text. Otherwise edits the files of the in-browser shell.
  */
 export function Editor() {
-  const command = running.value;
+  const command = runningCommand.value;
   return command?.edit === undefined ? (
     <FileEditor />
   ) : (

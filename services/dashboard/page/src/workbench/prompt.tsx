@@ -1,6 +1,6 @@
 import { signal } from '@preact/signals';
 import { applyCompletion, isUnfinished } from './model/transcript.js';
-import { clearTranscript, commandHistory, endInput, enterLine, interrupt, running } from './shell.js';
+import { clearTranscript, commandHistory, endInput, enterLine, interrupt, runningCommand } from './shell.js';
 import { attempt, cluster } from './state.js';
 
 const fieldId = 'prompt';
@@ -47,7 +47,7 @@ async function complete(): Promise<void> {
 }
 
 function cancel(): void {
-  if (running.value === undefined || running.value.isReading) setLine('');
+  if (runningCommand.value === undefined || runningCommand.value.isReading) setLine('');
   interrupt();
 }
 
@@ -58,8 +58,8 @@ const controlKeys = new Map([
 ]);
 
 function placeholder(): string {
-  if (running.value === undefined) return 'Type a command';
-  return running.value.isReading
+  if (runningCommand.value === undefined) return 'Type a command';
+  return runningCommand.value.isReading
     ? 'Input for the running program. Ctrl+D ends the input'
     : 'A command is running';
 }
@@ -112,8 +112,8 @@ export function Prompt() {
             action();
           }}
         />
-        {running.value === undefined ? null : <Key text="Ctrl+C" press={interrupt} />}
-        {running.value?.isReading ? <Key text="Ctrl+D" press={endInput} /> : null}
+        {runningCommand.value === undefined ? null : <Key text="Ctrl+C" press={interrupt} />}
+        {runningCommand.value?.isReading ? <Key text="Ctrl+D" press={endInput} /> : null}
         <span class="prompt-keys">
           <Key text="Tab" press={() => attempt(complete())} />
           <Key text="↑" label="Earlier command" press={() => browse(1)} />

@@ -9,7 +9,7 @@ const historyMax = 200;
 const queuedMax = 20;
 
 export const transcript = signal<readonly CommandRun[]>([]);
-export const running = computed(() => transcript.value.findLast(({ code }) => code === undefined));
+export const runningCommand = computed(() => transcript.value.findLast(({ code }) => code === undefined));
 /** Commands that wait for the running command to exit. */
 export const queued = signal<readonly string[]>([]);
 export const commandHistory = storedList(sessionStorage, 'kubelab-commands');
@@ -35,14 +35,14 @@ function addToHistory(line: string): void {
  */
 export function enterLine(line: string): void {
   const command = line.trim();
-  if (running.value?.isReading) {
+  if (runningCommand.value?.isReading) {
     if (command !== '') addToHistory(command);
-    attempt(cluster().type(running.value.id, `${line}\n`));
+    attempt(cluster().type(runningCommand.value.id, `${line}\n`));
   } else if (command !== '') runCommand(command);
 }
 
 export function endInput(): void {
-  if (running.value?.isReading) attempt(cluster().type(running.value.id, '\x04'));
+  if (runningCommand.value?.isReading) attempt(cluster().type(runningCommand.value.id, '\x04'));
 }
 
 /**
@@ -64,9 +64,9 @@ export function runCommand(line: string): void {
 async function startNext(): Promise<void> {
   const [line, ...rest] = queued.value;
   if (line === undefined || isStarting) return;
-  if (running.value !== undefined) {
-    if (isAtPrompt(running.value)) endInput();
-    else if (isEndless(running.value.line)) await cluster().interrupt(running.value.id);
+  if (runningCommand.value !== undefined) {
+    if (isAtPrompt(runningCommand.value)) endInput();
+    else if (isEndless(runningCommand.value.line)) await cluster().interrupt(runningCommand.value.id);
     return;
   }
   queued.value = rest;
@@ -81,7 +81,7 @@ async function startNext(): Promise<void> {
 
 export function interrupt(): void {
   queued.value = [];
-  if (running.value !== undefined) attempt(cluster().interrupt(running.value.id));
+  if (runningCommand.value !== undefined) attempt(cluster().interrupt(runningCommand.value.id));
 }
 
 export function clearTranscript(): void {

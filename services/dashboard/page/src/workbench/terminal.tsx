@@ -1,6 +1,6 @@
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { focusPrompt, Prompt } from './prompt.js';
-import { queued, running, transcript } from './shell.js';
+import { queued, runningCommand, transcript } from './shell.js';
 import { attempt, cluster, isPaused } from './state.js';
 
 /** The terminal scrolls to new output only while the user is within this distance of the bottom. */
@@ -70,7 +70,7 @@ export function Terminal() {
             {line} (queued)
           </p>
         ))}
-        {running.value !== undefined && isPaused.value ? (
+        {runningCommand.value !== undefined && isPaused.value ? (
           <p class="transcript-paused">
             The cluster is paused, so this command waits.{' '}
             <button type="button" class="button button-small" onClick={() => attempt(cluster().resume())}>

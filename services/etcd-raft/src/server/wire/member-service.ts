@@ -10,8 +10,8 @@ import { maintain } from './maintain.js';
  * Serves etcd's membership and maintenance operations over kubelab's RPC protocol (packages/wire). etcdctl
  * uses the gRPC gateway instead.
  */
-export function memberService(running: RunningEtcdServer): WireService {
-  const { server } = running;
+export function memberService(etcd: RunningEtcdServer): WireService {
+  const { server } = etcd;
   const handler =
     (respond: (head: unknown, caller: Caller) => Promise<object>) =>
     async ({ head }: Message, { peer, trace, signal }: RequestContext): Promise<Message> => {
@@ -30,7 +30,7 @@ export function memberService(running: RunningEtcdServer): WireService {
       if (refused !== undefined) throw toWireError(refused);
     },
     unary: {
-      'store.maintain': handler((head, caller) => maintain(running, head, caller)),
+      'store.maintain': handler((head, caller) => maintain(etcd, head, caller)),
       'store.memberList': handler((_head, caller) => server.memberList({ linearizable: true }, caller)),
       'store.memberAddLearner': handler((head, caller) =>
         server.memberAdd({ peerUrls: [requireString(head, 'url')], isLearner: true }, caller),

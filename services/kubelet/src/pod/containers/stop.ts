@@ -37,17 +37,17 @@ export class PodStopper {
   async stopAll(pod: Pod, sandbox: PodSandbox, graceMs = graceMsOf(pod)): Promise<void> {
     const { world, runtime } = this.#dependencies;
     const containerStatuses = await runtime.ListContainers(sandbox.id);
-    const running = new Map(
+    const runningContainers = new Map(
       containerStatuses.filter(({ state }) => state === 'CONTAINER_RUNNING').map((containerRun) => [containerRun.name, containerRun]),
     );
     const deadlineMs = world.clock.monotonicMs() + graceMs;
     const leftMs = () =>
       graceMs === 0 ? 0 : Math.max(graceLeftMinMs, deadlineMs - world.clock.monotonicMs());
     const sidecars = (pod.spec?.initContainers ?? []).filter(isSidecar).map(({ name }) => name);
-    const regular = [...running.values()].filter(({ name }) => !sidecars.includes(name));
+    const regular = [...runningContainers.values()].filter(({ name }) => !sidecars.includes(name));
     await Promise.all(regular.map((containerRun) => this.stop(pod, containerRun, sandbox, graceMs)));
     for (const name of sidecars.reverse()) {
-      const containerRun = running.get(name);
+      const containerRun = runningContainers.get(name);
       if (containerRun !== undefined) await this.stop(pod, containerRun, sandbox, leftMs());
     }
   }

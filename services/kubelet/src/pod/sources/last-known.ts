@@ -10,7 +10,7 @@ import { completesInTime } from '../api-wait.js';
 export class LastKnownSources {
   readonly #timers: World['timers'];
   readonly #values = new Map<string, unknown>();
-  readonly #running = new Set<string>();
+  readonly #refreshingKeys = new Set<string>();
 
   constructor(timers: World['timers']) {
     this.#timers = timers;
@@ -20,20 +20,20 @@ export class LastKnownSources {
   async read<T>(key: string, request: () => Promise<T>): Promise<T> {
     const refresh = async (): Promise<void> => void this.#values.set(key, await request());
     if (!this.#values.has(key)) await refresh();
-    else if (!this.#running.has(key)) await this.#tryRefresh(key, refresh);
+    else if (!this.#refreshingKeys.has(key)) await this.#tryRefresh(key, refresh);
     return this.#values.get(key) as T; // A key always holds the same type.
   }
 
   async #tryRefresh(key: string, refresh: () => Promise<void>): Promise<void> {
     // Reads are sequential, so a refresh that is still running has already timed out. In that case, skip the
     // wait, so that a slow API delays the pod only once.
-    const isApiSlow = this.#running.size > 0;
-    this.#running.add(key);
+    const isApiSlow = this.#refreshingKeys.size > 0;
+    this.#refreshingKeys.add(key);
     const attempt = refresh()
       .catch((error: unknown) => {
         if (!(error instanceof ApiError)) throw error;
       })
-      .finally(() => this.#running.delete(key));
+      .finally(() => this.#refreshingKeys.delete(key));
     await completesInTime(this.#timers, isApiSlow ? Promise.race([attempt, undefined]) : attempt);
   }
 }

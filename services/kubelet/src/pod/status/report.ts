@@ -164,14 +164,14 @@ function viewOf(container: Container, memory: PodMemory, runs: readonly Containe
     probe === undefined ||
     (containerMemory?.run?.id === runs[0]?.id &&
       containerMemory?.run?.counters.get(kind)?.counter.verdict === true);
-  const running = runs[0]?.state === 'CONTAINER_RUNNING';
-  const started = running && verdict('startup', container.startupProbe);
+  const isRunning = runs[0]?.state === 'CONTAINER_RUNNING';
+  const started = isRunning && verdict('startup', container.startupProbe);
   const differs = resizeStep(container, containerMemory?.actuated ?? container.resources ?? {}) !== 'none';
   return {
     runs,
     waiting: containerMemory?.waiting,
     actuated: containerMemory?.actuated,
-    resizing: running && (differs || containerMemory?.resizeError !== undefined),
+    resizing: isRunning && (differs || containerMemory?.resizeError !== undefined),
     resizeError: containerMemory?.resizeError,
     started,
     ready: started && verdict('readiness', container.readinessProbe),

@@ -286,7 +286,7 @@ function containerStatus(container: Container, view: ContainerView | undefined, 
   const waitingState =
     view?.waiting ??
     (run === undefined || run.state === 'CONTAINER_CREATED' ? { reason: waitingReason } : undefined);
-  const running = run?.state === 'CONTAINER_RUNNING' && view?.waiting === undefined;
+  const isRunning = run?.state === 'CONTAINER_RUNNING' && view?.waiting === undefined;
   const lastStateRun = waitingState !== undefined && run?.state === 'CONTAINER_EXITED' ? run : previousRun;
   const hasSucceeded = run?.state === 'CONTAINER_EXITED' && run.exitCode === 0;
   return {
@@ -294,10 +294,10 @@ function containerStatus(container: Container, view: ContainerView | undefined, 
     image: container.image ?? '',
     imageID: run === undefined ? '' : (run.imageRef ?? `kubelab://${run.image.replace(/@.*/, '')}`),
     ...(run === undefined ? {} : { containerID: `kubelab://${run.id}` }),
-    ready: running
+    ready: isRunning
       ? view?.ready === true
       : hasSucceeded && waitingState === undefined && waitingReason === 'PodInitializing',
-    started: running && view?.started === true,
+    started: isRunning && view?.started === true,
     restartCount: run?.attempt ?? 0,
     ...(run === undefined ? {} : containerResourceStatus(container, view)),
     state: waitingState === undefined && run !== undefined ? stateOf(run) : { waiting: { ...waitingState } },

@@ -225,14 +225,14 @@ export class HollowRuntime implements SimulatedRuntime {
   /** Returns the usage that the running containers are configured to report, by sandbox. */
   usage() {
     return [...this.#sandboxes.values()].flatMap(({ sandbox: { namespace, name }, containers }) => {
-      const running = [...containers.values()]
+      const runningContainers = [...containers.values()]
         .filter(({ status }) => status.state === 'CONTAINER_RUNNING')
         .map(({ status, life: { cpuNanoCores, memoryBytes } }) => ({
           name: status.name,
           cpuNanoCores,
           memoryBytes,
         }));
-      return running.length === 0 ? [] : [{ namespace, name, containers: running }];
+      return runningContainers.length === 0 ? [] : [{ namespace, name, containers: runningContainers }];
     });
   }
 
@@ -290,7 +290,7 @@ export class HollowRuntime implements SimulatedRuntime {
   }
 
   /** Returns the sandbox of each running container. */
-  running(): PodSandbox[] {
+  runningSandboxes(): PodSandbox[] {
     return [...this.#sandboxes.values()].flatMap(({ sandbox, containers }) =>
       [...containers.values()]
         .filter(({ status }) => status.state === 'CONTAINER_RUNNING')

@@ -36,8 +36,8 @@ export async function stopContainer(
   id: string,
   timeoutMs: number,
 ): Promise<void> {
-  const running = async () => (await inventory.status(id))?.state === 'CONTAINER_RUNNING';
-  if (!(await running())) return;
+  const isRunning = async () => (await inventory.status(id))?.state === 'CONTAINER_RUNNING';
+  if (!(await isRunning())) return;
   const directory = inventory.directory(id);
   const untilMs = world.clock.monotonicMs() + timeoutMs;
   const bundle = timeoutMs > 0 ? await readBundle(world, directory) : undefined;
@@ -46,13 +46,13 @@ export async function stopContainer(
   // handler for the stop signal, it runs until SIGKILL.
   if (timeoutMs > 0 && init !== undefined) sendStopSignal(init.pid, bundle?.stopSignal ?? '');
   while (timeoutMs > 0 && world.clock.monotonicMs() < untilMs) {
-    if (!(await running())) return;
+    if (!(await isRunning())) return;
     await world.timers.sleep(stopPollMs);
   }
   if (init !== undefined) await world.processes.signal(init, 'SIGKILL');
   const giveUpMs = world.clock.monotonicMs() + killedWaitMs;
   // Wait until the shim has recorded the exit.
-  while (await running()) {
+  while (await isRunning()) {
     await world.timers.sleep(stopPollMs);
     if (world.clock.monotonicMs() > giveUpMs) await killRecordedProcesses(world, directory);
   }

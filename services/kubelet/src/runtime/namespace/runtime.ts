@@ -195,7 +195,7 @@ export class NamespaceRuntime implements ContainerRuntime {
       },
     });
     // Remove the per-node folder in which earlier versions unpacked images.
-    if (runtime.#inventory.running().length === 0) await world.disk.remove(`${dataDirectory}/images/sha256`);
+    if (runtime.#inventory.runningContainers().length === 0) await world.disk.remove(`${dataDirectory}/images/sha256`);
     return runtime;
   }
 
@@ -378,9 +378,9 @@ export class NamespaceRuntime implements ContainerRuntime {
   }
 
   ListContainerStats(request: StatsRequest = {}): Promise<ContainerStats[]> {
-    const running = this.#inventory.running().filter(([id]) => isRequested(request, id));
-    if (this.#cgroups !== undefined) return cgroupStats(this.#cgroups, running, request);
-    return processStats(running, (id, file) => this.#rootPids(id, file), request);
+    const runningContainers = this.#inventory.runningContainers().filter(([id]) => isRequested(request, id));
+    if (this.#cgroups !== undefined) return cgroupStats(this.#cgroups, runningContainers, request);
+    return processStats(runningContainers, (id, file) => this.#rootPids(id, file), request);
   }
 
   async ListPodSandboxStats(): Promise<PodSandboxStats[]> {
@@ -388,9 +388,9 @@ export class NamespaceRuntime implements ContainerRuntime {
   }
 
   async ListSocketSources(): Promise<SocketSource[]> {
-    const running = this.#inventory.running();
+    const runningContainers = this.#inventory.runningContainers();
     return this.#inventory.sandboxes().flatMap((sandbox): SocketSource[] => {
-      if (sandbox.hostNetwork) return sharedNetworkPods([sandbox], running, this.#rootPids.bind(this));
+      if (sandbox.hostNetwork) return sharedNetworkPods([sandbox], runningContainers, this.#rootPids.bind(this));
       return sandbox.pause ? [{ sandbox, namespacePath: `/proc/${sandbox.pause.pid}/ns/net` }] : [];
     });
   }
@@ -414,7 +414,7 @@ export class NamespaceRuntime implements ContainerRuntime {
 
   /** Restarts a log writer that has exited. To be called every second. */
   async ensureLogWriter(): Promise<void> {
-    if (this.#inventory.running().length > 0) await this.#logs.ensure();
+    if (this.#inventory.runningContainers().length > 0) await this.#logs.ensure();
   }
 
   GetContainerEvents(onExit: (sandbox: PodSandbox) => void): void {

@@ -313,14 +313,14 @@ export class ProcessRuntime implements ContainerRuntime {
   }
 
   ListContainerStats(request: StatsRequest = {}): Promise<ContainerStats[]> {
-    const running = this.#inventory.running().filter(([id]) => isRequested(request, id));
-    return processStats(running, (id, file) => this.#rootPids(id, file), request);
+    const runningContainers = this.#inventory.runningContainers().filter(([id]) => isRequested(request, id));
+    return processStats(runningContainers, (id, file) => this.#rootPids(id, file), request);
   }
 
   async ListSocketSources(): Promise<SocketSource[]> {
     return sharedNetworkPods(
       this.#inventory.sandboxes(),
-      this.#inventory.running(),
+      this.#inventory.runningContainers(),
       this.#rootPids.bind(this),
     );
   }
@@ -370,7 +370,7 @@ export class ProcessRuntime implements ContainerRuntime {
 
   /** Restarts a log writer that has exited. To be called every second. */
   async ensureLogWriter(): Promise<void> {
-    if (this.#inventory.running().length > 0) await this.#logs.ensure();
+    if (this.#inventory.runningContainers().length > 0) await this.#logs.ensure();
   }
 
   GetContainerEvents(onExit: (sandbox: PodSandbox) => void): void {

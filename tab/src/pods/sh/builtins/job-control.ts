@@ -7,7 +7,7 @@ import type { Builtin } from './contract.js';
 
 const jobs: Builtin = (task, args, { state }) => {
   const showsPids = new Options(args, 'p').has('p');
-  const lines = state.jobs.running.map(({ number, pid, commandLine }) =>
+  const lines = state.jobs.runningJobs.map(({ number, pid, commandLine }) =>
     showsPids ? `${pid}` : `[${number}]  Running  ${commandLine}`,
   );
   return printLines(task, lines);
@@ -16,7 +16,7 @@ const jobs: Builtin = (task, args, { state }) => {
 const wait: Builtin = (task, args, { state }) => {
   const { positionals } = new Options(args, '');
   return fork(task, 'wait', async () => {
-    if (positionals.length === 0) return Promise.all(state.jobs.running.map(({ ended }) => ended)).then(() => 0);
+    if (positionals.length === 0) return Promise.all(state.jobs.runningJobs.map(({ ended }) => ended)).then(() => 0);
     const codes = await Promise.all(positionals.map((jobSpec) => state.jobs.exitCode(jobSpec)));
     return codes.at(-1) ?? notFoundCode;
   });
@@ -46,7 +46,7 @@ const pkill: Builtin = async (task, args, { state }) => {
   if (name === undefined) throw new ProgramError('pkill: specify a program name', 2);
   const [mainProcess] = task.system.tasks;
   if (task.system.container && mainProcess?.title?.startsWith(name)) return runProgram(task, ['kill', '1']);
-  const matching = state.jobs.running.filter(({ commandLine }) => commandLine.includes(name));
+  const matching = state.jobs.runningJobs.filter(({ commandLine }) => commandLine.includes(name));
   for (const { killer } of matching) killer.abort();
   await Promise.all(matching.map(({ ended }) => ended));
   return matching.length > 0 ? 0 : 1;

@@ -113,7 +113,7 @@ export function podAmounts({ spec }: Pod, of: 'requests' | 'limits'): Amounts {
     if (restartPolicy === 'Always') sidecars = add(sidecars, containerAmounts);
     initial = maxAmounts(initial, restartPolicy === 'Always' ? sidecars : add(sidecars, containerAmounts));
   }
-  const running = (spec?.containers ?? []).reduce(
+  const runningTotal = (spec?.containers ?? []).reduce(
     (sum, { resources }) => add(sum, amounts(resources)),
     sidecars,
   );
@@ -121,7 +121,7 @@ export function podAmounts({ spec }: Pod, of: 'requests' | 'limits'): Amounts {
     cpu: quantityValue(spec?.overhead?.cpu),
     memoryBytes: quantityValue(spec?.overhead?.memory),
   };
-  return add(maxAmounts(running, initial), overhead);
+  return add(maxAmounts(runningTotal, initial), overhead);
 }
 
 type StringMap = Readonly<Record<string, string>>;

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createEnvironment, until } from '@kubelab/cli/envtest-driver';
+import { createEnvironment, waitUntil } from '@kubelab/cli/envtest-driver';
 import { machine } from './machine.js';
 import { median } from './median.js';
 
@@ -71,7 +71,7 @@ async function measure(folder: string, env: object): Promise<Round> {
     const startedMs = performance.now();
     const etcd = await startEtcd();
     const apiserver = await startApiserver([], env);
-    await until(
+    await waitUntil(
       'the namespace exists',
       async () => (await callApi('GET /api/v1/namespaces/default')).code === 200,
     );

@@ -72,7 +72,7 @@ class TestNode extends SimulatedCluster {
     spec: object = {},
   ): Promise<TestNode> {
     const node = new TestNode(await simulateApiserver());
-    await node.until('the apiserver is ready', () => node.apiserver.ready());
+    await node.waitUntil('the apiserver is ready', () => node.apiserver.ready());
     await node.addNode('node-1');
     await node.create(csiDriverKind, {
       apiVersion: storage,

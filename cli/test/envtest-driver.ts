@@ -27,7 +27,7 @@ export interface ApiResult {
   readonly text: string;
 }
 
-export async function until(what: string, condition: () => Promise<boolean>): Promise<void> {
+export async function waitUntil(what: string, condition: () => Promise<boolean>): Promise<void> {
   const deadlineMs = performance.now() + waitMsMax;
   while (!(await condition())) {
     if (performance.now() > deadlineMs) throw new Error(`timed out waiting until ${what}`);
@@ -103,7 +103,7 @@ export async function createEnvironment(assets: string) {
   const startProgram = async (name: string, args: readonly string[], health: string, env: object = {}) => {
     const program = spawnProgram(join(assets, name), args, { TMPDIR: directory, ...env });
     programs.push(program);
-    await until(`${name} is healthy`, async () => {
+    await waitUntil(`${name} is healthy`, async () => {
       if (program.child.exitCode === null) return isHealthy(health, { ca: admin.caPem });
       throw new Error(`${name} exited with ${await program.stop()}: ${program.errorOutput()}`);
     });

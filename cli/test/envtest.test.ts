@@ -10,7 +10,7 @@ import t from 'tap';
 import { readPlugins } from '../src/features/envtest/admission-flags.js';
 import { apiserverFlags } from '../src/features/envtest/contract.js';
 import { GoFlags } from '../src/features/envtest/go-flags.js';
-import { createEnvironment, freePort, isHealthy, until } from './envtest-driver.js';
+import { createEnvironment, freePort, isHealthy, waitUntil } from './envtest-driver.js';
 
 const home = mkdtempSync(join(tmpdir(), "kubelab user's home-"));
 t.teardown(() => rmSync(home, { recursive: true, force: true }));
@@ -37,7 +37,7 @@ t.test('the etcd and kube-apiserver replacements behave as envtest expects', asy
   const json = async (line: string, body?: object) => JSON.parse((await callApi(line, body)).text);
   await startEtcd();
   const firstApiserver = await startApiserver();
-  await until('the namespace exists', async () => (await callApi(`GET ${core}`)).code === 200);
+  await waitUntil('the namespace exists', async () => (await callApi(`GET ${core}`)).code === 200);
   for (const path of [
     '/api/v1/serviceaccounts',
     '/apis/storage.k8s.io/v1/storageclasses',
@@ -119,7 +119,7 @@ t.test('the etcd and kube-apiserver replacements behave as envtest expects', asy
   });
   t.equal((await callApi(`POST ${core}/configmaps`, blocking)).code, 201);
   const audited = () => readFileSync(join(directory, 'audit.log'), 'utf8').split('\n').slice(0, -1);
-  await until('both stages of three requests are audited', async () => audited().length === 6);
+  await waitUntil('both stages of three requests are audited', async () => audited().length === 6);
   t.strictSame(
     audited()
       .flatMap((line) => JSON.parse(line).responseStatus?.code ?? [])
@@ -131,17 +131,17 @@ t.test('the etcd and kube-apiserver replacements behave as envtest expects', asy
 t.test('environment variables add controllers and nodes', async (t) => {
   const { callApi, directory, startEtcd, startApiserver, stop } = await createEnvironment(assets);
   t.teardown(stop);
-  const untilGone = (path: string) =>
-    until(`${path} is gone`, async () => (await callApi(`GET ${path}`)).code === 404);
+  const waitUntilGone = (path: string) =>
+    waitUntil(`${path} is gone`, async () => (await callApi(`GET ${path}`)).code === 404);
   await startEtcd();
   const firstApiserver = await startApiserver(['--feature-gates=Foo=true', '--authorization-mode=AlwaysAllow'], {
     KUBELAB_ENVTEST_CONTROLLERS: 'garbage-collector,namespace',
   });
   t.equal((await callApi(`POST ${core}/configmaps`, named('orphan', { ownerReferences }), '')).code, 201);
-  await untilGone(`${core}/configmaps/orphan`);
+  await waitUntilGone(`${core}/configmaps/orphan`);
   await callApi('POST /api/v1/namespaces', named('shop'));
   t.equal((await callApi('DELETE /api/v1/namespaces/shop')).code, 200);
-  await untilGone('/api/v1/namespaces/shop');
+  await waitUntilGone('/api/v1/namespaces/shop');
   await t.rejects(startApiserver(), /serves one apiserver at a time/);
   await firstApiserver.stop();
   t.match(firstApiserver.errorOutput(), 'warning: --feature-gates has no effect in kubelab');
@@ -155,7 +155,7 @@ t.test('environment variables add controllers and nodes', async (t) => {
   await startApiserver(['--kubernetes-version=1.37'], { KUBELAB_ENVTEST_NODES: '1' });
   t.match((await callApi('GET /api/v1/nodes')).text, 'v1.37.0+kubelab');
   await callApi(`POST ${core}/pods`, makePod('web'));
-  await until('the pod runs', async () =>
+  await waitUntil('the pod runs', async () =>
     (await callApi(`GET ${core}/pods/web`)).text.includes('"phase":"Running"'),
   );
 });
@@ -164,9 +164,9 @@ t.test('the etcd replacement exits when the test suite that started it is killed
   const url = `http://127.0.0.1:${await freePort()}`;
   const etcd = [join(assets, 'etcd'), `--listen-client-urls=${url}`, `--data-dir=${home}/etcd`];
   const suite = spawn('/bin/sh', ['-c', '"$@" & wait', 'sh', ...etcd], { stdio: 'ignore' });
-  await until('etcd answers', () => isHealthy(`${url}/health`));
+  await waitUntil('etcd answers', () => isHealthy(`${url}/health`));
   suite.kill('SIGKILL');
-  await until('etcd has ended', async () => !(await isHealthy(`${url}/health`)));
+  await waitUntil('etcd has ended', async () => !(await isHealthy(`${url}/health`)));
 });
 
 t.test('the command prefers an installed kubectl, and overwrites no other program', async (t) => {

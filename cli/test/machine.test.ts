@@ -110,7 +110,7 @@ t.test('doctor gives advice for each failed check', async (t) => {
     userNamespaces: false,
     terminalProblem: 'exit code 127',
     singleId: 'install newuidmap',
-    limitsUntil: 'you have a group',
+    cpuLimitsRequirement: 'you have a group',
     noWayOut: '',
     translatesAddresses: false,
     missingForIpv6: ['IPv6'],

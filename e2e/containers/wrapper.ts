@@ -13,7 +13,7 @@ const idleContainer: ClusterTest = {
   run: async (t, cluster) => {
     const container = await cluster.container('cli');
     const isWatching = async () => (await docker('top', container, '-eo', 'pid,args')).includes(watch);
-    const untilGone = () =>
+    const untilWatchExits = () =>
       until('the watch exits', async () => !(await isWatching()), { timeoutMs: waitTimeoutMs });
     const options = { cwd: cluster.checkout, env: { ...process.env, ...cluster.env } };
     const wrapper = spawn(join(cluster.checkout, 'kubelab'), watch.split(' '), options);
@@ -21,11 +21,11 @@ const idleContainer: ClusterTest = {
     t.ok(await isWatching(), 'the command runs in the idle container');
     wrapper.kill('SIGTERM');
     t.strictSame(await once(wrapper, 'exit'), [143, null]);
-    await untilGone();
+    await untilWatchExits();
     t.match(await run('sh', ['-c', `./kubelab ${watch} | head -n 1`], { ...options, env: cluster.env }), {
       stdout: /^NAMESPACE/,
     });
-    await untilGone();
+    await untilWatchExits();
     await cluster.compose('kill', 'cli');
     t.match(await cluster.wrapper(['which', 'leader']), { code: 0, stdout: /^etcd-raft-\d\n$/ });
     await docker('start', container);

@@ -165,9 +165,9 @@ export function testCluster(options: TestClusterOptions): TestCluster {
       // If the test is killed, it cannot stop its cluster. This flag lets the cluster stop itself.
       const start = () => kubelabResult(...args, '--until-exit-of', String(process.pid), ...flags);
       await untilSubnetIsFree(options.port);
-      const untilMs = performance.now() + portReleaseMs;
+      const deadlineMs = performance.now() + portReleaseMs;
       let result = await start();
-      while (result.code !== 0 && portTaken.test(result.stderr) && performance.now() < untilMs) {
+      while (result.code !== 0 && portTaken.test(result.stderr) && performance.now() < deadlineMs) {
         await sleep(500);
         result = await start();
       }

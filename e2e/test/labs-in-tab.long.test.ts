@@ -1,5 +1,5 @@
 import { type LabSummary, splitComment } from '@kubelab/chaos';
-import { callComponent, pass, runUntilSettled, shell, startRun, until } from '@kubelab/tab/testing';
+import { callComponent, pass, runUntilSettled, shell, startRun, advanceUntil } from '@kubelab/tab/testing';
 import { dialWire, noBytes } from '@kubelab/wire';
 import t from 'tap';
 import { mustRunLine, type RunLine } from '../src/course.js';
@@ -33,7 +33,7 @@ for (const { name, look, show } of labs)
     t.ok(show, 'the lab specifies which parts of the diagram to show');
     const lab = await startCommand(`kubelab scenario run ${name} --step`);
     const waitForPrompt = () =>
-      until(simulation, () => lab.code !== undefined || (lab.output.endsWith('.\n') && prompt.test(lab.output)));
+      advanceUntil(simulation, () => lab.code !== undefined || (lab.output.endsWith('.\n') && prompt.test(lab.output)));
     await waitForPrompt();
     const watches = [];
     for (const line of look)
@@ -95,7 +95,7 @@ for (const abortCause of ['an interruption', 'a crash of chaos-0'])
         'sleep: 1h',
       ),
     );
-    await until(simulation, () => scenario.output.includes('space exceeded'));
+    await advanceUntil(simulation, () => scenario.output.includes('space exceeded'));
     const isAllowed = async (request: string) =>
       (await runCommand(`kubectl auth can-i ${request} --as=kubelab:chaos-0`)).code === 0;
     t.ok(await isAllowed('patch priorityclasses/lab-own'));
@@ -198,11 +198,11 @@ t.test('scenario cleanup keeps the objects and labels that the user created', op
       'sleep: 2s',
     ),
   );
-  await until(simulation, () => scenario.output.includes('patch configmap'));
+  await advanceUntil(simulation, () => scenario.output.includes('patch configmap'));
   await mustSucceed(
     'kubectl delete cm replaced && kubectl create configmap replaced && kubectl label cm shared mine=b',
   );
-  await until(simulation, () => scenario.code !== undefined);
+  await advanceUntil(simulation, () => scenario.code !== undefined);
   t.equal(scenario.code, 0);
   t.match(
     await mustSucceed('kubectl get namespace/kept cm/replaced cm/shared --show-labels'),
@@ -214,9 +214,9 @@ t.test('a stopped etcd member does not block scenario cleanup', options, async (
   const scenario = await startCommand(
     customScenario('store: leave 0 MiB', 'expect: writes stop through etcd-raft-1', 'sleep: 3s'),
   );
-  await until(simulation, () => scenario.output.includes('space exceeded'));
+  await advanceUntil(simulation, () => scenario.output.includes('space exceeded'));
   await mustSucceed('kubelab stop etcd-raft-1');
-  await until(simulation, () => scenario.code !== undefined);
+  await advanceUntil(simulation, () => scenario.code !== undefined);
   t.match(scenario.output, 'no response from etcd-raft-1');
   t.match(await runCommand(customScenario('wait: writes go on through etcd-raft-0')), { code: 0 });
 });

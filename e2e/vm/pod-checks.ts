@@ -15,7 +15,7 @@ function buildPod(name: string, script: string, container: object = {}): object 
 
 const create = (...items: object[]) =>
   `kubectl create -f - <<'END'\n${JSON.stringify({ apiVersion: 'v1', kind: 'List', items })}\nEND`;
-const untilPhase = (phase: string, name: string) =>
+const waitForPhaseScript = (phase: string, name: string) =>
   `wait_for '--for=jsonpath={.status.phase}=${phase}' pod/${name}`;
 
 const webService = {
@@ -41,7 +41,7 @@ export async function checkPods(t: Test, shell: Shell): Promise<void> {
     ),
   );
   await shell(
-    `${untilPhase('Succeeded', 'privileged')}; ${untilPhase('Failed', 'greedy')}; ${untilPhase('Running', 'web')}`,
+    `${waitForPhaseScript('Succeeded', 'privileged')}; ${waitForPhaseScript('Failed', 'greedy')}; ${waitForPhaseScript('Running', 'web')}`,
   );
   t.match(await shell('kubectl get pod greedy'), 'OOMKilled');
   t.equal(await shell(fetchWeb), 'hello\n\n', 'the NodePort responds');
@@ -89,6 +89,6 @@ export async function checkAppArmorProfile(t: Test, shell: Shell): Promise<void>
     'mkdir -p /usr/bin; cp /bin/busybox /usr/bin/passt; exec -a cat /usr/bin/passt /proc/self/attr/current';
   const appArmorProfile = { type: 'Localhost', localhostProfile: 'docker-default' };
   await shell(create(buildPod('confined', script, { securityContext: { appArmorProfile } })));
-  await shell(untilPhase('Succeeded', 'confined'));
+  await shell(waitForPhaseScript('Succeeded', 'confined'));
   t.equal(await shell('kubectl logs confined'), 'docker-default (enforce)\n');
 }

@@ -4,7 +4,7 @@ import { ApiError, type ContainerStatus, type Pod, podKind } from '@kubelab/api'
 import { KubectlError } from './contract.js';
 import { connectTo, podPath } from './pods.js';
 import type { Session } from './session.js';
-import { until } from './until.js';
+import { watchUntil } from './until.js';
 
 const startTimeoutMs = 60_000;
 
@@ -19,7 +19,7 @@ export async function waitForContainer(
 ): Promise<ContainerStatus | undefined> {
   let status: ContainerStatus | undefined;
   const deadlineMs = session.context.clock.monotonicMs() + timeoutMs;
-  const reached = await until(session, { kind: podKind, object: pod }, deadlineMs, (current) => {
+  const reached = await watchUntil(session, { kind: podKind, object: pod }, deadlineMs, (current) => {
     if (current === undefined) throw new KubectlError(`pods "${pod.metadata.name}" not found`);
     const { containerStatuses = [], ephemeralContainerStatuses = [] } = current.status ?? {};
     status = [...containerStatuses, ...ephemeralContainerStatuses].find(

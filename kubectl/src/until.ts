@@ -14,7 +14,7 @@ export function deadlineOf({ args, context }: Session): number {
  * Watches an object until `predicate` returns true, and returns false at the deadline. `predicate` gets
  * undefined if the object does not exist. The watch survives the loss of an apiserver.
  */
-export async function until<T extends KubeObject>(
+export async function watchUntil<T extends KubeObject>(
   session: Session,
   { kind, object: { metadata } }: ObjectWithKind<T>,
   deadlineMs: number,
@@ -60,7 +60,7 @@ export async function waitForDeletion(
   deadlineMs: number,
 ): Promise<void> {
   const isGone = (object: KubeObject | undefined) => object?.metadata.uid !== target.object.metadata.uid;
-  if (!(await until(session, target, deadlineMs, isGone))) throw timedOut(target);
+  if (!(await watchUntil(session, target, deadlineMs, isGone))) throw timedOut(target);
 }
 
 export function timedOut({ kind, object }: ObjectWithKind): KubectlError {

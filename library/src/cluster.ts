@@ -381,9 +381,9 @@ async function until(
   what: string,
   condition: () => Promise<boolean>,
 ): Promise<void> {
-  const untilMs = world.clock.monotonicMs() + readyTimeoutMs;
+  const deadlineMs = world.clock.monotonicMs() + readyTimeoutMs;
   while (!(await condition())) {
-    if (world.clock.monotonicMs() > untilMs)
+    if (world.clock.monotonicMs() > deadlineMs)
       throw new ClusterTimeoutError(
         `not ready after ${readyTimeoutMs} ms (readyTimeoutMs): waited until ${what}; logLevel: 'info' shows the reason`,
       );

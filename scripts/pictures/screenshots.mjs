@@ -68,7 +68,7 @@ async function showHealthyTopology(page) {
   await page.locator('[data-machine=node-1] .pod-ready[aria-label^=web-]').first().waitFor();
 }
 
-async function untilPodsHaveMoved(page) {
+async function waitForReplacementPods(page) {
   await page.locator('.pod[data-replaces]').first().waitFor();
   await page.locator('.pod-flight').last().waitFor({ state: 'detached' });
 }
@@ -80,7 +80,7 @@ const views = {
   topology: async (page) => {
     await showHealthyTopology(page);
     kubelab(['chaos', 'inject', 'kill', 'node-1', '--whole-node']);
-    await untilPodsHaveMoved(page);
+    await waitForReplacementPods(page);
   },
   pod: async (page) => {
     kubelab(['chaos', 'heal']);

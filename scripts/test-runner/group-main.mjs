@@ -84,7 +84,7 @@ function openResources() {
 async function leakedResources() {
   const extraResources = () =>
     [...openResources()].filter(([kind, count]) => count > (initialResources.get(kind) ?? 0));
-  const untilMs = performance.now() + closingMs;
-  while (extraResources().length > 0 && performance.now() < untilMs) await sleep(10);
+  const deadlineMs = performance.now() + closingMs;
+  while (extraResources().length > 0 && performance.now() < deadlineMs) await sleep(10);
   return extraResources().map(([kind]) => kind);
 }

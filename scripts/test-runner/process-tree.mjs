@@ -81,10 +81,10 @@ export class ProcessTree {
 
 /** @param {() => number[]} runningTargets Returns the remaining targets for sendSignal(). */
 async function terminate(runningTargets) {
-  const untilMs = performance.now() + graceMs;
+  const deadlineMs = performance.now() + graceMs;
   // Processes that start later are part of a cleanup, and get no SIGTERM.
   for (const target of runningTargets()) sendSignal(target, 'SIGTERM');
-  while (runningTargets().length > 0 && performance.now() < untilMs) await sleep(100);
+  while (runningTargets().length > 0 && performance.now() < deadlineMs) await sleep(100);
   for (const target of runningTargets()) sendSignal(target, 'SIGKILL');
 }
 

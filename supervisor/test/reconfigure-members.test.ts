@@ -63,7 +63,7 @@ t.test(
           for (const name of ['supervisor', ...(random.int(3) === 0 ? store.memberNames : [])]) store.kill(name);
           store.up();
         }
-        await store.untilSettled();
+        await store.waitForChanges();
         await store.pass(3_000);
       }
       t.strictSame(
@@ -91,12 +91,12 @@ t.test('a removal that would lose the quorum is refused, but the dead member can
   t.equal(store.stored, optionsBefore);
   for (const change of [remove(2), remove(0)]) {
     await store.run(store.reconfigurer.accept(change));
-    await store.untilSettled();
+    await store.waitForChanges();
   }
   t.strictSame(await store.members(), memberNames(1));
   await t.rejects(store.run(store.reconfigurer.accept(remove(1))), /etcd-raft-1 is the last member/);
   await store.run(store.reconfigurer.accept(add));
-  await store.untilSettled();
+  await store.waitForChanges();
   t.strictSame(await store.members(), memberNames(0, 1));
 });
 
@@ -108,7 +108,7 @@ t.test('a removal waits if a member fails after it was accepted', async (t) => {
   t.match(store.reconfigurer.progress('etcd-raft-0'), { done: false, waitsFor: /would lose quorum/ });
   t.strictSame(await store.members(), memberNames(0, 1, 2));
   await store.run(store.reconfigurer.accept(replace(1)));
-  await store.untilSettled();
+  await store.waitForChanges();
   t.strictSame(await store.members(), memberNames(1, 2));
 });
 
@@ -128,6 +128,6 @@ t.test('a member that cannot start stays a learner, blocks further joins, and ca
   t.strictSame(await store.members(), [...memberNames(0, 1, 2), 'etcd-raft-3?']);
   await t.rejects(store.run(store.reconfigurer.accept(add)), /etcd-raft-3 is still joining/);
   await store.run(store.reconfigurer.accept(remove(3)));
-  await store.untilSettled();
+  await store.waitForChanges();
   t.strictSame(await store.members(), memberNames(0, 1, 2));
 });

@@ -54,11 +54,11 @@ export class SimulatedStore {
       isDone = true;
     };
     work.then(done, done);
-    await this.until(() => isDone);
+    await this.runUntil(() => isDone);
     return work;
   }
 
-  async until(isReached: () => boolean): Promise<void> {
+  async runUntil(isReached: () => boolean): Promise<void> {
     await this.simulation.run({ untilMs: this.simulation.nowMs + 60_000, until: isReached });
     if (!isReached())
       throw new Error(
@@ -71,8 +71,8 @@ export class SimulatedStore {
     await this.simulation.run({ untilMs: this.simulation.nowMs + ms });
   }
 
-  untilSettled(): Promise<void> {
-    return this.until(() => this.memberNames.every((name) => this.stored.own?.[name]?.phase === undefined));
+  waitForChanges(): Promise<void> {
+    return this.runUntil(() => this.memberNames.every((name) => this.stored.own?.[name]?.phase === undefined));
   }
 
   /** Starts the supervisor, and the members that do not run. */

@@ -34,7 +34,7 @@ export async function pass(run: Run, durationMs: number): Promise<void> {
   await run.advanceTo(run.nowUs + durationMs * 1_000);
 }
 
-export async function until(run: Run, condition: () => boolean): Promise<void> {
+export async function advanceUntil(run: Run, condition: () => boolean): Promise<void> {
   if (!(await run.advanceTo(run.nowUs + waitUsMax, condition))) throw new Error(`timed out: ${condition}`);
 }
 
@@ -47,7 +47,7 @@ export async function runUntilSettled<T>(run: Run, work: Promise<T>): Promise<T>
   void Promise.allSettled([work]).then(() => {
     isSettled = true;
   });
-  await until(run, () => isSettled);
+  await advanceUntil(run, () => isSettled);
   return work;
 }
 
@@ -61,7 +61,7 @@ export async function perform(run: Run, input: Input): Promise<string[]> {
     else if (reply.type === 'data') texts.push(reply.text);
     else hasEnded = true;
   });
-  await until(run, () => hasEnded);
+  await advanceUntil(run, () => hasEnded);
   if (status >= 300) throw new Error(`${status}: ${texts.join('')}`);
   return texts;
 }
@@ -76,7 +76,7 @@ export async function shell(run: Run, line: string): Promise<{ code: number; out
   const listener = (event: ShellEvent) => void events.push(event);
   run.shellListeners.add(listener);
   const id = await run.apply({ type: 'command', line });
-  await until(run, () => !run.user.isRunning(id));
+  await advanceUntil(run, () => !run.user.isRunning(id));
   run.shellListeners.delete(listener);
   const matching = events.filter((event) => event.id === id);
   return {

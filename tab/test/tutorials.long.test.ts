@@ -1,6 +1,6 @@
 import t from 'tap';
 import { exampleUrls } from '../src/shell/documented-examples.js';
-import { pass, shell, startRun, until } from './support.js';
+import { pass, shell, startRun, advanceUntil } from './support.js';
 
 const run = await startRun();
 let screen = '';
@@ -22,12 +22,12 @@ async function runInteractive(line: string, typed: readonly string[]): Promise<s
   const outputStart = screen.length;
   const of = await run.apply({ type: 'command', line });
   for (const text of [...typed.map((entry) => `${entry}\n`), '\x04']) {
-    await until(run, () => /[#>] $/.test(screen.slice(outputStart)));
+    await advanceUntil(run, () => /[#>] $/.test(screen.slice(outputStart)));
     await run.apply({ type: 'typed', of, text });
     await pass(run, 50);
     if (text.startsWith('sleep')) await run.apply({ type: 'cancel', of });
   }
-  await until(run, () => !run.user.isRunning(of));
+  await advanceUntil(run, () => !run.user.isRunning(of));
   return screen.slice(outputStart);
 }
 

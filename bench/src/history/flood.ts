@@ -79,7 +79,7 @@ export async function measureFlood(
 async function quietDelaysMs(history: HistoryClient, seconds: number): Promise<number[]> {
   const delaysMs: number[] = [];
   let { position } = await history.logs({ limit: 0 });
-  for (const untilMs = performance.now() + seconds * 1000; performance.now() < untilMs; await sleep(pollMs)) {
+  for (const endAtMs = performance.now() + seconds * 1000; performance.now() < endAtMs; await sleep(pollMs)) {
     const response = await history.logs({ pod: 'quiet', after: position });
     delaysMs.push(...response.lines.map(({ text }) => Date.now() - Number(text)));
     position = response.position;

@@ -73,10 +73,10 @@ async function runPod(api: Client, container: Record<'name' | 'image', string>):
   const pods = api.for<Pod>(podKind);
   const metadata = { namespace: 'default', name: container.name };
   let pod = await pods.create({ apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers: [container] } });
-  const untilMs = performance.now() + startMsMax;
+  const deadlineAtMs = performance.now() + startMsMax;
   while (pod.status?.containerStatuses?.[0]?.state?.running === undefined) {
     const status = JSON.stringify(pod.status);
-    if (/Err|BackOff/.test(status) || performance.now() > untilMs)
+    if (/Err|BackOff/.test(status) || performance.now() > deadlineAtMs)
       throw new Error(`the pod did not start: ${status}`);
     await sleep(pollMs);
     pod = await pods.get(metadata.namespace, metadata.name).catch((error) => {

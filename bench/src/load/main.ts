@@ -164,9 +164,9 @@ async function deploy(api: Api): Promise<string> {
     metadata: { name: 'web' },
     spec,
   });
-  const untilMs = performance.now() + podsTimeoutMs;
+  const deadlineAtMs = performance.now() + podsTimeoutMs;
   while ((await readyPods(api)).length < replicas) {
-    if (performance.now() > untilMs) throw new Error('the pods were not ready in time');
+    if (performance.now() > deadlineAtMs) throw new Error('the pods were not ready in time');
     await sleep(500);
   }
   const url = `http://${(service as Service).spec?.clusterIP}/`;
@@ -176,7 +176,7 @@ async function deploy(api: Api): Promise<string> {
       () => false,
     ))
   ) {
-    if (performance.now() > untilMs) throw new Error(`${url} did not answer in time`);
+    if (performance.now() > deadlineAtMs) throw new Error(`${url} did not answer in time`);
     await sleep(500);
   }
   return url;

@@ -36,11 +36,11 @@ export async function withCommandLock<T>(
   work: (lock: CommandLock) => Promise<T>,
 ): Promise<T> {
   const { clock, timers } = host.world;
-  const untilMs = clock.monotonicMs() + waitMs;
+  const deadlineAtMs = clock.monotonicMs() + waitMs;
   for (let isFirstAttempt = true; ; isFirstAttempt = false) {
     const attempt = await tryLock(host, of, `'kubelab ${command}'`);
     if ('release' in attempt) return work(attempt).finally(() => attempt.release());
-    if (clock.monotonicMs() >= untilMs)
+    if (clock.monotonicMs() >= deadlineAtMs)
       throw new UsageError(`the cluster is in use by ${attempt.heldBy}. Try again when it has finished`);
     if (isFirstAttempt) host.terminal.progress(`waiting for ${attempt.heldBy}`);
     await timers.sleep(pollMs);

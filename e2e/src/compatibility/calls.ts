@@ -12,7 +12,7 @@ export interface CompatibilityCall extends JsonSelection {
   /** A regular expression with the `g` flag that selects the plain text that scripts depend on. */
   readonly prints?: RegExp;
   /** The call is repeated until its output matches, because the cluster needs time to reach that state. */
-  readonly until?: RegExp;
+  readonly repeatUntil?: RegExp;
   /** The call changes the cluster, or its result cannot change, so it is never repeated. */
   readonly once?: true;
   /** Only `.ci/run --all` makes the call. */
@@ -62,27 +62,27 @@ export const compatibilityCalls: readonly CompatibilityCall[] = [
   { line: 'kubectl apply -f broken.yaml', once: true },
   { line: 'services -o json', values: /./ },
   { line: 'services absent' },
-  { line: 'why service/web -o json', values: /\.(works|state)$/, until: /"works": true/ },
+  { line: 'why service/web -o json', values: /\.(works|state)$/, repeatUntil: /"works": true/ },
   { line: 'why web -o json', values: /\.(node|outcome|name)$/ },
   { line: 'why web --to service/web:8080 -o json', values: /\.(open|from|to|port)$/ },
-  { line: 'why deployment/broken -o json', values: finding, until: /file not found/ },
+  { line: 'why deployment/broken -o json', values: finding, repeatUntil: /file not found/ },
   { line: 'why service/absent -o json', values: finding },
   { line: 'trace service/web -o json', values: /^\.revisions.*\.(type|user)$/, skip: spanDetails },
   { line: 'trace service/absent' },
   {
     line: 'trace --from kube-proxy --about service/web -o json',
     values: /^\.(from|kind)$/,
-    until: /"connection"/,
+    repeatUntil: /"connection"/,
   },
   { line: 'trace --all --from node-1 --to apiserver -o json', values: /^\.(from|to)$/, skip: /\.trace/ },
-  { line: 'logs pod/web -o json', values: /\.(pod|namespace|container|node|stream)$/, until: /web/ },
+  { line: 'logs pod/web -o json', values: /\.(pod|namespace|container|node|stream)$/, repeatUntil: /web/ },
   {
     line: 'history -o json',
     values: /\.(ageMaxMs|name)$/,
     scales: { '.parts[].bytesMax': 1e7 },
     skip: /\.gaps\[\]/,
   },
-  { line: 'incidents -o json', skip: incidentDetails, until: /broken/ },
+  { line: 'incidents -o json', skip: incidentDetails, repeatUntil: /broken/ },
   { line: 'incidents 999' },
   { line: 'chaos inject clock dns-0 --skew 1s --reason test -o json', once: true, values: fault },
   { line: 'chaos list -o json', values: fault },
@@ -92,7 +92,7 @@ export const compatibilityCalls: readonly CompatibilityCall[] = [
     line: 'incidents last -o json',
     values: /^\.(state|subjects\[\])$/,
     skip: incidentDetails,
-    until: /"resolved"/,
+    repeatUntil: /"resolved"/,
   },
   { line: 'chaos report -o json' },
   { line: 'scenario run scenario.yaml -o json', once: true, values: /^\.passed$/, skip: verdictDetails },
@@ -147,7 +147,7 @@ export const compatibilityCalls: readonly CompatibilityCall[] = [
     line: '/dashboard/live',
     isWebSocket: true,
     body: { edge: ['apiserver-0', 'etcd-raft-0'] },
-    until: /^(?=.*"traffic":)(?=.*"raft":)(?=.*"records":\[\{)/s,
+    repeatUntil: /^(?=.*"traffic":)(?=.*"raft":)(?=.*"records":\[\{)/s,
     skip: /^\.connections|^\.messages\.records\[\]\.(?!(from|to|kind|timeMs|bytes)$)/,
   },
   {

@@ -61,10 +61,10 @@ export async function withSession<T>(checkout: string, work: (session: Session) 
         const fields = isJson ? jsonFacts(parseOutput(text), call) : [];
         const printed = [...new Set(call.prints && text.match(call.prints))].sort();
         const facts = [outcome, ...fields, ...printed.map((match) => `prints ${match}`)];
-        const isSettled = (call.until?.test(text) ?? true) && lostFacts(expected, facts).length === 0;
+        const isSettled = (call.repeatUntil?.test(text) ?? true) && lostFacts(expected, facts).length === 0;
         if (isSettled || call.once) return facts;
         if (performance.now() > deadlineMs) {
-          if (expected === undefined) throw new Error(`'${call.line}' never printed ${call.until}:\n${text}`);
+          if (expected === undefined) throw new Error(`'${call.line}' never printed ${call.repeatUntil}:\n${text}`);
           return facts;
         }
         await sleep(retryMs);
@@ -98,8 +98,8 @@ async function signIn(cluster: TestCluster) {
   };
 }
 
-/** Sends the call's body, and reads frames until they match `until`. */
-async function readFrames(socket: WebSocket, { body, until = /./ }: CompatibilityCall): Promise<Output> {
+/** Sends the call's body, and reads frames until they match `repeatUntil`. */
+async function readFrames(socket: WebSocket, { body, repeatUntil = /./ }: CompatibilityCall): Promise<Output> {
   const signal = AbortSignal.timeout(settleMs);
   const frames = on(socket, 'message', { signal });
   let text = '';
@@ -108,7 +108,7 @@ async function readFrames(socket: WebSocket, { body, until = /./ }: Compatibilit
     socket.send(JSON.stringify(body));
     for await (const [frame] of frames) {
       text += `${frame}\n`;
-      if (until.test(text)) break;
+      if (repeatUntil.test(text)) break;
     }
     return { outcome: 'status 101', text, isJson: true };
   } finally {

@@ -102,8 +102,8 @@ async function client(hosts: string[]): Promise<void> {
   print(await Promise.all(paths.map(observe)));
   await once(input, 'line');
   for (const { busy } of paths) busy.replies = 0;
-  const untilMs = performance.now() + recoverMs;
-  while (paths.some(({ busy }) => busy.state === 'hangs') && performance.now() < untilMs) await sleep(100);
+  const deadlineMs = performance.now() + recoverMs;
+  while (paths.some(({ busy }) => busy.state === 'hangs') && performance.now() < deadlineMs) await sleep(100);
   print(paths.map(({ busy }) => busy.state));
 }
 

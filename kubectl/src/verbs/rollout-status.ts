@@ -4,7 +4,7 @@ import { KubectlError } from '../contract.js';
 import { requireRollouts } from '../revisions.js';
 import type { Verb } from '../session.js';
 import { readSelectedObjects, reportNoResources, selectorFlags } from '../targets.js';
-import { deadlineOf, until } from '../until.js';
+import { deadlineOf, watchUntil } from '../until.js';
 
 export const rolloutStatus: Verb = {
   name: 'rollout status',
@@ -17,7 +17,7 @@ export const rolloutStatus: Verb = {
     await session.each(chosen, async (workload) => {
       requireRollouts(workload, 'status viewer');
       let lastProgress = '';
-      const isDone = await until(session, workload, deadlineOf(session), (object) => {
+      const isDone = await watchUntil(session, workload, deadlineOf(session), (object) => {
         if (object === undefined) throw new KubectlError('object has been deleted');
         const progress = progressOf(object);
         if (progress !== lastProgress) session.print(progress);

@@ -3,7 +3,7 @@ import { KubectlError } from '../contract.js';
 import { fieldPath } from '../json-path-template.js';
 import type { Session, Verb } from '../session.js';
 import { listFlags, readObjects, readSelectedObjects, resolveTargets, targetFlags } from '../targets.js';
-import { timedOut, until, waitForDeletion } from '../until.js';
+import { timedOut, watchUntil, waitForDeletion } from '../until.js';
 
 const timeoutMsDefault = 30_000;
 const pollMs = 500;
@@ -29,7 +29,7 @@ export const wait: Verb = {
       if (timeoutMs > 0 && session.errors.length > 0 && context.clock.monotonicMs() >= deadlineMs - 1)
         throw timedOut(target);
       if (isMet === undefined) await waitForDeletion(session, target, deadlineMs);
-      else if (!(await until(session, target, deadlineMs, (object) => object !== undefined && isMet(object))))
+      else if (!(await watchUntil(session, target, deadlineMs, (object) => object !== undefined && isMet(object))))
         throw timedOut(target);
       session.report(target, 'condition met');
     });

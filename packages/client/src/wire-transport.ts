@@ -67,11 +67,11 @@ function withoutUndefined(query: ApiRequest['query']): Record<string, string> {
 
 /** Retries until the deadline. A write is retried only if it was certainly not executed. */
 async function send({ world }: WireContext, client: WireClient, request: ApiRequest): Promise<ApiResponse> {
-  const untilMs = world.clock.monotonicMs() + (request.deadlineMs ?? deadlineMsDefault);
+  const deadlineAtMs = world.clock.monotonicMs() + (request.deadlineMs ?? deadlineMsDefault);
   const isRead = request.method === 'GET';
   for (;;) {
     try {
-      const deadlineMs = Math.max(1, untilMs - world.clock.monotonicMs());
+      const deadlineMs = Math.max(1, deadlineAtMs - world.clock.monotonicMs());
       const { signal, trace } = request;
       const { head, payload } = await client.request('api.request', messageOf(request), {
         deadlineMs,
@@ -83,11 +83,11 @@ async function send({ world }: WireContext, client: WireClient, request: ApiRequ
       if (!(error instanceof WireError)) throw error;
       // The response may be too large for one message, so read it as a stream.
       if (isRead && error.code === 'resourceExhausted' && error.mayHaveExecuted)
-        return readInPieces(client, request, Math.max(1, untilMs - world.clock.monotonicMs()));
+        return readInPieces(client, request, Math.max(1, deadlineAtMs - world.clock.monotonicMs()));
       const canRetry = error.retryable || (isRead && error.code === 'unavailable');
       if (
         !canRetry ||
-        world.clock.monotonicMs() + retryDelayMs >= untilMs ||
+        world.clock.monotonicMs() + retryDelayMs >= deadlineAtMs ||
         request.signal?.aborted === true
       )
         throw asApiError(error);

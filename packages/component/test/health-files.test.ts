@@ -25,7 +25,7 @@ function check(directory: string, state = 'ready') {
   });
 }
 
-async function until(condition: () => boolean): Promise<void> {
+async function waitUntil(condition: () => boolean): Promise<void> {
   for (let tries = 0; tries < 600 && !condition(); tries += 1) await world.timers.sleep(50);
   if (!condition()) throw new Error('timed out waiting for the condition');
 }
@@ -41,7 +41,7 @@ t.test('a component reports that it runs, and whether it is ready', async (t) =>
   ready = true;
   t.match(await waiting, { code: 0, stdout: 'tiny-0 is ready' }, 'the check waits for readiness');
   ready = false;
-  await until(() => !has('ready'));
+  await waitUntil(() => !has('ready'));
   t.match(await check(directory), { code: 1, stdout: 'tiny-0 is not ready' }, 'a later check fails');
   t.match(await check(directory, 'running'), { code: 0, stdout: 'tiny-0 is running' });
   health.stop();

@@ -75,7 +75,7 @@ function tinyArguments(): string[] {
 /** Starts the component, like a container engine would. */
 async function startComponent(): Promise<number> {
   child = spawn(process.execPath, tinyArguments(), { stdio: ['ignore', 'inherit', 'inherit'] });
-  await until(async () => (await sendRequest(port, 'debug.status')).ready === true);
+  await waitUntil(async () => (await sendRequest(port, 'debug.status')).ready === true);
   return child.pid ?? 0;
 }
 
@@ -109,11 +109,11 @@ const tryGetStatus = (targetPort: number) =>
     },
   );
 
-async function until(condition: () => Promise<boolean>): Promise<void> {
-  const untilMs = world.clock.monotonicMs() + waitTimeoutMs;
+async function waitUntil(condition: () => Promise<boolean>): Promise<void> {
+  const deadlineAtMs = world.clock.monotonicMs() + waitTimeoutMs;
   for (;;) {
     if (await condition().catch(() => false)) return;
-    if (world.clock.monotonicMs() > untilMs) throw new Error('timed out waiting for the condition');
+    if (world.clock.monotonicMs() > deadlineAtMs) throw new Error('timed out waiting for the condition');
     await world.timers.sleep(50);
   }
 }
@@ -154,7 +154,7 @@ t.test('a running component accepts clock skew, and debug.faults lists the activ
 t.test('a paused component does not respond until its helper resumes it', async (t) => {
   const { pid } = await sendRequest(port, 'debug.status');
   await sendRequest(port, 'debug.process', { action: 'pause' });
-  await until(async () => (await tryGetStatus(port)) === undefined);
+  await waitUntil(async () => (await tryGetStatus(port)) === undefined);
   t.strictSame(await sendRequest(port + holdPortOffset, 'debug.status'), {
     held: 'asleep',
     notAfter: undefined,
@@ -169,23 +169,23 @@ t.test('a paused component does not respond until its helper resumes it', async 
     },
   );
   await sendRequest(port + holdPortOffset, 'debug.process', { action: 'resume' });
-  await until(async () => (await tryGetStatus(port))?.pid === pid);
-  await until(async () => (await tryGetStatus(port + holdPortOffset)) === undefined);
+  await waitUntil(async () => (await tryGetStatus(port))?.pid === pid);
+  await waitUntil(async () => (await tryGetStatus(port + holdPortOffset)) === undefined);
 });
 
 t.test('the pause helper exits when the paused process is killed', async (t) => {
   await sendRequest(port, 'debug.process', { action: 'pause' });
-  await until(async () => (await tryGetStatus(port)) === undefined);
+  await waitUntil(async () => (await tryGetStatus(port)) === undefined);
   t.ok(await tryGetStatus(port + holdPortOffset));
   child?.kill('SIGKILL');
   t.equal(await waitForExit(), 'SIGKILL');
-  await until(async () => (await tryGetStatus(port + holdPortOffset)) === undefined);
+  await waitUntil(async () => (await tryGetStatus(port + holdPortOffset)) === undefined);
   await startComponent();
 });
 
 t.test('a stopped component does not listen until it is started again', async (t) => {
   await sendRequest(port, 'debug.process', { action: 'stop' });
-  await until(async () => (await tryGetStatus(port)) === undefined);
+  await waitUntil(async () => (await tryGetStatus(port)) === undefined);
   t.strictSame(await sendRequest(port + holdPortOffset, 'debug.status'), { held: 'down' });
   t.equal(child?.exitCode, null, 'the process keeps running');
   t.notOk(existsSync(machineFile));
@@ -193,7 +193,7 @@ t.test('a stopped component does not listen until it is started again', async (t
   t.equal(await waitForExit(), 0);
   await startComponent();
   await sendRequest(port, 'debug.process', { action: 'stop', wholeNode: true });
-  await until(async () => existsSync(machineFile));
+  await waitUntil(async () => existsSync(machineFile));
   await sendRequest(port + holdPortOffset, 'debug.process', { action: 'start' });
   t.equal(await waitForExit(), 0);
 });
@@ -225,11 +225,11 @@ t.test("after expire, clients reject the component's certificate until it is ren
   await sendRequest(port, 'debug.process', { action: 'expire' });
   const refusal = () =>
     sendRequest(port, 'debug.status', {}, { deadlineMs: 500 }).catch((error: unknown) => String(error));
-  await until(async () => /x509: certificate has expired or is not yet valid/.test(String(await refusal())));
+  await waitUntil(async () => /x509: certificate has expired or is not yet valid/.test(String(await refusal())));
   t.match(await sendRequest(port + holdPortOffset, 'debug.status'), { held: 'expired', notAfter: /^\d{4}-/ });
   await sendRequest(port + holdPortOffset, 'debug.process', { action: 'renew' });
   t.equal(await waitForExit(), 0);
-  await until(async () => /ECONNREFUSED/.test(String(await refusal())));
+  await waitUntil(async () => /ECONNREFUSED/.test(String(await refusal())));
 });
 
 t.test('restart stops a component gracefully, kill does not', async (t) => {
@@ -251,9 +251,9 @@ t.test('with --exit-with-parent a component exits when the process that started 
     const parent = spawn(process.execPath, ['-e', script, input, ...tinyArguments(), '--exit-with-parent'], {
       stdio: 'ignore',
     });
-    await until(async () => (await tryGetStatus(port)) !== undefined);
+    await waitUntil(async () => (await tryGetStatus(port)) !== undefined);
     parent.kill('SIGKILL');
-    await until(async () => (await tryGetStatus(port)) === undefined);
+    await waitUntil(async () => (await tryGetStatus(port)) === undefined);
     t.pass(`with the standard input: ${input}`);
   }
 });

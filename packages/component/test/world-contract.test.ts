@@ -41,7 +41,7 @@ function inEachWorld(title: string, check: Check): void {
   });
 }
 
-async function until({ timers }: World, isReached: () => boolean): Promise<void> {
+async function waitUntil({ timers }: World, isReached: () => boolean): Promise<void> {
   for (let waitedMs = 0; !isReached(); waitedMs += 5) {
     if (waitedMs > 20_000) throw new Error(`not reached: ${isReached}`);
     await timers.sleep(5);
@@ -65,10 +65,10 @@ async function connected(t: Test, world: World, port = 0) {
   const listener = await world.network.listen({ ...serverOptions, address: { host, port }, accept });
   t.teardown(() => listener.close());
   const client = observe(await world.network.connect({ ...clientOptions, address: listener.address }));
-  await until(world, () => accepted.length > 0);
+  await waitUntil(world, () => accepted.length > 0);
   const [server] = accepted;
   if (server === undefined) throw new Error('expected an accepted connection');
-  const untilClosed = () => until(world, () => client.closes.length > 0 && server.closes.length > 0);
+  const untilClosed = () => waitUntil(world, () => client.closes.length > 0 && server.closes.length > 0);
   return { listener, client, server, untilClosed };
 }
 
@@ -78,7 +78,7 @@ inEachWorld('messages arrive whole and in order, from a known peer', async (t, w
   client.connection.send(bytes('c'));
   server.connection.send(bytes('d'));
   t.strictSame(server.messages, [], 'messages are not delivered synchronously');
-  await until(world, () => server.messages.length + client.messages.length === 3);
+  await waitUntil(world, () => server.messages.length + client.messages.length === 3);
   t.strictSame([server.messages, client.messages], [['ab', 'c'], ['d']]);
   t.strictSame(server.connection.peer, { commonName: 'client', organizations: ['tests'] });
   t.equal(client.connection.peer.commonName, 'server');
@@ -104,7 +104,7 @@ inEachWorld("a message above the receiver's limit closes the connection", async 
   ] as const) {
     const pair = await connected(t, world);
     pair[from].connection.send(bytes('x'.repeat(limit)));
-    await until(world, () => pair[to].messages.length > 0);
+    await waitUntil(world, () => pair[to].messages.length > 0);
     pair[from].connection.send(bytes('x'.repeat(limit), 'y'));
     await pair.untilClosed();
     t.equal(pair[to].messages.length, 1);
@@ -184,7 +184,7 @@ inEachWorld('timers run until they are cancelled, and a sleep until it is aborte
     ticks += 1;
     if (ticks === 3) interval.cancel();
   }, 2);
-  await until(world, () => ticks >= 3);
+  await waitUntil(world, () => ticks >= 3);
   const stopping = new AbortController();
   timers.setTimeout(() => stopping.abort(new Error('enough')), 20);
   await t.rejects(timers.sleep(30_000, stopping.signal), { message: 'enough' });

@@ -113,9 +113,9 @@ async function ensureCertificate(
   request: CertificateRequest,
 ): Promise<void> {
   const [certPem, keyPem] = await readPair(world, directory, request.name);
-  const untilMs = world.clock.nowMs() + renewBeforeMs;
+  const validUntilMs = world.clock.nowMs() + renewBeforeMs;
   if (certPem !== undefined && keyPem !== undefined) {
-    if (isUsable(authority, { certPem, keyPem }, { ...request, untilMs })) return;
+    if (isUsable(authority, { certPem, keyPem }, { ...request, untilMs: validUntilMs })) return;
   }
   await writePair(
     world,

@@ -173,7 +173,7 @@ async function withPausedMember(body: (name: string) => Promise<void>): Promise<
  * Makes sure that the client is connected to a follower. If the test paused the leader, writes through the
  * other members would also be lost until a new leader is elected.
  */
-async function untilMemberFollows(): Promise<void> {
+async function ensureConnectedToFollower(): Promise<void> {
   for (;;) {
     const { leader, header } = await store.status();
     if (leader !== header.memberId) return;
@@ -200,7 +200,7 @@ t.test('a client fails over from a member that hangs, and its watches continue e
   });
   // The client also moves on if only writes get no response: the next write after two
   // seconds goes to another member.
-  await untilMemberFollows();
+  await ensureConnectedToFollower();
   await withPausedMember(async () => {
     const operation = { type: 'put', key: bytes('/h/2'), value: bytes('x') } as const;
     const write = () => store.txn({ compare: [], success: [operation], failure: [] }, { deadlineMs: 2_400 });

@@ -73,7 +73,7 @@ export async function queryComponent<T>(
   try {
     return await Promise.race([
       work(client, { signal: done.signal, deadlineMs }).then((value) => ({ name, value })),
-      untilMissing(world, target, options, done.signal).then((reason) => ({ name, reason })),
+      waitForFailureReason(world, target, options, done.signal).then((reason) => ({ name, reason })),
     ]);
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
@@ -97,7 +97,7 @@ export async function queryComponents<T>(
   };
 }
 
-async function untilMissing(
+async function waitForFailureReason(
   world: QueryWorld,
   { name, client }: QueryTarget,
   { timeoutMs = queryTimeoutMs, connectedTimeoutMs = timeoutMs, busyTimeoutMs = 0, isDown }: QueryOptions,

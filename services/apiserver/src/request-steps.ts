@@ -133,9 +133,9 @@ export function trackStreams(
   const { call } = state;
   const { body, upgrade } = response;
   if (!(body instanceof Uint8Array) && response.finite === true && call.method !== 'HEAD') {
-    const until = { release: state.releaseSeats, signal: call.signal, timeoutMs };
+    const holdOptions = { release: state.releaseSeats, signal: call.signal, timeoutMs };
     state.releaseSeats = noSeats;
-    return { ...response, body: holdSeatsUntilRead(context.world, apiMetrics.measured(state, body), until) };
+    return { ...response, body: holdSeatsUntilRead(context.world, apiMetrics.measured(state, body), holdOptions) };
   }
   if (body instanceof Uint8Array && upgrade === undefined) return response;
   const hold = () => apiMetrics.trackLongRunning(state, flow.hold());

@@ -211,7 +211,7 @@ export class SimulatedCluster {
   }
 
   /** Advances virtual time until the condition holds. The condition may query the apiserver. */
-  async until(what: string, condition: () => boolean | Promise<boolean>, withinMs = 600_000): Promise<void> {
+  async waitUntil(what: string, condition: () => boolean | Promise<boolean>, withinMs = 600_000): Promise<void> {
     const endMs = this.simulation.nowMs + withinMs;
     while (this.simulation.nowMs <= endMs) {
       if (await condition()) return;

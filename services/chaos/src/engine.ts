@@ -182,7 +182,7 @@ export class ChaosEngine {
     // If this fails, the faults are still healed, but a restart before the next save would bring them back.
     if (chosen.length > 0 || this.#store.needsSave) await this.#store.save();
     const { world } = this.#dependencies;
-    const untilMs = world.clock.monotonicMs() + healTimeoutMs;
+    const deadlineMs = world.clock.monotonicMs() + healTimeoutMs;
     const resetList = (name: string) => this.#reconciler.setList(name);
     const hasFault = (name: string) =>
       this.#store.active.some(({ effects }) => instancesOf(effects).includes(name));
@@ -194,7 +194,7 @@ export class ChaosEngine {
         id === undefined && unhealed.length === 0
           ? await healUntrackedFaults({ ...this.#dependencies, resetList, hasFault }, healed)
           : [];
-      if ((unhealed.length === 0 && sweepFailures.length === 0) || world.clock.monotonicMs() > untilMs)
+      if ((unhealed.length === 0 && sweepFailures.length === 0) || world.clock.monotonicMs() > deadlineMs)
         return {
           healed: [
             ...chosen.filter((entry) => !unhealed.includes(entry)).map(({ record }) => record.id),

@@ -221,7 +221,7 @@ export class SimulatedCluster {
     return new Promise((resolve) => this.simulation.schedule(ms, resolve));
   }
 
-  async until(holds: () => boolean, everyMs = 50): Promise<void> {
+  async waitUntil(holds: () => boolean, everyMs = 50): Promise<void> {
     while (!holds()) await this.wait(everyMs);
   }
 }

@@ -123,7 +123,7 @@ async function violationOf(seed: number, body: (run: ModelRun) => Promise<void>)
         await run.heal(id);
         await run.check();
       }
-      await cluster.until(() => cluster.engine.list().every(({ healedAtMs }) => healedAtMs !== undefined));
+      await cluster.waitUntil(() => cluster.engine.list().every(({ healedAtMs }) => healedAtMs !== undefined));
       await run.check();
     });
     return undefined;
@@ -267,7 +267,7 @@ const examples: Readonly<Record<string, (cluster: SimulatedCluster) => Promise<v
       const { id } = await engine.inject(first, fromCommand);
       const later = await engine.inject(second, fromCommand);
       assert.match(String(later.warnings), warningPattern);
-      await cluster.until(() => warningPattern.test(String(engine.find(id)?.warnings)));
+      await cluster.waitUntil(() => warningPattern.test(String(engine.find(id)?.warnings)));
       await engine.heal(later.id);
       assert.doesNotMatch(String(engine.find(id)?.warnings), warningPattern);
       await engine.heal(id);

@@ -87,7 +87,7 @@ t.test('a kill fault heals once its target restarts; a podKill fault heals immed
   await inCluster(async (cluster) => {
     const kill = await cluster.engine.inject({ kind: 'kill', target: 'etcd-raft-0' }, fromCommand);
     t.equal(stateOf(cluster, kill), 'active');
-    await cluster.until(() => stateOf(cluster, kill) === 'healed');
+    await cluster.waitUntil(() => stateOf(cluster, kill) === 'healed');
     t.ok(isHealthy(cluster));
     const podKillRecord = await cluster.engine.inject({ kind: 'podKill', name: 'web-0' }, fromCommand);
     t.match(podKillRecord, { state: 'healed', targets: ['default/web-0'] });
@@ -106,7 +106,7 @@ t.test('a fault expires after its duration without removing another fault on the
     const short = await cluster.engine.inject({ ...link, delay: '1s', duration: '5s' }, fromCommand);
     const long = await cluster.engine.inject({ ...link, lossRate: 0.5 }, fromCommand);
     t.match(links.fault('etcd-raft-1', 'x'), { delayMs: 1_000, lossRate: 0.5 });
-    await cluster.until(() => stateOf(cluster, short) === 'healed');
+    await cluster.waitUntil(() => stateOf(cluster, short) === 'healed');
     const { injectedAtMs, healedAtMs = 0 } = cluster.engine.find(short.id) ?? short;
     t.ok(healedAtMs - injectedAtMs >= 5_000 && healedAtMs - injectedAtMs < 6_000);
     t.strictSame(links.list(), { 'etcd-raft-1': [{ blocked: false, lossRate: 0.5 }] });
@@ -130,9 +130,9 @@ t.test('a restarted component gets its faults again', async (t) => {
       'the error names the member',
     );
     await cluster.startComponent('etcd-raft-0');
-    await cluster.until(() => cluster.of('etcd-raft-0').links.isFaulty('etcd-raft-1'));
-    await cluster.until(() => cluster.of('etcd-raft-0').faults.disk !== undefined);
-    await cluster.until(() => cluster.engine.list().every(({ error }) => error === undefined));
+    await cluster.waitUntil(() => cluster.of('etcd-raft-0').links.isFaulty('etcd-raft-1'));
+    await cluster.waitUntil(() => cluster.of('etcd-raft-0').faults.disk !== undefined);
+    await cluster.waitUntil(() => cluster.engine.list().every(({ error }) => error === undefined));
     t.strictSame(await cluster.engine.heal(), { healed: ['f1', 'f2'], notHealed: [] });
     t.ok(isHealthy(cluster));
   });
@@ -153,7 +153,7 @@ t.test('a disk fault is active even if the component crashes before confirming i
     t.equal(state, 'active');
     t.notOk(cluster.components.has('etcd-raft-0'));
     await cluster.startComponent('etcd-raft-0');
-    await cluster.until(isFull);
+    await cluster.waitUntil(isFull);
     t.strictSame(await cluster.engine.heal(), { healed: ['f1'], notHealed: [] });
     t.ok(isHealthy(cluster));
   });
@@ -171,8 +171,8 @@ t.test('a restarted engine continues active faults, and ends those that expired 
       await cluster.wait(20_000);
       t.equal(cluster.states.get('node-1'), 'asleep');
       await cluster.startEngine();
-      await cluster.until(() => cluster.states.get('node-1') === 'running');
-      await cluster.until(() => cluster.of('etcd-raft-0').links.isFaulty('etcd-raft-1'));
+      await cluster.waitUntil(() => cluster.states.get('node-1') === 'running');
+      await cluster.waitUntil(() => cluster.of('etcd-raft-0').links.isFaulty('etcd-raft-1'));
       const nextRecord = await cluster.engine.inject({ kind: 'clock', target: 'node-1', skew: '1s' }, fromCommand);
       t.equal(nextRecord.id, 'f3', 'fault IDs continue after the restart');
       t.strictSame((await cluster.engine.heal()).notHealed, []);
@@ -219,7 +219,7 @@ t.test('heal() also removes untracked faults, and heal(id) reports an unreachabl
     t.match(attempt.notHealed, [{ id, why: /node-1/ }]);
     t.equal(cluster.engine.find(id)?.state, 'active', 'the fault stays active');
     await cluster.startComponent('node-1');
-    await cluster.until(() => cluster.engine.find(id)?.state === 'healed');
+    await cluster.waitUntil(() => cluster.engine.find(id)?.state === 'healed');
   });
 });
 
@@ -275,7 +275,7 @@ t.test('an expired certificate is renewed when its fault ends, also by a restart
     await cluster.wait(3_000);
     t.ok(cluster.expired.has('node-1'), 'the certificate is not renewed');
     await cluster.startEngine();
-    await cluster.until(() => stateOf(cluster, lasting) === 'healed');
+    await cluster.waitUntil(() => stateOf(cluster, lasting) === 'healed');
     t.ok(isHealthy(cluster));
   });
 });
@@ -285,7 +285,7 @@ t.test('a certificate fault ends when the certificate is renewed outside the eng
     const record = await cluster.engine.inject({ kind: 'certificate', target: 'node-1' }, fromCommand);
     cluster.expired.delete('node-1');
     await cluster.startComponent('node-1');
-    await cluster.until(() => stateOf(cluster, record) === 'healed');
+    await cluster.waitUntil(() => stateOf(cluster, record) === 'healed');
     t.ok(isHealthy(cluster));
   });
 });
@@ -298,7 +298,7 @@ t.test('a fault of the API survives restarts, reaches a new apiserver, and adds 
     const record = await cluster.engine.inject({ ...conflicts, duration: '1m' }, fromCommand);
     t.match(record, { state: 'active', hits: 0, targets: ['apiserver-0'] });
     const totalAfter = async (name: string, hits: number) => {
-      await cluster.until(() => cluster.of(name).hits.has(record.id));
+      await cluster.waitUntil(() => cluster.of(name).hits.has(record.id));
       cluster.of(name).hits.set(record.id, hits);
       await cluster.wait(2_000);
       return cluster.engine.find(record.id)?.hits;
@@ -313,7 +313,7 @@ t.test('a fault of the API survives restarts, reaches a new apiserver, and adds 
     await cluster.startComponent('apiserver-1');
     cluster.setNames([...componentNames, 'apiserver-1']);
     t.equal(await totalAfter('apiserver-1', 1), 7);
-    await cluster.until(() => stateOf(cluster, record) === 'healed');
+    await cluster.waitUntil(() => stateOf(cluster, record) === 'healed');
     t.strictSame([...cluster.of('apiserver-0').hits, ...cluster.of('apiserver-1').hits], []);
   });
 });

@@ -72,7 +72,7 @@ t.test('a power-off disconnects the node before it kills, even if the engine cra
       // Records whether the node was already disconnected ("silent") when each process was killed.
       cluster.beforeDown = (name) => deaths.push(`${name} ${onNode.has('f1') ? 'silent' : 'connected'}`);
       void cluster.engine.inject(powerOff, fromCommand);
-      await cluster.until(() => cluster.engine.list().length > 0, 1);
+      await cluster.waitUntil(() => cluster.engine.list().length > 0, 1);
       await cluster.wait(crashAtMs);
       cluster.crashEngine();
       await cluster.startEngine();

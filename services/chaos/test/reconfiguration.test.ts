@@ -130,7 +130,7 @@ t.test('the linearizability check continues while all etcd members are replaced'
     await add('etcd-raft-0');
     const { clock } = world;
     const [endMs, monotonicMs] = [clock.nowMs(), clock.monotonicMs()];
-    await cluster.until(() => verdict.status().store.checkedTo > endMs && verdict.wroteAfter(monotonicMs));
+    await cluster.waitUntil(() => verdict.status().store.checkedTo > endMs && verdict.wroteAfter(monotonicMs));
     t.equal(verdict.status().store.linearizable, true);
     t.ok(memberNames.includes(verdict.raft.leader ?? ''));
     t.match(verdict.status().services.skipped, /^this cluster has no controller-manager and no scheduler/);

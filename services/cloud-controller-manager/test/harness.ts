@@ -20,7 +20,7 @@ export class CloudCluster extends SimulatedCluster {
       await cluster.stopControllers();
       await cluster.act(() => simulated.apiserver.stop());
     });
-    await cluster.until('the apiserver is ready', () => simulated.apiserver.ready());
+    await cluster.waitUntil('the apiserver is ready', () => simulated.apiserver.ready());
     return cluster;
   }
 
@@ -61,7 +61,7 @@ export class CloudCluster extends SimulatedCluster {
 
   /** Waits until the Service has an address, and returns it. */
   async published(name: string): Promise<string | undefined> {
-    await this.until(`${name} has an address`, async () => (await this.addressOf(name)) !== undefined);
+    await this.waitUntil(`${name} has an address`, async () => (await this.addressOf(name)) !== undefined);
     return this.addressOf(name);
   }
 }

@@ -30,12 +30,12 @@ const nginx = (byDefault: boolean): IngressClass => ({
 t.test('the class kubelab is the default until there is another default class', async (t) => {
   const cluster = await CloudCluster.start(t);
   startIngressController(cluster);
-  await cluster.until('the class is there', async () => (await isDefault(cluster)) === 'true');
+  await cluster.waitUntil('the class is there', async () => (await isDefault(cluster)) === 'true');
   await cluster.create(ingressClassKind, nginx(false));
   await cluster.advance(1_000);
   t.equal(await isDefault(cluster), 'true');
   await cluster.patch(ingressClassKind, 'nginx', nginx(true));
-  await cluster.until('kubelab is not the default', async () => (await isDefault(cluster)) === 'false');
+  await cluster.waitUntil('kubelab is not the default', async () => (await isDefault(cluster)) === 'false');
   const ingress = await cluster.create<Ingress>(ingressKind, {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'Ingress',
@@ -62,7 +62,7 @@ t.test('an Ingress gets an event if port 80 cannot be bound', async (t) => {
       defaultBackend: { service: { name: 'web', port: { number: 80 } } },
     },
   });
-  await cluster.until('there is an event', async () => (await cluster.events('PortNotServed')).length > 0);
+  await cluster.waitUntil('there is an event', async () => (await cluster.events('PortNotServed')).length > 0);
   await cluster.advance(1_000);
   t.strictSame(await cluster.events('PortNotServed'), [
     "PortNotServed: Use port 8080 instead of 80: only root may listen on port 80; 'sudo sysctl -w net.ipv4.ip_unprivileged_port_start=80 | sudo tee -a /etc/sysctl.d/99-kubelab.conf' allows it to all users",
@@ -73,12 +73,12 @@ t.test('a deleted kubelab IngressClass is recreated only when the controller res
   const cluster = await CloudCluster.start(t);
   await cluster.create(ingressClassKind, nginx(true));
   startIngressController(cluster);
-  await cluster.until('kubelab is not the default', async () => (await isDefault(cluster)) === 'false');
+  await cluster.waitUntil('kubelab is not the default', async () => (await isDefault(cluster)) === 'false');
   await cluster.delete(ingressClassKind, 'kubelab');
   await cluster.advance(60_000);
   t.equal(await isDefault(cluster), undefined);
   await cluster.stopControllers();
   startIngressController(cluster);
-  await cluster.until('the class exists again', async () => (await isDefault(cluster)) !== undefined);
+  await cluster.waitUntil('the class exists again', async () => (await isDefault(cluster)) !== undefined);
   t.strictSame(cluster.errors, []);
 });

@@ -45,13 +45,13 @@ t.test('an existing Ingress Service gets the configured NodePorts as soon as the
     const service = await cluster.find<Service>(serviceKind, serviceName);
     return service?.spec?.ports?.map(({ nodePort = 0 }) => nodePort).join();
   };
-  await cluster.until('the Service has no NodePorts', async () => (await nodePorts()) === '0,0,0,0');
+  await cluster.waitUntil('the Service has no NodePorts', async () => (await nodePorts()) === '0,0,0,0');
   await cluster.stopControllers();
   await cluster.balancer('other', { type: 'NodePort', ports: [{ port: 80, nodePort: 31_443 }] });
   startIngressController(cluster, { http: 31_080, https: 31_443 });
-  await cluster.until('there is an event', async () => (await cluster.events('NodePortTaken')).length > 0);
+  await cluster.waitUntil('there is an event', async () => (await cluster.events('NodePortTaken')).length > 0);
   await cluster.delete(serviceKind, 'other');
-  await cluster.until('the NodePorts are set', async () => (await nodePorts()) === '31080,31443,0,0');
+  await cluster.waitUntil('the NodePorts are set', async () => (await nodePorts()) === '31080,31443,0,0');
 
   const slices = new Client(cluster.transportOf(user)).for<EndpointSlice>(endpointSliceKind);
   const stale = { endpoints: [{ addresses: ['10.0.0.9'] }] };
@@ -81,7 +81,7 @@ t.test('while Ingresses are served, an unresponsive leader is replaced within fi
     });
   const [firstElector, second] = [elector('first', () => isCutOff), elector('second', () => false)];
   firstElector.start();
-  await cluster.until('the first leads', () => firstElector.isLeader);
+  await cluster.waitUntil('the first leads', () => firstElector.isLeader);
   second.start();
   isUrgent = true;
   firstElector.hurry();

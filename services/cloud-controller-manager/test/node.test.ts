@@ -20,7 +20,7 @@ t.test('a node gets its provider ID, and its other fields are unchanged', async 
   const { metadata, spec } = await cluster.addNode('node-1');
   cluster.startControllers(machineProvider({ loadBalancers, nodes: ['node-1'] }));
   const getNode = () => cluster.get<Node>(nodeKind, 'node-1');
-  await cluster.until('the ID is there', async () => (await getNode()).spec?.providerID === 'kubelab://node-1');
+  await cluster.waitUntil('the ID is there', async () => (await getNode()).spec?.providerID === 'kubelab://node-1');
   t.strictSame((await getNode()).metadata.labels, metadata.labels);
   t.strictSame({ ...(await getNode()).spec, providerID: undefined }, { ...spec, providerID: undefined });
   t.strictSame(cluster.errors, []);
@@ -44,7 +44,7 @@ t.test(
     };
     cluster.startControllers(cloud);
     const getNode = () => cluster.get<Node>(nodeKind, 'node-1');
-    await cluster.until('the node is initialized', async () => (await getNode()).spec?.taints?.length === 1);
+    await cluster.waitUntil('the node is initialized', async () => (await getNode()).spec?.taints?.length === 1);
     const { spec, status, metadata: nodeMetadata } = await getNode();
     t.strictSame(spec?.taints, [userTaint]);
     t.equal(spec?.providerID, 'test://1');
@@ -63,7 +63,7 @@ t.test("a Node is deleted only if it was removed from the provider's list and is
   for (const name of ['node-1', 'node-2', 'by-hand']) await cluster.addNode(name);
   cluster.startControllers(machineProvider({ loadBalancers, nodes: ['node-1', 'node-2'] }));
   const listNodeNames = async () => (await cluster.list<Node>(nodeKind)).map(({ metadata }) => metadata.name).sort();
-  await cluster.until('both have an ID', async () => {
+  await cluster.waitUntil('both have an ID', async () => {
     const nodes = await cluster.list<Node>(nodeKind);
     return nodes.filter(({ spec }) => spec?.providerID !== undefined).length === 2;
   });
@@ -73,7 +73,7 @@ t.test("a Node is deleted only if it was removed from the provider's list and is
   await cluster.advance(60_000);
   t.strictSame(await listNodeNames(), ['by-hand', 'node-1', 'node-2'], 'node-2 is still ready');
   await markUnreachable(cluster, 'node-2');
-  await cluster.until('node-2 is gone', async () => (await listNodeNames()).length === 2);
+  await cluster.waitUntil('node-2 is gone', async () => (await listNodeNames()).length === 2);
   t.strictSame(await listNodeNames(), ['by-hand', 'node-1']);
   t.strictSame(cluster.errors, []);
 });
@@ -85,12 +85,12 @@ t.test('changes to the node list apply without a restart, and external nodes are
   const nodes = new Changing<readonly string[]>(['node-1']);
   cluster.startControllers(machineProvider({ loadBalancers, nodes }));
   const idOf = async (name: string) => (await cluster.get<Node>(nodeKind, name)).spec?.providerID;
-  await cluster.until('node-1 is known', async () => (await idOf('node-1')) !== undefined);
+  await cluster.waitUntil('node-1 is known', async () => (await idOf('node-1')) !== undefined);
   await markUnreachable(cluster, 'node-1');
   nodes.set(['node-1', 'node-2']);
-  await cluster.until('the added node is known', async () => (await idOf('node-2')) !== undefined);
+  await cluster.waitUntil('the added node is known', async () => (await idOf('node-2')) !== undefined);
   nodes.set(['node-2']);
-  await cluster.until('node-1 is gone', async () => (await cluster.find(nodeKind, 'node-1')) === undefined);
+  await cluster.waitUntil('node-1 is gone', async () => (await cluster.find(nodeKind, 'node-1')) === undefined);
   t.equal(await idOf('joined'), undefined);
   t.strictSame(cluster.errors, []);
 });
@@ -107,10 +107,10 @@ t.test('a taint that is added during initialization stays', async (t) => {
     return response;
   };
   cluster.startControllers({ name: 'test', instances: { metadata, exists: async () => true } });
-  await cluster.until('the provider is called', async () => respond !== undefined);
+  await cluster.waitUntil('the provider is called', async () => respond !== undefined);
   await cluster.patch(nodeKind, 'node-1', { spec: { taints: [taint, userTaint] } });
   respond?.({ providerId: 'test://1' });
   const spec = async () => (await cluster.get<Node>(nodeKind, 'node-1')).spec;
-  await cluster.until('the node is initialized', async () => (await spec())?.providerID !== undefined);
+  await cluster.waitUntil('the node is initialized', async () => (await spec())?.providerID !== undefined);
   t.strictSame((await spec())?.taints, [userTaint]);
 });

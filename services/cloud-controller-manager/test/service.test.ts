@@ -20,7 +20,7 @@ t.test(
     const a = await cluster.get<Service>(serviceKind, 'a');
     t.strictSame(a.metadata.finalizers, [finalizer]);
     t.strictSame(a.status?.loadBalancer, { ingress: [{ ip: '127.160.0.1', ipMode: 'VIP' }] });
-    await cluster.until('the Events are written', async () => (await cluster.events()).length >= 4);
+    await cluster.waitUntil('the Events are written', async () => (await cluster.events()).length >= 4);
     const ensured = await cluster.events('EnsuredLoadBalancer');
     t.strictSame(
       await cluster.events('EnsuringLoadBalancer'),
@@ -29,7 +29,7 @@ t.test(
     t.strictSame(ensured, Array(2).fill('EnsuredLoadBalancer: Ensured load balancer'));
 
     await cluster.delete(serviceKind, 'a');
-    await cluster.until('a is gone', async () => (await cluster.find(serviceKind, 'a')) === undefined);
+    await cluster.waitUntil('a is gone', async () => (await cluster.find(serviceKind, 'a')) === undefined);
     await cluster.balancer('c');
     t.equal(await cluster.published('c'), '127.160.0.3', 'a released address is not reused at once');
     t.strictSame(cluster.errors, []);
@@ -68,7 +68,7 @@ t.test('an exhausted address range is reported, and the Service gets the next fr
   await cluster.addNode('node-1');
   cluster.startControllers(machineProvider({ loadBalancers: { range: '127.160.0.0/30' } }));
   for (const name of ['a', 'b', 'c']) await cluster.balancer(name);
-  await cluster.until('the Event', async () => (await cluster.events('SyncLoadBalancerFailed')).length > 0);
+  await cluster.waitUntil('the Event', async () => (await cluster.events('SyncLoadBalancerFailed')).length > 0);
   t.match(await cluster.events('SyncLoadBalancerFailed'), [
     'SyncLoadBalancerFailed: Error syncing load balancer: failed to ensure load balancer: all addresses in 127.160.0.0/30 are taken',
   ]);
@@ -86,10 +86,10 @@ t.test('loadBalancerIP selects a free address of the range', async (t) => {
   await cluster.balancer('a', { loadBalancerIP: '127.160.9.9' });
   t.equal(await cluster.published('a'), '127.160.9.9');
   await cluster.patch(serviceKind, 'a', { spec: { loadBalancerIP: '127.160.9.10' } });
-  await cluster.until('a has moved', async () => (await cluster.addressOf('a')) === '127.160.9.10');
+  await cluster.waitUntil('a has moved', async () => (await cluster.addressOf('a')) === '127.160.9.10');
   await cluster.balancer('b', { loadBalancerIP: '192.0.2.1' });
   await cluster.balancer('c', { loadBalancerIP: '127.160.9.10' });
-  await cluster.until('both fail', async () => (await cluster.events('SyncLoadBalancerFailed')).length === 2);
+  await cluster.waitUntil('both fail', async () => (await cluster.events('SyncLoadBalancerFailed')).length === 2);
   const failures = (await cluster.events('SyncLoadBalancerFailed')).map((text) => text.split(': ').at(-1));
   t.strictSame(failures.sort(), [
     'loadBalancerIP 127.160.9.10 belongs to another Service',
@@ -124,14 +124,14 @@ t.test(
     let problem: PortProblem | undefined = 'notAllowed';
     cluster.startControllers(machineProvider({ loadBalancers: { range, tryPort: async () => problem } }));
     await cluster.balancer('a');
-    await cluster.until(
+    await cluster.waitUntil(
       'the lack of a ready node is reported',
       async () => (await cluster.events('UnAvailableLoadBalancer')).length > 0,
     );
     t.equal(await cluster.addressOf('a'), undefined);
     await cluster.addNode('node-1');
     const failed = () => cluster.events('SyncLoadBalancerFailed');
-    await cluster.until('the port is refused', async () => (await failed()).length > 0);
+    await cluster.waitUntil('the port is refused', async () => (await failed()).length > 0);
     t.match(
       (await failed())[0],
       'sudo sysctl -w net.ipv4.ip_unprivileged_port_start=80 | sudo tee -a /etc/sysctl.d/99-kubelab.conf',
@@ -168,6 +168,6 @@ t.test('after a change of the range, Services get new addresses', async (t) => {
   await cluster.published('a');
   await cluster.stopControllers();
   cluster.startControllers(machineProvider({ loadBalancers: { range: '127.161.0.0/16' } }));
-  await cluster.until('a has moved', async () => (await cluster.addressOf('a')) === '127.161.0.1');
+  await cluster.waitUntil('a has moved', async () => (await cluster.addressOf('a')) === '127.161.0.1');
   t.strictSame(cluster.errors, []);
 });

@@ -213,7 +213,7 @@ t.test('scaling up under load and down afterwards, with events and conditions', 
   await lab.advance(60_000);
   await lab.create(autoscalerKind, autoscaler());
   const replicas = async () => (await lab.get<Deployment>(deploymentKind, 'web')).spec?.replicas;
-  await lab.until('five', async () => (await replicas()) === 5, 120_000);
+  await lab.waitUntil('five', async () => (await replicas()) === 5, 120_000);
   t.match(
     (await lab.events('SuccessfulRescale'))[0],
     /New size: \d; reason: cpu resource utilization \(percentage of request\) above target/,
@@ -227,7 +227,7 @@ t.test('scaling up under load and down afterwards, with events and conditions', 
   perPod = 5;
   await lab.advance(200_000);
   t.equal(await replicas(), 5, 'stabilized');
-  await lab.until('one', async () => (await replicas()) === 1, 400_000);
+  await lab.waitUntil('one', async () => (await replicas()) === 1, 400_000);
   t.match(
     (await status())?.conditions?.find((condition) => condition.type === 'ScalingActive'),
     { status: 'True', reason: 'ValidMetricFound' },
@@ -278,7 +278,7 @@ t.test('Pods, Object and External metrics are read from the custom and external 
   if (spec === undefined) throw new Error('an autoscaler has a spec');
   await lab.create(autoscalerKind, { ...rest, spec: { ...spec, maxReplicas: 3, metrics } });
   const replicas = async () => (await lab.get<Deployment>(deploymentKind, 'web')).spec?.replicas;
-  await lab.until('three', async () => (await replicas()) === 3, 60_000);
+  await lab.waitUntil('three', async () => (await replicas()) === 3, 60_000);
   t.strictSame(paths.slice(0, 3), [
     `${api}/v1beta2/namespaces/default/pods/*/requests?labelSelector,app=web`,
     `${api}/v1beta2/namespaces/default/ingresses.networking.k8s.io/main/hits?`,

@@ -48,7 +48,7 @@ t.test(
       certificateRequestKind,
       request('node', await pemFor('system:node:n1', 'system:nodes'), 'kube-apiserver-client-kubelet'),
     );
-    await cluster.until(
+    await cluster.waitUntil(
       'signed',
       async () => (await get(cluster, 'node'))?.status?.certificate !== undefined,
     );

@@ -50,7 +50,7 @@ t.test(
     await cluster.create(crdKind, crd);
     const find = async () =>
       customKind(await cluster.get<CustomResourceDefinition>(crdKind, crd.metadata.name));
-    await cluster.until('the kind is served', async () => (await find()) !== undefined);
+    await cluster.waitUntil('the kind is served', async () => (await find()) !== undefined);
     const kind = await find();
     if (kind === undefined) throw new Error('the kind is no longer served');
     const apiVersion = 'example.com/v1';
@@ -81,7 +81,7 @@ t.test(
       spec: { selector: { matchLabels: labels }, maxUnavailable: '50%' },
     });
     const budget = async () => (await cluster.get<PodDisruptionBudget>(disruptionBudgetKind, 'web')).status;
-    await cluster.until(
+    await cluster.waitUntil(
       'two disruptions are allowed',
       async () => (await budget())?.disruptionsAllowed === 2,
     );
@@ -92,7 +92,7 @@ t.test(
       metadata: { name: 'web', namespace: 'default' },
       spec: { scaleTargetRef: { apiVersion, kind: 'Rollout', name: 'web' }, maxReplicas: 3 },
     });
-    await cluster.until('its maximum', async () => {
+    await cluster.waitUntil('its maximum', async () => {
       const { spec } = await cluster.get<KubeObject>(kind, 'web');
       return JSON.stringify(spec) === '{"replicas":3}';
     });

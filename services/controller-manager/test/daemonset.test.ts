@@ -26,7 +26,7 @@ const podNodes = async (cluster: TestCluster) =>
 t.test('a DaemonSet has one pod per node, with affinity and tolerations for node problems', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(daemonSetKind, daemonSet());
-  await cluster.until('3 ready', async () => (await status(cluster))?.numberReady === 3);
+  await cluster.waitUntil('3 ready', async () => (await status(cluster))?.numberReady === 3);
   t.strictSame(await podNodes(cluster), nodes);
   t.match(await status(cluster), {
     desiredNumberScheduled: 3,
@@ -51,7 +51,7 @@ t.test('a DaemonSet has one pod per node, with affinity and tolerations for node
       key,
     );
   await cluster.addNode('node-4');
-  await cluster.until('a fourth', async () => (await podNodes(cluster)).includes('node-4'));
+  await cluster.waitUntil('a fourth', async () => (await podNodes(cluster)).includes('node-4'));
   t.strictSame(cluster.errors, []);
 });
 
@@ -61,28 +61,28 @@ t.test('taints and selectors restrict nodes; NoExecute evicts pods, NoSchedule d
   await cluster.patch(nodeKind, 'node-1', taint('NoSchedule'));
   await cluster.patch(nodeKind, 'node-2', { spec: { unschedulable: true } });
   await cluster.create(daemonSetKind, daemonSet());
-  await cluster.until('2 ready', async () => (await status(cluster))?.numberReady === 2);
+  await cluster.waitUntil('2 ready', async () => (await status(cluster))?.numberReady === 2);
   t.strictSame(await podNodes(cluster), ['node-2', 'node-3'], 'a cordoned node has its daemon');
   await cluster.patch(nodeKind, 'node-2', taint('NoSchedule'));
-  await cluster.until('misscheduled', async () => (await status(cluster))?.numberMisscheduled === 1);
+  await cluster.waitUntil('misscheduled', async () => (await status(cluster))?.numberMisscheduled === 1);
   t.strictSame(await podNodes(cluster), ['node-2', 'node-3']);
   await cluster.patch(nodeKind, 'node-2', taint('NoExecute'));
-  await cluster.until('driven out', async () => (await podNodes(cluster)).join() === 'node-3');
+  await cluster.waitUntil('driven out', async () => (await podNodes(cluster)).join() === 'node-3');
   await cluster.patch(nodeKind, 'node-3', { metadata: { labels: { disk: 'ssd' } } });
   await cluster.patch(daemonSetKind, 'agent', {
     spec: { template: { spec: { nodeSelector: { disk: 'hdd' } } } },
   });
-  await cluster.until('none fits', async () => (await podNodes(cluster)).length === 0);
+  await cluster.waitUntil('none fits', async () => (await podNodes(cluster)).length === 0);
   t.equal((await status(cluster))?.desiredNumberScheduled, 0);
 });
 
 t.test('during a rolling update, never more than maxUnavailable pods are missing', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(daemonSetKind, daemonSet());
-  await cluster.until('3 ready', async () => (await status(cluster))?.numberReady === 3);
+  await cluster.waitUntil('3 ready', async () => (await status(cluster))?.numberReady === 3);
   await cluster.patch(daemonSetKind, 'agent', withImage('node:2'));
   let least = 3;
-  await cluster.until('all new', async () => {
+  await cluster.waitUntil('all new', async () => {
     const now = await status(cluster);
     if (now?.observedGeneration === 2) least = Math.min(least, now.numberReady);
     return now?.updatedNumberScheduled === 3 && now.numberAvailable === 3;
@@ -97,11 +97,11 @@ t.test('with maxSurge, the old daemon pod is deleted only when the new pod is re
   const cluster = await startCluster(t);
   const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } };
   await cluster.create(daemonSetKind, daemonSet({ updateStrategy }));
-  await cluster.until('3 ready', async () => (await status(cluster))?.numberReady === 3);
+  await cluster.waitUntil('3 ready', async () => (await status(cluster))?.numberReady === 3);
   await cluster.patch(daemonSetKind, 'agent', withImage('node:2'));
   let least = 3;
   let most = 0;
-  await cluster.until('all new', async () => {
+  await cluster.waitUntil('all new', async () => {
     const now = await status(cluster);
     least = Math.min(least, now?.numberAvailable ?? 0);
     const pods = await cluster.listPods();
@@ -115,7 +115,7 @@ t.test('with maxSurge, the old daemon pod is deleted only when the new pod is re
 t.test('OnDelete replaces no pods; a rolling update to a broken image stops at maxUnavailable', async (t) => {
   const cluster = await startCluster(t, (pod) => (image(pod) === 'bad' ? {} : { readyAfterMs: 500 }));
   await cluster.create(daemonSetKind, daemonSet({ updateStrategy: { type: 'OnDelete' } }));
-  await cluster.until('3 ready', async () => (await status(cluster))?.numberReady === 3);
+  await cluster.waitUntil('3 ready', async () => (await status(cluster))?.numberReady === 3);
   await cluster.patch(daemonSetKind, 'agent', withImage('bad'));
   await cluster.advance(10_000);
   t.strictSame((await cluster.listPods()).map(image), ['node:1', 'node:1', 'node:1']);
@@ -140,7 +140,7 @@ t.test('a daemon pod that terminated is replaced, with growing delays', async (t
 t.test('if a node has two daemon pods, the newer pod is deleted', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(daemonSetKind, daemonSet());
-  await cluster.until('3 ready', async () => (await status(cluster))?.numberReady === 3);
+  await cluster.waitUntil('3 ready', async () => (await status(cluster))?.numberReady === 3);
   await cluster.advance(2_000);
   const spec = { containers: [{ name: 'main', image: 'node:1' }], nodeName: 'node-1' };
   await cluster.create(podKind, {
@@ -149,7 +149,7 @@ t.test('if a node has two daemon pods, the newer pod is deleted', async (t) => {
     metadata: { name: 'second', namespace: 'default', labels },
     spec,
   });
-  await cluster.until(
+  await cluster.waitUntil(
     'it goes',
     async () => !(await cluster.listPods()).some(({ metadata }) => metadata.name === 'second'),
   );
@@ -160,7 +160,7 @@ t.test('during a surge, a node counts as updated only after its old pod is gone'
   const cluster = await startCluster(t, (pod) => (image(pod) === 'bad' ? {} : { readyAfterMs: 10 }));
   const updateStrategy = { rollingUpdate: { maxSurge: 2, maxUnavailable: 0 } };
   await cluster.create(daemonSetKind, daemonSet({ updateStrategy }));
-  await cluster.until('3 ready', async () => (await status(cluster))?.numberReady === 3);
+  await cluster.waitUntil('3 ready', async () => (await status(cluster))?.numberReady === 3);
   await cluster.patch(daemonSetKind, 'agent', withImage('bad'));
   await cluster.advance(5_000);
   const { updatedNumberScheduled = 0, numberReady } = (await status(cluster)) ?? {};

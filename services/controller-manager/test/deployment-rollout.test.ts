@@ -43,7 +43,7 @@ t.test('a rollout respects maxSurge and maxUnavailable, and reports its progress
   const cluster = await startCluster(t);
   const strategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 1 } };
   await cluster.create(deploymentKind, deployment(5, { strategy }));
-  await cluster.until('5 available', () => isDone(cluster));
+  await cluster.waitUntil('5 available', () => isDone(cluster));
   t.match(await progressing(cluster), {
     status: 'True',
     reason: 'NewReplicaSetAvailable',
@@ -51,7 +51,7 @@ t.test('a rollout respects maxSurge and maxUnavailable, and reports its progress
   });
   await cluster.patch(deploymentKind, 'web', withImage('node:2'));
   let [least, most] = [5, 5];
-  await cluster.until('rolled', async () => {
+  await cluster.waitUntil('rolled', async () => {
     const now = await status(cluster);
     least = Math.min(least, now?.availableReplicas ?? 0);
     const runningCount = (await cluster.listPods()).filter(
@@ -127,19 +127,19 @@ t.test('a late request of a former leader does not resize a set that its success
 t.test('a broken image leads to ProgressDeadlineExceeded, and a rollback recovers', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(deploymentKind, deployment(4, { progressDeadlineSeconds: 20 }));
-  await cluster.until('4 available', () => isDone(cluster));
+  await cluster.waitUntil('4 available', () => isDone(cluster));
   await cluster.patch(deploymentKind, 'web', withImage('bad'));
   await cluster.advance(10_000);
   t.ok(((await status(cluster))?.availableReplicas ?? 0) >= 3, 'working pods keep running');
   t.equal((await progressing(cluster))?.status, 'True');
-  await cluster.until(
+  await cluster.waitUntil(
     'late',
     async () => (await progressing(cluster))?.reason === 'ProgressDeadlineExceeded',
     120_000,
   );
   t.match(await progressing(cluster), { status: 'False', message: /has timed out progressing\.$/ });
   await cluster.patch(deploymentKind, 'web', withImage('node:1'));
-  await cluster.until('restored', () => isDone(cluster));
+  await cluster.waitUntil('restored', () => isDone(cluster));
   t.equal((await sets(cluster)).length, 2, 'the old set is reused');
   const old = (await sets(cluster)).find((set) => set.spec?.replicas === 4);
   t.match(old?.metadata.annotations, {
@@ -158,14 +158,14 @@ t.test('revisions are exact 64-bit integers; an invalid one counts as 0', async 
   ] as const) {
     const cluster = await startCluster(t);
     await cluster.create(deploymentKind, deployment(1));
-    await cluster.until('available', () => isDone(cluster));
+    await cluster.waitUntil('available', () => isDone(cluster));
     const [old] = await sets(cluster);
     await cluster.patch(deploymentKind, 'web', { spec: { paused: true } });
     await cluster.patch(deploymentKind, 'web', withImage('node:2'));
     const annotations = { 'deployment.kubernetes.io/revision': oldRevision };
     await cluster.patch(replicaSetKind, old?.metadata.name ?? '', { metadata: { annotations } });
     await cluster.patch(deploymentKind, 'web', { spec: { paused: false } });
-    await cluster.until('rolled', () => isDone(cluster));
+    await cluster.waitUntil('rolled', () => isDone(cluster));
     t.equal((await get(cluster)).metadata.annotations?.['deployment.kubernetes.io/revision'], after, oldRevision);
   }
 });
@@ -173,7 +173,7 @@ t.test('revisions are exact 64-bit integers; an invalid one counts as 0', async 
 t.test('Recreate never runs old and new pods at the same time', async (t) => {
   const cluster = await startCluster(t, () => ({ readyAfterMs: 500, stopAfterMs: 3_000 }));
   await cluster.create(deploymentKind, deployment(3, { strategy: { type: 'Recreate' } }));
-  await cluster.until('3', () => isDone(cluster));
+  await cluster.waitUntil('3', () => isDone(cluster));
   await cluster.patch(deploymentKind, 'web', withImage('node:2'));
   await cluster.advance(1_000);
   const revision = (text: string) => ({
@@ -182,7 +182,7 @@ t.test('Recreate never runs old and new pods at the same time', async (t) => {
   });
   t.equal((await sets(cluster)).length, 1, 'no new set while old pods terminate');
   t.has((await get(cluster)).metadata, revision('1'));
-  await cluster.until('new', async () => {
+  await cluster.waitUntil('new', async () => {
     const images = new Set((await cluster.listPods()).map(image));
     t.ok(images.size <= 1, 'one version');
     return images.has('node:2') && isDone(cluster);
@@ -193,7 +193,7 @@ t.test('Recreate never runs old and new pods at the same time', async (t) => {
 t.test('a paused rollout accepts changes and scaling; after resume it rolls out once', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(deploymentKind, deployment(2));
-  await cluster.until('2', () => isDone(cluster));
+  await cluster.waitUntil('2', () => isDone(cluster));
   await cluster.patch(deploymentKind, 'web', { spec: { paused: true } });
   await cluster.patch(deploymentKind, 'web', withImage('node:2'));
   await cluster.patch(deploymentKind, 'web', { spec: { replicas: 3 } });
@@ -205,17 +205,17 @@ t.test('a paused rollout accepts changes and scaling; after resume it rolls out 
     message: 'Deployment is paused',
   });
   await cluster.patch(deploymentKind, 'web', { spec: { paused: false } });
-  await cluster.until('rolled', () => isDone(cluster));
+  await cluster.waitUntil('rolled', () => isDone(cluster));
   t.equal((await sets(cluster)).length, 2);
 });
 
 t.test('revisionHistoryLimit is the number of old sets that are kept', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(deploymentKind, deployment(1, { revisionHistoryLimit: 1 }));
-  await cluster.until('1', () => isDone(cluster));
+  await cluster.waitUntil('1', () => isDone(cluster));
   for (const name of ['node:2', 'node:3', 'node:4']) {
     await cluster.patch(deploymentKind, 'web', withImage(name));
-    await cluster.until(name, () => isDone(cluster));
+    await cluster.waitUntil(name, () => isDone(cluster));
   }
   await cluster.advance(2_000);
   t.equal((await sets(cluster)).length, 2);
@@ -224,7 +224,7 @@ t.test('revisionHistoryLimit is the number of old sets that are kept', async (t)
 t.test('old sets are kept during a rollout, because an undo may need them', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(deploymentKind, deployment(2, { revisionHistoryLimit: 0 }));
-  await cluster.until('2', () => isDone(cluster));
+  await cluster.waitUntil('2', () => isDone(cluster));
   await cluster.patch(deploymentKind, 'web', withImage('bad'));
   await cluster.advance(5_000);
   const again = { spec: { template: { metadata: { annotations: { try: 'again' } } } } };
@@ -232,15 +232,15 @@ t.test('old sets are kept during a rollout, because an undo may need them', asyn
   await cluster.advance(20_000);
   t.equal((await sets(cluster)).length, 3, 'the first set, and two that never become ready');
   await cluster.patch(deploymentKind, 'web', withImage('node:3'));
-  await cluster.until('done', () => isDone(cluster));
-  await cluster.until('no old set is kept', async () => (await sets(cluster)).length === 1, 10_000);
+  await cluster.waitUntil('done', () => isDone(cluster));
+  await cluster.waitUntil('no old set is kept', async () => (await sets(cluster)).length === 1, 10_000);
 });
 
 t.test('scaling during a stuck rollout changes both sets in proportion', async (t) => {
   const cluster = await startCluster(t);
   const strategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 2, maxUnavailable: 2 } };
   await cluster.create(deploymentKind, deployment(10, { strategy }));
-  await cluster.until('10', () => isDone(cluster));
+  await cluster.waitUntil('10', () => isDone(cluster));
   await cluster.patch(deploymentKind, 'web', withImage('bad'));
   await cluster.advance(20_000);
   const sizes = async () => (await sets(cluster)).map((set) => set.spec?.replicas ?? 0).sort((a, b) => b - a);
@@ -267,7 +267,7 @@ t.test('a Deployment adopts matching ReplicaSets without an owner', async (t) =>
   };
   await cluster.create(replicaSetKind, orphan);
   await cluster.create(deploymentKind, deployment(2));
-  await cluster.until('2', () => isDone(cluster));
+  await cluster.waitUntil('2', () => isDone(cluster));
   const adopted = await cluster.get<ReplicaSet>(replicaSetKind, 'web-manual');
   t.match(adopted.metadata.ownerReferences, [{ kind: 'Deployment', name: 'web', controller: true }]);
   t.equal(adopted.spec?.replicas, 0, 'the adopted ReplicaSet is scaled down as an old revision');
@@ -276,10 +276,10 @@ t.test('a Deployment adopts matching ReplicaSets without an owner', async (t) =>
 t.test('a ReplicaSet name collision increments collisionCount', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(deploymentKind, deployment(1));
-  await cluster.until('1', () => isDone(cluster));
+  await cluster.waitUntil('1', () => isDone(cluster));
   const [originalSet] = await sets(cluster);
   await cluster.delete(deploymentKind, 'web', { propagationPolicy: 'Foreground' });
-  await cluster.until('gone', async () => (await sets(cluster)).length === 0);
+  await cluster.waitUntil('gone', async () => (await sets(cluster)).length === 0);
   const otherLabels = { 'not-web': 'x' };
   await cluster.create(replicaSetKind, {
     apiVersion: 'apps/v1',
@@ -288,16 +288,16 @@ t.test('a ReplicaSet name collision increments collisionCount', async (t) => {
     spec: { replicas: 0, selector: { matchLabels: otherLabels }, template: template(otherLabels) },
   });
   await cluster.create(deploymentKind, deployment(1));
-  await cluster.until('1 again', () => isDone(cluster));
+  await cluster.waitUntil('1 again', () => isDone(cluster));
   t.equal((await status(cluster))?.collisionCount, 1);
 });
 
 t.test('a changed minReadySeconds is copied to the existing ReplicaSet', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(deploymentKind, deployment(2));
-  await cluster.until('2', () => isDone(cluster));
+  await cluster.waitUntil('2', () => isDone(cluster));
   await cluster.patch(deploymentKind, 'web', { spec: { minReadySeconds: 10 } });
-  await cluster.until(
+  await cluster.waitUntil(
     'the set is updated',
     async () => (await sets(cluster))[0]?.spec?.minReadySeconds === 10,
   );

@@ -42,7 +42,7 @@ t.test('disruptionsAllowed depends on minAvailable or maxUnavailable and the rep
     script: () => ({ readyAfterMs: 500 }),
   });
   await cluster.create(deploymentKind, deployment(4));
-  await cluster.until(
+  await cluster.waitUntil(
     '4',
     async () => (await cluster.get<Deployment>(deploymentKind, 'web')).status?.availableReplicas === 4,
   );
@@ -68,12 +68,12 @@ t.test('an unready pod uses up the budget; unmanaged pods do not count towards e
   });
   await cluster.create(deploymentKind, deployment(3));
   await cluster.create(disruptionBudgetKind, budget({ maxUnavailable: 1 }));
-  await cluster.until('allowed', async () => (await status(cluster))?.disruptionsAllowed === 1);
+  await cluster.waitUntil('allowed', async () => (await status(cluster))?.disruptionsAllowed === 1);
   const [firstPod] = await cluster.listPods();
   const now = new Date(cluster.world.clock.nowMs()).toISOString().replace(/\.\d+/, '');
   const unready = { status: { conditions: [{ type: 'Ready', status: 'False', lastTransitionTime: now }] } };
   await cluster.patch(podKind, firstPod?.metadata.name ?? '', unready, 'status');
-  await cluster.until('used up', async () => (await status(cluster))?.disruptionsAllowed === 0);
+  await cluster.waitUntil('used up', async () => (await status(cluster))?.disruptionsAllowed === 0);
   const spec = { containers: [{ name: 'main', image: 'node:1' }] };
   await cluster.create(podKind, {
     apiVersion: 'v1',
@@ -81,7 +81,7 @@ t.test('an unready pod uses up the budget; unmanaged pods do not count towards e
     metadata: { name: 'bare', namespace: 'default', labels },
     spec,
   });
-  await cluster.until('the budget counts three healthy pods', async () => {
+  await cluster.waitUntil('the budget counts three healthy pods', async () => {
     const { currentHealthy, disruptionsAllowed } = (await status(cluster)) ?? {};
     return currentHealthy === 3 && disruptionsAllowed === 1;
   });

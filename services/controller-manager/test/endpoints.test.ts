@@ -43,7 +43,7 @@ t.test("ready pods become endpoints; a terminating pod's endpoint is serving but
   await cluster.create(serviceKind, service());
   await addPod(cluster, 'a');
   await addPod(cluster, 'b');
-  await cluster.until(
+  await cluster.waitUntil(
     '2 ready',
     async () => (await sliceEndpoints(cluster)).filter(({ conditions }) => conditions?.ready).length === 2,
   );
@@ -59,14 +59,14 @@ t.test("ready pods become endpoints; a terminating pod's endpoint is serving but
   const written = await cluster.get<Endpoints>(endpointsKind, 'web');
   t.equal(written.subsets?.[0]?.addresses?.length, 2);
   await cluster.delete(podKind, 'a');
-  await cluster.until('terminating', async () =>
+  await cluster.waitUntil('terminating', async () =>
     (await sliceEndpoints(cluster)).some(({ conditions }) => conditions?.terminating),
   );
   t.match((await sliceEndpoints(cluster)).find(({ conditions }) => conditions?.terminating)?.conditions, {
     ready: false,
     serving: true,
   });
-  await cluster.until('gone', async () => (await sliceEndpoints(cluster)).length === 1);
+  await cluster.waitUntil('gone', async () => (await sliceEndpoints(cluster)).length === 1);
   t.equal((await slices(cluster))[0]?.metadata.name, slice?.metadata.name, 'the same slice is reused');
   t.strictSame(cluster.errors, []);
 });
@@ -77,7 +77,7 @@ t.test('Endpoints that differ from the last reconciled state are reconciled agai
   await addPod(cluster, 'a');
   const addresses = async () =>
     (await cluster.get<Endpoints>(endpointsKind, 'web')).subsets?.[0]?.addresses ?? [];
-  await cluster.until('1 ready', async () => (await addresses()).length === 1);
+  await cluster.waitUntil('1 ready', async () => (await addresses()).length === 1);
   // Simulates a stale write that the controller's cache did not contain during the last reconciliation.
   await cluster.patch(endpointsKind, 'web', { subsets: null });
   await cluster.advance(1_000);
@@ -102,7 +102,7 @@ t.test('Endpoints left by a deleted Service are removed; those that await their 
       await early.create(serviceKind, { ...rest, metadata: { ...metadata, name: 'kept' }, spec });
     },
   });
-  await cluster.until('gone', async () => (await cluster.find(endpointsKind, 'left')) === undefined, 10_000);
+  await cluster.waitUntil('gone', async () => (await cluster.find(endpointsKind, 'left')) === undefined, 10_000);
   await cluster.create(endpointsKind, manualEndpoints('early'));
   await cluster.patch(endpointsKind, 'early', { subsets: [{ addresses: [{ ip: '192.0.2.2' }] }] });
   await cluster.advance(5_000);
@@ -112,7 +112,7 @@ t.test('Endpoints left by a deleted Service are removed; those that await their 
   const labels = { 'endpoints.kubernetes.io/managed-by': 'endpoint-controller' };
   const late = manualEndpoints('late');
   await cluster.create(endpointsKind, { ...late, metadata: { ...late.metadata, labels } });
-  await cluster.until(
+  await cluster.waitUntil(
     'gone, too',
     async () => (await cluster.find(endpointsKind, 'late')) === undefined,
     10_000,
@@ -127,7 +127,7 @@ t.test('publishNotReadyAddresses marks endpoints as ready; headless slices get a
   });
   await cluster.create(serviceKind, service({ clusterIP: 'None', publishNotReadyAddresses: true }));
   await addPod(cluster, 'a');
-  await cluster.until('there', async () => (await sliceEndpoints(cluster)).length === 1);
+  await cluster.waitUntil('there', async () => (await sliceEndpoints(cluster)).length === 1);
   const now = new Date(cluster.world.clock.nowMs()).toISOString().replace(/\.\d+/, '');
   await cluster.patch(
     podKind,
@@ -162,7 +162,7 @@ t.test('Endpoints of a Service without a selector are copied to slices, also aft
     metadata: { name: 'web', namespace: 'default' },
     subsets,
   });
-  await cluster.until('mirrored', async () => (await sliceEndpoints(cluster)).length === 2);
+  await cluster.waitUntil('mirrored', async () => (await sliceEndpoints(cluster)).length === 2);
   t.match((await slices(cluster))[0], {
     metadata: {
       labels: { 'endpointslice.kubernetes.io/managed-by': 'endpointslicemirroring-controller.k8s.io' },
@@ -172,7 +172,7 @@ t.test('Endpoints of a Service without a selector are copied to slices, also aft
   await cluster.patch(endpointsKind, 'web', {
     metadata: { labels: { 'endpointslice.kubernetes.io/skip-mirror': 'true' } },
   });
-  await cluster.until('mirroring stops', async () => (await slices(cluster)).length === 0);
+  await cluster.waitUntil('mirroring stops', async () => (await slices(cluster)).length === 0);
   t.strictSame(cluster.errors, []);
 });
 
@@ -185,7 +185,7 @@ t.test('slices have the labels of their Service, and the protocols of its ports'
     metadata: { ...baseService.metadata, labels: { tier: 'front' } },
   });
   await addPod(cluster, 'a');
-  await cluster.until('there', async () => (await sliceEndpoints(cluster)).length === 1);
+  await cluster.waitUntil('there', async () => (await sliceEndpoints(cluster)).length === 1);
   t.match((await slices(cluster))[0], {
     metadata: { labels: { tier: 'front' } },
     ports: [{ name: 'http', port: 8080, appProtocol: 'kubernetes.io/h2c' }],
@@ -216,15 +216,15 @@ t.test('each IP family of a Service has its own slices', async (t) => {
       ]),
     );
   await cluster.create(serviceKind, service({ ipFamilyPolicy: 'PreferDualStack', ipFamilies: ['IPv6'] }));
-  await cluster.until('a slice for each family', async () => (await slices(cluster)).length === 2);
+  await cluster.waitUntil('a slice for each family', async () => (await slices(cluster)).length === 2);
   t.strictSame(await addresses(), { IPv4: [], IPv6: [] });
   await addPod(cluster, 'a');
-  await cluster.until('2 endpoints', async () => (await sliceEndpoints(cluster)).length === 2);
+  await cluster.waitUntil('2 endpoints', async () => (await sliceEndpoints(cluster)).length === 2);
   t.strictSame(await addresses(), { IPv4: ['10.244.1.2'], IPv6: ['fd00:244:1::2'] });
   const written = await cluster.get<Endpoints>(endpointsKind, 'web');
   t.match(written.subsets?.[0]?.addresses, [{ ip: 'fd00:244:1::2' }], 'Endpoints have the first family');
   await cluster.patch(serviceKind, 'web', { spec: { ipFamilyPolicy: 'SingleStack' } });
-  await cluster.until('one family', async () => (await slices(cluster)).length === 1);
+  await cluster.waitUntil('one family', async () => (await slices(cluster)).length === 1);
   t.strictSame(Object.keys(await addresses()), ['IPv6']);
 
   await cluster.create(serviceKind, {
@@ -242,7 +242,7 @@ t.test('each IP family of a Service has its own slices', async (t) => {
     (await cluster.list<EndpointSlice>(endpointSliceKind)).filter(
       ({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === 'own',
     );
-  await cluster.until('mirrored', async () => (await mirroredSlices()).length === 2);
+  await cluster.waitUntil('mirrored', async () => (await mirroredSlices()).length === 2);
   t.strictSame((await mirroredSlices()).map(({ addressType }) => addressType).sort(), ['IPv4', 'IPv6']);
   t.strictSame(cluster.errors, []);
 });

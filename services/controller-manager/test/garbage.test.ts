@@ -43,7 +43,7 @@ const startCluster = (t: Parameters<typeof TestCluster.start>[0]) =>
 const startWithDeployment = async (t: Parameters<typeof TestCluster.start>[0]) => {
   const cluster = await startCluster(t);
   await cluster.create(deploymentKind, deployment());
-  await cluster.until(
+  await cluster.waitUntil(
     '2',
     async () => (await cluster.get<Deployment>(deploymentKind, 'web')).status?.availableReplicas === 2,
   );
@@ -60,7 +60,7 @@ t.test('background: the owner is deleted immediately, its dependents afterwards'
   const cluster = await startWithDeployment(t);
   await cluster.delete(deploymentKind, 'web', { propagationPolicy: 'Background' });
   t.equal((await countObjects(cluster))[0], 0);
-  await cluster.until('all gone', async () => (await countObjects(cluster)).join() === '0,0,0');
+  await cluster.waitUntil('all gone', async () => (await countObjects(cluster)).join() === '0,0,0');
   t.strictSame(cluster.errors, []);
 });
 
@@ -68,7 +68,7 @@ t.test('foreground: the owner is deleted last', async (t) => {
   const cluster = await startWithDeployment(t);
   await cluster.delete(deploymentKind, 'web', { propagationPolicy: 'Foreground' });
   let ownerDeletedFirst = false;
-  await cluster.until('all gone', async () => {
+  await cluster.waitUntil('all gone', async () => {
     const [owners = 0, sets = 0, pods = 0] = await countObjects(cluster);
     if (owners === 0 && sets + pods > 0) ownerDeletedFirst = true;
     return owners + sets + pods === 0;
@@ -79,11 +79,11 @@ t.test('foreground: the owner is deleted last', async (t) => {
 t.test('orphan: the dependents stay without their owner', async (t) => {
   const cluster = await startWithDeployment(t);
   await cluster.delete(deploymentKind, 'web', { propagationPolicy: 'Orphan' });
-  await cluster.until('the owner is gone', async () => (await countObjects(cluster)).join() === '0,1,2');
+  await cluster.waitUntil('the owner is gone', async () => (await countObjects(cluster)).join() === '0,1,2');
   const [set] = await cluster.list<ReplicaSet>(replicaSetKind);
   t.strictSame(set?.metadata.ownerReferences ?? [], []);
   await cluster.create(deploymentKind, deployment());
-  await cluster.until('adopted', async () => {
+  await cluster.waitUntil('adopted', async () => {
     const [now] = await cluster.list<ReplicaSet>(replicaSetKind);
     return now?.metadata.ownerReferences?.[0]?.kind === 'Deployment';
   });
@@ -110,8 +110,8 @@ t.test('an owner with another uid does not count; the reference to a missing own
   const owner = await cluster.create<ConfigMap>(configMapKind, map('owner', [], []));
   await cluster.create(configMapKind, map('wrong', ['owner'], ['another-uid']));
   await cluster.create(configMapKind, map('both', ['owner', 'gone'], [owner.metadata.uid ?? '', 'gone-uid']));
-  await cluster.until('collected', async () => (await cluster.find(configMapKind, 'wrong')) === undefined);
-  await cluster.until(
+  await cluster.waitUntil('collected', async () => (await cluster.find(configMapKind, 'wrong')) === undefined);
+  await cluster.waitUntil(
     'struck off',
     async () =>
       (await cluster.find<ConfigMap>(configMapKind, 'both'))?.metadata.ownerReferences?.length === 1,
@@ -148,7 +148,7 @@ t.test('foreground: dependents with another owner stay, and do not block the del
   await cluster.create(configMapKind, ownedConfigMap('below', [only]));
   await cluster.advance(1_000);
   await cluster.delete(configMapKind, 'first', { propagationPolicy: 'Foreground' });
-  await cluster.until('gone', async () => (await cluster.find(configMapKind, 'first')) === undefined, 30_000);
+  await cluster.waitUntil('gone', async () => (await cluster.find(configMapKind, 'first')) === undefined, 30_000);
   await cluster.advance(5_000);
   const left = (await cluster.list<ConfigMap>(configMapKind)).filter(({ metadata }) =>
     ['both', 'second', 'only', 'below'].includes(metadata.name),
@@ -173,7 +173,7 @@ t.test('foreground: objects in an ownership cycle are eventually deleted', async
   await cluster.delete(configMapKind, 'one', { propagationPolicy: 'Foreground' });
   const anyExists = async () =>
     (await cluster.list(configMapKind)).some(({ metadata: { name } }) => name === 'one' || name === 'two');
-  await cluster.until('both are gone', async () => !(await anyExists()), 30_000);
+  await cluster.waitUntil('both are gone', async () => !(await anyExists()), 30_000);
   t.strictSame(cluster.errors, []);
 });
 
@@ -190,7 +190,7 @@ t.test('owners in another namespace are invalid, also for cluster-scoped objects
   const lost = ownerReferences.map((reference) => ({ ...reference, name: 'lost', uid: 'lost-uid' }));
   await cluster.create(nodeKind, node);
   await cluster.create(nodeKind, { ...node, metadata: { name: 'kept-too', ownerReferences: lost } });
-  await cluster.until(
+  await cluster.waitUntil(
     'collected',
     async () => (await cluster.find(configMapKind, 'child')) === undefined,
     30_000,
@@ -211,7 +211,7 @@ t.test('the Lease of a node is deleted with it', async (t) => {
     await cluster.act(() => renewNodeLease(cluster.client, node, cluster.world.clock.nowMs()));
   t.match(await cluster.find(leaseKind, 'node-1'), { spec: { holderIdentity: 'node-1' } });
   await cluster.delete(nodeKind, 'node-1');
-  await cluster.until('it is gone', async () => (await cluster.find(leaseKind, 'node-1')) === undefined);
+  await cluster.waitUntil('it is gone', async () => (await cluster.find(leaseKind, 'node-1')) === undefined);
   t.strictSame(cluster.errors, []);
 });
 
@@ -222,7 +222,7 @@ t.test('a deleted namespace is emptied first; every namespace gets the root CA',
     kind: 'Namespace',
     metadata: { name: 'team' },
   });
-  await cluster.until('published', async () => {
+  await cluster.waitUntil('published', async () => {
     const maps = await cluster.list<ConfigMap>(configMapKind);
     return maps.some(
       ({ metadata, data }) =>
@@ -233,7 +233,7 @@ t.test('a deleted namespace is emptied first; every namespace gets the root CA',
   });
   const spec = deployment();
   await cluster.create<Deployment>(deploymentKind, { ...spec, metadata: { name: 'web', namespace: 'team' } });
-  await cluster.until('pods', async () => {
+  await cluster.waitUntil('pods', async () => {
     const pods = await cluster.listPods();
     return pods.length === 2 && pods.every(({ status }) => status?.phase === 'Running');
   });
@@ -251,7 +251,7 @@ t.test('a deleted namespace is emptied first; every namespace gets the root CA',
     (await cluster.get<Namespace>(namespaceKind, 'team')).status?.conditions?.find(
       (condition) => condition.type === type,
     );
-  await cluster.until(
+  await cluster.waitUntil(
     'remaining content is reported',
     async () => (await conditionOf('NamespaceContentRemaining')) !== undefined,
   );
@@ -261,7 +261,7 @@ t.test('a deleted namespace is emptied first; every namespace gets the root CA',
     'Kubernetes 1.34 does not count pods',
   );
   t.equal((await cluster.list(deploymentKind)).length, 1, 'other objects stay while pods run');
-  await cluster.until(
+  await cluster.waitUntil(
     'all but one',
     async () => (await conditionOf('NamespaceFinalizersRemaining'))?.status === 'True',
   );
@@ -277,7 +277,7 @@ t.test('a deleted namespace is emptied first; every namespace gets the root CA',
   const target = { namespace: 'team', name: map.metadata.name };
   const clearFinalizers = { metadata: { finalizers: [] } };
   await cluster.act(() => cluster.client.for(configMapKind).patch(target, 'merge', clearFinalizers));
-  await cluster.until('gone', async () => (await cluster.find(namespaceKind, 'team')) === undefined);
+  await cluster.waitUntil('gone', async () => (await cluster.find(namespaceKind, 'team')) === undefined);
   t.strictSame(await countObjects(cluster), [0, 0, 0]);
 });
 
@@ -307,14 +307,14 @@ t.test('a custom kind that is removed meanwhile does not block the deletion of i
     },
   };
   await cluster.create(crdKind, definition);
-  await cluster.until('served', async () => {
+  await cluster.waitUntil('served', async () => {
     const storedCrd = await cluster.get<CustomResourceDefinition>(crdKind, definition.metadata.name);
     return customKind(storedCrd) !== undefined;
   });
   const team: Namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'team' } };
   await cluster.create<Namespace>(namespaceKind, team);
   await cluster.delete(namespaceKind, 'team');
-  await cluster.until('gone', async () => (await cluster.find(namespaceKind, 'team')) === undefined);
+  await cluster.waitUntil('gone', async () => (await cluster.find(namespaceKind, 'team')) === undefined);
   t.strictSame([lists, cluster.errors], [3, []]);
 });
 

@@ -68,7 +68,7 @@ export class TestCluster extends SimulatedCluster {
       ...setup.options,
     };
     const cluster = new TestCluster(simulated, options);
-    await cluster.until('the apiserver is ready', () => simulated.apiserver.ready());
+    await cluster.waitUntil('the apiserver is ready', () => simulated.apiserver.ready());
     for (const name of setup.nodes ?? ['node-1']) await cluster.addNode(name);
     if (setup.script !== undefined) cluster.#startFakeKubelets(setup.script);
     await setup.beforeControllers?.(cluster);

@@ -38,7 +38,7 @@ t.test(
     const cluster = await startCluster(t);
     await cluster.create(jobKind, job({ parallelism: 2, completions: 5 }));
     let maxActive = 0;
-    await cluster.until('complete', async () => {
+    await cluster.waitUntil('complete', async () => {
       const active = (await cluster.listPods()).filter((pod) => pod.status?.phase !== 'Succeeded').length;
       maxActive = Math.max(maxActive, active);
       return (await condition(cluster, 'Complete')) !== undefined;
@@ -77,7 +77,7 @@ t.test('the Completed Event is sent once, even if the status write is retried', 
     },
   });
   await cluster.create(jobKind, job());
-  await cluster.until('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
+  await cluster.waitUntil('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
   await cluster.advance(5_000);
   t.equal(refused, 2);
   const events = (await cluster.list<Event>(eventKind)).filter(({ reason }) => reason === 'Completed');
@@ -87,7 +87,7 @@ t.test('the Completed Event is sent once, even if the status write is retried', 
 t.test('without completions, the first success completes the job', async (t) => {
   const cluster = await startCluster(t, () => exits(0, 1_000));
   await cluster.create(jobKind, job({ parallelism: 3 }));
-  await cluster.until('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
+  await cluster.waitUntil('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
   t.equal(createdPodCount(cluster), 3, 'no pod was recreated');
   t.equal((await status(cluster))?.succeeded, 3);
 });
@@ -95,7 +95,7 @@ t.test('without completions, the first success completes the job', async (t) => 
 t.test('failed pods are replaced with growing delays, up to backoffLimit', async (t) => {
   const cluster = await startCluster(t, () => exits(1, 1_000));
   await cluster.create(jobKind, job({ backoffLimit: 2 }));
-  await cluster.until('failed', async () => (await condition(cluster, 'Failed')) !== undefined);
+  await cluster.waitUntil('failed', async () => (await condition(cluster, 'Failed')) !== undefined);
   t.match(await condition(cluster, 'Failed'), {
     reason: 'BackoffLimitExceeded',
     message: 'Job has reached the specified backoff limit',
@@ -117,7 +117,7 @@ t.test(
       exits(index(pod) === 1 && createdPodCount(cluster) <= 3 ? 1 : 0, 1_000),
     );
     await cluster.create(jobKind, job({ completionMode: 'Indexed', completions: 3, parallelism: 3 }));
-    await cluster.until('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
+    await cluster.waitUntil('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
     t.match(await status(cluster), { completedIndexes: '0-2', succeeded: 3, failed: 1 });
     const firstPod = (await cluster.listPods()).find((pod) => index(pod) === 0);
     t.match(firstPod?.metadata.name, /^work-0-[a-z0-9]{5}$/);
@@ -133,7 +133,7 @@ t.test('backoffLimitPerIndex: an index that fails permanently does not affect th
     jobKind,
     job({ completionMode: 'Indexed', completions: 3, parallelism: 3, backoffLimitPerIndex: 1 }),
   );
-  await cluster.until('failed', async () => (await condition(cluster, 'Failed')) !== undefined);
+  await cluster.waitUntil('failed', async () => (await condition(cluster, 'Failed')) !== undefined);
   t.match(await status(cluster), { completedIndexes: '0,2', failedIndexes: '1', failed: 2, succeeded: 2 });
   t.match(await condition(cluster, 'Failed'), { reason: 'FailedIndexes', message: 'Job has failed indexes' });
 });
@@ -142,7 +142,7 @@ t.test('podFailurePolicy: an exit code can fail the job immediately', async (t) 
   const cluster = await startCluster(t, () => exits(42, 1_000));
   const rules = [{ action: 'FailJob', onExitCodes: { operator: 'In', values: [42] } }];
   await cluster.create(jobKind, job({ backoffLimit: 6, podFailurePolicy: { rules } }));
-  await cluster.until('failed', async () => (await condition(cluster, 'Failed')) !== undefined);
+  await cluster.waitUntil('failed', async () => (await condition(cluster, 'Failed')) !== undefined);
   t.equal(createdPodCount(cluster), 1);
   t.match(await condition(cluster, 'Failed'), {
     reason: 'PodFailurePolicy',
@@ -156,7 +156,7 @@ t.test('podFailurePolicy Ignore does not count failures', async (t) => {
   const cluster = await startCluster(t, () => ({ readyAfterMs: 200, exitAfterMs: 500, exitCode: attemptCount > 2 ? 0 : 7 }));
   const rules = [{ action: 'Ignore', onExitCodes: { operator: 'In', values: [7] } }];
   await cluster.create(jobKind, job({ backoffLimit: 0, podFailurePolicy: { rules } }));
-  await cluster.until('complete', async () => {
+  await cluster.waitUntil('complete', async () => {
     attemptCount = createdPodCount(cluster);
     return (await condition(cluster, 'Complete')) !== undefined;
   });
@@ -170,7 +170,7 @@ t.test('successPolicy: enough successful indexes complete the job and stop the o
     jobKind,
     job({ completionMode: 'Indexed', completions: 3, parallelism: 3, successPolicy }),
   );
-  await cluster.until('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
+  await cluster.waitUntil('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
   t.match(await condition(cluster, 'Complete'), {
     reason: 'SuccessPolicy',
     message: 'Matched rules at index 0',
@@ -182,17 +182,17 @@ t.test('successPolicy: enough successful indexes complete the job and stop the o
 t.test('suspend stops the pods without counting them, resume starts them again', async (t) => {
   const cluster = await startCluster(t, () => exits(0, 5_000));
   await cluster.create(jobKind, job({ parallelism: 2, completions: 2 }));
-  await cluster.until('2 active', async () => (await status(cluster))?.active === 2);
+  await cluster.waitUntil('2 active', async () => (await status(cluster))?.active === 2);
   const { startTime = '' } = (await status(cluster)) ?? {};
   await cluster.patch(jobKind, 'work', { spec: { suspend: true } });
-  await cluster.until('none', async () => (await cluster.listPods()).length === 0);
+  await cluster.waitUntil('none', async () => (await cluster.listPods()).length === 0);
   await cluster.advance(1_000);
   t.ok(await condition(cluster, 'Suspended'));
   const suspended = await status(cluster);
   t.equal(suspended?.startTime, startTime);
   t.equal(suspended?.failed, undefined);
   await cluster.patch(jobKind, 'work', { spec: { suspend: false } });
-  await cluster.until('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
+  await cluster.waitUntil('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
   t.strictSame(
     (await cluster.events()).filter((event) => /^(Suspended|Resumed)/.test(event)),
     ['Suspended: Job suspended', 'Resumed: Job resumed'],
@@ -204,12 +204,12 @@ t.test('suspend stops the pods without counting them, resume starts them again',
 t.test('activeDeadlineSeconds terminates a job and its pods', async (t) => {
   const cluster = await startCluster(t, () => ({ readyAfterMs: 100 }));
   await cluster.create(jobKind, job({ activeDeadlineSeconds: 30 }));
-  await cluster.until('failed', async () => (await condition(cluster, 'Failed')) !== undefined);
+  await cluster.waitUntil('failed', async () => (await condition(cluster, 'Failed')) !== undefined);
   t.match(await condition(cluster, 'Failed'), {
     reason: 'DeadlineExceeded',
     message: 'Job was active longer than specified deadline',
   });
-  await cluster.until('no pod runs', async () =>
+  await cluster.waitUntil('no pod runs', async () =>
     (await cluster.listPods()).every((pod) => pod.status?.phase !== 'Running'),
   );
 });
@@ -217,22 +217,22 @@ t.test('activeDeadlineSeconds terminates a job and its pods', async (t) => {
 t.test('podReplacementPolicy Failed waits for the old pod to terminate', async (t) => {
   const cluster = await startCluster(t, () => ({ readyAfterMs: 100, stopAfterMs: 20_000 }));
   await cluster.create(jobKind, job({ podReplacementPolicy: 'Failed' }));
-  await cluster.until('1 active', async () => (await status(cluster))?.ready === 1);
+  await cluster.waitUntil('1 active', async () => (await status(cluster))?.ready === 1);
   const [firstPod] = await cluster.listPods();
   await cluster.delete(podKind, firstPod?.metadata.name ?? '');
   await cluster.advance(10_000);
   t.equal((await cluster.listPods()).length, 1);
   t.match(await status(cluster), { terminating: 1 });
-  await cluster.until('another', async () => createdPodCount(cluster) === 2);
+  await cluster.waitUntil('another', async () => createdPodCount(cluster) === 2);
 });
 
 t.test('ttlSecondsAfterFinished deletes a job and pods; a job managed elsewhere is ignored', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(jobKind, job({ ttlSecondsAfterFinished: 30 }));
-  await cluster.until('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
+  await cluster.waitUntil('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
   await cluster.advance(25_000);
   t.ok(await cluster.find(jobKind, 'work'));
-  await cluster.until(
+  await cluster.waitUntil(
     'gone',
     async () => (await cluster.list(jobKind)).length + (await cluster.listPods()).length === 0,
   );
@@ -286,7 +286,7 @@ t.test('the generateName of an indexed pod ends with its index, also for a long 
   const cluster = await startCluster(t);
   const metadata = { name: 'a'.repeat(60), namespace: 'default' };
   await cluster.create(jobKind, { ...job({ completionMode: 'Indexed', completions: 1 }), metadata });
-  await cluster.until('a pod', () => createdPodCount(cluster) === 1);
+  await cluster.waitUntil('a pod', () => createdPodCount(cluster) === 1);
   t.match(cluster.podHistory[0]?.metadata, { generateName: /^a{55}-0-$/, name: /^a{55}-0-\w{5}$/ });
 });
 

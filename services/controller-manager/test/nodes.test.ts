@@ -77,7 +77,7 @@ t.test(
     alive.delete('node-1');
     await cluster.advance(38_000);
     t.strictSame(await taints(cluster, 'node-1'), [], 'not before the grace period');
-    await cluster.until('tainted', async () => (await taints(cluster, 'node-1')).length === 2);
+    await cluster.waitUntil('tainted', async () => (await taints(cluster, 'node-1')).length === 2);
     t.strictSame(await taints(cluster, 'node-1'), [
       'node.kubernetes.io/unreachable:NoSchedule',
       'node.kubernetes.io/unreachable:NoExecute',
@@ -117,13 +117,13 @@ t.test('conditions and cordons of nodes become taints', async (t) => {
     { status: { conditions: [condition('Ready', 'True'), condition('MemoryPressure', 'True')] } },
     'status',
   );
-  await cluster.until('both', async () => (await taints(cluster, 'node-1')).length === 2);
+  await cluster.waitUntil('both', async () => (await taints(cluster, 'node-1')).length === 2);
   t.strictSame(await taints(cluster, 'node-1'), [
     'node.kubernetes.io/unschedulable:NoSchedule',
     'node.kubernetes.io/memory-pressure:NoSchedule',
   ]);
   await cluster.patch(nodeKind, 'node-1', { spec: { unschedulable: false } });
-  await cluster.until('uncordoned', async () => (await taints(cluster, 'node-1')).length === 1);
+  await cluster.waitUntil('uncordoned', async () => (await taints(cluster, 'node-1')).length === 1);
 });
 
 t.test("a user's NoExecute taint evicts each pod when its toleration expires", async (t) => {
@@ -144,9 +144,9 @@ t.test("a user's NoExecute taint evicts each pod when its toleration expires", a
     spec: { taints: [{ key: 'broken', value: 'yes', effect: 'NoExecute' }] },
   });
   const listPodNames = async () => (await cluster.listPods()).map(({ metadata }) => metadata.name);
-  await cluster.until('plain goes', async () => !(await listPodNames()).includes('plain'), 10_000);
+  await cluster.waitUntil('plain goes', async () => !(await listPodNames()).includes('plain'), 10_000);
   t.strictSame(await listPodNames(), ['friend', 'short']);
-  await cluster.until('short goes', async () => (await listPodNames()).join() === 'friend', 40_000);
+  await cluster.waitUntil('short goes', async () => (await listPodNames()).join() === 'friend', 40_000);
 });
 
 t.test('a changed taint or toleration is evaluated again', async (t) => {
@@ -164,13 +164,13 @@ t.test('a changed taint or toleration is evaluated again', async (t) => {
   await cluster.advance(5_000);
   t.equal(await listPodNames(), 'one,patient');
   await taint('2');
-  await cluster.until('one goes', async () => (await listPodNames()) === 'patient', 10_000);
+  await cluster.waitUntil('one goes', async () => (await listPodNames()) === 'patient', 10_000);
   const { spec } = await cluster.get<Pod>(podKind, 'patient');
   const tolerations = spec?.tolerations?.map((toleration) =>
     toleration.key === 'a' ? { ...toleration, tolerationSeconds: 1 } : toleration,
   );
   await cluster.patch(podKind, 'patient', { spec: { tolerations } });
-  await cluster.until('patient goes', async () => (await listPodNames()) === '', 10_000);
+  await cluster.waitUntil('patient goes', async () => (await listPodNames()) === '', 10_000);
   t.strictSame(cluster.errors, []);
 });
 
@@ -208,7 +208,7 @@ t.test('evicting a pod preserves a condition that another client writes concurre
     await cluster.create(podKind, { ...held, spec, metadata: { ...metadata, finalizers } });
     await triggerDeletion(cluster);
     const find = () => cluster.get<Pod>(podKind, 'held');
-    await cluster.until(
+    await cluster.waitUntil(
       'the pod terminates',
       async () => (await find()).metadata.deletionTimestamp !== undefined,
     );
@@ -226,7 +226,7 @@ t.test('pods of a deleted node are removed', async (t) => {
   await cluster.create(podKind, makePod('a', 'node-1'));
   await cluster.create(podKind, makePod('b', 'node-2'));
   await cluster.delete(nodeKind, 'node-1');
-  await cluster.until(
+  await cluster.waitUntil(
     'gone',
     async () => (await cluster.listPods()).map(({ metadata }) => metadata.name).join() === 'b',
   );
@@ -255,7 +255,7 @@ t.test('terminating pods of an out-of-service node are removed immediately; othe
   t.strictSame(await listPodNames(), ['db-0', 'stays'], 'the kubelet has not confirmed the deletion');
   const existingTaints = (await cluster.get<Node>(nodeKind, 'node-1')).spec?.taints ?? [];
   await cluster.patch(nodeKind, 'node-1', { spec: { taints: [...existingTaints, outOfService] } });
-  await cluster.until('db-0 is gone', async () => !(await listPodNames()).includes('db-0'), 5_000);
+  await cluster.waitUntil('db-0 is gone', async () => !(await listPodNames()).includes('db-0'), 5_000);
   t.strictSame(await listPodNames(), ['stays']);
   await cluster.delete(nodeKind, 'node-1');
   await cluster.advance(1_000);
@@ -280,7 +280,7 @@ t.test('pods of a node that was deleted while no controller ran are removed', as
     },
   });
   const listPodNames = async () => (await cluster.listPods()).map(({ metadata }) => metadata.name).join();
-  await cluster.until('gone', async () => (await listPodNames()) === 'b', 30_000);
+  await cluster.waitUntil('gone', async () => (await listPodNames()) === 'b', 30_000);
   t.strictSame(cluster.errors, []);
 });
 

@@ -51,12 +51,12 @@ t.test('a new quota counts existing objects, and subtracts finished and deleted 
     const now = await used();
     return now?.pods === pods && now['requests.cpu'] === cpu;
   };
-  await cluster.until('counted', isUsed('3', '1750m'), 10_000);
+  await cluster.waitUntil('counted', isUsed('3', '1750m'), 10_000);
   await t.rejects(cluster.create(podKind, makePod('more', '100m')), /exceeded quota: team, requested: pods=1/);
   await cluster.delete(podKind, 'goes');
-  await cluster.until('given back', isUsed('2', '750m'), 10_000);
+  await cluster.waitUntil('given back', isUsed('2', '750m'), 10_000);
   await cluster.create(podKind, makePod('more', '100m'));
-  await cluster.until('ended', isUsed('2', '600m'), 120_000);
+  await cluster.waitUntil('ended', isUsed('2', '600m'), 120_000);
   t.strictSame(cluster.errors, []);
 });
 
@@ -75,7 +75,7 @@ t.test('stale quota usage is recalculated when the controller starts', async (t)
     },
   });
   const used = async () => (await cluster.get<ResourceQuota>(quotaKind(), 'team')).status?.used?.pods;
-  await cluster.until('counted', async () => (await used()) === '0', 10_000);
+  await cluster.waitUntil('counted', async () => (await used()) === '0', 10_000);
   t.strictSame(cluster.errors, []);
 });
 
@@ -100,11 +100,11 @@ t.test('an aggregated role has the rules of the roles that it selects, also afte
     (await cluster.get<ClusterRole>(clusterRoleKind, 'pets')).rules
       ?.flatMap(({ resources }) => resources)
       .join();
-  await cluster.until('cats', async () => (await aggregatedResources()) === 'cats', 10_000);
+  await cluster.waitUntil('cats', async () => (await aggregatedResources()) === 'cats', 10_000);
   await cluster.create(clusterRoleKind, role('dogs', { rules: [rule('dogs')] }));
-  await cluster.until('dogs too', async () => (await aggregatedResources()) === 'cats,dogs', 10_000);
+  await cluster.waitUntil('dogs too', async () => (await aggregatedResources()) === 'cats,dogs', 10_000);
   await cluster.delete(clusterRoleKind, 'cats');
-  await cluster.until('dogs only', async () => (await aggregatedResources()) === 'dogs', 10_000);
+  await cluster.waitUntil('dogs only', async () => (await aggregatedResources()) === 'dogs', 10_000);
   t.strictSame(cluster.errors, []);
 });
 
@@ -125,12 +125,12 @@ t.test(
       const allAccounts = await cluster.list<ServiceAccount>(serviceAccountKind);
       return allAccounts.filter(({ metadata }) => metadata.namespace === 'team').map(({ metadata }) => metadata);
     };
-    await cluster.until('made', async () => (await accounts()).length === 1, 10_000);
+    await cluster.waitUntil('made', async () => (await accounts()).length === 1, 10_000);
     const [originalAccount] = await accounts();
     t.equal(originalAccount?.name, 'default');
     const target = { namespace: 'team', name: 'default' };
     await cluster.act(() => cluster.client.for(serviceAccountKind).delete(target));
-    await cluster.until('made again', async () => (await accounts())[0]?.uid !== originalAccount?.uid, 10_000);
+    await cluster.waitUntil('made again', async () => (await accounts())[0]?.uid !== originalAccount?.uid, 10_000);
 
     const account = {
       apiVersion: 'v1',
@@ -146,7 +146,7 @@ t.test(
       type: 'kubernetes.io/service-account-token',
     });
     const secret = () => cluster.find<Secret>(secretKind, 'robot-token');
-    await cluster.until('filled in', async () => (await secret())?.data?.token !== undefined, 10_000);
+    await cluster.waitUntil('filled in', async () => (await secret())?.data?.token !== undefined, 10_000);
     const data = (await secret())?.data;
     t.match(decoded(data?.['ca.crt']), /^-----BEGIN CERTIFICATE/);
     t.equal(decoded(data?.namespace), 'default');
@@ -155,7 +155,7 @@ t.test(
       'kubernetes.io/serviceaccount/secret.name': 'robot-token',
     });
     await cluster.delete(serviceAccountKind, 'robot');
-    await cluster.until('the Secret is deleted', async () => (await secret()) === undefined, 10_000);
+    await cluster.waitUntil('the Secret is deleted', async () => (await secret()) === undefined, 10_000);
     t.strictSame(cluster.errors, []);
   },
 );

@@ -25,7 +25,7 @@ const startCluster = (t: Parameters<typeof TestCluster.start>[0]) =>
 t.test('a ReplicaSet creates its pods once, counts them, and reports them in its status', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(replicaSetKind, set('web', 3));
-  await cluster.until('3 available', async () => {
+  await cluster.waitUntil('3 available', async () => {
     const { status } = await cluster.get<ReplicaSet>(replicaSetKind, 'web');
     return status?.availableReplicas === 3;
   });
@@ -39,7 +39,7 @@ t.test('a ReplicaSet creates its pods once, counts them, and reports them in its
   ]);
   t.match((await cluster.events('SuccessfulCreate'))[0], /^SuccessfulCreate: Created pod: web-/);
   await cluster.patch(replicaSetKind, 'web', { spec: { replicas: 1 } });
-  await cluster.until('1 left', async () => (await cluster.listPods()).length === 1);
+  await cluster.waitUntil('1 left', async () => (await cluster.listPods()).length === 1);
   t.match((await cluster.events('SuccessfulDelete'))[0], /^SuccessfulDelete: Deleted pod: web-/);
   t.strictSame(cluster.errors, []);
 });
@@ -48,11 +48,11 @@ t.test('matching pods are adopted; pods that no longer match are released and re
   const cluster = await startCluster(t);
   await cluster.create(podKind, barePod('orphan'));
   await cluster.create(replicaSetKind, set('web', 2));
-  await cluster.until('2 pods', async () => (await cluster.listPods()).length === 2);
+  await cluster.waitUntil('2 pods', async () => (await cluster.listPods()).length === 2);
   const adopted = await cluster.get<Pod>(podKind, 'orphan');
   t.match(adopted.metadata.ownerReferences, [{ kind: 'ReplicaSet', name: 'web', controller: true }]);
   await cluster.patch(podKind, 'orphan', { metadata: { labels: { app: 'debug' } } });
-  await cluster.until('a third pod', async () => (await cluster.listPods()).length === 3);
+  await cluster.waitUntil('a third pod', async () => (await cluster.listPods()).length === 3);
   await cluster.advance(1_000);
   t.strictSame((await cluster.get<Pod>(podKind, 'orphan')).metadata.ownerReferences ?? [], []);
   t.equal((await cluster.listPods()).length, 3);
@@ -63,10 +63,10 @@ t.test('a failed pod is replaced; pods of other owners are ignored', async (t) =
   const otherOwner = { apiVersion: 'apps/v1', kind: 'DaemonSet', name: 'd', uid: 'u', controller: true };
   await cluster.create(podKind, barePod('theirs', { ownerReferences: [otherOwner] }));
   await cluster.create(replicaSetKind, set('web', 1));
-  await cluster.until('made', async () => (await cluster.listPods()).length === 2);
+  await cluster.waitUntil('made', async () => (await cluster.listPods()).length === 2);
   const ownedPod = (await cluster.listPods()).find(({ metadata }) => metadata.name !== 'theirs');
   await cluster.patch(podKind, ownedPod?.metadata.name ?? '', { status: { phase: 'Failed' } }, 'status');
-  await cluster.until('replaced', async () => (await cluster.listPods()).length === 3);
+  await cluster.waitUntil('replaced', async () => (await cluster.listPods()).length === 3);
   t.match((await cluster.get<Pod>(podKind, 'theirs')).metadata.ownerReferences, [{ uid: 'u' }]);
 });
 
@@ -81,7 +81,7 @@ t.test('failed pod creation sets ReplicaFailure, records an Event and backs off'
   const cluster = await TestCluster.start(t, { controllers: ['replicaset'], refuse });
   await cluster.create(replicaSetKind, set('web', 100));
   const conditions = async () => (await cluster.get<ReplicaSet>(replicaSetKind, 'web')).status?.conditions;
-  await cluster.until('the set has a condition', async () => (await conditions()) !== undefined);
+  await cluster.waitUntil('the set has a condition', async () => (await conditions()) !== undefined);
   t.match(await conditions(), [
     { type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate', message: /exceeded quota/ },
   ]);
@@ -89,15 +89,15 @@ t.test('failed pod creation sets ReplicaFailure, records an Event and backs off'
   t.ok(attempts < 30, `${attempts} attempts, not 100 each time`);
   t.match((await cluster.events('FailedCreate'))[0], /^FailedCreate: Error creating: pods "web-1" is/);
   isQuotaFull = false;
-  await cluster.until('all made', async () => (await cluster.listPods()).length === 100);
-  await cluster.until('the condition is gone', async () => (await conditions()) === undefined);
+  await cluster.waitUntil('all made', async () => (await cluster.listPods()).length === 100);
+  await cluster.waitUntil('the condition is gone', async () => (await conditions()) === undefined);
 });
 
 t.test('minReadySeconds: a ready pod is not available yet', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(replicaSetKind, set('web', 1, { minReadySeconds: 30 }));
   const readStatus = async () => (await cluster.get<ReplicaSet>(replicaSetKind, 'web')).status;
-  await cluster.until('ready', async () => (await readStatus())?.readyReplicas === 1);
+  await cluster.waitUntil('ready', async () => (await readStatus())?.readyReplicas === 1);
   t.not((await readStatus())?.availableReplicas, 1);
   await cluster.advance(29_000);
   t.not((await readStatus())?.availableReplicas, 1);
@@ -114,7 +114,7 @@ t.test('a ReplicationController works like a ReplicaSet, with a simple selector'
     spec: { replicas: 2, selector: labels, template: template(labels) },
   };
   await cluster.create(replicationControllerKind, rc);
-  await cluster.until('2 ready', async () => {
+  await cluster.waitUntil('2 ready', async () => {
     const { status } = await cluster.get<ReplicationController>(replicationControllerKind, 'old');
     return status?.readyReplicas === 2;
   });

@@ -50,7 +50,7 @@ t.test('OrderedReady starts pods one after the other, and removes the last one f
   await cluster.create(statefulSetKind, set(3));
   await cluster.advance(900);
   t.strictSame(await listPodNames(cluster), ['db-0'], 'db-0 is not ready yet');
-  await cluster.until('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
+  await cluster.waitUntil('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
   const creationOrder = [...new Set(cluster.podHistory.map((pod) => pod.metadata.name))];
   t.strictSame(creationOrder, ['db-0', 'db-1', 'db-2']);
   const [firstPod] = await cluster.listPods();
@@ -70,7 +70,7 @@ t.test('OrderedReady starts pods one after the other, and removes the last one f
     'SuccessfulCreate: create Pod db-0 in StatefulSet db successful',
   ]);
   await cluster.patch(statefulSetKind, 'db', { spec: { replicas: 1 } });
-  await cluster.until('one left', async () => (await listPodNames(cluster)).length === 1);
+  await cluster.waitUntil('one left', async () => (await listPodNames(cluster)).length === 1);
   t.strictSame(await cluster.events('SuccessfulDelete'), [
     'SuccessfulDelete: delete Pod db-2 in StatefulSet db successful',
     'SuccessfulDelete: delete Pod db-1 in StatefulSet db successful',
@@ -84,16 +84,16 @@ t.test('Parallel starts all pods at once; a start ordinal shifts their names', a
   await cluster.advance(500);
   t.strictSame(await listPodNames(cluster), ['db-5', 'db-6', 'db-7']);
   await cluster.patch(statefulSetKind, 'db', { spec: { ordinals: { start: 6 } } });
-  await cluster.until('moved', async () => (await listPodNames(cluster)).join() === 'db-6,db-7,db-8');
+  await cluster.waitUntil('moved', async () => (await listPodNames(cluster)).join() === 'db-6,db-7,db-8');
 });
 
 t.test('a failed or deleted pod is recreated with the same name', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(statefulSetKind, set(2));
-  await cluster.until('2 ready', async () => (await status(cluster))?.readyReplicas === 2);
+  await cluster.waitUntil('2 ready', async () => (await status(cluster))?.readyReplicas === 2);
   const originalPod = await cluster.get<Pod>(podKind, 'db-0');
   await cluster.patch(podKind, 'db-0', { status: { phase: 'Failed', conditions: [] } }, 'status');
-  await cluster.until('another db-0', async () => {
+  await cluster.waitUntil('another db-0', async () => {
     const now = (await cluster.listPods())[0];
     return now?.metadata.uid !== originalPod.metadata.uid && now?.metadata.name === 'db-0';
   });
@@ -101,29 +101,29 @@ t.test('a failed or deleted pod is recreated with the same name', async (t) => {
     'SuccessfulDelete: delete Pod db-0 in StatefulSet db successful',
   ]);
   await cluster.delete(podKind, 'db-1');
-  await cluster.until('2 ready again', async () => (await status(cluster))?.readyReplicas === 2);
+  await cluster.waitUntil('2 ready again', async () => (await status(cluster))?.readyReplicas === 2);
 });
 
 t.test('a rolling update goes from the highest ordinal to the partition', async (t) => {
   const cluster = await startCluster(t);
   const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { partition: 2 } };
   await cluster.create(statefulSetKind, set(3, { updateStrategy }));
-  await cluster.until('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
+  await cluster.waitUntil('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
   await cluster.patch(statefulSetKind, 'db', withImage('node:2'));
-  await cluster.until('db-2 is new', async () => (await status(cluster))?.updatedReplicas === 1);
+  await cluster.waitUntil('db-2 is new', async () => (await status(cluster))?.updatedReplicas === 1);
   await cluster.advance(20_000);
   t.strictSame((await cluster.listPods()).map(image), ['node:1', 'node:1', 'node:2']);
   const held = await status(cluster);
   t.not(held?.currentRevision, held?.updateRevision);
   // A deleted pod below the partition is recreated with its old revision.
   await cluster.delete(podKind, 'db-0');
-  await cluster.until('db-0 again', async () => (await status(cluster))?.readyReplicas === 3);
+  await cluster.waitUntil('db-0 again', async () => (await status(cluster))?.readyReplicas === 3);
   t.strictSame((await cluster.listPods()).map(image), ['node:1', 'node:1', 'node:2']);
   await cluster.patch(statefulSetKind, 'db', {
     spec: { updateStrategy: { rollingUpdate: { partition: 0 } } },
   });
-  await cluster.until('all new', async () => (await status(cluster))?.updatedReplicas === 3);
-  await cluster.until('the update is current', async () => {
+  await cluster.waitUntil('all new', async () => (await status(cluster))?.updatedReplicas === 3);
+  await cluster.waitUntil('the update is current', async () => {
     const now = await status(cluster);
     return now?.currentRevision === now?.updateRevision;
   });
@@ -147,7 +147,7 @@ t.test('a rolling update completes although its pods disappear immediately', asy
     const spec = template(labels, { terminationGracePeriodSeconds: 0 });
     const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { partition } };
     await cluster.create(statefulSetKind, set(3, { template: spec, ordinals, updateStrategy }));
-    await cluster.until('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
+    await cluster.waitUntil('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
     await cluster.patch(statefulSetKind, 'db', withImage('node:2'));
     await cluster.advance(30_000);
     t.strictSame((await cluster.listPods()).map(image), images, `partition ${partition} from ${ordinals.start}`);
@@ -159,10 +159,10 @@ t.test('a rolling update completes although its pods disappear immediately', asy
 t.test('returning to an old template reuses its revision with a new number', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(statefulSetKind, set(1, { revisionHistoryLimit: 1 }));
-  await cluster.until('ready', async () => (await status(cluster))?.readyReplicas === 1);
+  await cluster.waitUntil('ready', async () => (await status(cluster))?.readyReplicas === 1);
   for (const name of ['node:2', 'node:3', 'node:4', 'node:3']) {
     await cluster.patch(statefulSetKind, 'db', withImage(name));
-    await cluster.until(`${name} runs`, async () => {
+    await cluster.waitUntil(`${name} runs`, async () => {
       const now = await status(cluster);
       return (
         image((await cluster.listPods())[0] ?? { apiVersion: '', kind: '', metadata: { name: '' } }) === name &&
@@ -182,7 +182,7 @@ t.test('returning to an old template reuses its revision with a new number', asy
 t.test('a rolling update stops at a pod that does not become ready', async (t) => {
   const cluster = await startCluster(t, (pod) => (image(pod) === 'bad' ? {} : { readyAfterMs: 500 }));
   await cluster.create(statefulSetKind, set(3));
-  await cluster.until('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
+  await cluster.waitUntil('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
   await cluster.patch(statefulSetKind, 'db', withImage('bad'));
   await cluster.advance(60_000);
   t.strictSame((await cluster.listPods()).map(image), ['node:1', 'node:1', 'bad']);
@@ -191,12 +191,12 @@ t.test('a rolling update stops at a pod that does not become ready', async (t) =
 t.test('OnDelete updates only pods that the user deletes', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(statefulSetKind, set(2, { updateStrategy: { type: 'OnDelete' } }));
-  await cluster.until('2 ready', async () => (await status(cluster))?.readyReplicas === 2);
+  await cluster.waitUntil('2 ready', async () => (await status(cluster))?.readyReplicas === 2);
   await cluster.patch(statefulSetKind, 'db', withImage('node:2'));
   await cluster.advance(10_000);
   t.strictSame((await cluster.listPods()).map(image), ['node:1', 'node:1']);
   await cluster.delete(podKind, 'db-0');
-  await cluster.until('db-0 again', async () => (await status(cluster))?.updatedReplicas === 1);
+  await cluster.waitUntil('db-0 again', async () => (await status(cluster))?.updatedReplicas === 1);
   t.strictSame((await cluster.listPods()).map(image), ['node:2', 'node:1']);
 });
 
@@ -207,7 +207,7 @@ t.test('each pod gets a PVC, which is retained or deleted according to the reten
     statefulSetKind,
     set(2, { volumeClaimTemplates: [claimTemplate], persistentVolumeClaimRetentionPolicy: policy }),
   );
-  await cluster.until('2 ready', async () => (await status(cluster))?.readyReplicas === 2);
+  await cluster.waitUntil('2 ready', async () => (await status(cluster))?.readyReplicas === 2);
   const claims = async () =>
     (await cluster.list<PersistentVolumeClaim>(persistentVolumeClaimKind))
       .map((claim) => claim.metadata.name)
@@ -221,9 +221,9 @@ t.test('each pod gets a PVC, which is retained or deleted according to the reten
     'create Claim data-db-0 Pod db-0 in StatefulSet db success',
   );
   await cluster.patch(statefulSetKind, 'db', { spec: { replicas: 1 } });
-  await cluster.until('its claim goes with the pod', async () => (await claims()).length === 1);
+  await cluster.waitUntil('its claim goes with the pod', async () => (await claims()).length === 1);
   await cluster.delete(statefulSetKind, 'db', { propagationPolicy: 'Foreground' });
-  await cluster.until('the set is gone', async () => (await cluster.listPods()).length === 0);
+  await cluster.waitUntil('the set is gone', async () => (await cluster.listPods()).length === 0);
   await cluster.advance(10_000);
   t.strictSame(await claims(), ['data-db-0'], 'whenDeleted: Retain');
   t.strictSame(cluster.errors, []);
@@ -245,7 +245,7 @@ t.test('a PVC deleted before its pod is scheduled is recreated; a refused PVC is
   );
   const claims = async () =>
     (await cluster.list<PersistentVolumeClaim>(persistentVolumeClaimKind)).map(({ metadata }) => metadata);
-  await cluster.until(
+  await cluster.waitUntil(
     'both',
     async () => (await claims()).length === 2 && (await listPodNames(cluster)).length === 2,
   );
@@ -253,14 +253,14 @@ t.test('a PVC deleted before its pod is scheduled is recreated; a refused PVC is
   await cluster.delete(persistentVolumeClaimKind, 'data-db-1');
   // Any change to the StatefulSet triggers a reconciliation.
   await cluster.patch(statefulSetKind, 'db', { metadata: { annotations: { look: 'again' } } });
-  await cluster.until('again', async () => (await claims()).length === 2, 10_000);
+  await cluster.waitUntil('again', async () => (await claims()).length === 2, 10_000);
   t.not((await claims())[1]?.uid, originalClaims[1]?.uid);
   t.strictSame(cluster.errors, []);
   isQuotaFull = true;
   await cluster.patch(statefulSetKind, 'db', { spec: { replicas: 3 } });
   const message =
     'FailedCreate: create Claim data-db-2 for Pod db-2 in StatefulSet db failed error: exceeded quota';
-  await cluster.until(
+  await cluster.waitUntil(
     'the failure is reported',
     async () => (await cluster.events('FailedCreate')).includes(message),
     10_000,
@@ -273,7 +273,7 @@ t.test('minReadySeconds delays the next pod', async (t) => {
   await cluster.advance(15_000);
   t.strictSame(await listPodNames(cluster), ['db-0']);
   t.match(await status(cluster), { readyReplicas: 1, availableReplicas: 0 });
-  await cluster.until('both', async () => (await status(cluster))?.availableReplicas === 2);
+  await cluster.waitUntil('both', async () => (await status(cluster))?.availableReplicas === 2);
 });
 
 t.test('maxUnavailable is the number of pods that are replaced at once', async (t) => {
@@ -313,7 +313,7 @@ t.test('with whenDeleted: Delete, the StatefulSet owns PVCs that have no other c
     statefulSetKind,
     set(1, { volumeClaimTemplates: [claimTemplate], persistentVolumeClaimRetentionPolicy }),
   );
-  await cluster.until('ready', async () => (await status(cluster))?.readyReplicas === 1);
+  await cluster.waitUntil('ready', async () => (await status(cluster))?.readyReplicas === 1);
   const owners = async () =>
     (await cluster.get(persistentVolumeClaimKind, 'data-db-0')).metadata.ownerReferences;
   t.match(await owners(), [{ kind: 'StatefulSet', controller: true, blockOwnerDeletion: true }]);
@@ -322,7 +322,7 @@ t.test('with whenDeleted: Delete, the StatefulSet owns PVCs that have no other c
   ];
   await cluster.patch(persistentVolumeClaimKind, 'data-db-0', { metadata: { ownerReferences } });
   await cluster.patch(statefulSetKind, 'db', { spec: { replicas: 2 } });
-  await cluster.until('2 ready', async () => (await status(cluster))?.readyReplicas === 2);
+  await cluster.waitUntil('2 ready', async () => (await status(cluster))?.readyReplicas === 2);
   t.strictSame(await owners(), ownerReferences);
 });
 
@@ -330,7 +330,7 @@ t.test('a rolling update without a partition replaces each pod once', async (t) 
   const cluster = await startCluster(t, () => ({ readyAfterMs: 100, stopAfterMs: 0 }));
   const updateStrategy = { type: 'RollingUpdate' };
   await cluster.create(statefulSetKind, set(3, { updateStrategy }));
-  await cluster.until('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
+  await cluster.waitUntil('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
   await cluster.patch(statefulSetKind, 'db', withImage('node:2'));
   await cluster.advance(10_000);
   t.strictSame((await cluster.get<StatefulSet>(statefulSetKind, 'db')).spec?.updateStrategy, updateStrategy);

@@ -64,15 +64,15 @@ t.test('a PVC binds to the smallest volume that is large enough', async (t) => {
     ['small', '1Gi'],
   ] as const)
     await cluster.create(persistentVolumeKind, volume(name, size));
-  await cluster.until('available', async () => (await volumePhase(cluster, 'fit')) === 'Available');
+  await cluster.waitUntil('available', async () => (await volumePhase(cluster, 'fit')) === 'Available');
   await cluster.create(persistentVolumeClaimKind, claim('c', '2Gi'));
-  await cluster.until('bound', async () => (await phase(cluster)) === 'Bound');
+  await cluster.waitUntil('bound', async () => (await phase(cluster)) === 'Bound');
   t.match(await claimOf(cluster), {
     metadata: { annotations: { 'pv.kubernetes.io/bind-completed': 'yes' } },
     spec: { volumeName: 'fit' },
     status: { capacity: { storage: '2Gi' }, accessModes: ['ReadWriteOnce'] },
   });
-  await cluster.until('volume bound', async () => (await volumePhase(cluster, 'fit')) === 'Bound');
+  await cluster.waitUntil('volume bound', async () => (await volumePhase(cluster, 'fit')) === 'Bound');
   t.strictSame(cluster.errors, []);
 });
 
@@ -83,9 +83,9 @@ t.test('a released PV is not rebound under Retain, and fails under Delete withou
     volume('kept', '1Gi', { persistentVolumeReclaimPolicy: 'Retain' }),
   );
   await cluster.create(persistentVolumeClaimKind, claim('c', '1Gi'));
-  await cluster.until('bound', async () => (await phase(cluster)) === 'Bound');
+  await cluster.waitUntil('bound', async () => (await phase(cluster)) === 'Bound');
   await cluster.delete(persistentVolumeClaimKind, 'c');
-  await cluster.until('released', async () => (await volumePhase(cluster, 'kept')) === 'Released');
+  await cluster.waitUntil('released', async () => (await volumePhase(cluster, 'kept')) === 'Released');
   await cluster.create(persistentVolumeClaimKind, claim('c', '1Gi'));
   await cluster.advance(20_000);
   t.equal(await phase(cluster), 'Pending', 'a new claim with the same name does not get the volume');
@@ -96,16 +96,16 @@ t.test('a released PV is not rebound under Retain, and fails under Delete withou
     persistentVolumeKind,
     volume('plain', '1Gi', { persistentVolumeReclaimPolicy: 'Delete' }),
   );
-  await cluster.until('the claim is bound', async () => (await phase(cluster)) === 'Bound');
+  await cluster.waitUntil('the claim is bound', async () => (await phase(cluster)) === 'Bound');
   await cluster.delete(persistentVolumeClaimKind, 'c');
-  await cluster.until('failed', async () => (await volumePhase(cluster, 'plain')) === 'Failed');
+  await cluster.waitUntil('failed', async () => (await volumePhase(cluster, 'plain')) === 'Failed');
 });
 
 t.test('the local provisioner creates a volume on a node, and deletes it with its PVC', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(storageClassKind, storageClass('local'));
   await cluster.create(persistentVolumeClaimKind, claim('c', '1Gi', { storageClassName: 'local' }));
-  await cluster.until('bound', async () => (await phase(cluster)) === 'Bound');
+  await cluster.waitUntil('bound', async () => (await phase(cluster)) === 'Bound');
   const [provisioned] = await cluster.list<PersistentVolume>(persistentVolumeKind);
   const { metadata } = await claimOf(cluster);
   t.match(provisioned, {
@@ -129,7 +129,7 @@ t.test('the local provisioner creates a volume on a node, and deletes it with it
     `ProvisioningSucceeded: Successfully provisioned volume pvc-${metadata.uid}`,
   ]);
   await cluster.delete(persistentVolumeClaimKind, 'c');
-  await cluster.until('gone', async () => (await cluster.list(persistentVolumeKind)).length === 0);
+  await cluster.waitUntil('gone', async () => (await cluster.list(persistentVolumeKind)).length === 0);
   t.strictSame(cluster.errors, []);
 });
 
@@ -145,7 +145,7 @@ t.test('WaitForFirstConsumer waits for the scheduler to choose the node', async 
   await cluster.patch(persistentVolumeClaimKind, 'c', {
     metadata: { annotations: { 'volume.kubernetes.io/selected-node': 'node-2' } },
   });
-  await cluster.until('bound', async () => (await phase(cluster)) === 'Bound');
+  await cluster.waitUntil('bound', async () => (await phase(cluster)) === 'Bound');
   const [provisioned] = await cluster.list<PersistentVolume>(persistentVolumeKind);
   t.match(provisioned?.spec?.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions, [
     { values: ['node-2'] },
@@ -165,7 +165,7 @@ t.test(
       ...storageClass('late', { volumeBindingMode: 'WaitForFirstConsumer' }),
       metadata: { name: 'late', annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
     });
-    await cluster.until('classed', async () => (await claimOf(cluster)).spec?.storageClassName === 'late');
+    await cluster.waitUntil('classed', async () => (await claimOf(cluster)).spec?.storageClassName === 'late');
     t.equal(await phase(cluster), 'Pending');
   },
 );
@@ -184,7 +184,7 @@ t.test(
       ...storageClass('standard'),
       metadata: { name: 'standard', annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
     });
-    await cluster.until('bound', async () => (await phase(cluster)) === 'Bound', 60_000);
+    await cluster.waitUntil('bound', async () => (await phase(cluster)) === 'Bound', 60_000);
     t.equal((await claimOf(cluster)).spec?.storageClassName, 'standard');
     await cluster.create(storageClassKind, storageClass('cloud', { provisioner: 'example.com/disk' }));
     await cluster.create(persistentVolumeClaimKind, claim('d', '1Gi', { storageClassName: 'cloud' }));
@@ -209,15 +209,15 @@ t.test('a PVC is not deleted before the pod that uses it', async (t) => {
     },
   };
   await cluster.create(podKind, pod);
-  await cluster.until('bound', async () => (await phase(cluster)) === 'Bound');
-  await cluster.until('it runs', async () => (await cluster.listPods())[0]?.status?.phase === 'Running');
+  await cluster.waitUntil('bound', async () => (await phase(cluster)) === 'Bound');
+  await cluster.waitUntil('it runs', async () => (await cluster.listPods())[0]?.status?.phase === 'Running');
   t.strictSame((await claimOf(cluster)).metadata.finalizers, ['kubernetes.io/pvc-protection']);
   await cluster.delete(persistentVolumeClaimKind, 'c');
   await cluster.advance(10_000);
   t.ok((await claimOf(cluster)).metadata.deletionTimestamp);
   await cluster.delete(persistentVolumeKind, 'v');
   await cluster.delete(podKind, 'user');
-  await cluster.until(
+  await cluster.waitUntil(
     'the claim goes, then its volume',
     async () =>
       (await cluster.list(persistentVolumeClaimKind)).length +
@@ -240,7 +240,7 @@ t.test('an ephemeral volume has a PVC that exists as long as its pod', async (t)
     },
   };
   await cluster.create(podKind, pod);
-  await cluster.until(
+  await cluster.waitUntil(
     'bound',
     async () =>
       (await cluster.find<PersistentVolumeClaim>(persistentVolumeClaimKind, 'user-scratch'))?.status
@@ -250,5 +250,5 @@ t.test('an ephemeral volume has a PVC that exists as long as its pod', async (t)
     { kind: 'Pod', name: 'user', controller: true },
   ]);
   await cluster.delete(podKind, 'user');
-  await cluster.until('gone', async () => (await cluster.list(persistentVolumeClaimKind)).length === 0);
+  await cluster.waitUntil('gone', async () => (await cluster.list(persistentVolumeClaimKind)).length === 0);
 });

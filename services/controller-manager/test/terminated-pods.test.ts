@@ -42,7 +42,7 @@ t.test('the number of terminated pods is limited', async (t) => {
     });
     await cluster.advance(2_000);
   }
-  await cluster.until('two are left', async () => (await cluster.list<Pod>(podKind)).length === 2);
+  await cluster.waitUntil('two are left', async () => (await cluster.list<Pod>(podKind)).length === 2);
   t.strictSame((await cluster.list<Pod>(podKind)).map(({ metadata }) => metadata.name).sort(), ['c', 'd']);
   t.strictSame(cluster.errors, []);
 });

@@ -116,7 +116,7 @@ t.test('slices have hints, and lose them when a zone disappears', async (t) => {
       .filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === 'web')
       .flatMap((slice) => slice.endpoints ?? [])
       .filter(({ conditions }) => conditions?.ready);
-  await cluster.until('both pods are ready', async () => (await readyEndpoints()).length === 2);
+  await cluster.waitUntil('both pods are ready', async () => (await readyEndpoints()).length === 2);
   await cluster.advance(1_000);
   t.strictSame(zoneHints(await readyEndpoints()).sort(), ['a>a', 'a>b'], 'each zone gets one endpoint');
 

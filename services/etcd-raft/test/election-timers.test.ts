@@ -25,7 +25,7 @@ function withCluster<T>(
 async function failoverMs(cluster: EtcdCluster, leader: string): Promise<number> {
   const killedMs = cluster.simulation.nowMs;
   cluster.crash(leader);
-  await cluster.until(() => cluster.leaderName() !== undefined);
+  await cluster.waitUntil(() => cluster.leaderName() !== undefined);
   return cluster.simulation.nowMs - killedMs;
 }
 
@@ -89,7 +89,7 @@ t.test(
       t.match(await readAll(), [{ leader }, { leader }]);
       await cluster.wait(60);
       t.ok((await readAll()).some((member) => member.leader !== leader));
-      await cluster.until(() => cluster.leaderName() !== undefined);
+      await cluster.waitUntil(() => cluster.leaderName() !== undefined);
       await cluster.leader().txn(txnOf(put('key', 'value')), caller());
       const { terms = [], term } = await statusReader(cluster, cluster.leaderName() ?? '')();
       t.strictSame(terms.at(-1), { index: Math.max(...initialStatuses.map(({ lastIndex }) => lastIndex)) + 1, term });

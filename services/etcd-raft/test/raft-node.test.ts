@@ -129,7 +129,7 @@ class Group {
     return new Promise((resolve) => this.simulation.schedule(ms, resolve));
   }
 
-  async until(holds: () => boolean): Promise<void> {
+  async waitUntil(holds: () => boolean): Promise<void> {
     while (!holds()) await this.wait(10);
   }
 
@@ -179,7 +179,7 @@ async function startGroup(seed: number): Promise<Group> {
   const group = new Group(seed);
   await group.run(async () => {
     for (const id of initial) await group.start(id, initial);
-    await group.until(() => group.hasLeader());
+    await group.waitUntil(() => group.hasLeader());
   });
   return group;
 }
@@ -197,7 +197,7 @@ t.test('all members apply the same entries in the same order, also after a resta
   for (const id of initial) group.crash(id);
   await group.run(async () => {
     for (const id of initial) await group.start(id, initial);
-    await group.until(
+    await group.waitUntil(
       () => group.hasLeader() && initial.every((id) => group.of(id).journal.lines.length === 40),
     );
   });
@@ -211,14 +211,14 @@ t.test('a new member gets a snapshot, catches up, is promoted, and replaces anot
     await group.start('d', []);
     const { node } = group.leader();
     t.equal(await node.changeMembership([{ type: 'addLearner', id: 'd' }], Buffer.from('learn')), 'learn');
-    await group.until(() => group.of('d').journal.lines.length === 3);
+    await group.waitUntil(() => group.of('d').journal.lines.length === 3);
     t.equal(group.of('d').node.status().role, 'learner');
     await node.changeMembership([{ type: 'promote', id: 'd' }], Buffer.from(''));
     const removedId = initial.find((id) => id !== node.status().id) ?? '';
     await node.changeMembership([{ type: 'remove', id: removedId }], Buffer.from(''));
     group.crash(removedId);
     await propose(group, 2);
-    await group.until(() => group.of('d').journal.lines.length === 5);
+    await group.waitUntil(() => group.of('d').journal.lines.length === 5);
   });
   t.strictSame(group.of('d').journal.configuration, group.leader().node.status().configuration);
   t.equal(group.leader().node.status().configuration.voters.length, 3);
@@ -259,7 +259,7 @@ t.test('a leader with a stalled disk steps down, and its proposals have an unkno
       reason: 'leadershipLost',
       mayHaveCommitted: true,
     });
-    await group.until(() => group.hasLeader());
+    await group.waitUntil(() => group.hasLeader());
     t.not(group.leader().node.status().id, id);
   });
 });
@@ -285,7 +285,7 @@ t.test('an interrupted snapshot transfer resumes where it stopped', async (t) =>
       if (blocked) await group.wait(20_000);
       else t.ok((await receivedBytes()) >= 4_000_000, 'the received part was kept');
     }
-    await group.until(() => group.of(laggingId).journal.lines.length === 60);
+    await group.waitUntil(() => group.of(laggingId).journal.lines.length === 60);
   }, 300_000);
   t.strictSame(group.of(laggingId).journal.lines, group.leader().journal.lines);
 });
@@ -318,7 +318,7 @@ t.test('after the state has shrunk, the large entries do not stay in the log', a
     t.ok(snapshotIndex < lastIndex - 5, 'the log keeps some entries');
     for (const { journal } of group.runningMembers.values()) journal.lines = [];
     await propose(group, 20);
-    await group.until(() => node.status().snapshotIndex >= lastIndex);
+    await group.waitUntil(() => node.status().snapshotIndex >= lastIndex);
   });
 });
 
@@ -340,7 +340,7 @@ t.test('timeouts can be changed at any time; impossible ones are refused', async
     each.setTimeouts({ electionTimeoutMs: 3_000, heartbeatIntervalMs: 300 });
   const from = group.simulation.nowMs;
   group.cutOff(node.status().id);
-  await group.run(() => group.until(() => group.hasLeader()));
+  await group.run(() => group.waitUntil(() => group.hasLeader()));
   t.ok(group.simulation.nowMs - from >= 2_500, 'the followers waited for the new timeout');
 });
 
@@ -354,7 +354,7 @@ t.test('a leader whose process has exited is replaced without an election timeou
     await group.run(() => group.wait(3_000));
     const from = group.simulation.nowMs;
     group.crash(group.leader().node.status().id);
-    await group.run(() => group.until(() => group.hasLeader()));
+    await group.run(() => group.waitUntil(() => group.hasLeader()));
     t.ok(group.simulation.nowMs - from < 1_000, `three ticks plus the votes' round trip, seed ${seed}`);
   }
 });

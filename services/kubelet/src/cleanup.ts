@@ -156,10 +156,10 @@ async function waitForExit(
   { processes, clock, timers }: World,
   killed: readonly ProcessReference[],
 ): Promise<boolean> {
-  const untilMs = clock.monotonicMs() + killedWaitMs;
+  const deadlineMs = clock.monotonicMs() + killedWaitMs;
   for (const process of killed)
     while (await processes.isAlive(process)) {
-      if (clock.monotonicMs() >= untilMs) return false;
+      if (clock.monotonicMs() >= deadlineMs) return false;
       await timers.sleep(killedPollMs);
     }
   return true;

@@ -77,7 +77,7 @@ export class IncidentScene {
   /** Returns a cluster with six ready pods behind a Service, which has been idle for a while. */
   static async start(seed: number): Promise<IncidentScene> {
     const scene = new IncidentScene(seed);
-    await scene.until(() => scene.cluster.ready());
+    await scene.runUntil(() => scene.cluster.ready());
     const spec = { selector: { app: 'web' }, ports: [{ port: 80 }] };
     const service = {
       apiVersion: 'v1',
@@ -88,7 +88,7 @@ export class IncidentScene {
     await scene.pass(2);
     await scene.settle(scene.#client.for<KubeObject>(deploymentKind).create(deployment('web', 6, {})));
     await scene.settle(scene.#client.for<KubeObject>(serviceKind).create(service));
-    await scene.until(() => scene.#pods.list().filter(isReady).length === 6);
+    await scene.runUntil(() => scene.#pods.list().filter(isReady).length === 6);
     await scene.pass(30);
     return scene;
   }
@@ -138,7 +138,7 @@ export class IncidentScene {
     await this.simulation.run({ untilMs: this.simulation.nowMs + seconds * 1_000 });
   }
 
-  async until(holds: () => boolean): Promise<void> {
+  async runUntil(holds: () => boolean): Promise<void> {
     await this.simulation.run({ untilMs: this.simulation.nowMs + 120_000, until: holds });
     if (!holds()) throw new Error('not within two minutes');
   }
@@ -150,7 +150,7 @@ export class IncidentScene {
       isDone = true;
     };
     work.then(done, done);
-    await this.until(() => isDone);
+    await this.runUntil(() => isDone);
     return work;
   }
 

@@ -47,7 +47,7 @@ export class Trial {
     });
     const trial = new Trial(scene, caller, history);
     const { client } = trial.#admin;
-    await scene.until(() => scene.cluster.ready());
+    await scene.runUntil(() => scene.cluster.ready());
     await scene.pass(2);
     for (const name of ['web', ...patchedServices]) {
       await scene.settle(client.for<KubeObject>(deploymentKind).create(workload(name)));

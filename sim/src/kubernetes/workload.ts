@@ -163,7 +163,7 @@ export class SimulatedUser {
    * Retries after API errors for up to `retryTimeoutMs`. Returns undefined for NotFound and AlreadyExists.
    */
   async #retry<T>(sendRequest: () => Promise<T>): Promise<T | undefined> {
-    const untilMs = this.#world.clock.monotonicMs() + retryTimeoutMs;
+    const deadlineMs = this.#world.clock.monotonicMs() + retryTimeoutMs;
     for (;;) {
       try {
         return await sendRequest();
@@ -171,7 +171,7 @@ export class SimulatedUser {
         if (!(error instanceof ApiError)) throw error;
         // The object already exists, or is already gone.
         if (error.code === 404 || error.reason === 'AlreadyExists') return undefined;
-        if (this.#world.clock.monotonicMs() > untilMs) throw error;
+        if (this.#world.clock.monotonicMs() > deadlineMs) throw error;
       }
       await this.#world.timers.sleep(retryMs);
     }
@@ -221,8 +221,8 @@ export class SimulatedUser {
         });
       });
     await cordon(true);
-    const untilMs = this.#world.clock.monotonicMs() + drainMs;
-    while (this.#world.clock.monotonicMs() < untilMs) {
+    const deadlineMs = this.#world.clock.monotonicMs() + drainMs;
+    while (this.#world.clock.monotonicMs() < deadlineMs) {
       const podsOnNode = (await this.#listPods()).filter(({ spec, metadata }) => {
         const owner = metadata.ownerReferences?.[0]?.kind;
         return spec?.nodeName === node && owner !== 'DaemonSet' && metadata.deletionTimestamp === undefined;

@@ -13,7 +13,7 @@ export interface SystemdScope {
    * What must happen before CPU limits can work, as a clause that follows the word "until". Used only if the
    * cluster gets no cgroup.
    */
-  readonly until: string;
+  readonly limitsRequirement: string;
 }
 
 /**
@@ -21,15 +21,15 @@ export interface SystemdScope {
  * limits require.
  */
 export async function systemdScopeFor({ name, id }: User): Promise<SystemdScope> {
-  if (id === 0) return { launcher: [], until: '/sys/fs/cgroup is mounted and writable' };
+  if (id === 0) return { launcher: [], limitsRequirement: '/sys/fs/cgroup is mounted and writable' };
   const isSystemd = existsSync('/run/systemd/system') && existsSync('/sys/fs/cgroup/cgroup.controllers');
   if (!isSystemd)
     return {
       launcher: [],
-      until: 'root delegates a cgroup to your user (docs/tasks/runtimes.md#limits-without-root)',
+      limitsRequirement: 'root delegates a cgroup to your user (docs/tasks/runtimes.md#limits-without-root)',
     };
   if (!existsSync(`/var/lib/systemd/linger/${name}`))
-    return { launcher: [], until: "you run 'loginctl enable-linger' and start the cluster again" };
+    return { launcher: [], limitsRequirement: "you run 'loginctl enable-linger' and start the cluster again" };
   const launcher = [
     'env',
     `XDG_RUNTIME_DIR=/run/user/${id}`,
@@ -49,10 +49,10 @@ export async function systemdScopeFor({ name, id }: User): Promise<SystemdScope>
     await runProgram(program, [...args, 'true'], { timeout: 10_000 });
     return {
       launcher,
-      until: `systemd delegates the memory controller to your user (docs/tasks/runtimes.md#limits-without-root)`,
+      limitsRequirement: `systemd delegates the memory controller to your user (docs/tasks/runtimes.md#limits-without-root)`,
     };
   } catch (error) {
     const stderr = String(propertiesOf(error).stderr ?? '').trim();
-    return { launcher: [], until: `'systemd-run --user --scope true' works: ${stderr.split('\n').at(-1)}` };
+    return { launcher: [], limitsRequirement: `'systemd-run --user --scope true' works: ${stderr.split('\n').at(-1)}` };
   }
 }

@@ -39,7 +39,7 @@ export async function startInNamespaces(
 ): Promise<NamespacedProcess> {
   const { placement, dataDirectory, command, outputPath, ranges } = options;
   const user = currentUser();
-  const { launcher, until } = await systemdScopeFor(user);
+  const { launcher, limitsRequirement } = await systemdScopeFor(user);
   let removeGroup: Awaited<ReturnType<typeof assignCgroup>>;
   const child = await spawnInNamespaces({
     ids: placement === 'user-namespace' ? await availableIds() : undefined,
@@ -62,7 +62,7 @@ export async function startInNamespaces(
   });
   return {
     child,
-    unlimitedUntil: removeGroup === undefined ? until : undefined,
+    unlimitedUntil: removeGroup === undefined ? limitsRequirement : undefined,
     removeGroup: async () => removeGroup?.(),
   };
 }

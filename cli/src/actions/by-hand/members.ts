@@ -88,7 +88,7 @@ async function changeMembers<T>(
 ): Promise<T> {
   const { clock, timers } = host.world;
   const memberSpecs = components(cluster).filter(({ kind }) => kind === 'etcd-raft');
-  const untilMs = clock.monotonicMs() + retryTimeoutMs;
+  const deadlineAtMs = clock.monotonicMs() + retryTimeoutMs;
   for (; ; await timers.sleep(retryMs)) {
     // A new client for each attempt, because the leader may have changed.
     const members = connectMembers(host.wireContext('kubelab'), await loadAdminTls(host, cluster), memberSpecs);
@@ -96,7 +96,7 @@ async function changeMembers<T>(
       return await change(members);
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
-      if (clock.monotonicMs() > untilMs)
+      if (clock.monotonicMs() > deadlineAtMs)
         throw new UsageError(
           `etcd rejected the request: ${error.message}. Run 'kubelab by-hand check' to find the cause`,
         );

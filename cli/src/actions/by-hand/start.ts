@@ -119,8 +119,8 @@ export async function untilReady(
 ): Promise<string> {
   const { clock, timers } = host.world;
   const { name } = instance;
-  const untilMs = clock.monotonicMs() + readyMsMax;
-  while (clock.monotonicMs() < untilMs) {
+  const deadlineAtMs = clock.monotonicMs() + readyMsMax;
+  while (clock.monotonicMs() < deadlineAtMs) {
     const response = await queryInstance(host, cluster, instance, requestTimeoutMs);
     if (response !== undefined && (response.ready || responseIsEnough)) return response.role;
     if (hasEnded()) {

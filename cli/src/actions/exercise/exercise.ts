@@ -67,10 +67,10 @@ async function untilPassed(
   client: WireClient,
   waitMs: number,
 ): Promise<OpenExercise> {
-  const untilMs = world.clock.monotonicMs() + waitMs;
+  const deadlineAtMs = world.clock.monotonicMs() + waitMs;
   for (;;) {
     const exercise = await callChaos<OpenExercise>(client, exerciseMethods.check, {});
-    if (exercise.check?.passed === true || world.clock.monotonicMs() >= untilMs) return exercise;
+    if (exercise.check?.passed === true || world.clock.monotonicMs() >= deadlineAtMs) return exercise;
     await world.timers.sleep(checkEveryMs);
   }
 }

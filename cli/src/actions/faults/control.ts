@@ -178,10 +178,10 @@ async function componentsOnceElected(
   client: SupervisorClient,
   target: string,
 ): Promise<readonly ComponentStatus[]> {
-  const untilMs = world.clock.monotonicMs() + roleWaitMs;
+  const deadlineAtMs = world.clock.monotonicMs() + roleWaitMs;
   for (; ; await world.timers.sleep(pollMs)) {
     const { components } = await client.status();
     const isVacant = roleOf(target) !== undefined && resolveTargets(target, components).length === 0;
-    if (!isVacant || world.clock.monotonicMs() > untilMs) return components;
+    if (!isVacant || world.clock.monotonicMs() > deadlineAtMs) return components;
   }
 }

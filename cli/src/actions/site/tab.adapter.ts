@@ -64,7 +64,7 @@ export async function withTab<T>(
 
 async function waitForCommandResult(nextMessage: () => Promise<FromWorker>): ReturnType<RunInShell> {
   let output = '';
-  let untilMs: number | undefined;
+  let deadlineAtMs: number | undefined;
   const failed = (reason: string) => ({ code: 1, output: `${output}${reason}` });
   for (;;) {
     const message = await nextMessage();
@@ -73,8 +73,8 @@ async function waitForCommandResult(nextMessage: () => Promise<FromWorker>): Ret
     if (message.type === 'reply' && message.reply.type === 'end' && message.reply.error)
       return failed(message.reply.error);
     if (message.type === 'time') {
-      untilMs ??= message.time.elapsedMs + commandMinutesMax * 60_000;
-      if (message.time.elapsedMs > untilMs)
+      deadlineAtMs ??= message.time.elapsedMs + commandMinutesMax * 60_000;
+      if (message.time.elapsedMs > deadlineAtMs)
         return failed(`it did not finish within ${commandMinutesMax} minutes`);
     }
     if (message.type !== 'shell') continue;

@@ -85,7 +85,7 @@ export class RunningClusterDriver implements RestoreDriver {
       const names = statuses.filter((status) => status.state === state).map(({ name }) => name);
       await this.#control(action, names, { text: `${action}s ${names.join(', ')} for a restore` });
     }
-    await runAllToCompletion(needed, (name) => this.#untilStatus(name, 'answer', () => true));
+    await runAllToCompletion(needed, (name) => this.#waitForStatus(name, 'answer', () => true));
     return this.#members;
   }
 
@@ -141,7 +141,7 @@ export class RunningClusterDriver implements RestoreDriver {
       killsPods && this.#killPods(),
       this.#hasContainers &&
         runAllToCompletion(members, (name) =>
-          this.#untilStatus(name, 'leave the old store', ({ role }) => role === fencedRole),
+          this.#waitForStatus(name, 'leave the old store', ({ role }) => role === fencedRole),
         ),
     ]);
   }
@@ -154,7 +154,7 @@ export class RunningClusterDriver implements RestoreDriver {
       text: 'starts the restored etcd members',
     });
     await runAllToCompletion(members, (name) =>
-      this.#untilStatus(
+      this.#waitForStatus(
         name,
         'join the restored store',
         async ({ ready }) => ready === true && (await this.#revisionOf(name)) >= revision,
@@ -193,7 +193,7 @@ export class RunningClusterDriver implements RestoreDriver {
     const apiservers = namesIn(cluster, 'apiserver').filter((name) => this.#awaited.includes(name));
     const startTimes = new Map<string, string | undefined>();
     await runAllToCompletion(apiservers, (name) =>
-      this.#untilStatus(name, 'answer', ({ startTime }) => {
+      this.#waitForStatus(name, 'answer', ({ startTime }) => {
         startTimes.set(name, startTime);
         return true;
       }),
@@ -201,7 +201,7 @@ export class RunningClusterDriver implements RestoreDriver {
     await this.#caller.request('supervisor', restoreVersionMethod, { version: versionText(version) });
     await recordVersionOnHost(this.#host.world, cluster, version);
     await runAllToCompletion(apiservers, (name) =>
-      this.#untilStatus(name, `start as 1.${minor}`, ({ startTime }) => startTime !== startTimes.get(name)),
+      this.#waitForStatus(name, `start as 1.${minor}`, ({ startTime }) => startTime !== startTimes.get(name)),
     );
   }
 
@@ -214,7 +214,7 @@ export class RunningClusterDriver implements RestoreDriver {
     });
     await this.#control('start', nodes, { text: 'starts the kubelets again' });
     await runAllToCompletion(nodes, (name) =>
-      this.#untilStatus(name, 'start again', ({ ready }) => ready === false),
+      this.#waitForStatus(name, 'start again', ({ ready }) => ready === false),
     );
   }
 
@@ -236,7 +236,7 @@ export class RunningClusterDriver implements RestoreDriver {
   }
 
   /** Waits until a component responds, and its status matches. */
-  async #untilStatus(
+  async #waitForStatus(
     name: string,
     goal: string,
     matches: (status: {
@@ -258,8 +258,8 @@ export class RunningClusterDriver implements RestoreDriver {
   async #pollUntil(limitMs: number, condition: () => Promise<boolean>): Promise<boolean> {
     const { clock, timers } = this.#host.world;
     for (
-      const untilMs = clock.monotonicMs() + limitMs;
-      clock.monotonicMs() < untilMs;
+      const deadlineAtMs = clock.monotonicMs() + limitMs;
+      clock.monotonicMs() < deadlineAtMs;
       await timers.sleep(pollMs)
     )
       if (await condition()) return true;

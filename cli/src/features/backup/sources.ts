@@ -34,9 +34,9 @@ export async function openSnapshot(source: BackupSource, requestedMember: string
   if (requestedMember !== undefined && !members.includes(requestedMember))
     throw new UsageError(`unknown etcd member '${requestedMember}'; choose from: ${members.join(', ')}`, 2);
   const { clock, timers } = source.host.world;
-  const untilMs = clock.monotonicMs() + leaderTimeoutMs;
+  const deadlineAtMs = clock.monotonicMs() + leaderTimeoutMs;
   for (;;) {
-    const isLast = requestedMember !== undefined || clock.monotonicMs() > untilMs;
+    const isLast = requestedMember !== undefined || clock.monotonicMs() > deadlineAtMs;
     const statuses = await Promise.all(
       members.map(async (name) => ({
         name,

@@ -39,9 +39,9 @@ export async function terminateProcess(
   const reference = await processes.reference(pid);
   if (reference === undefined) return;
   const exitsWithin = async (limitMs: number) => {
-    const untilMs = clock.monotonicMs() + limitMs;
+    const deadlineAtMs = clock.monotonicMs() + limitMs;
     while (await processes.isAlive(reference)) {
-      if (clock.monotonicMs() > untilMs) return false;
+      if (clock.monotonicMs() > deadlineAtMs) return false;
       await timers.sleep(pollMs);
     }
     return true;

@@ -52,17 +52,17 @@ export async function prepareReport(
     const hasSuccessor = victim.role === 'leader' || victim.role === 'active';
     let writes: ProbedWrites | undefined;
     const observe = async (readRecovery: RecoveryReader) => {
-      const until = async (condition: (recovery: Recovery) => boolean) => {
+      const pollUntil = async (condition: (recovery: Recovery) => boolean) => {
         for (; ; await world.timers.sleep(pollMs)) {
           const recovery = await readRecovery();
           if (condition(recovery) || elapsedMs() > waitMaxMs) return recovery;
         }
       };
-      if (hasSuccessor) await until(({ succession }) => succession !== undefined);
+      if (hasSuccessor) await pollUntil(({ succession }) => succession !== undefined);
       // Keeps probing for a moment, so that writes to the new leader are measured too.
       if (probe !== undefined) await world.timers.sleep(afterTakeoverMs);
       writes ??= await probe?.stop();
-      return until(({ back }) => back !== undefined);
+      return pollUntil(({ back }) => back !== undefined);
     };
     const recorded =
       earlierMs === undefined

@@ -34,7 +34,7 @@ export interface ContainerFacts extends WorkingRuntime, NodeCapabilities {
   /** Set if containers have only one user id: instructions for getting more. */
   readonly singleId: string | undefined;
   /** The requirement for CPU limits. It completes the sentence "CPU limits take effect when ...". */
-  readonly limitsUntil: string;
+  readonly cpuLimitsRequirement: string;
   /**
    * Why the cluster's isolated network has no outbound connectivity. Empty if neither slirp4netns nor pasta
    * is installed.
@@ -117,7 +117,7 @@ async function examineContainers(
     working,
     failures,
     singleId: (await availableIds()).single,
-    limitsUntil: (await systemdScopeFor(currentUser())).until,
+    cpuLimitsRequirement: (await systemdScopeFor(currentUser())).limitsRequirement,
     noWayOut,
     translatesAddresses: natPrograms.some((path) => path !== undefined),
     missingForIpv6: await unmetRequirements(world, ['ipv6']),

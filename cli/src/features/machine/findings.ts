@@ -116,7 +116,7 @@ function userFindings({ singleId, userNamespaces, placement }: ContainerFacts): 
   ];
 }
 
-function nodeFindings({ conditions, limitsUntil, terminalProblem }: ContainerFacts): Finding[] {
+function nodeFindings({ conditions, cpuLimitsRequirement, terminalProblem }: ContainerFacts): Finding[] {
   const limits = conditions.find(({ type }) => type === 'ResourceLimits');
   return [
     limits?.status === 'True'
@@ -124,7 +124,7 @@ function nodeFindings({ conditions, limitsUntil, terminalProblem }: ContainerFac
       : failedCheck(
           'limits',
           'memory limits are enforced, but CPU limits have no effect',
-          `CPU limits take effect when ${limitsUntil}`,
+          `CPU limits take effect when ${cpuLimitsRequirement}`,
         ),
     terminalProblem === undefined
       ? passedCheck('terminals', 'kubectl exec -it works')

@@ -12,7 +12,7 @@ const quota = (name: string, hard: object, spec: object = {}) =>
   manifest('v1', 'ResourceQuota', name, { spec: { hard, ...spec } });
 const withFinalizer = { name: 'held', finalizers: ['example.com/hold'] };
 
-function untilConditions(session: Session): Promise<void> {
+function waitForConditions(session: Session): Promise<void> {
   return session.until(
     'conditions',
     async () => (await session.get<Namespace>(`namespaces/${session.namespace}`))?.status?.conditions,
@@ -53,7 +53,7 @@ export const namespaceScenarios: readonly Scenario[] = [
         manifest('rbac.authorization.k8s.io/v1', 'Role', withFinalizer),
       );
       await session.delete(`namespaces/${session.namespace}`);
-      await untilConditions(session);
+      await waitForConditions(session);
       await session.snapshot('finalizers remain');
       await session.kubectl('create configmap late');
       for (const resource of ['configmaps', 'roles'])
@@ -70,7 +70,7 @@ export const namespaceScenarios: readonly Scenario[] = [
       await session.create(manifest('v1', 'ConfigMap', 'settings'));
       await session.kubelet.holdTermination(true);
       await session.delete(`namespaces/${session.namespace}`);
-      await untilConditions(session);
+      await waitForConditions(session);
       await session.snapshot('a pod remains');
       await session.until('it is overdue', async () =>
         JSON.stringify(await session.get(`namespaces/${session.namespace}`)).includes(
@@ -89,7 +89,7 @@ export const namespaceScenarios: readonly Scenario[] = [
       const target = `namespaces/${session.namespace}`;
       await session.patch(target, { metadata: { finalizers: withFinalizer.finalizers } });
       await session.delete(target);
-      await untilConditions(session);
+      await waitForConditions(session);
       await session.snapshot('empty');
       await session.patch(target, { metadata: { finalizers: null } });
       await untilGone(session, target);
@@ -203,7 +203,7 @@ export const namespaceScenarios: readonly Scenario[] = [
       await sleep(35_000);
       const bolt = (name: string) => manifest(`${group}/v1`, 'Bolt', name);
       const quotaKey = `count/bolts.${group}`;
-      const untilUsed = (count: string) =>
+      const waitForUsage = (count: string) =>
         session.until(
           `${count} used`,
           async () =>
@@ -211,10 +211,10 @@ export const namespaceScenarios: readonly Scenario[] = [
           60_000,
         );
       await session.create(bolt('a'), quota('bolts', { [quotaKey]: 1 }));
-      await untilUsed('1');
+      await waitForUsage('1');
       await session.create(bolt('b'));
       await session.delete(`bolts.${group}/a`);
-      await untilUsed('0');
+      await waitForUsage('0');
     },
   },
   {
@@ -262,7 +262,7 @@ export const namespaceScenarios: readonly Scenario[] = [
       );
       await untilRunning(session, 'held');
       await session.delete(`namespaces/${session.namespace}`);
-      await untilConditions(session);
+      await waitForConditions(session);
       await untilPhase(session, 'pods/held', 'Failed');
       await session.snapshot('the pod remains');
       await session.patch('pods/held', { metadata: { finalizers: null } });

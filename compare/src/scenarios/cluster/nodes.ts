@@ -8,7 +8,7 @@ import { prepare, schedule, untilEvent, untilGone, untilPhase } from './steps.js
 
 const tolerant = { tolerations: [{ operator: 'Exists' }] };
 
-function untilTaints(session: Session, count: number): Promise<void> {
+function waitForTaintCount(session: Session, count: number): Promise<void> {
   const hasTaints = async () => ((await session.get<Node>('nodes/a'))?.spec?.taints ?? []).length === count;
   return session.until(`${count} taints`, hasTaints, 90_000);
 }
@@ -20,14 +20,14 @@ export const nodeScenarios: readonly Scenario[] = [
     alone: true,
     podRange: '10.244.0.0/22',
     async run(session) {
-      const untilCidr = (name: string) =>
+      const waitForPodCidr = (name: string) =>
         session.until(
           `${name} has a CIDR`,
           async () => (await session.get<Node>(`nodes/${name}`))?.spec?.podCIDR,
         );
       const add = async (name: string, spec: object = {}) => {
         await session.kubelet.addNode(name, { spec });
-        await untilCidr(name);
+        await waitForPodCidr(name);
         await session.settle();
       };
       await add('a');
@@ -40,7 +40,7 @@ export const nodeScenarios: readonly Scenario[] = [
       await session.kubelet.addNode('waiting');
       await session.settle();
       await session.delete('nodes/b');
-      await untilCidr('waiting');
+      await waitForPodCidr('waiting');
       // Compare only the set of CIDRs. Kubernetes sometimes processes a node twice, and then skips one CIDR
       // until all other CIDRs are allocated.
       session.record('ranges', (await session.list<Node>('nodes')).map(({ spec }) => spec?.podCIDRs).sort());
@@ -64,7 +64,7 @@ export const nodeScenarios: readonly Scenario[] = [
           'strategic',
         );
       await report('True', 'PIDPressure');
-      await untilTaints(session, 1);
+      await waitForTaintCount(session, 1);
       await session.kubectl('taint node a own:NoSchedule');
       await report('True', 'MemoryPressure', 'DiskPressure', 'NetworkUnavailable');
       await session.snapshot('under pressure');
@@ -84,10 +84,10 @@ export const nodeScenarios: readonly Scenario[] = [
       const seenMs = Date.now() + 6_000;
       await session.until('the controller has seen the node ready', async () => Date.now() > seenMs);
       await session.kubelet.setNode('a', 'unready');
-      await untilTaints(session, 2);
+      await waitForTaintCount(session, 2);
       await session.snapshot('not ready');
       await session.kubelet.setNode('a', 'ready');
-      await untilTaints(session, 0);
+      await waitForTaintCount(session, 0);
       await session.snapshot('ready again');
     },
   },
@@ -109,7 +109,7 @@ export const nodeScenarios: readonly Scenario[] = [
       );
       for (const name of ['a', 'c']) await session.kubelet.setNode(name, 'silent');
       await session.delete('nodes/c');
-      await untilTaints(session, 2);
+      await waitForTaintCount(session, 2);
       await untilEvent(session, 'TaintManagerEviction');
       await session.until(
         'the orphan is deleted',

@@ -52,13 +52,13 @@ function expiredEarly(lease: LeaseRecord, { earlyMs }: LeaseBounds): string | un
   if (goneAtMs === undefined || (revokedAtMs !== undefined && revokedAtMs <= goneAtMs)) return undefined;
   // A renewal whose response was lost proves nothing. An acknowledged renewal extends the lease at least from
   // the time of its call.
-  const until = Math.max(
+  const earliestExpiryMs = Math.max(
     ...lease.renewals
       .filter((renewal) => renewal.returnedAtMs <= goneAtMs)
       .map((renewal) => renewal.calledAtMs + renewal.ttlMs),
   );
-  if (goneAtMs >= until - earlyMs) return undefined;
-  return `was gone at ${goneAtMs.toFixed(0)} ms; its last renewal lasts until ${until.toFixed(0)} ms at least`;
+  if (goneAtMs >= earliestExpiryMs - earlyMs) return undefined;
+  return `was gone at ${goneAtMs.toFixed(0)} ms; its last renewal lasts until ${earliestExpiryMs.toFixed(0)} ms at least`;
 }
 
 function expiredLate(lease: LeaseRecord, { lateMs, disturbedAtMs }: LeaseBounds): string | undefined {
@@ -69,8 +69,8 @@ function expiredLate(lease: LeaseRecord, { lateMs, disturbedAtMs }: LeaseBounds)
     const ttlMs = Math.max(...renewals.map((renewal) => renewal.ttlMs));
     const renewedAtMs = Math.max(...renewals.map((renewal) => renewal.returnedAtMs));
     const disturbed = Math.max(0, ...disturbedAtMs.filter((atMs) => atMs <= aliveAtMs));
-    const until = Math.max(renewedAtMs, disturbed) + ttlMs + lateMs;
-    if (aliveAtMs > until)
+    const latestExpiryMs = Math.max(renewedAtMs, disturbed) + ttlMs + lateMs;
+    if (aliveAtMs > latestExpiryMs)
       return `was alive at ${aliveAtMs.toFixed(0)} ms; it was last renewed at ${renewedAtMs.toFixed(0)} ms for ${ttlMs} ms, last disturbed at ${disturbed.toFixed(0)} ms`;
   }
   return undefined;

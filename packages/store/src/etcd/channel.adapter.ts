@@ -98,7 +98,7 @@ export function openChannel(
     waitForConnection(client, world.clock, Math.min(timeoutMs, connectTimeoutMs));
   return {
     unary: async (method, request, options) => {
-      const untilMs = world.clock.nowMs() + options.deadlineMs;
+      const deadlineAtMs = world.clock.nowMs() + options.deadlineMs;
       await ensureConnected(options.deadlineMs);
       return new Promise((resolve, reject) => {
         const call = client.makeUnaryRequest(
@@ -107,7 +107,7 @@ export function openChannel(
           (bytes: Buffer) => method.response.decode(bytes),
           request,
           options.requireLeader ? leaderRequired.clone() : new Metadata(),
-          { deadline: untilMs },
+          { deadline: deadlineAtMs },
           (error, response) => {
             options.signal?.removeEventListener('abort', cancel);
             if (error !== null) reject(new GrpcError(error));
@@ -141,13 +141,13 @@ export function openChannel(
  */
 async function waitForConnection(client: Client, clock: World['clock'], timeoutMs: number): Promise<void> {
   const channel = client.getChannel();
-  const untilMs = clock.nowMs() + timeoutMs;
+  const deadlineAtMs = clock.nowMs() + timeoutMs;
   for (;;) {
     const state = channel.getConnectivityState(true);
     if (state === connectivityState.SHUTDOWN) throw closedChannel();
     if (state !== connectivityState.IDLE && state !== connectivityState.CONNECTING) return;
     await new Promise<void>((resolve, reject) => {
-      channel.watchConnectivityState(state, untilMs, (error) => {
+      channel.watchConnectivityState(state, deadlineAtMs, (error) => {
         if (error === undefined) resolve();
         else reject(notConnected(timeoutMs));
       });

@@ -88,10 +88,10 @@ class EtcdStore implements Store {
   }
 
   range(request: RangeRequest, options?: StoreCallOptions): Promise<RangeResponse> {
-    const untilMs = this.#world.clock.monotonicMs() + (options?.deadlineMs ?? deadlineMsDefault);
+    const deadlineAtMs = this.#world.clock.monotonicMs() + (options?.deadlineMs ?? deadlineMsDefault);
     const requireLeader = request.serializable !== true;
     return readInPages(request, async (page) => {
-      const deadlineMs = untilMs - this.#world.clock.monotonicMs();
+      const deadlineMs = deadlineAtMs - this.#world.clock.monotonicMs();
       const response = await this.#call(kvMethods.range, page, {
         ...options,
         deadlineMs,
@@ -200,13 +200,13 @@ class EtcdStore implements Store {
   ): Promise<T> {
     const { timers, clock, random } = this.#world;
     const { write, signal, requireLeader = true } = options;
-    const untilMs = clock.monotonicMs() + (options.deadlineMs ?? deadlineMsDefault);
+    const deadlineAtMs = clock.monotonicMs() + (options.deadlineMs ?? deadlineMsDefault);
     let delayMs = retryDelayMinMs;
     let tryMs = firstAttemptTimeoutMs;
     let previousError: StoreError | undefined;
     for (;;) {
       const endpoint = this.#endpoints.current();
-      const leftMs = untilMs - clock.monotonicMs();
+      const leftMs = deadlineAtMs - clock.monotonicMs();
       const deadlineMs = Math.max(1, write ? leftMs : Math.min(leftMs, tryMs));
       const endRequest = endpoint.silence.asked(clock.monotonicMs());
       try {
@@ -226,10 +226,10 @@ class EtcdStore implements Store {
         if (!mayRetry(failure, write)) throw failure;
         // If the deadline cut the last attempt short, the previous error is the more useful one.
         const reason =
-          clock.monotonicMs() >= untilMs - 1 && deadlineMs < firstAttemptTimeoutMs
+          clock.monotonicMs() >= deadlineAtMs - 1 && deadlineMs < firstAttemptTimeoutMs
             ? (previousError ?? failure)
             : failure;
-        if (clock.monotonicMs() + delayMs >= untilMs) throw deadlineError(reason);
+        if (clock.monotonicMs() + delayMs >= deadlineAtMs) throw deadlineError(reason);
         previousError = reason;
         if (isHung) tryMs *= 2;
       }

@@ -54,7 +54,7 @@ export async function lockFolder(
       throw Object.assign(new Error(`${path} is too long for a socket`), { code: 'ENAMETOOLONG' });
     await listen(server, path);
     server.unref();
-    const name = await acquire({ directory, folder, own, untilMs: performance.now() + waitMs });
+    const name = await acquire({ directory, folder, own, deadlineAtMs: performance.now() + waitMs });
     const { ino } = await lstat(`${directory}/${own}`);
     return { unsupported: undefined, release: () => release(server, `${directory}/${name}`, ino) };
   } catch (error) {
@@ -89,17 +89,17 @@ interface AcquireOptions {
   readonly directory: string;
   readonly folder: FileHandle;
   readonly own: string;
-  readonly untilMs: number;
+  readonly deadlineAtMs: number;
 }
 
 /** Takes the lock. Returns the name of its file. */
-async function acquire({ directory, folder, own, untilMs }: AcquireOptions): Promise<string> {
+async function acquire({ directory, folder, own, deadlineAtMs }: AcquireOptions): Promise<string> {
   for (;;) {
     const latest = Math.max(0, ...(await lockNumbers(directory)));
     const holder =
       latest === 0 ? undefined : await queryHolder(`${shortPath(directory, folder)}/lock.${latest}`);
     if (holder !== undefined) {
-      if (performance.now() >= untilMs)
+      if (performance.now() >= deadlineAtMs)
         throw new DiskError('inUse', directory, `${directory} is in use by ${holder}`);
       await new Promise((resolve) => setTimeout(resolve, pollMs));
       continue;

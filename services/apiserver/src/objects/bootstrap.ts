@@ -226,8 +226,8 @@ export class Bootstrap {
   async #waitForInitializer(): Promise<void> {
     const { clock, timers } = this.#dependencies.world;
     const services = this.#dependencies.apiObjects.storage.cache(serviceKind);
-    const untilMs = clock.monotonicMs() + initializerWaitMs;
-    while (!this.#stopped && services.size === 0 && clock.monotonicMs() < untilMs)
+    const deadlineMs = clock.monotonicMs() + initializerWaitMs;
+    while (!this.#stopped && services.size === 0 && clock.monotonicMs() < deadlineMs)
       await timers.sleep(initializerPollMs);
   }
 

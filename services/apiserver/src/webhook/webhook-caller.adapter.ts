@@ -32,7 +32,7 @@ interface Pool {
   readonly agent: DialingAgent;
   readonly target: WebhookTarget;
   readonly origin: string;
-  readonly untilMs: number;
+  readonly expiresAtMs: number;
 }
 
 /** The server closed a connection just as it was reused. */
@@ -75,14 +75,14 @@ export class WebhookConnections {
     const nowMs = performance.now();
     const origin = `${url.host} ${target.connectTo?.host} ${target.connectTo?.port} ${target.endpointsVersion}`;
     for (const pool of this.#pools)
-      if (pool.untilMs < nowMs || this.#pools.size > poolsMax) this.#retire(pool);
+      if (pool.expiresAtMs < nowMs || this.#pools.size > poolsMax) this.#retire(pool);
       else if (pool.origin === origin && pool.target.caPem === target.caPem) return pool;
     const secureContext = secureContextOf(target);
     const pool = {
       agent: new DialingAgent(() => dial(this.#open, url, target, secureContext)),
       target,
       origin,
-      untilMs: nowMs + poolAgeMaxMs,
+      expiresAtMs: nowMs + poolAgeMaxMs,
     };
     this.#pools.add(pool);
     return pool;

@@ -46,14 +46,14 @@ class Client {
 
   async open(stream: number, headers: Readonly<Record<string, string>>, fin = false): Promise<void> {
     this.up.put(synStreamFrame(stream, await this.#codec.encode(new Map(Object.entries(headers))), fin));
-    await this.until((frame) => frame.type === 'synReply' && frame.stream === stream);
+    await this.waitForFrame((frame) => frame.type === 'synReply' && frame.stream === stream);
   }
 
   sendFrames(...frames: readonly Uint8Array[]): void {
     for (const frame of frames) this.up.put(frame);
   }
 
-  async until(matches: (frame: Frame) => boolean): Promise<Frame> {
+  async waitForFrame(matches: (frame: Frame) => boolean): Promise<Frame> {
     for (let attempt = 0; attempt < 200; attempt += 1) {
       const found = this.frames.find(matches);
       if (found !== undefined) return found;
@@ -70,7 +70,7 @@ class Client {
   }
 
   ended(stream: number): Promise<Frame> {
-    return this.until((frame) => frame.type === 'data' && frame.stream === stream && frame.fin);
+    return this.waitForFrame((frame) => frame.type === 'data' && frame.stream === stream && frame.fin);
   }
 }
 
@@ -156,7 +156,7 @@ t.test('exec: each channel is a stream, and the last message a Status', async (t
   client.sendFrames(dataFrames(3, bytes('hello')), finFrame(3), pingFrame(1));
   t.match(await sent.next(), { value: { head: { channel: 0 }, payload: bytes('hello') } });
   t.match(await sent.next(), { value: { head: { channel: 0, end: true } } });
-  await client.until((frame) => frame.type === 'ping' && frame.id === 1);
+  await client.waitForFrame((frame) => frame.type === 'ping' && frame.id === 1);
   incoming.put({ head: { channel: channels.stdout }, payload: bytes('out') });
   incoming.put({ head: { channel: channels.stderr }, payload: bytes('err') });
   incoming.put({ head: { channel: channels.error }, payload: bytes('{"status":"Success"}') });

@@ -42,13 +42,13 @@ export async function cleanUp(
 /** Deletes the namespaces that were created for exercises, and waits until they are gone. */
 export async function deleteNamespaces({ world, client }: ScenarioDependencies): Promise<void> {
   const namespaces = withShortDeadline(client).for(namespaceKind);
-  const untilMs = world.clock.monotonicMs() + deletionMsMax;
+  const deadlineMs = world.clock.monotonicMs() + deletionMsMax;
   for (;;) {
     const { items } = await withRetry(world, () => namespaces.list({ labelSelector: namespaceLabel }));
     const remaining = items.map(({ metadata }) => metadata).filter(({ name }) => isExerciseNamespace(name));
     const [firstRemaining] = remaining;
     if (firstRemaining === undefined) return;
-    if (world.clock.monotonicMs() > untilMs)
+    if (world.clock.monotonicMs() > deadlineMs)
       throw new StepFailure(
         `the namespace ${firstRemaining.name} is not deleted yet; to see why, run 'kubelab status' and 'kubectl get namespace ${firstRemaining.name} -o yaml'`,
       );

@@ -95,7 +95,7 @@ export class ScenarioRun {
           await incident.passed(step, beganMs, observation);
           passed += 1;
           emitStep(index + 1, 'passed', observation === '' ? step.text : `${step.text}: ${observation}`);
-          if (hasClient && step === steps.at(-1)) await runner.untilFaultsExpire(signal);
+          if (hasClient && step === steps.at(-1)) await runner.waitForFaultsToExpire(signal);
         } catch (error) {
           if (!isStepError(error)) throw error;
           failed += 1;
@@ -156,24 +156,24 @@ export class ScenarioRun {
 
   async #warmUp(startedMs: number, signal: AbortSignal): Promise<void> {
     const { verdict, world } = this.#dependencies;
-    const untilMs = startedMs + warmUpMs;
+    const deadlineMs = startedMs + warmUpMs;
     const isWarm = () => {
       const { requests, skipped } = verdict.status().services;
       return verdict.wroteAfter(startedMs) && (requests > 0 || skipped !== undefined);
     };
-    while (!isWarm() && world.clock.monotonicMs() < untilMs && !signal.aborted)
+    while (!isWarm() && world.clock.monotonicMs() < deadlineMs && !signal.aborted)
       await world.timers.sleep(pollIntervalMs);
   }
 
   /** Waits for the reports of the scenario's faults, which are created after the cluster has recovered. */
   async #waitForReports(faultIds: readonly string[]): Promise<void> {
     const { world, engine } = this.#dependencies;
-    const untilMs = world.clock.monotonicMs() + reportMaxMs;
+    const deadlineMs = world.clock.monotonicMs() + reportMaxMs;
     const awaitsReport = (id: string) => {
       const record = engine.find(id);
       return record?.state === 'healed' && record.report === undefined;
     };
-    while (faultIds.some(awaitsReport) && world.clock.monotonicMs() < untilMs)
+    while (faultIds.some(awaitsReport) && world.clock.monotonicMs() < deadlineMs)
       await world.timers.sleep(pollIntervalMs);
   }
 }

@@ -87,7 +87,7 @@ export class StepRunner {
   }
 
   /** Waits until the `durationMs` of each active fault has elapsed. */
-  async untilFaultsExpire(signal: AbortSignal): Promise<void> {
+  async waitForFaultsToExpire(signal: AbortSignal): Promise<void> {
     const { world, engine } = this.#dependencies;
     for (const id of this.faultIds) {
       const record = engine.find(id);

@@ -229,18 +229,18 @@ export class LiveVerdict {
     const checkers = this.#checkers;
     const measured = this.#measured;
     const getDesiredPods = () => checkers?.controllers.desiredPodCounts() ?? new Map<string, number>();
-    const until = async (holds: () => boolean) => {
+    const waitUntil = async (holds: () => boolean) => {
       while (!holds() && clock.monotonicMs() < healedMs + recoveryMaxMs && !this.#closed)
         await timers.sleep(pollIntervalMs);
       return clock.monotonicMs();
     };
     // Wait at least half a second after the healing, because the effects of a fault may appear late.
     const hasSettled = () => clock.monotonicMs() > healedMs + pollIntervalMs * 5;
-    const toMs = await until(() => hasSettled() && this.#hasRecovered(fromMs, healedMs, getDesiredPods()));
+    const toMs = await waitUntil(() => hasSettled() && this.#hasRecovered(fromMs, healedMs, getDesiredPods()));
     const span = { fromMs, toMs, healedMs, desiredReplicas: getDesiredPods() };
     // A stopped verdict does not check any more operations.
     if (checkers !== undefined)
-      await until(() => checkers !== this.#checkers || checkers.store.judgedToMs >= toMs);
+      await waitUntil(() => checkers !== this.#checkers || checkers.store.judgedToMs >= toMs);
     checkers?.store.observe();
     const { context, tls, components } = this.#dependencies;
     const address = currentOf(components)['history-0'];

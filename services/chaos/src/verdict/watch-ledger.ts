@@ -178,14 +178,14 @@ export class WatchLedger {
    */
   #settle(behind = settledBehind): void {
     const completes = [...this.#positions.values()].map(({ completeTo }) => completeTo);
-    const until = Math.min(Number.MAX_SAFE_INTEGER, ...completes) - behind;
-    if (completes.length === 0 || (behind > 0 && until < this.#settledTo + settleEvery)) return;
+    const cutoffVersion = Math.min(Number.MAX_SAFE_INTEGER, ...completes) - behind;
+    if (completes.length === 0 || (behind > 0 && cutoffVersion < this.#settledTo + settleEvery)) return;
     for (const [version, storedEvent] of this.#eventsByVersion) {
-      if (version > until) continue;
+      if (version > cutoffVersion) continue;
       for (const [watch, position] of this.#positions) this.#judgeFor(watch, position, storedEvent);
       this.#eventsByVersion.delete(version);
     }
-    this.#settledTo = Math.max(this.#settledTo, until);
+    this.#settledTo = Math.max(this.#settledTo, cutoffVersion);
   }
 
   #judgeFor(
@@ -207,11 +207,11 @@ export class WatchLedger {
   #dropOldest(): void {
     const oldest = [...this.#eventsByVersion.keys()].sort((a, b) => a - b).slice(0, storedEventsMax / 10);
     for (const version of oldest) this.#eventsByVersion.delete(version);
-    const until = oldest.at(-1) ?? 0;
-    this.#settledTo = Math.max(this.#settledTo, until);
+    const cutoffVersion = oldest.at(-1) ?? 0;
+    this.#settledTo = Math.max(this.#settledTo, cutoffVersion);
     for (const position of this.#positions.values()) {
-      if (position.completeTo >= until || position.startVersion >= until) continue;
-      position.startVersion = until;
+      if (position.completeTo >= cutoffVersion || position.startVersion >= cutoffVersion) continue;
+      position.startVersion = cutoffVersion;
       this.#forgotten += 1;
     }
   }

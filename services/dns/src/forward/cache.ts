@@ -9,7 +9,7 @@ const bytesMax = 2 * 2 ** 20;
 interface Entry {
   readonly answer: UpstreamResponse;
   readonly atMs: number;
-  readonly untilMs: number;
+  readonly expiresAtMs: number;
 }
 
 /** Caches upstream responses for their TTL. When it is full, the least recently used ones are dropped. */
@@ -24,7 +24,7 @@ export class AnswerCache {
     const entry = this.#entries.get(key);
     if (entry === undefined) return undefined;
     this.#drop(key, entry);
-    if (nowMs >= entry.untilMs) return undefined;
+    if (nowMs >= entry.expiresAtMs) return undefined;
     this.#put(key, entry);
     return { answer: entry.answer, ageSeconds: Math.floor((nowMs - entry.atMs) / 1_000) };
   }
@@ -39,7 +39,7 @@ export class AnswerCache {
     if (keepMs === 0) return;
     const existingEntry = this.#entries.get(key);
     if (existingEntry !== undefined) this.#drop(key, existingEntry);
-    this.#put(key, { answer, atMs: nowMs, untilMs: nowMs + keepMs });
+    this.#put(key, { answer, atMs: nowMs, expiresAtMs: nowMs + keepMs });
     for (const [oldest, entry] of this.#entries) {
       if (this.#entries.size <= entriesMax && this.#bytes <= bytesMax) break;
       this.#drop(oldest, entry);

@@ -37,17 +37,17 @@ export interface BootstrapRequest {
   readonly address: Address;
   readonly tls: TlsMaterial;
   /** Retries until the member responds or this signal aborts. If absent, there is one attempt. */
-  readonly until?: AbortSignal | undefined;
+  readonly retryUntil?: AbortSignal | undefined;
 }
 
 /** Returns a member's response, or undefined if there is none. */
 export async function queryBootstrapState(
   context: WireContext,
-  { to, address, tls, until }: BootstrapRequest,
+  { to, address, tls, retryUntil }: BootstrapRequest,
 ): Promise<BootstrapState | undefined> {
   const absent = new AbortController();
   const client = dialWire(context, { addresses: [address], tls, to, refused: () => absent.abort() });
-  const options = { deadlineMs: requestDeadlineMs, signal: until ?? absent.signal };
+  const options = { deadlineMs: requestDeadlineMs, signal: retryUntil ?? absent.signal };
   try {
     for (;;) {
       try {
@@ -56,7 +56,7 @@ export async function queryBootstrapState(
         return head === null ? null : { clusterId: String(clusterId), started: [started].flat().map(String) };
       } catch (error) {
         if (!(error instanceof WireError)) throw error;
-        if (until === undefined || until.aborted) return undefined;
+        if (retryUntil === undefined || retryUntil.aborted) return undefined;
       }
       await context.world.timers.sleep(retryMs);
     }

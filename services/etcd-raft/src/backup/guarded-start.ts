@@ -165,7 +165,7 @@ async function requireNeverStarted(
       to,
       address,
       tls,
-      until: waits ? controller.signal : undefined,
+      retryUntil: waits ? controller.signal : undefined,
     });
     if (response === undefined) return;
     unresponsive.delete(to);

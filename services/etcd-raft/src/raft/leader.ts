@@ -107,9 +107,9 @@ export class Leader {
   /** Number of ticks until tick() has something to do. */
   get ticksUntilDue(): number {
     const { electionTicks, heartbeatTicks } = this.#core;
-    const untilHeartbeat = heartbeatTicks - this.#heartbeatElapsed;
-    if (this.#transferee === undefined) return untilHeartbeat;
-    return Math.min(untilHeartbeat, electionTicks - this.#transferTicks);
+    const ticksToHeartbeat = heartbeatTicks - this.#heartbeatElapsed;
+    if (this.#transferee === undefined) return ticksToHeartbeat;
+    return Math.min(ticksToHeartbeat, electionTicks - this.#transferTicks);
   }
 
   /**

@@ -26,32 +26,32 @@ function setUp() {
     sent.push(`${message.type} ${index} at ${Math.round(simulation.nowMs)}`);
   };
   const news = new CommitNotifier(simulation.world('a'), { send });
-  return { news, sent, until: (untilMs: number) => simulation.run({ untilMs }) };
+  return { news, sent, runUntil: (untilMs: number) => simulation.run({ untilMs }) };
 }
 
 t.test('the commit of a single write is sent immediately', async (t) => {
-  const { news, sent, until } = setUp();
+  const { news, sent, runUntil } = setUp();
   news.send(commit(1));
   t.strictSame(sent, [], 'the message waits for the next event loop turn, so that client responses go first');
-  await until(100);
+  await runUntil(100);
   t.strictSame(sent, ['commit 1 at 0']);
 });
 
 t.test('the commit index is sent with the next entries, or alone after the last write', async (t) => {
-  const { news, sent, until } = setUp();
+  const { news, sent, runUntil } = setUp();
   news.send(commit(1));
-  await until(1);
+  await runUntil(1);
   news.send(commit(2));
   news.send(append(2));
   news.send(commit(3));
-  await until(100);
+  await runUntil(100);
   t.strictSame(sent, ['commit 1 at 0', 'appendEntries 2 at 0', 'commit 3 at 2']);
 });
 
 t.test('a ReadIndex reply never overtakes the commit index', async (t) => {
-  const { news, sent, until } = setUp();
+  const { news, sent, runUntil } = setUp();
   news.send(commit(1));
   news.send({ ...envelope, type: 'readIndexReply', context: 1, index: 1 });
-  await until(100);
+  await runUntil(100);
   t.strictSame(sent, ['commit 1 at 0', 'readIndexReply 0 at 0']);
 });

@@ -13,7 +13,7 @@ t.test('a member with a full disk reports a failure, and the cluster keeps accep
     });
     cluster.simulation.diskFaults(broken).full = true;
     await cluster.leader().txn(txnOf(put('k', 'v')), caller());
-    await cluster.until(() => failure !== undefined);
+    await cluster.waitUntil(() => failure !== undefined);
     t.match(failure, { name: 'RaftUnavailableError', message: /the disk failed/ });
     await cluster.leader().txn(txnOf(put('k', 'w')), caller());
   });

@@ -116,7 +116,7 @@ export class EtcdCluster {
 
   async startAll(memberNames: readonly string[]): Promise<void> {
     await Promise.all(memberNames.map((name) => this.start(name, memberNames)));
-    await this.until(() => this.leaderName() !== undefined);
+    await this.waitUntil(() => this.leaderName() !== undefined);
   }
 
   crash(name: string): void {
@@ -177,7 +177,7 @@ export class EtcdCluster {
     return new Promise((resolve) => this.simulation.schedule(ms, resolve));
   }
 
-  async until(condition: () => boolean | Promise<boolean>): Promise<void> {
+  async waitUntil(condition: () => boolean | Promise<boolean>): Promise<void> {
     while (!(await condition())) await this.wait(20);
   }
 }

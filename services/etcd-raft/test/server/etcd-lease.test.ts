@@ -17,7 +17,7 @@ async function startCluster(seed: number, config = {}): Promise<EtcdCluster> {
 
 /** Resolves to the time when the key has disappeared. */
 async function waitForDeletion(group: EtcdCluster, key: string): Promise<number> {
-  await group.until(async () => (await get(group.leader(), key).catch(() => 'unknown')) === undefined);
+  await group.waitUntil(async () => (await get(group.leader(), key).catch(() => 'unknown')) === undefined);
   return group.simulation.nowMs;
 }
 
@@ -82,7 +82,7 @@ t.test('after a leader change, a lease lasts at least its TTL, and still expires
       const renewedMs = group.simulation.nowMs;
       const dead = group.leaderName() ?? '';
       group.crash(dead);
-      await group.until(() => group.leaderName() !== undefined);
+      await group.waitUntil(() => group.leaderName() !== undefined);
       const goneMs = await waitForDeletion(group, 'x');
       const livedMs = goneMs - renewedMs;
       t.ok(livedMs >= 5_000, `lived ${livedMs} ms`);
@@ -98,13 +98,13 @@ t.test('after a leader change, a long lease resumes from its last checkpoint', a
     await group.wait(310_000);
     const leader = group.leaderName() ?? '';
     group.crash(leader);
-    await group.until(() => group.leaderName() !== undefined);
+    await group.waitUntil(() => group.leaderName() !== undefined);
     const { ttl } = await group.leader().leaseTimeToLive({ id, keys: false }, caller());
     t.ok(ttl <= 704 && ttl > 690, `${ttl} s left`);
     t.equal((await group.leader().leaseKeepAlive(id, caller())).ttl, 1_000);
     await group.start(leader, memberNames);
     group.crash(group.leaderName() ?? '');
-    await group.until(() => group.leaderName() !== undefined);
+    await group.waitUntil(() => group.leaderName() !== undefined);
     const renewed = await group.leader().leaseTimeToLive({ id, keys: false }, caller());
     t.ok(renewed.ttl >= 1_000, `${renewed.ttl} s left: the renewal cleared the checkpoint`);
   }, 1_000_000);

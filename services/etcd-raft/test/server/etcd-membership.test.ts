@@ -9,7 +9,7 @@ async function startCluster(seed: number): Promise<EtcdCluster> {
   const group = new EtcdCluster(seed, { snapshotEntries: 30, snapshotKeepEntries: 5 });
   await group.run(async () => {
     await group.startAll(memberNames);
-    await group.until(async () => {
+    await group.waitUntil(async () => {
       const { members } = await group.leader().memberList({ linearizable: true }, caller());
       return members.every(({ clientUrls }) => clientUrls.length > 0);
     });
@@ -79,12 +79,12 @@ t.test('a new member joins as a learner and is promoted; then the old leader can
       'etcdserver: can only promote a learner member which is in sync with leader',
     );
     await group.start('d', [...memberNames, 'd'], { initialClusterState: 'existing' });
-    await group.until(
+    await group.waitUntil(
       async () => (await refused(follower.memberPromote(member.id, caller()))) === 'it was not refused',
     );
     t.equal(await get(group.of('d'), 'k99'), 'x');
     t.equal((await listMembers(group, group.of('d'))).find(({ id }) => id === member.id)?.isLearner, false);
-    await group.until(async () => (await listMembers(group)).some(({ name }) => name === 'd'));
+    await group.waitUntil(async () => (await listMembers(group)).some(({ name }) => name === 'd'));
     t.equal(
       await refused(follower.memberPromote(member.id, caller())),
       'etcdserver: can only promote a learner member',
@@ -93,7 +93,7 @@ t.test('a new member joins as a learner and is promoted; then the old leader can
     const oldLeader = group.leaderName() ?? '';
     await group.of('d').memberRemove(await idOf(group, oldLeader), caller());
     group.crash(oldLeader);
-    await group.until(() => group.leaderName() !== undefined);
+    await group.waitUntil(() => group.leaderName() !== undefined);
     t.equal((await listMembers(group)).length, 3);
     t.equal(await refused(group.of('d').txn(txnOf(put('after', '1')), caller())), 'it was not refused');
     group.crash('d');
@@ -125,7 +125,7 @@ t.test('changes that are invalid, or could lose the quorum, are refused', async 
     );
     const [firstName = '', second = ''] = memberNames.filter((name) => group.of(name) !== server);
     await server.memberRemove(await idOf(group, firstName), caller());
-    await group.until(() => group.leaderName() !== undefined);
+    await group.waitUntil(() => group.leaderName() !== undefined);
     t.equal(
       await refused(server.memberRemove(await idOf(group, second), caller())),
       'etcdserver: re-configuration failed due to not enough started members',
@@ -159,7 +159,7 @@ t.test('leadership is transferred to the named member', async (t) => {
   await group.run(async () => {
     const to = memberNames.find((name) => name !== group.leaderName()) ?? '';
     await group.leader().moveLeader(await idOf(group, to), caller());
-    await group.until(() => group.leaderName() === to);
+    await group.waitUntil(() => group.leaderName() === to);
     t.equal(await refused(group.of(to).txn(txnOf(put('k', '1')), caller())), 'it was not refused');
   });
 });

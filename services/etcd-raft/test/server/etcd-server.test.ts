@@ -29,7 +29,7 @@ t.test('every member accepts writes, sees them at once, and serves linearizable 
       t.equal(kvs[0]?.modRevision, header.revision);
       for (const peerName of memberNames) t.equal(await get(group.of(peerName), name), 'x');
     }
-    await group.until(hasConverged(group));
+    await group.waitUntil(hasConverged(group));
   });
 });
 
@@ -82,7 +82,7 @@ t.test('a read-only transaction adds no log entry, and sees the latest write', a
   const group = await startCluster(3);
   await group.run(async () => {
     await group.leader().txn(txnOf(put('k', '1')), caller());
-    await group.until(hasConverged(group));
+    await group.waitUntil(hasConverged(group));
     const appliedIndex = group.members.get('a')?.state.appliedIndex;
     const { responses } = await group.follower().txn(txnOf({ type: 'range', key: bytes('k') }), caller());
     t.match(responses[0], { type: 'range', count: 1 });
@@ -132,8 +132,8 @@ t.test('when the leader crashes, writes wait for the election instead of failing
     outcome = await refused(survivor.txn(txnOf(put('k', '3')), caller()));
     t.equal(outcome, 'it was not refused');
     await group.start(dead, memberNames);
-    await group.until(async () => (await get(group.of(dead), 'k')) === '3');
-    await group.until(hasConverged(group));
+    await group.waitUntil(async () => (await get(group.of(dead), 'k')) === '3');
+    await group.waitUntil(hasConverged(group));
   });
 });
 
@@ -175,7 +175,7 @@ t.test('watches deliver past and new events, and are cancelled at a compacted re
     const idle = watcher();
     server.watch({ key: bytes('none'), progressNotify: true }, caller(), idle.sink);
     await server.txn(txnOf(put('k', '4')), caller());
-    await group.until(() => past.events.length === 4);
+    await group.waitUntil(() => past.events.length === 4);
     t.strictSame(
       past.events.map(({ kv }) => text(kv.value)),
       ['1', '2', '3', '4'],
@@ -184,11 +184,11 @@ t.test('watches deliver past and new events, and are cancelled at a compacted re
       past.events.map(({ prevKv }) => text(prevKv?.value)),
       ['', '1', '2', '3'],
     );
-    await group.until(() => idle.notices > 1);
+    await group.waitUntil(() => idle.notices > 1);
     await server.compact({ revision: 4, physical: false }, caller());
     const late = watcher();
     server.watch({ key: bytes('k'), startRevision: 2 }, caller(), late.sink);
-    await group.until(() => late.canceled !== '');
+    await group.waitUntil(() => late.canceled !== '');
     t.equal(late.canceled, '4 etcdserver: mvcc: required revision has been compacted');
     const [name] = [...group.members].find(([, member]) => member.server === server) ?? [''];
     await group.members.get(name)?.stop();
@@ -267,7 +267,7 @@ t.test('acknowledged writes survive a crash of all members', async (t) => {
     const statusBeforeCrash = await server.status(caller());
     for (const name of memberNames) group.crash(name);
     await group.startAll(memberNames);
-    await group.until(hasConverged(group));
+    await group.waitUntil(hasConverged(group));
     const after = group.follower();
     t.equal(await get(after, 'k3'), '59');
     t.strictSame((await after.memberList({ linearizable: true }, caller())).members, members);
@@ -287,7 +287,7 @@ t.test('all members have the same hash, and a snapshot can be restored into a ne
     const { id } = await group.leader().leaseGrant({ id: 0n, ttl: 600 }, caller());
     await group.leader().txn(txnOf(put('a', '1', id), put('b', '2')), caller());
     await group.leader().auth.roleAdd('reader', caller());
-    await group.until(hasConverged(group));
+    await group.waitUntil(hasConverged(group));
     const hashes = await Promise.all(memberNames.map((name) => group.of(name).hashKv(0, caller())));
     t.equal(new Set(hashes.map(({ hash }) => hash)).size, 1);
     const { chunks, header } = await group.follower().snapshot(caller());

@@ -62,7 +62,7 @@ t.test('a member that has lost its log does not run under its old id', async (t)
     await t.rejects(cluster.start('a', memberNames), lost, 'only the log is gone');
     await loseDisk(cluster, 'a');
     await t.rejects(cluster.start('a', memberNames), lost);
-    await cluster.until(() => cluster.leaderName() !== undefined);
+    await cluster.waitUntil(() => cluster.leaderName() !== undefined);
     await t.rejects(cluster.start('a', memberNames, { initialClusterState: 'existing' }), lost);
   });
 });
@@ -89,7 +89,7 @@ t.test('an initial member that starts late still joins', async (t) => {
   const cluster = new EtcdCluster(3);
   await cluster.run(async () => {
     await Promise.all(['a', 'b'].map((name) => cluster.start(name, memberNames)));
-    await cluster.until(() => cluster.leaderName() !== undefined);
+    await cluster.waitUntil(() => cluster.leaderName() !== undefined);
     await write(cluster, 'early');
     await cluster.start('c', memberNames);
     await cluster.wait(1_000);
@@ -126,7 +126,7 @@ t.test('with --remote-restore a lost member stays reachable, but only for admini
     });
     await t.resolves(callAs('system:masters', 'a', backupMethods.fence));
     await t.rejects(callAs('system:masters', 'b', backupMethods.install), /still uses its data/);
-    await cluster.until(() => cluster.leaderName() !== undefined);
+    await cluster.waitUntil(() => cluster.leaderName() !== undefined);
     const client = cluster.client('apiserver');
     t.equal((await client.range({ key: bytes('kept') })).count, 1, 'the other members keep serving');
     await client.close();

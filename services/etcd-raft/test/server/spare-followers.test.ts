@@ -38,39 +38,39 @@ function setUp() {
     sent.push(`${message.to}: ${what} at ${Math.round(simulation.nowMs)}`);
   };
   const spares = new SpareFollowers(simulation.world('a'), { send }, (member) => member === 'c');
-  const until = async (untilMs: number) => {
+  const collectSentUntil = async (untilMs: number) => {
     await simulation.run({ untilMs });
     return sent.splice(0);
   };
-  return { spares, until };
+  return { spares, collectSentUntil };
 }
 
 t.test('a single write is sent to all followers immediately', async (t) => {
-  const { spares, until } = setUp();
+  const { spares, collectSentUntil } = setUp();
   for (const to of ['b', 'c']) spares.send(append(to, 1));
-  t.strictSame(await until(1), [
+  t.strictSame(await collectSentUntil(1), [
     'b: entries 1 after 0, commit 0 at 0',
     'c: entries 1 after 0, commit 0 at 0',
   ]);
 });
 
 t.test('a spare follower gets a burst of writes as one batch after 2 ms', async (t) => {
-  const { spares, until } = setUp();
+  const { spares, collectSentUntil } = setUp();
   for (const index of [1, 2, 3, 4]) spares.send(append('c', index));
   spares.send(append('b', 4));
-  t.strictSame(await until(1), [
+  t.strictSame(await collectSentUntil(1), [
     'c: entries 1 after 0, commit 0 at 0',
     'b: entries 4 after 3, commit 3 at 0',
   ]);
-  t.strictSame(await until(10), ['c: entries 2,3,4 after 1, commit 3 at 2']);
+  t.strictSame(await collectSentUntil(10), ['c: entries 2,3,4 after 1, commit 3 at 2']);
 });
 
 t.test('consecutive delayed heartbeats are merged, and keep their order relative to entries', async (t) => {
-  const { spares, until } = setUp();
+  const { spares, collectSentUntil } = setUp();
   for (const round of [1, 2, 3]) spares.send(heartbeat('c', round));
   spares.send(append('c', 1));
   for (const round of [4, 5]) spares.send(heartbeat('c', round));
-  t.strictSame(await until(10), [
+  t.strictSame(await collectSentUntil(10), [
     'c: heartbeat 1 at 0',
     'c: heartbeat 3 at 2',
     'c: entries 1 after 0, commit 0 at 2',
@@ -79,12 +79,12 @@ t.test('consecutive delayed heartbeats are merged, and keep their order relative
 });
 
 t.test('urgent messages stay in order, and large messages are sent without delay', async (t) => {
-  const { spares, until } = setUp();
+  const { spares, collectSentUntil } = setUp();
   spares.send(append('c', 1));
   spares.send(append('c', 2));
   spares.send({ from: 'a', to: 'c', term: 1, type: 'timeoutNow' });
   spares.send(append('c', 3, 100_000));
-  t.strictSame(await until(10), [
+  t.strictSame(await collectSentUntil(10), [
     'c: entries 1 after 0, commit 0 at 0',
     'c: entries 2 after 1, commit 1 at 0',
     'c: timeoutNow at 0',

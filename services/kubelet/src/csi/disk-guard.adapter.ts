@@ -51,8 +51,8 @@ export async function ensureGuard(world: World, dataDirectory: string, target: s
 export async function releaseGuard({ clock, timers }: World, target: string): Promise<void> {
   const guard = await guardOf(target);
   if (guard === undefined) return;
-  const untilMs = clock.monotonicMs() + releaseWaitMs;
-  while ((await writeToPipe(guard.pipe, 'release\n')) && clock.monotonicMs() < untilMs)
+  const deadlineMs = clock.monotonicMs() + releaseWaitMs;
+  while ((await writeToPipe(guard.pipe, 'release\n')) && clock.monotonicMs() < deadlineMs)
     await timers.sleep(releasePollMs);
   await rm(guard.pipe, { force: true });
 }

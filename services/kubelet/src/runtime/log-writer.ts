@@ -98,8 +98,8 @@ export async function stopLogWriter(world: World, dataDirectory: string): Promis
 
 /** Waits for the log's folder. The first container of a node may write output before the log writer runs. */
 export async function waitForLogStart({ disk, clock, timers }: World, logPath: string): Promise<void> {
-  const untilMs = clock.monotonicMs() + startWaitMs;
-  while (!(await disk.exists(logPath)) && clock.monotonicMs() < untilMs) await timers.sleep(startPollMs);
+  const deadlineMs = clock.monotonicMs() + startWaitMs;
+  while (!(await disk.exists(logPath)) && clock.monotonicMs() < deadlineMs) await timers.sleep(startPollMs);
 }
 
 /**
@@ -107,10 +107,10 @@ export async function waitForLogStart({ disk, clock, timers }: World, logPath: s
  * `drainedWaitMs`, because a leftover process may hold the pipes open.
  */
 export async function waitForLogDrain({ disk, clock, timers }: World, directory: string): Promise<void> {
-  const untilMs = clock.monotonicMs() + drainedWaitMs;
+  const deadlineMs = clock.monotonicMs() + drainedWaitMs;
   const hasPipes = async () =>
     (await disk.exists(`${directory}/stdout`)) || disk.exists(`${directory}/stderr`);
-  while ((await hasPipes()) && clock.monotonicMs() < untilMs) await timers.sleep(drainedPollMs);
+  while ((await hasPipes()) && clock.monotonicMs() < deadlineMs) await timers.sleep(drainedPollMs);
 }
 
 /** Creates a named pipe that only its owner can use. */

@@ -253,8 +253,8 @@ t.test('every field of a pod is read by the kubelet, or accounted for', async (t
   }
   const accessedFields = new Set<string>();
   const unread = () => [...allFields].filter((name) => !accessedFields.has(name) && !listed.includes(name));
-  const untilMs = world.clock.monotonicMs() + 10_000;
-  for (let round = 0; unread().length > 0 && world.clock.monotonicMs() < untilMs; round += 1) {
+  const deadlineMs = world.clock.monotonicMs() + 10_000;
+  for (let round = 0; unread().length > 0 && world.clock.monotonicMs() < deadlineMs; round += 1) {
     for (const [name, spec] of Object.entries(
       everyFieldPods(api, { directory, port, isResized: round % 2 === 1 }),
     ))

@@ -45,7 +45,7 @@ else {
       log,
       network: networkOf(1, '10.95.0.0/16'),
     });
-    const untilWritten = async () => {
+    const waitForMasqueradeRule = async () => {
       for (;;) {
         const rules = await runScript(machine.world, 'nft list ruleset');
         if (rules.includes('masquerade')) return rules;
@@ -53,9 +53,9 @@ else {
       }
     };
     reconciler.start();
-    const initialRules = await untilWritten();
+    const initialRules = await waitForMasqueradeRule();
     await runScript(machine.world, 'nft flush ruleset');
-    t.equal(await untilWritten(), initialRules);
+    t.equal(await waitForMasqueradeRule(), initialRules);
     await reconciler.stop();
     t.equal(
       await runScript(machine.world, 'nft list ruleset'),

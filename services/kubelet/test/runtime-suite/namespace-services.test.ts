@@ -38,7 +38,7 @@ const udp: Partial<ProbeRequest> = { protocol: 'UDP' };
  * Repeats a request until each of `responses` has been seen, then returns 'all'. Otherwise returns the first
  * unexpected response, or lists the missing ones.
  */
-async function untilResponds(
+async function expectResponses(
   { from, to }: { readonly from: Host; readonly to: string },
   responses: readonly string[],
   options?: Partial<ProbeRequest>,
@@ -190,9 +190,9 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
     await apply([web], { web: [ipA, ipC] });
     for (const options of [{}, udp]) {
       const both = (client: string) => [`${ipA} ${client}`, `${ipC} ${client}`];
-      t.equal(await untilResponds({ from: b, to: serviceAddress }, both(of(ipB)), options), 'all', 'a pod');
-      t.equal(await untilResponds({ from: outside, to: nodePort1 }, both(addresses.outside), options), 'all');
-      t.equal(await untilResponds({ from: outside, to: nodePort2 }, both(addresses.outside), options), 'all');
+      t.equal(await expectResponses({ from: b, to: serviceAddress }, both(of(ipB)), options), 'all', 'a pod');
+      t.equal(await expectResponses({ from: outside, to: nodePort1 }, both(addresses.outside), options), 'all');
+      t.equal(await expectResponses({ from: outside, to: nodePort2 }, both(addresses.outside), options), 'all');
       const [, client = ''] = (await machine.request(serviceAddress, options)).split(' ');
       t.ok([of('10.94.1.1'), of('10.94.2.1')].includes(client), `the node itself, as ${client}`);
     }
@@ -346,7 +346,7 @@ async function testTwoMachines(t: Test): Promise<void> {
   );
   t.equal(await a.request('10.95.0.1:80'), `${ipC} ${ipA}`, 'pods keep their address');
   await apply('Local', [ipA, ipC]);
-  t.equal(await untilResponds({ from: outside, to: '203.0.113.1:30080' }, [`${ipA} 203.0.113.2`]), 'all');
+  t.equal(await expectResponses({ from: outside, to: '203.0.113.1:30080' }, [`${ipA} 203.0.113.2`]), 'all');
   await apply('Local', [ipC]);
   t.equal(await outside.request('203.0.113.1:30080', shortWait), 'no answer');
   await apply('Cluster', [ipC]);

@@ -118,9 +118,9 @@ export const nodeFacilities: readonly Behaviour[] = [
 ];
 
 async function eventually(condition: () => Promise<boolean>): Promise<void> {
-  const untilMs = world.clock.monotonicMs() + 30_000;
+  const deadlineMs = world.clock.monotonicMs() + 30_000;
   while (!(await condition())) {
-    assert.ok(world.clock.monotonicMs() < untilMs, `never: ${condition}`);
+    assert.ok(world.clock.monotonicMs() < deadlineMs, `never: ${condition}`);
     await world.timers.sleep(100);
   }
 }

@@ -21,7 +21,7 @@ import {
   perl,
   requestEcho,
 } from './samples.js';
-import { mebibyte, untilTerminated } from './serve.js';
+import { mebibyte, waitForSigterm } from './serve.js';
 import { stress } from './stress.js';
 import { apache, apacheRoot, busyboxHttpd, httpEcho, python } from './web-servers.js';
 import { webhookServer } from './webhook.js';
@@ -50,7 +50,7 @@ const nodeScriptImage = (scripts: Readonly<Record<string, Program>>): Entry => (
 });
 const shellImage: Entry = { cmd: ['sh'], optionsTo: ['sh'] };
 const nodeImage: Entry = { entrypoint: ['node'], programs: { node: nodeWith({}) } };
-const pause: Entry = { entrypoint: ['pause'], programs: { pause: (task) => untilTerminated(task) } };
+const pause: Entry = { entrypoint: ['pause'], programs: { pause: (task) => waitForSigterm(task) } };
 const serverImage = (name: string, program: Program): Entry => ({
   cmd: [name],
   optionsTo: [name],

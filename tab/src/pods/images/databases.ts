@@ -8,7 +8,7 @@ import { linesOf } from '../system/pipe.js';
 import { pathOf, printLines, sleep } from '../system/task.js';
 import { Tty } from '../system/tty.js';
 import { matchesWildcards } from '../system/wildcards.js';
-import { listen, untilTerminated } from './serve.js';
+import { listen, waitForSigterm } from './serve.js';
 
 const redisPort = 6379;
 const postgresPort = 5432;
@@ -64,7 +64,7 @@ export const redisServer: Program = (task, args) => {
     `Redis (simulated, without persistence) on port ${port}`,
     'Ready to accept connections tcp',
   ]);
-  return untilTerminated(task);
+  return waitForSigterm(task);
 };
 
 async function connect(
@@ -105,7 +105,7 @@ export const openPort =
   (task) => {
     listen(task, port, {});
     task.stdout(`ready for connections on port ${port} (simulated; queries are not supported)\n`);
-    return untilTerminated(task);
+    return waitForSigterm(task);
   };
 
 export const mysqld: Program = (task, args) => {
@@ -131,7 +131,7 @@ export const postgres: Program = async (task) => {
     );
     return 1;
   }
-  const terminated = untilTerminated(task);
+  const terminated = waitForSigterm(task);
   task.stderr('LOG:  starting PostgreSQL (simulated, without SQL)\n');
   await sleep(task, postgresStartMs);
   listen(task, postgresPort, {});

@@ -5,7 +5,7 @@ import { fetchUrl, parseUrl } from '../programs/http-clients.js';
 import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { containerOf, pathOf, sleep } from '../system/task.js';
-import { listen, mebibyte, requestedFile, untilTerminated, withoutQuery } from './serve.js';
+import { listen, mebibyte, requestedFile, waitForSigterm, withoutQuery } from './serve.js';
 
 /** The servers still respond for this time after SIGTERM. */
 const drainMs = 1_000;
@@ -46,7 +46,7 @@ export const echoServer: Program = (task) => {
     },
   });
   task.stdout(`echo listens on ${JSON.stringify({ address: '::', family: 'IPv6', port: portOf(task) })}\n`);
-  return untilTerminated(task, drainMs);
+  return waitForSigterm(task, drainMs);
 };
 
 export const echoGet: Program = async (task, [url]) => {
@@ -69,7 +69,7 @@ export const webServer: Program = (task, [root = task.env.get('WEB_ROOT') ?? '.'
         : { status: 200, body, headers: { 'content-type': type ?? 'application/octet-stream' } };
     },
   });
-  return untilTerminated(task);
+  return waitForSigterm(task);
 };
 
 export const appServer: Program = (task) => {
@@ -81,7 +81,7 @@ export const appServer: Program = (task) => {
   const envNumber = (name: string) => Math.max(0, Number(task.env.get(name)) || 0);
   task.stdout('starting\n');
   containerOf(task).allocate(envNumber('MEMORY_MB') * mebibyte);
-  const terminated = untilTerminated(task, drainMs);
+  const terminated = waitForSigterm(task, drainMs);
   const served = sleep(task, envNumber('STARTUP_SECONDS') * 1000).then(() => {
     listen(task, portOf(task), { http: (request) => handleAppRequest(task, request) });
     task.stdout(`listening on port ${portOf(task)}\n`);

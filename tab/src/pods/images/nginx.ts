@@ -7,7 +7,7 @@ import { Options } from '../system/options.js';
 import { compileRe2 } from '../system/regex.js';
 import { containerOf, printLines, readFile } from '../system/task.js';
 import { type Directive, mainFile, named, readConfig } from './nginx-config.js';
-import { listen, requestedFile, untilTerminated, withoutQuery } from './serve.js';
+import { listen, requestedFile, waitForSigterm, withoutQuery } from './serve.js';
 import { errorPage, logged } from './web-servers.js';
 
 const upstreamTimeoutMs = 5_000;
@@ -51,7 +51,7 @@ export const nginx: Program = (task, args) => {
   };
   load();
   container.reload = load;
-  return untilTerminated(task);
+  return waitForSigterm(task);
 };
 
 function portsOf({ block }: Directive): number[] {

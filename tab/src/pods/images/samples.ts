@@ -5,7 +5,7 @@ import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
 import { containerOf, printLines } from '../system/task.js';
-import { listen, untilTerminated, withoutQuery } from './serve.js';
+import { listen, waitForSigterm, withoutQuery } from './serve.js';
 import { logged } from './web-servers.js';
 
 const healthyMs = 10_000;
@@ -23,7 +23,7 @@ const httpProgram =
       http: (request) => logged(task, request, { status: 200, body: page(task, request) }),
     });
     task.stdout(`${hostOf(task)} listens on port ${port}\n`);
-    return untilTerminated(task);
+    return waitForSigterm(task);
   };
 
 export const bootcamp = httpProgram(
@@ -61,7 +61,7 @@ export const failingServer: Program = (task) => {
     http: () =>
       clock.monotonicMs() < failsAtMs ? { status: 200, body: 'ok' } : { status: 500, body: 'error' },
   });
-  return untilTerminated(task);
+  return waitForSigterm(task);
 };
 
 export const hostnameServer = httpProgram(9376, hostOf);
@@ -78,7 +78,7 @@ export const agnhost: Program = (task, [mode = 'pause', ...args]) => {
   if (mode === 'netexec') return httpProgram(options.number('port', 8080), netexecPage)(task, []);
   if (mode === 'serve-hostname') return httpProgram(options.number('port', 9376), hostOf)(task, []);
   if (mode === 'liveness') return failingServer(task, []);
-  if (mode === 'pause') return untilTerminated(task);
+  if (mode === 'pause') return waitForSigterm(task);
   throw new ProgramError('the simulated program supports only netexec, serve-hostname, liveness and pause');
 };
 

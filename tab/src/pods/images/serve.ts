@@ -27,7 +27,7 @@ export function listen(task: Task, port: number, server: Server): () => void {
 }
 
 /** Resolves with the exit code 0, `drainMs` after SIGTERM. */
-export function untilTerminated(task: Task, drainMs = 0): Promise<number> {
+export function waitForSigterm(task: Task, drainMs = 0): Promise<number> {
   return new Promise((resolve) =>
     containerOf(task).onTerminate(() => task.system.world.timers.setTimeout(() => resolve(0), drainMs)),
   );

@@ -8,7 +8,7 @@ import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
 import { forever } from '../system/task.js';
-import { listen, requestedFile, untilTerminated, withoutQuery } from './serve.js';
+import { listen, requestedFile, waitForSigterm, withoutQuery } from './serve.js';
 
 export const apacheRoot = '/usr/local/apache2/htdocs';
 
@@ -56,7 +56,7 @@ export const python: Program = (task, args) => {
 
 export const apache: Program = (task) => {
   serveFolder(task, { name: `Apache/${task.env.get('HTTPD_VERSION')}`, port: 80, root: apacheRoot });
-  return untilTerminated(task);
+  return waitForSigterm(task);
 };
 
 export const busyboxHttpd: Program = (task, args) => {
@@ -82,5 +82,5 @@ export const httpEcho: Program = (task, args) => {
   };
   listen(task, Number(address.split(':').at(-1)), { http: (request) => logged(task, request, response) });
   task.stderr(`server is listening on ${address}\n`);
-  return untilTerminated(task);
+  return waitForSigterm(task);
 };

@@ -1,6 +1,6 @@
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Program } from '../system/contract.js';
-import { listen, untilTerminated } from './serve.js';
+import { listen, waitForSigterm } from './serve.js';
 
 /**
  * A simulated admission webhook that allows every request. It imitates images/kubelab/webhook, without TLS.
@@ -19,5 +19,5 @@ export const webhookServer: Program = (task) => {
       }
     },
   });
-  return untilTerminated(task);
+  return waitForSigterm(task);
 };

@@ -88,13 +88,13 @@ export class WordParser {
     const source = this.#source;
     source.refuse(wordRefusals);
     if (source.accept(/\$'/y)) {
-      const text = unescaped(this.#textUntil(/(\\.|[^'\\])*'/sy));
+      const text = unescaped(this.#readQuotedText(/(\\.|[^'\\])*'/sy));
       if (text.includes('\0')) throw new UnsupportedError("a null character in $'...'");
       return [quotedText(text)];
     }
     if (source.accept(/<\(/y)) return [{ kind: 'outputFile', isQuoted: true, command: this.#substitution() }];
     if (source.accept(/"/y)) return this.#doubleQuoted();
-    if (source.accept(/'/y)) return [quotedText(this.#textUntil(/[^']*'/y))];
+    if (source.accept(/'/y)) return [quotedText(this.#readQuotedText(/[^']*'/y))];
     if (source.accept(/\\\n/y)) return [];
     const escaped = source.take(/\\./suy);
     if (escaped !== undefined) return [quotedText(escaped.slice(1))];
@@ -131,7 +131,7 @@ export class WordParser {
         return undefined;
       case '`': {
         const escapes = isQuoted ? /\\([$`\\"])/g : /\\([$`\\])/g;
-        const script = this.#textUntil(/(\\.|[^`\\])*`/sy).replace(escapes, '$1');
+        const script = this.#readQuotedText(/(\\.|[^`\\])*`/sy).replace(escapes, '$1');
         return { kind: 'output', isQuoted, command: this.#commands.script(source.inner(script)) };
       }
       case '$(':
@@ -204,7 +204,7 @@ export class WordParser {
   }
 
   /** Consumes a match that ends with the closing quote, and returns it without that quote. */
-  #textUntil(pattern: RegExp): string {
+  #readQuotedText(pattern: RegExp): string {
     const text = this.#source.take(pattern);
     if (text === undefined) throw new EarlyEnd('syntax error: unterminated quoted string', 2);
     return text.slice(0, -1);

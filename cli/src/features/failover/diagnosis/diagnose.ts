@@ -169,9 +169,9 @@ function describeSymptom(row: Row, explains: readonly Attempt[]): string {
     .slice(0, 2)
     .map(([message, count]) => (counts.size === 1 ? shorten(message) : `${count} x ${shorten(message)}`));
   const lastMs = (seen.at(-1)?.toMs ?? 0) - (fault?.fromMs ?? 0);
-  const until =
+  const lastErrorText =
     isLasting && lastMs > 0 ? `, the last one ${humanDuration(lastMs)} after the fault began` : '';
-  return `${counted(seen.length, 'operation')} failed${messages.length === 0 ? '' : ` (${messages.join(', ')})`}${until}.`;
+  return `${counted(seen.length, 'operation')} failed${messages.length === 0 ? '' : ` (${messages.join(', ')})`}${lastErrorText}.`;
 }
 
 function sentence(text: string): string {

@@ -117,7 +117,7 @@ async function restart(round: Round): Promise<void> {
 
 async function deletePod(round: Round, pod: Pod): Promise<void> {
   await round.session.api.for(podKind).delete(pod.metadata);
-  await untilGone(round, pod);
+  await waitForDeletion(round, pod);
 }
 
 async function crash(round: Round, target: string): Promise<void> {
@@ -185,7 +185,7 @@ async function evict(round: Round, pod: Pod): Promise<void> {
         : error;
     }
   });
-  await untilGone(round, pod);
+  await waitForDeletion(round, pod);
 }
 
 /** In a strict test, an operation is blocked if no pod in the namespace starts or stops for some time. */
@@ -203,7 +203,7 @@ function blockDetector({ session }: Round, { metadata }: Pod, extraMs: number): 
   };
 }
 
-function untilGone(round: Round, pod: Pod): Promise<void> {
+function waitForDeletion(round: Round, pod: Pod): Promise<void> {
   return waitForCompletion(round, async () =>
     (await refetchPod(round.session, pod)) ? `pod ${pod.metadata.name} still exists` : undefined,
   );

@@ -120,10 +120,10 @@ export class DiskFolder {
     await rm(device(node), { force: true });
     const guardPipeNames = (await listDirectory(attachment(node))).filter((name) => name.startsWith(diskGuardPrefix));
     const guards = guardPipeNames.map((name) => `${attachment(node)}/${name}`);
-    const untilMs = clock.monotonicMs() + guardWaitMs;
+    const deadlineAtMs = clock.monotonicMs() + guardWaitMs;
     for (const guard of guards)
       while (await writeToPipe(guard, 'end\n')) {
-        if (clock.monotonicMs() > untilMs) return false;
+        if (clock.monotonicMs() > deadlineAtMs) return false;
         await timers.sleep(guardPollMs);
       }
     await rm(attachment(node), { recursive: true, force: true });

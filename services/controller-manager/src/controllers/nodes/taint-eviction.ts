@@ -30,8 +30,8 @@ export function evictAtMs(
     const matchingToleration = pod.spec?.tolerations?.find((toleration) => tolerates(toleration, taint));
     if (matchingToleration === undefined) return 0;
     if (matchingToleration.tolerationSeconds === undefined) continue;
-    const untilMs = seenMs(taint) + Math.max(0, matchingToleration.tolerationSeconds) * 1000;
-    atMs = Math.min(atMs ?? untilMs, untilMs);
+    const toleratedUntilMs = seenMs(taint) + Math.max(0, matchingToleration.tolerationSeconds) * 1000;
+    atMs = Math.min(atMs ?? toleratedUntilMs, toleratedUntilMs);
   }
   return atMs;
 }

@@ -99,16 +99,16 @@ export class Forwarder {
    */
   async readBarrier(): Promise<void> {
     const { world, node, leaderWaitMs } = this.#options;
-    let untilMs: number | undefined;
+    let deadlineAtMs: number | undefined;
     for (;;) {
       try {
         return await node.readIndex();
       } catch (error) {
         if (!isMisdirected(error)) throw storeErrorOf(error);
         const nowMs = world.clock.monotonicMs();
-        untilMs ??= nowMs + leaderWaitMs;
-        if (nowMs >= untilMs) throw unavailable(error);
-        await this.#waitForLeaderChange(untilMs - nowMs, node.status().leader !== undefined);
+        deadlineAtMs ??= nowMs + leaderWaitMs;
+        if (nowMs >= deadlineAtMs) throw unavailable(error);
+        await this.#waitForLeaderChange(deadlineAtMs - nowMs, node.status().leader !== undefined);
       }
     }
   }
@@ -123,7 +123,7 @@ export class Forwarder {
   /** Runs the request on the leader, then waits until this member has applied its entry too. */
   async #runAndWaitForApply(sendRequest: (leader: PeerCalls) => Promise<Applied>): Promise<Applied> {
     const applied = await this.#runOnLeader(sendRequest);
-    if (applied.index > this.#options.state.appliedIndex) await this.#untilAppliedHere(applied.index);
+    if (applied.index > this.#options.state.appliedIndex) await this.#waitForLocalApply(applied.index);
     return applied;
   }
 
@@ -133,16 +133,16 @@ export class Forwarder {
    */
   async #runOnLeader<T>(sendRequest: (leader: PeerCalls) => Promise<T>): Promise<T> {
     const { world, node, leaderWaitMs } = this.#options;
-    let untilMs: number | undefined;
+    let deadlineAtMs: number | undefined;
     for (;;) {
       const remoteLeader = this.#remoteLeader;
       const outcome =
         remoteLeader === undefined ? await this.#runHere(sendRequest) : await this.#runRemotely(remoteLeader, sendRequest);
       if (!(outcome instanceof Error)) return outcome.result;
       const nowMs = world.clock.monotonicMs();
-      untilMs ??= nowMs + leaderWaitMs;
-      if (nowMs >= untilMs) throw outcome;
-      await this.#waitForLeaderChange(untilMs - nowMs, node.status().leader !== undefined);
+      deadlineAtMs ??= nowMs + leaderWaitMs;
+      if (nowMs >= deadlineAtMs) throw outcome;
+      await this.#waitForLeaderChange(deadlineAtMs - nowMs, node.status().leader !== undefined);
     }
   }
 
@@ -213,7 +213,7 @@ export class Forwarder {
    * Waits until this member has applied an entry that the leader has already applied. The time is limited:
    * the request has succeeded, even if this member is far behind.
    */
-  #untilAppliedHere(index: number): Promise<void> {
+  #waitForLocalApply(index: number): Promise<void> {
     if (this.#applyWaiters.length >= waitingMax) return Promise.resolve();
     return new Promise((resolve) => {
       let timer: Timer | undefined;

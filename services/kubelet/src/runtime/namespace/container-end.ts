@@ -39,13 +39,13 @@ export async function stopContainer(
   const isRunning = async () => (await inventory.status(id))?.state === 'CONTAINER_RUNNING';
   if (!(await isRunning())) return;
   const directory = inventory.directory(id);
-  const untilMs = world.clock.monotonicMs() + timeoutMs;
+  const graceDeadlineMs = world.clock.monotonicMs() + timeoutMs;
   const bundle = timeoutMs > 0 ? await readBundle(world, directory) : undefined;
   const init = await readInitProcess(world, directory);
   // Process 1 of a pid namespace only receives signals that it handles (pid_namespaces(7)). If it has no
   // handler for the stop signal, it runs until SIGKILL.
   if (timeoutMs > 0 && init !== undefined) sendStopSignal(init.pid, bundle?.stopSignal ?? '');
-  while (timeoutMs > 0 && world.clock.monotonicMs() < untilMs) {
+  while (timeoutMs > 0 && world.clock.monotonicMs() < graceDeadlineMs) {
     if (!(await isRunning())) return;
     await world.timers.sleep(stopPollMs);
   }

@@ -59,12 +59,12 @@ async function removeFolder({ disk }: World, directory: string): Promise<void> {
 }
 
 async function waitUntilRunning(world: World, directory: string, streams: CommandStreams): Promise<void> {
-  const untilMs = world.clock.monotonicMs() + startWaitMs;
+  const deadlineMs = world.clock.monotonicMs() + startWaitMs;
   const exited = streams.exited.then(() => true);
   for (;;) {
     const hasExited = await Promise.race([exited, world.timers.sleep(startPollMs)]);
     if (await hasStarted(world, directory)) return;
-    if (hasExited !== true && world.clock.monotonicMs() < untilMs) continue;
+    if (hasExited !== true && world.clock.monotonicMs() < deadlineMs) continue;
     streams.close();
     throw new RuntimeError((await startError(world, directory)) || 'the command did not start');
   }

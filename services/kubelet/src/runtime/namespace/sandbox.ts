@@ -58,11 +58,11 @@ export async function startPauseProcess(
     notice: notices.take,
   });
   const pause = await processes.reference(child.pid);
-  const untilMs = clock.monotonicMs() + startWaitMs;
+  const deadlineMs = clock.monotonicMs() + startWaitMs;
   for (;;) {
     await notices.waitFor('ready', child);
     if (pause !== undefined && notices.has('ready')) break;
-    if (pause !== undefined && (await processes.isAlive(pause)) && clock.monotonicMs() < untilMs) continue;
+    if (pause !== undefined && (await processes.isAlive(pause)) && clock.monotonicMs() < deadlineMs) continue;
     const reason = (await readText(world, log))?.trim() || `no response within ${startWaitMs / 1000} s`;
     throw new RuntimeError(`no namespaces for the pod: ${reason}`);
   }
@@ -105,9 +105,9 @@ export async function killGroup(world: World, leader: ProcessReference): Promise
   await processes.signal(leader, 'SIGKILL', { group: true });
   // Also kill the process itself, because it may have left its group.
   await processes.signal(leader, 'SIGKILL');
-  const untilMs = clock.monotonicMs() + killedWaitMs;
+  const deadlineMs = clock.monotonicMs() + killedWaitMs;
   while (await processes.isAlive(leader)) {
-    if (clock.monotonicMs() > untilMs) return false;
+    if (clock.monotonicMs() > deadlineMs) return false;
     await timers.sleep(exitPollMs);
   }
   return true;

@@ -272,11 +272,11 @@ export class ProcessRuntime implements ContainerRuntime {
     const { world } = this.#options;
     const { process } = this.#inventory.container(containerId);
     if (process === undefined) return;
-    const untilMs = world.clock.monotonicMs() + timeoutMs;
+    const deadlineMs = world.clock.monotonicMs() + timeoutMs;
     // Signal only the shim, which forwards SIGTERM to the command, as runtimes signal
     // only process 1 of a container.
     if (timeoutMs > 0) await world.processes.signal(process, 'SIGTERM');
-    while (world.clock.monotonicMs() < untilMs) {
+    while (world.clock.monotonicMs() < deadlineMs) {
       if ((await this.ContainerStatus(containerId))?.state !== 'CONTAINER_RUNNING') return;
       await world.timers.sleep(stopPollMs);
     }

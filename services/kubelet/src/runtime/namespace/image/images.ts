@@ -260,9 +260,9 @@ export class NamespaceImages {
     if (!(await isDiskFull())) return;
     await store.collect(); // Removes the blobs of replaced images and of abandoned pulls.
     await this.unpacked.collect(await listStoredLayers(), { layouts: true });
-    const untilMs = this.#options.world.clock.nowMs() - unusedMsMin;
+    const createdBeforeMs = this.#options.world.clock.nowMs() - unusedMsMin;
     const candidates = (await store.list()).filter(
-      ({ source, createdAtMs }) => source === 'registry' && createdAtMs < untilMs,
+      ({ source, createdAtMs }) => source === 'registry' && createdAtMs < createdBeforeMs,
     );
     for (const image of candidates.sort((a, b) => a.createdAtMs - b.createdAtMs)) {
       if (!(await isDiskFull())) return;

@@ -26,7 +26,7 @@ const environments = {
 };
 if (!Object.hasOwn(environments, suite)) fail(usage, 2);
 prepare();
-const file = `e2e/dist/${suite}/${suite}.test.js`;
+const testFile = `e2e/dist/${suite}/${suite}.test.js`;
 const hasMatrix = suite === 'incidents' || (suite === 'containers' && process.env.KUBELAB_BRIEF !== '1');
 const limitSeconds = hasMatrix || suite === 'failover' ? 7200 : 2400;
 const repetitions = Number(process.env.KUBELAB_REPEAT ?? 1);
@@ -35,13 +35,13 @@ if (!Number.isInteger(repetitions) || repetitions < 1)
 const env = { ...testEnvironment(), ...environments[suite]() };
 if (suite === 'swarm') {
   // Bypasses runTests, whose SIGKILL would keep isolate.sh from cleaning up.
-  runOrExit('bash', ['e2e/swarm/isolate.sh', process.execPath, '--enable-source-maps', file], {
+  runOrExit('bash', ['e2e/swarm/isolate.sh', process.execPath, '--enable-source-maps', testFile], {
     ...env,
     TAP_TIMEOUT: String(limitSeconds),
   });
   process.exit(0);
 }
-const failed = await runTests([file], { jobs: 1, limitSeconds: limitSeconds * repetitions, env });
+const failed = await runTests([testFile], { jobs: 1, limitSeconds: limitSeconds * repetitions, env });
 process.exit(failed.length === 0 ? 0 : 1);
 
 /**

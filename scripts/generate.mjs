@@ -11,7 +11,7 @@ const { generatedTables } = await import('../packages/api/dist/src/generated-tab
 const { runtimeBehaviourPage } = await import('../services/kubelet/dist/test/runtime-suite/table.js');
 const { withContractTable } = await import('../e2e/dist/src/fault-contract/table.js');
 const { scenarioSchema } = await import('../cli/dist/src/features/failover/file/schema.js');
-const files = {
+const contentsByPath = {
   'examples/failover/scenario.schema.json': scenarioSchema(),
   ...generatedTables(),
   ...generatedFiles(),
@@ -21,4 +21,4 @@ const files = {
   'docs/reference/commands.md': commandReference(),
   'docs/reference/runtime-behaviour.md': runtimeBehaviourPage(),
 };
-for (const [path, text] of Object.entries(files)) writeFileSync(join(root, path), text);
+for (const [path, text] of Object.entries(contentsByPath)) writeFileSync(join(root, path), text);

@@ -30,10 +30,10 @@ import { dockerStepsFor } from '../src/features/reconfigure/docker-steps.js';
 
 const world = createRealWorld({ host: 'test' });
 /** The topology that docker-compose.yml defines. */
-const file = { nodes: 2, members: 3 };
+const baseTopology = { nodes: 2, members: 3 };
 const published = { prefix: '2', ports: {}, address: '127.0.0.1', folder: './.kubelab' };
 const defaults: ClusterOptions = {
-  ...file,
+  ...baseTopology,
   port: 6443,
   hollowNodes: 0,
   dataDirectory: '',
@@ -76,7 +76,7 @@ t.test('no change alters a service that stays, so Compose recreates none', async
 
 t.test('the topology file adds services, and keeps removed ones for Docker to delete', async (t) => {
   const grown = applyChanges(defaults, add('kubelet', { cpu: '1' }), add('etcd-raft'));
-  const grownFileText = topologyFile(file, grown, parseTopologyServices(file, ''));
+  const grownFileText = topologyFile(baseTopology, grown, parseTopologyServices(baseTopology, ''));
   const { services, volumes } = parseCompose(grownFileText);
   t.strictSame(Object.keys(services), [
     'set-up',
@@ -91,7 +91,7 @@ t.test('the topology file adds services, and keeps removed ones for Docker to de
   t.hasProps(volumes, ['node-3', 'pki-node-3', 'etcd-raft-3']);
 
   const shrunk = applyChanges(grown, remove('node-1'), remove('etcd-raft-3'), add('kubelet', { cpu: '2' }));
-  const second = parseCompose(topologyFile(file, shrunk, parseTopologyServices(file, grownFileText))).services;
+  const second = parseCompose(topologyFile(baseTopology, shrunk, parseTopologyServices(baseTopology, grownFileText))).services;
   t.match(second['etcd-raft-3'], { profiles: ['removed'], image: String });
   t.strictSame(second.supervisor, services.supervisor, 'the supervisor service is unchanged');
   t.ok(second['node-1'].command.includes('--node-cpu=2'), 'a re-added node has its new size');
@@ -100,7 +100,7 @@ t.test('the topology file adds services, and keeps removed ones for Docker to de
 t.test('a custom program is mounted, even if its service is in the compose file', async (t) => {
   const program = { path: 'bin/kube-scheduler', args: ['$(KUBECONFIG)'] };
   const cluster = applyChanges(defaults, remove('scheduler-1'), add('scheduler', { program }));
-  const { command, volumes } = parseCompose(topologyFile(file, cluster, parseTopologyServices(file, '')))
+  const { command, volumes } = parseCompose(topologyFile(baseTopology, cluster, parseTopologyServices(baseTopology, '')))
     .services['scheduler-1'];
   t.ok(volumes.includes('./bin/kube-scheduler:/program/kube-scheduler:ro'));
   t.ok(command.includes('--program=/program/kube-scheduler'));
@@ -184,19 +184,19 @@ t.test('the supervisor delays and erases a joining etcd member, and set-up keeps
   await machinery.apply(applyChanges(small, add('etcd-raft'), remove('etcd-raft-0')));
   t.strictSame(readdirSync(`${identities}/etcd-raft-0`), [], 'a removed member loses its keys');
   t.notOk(existsSync(`${keys}/erase`));
-  t.strictSame((await chooseInstances({ world, env: {} }, folder, file)).numbers, { 'etcd-raft': [1] });
+  t.strictSame((await chooseInstances({ world, env: {} }, folder, baseTopology)).numbers, { 'etcd-raft': [1] });
 });
 
 t.test('new volumes start with the last topology; a file cannot change existing members', async (t) => {
   const state = t.testdir({ old: {} });
   const text = topologyFile(
-    file,
+    baseTopology,
     applyChanges(defaults, add('etcd-raft'), remove('etcd-raft-0')),
-    parseTopologyServices(file, ''),
+    parseTopologyServices(baseTopology, ''),
   );
   const env = parseCompose(text).services['set-up'].environment;
-  t.strictSame(await chooseInstances({ world, env }, state, file), {
-    ...file,
+  t.strictSame(await chooseInstances({ world, env }, state, baseTopology), {
+    ...baseTopology,
     numbers: { 'etcd-raft': [1, 2, 3] },
     own: undefined,
   });
@@ -215,7 +215,7 @@ t.test('new volumes start with the last topology; a file cannot change existing 
 async function mockCliContainer(t: Test, variables: object = {}) {
   const root = t.testdir({
     checkout: { 'docker-compose.yml': '', '.env': 'A=1\n' },
-    state: { 'file-shape.json': serializeTopology(file) },
+    state: { 'file-shape.json': serializeTopology(baseTopology) },
     mountinfo: '1 2 0:1 /var/lib/docker/volumes/my_lab_state/_data /state ro - ext4 /dev/a rw\n',
   });
   const places = {
@@ -239,7 +239,7 @@ async function mockCliContainer(t: Test, variables: object = {}) {
   };
   const env = {
     KUBELAB_STEPS: '.compose/steps',
-    KUBELAB_FILE_SHAPE: serializeTopology(file),
+    KUBELAB_FILE_SHAPE: serializeTopology(baseTopology),
     KUBELAB_PORT_PREFIX: '2',
     ...variables,
   };

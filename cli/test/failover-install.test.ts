@@ -79,8 +79,8 @@ async function inSession<T>(
     await world.disk.makeDirectory('/kubelab/images/kubelab/probe');
     await world.disk.writeFileAtomic('/kubelab/images/kubelab/probe/image.json', '{}');
   };
-  const file = { strict: true, skipUnknownKinds: true, timeout: '10s', client: { http: 'http://web/' } };
-  const text = JSON.stringify({ ...file, manifests, steps: [{ delete: 'pod/web' }] });
+  const testFields = { strict: true, skipUnknownKinds: true, timeout: '10s', client: { http: 'http://web/' } };
+  const text = JSON.stringify({ ...testFields, manifests, steps: [{ delete: 'pod/web' }] });
   const context = { world, telemetry: silentTelemetry(world, 'test', 'cli'), links: createLinks() };
   const session: Session = {
     host: { ...simulatedHost(context), root: '/kubelab' },

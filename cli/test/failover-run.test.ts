@@ -25,9 +25,9 @@ t.test('a blocked eviction does not delay other evictions, and the node is uncor
 });
 
 t.test('steps must hit the application, with or without a client', async (t) => {
-  for (const file of [killStepYaml, `${killStepYaml}\nclient: { image: app }`]) {
+  for (const testYaml of [killStepYaml, `${killStepYaml}\nclient: { image: app }`]) {
     const failures = async (record: object) =>
-      (await runCase({ objects: shop(), file, record })).failures.join();
+      (await runCase({ objects: shop(), testYaml, record })).failures.join();
     t.equal(await failures({ targets: ['default/web-0'] }), '');
     t.equal(await failures({ targets: ['apiserver-0'] }), '');
     t.match(await failures({ targets: ['default/mailer-0'] }), /no pod of the application/);
@@ -35,16 +35,16 @@ t.test('steps must hit the application, with or without a client', async (t) => 
   }
   const record = { targets: ['default/mailer-0'], nodes: ['node-1'] };
   t.strictSame(
-    (await runCase({ objects: shop(), file: killStepYaml, record })).failures,
+    (await runCase({ objects: shop(), testYaml: killStepYaml, record })).failures,
     [],
     'a fault on a node that also runs the application is valid',
   );
-  const deletion = await runCase({ objects: shop(), file: 'steps: [{ delete: pod/mailer-0 }]' });
+  const deletion = await runCase({ objects: shop(), testYaml: 'steps: [{ delete: pod/mailer-0 }]' });
   t.match(deletion.failures.join(), /no pod of the application/);
 });
 
 t.test('a test without a client still fails if the workload does not recover', async (t) => {
-  t.match((await runCase({ objects: shop(0), file: killStepYaml })).failures.join(), /not ready.*0 of 1 pods/);
+  t.match((await runCase({ objects: shop(0), testYaml: killStepYaml })).failures.join(), /not ready.*0 of 1 pods/);
 });
 
 t.test('continuing errors yield no recovery time, whichever operation is last', async (t) => {
@@ -52,7 +52,7 @@ t.test('continuing errors yield no recovery time, whichever operation is last', 
     const lineAt = (tick: number) => (tick > 45 && tick % 2 === parity ? 'fail' : 'ok');
     const { figures, failures } = await runCase({
       objects: shop(),
-      file: `${killStepYaml}\nclient: { image: app }`,
+      testYaml: `${killStepYaml}\nclient: { image: app }`,
       lineAt,
     });
     t.equal(figures?.recoveryMs, null);

@@ -61,7 +61,7 @@ export const shop = (readyReplicas = 1): KubeObject[] => [
 interface Setup {
   readonly objects: readonly KubeObject[];
   /** The YAML text of the test file. */
-  readonly file?: string;
+  readonly testYaml?: string;
   /** Overrides fields of the fault record that the fake chaos-0 returns for the scenario's single step. */
   readonly record?: object;
   /** Returns the test client's log line for a tick, such as `ok` or `fail`. */
@@ -133,7 +133,7 @@ export async function inSession<T>(
   setup: Setup,
   work: (session: Session, writes: string[]) => Promise<T>,
 ): Promise<T> {
-  const { objects, file = 'client: { image: app }\nsuite: { faults: [drain] }', lineAt = () => 'ok' } = setup;
+  const { objects, testYaml = 'client: { image: app }\nsuite: { faults: [drain] }', lineAt = () => 'ok' } = setup;
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('cli');
   const startMs = world.clock.nowMs();
@@ -171,7 +171,7 @@ export async function inSession<T>(
     stream: async () => Object.assign(log(), { code: 200, headers: {}, cancel: () => {} }),
     close: async () => {},
   });
-  const text = file.includes('workload:') ? file : `workload: deployment/web\ntimeout: 10s\n${file}`;
+  const text = testYaml.includes('workload:') ? testYaml : `workload: deployment/web\ntimeout: 10s\n${testYaml}`;
   const test = await readFailoverTest(world.disk, { path: 'test.yaml', text });
   const { signal } = new AbortController();
   const context = contextOf(world, 'cli');

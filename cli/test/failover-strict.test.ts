@@ -21,7 +21,7 @@ interface ApplicationModel {
   readonly nodes?: number;
   readonly leaseHolder?: string;
   readonly suite?: object;
-  readonly file?: object;
+  readonly testFields?: object;
 }
 
 /** db-N runs on node-N. A node becomes NotReady after 50 s. */
@@ -65,14 +65,14 @@ async function runStrictCase(fault: string, model: ApplicationModel = {}) {
     strict: true,
     client: { image: 'app' },
     suite: { faults: [fault], ...model.suite },
-    ...model.file,
+    ...model.testFields,
   };
   const lines = Object.entries(fields).map(([name, value]) => `${name}: ${JSON.stringify(value)}`);
   const result = await runCase({
     objects: [],
     objectsAt,
     injections,
-    file: [`workload: ${kind}/db`, ...lines].join('\n'),
+    testYaml: [`workload: ${kind}/db`, ...lines].join('\n'),
     lineAt: (tick) => (tick % 2 === 0 && holds(fails, tick) ? 'fail' : 'ok'),
   });
   return {
@@ -98,7 +98,7 @@ const verdicts: readonly [name: string, fault: string, model: ApplicationModel, 
   [
     'an outage limit does not excuse that',
     'freeze',
-    { fails: whileActive, file: { expect: { outage: '5s' } } },
+    { fails: whileActive, testFields: { expect: { outage: '5s' } } },
     'FAILED recovers',
   ],
   [
@@ -110,20 +110,20 @@ const verdicts: readonly [name: string, fault: string, model: ApplicationModel, 
   [
     'a released file is only marked',
     'freeze',
-    { fails: whileActive, file: { strict: false } },
+    { fails: whileActive, testFields: { strict: false } },
     'passed (--strict: fails) recovers',
   ],
   [
     'a short fault decides nothing',
     'freeze',
-    { fails: whileActive, suite: { duration: '10s' }, file: { strict: false } },
+    { fails: whileActive, suite: { duration: '10s' }, testFields: { strict: false } },
     'passed (--strict: undecided) decided',
   ],
   ['a slow recovery', 'freeze', { fails: forSeconds(80) }, 'FAILED recovers'],
   [
     'a recovery limit allows it',
     'freeze',
-    { fails: forSeconds(80), file: { expect: { recovery: '90s' } } },
+    { fails: forSeconds(80), testFields: { expect: { recovery: '90s' } } },
     'passed',
   ],
   ['errors after the node is NotReady', 'isolation', { fails: whileActive }, 'FAILED recovers'],
@@ -142,7 +142,7 @@ const verdicts: readonly [name: string, fault: string, model: ApplicationModel, 
   [
     'an error rate limit allows a late error',
     'api-outage',
-    { fails: ({ age }) => age > 57 && age < 57.5, file: { expect: { errorRate: '1%' } } },
+    { fails: ({ age }) => age > 57 && age < 57.5, testFields: { expect: { errorRate: '1%' } } },
     'passed',
   ],
   ['errors that never stop', 'crash', { fails: () => true }, 'FAILED recovers'],
@@ -162,13 +162,13 @@ const verdicts: readonly [name: string, fault: string, model: ApplicationModel, 
   [
     'a general outage limit keeps that rule',
     'api-outage',
-    { fails: forSeconds(2), file: { expect: { outage: '5s' } } },
+    { fails: forSeconds(2), testFields: { expect: { outage: '5s' } } },
     'FAILED no-errors',
   ],
   [
     'a limit for the fault replaces it',
     'api-outage',
-    { fails: forSeconds(2), file: { expect: { 'api-outage': { outage: '5s' } } } },
+    { fails: forSeconds(2), testFields: { expect: { 'api-outage': { outage: '5s' } } } },
     'passed',
   ],
   ["a replica on the client's node", 'power-off', { kind: 'StatefulSet', nodes: 3 }, 'UNDECIDED decided'],
@@ -210,8 +210,8 @@ t.test(
 );
 
 t.test('a pod fault gets one case per workload, and a node fault one case for all workloads', async (t) => {
-  const file =
+  const testYaml =
     'workload: [deploy/web, sts/data/db]\nclient: { image: app }\nsuite: { faults: [crash, drain] }';
-  const ids = await inSession({ objects: [], file }, async ({ test }) => test.cases.map(({ id }) => id));
+  const ids = await inSession({ objects: [], testYaml }, async ({ test }) => test.cases.map(({ id }) => id));
   t.strictSame(ids, ['crash.web', 'crash.db', 'drain']);
 });

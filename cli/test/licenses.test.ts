@@ -4,12 +4,12 @@ import t from 'tap';
 
 const repoPath = (path: string) => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
 const readRepoFile = (path: string) => readFileSync(repoPath(path), 'utf8');
-const file = 'THIRD_PARTY_LICENSES.txt';
+const licenseFile = 'THIRD_PARTY_LICENSES.txt';
 /** Licences that only require their text to be included. */
 const permissive = ['0BSD', 'Apache-2.0', 'BSD-2-Clause', 'BSD-3-Clause', 'ISC', 'MIT', 'OFL-1.1'];
 
 t.test('the bundled programs include the licences of all their npm dependencies', async (t) => {
-  const text = readRepoFile(`dist/${file}`);
+  const text = readRepoFile(`dist/${licenseFile}`);
   const maps = readdirSync(repoPath('dist'), { encoding: 'utf8', recursive: true }).filter((name) =>
     /\.[cm]js\.map$/.test(name),
   );
@@ -33,15 +33,15 @@ t.test('the bundled programs include the licences of all their npm dependencies'
 });
 
 t.test('the dashboard includes the licences of its packages and its font', async (t) => {
-  const text = readRepoFile(`services/dashboard/dist/site/${file}`);
+  const text = readRepoFile(`services/dashboard/dist/site/${licenseFile}`);
   t.match(text, /SIL OPEN FONT LICENSE/i);
   for (const name of Object.keys(JSON.parse(readRepoFile('services/dashboard/package.json')).dependencies))
     if (!name.startsWith('@kubelab/') && name !== 'ws') t.ok(text.includes(`\n${name} `), name);
-  t.match(readRepoFile('services/dashboard/dist/site/index.html'), `href="./${file}"`);
+  t.match(readRepoFile('services/dashboard/dist/site/index.html'), `href="./${licenseFile}"`);
 });
 
 t.test('the web worker of the in-browser cluster includes the licences of its packages', async (t) => {
-  const licenses = [...readRepoFile(`tab/dist/worker/${file}`).matchAll(/^=+\n\S+ \S+ \((.+)\)\n=+$/gm)];
+  const licenses = [...readRepoFile(`tab/dist/worker/${licenseFile}`).matchAll(/^=+\n\S+ \S+ \((.+)\)\n=+$/gm)];
   t.ok(licenses.length > 5);
   for (const [title, license = ''] of licenses) t.ok(permissive.includes(license), title);
 });

@@ -9,18 +9,18 @@ import { checkProgram } from '../src/features/reconfigure/program.js';
 t.test('a program that cannot run is rejected with a suggested fix', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-program-'));
   t.teardown(() => rmSync(folder, { recursive: true }));
-  const file = (name: string, text: string, mode: number) => {
+  const createFile = (name: string, text: string, mode: number) => {
     writeFileSync(join(folder, name), text, { mode });
     return join(folder, name);
   };
   const check = (path: string, containers = false) =>
     checkProgram({ containers }, 'scheduler', { path, args: [] });
-  await t.resolves(check(file('mine.mjs', '', 0o644)));
-  await t.resolves(check(file('kube-scheduler', '#!/bin/sh', 0o755)));
+  await t.resolves(check(createFile('mine.mjs', '', 0o644)));
+  await t.resolves(check(createFile('kube-scheduler', '#!/bin/sh', 0o755)));
   await t.rejects(check(join(folder, 'none')), /there is no program/);
   await t.rejects(check(folder), /is not a file/);
-  await t.rejects(check(file('plain', '#!/bin/sh', 0o644)), /chmod \+x/);
-  await t.rejects(check(file('windows.exe', 'MZ', 0o755)), /not a program for this system/);
+  await t.rejects(check(createFile('plain', '#!/bin/sh', 0o644)), /chmod \+x/);
+  await t.rejects(check(createFile('windows.exe', 'MZ', 0o755)), /not a program for this system/);
   await t.rejects(check(join(folder, 'kube-controller-manager')), /'kubelab add controller-manager'/);
   await t.rejects(check(join(folder, 'kubelet')), /kubelet cannot run in the place of a scheduler/);
   await t.rejects(check(join(folder, 'mine.mjs'), true), /cannot be mounted/);

@@ -66,7 +66,7 @@ webhooks: [{name: shops.example.com, sideEffects: None, admissionReviewVersions:
     setInterval(() => leases.patch('leader', { spec: { holderIdentity: String(Date.now()) } }), 300);
     await import('${pathToFileURL(examples)}/dist/shop.js');`,
 });
-const file = (name: string) => shellQuote(join(folder, name));
+const quotedPath = (name: string) => shellQuote(join(folder, name));
 
 async function runShell(line: string, interruptAt?: RegExp) {
   const script = `kubelab() { exec ${nodePath} ${shellQuote(main)} "$@"; }; ${line}`;
@@ -88,9 +88,9 @@ t.test(
   'a finding for an operator with leader election comes with a command to reproduce it',
   { timeout },
   async (t) => {
-    const operator = `${nodePath} ${file("it's elected.mjs")} state-in-memory '--kubeconfig={kubeconfig}'`;
+    const operator = `${nodePath} ${quotedPath("it's elected.mjs")} state-in-memory '--kubeconfig={kubeconfig}'`;
     const shakeResult = await runShell(
-      `${shake} --steps 1 --kinds restart -o json --junit ${file('out/shake.xml')} shop.yaml -- ${operator}`,
+      `${shake} --steps 1 --kinds restart -o json --junit ${quotedPath('out/shake.xml')} shop.yaml -- ${operator}`,
     );
     t.equal(shakeResult.code, 1, shakeResult.stderr);
     const { findings }: Report = JSON.parse(shakeResult.stdout);
@@ -108,8 +108,8 @@ t.test(
   { timeout },
   async (t) => {
     const { code, stdout, stderr } = await runShell(
-      `${shake.replace('crds.yaml', file('config/crd'))} --kinds down --jobs 2 --verbose ${file('v2.yaml')} \
-      -- ${nodePath} ${file('hooked.mjs')} {webhook-port}`,
+      `${shake.replace('crds.yaml', quotedPath('config/crd'))} --kinds down --jobs 2 --verbose ${quotedPath('v2.yaml')} \
+      -- ${nodePath} ${quotedPath('hooked.mjs')} {webhook-port}`,
     );
     t.equal(code, 0, code === 0 ? '' : stdout + stderr);
     t.match(stdout, '0 findings; 2 of 2 plans passed');
@@ -128,8 +128,8 @@ t.test('the exit code is 2 for invalid input or an operator that cannot start', 
   const rows: Readonly<Record<string, RegExp>> = {
     "shop.yaml -- sh -c 'printf oops; exit 7'": /exited with 7 before its first request.*\n.*\n {2}oops/,
     '--timeout 200ms shop.yaml -- sleep 600': /sent no request within 200 ?ms/,
-    [`${file('fault.yaml')} -- true`]: /fault\.yaml, line 2: shake cannot run/,
-    [`${file('typo.yaml')} -- ${nodePath} dist/shop.js`]: /fails without faults: line 2, .* no kind 'shoop'/,
+    [`${quotedPath('fault.yaml')} -- true`]: /fault\.yaml, line 2: shake cannot run/,
+    [`${quotedPath('typo.yaml')} -- ${nodePath} dist/shop.js`]: /fails without faults: line 2, .* no kind 'shoop'/,
   };
   for (const [rest, stderr] of Object.entries(rows))
     t.match(await runShell(`${shake} ${rest}`), { code: 2, stderr }, rest);
@@ -138,7 +138,7 @@ t.test('the exit code is 2 for invalid input or an operator that cannot start', 
 t.test('Ctrl-C leaves no process and no folder', { timeout }, async (t) => {
   const started = /pid (\d+)\n/;
   const { code, stderr } = await runShell(
-    `${shake} --verbose --directory ${file('clusters')} shop.yaml -- sh -c 'echo pid $$; exec sleep 600'`,
+    `${shake} --verbose --directory ${quotedPath('clusters')} shop.yaml -- sh -c 'echo pid $$; exec sleep 600'`,
     started,
   );
   t.equal(code, 130);

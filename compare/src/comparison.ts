@@ -50,8 +50,8 @@ export class Comparison {
       .update(String(transcriptFormat))
       .update((scenario.steps ?? String(scenario.run)).replace(/[\s'",;()]/g, ''))
       .digest('hex');
-    const file = join(savedFolder, `${scenario.name}-${digest.slice(0, 12)}.json`);
-    const isSaved = reuse && existsSync(file);
+    const cacheFile = join(savedFolder, `${scenario.name}-${digest.slice(0, 12)}.json`);
+    const isSaved = reuse && existsSync(cacheFile);
     if (!isSaved) this.#reference ??= startKubernetes(gates).then((plane) => Side.open(plane, kubectl));
     this.#candidate ??= (self ? startKubernetes(gates) : startKubelab(gates)).then((plane) =>
       Side.open(plane, kubectl),
@@ -62,14 +62,14 @@ export class Comparison {
     ]);
     const startedMs = performance.now();
     const [expected, actual] = await Promise.all([
-      reference?.run(scenario) ?? readTranscript(file),
+      reference?.run(scenario) ?? readTranscript(cacheFile),
       candidate.run(scenario),
     ]);
     const foundDifferences = differences(expected, actual);
     const isNondeterministic = self && foundDifferences.length > 0;
     if (!isSaved && !isNondeterministic && defectOf(expected) === undefined) {
       mkdirSync(savedFolder, { recursive: true });
-      writeFileSync(file, JSON.stringify(expected));
+      writeFileSync(cacheFile, JSON.stringify(expected));
     }
     const tookMs = performance.now() - startedMs;
     return { scenario, expected, actual, differences: foundDifferences, tookMs };
@@ -95,6 +95,6 @@ export class Comparison {
   }
 }
 
-function readTranscript(file: string): Transcript {
-  return JSON.parse(readFileSync(file, 'utf8'));
+function readTranscript(cacheFile: string): Transcript {
+  return JSON.parse(readFileSync(cacheFile, 'utf8'));
 }

@@ -95,16 +95,16 @@ function notPassingTable(outcomes: readonly Outcome[]): string[] {
 type RecordFile = Record<string, Record<string, string>>;
 
 export function recordJson(outcomes: readonly Outcome[]): string {
-  const file: RecordFile = {};
+  const resultsByArea: RecordFile = {};
   for (const { area, title, state, note } of outcomes)
-    file[area] = { ...file[area], [title]: note === '' ? state : `${state}: ${note}` };
-  return `${JSON.stringify(file, null, 2)}\n`;
+    resultsByArea[area] = { ...resultsByArea[area], [title]: note === '' ? state : `${state}: ${note}` };
+  return `${JSON.stringify(resultsByArea, null, 2)}\n`;
 }
 
 /** Reads the text that recordJson() wrote. */
 export function parseRecord(text: string): Outcome[] {
-  const file: RecordFile = JSON.parse(text);
-  return Object.entries(file).flatMap(([area, results]) =>
+  const resultsByArea: RecordFile = JSON.parse(text);
+  return Object.entries(resultsByArea).flatMap(([area, results]) =>
     Object.entries(results).map(([title, result]) => {
       const state = states.find((known) => result.startsWith(known));
       if (state === undefined) throw new Error(`the record of "${title}" has an unknown state: ${result}`);

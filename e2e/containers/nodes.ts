@@ -162,11 +162,11 @@ const registryConfig: ClusterTest = {
     t.equal(statSync(folder).uid, statSync(join(cluster.checkout, 'docker-compose.yml')).uid);
     mkdirSync(join(folder, 'localhost_1_'));
     t.teardown(() => rmSync(join(folder, 'localhost_1_'), { recursive: true }));
-    const file = `${cluster.env.KUBELAB_DATA ?? './.kubelab'}/certs.d/localhost_1_/hosts.toml`;
+    const shownPath = `${cluster.env.KUBELAB_DATA ?? './.kubelab'}/certs.d/localhost_1_/hosts.toml`;
     const pull = () => cluster.kubelab('image', 'pull', 'localhost:1/web');
-    await t.rejects(pull(), { message: `${file}: server = "http://host.docker.internal:1"` });
+    await t.rejects(pull(), { message: `${shownPath}: server = "http://host.docker.internal:1"` });
     writeFileSync(join(folder, 'localhost_1_/hosts.toml'), 'server =', { mode: 0o600 });
-    await t.rejects(pull(), { message: ` ${file}, line 1` });
+    await t.rejects(pull(), { message: ` ${shownPath}, line 1` });
     const lookUp = ['exec', await cluster.container('node-1'), 'getent', 'hosts', 'host.docker.internal'];
     t.match(await run('docker', lookUp), { code: 0 });
   },

@@ -71,19 +71,19 @@ const rows: readonly (readonly [name: string, fields: object, code: number, outp
 
 export async function checkGuards(t: Test): Promise<void> {
   const folder = await scratchFolder(t);
-  const file = join(folder, 'test.json');
+  const scenarioFile = join(folder, 'test.json');
   const setupScenario = {
     cluster: { nodes: 1 },
     manifests: [join(failoverExamples, 'web/naive-app.yaml')],
     client: script(''),
     timeout: '2m',
   };
-  await writeFile(file, JSON.stringify({ ...base, ...setupScenario }));
+  await writeFile(scenarioFile, JSON.stringify({ ...base, ...setupScenario }));
   const kept = runInBackground(process.execPath, [
     kubelabEntry,
     'test',
     '--scenario',
-    file,
+    scenarioFile,
     '--directory',
     folder,
     '--keep',
@@ -96,8 +96,8 @@ export async function checkGuards(t: Test): Promise<void> {
     );
     const kubelab = [kubelabEntry, '--data', data];
     for (const [name, fields, code, output] of rows) {
-      await writeFile(file, JSON.stringify({ ...base, ...fields }));
-      const result = await run(process.execPath, [...kubelab, 'scenario', 'run', file], {
+      await writeFile(scenarioFile, JSON.stringify({ ...base, ...fields }));
+      const result = await run(process.execPath, [...kubelab, 'scenario', 'run', scenarioFile], {
         timeoutMs: 120_000,
       });
       t.equal(result.code, code, `${name}: exit code ${code}`, result);

@@ -135,8 +135,8 @@ export function testCluster(options: TestClusterOptions): TestCluster {
     port: options.port,
     kubeconfig,
     certificate: (name) => {
-      const file = (fileName: string) => readFileSync(join(dataDirectory, 'pki', fileName));
-      return { ca: file('ca.crt'), cert: file(`${name}.crt`), key: file(`${name}.key`) };
+      const readPkiFile = (fileName: string) => readFileSync(join(dataDirectory, 'pki', fileName));
+      return { ca: readPkiFile('ca.crt'), cert: readPkiFile(`${name}.crt`), key: readPkiFile(`${name}.key`) };
     },
     kubelab,
     kubelabResult,

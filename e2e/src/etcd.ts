@@ -56,13 +56,13 @@ export interface PkiFiles {
 
 /** Paths in a folder that ensurePki() has filled. */
 export function pkiFiles(directory: string): PkiFiles {
-  const file = (name: string) => join(directory, name);
+  const pathTo = (name: string) => join(directory, name);
   return {
-    ca: file('ca.crt'),
-    cert: file('etcd-raft-0.crt'),
-    key: file('etcd-raft-0.key'),
-    clientCert: file(`${adminName}.crt`),
-    clientKey: file(`${adminName}.key`),
+    ca: pathTo('ca.crt'),
+    cert: pathTo('etcd-raft-0.crt'),
+    key: pathTo('etcd-raft-0.key'),
+    clientCert: pathTo(`${adminName}.crt`),
+    clientKey: pathTo(`${adminName}.key`),
   };
 }
 

@@ -67,15 +67,15 @@ export async function startRealControlPlane(
   await requireEtcd();
   const apiserver = await kubernetesProgram('kube-apiserver');
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-kubernetes-'));
-  const file = (name: string) => join(directory, name);
+  const pathTo = (name: string) => join(directory, name);
   const ports = await freePorts();
   // etcd before 3.4.31 must send periodic progress notifications, or the apiserver's idle watches time out.
   const progress = '--experimental-watch-progress-notify-interval=1s';
-  const etcd = await startEtcd({ name: 'etcd', dataDirectory: file('etcd'), ports, flags: [progress] });
+  const etcd = await startEtcd({ name: 'etcd', dataDirectory: pathTo('etcd'), ports, flags: [progress] });
   const { client: port } = await freePorts();
   const client = await writeCredentials(directory, `https://127.0.0.1:${port}`, hosts);
   const { run, killAll } = createProcessRunner(directory);
-  const kubeconfigOf = (user: User) => file(`${user}.conf`);
+  const kubeconfigOf = (user: User) => pathTo(`${user}.conf`);
   const stop = async () => {
     await killAll();
     await etcd.stop();
@@ -88,13 +88,13 @@ export async function startRealControlPlane(
     `--secure-port=${port}`,
     // The endpoint reconciler is off, because the Service `kubernetes` must not have a loopback endpoint.
     '--endpoint-reconciler-type=none',
-    `--tls-cert-file=${file('apiserver.crt')}`,
-    `--tls-private-key-file=${file('apiserver.key')}`,
-    `--client-ca-file=${file('ca.crt')}`,
+    `--tls-cert-file=${pathTo('apiserver.crt')}`,
+    `--tls-private-key-file=${pathTo('apiserver.key')}`,
+    `--client-ca-file=${pathTo('ca.crt')}`,
     '--authorization-mode=Node,RBAC',
     '--service-account-issuer=https://kubernetes.default.svc.cluster.local',
-    `--service-account-key-file=${file('tokens.key')}`,
-    `--service-account-signing-key-file=${file('tokens.key')}`,
+    `--service-account-key-file=${pathTo('tokens.key')}`,
+    `--service-account-signing-key-file=${pathTo('tokens.key')}`,
     '--service-cluster-ip-range=10.96.0.0/16',
     ...flags,
   ]);
@@ -113,11 +113,11 @@ export async function startRealControlPlane(
     await startServer('kube-scheduler', scheduler);
     await startServer('kube-controller-manager', [
       '--use-service-account-credentials',
-      `--service-account-private-key-file=${file('tokens.key')}`,
-      `--flex-volume-plugin-dir=${file('volume-plugins')}`,
-      `--root-ca-file=${file('ca.crt')}`,
-      `--cluster-signing-cert-file=${file('ca.crt')}`,
-      `--cluster-signing-key-file=${file('ca.key')}`,
+      `--service-account-private-key-file=${pathTo('tokens.key')}`,
+      `--flex-volume-plugin-dir=${pathTo('volume-plugins')}`,
+      `--root-ca-file=${pathTo('ca.crt')}`,
+      `--cluster-signing-cert-file=${pathTo('ca.crt')}`,
+      `--cluster-signing-key-file=${pathTo('ca.key')}`,
       ...controllerManager,
     ]);
   };

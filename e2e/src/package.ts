@@ -4,11 +4,11 @@ import { root } from './cluster.js';
 import { npm } from './npm.js';
 
 /**
- * Runs `npm pack` on this checkout and moves the tarball to `file`. The tarball's top-level folder is
+ * Runs `npm pack` on this checkout and moves the tarball to `tarballPath`. The tarball's top-level folder is
  * `package`.
  */
-export async function packKubelab(file: string): Promise<void> {
-  const args = ['pack', '--ignore-scripts', '--silent', '--pack-destination', dirname(file)];
+export async function packKubelab(tarballPath: string): Promise<void> {
+  const args = ['pack', '--ignore-scripts', '--silent', '--pack-destination', dirname(tarballPath)];
   const printed = await npm(root, ...args);
-  renameSync(join(dirname(file), printed.trim().split('\n').at(-1) ?? ''), file);
+  renameSync(join(dirname(tarballPath), printed.trim().split('\n').at(-1) ?? ''), tarballPath);
 }

@@ -40,12 +40,12 @@ t.teardown(() => cluster.remove());
 await cluster.up();
 
 const world = createRealWorld({ host: 'test' });
-const file = (name: string) => join(cluster.dataDirectory, 'pki', name);
+const pkiPath = (name: string) => join(cluster.dataDirectory, 'pki', name);
 async function connectAs(name: string): Promise<WireClient> {
   const tls = await loadTls(world, {
-    caFile: file('ca.crt'),
-    certFile: file(`${name}.crt`),
-    keyFile: file(`${name}.key`),
+    caFile: pkiPath('ca.crt'),
+    certFile: pkiPath(`${name}.crt`),
+    keyFile: pkiPath(`${name}.key`),
   });
   const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), links: createLinks() };
   const client = dialWire(context, {

@@ -21,8 +21,8 @@ t.test('a certificate request that kubectl approves results in a working certifi
   const pathTo = (name: string) => join(cluster.directory, name);
   const subject = ['-subj', '/O=testers/CN=jane'];
   const curve = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256'];
-  const files = ['-keyout', pathTo('jane.key'), '-out', pathTo('jane.csr')];
-  await mustRun('openssl', ['req', '-new', ...curve, '-nodes', ...files, ...subject]);
+  const outputArgs = ['-keyout', pathTo('jane.key'), '-out', pathTo('jane.csr')];
+  await mustRun('openssl', ['req', '-new', ...curve, '-nodes', ...outputArgs, ...subject]);
   const request = {
     apiVersion: 'certificates.k8s.io/v1',
     kind: 'CertificateSigningRequest',

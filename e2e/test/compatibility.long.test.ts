@@ -34,14 +34,14 @@ async function checkRedaction(t: Test, cluster: TestCluster): Promise<void> {
   const podsJson = await cluster.kubelab('kubectl', 'get', 'pods', '-l', 'app=broken', '-o', 'json');
   t.match(podsJson, secretValue);
   const pod = `pod/${JSON.parse(podsJson).items[0].metadata.name}`;
-  const file = join(cluster.dataDirectory, 'incident.html');
+  const reportPath = join(cluster.dataDirectory, 'incident.html');
   // A stalled component may have caused an earlier incident.
   const incidents: IncidentSummary[] = JSON.parse(await cluster.kubelab('incidents', '-o', 'json'));
   const incident = incidents.find((summary) => JSON.stringify(summary).includes('broken'));
-  await cluster.kubelab('incidents', String(incident?.id), '--all', '--save', file);
+  await cluster.kubelab('incidents', String(incident?.id), '--all', '--save', reportPath);
   const outputs = {
     why: (await cluster.kubelabResult('why', 'deployment/broken')).stdout,
-    'saved incident': readFileSync(file, 'utf8'),
+    'saved incident': readFileSync(reportPath, 'utf8'),
     'changes and spans': await cluster.kubelab('trace', pod, '-o', 'json'),
     logs: await cluster.kubelab('logs', '--grep', 'broken|zebra'),
   };

@@ -22,15 +22,15 @@ t.test(
   "a generated test plan finds the example's misconfiguration, and the suggested fix passes",
   { timeout: 500_000 },
   async (t) => {
-    const file = join(await scratchFolder(t), 'plan.yaml');
+    const planPath = join(await scratchFolder(t), 'plan.yaml');
     const app = join(failoverExamples, 'web/naive-app.yaml');
-    await mustRun(process.execPath, [kubelabEntry, 'test', '--app', app, '--plan', file]);
-    const plan = parse(readFileSync(file, 'utf8'));
+    await mustRun(process.execPath, [kubelabEntry, 'test', '--app', app, '--plan', planPath]);
+    const plan = parse(readFileSync(planPath, 'utf8'));
     // The client timeout is long, because parallel tests keep the machine busy.
     const client = { ...plan.client, timeout: '10s' };
     const suite = { faults: ['pod-deletion'], replicas: 1, observation: '3s' };
-    writeFileSync(file, stringify({ ...plan, client, suite, cluster: { nodes: 1 } }));
-    const { fixes } = await checkExample(t, 'web/naive', ['--scenario', file, '--try-fixes']);
+    writeFileSync(planPath, stringify({ ...plan, client, suite, cluster: { nodes: 1 } }));
+    const { fixes } = await checkExample(t, 'web/naive', ['--scenario', planPath, '--try-fixes']);
     t.match(fixes, { patches: [{ file: 'fixes/deployment-web.yaml' }], reruns: [{ verdict: 'passed' }] });
   },
 );

@@ -143,8 +143,8 @@ t.test(
 t.test('a TLS Secret that is created later is used for its host', async (t) => {
   const skip = missingPrograms('openssl');
   if (skip !== undefined) return void t.pass(t.name, { skip });
-  const file = (name: string) => join(cluster.directory, name);
-  const pair = ['-keyout', file('tls.key'), '-out', file('tls.crt')];
+  const pathTo = (name: string) => join(cluster.directory, name);
+  const pair = ['-keyout', pathTo('tls.key'), '-out', pathTo('tls.crt')];
   const curve = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'];
   await mustRun('openssl', ['req', '-x509', ...curve, ...pair, '-days', '1', '-subj', '/CN=web.example.com']);
   await cluster.kubectl()(
@@ -152,10 +152,10 @@ t.test('a TLS Secret that is created later is used for its host', async (t) => {
     'secret',
     'tls',
     'web',
-    `--cert=${file('tls.crt')}`,
-    `--key=${file('tls.key')}`,
+    `--cert=${pathTo('tls.crt')}`,
+    `--key=${pathTo('tls.key')}`,
   );
-  const ca = readFileSync(file('tls.crt'));
+  const ca = readFileSync(pathTo('tls.crt'));
   const subject = () =>
     new Promise<string | false>((resolve) => {
       const options = {

@@ -54,9 +54,9 @@ async function checkInstallation(t: Test, project: string): Promise<void> {
 }
 
 t.test('the `npm pack` tarball contains the command, the library and its types', async (t) => {
-  const file = join(folder, 'kubelab.tgz');
-  await packKubelab(file);
-  const project = await installInNewProject(t, 'from-file', file);
+  const tarballPath = join(folder, 'kubelab.tgz');
+  await packKubelab(tarballPath);
+  const project = await installInNewProject(t, 'from-file', tarballPath);
   await checkInstallation(t, project);
 
   const kubelab = (...args: string[]) =>

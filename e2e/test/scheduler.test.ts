@@ -85,9 +85,9 @@ t.test('pending pods are explained, and scheduling survives a failover', { timeo
     async () => String(await schedulingMessageOf('waiting')).includes('2 node(s) were unschedulable'),
     waitOptions,
   );
-  const file = join(cluster.dataDirectory, 'what-if.json');
-  writeFileSync(file, podManifest('question', { tolerations: [{ operator: 'Exists' }] }));
-  t.match(await cluster.kubelab('why', '-f', file), /would be scheduled to node-[12]/);
+  const manifestPath = join(cluster.dataDirectory, 'what-if.json');
+  writeFileSync(manifestPath, podManifest('question', { tolerations: [{ operator: 'Exists' }] }));
+  t.match(await cluster.kubelab('why', '-f', manifestPath), /would be scheduled to node-[12]/);
   t.notOk((await kubectl('get', 'pods')).includes('question'), '`kubelab why -f` creates no pod');
   await cluster.kubelab('kill', (await cluster.withRole('scheduler', 'active')).name);
   await kubectl('uncordon', 'node-1');

@@ -87,9 +87,9 @@ t.test('the library and the API change the rules for running pods', async (t) =>
   const data = { rules: '[{ match: { name: db-0 }, ready: false }]' };
   await client('-n', 'kube-system', 'patch', 'configmap', 'pod-rules', '-p', JSON.stringify({ data }));
   await t.resolves(waitForEndpoints('db-1'));
-  const file = join(directory, 'rules.yaml');
-  writeFileSync(file, '- ready: false\n- exitCode: -1\n');
-  await t.rejects(cluster.setPodRules(file), { name: 'ClusterOptionError', message: /rules.yaml, line 2: / });
+  const rulesPath = join(directory, 'rules.yaml');
+  writeFileSync(rulesPath, '- ready: false\n- exitCode: -1\n');
+  await t.rejects(cluster.setPodRules(rulesPath), { name: 'ClusterOptionError', message: /rules.yaml, line 2: / });
 });
 
 t.test('the deletion of a namespace removes its pods, PVCs and volumes', async (t) => {

@@ -57,9 +57,9 @@ t.test('the pod of a paused kubelet is stopped before its disk moves', { timeout
   await create(claim);
   await create(writer('node-2'));
   const uid = (await kubectl.json('get', 'pvc', 'data')).at('metadata.uid');
-  const file = join(cluster.dataDirectory, `volumes/disks/pvc-${uid}/log`);
+  const logPath = join(cluster.dataDirectory, `volumes/disks/pvc-${uid}/log`);
   const writers = () => {
-    const lines = existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(0, -1) : [];
+    const lines = existsSync(logPath) ? readFileSync(logPath, 'utf8').split('\n').slice(0, -1) : [];
     return lines.filter((line, index) => line !== lines[index - 1]);
   };
   await until('the first pod writes', async () => writers().length === 1, waitOptions);
@@ -86,5 +86,5 @@ t.test('the pod of a paused kubelet is stopped before its disk moves', { timeout
     ['node-2', 'node-1'],
   );
   await kubectl('delete', 'pod/node-1', 'pvc/data');
-  await until('the disk is deleted', async () => !existsSync(file), waitOptions);
+  await until('the disk is deleted', async () => !existsSync(logPath), waitOptions);
 });

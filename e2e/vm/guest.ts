@@ -41,10 +41,10 @@ async function fetchGuest(): Promise<string> {
 }
 
 /** Writes the files that the guest gets besides Debian: Node.js, kubelab with its image, and a pod image. */
-async function writeFiles(files: string, image: string): Promise<void> {
-  const target = join(files, checkout);
+async function writeFiles(overlayFolder: string, image: string): Promise<void> {
+  const target = join(overlayFolder, checkout);
   mkdirSync(target, { recursive: true });
-  cpSync(process.execPath, join(files, 'usr/local/bin/node'));
+  cpSync(process.execPath, join(overlayFolder, 'usr/local/bin/node'));
   const container = (await mustRun('docker', ['create', '--pull=never', image], waitOptions)).trim();
   await mustRun('docker', ['cp', `${container}:/kubelab/.`, target], waitOptions).finally(() =>
     mustRun('docker', ['rm', container]),

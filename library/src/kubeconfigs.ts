@@ -60,13 +60,13 @@ export class Credentials {
       throw new ClusterOptionError(`a cluster can create at most ${kubeconfigsMax} kubeconfigs`);
     this.#kubeconfigCount += 1;
     const { cluster, server, directory, user } = options;
-    const file = this.#kubeconfigCount === 1 ? 'kubeconfig' : `kubeconfig-${this.#kubeconfigCount}`;
+    const fileName = this.#kubeconfigCount === 1 ? 'kubeconfig' : `kubeconfig-${this.#kubeconfigCount}`;
     const tls = await this.issue({ commonName: user, organizations: options.groups });
     // Replaces characters that YAML could misread. `userName` only names the entry in the kubeconfig; the
     // certificate has the real user name.
     const userName = user.replaceAll(/[^-\w.@]/g, '-');
     const text = kubeconfig({ ...tls, server, clusterName: cluster, userName });
-    const path = `${directory}/${file}`;
+    const path = `${directory}/${fileName}`;
     await this.#world.disk.writeFileAtomic(path, text, { mode: 0o600 });
     return { path, text, object: toKubeconfigObject(tls, { cluster, server, user: userName }) };
   }

@@ -62,12 +62,12 @@ async function readPath(disk: Disk, option: string, path: string, warn: Warn): P
     return { files, objects: (await Promise.all(files.map((file) => readFile(disk, option, file)))).flat() };
   };
   try {
-    const fileObjects = await readSource(path);
+    const topLevelResult = await readSource(path);
     // kubebuilder's config/crd has only kustomize's files, and the CRDs are in bases/.
     const usesBases =
-      option === 'crds' && fileObjects.objects.length === 0 && (await disk.exists(`${path}/bases`));
-    const { files, objects } = usesBases ? await readSource(`${path}/bases`) : fileObjects;
-    if (fileObjects.files.length + files.length === 0)
+      option === 'crds' && topLevelResult.objects.length === 0 && (await disk.exists(`${path}/bases`));
+    const { files, objects } = usesBases ? await readSource(`${path}/bases`) : topLevelResult;
+    if (topLevelResult.files.length + files.length === 0)
       throw new NamedOptionError(
         option,
         (name) => `${name} names the folder '${path}', which has no .yaml, .yml or .json file`,

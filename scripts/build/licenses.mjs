@@ -29,10 +29,10 @@ function packageOf(module) {
 
 function readPackageLicense(folder) {
   const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
-  const files = readdirSync(folder).filter((file) => licenseFilePattern.test(file));
-  if (files.length === 0) throw new Error(`${name} ${version} has no licence text and cannot be bundled`);
+  const licenseFiles = readdirSync(folder).filter((file) => licenseFilePattern.test(file));
+  if (licenseFiles.length === 0) throw new Error(`${name} ${version} has no licence text and cannot be bundled`);
   // Vite's text includes licences of packages that are only in Vite itself, not in the dashboard.
-  const text = files.map(
+  const text = licenseFiles.map(
     (file) => readFileSync(join(folder, file), 'utf8').split('\n# Licenses of bundled')[0],
   );
   return { name, version, license, text: text.map((part) => part.trim()).join('\n\n') };

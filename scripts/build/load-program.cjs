@@ -83,10 +83,10 @@ const trailerBytes = 5;
 
 function readIfWhole(path) {
   try {
-    const file = readFileSync(path);
-    const codeEnd = file.length - trailerBytes;
-    const code = file.subarray(0, codeEnd);
-    return file.readUInt32LE(codeEnd) === checksumOf(code) ? { code, provisional: file.at(-1) === 1 } : undefined;
+    const contents = readFileSync(path);
+    const codeEnd = contents.length - trailerBytes;
+    const code = contents.subarray(0, codeEnd);
+    return contents.readUInt32LE(codeEnd) === checksumOf(code) ? { code, provisional: contents.at(-1) === 1 } : undefined;
   } catch {
     return undefined; // The cache file is missing, empty, or owned by another user.
   }
@@ -142,9 +142,9 @@ function compiled(path, text) {
  */
 const parts = new Map();
 
-function load(module, path, file) {
+function load(module, path, pathOrDescriptor) {
   parts.set(path, { module });
-  const text = readFileSync(file, 'latin1'); // The build escapes all other characters.
+  const text = readFileSync(pathOrDescriptor, 'latin1'); // The build escapes all other characters.
   const moduleWrapper = compiled(path, text).runInThisContext();
   const defaultRequire = createRequire(path);
   const requirePart = (name) => {
@@ -154,7 +154,7 @@ function load(module, path, file) {
     if (part.module === undefined) load({ exports: {} }, partPath, part.descriptor);
     return parts.get(partPath).module.exports;
   };
-  if (file !== path) closeSync(file);
+  if (pathOrDescriptor !== path) closeSync(pathOrDescriptor);
   moduleWrapper.call(
     module.exports,
     module.exports,

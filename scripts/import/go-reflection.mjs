@@ -2,49 +2,49 @@
 // internal/abi). A Go type is identified by the file offset of its type descriptor.
 export const goKinds = { bool: 1, interface: 20, map: 21, pointer: 22, slice: 23, string: 24, struct: 25 };
 
-const readUint64 = (file, offset) => file.readUInt32LE(offset) + file.readUInt32LE(offset + 4) * 2 ** 32;
+const readUint64 = (binary, offset) => binary.readUInt32LE(offset) + binary.readUInt32LE(offset + 4) * 2 ** 32;
 
 /**
  * Returns the location of a named section. The numbers are field offsets in the ELF64 file header and section
  * headers.
  */
-function section(file, name) {
-  const headers = Array.from({ length: file.readUInt16LE(60) }, (_, at) => readUint64(file, 40) + at * 64);
-  const nameTableOffset = readUint64(file, headers[file.readUInt16LE(62)] + 24);
+function section(binary, name) {
+  const headers = Array.from({ length: binary.readUInt16LE(60) }, (_, at) => readUint64(binary, 40) + at * 64);
+  const nameTableOffset = readUint64(binary, headers[binary.readUInt16LE(62)] + 24);
   const header = headers.find((at) => {
-    const start = nameTableOffset + file.readUInt32LE(at);
-    return file.toString('latin1', start, file.indexOf(0, start)) === name;
+    const start = nameTableOffset + binary.readUInt32LE(at);
+    return binary.toString('latin1', start, binary.indexOf(0, start)) === name;
   });
-  return { address: readUint64(file, header + 16), offset: readUint64(file, header + 24), size: readUint64(file, header + 32) };
+  return { address: readUint64(binary, header + 16), offset: readUint64(binary, header + 24), size: readUint64(binary, header + 32) };
 }
 
 /** Reads a string that is prefixed with its length, a varint of one or two bytes. */
-function textAt(file, offset) {
-  const isLong = file[offset] >= 128;
+function textAt(binary, offset) {
+  const isLong = binary[offset] >= 128;
   const start = offset + (isLong ? 2 : 1);
-  const end = start + (file[offset] & 127) + (isLong ? file[offset + 1] * 128 : 0);
-  return { text: file.toString('utf8', start, end), end };
+  const end = start + (binary[offset] & 127) + (isLong ? binary[offset + 1] * 128 : 0);
+  return { text: binary.toString('utf8', start, end), end };
 }
 
 /**
  * Returns the fields of Kubernetes' structs, by their names in OpenAPI. Embedded structs are flattened, as by
  * Go's JSON encoder. `json` has the parts of a field's tag: the name and the options.
  */
-export function readStructs(file) {
-  const data = section(file, '.data.rel.ro');
-  const follow = (pointer) => readUint64(file, pointer) - data.address + data.offset;
-  const kindOf = (type) => file[type + 23] & 31;
-  const nameAt = (offset) => textAt(file, data.offset + file.readInt32LE(offset) + 1).text;
+export function readStructs(binary) {
+  const data = section(binary, '.data.rel.ro');
+  const follow = (pointer) => readUint64(binary, pointer) - data.address + data.offset;
+  const kindOf = (type) => binary[type + 23] & 31;
+  const nameAt = (offset) => textAt(binary, data.offset + binary.readInt32LE(offset) + 1).text;
   const fieldAt = (offset) => {
-    const [flags, type] = [file[follow(offset)], follow(offset + 8)];
-    const { text: name, end } = textAt(file, follow(offset) + 1);
-    const json = flags & 2 ? /json:"([^"]*)"/.exec(textAt(file, end).text)?.[1].split(',') : undefined;
+    const [flags, type] = [binary[follow(offset)], follow(offset + 8)];
+    const { text: name, end } = textAt(binary, follow(offset) + 1);
+    const json = flags & 2 ? /json:"([^"]*)"/.exec(textAt(binary, end).text)?.[1].split(',') : undefined;
     const kind = kindOf(type);
     if (flags & 8 && kind === goKinds.struct && !json?.[0] && name !== 'ObjectMeta') return fieldsOf(type);
     return { name, json, kind, typeName: nameAt(type + 40).replace(/^\*+/, '') };
   };
   const fieldsOf = (struct) =>
-    Array.from({ length: readUint64(file, struct + 64) }, (_, at) => fieldAt(follow(struct + 56) + at * 24)).flat();
+    Array.from({ length: readUint64(binary, struct + 64) }, (_, at) => fieldAt(follow(struct + 56) + at * 24)).flat();
 
   const structs = new Map();
   // The fields of a named struct follow its header directly.

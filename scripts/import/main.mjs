@@ -75,7 +75,7 @@ const resources = resourcesOf(newest.sources).sort((a, b) => (a.row < b.row ? -1
 const goNames = goNamesOf(schema, readStructs(program));
 const schemaRows = [...schema].map(([type, fields]) => [type, sortedFields(fields).map(formatField).join(';')]);
 const lateKinds = resources.filter(({ type }) => !versions[0].schema.has(type));
-const files = {
+const generatedSources = {
   minors: `export const oldestMinor = ${versions[0].minor};
 export const newestMinor = ${newest.minor};
 /** The oldest version lacks these kinds, so each needs a row in features.ts. */
@@ -91,7 +91,7 @@ ${table('goFields', [...schema].flatMap(unsetRow))}`,
 // \`GoName=jsonName\` after the zero value: ? null, " text, 0 number, ! false, + struct, - omitted.
 ${table('internalGoFields', goNames.internal)}`,
 };
-for (const [name, text] of Object.entries(files)) write(`packages/api/src/generated/${name}.ts`, text);
+for (const [name, text] of Object.entries(generatedSources)) write(`packages/api/src/generated/${name}.ts`, text);
 write(
   'services/apiserver/src/protobuf/generated/messages.ts',
   `// \`1name:string 2^:Embedded 3list:[]T 4map:{T} 5pointer:*T\`

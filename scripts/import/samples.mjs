@@ -42,11 +42,11 @@ function check(kind, cluster, readFormat) {
 for (const [version, { api: commit }] of Object.entries(commits)) {
   const cluster = { kubernetesVersion: api.parseVersion(version) };
   const show = (name) => git(join(clones, 'api'), 'show', `${commit}:testdata/HEAD/${name}`);
-  const files = show('').toString().split('\n');
+  const sampleFiles = show('').toString().split('\n');
   const sampleNameOf = ({ group, version, kind }) => `${group || 'core'}.${version}.${kind}`;
   const served = api.groupVersions(cluster).flatMap(({ kinds }) => kinds);
   const kinds = [...served, api.evictionKind, api.scaleKind, api.tokenRequestKind].filter((kind) =>
-    files.includes(`${sampleNameOf(kind)}.json`),
+    sampleFiles.includes(`${sampleNameOf(kind)}.json`),
   );
   const differences = kinds.flatMap((kind) =>
     check(kind, cluster, (form) => show(`${sampleNameOf(kind)}.${form}`)).map(

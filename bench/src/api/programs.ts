@@ -41,7 +41,7 @@ export function kubelabPrograms(options: {
   const pki = (file: string) => join(directory, 'pki', file);
   const component = (
     kind: 'etcd-raft' | 'apiserver' | ControllerKind,
-    file: string,
+    entryFile: string,
     flags: readonly string[],
   ): Program => ({
     command: process.execPath,
@@ -49,7 +49,7 @@ export function kubelabPrograms(options: {
       '--use-openssl-ca',
       ...memoryFlags(kind),
       ...(process.env.KUBELAB_BENCH_NODE_FLAGS ?? '').split(' ').filter(Boolean),
-      file,
+      entryFile,
       ...flagArgs({
         '--name': `${kind}-0`,
         '--ca-file': pki('ca.crt'),

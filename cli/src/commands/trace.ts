@@ -140,7 +140,7 @@ const addRecording: AddCommand = (command, host, getDataDirectory, withExitCode)
     .option('--duration <time>', 'how long to record, such as 60s or 5m (default: until Ctrl-C)', duration)
     .addHelpText('after', examples('kubelab trace record /tmp/failover.ndjson.gz --duration 60s'))
     .action(async (file: string, { duration: durationMs }: { duration?: number }) => {
-      requireFiles(host);
+      requireRealCluster(host);
       const { traceRecord } = await import('../actions/trace/trace-record.js');
       await withExitCode(traceRecord(host, getDataDirectory(), { path: host.resolvePath(file), durationMs }));
     });
@@ -163,13 +163,13 @@ const addRecording: AddCommand = (command, host, getDataDirectory, withExitCode)
       ),
     )
     .action(async (file: string, options: ReplayCommandOptions) => {
-      requireFiles(host);
+      requireRealCluster(host);
       const { traceReplay } = await import('../actions/trace/trace-replay.js');
       await withExitCode(traceReplay(host, { ...options, path: host.resolvePath(file) }));
     });
 };
 
-function requireFiles({ simulatedCluster }: ActionHost): void {
+function requireRealCluster({ simulatedCluster }: ActionHost): void {
   if (simulatedCluster !== undefined)
     throw new UsageError(
       "recording is not needed in a browser tab: 'Rewind' and 'Copy a link' replay the whole run",

@@ -415,7 +415,7 @@ const dns: readonly Behaviour[] = [
 
 const isolated = { needs: ['nodes', 'isolated containers'] as const };
 
-const files: readonly Behaviour[] = [
+const dnsFileChecks: readonly Behaviour[] = [
   area(
     '/etc/hosts has the names of a pod',
     async (lab) => {
@@ -445,5 +445,5 @@ export const network: readonly Behaviour[] = [
   ...traffic,
   affinity,
   ...dns,
-  ...files,
+  ...dnsFileChecks,
 ];

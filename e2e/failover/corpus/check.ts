@@ -123,9 +123,9 @@ async function checkTrial(
 ): Promise<void> {
   const { name, row, mistake } = trial;
   const placement = { scenario: { namespace: idOf(trial) }, 'pod/*': { nodeSelector: { [poolKey]: pool } } };
-  const file = writeScenario(patched(applicationOf(name), placement), folder);
+  const scenarioFile = writeScenario(patched(applicationOf(name), placement), folder);
   const report = join(folder, 'report');
-  const args = ['--data', cluster.dataDirectory, 'scenario', 'run', file, '--only', row, '--report', report];
+  const args = ['--data', cluster.dataDirectory, 'scenario', 'run', scenarioFile, '--only', row, '--report', report];
   const { code, stdout, stderr } = await run(process.execPath, [kubelabEntry, ...args], {
     timeoutMs: 600_000,
   });

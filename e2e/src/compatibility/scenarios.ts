@@ -12,12 +12,12 @@ export async function scenarioFacts(checkout: string): Promise<Facts> {
   const { createRealWorld } = await importFrom(checkout, 'packages/world/dist/src/index.js');
   const { disk } = createRealWorld({ host: 'test' });
   const path = join(fixtures, 'syntax.yaml');
-  const parseExample = (file: object) => readFailoverTest(disk, { path, text: stringify(file) });
+  const parseExample = (example: object) => readFailoverTest(disk, { path, text: stringify(example) });
   const { tests, steps }: Record<'tests' | 'steps', object[]> = parse(readFileSync(path, 'utf8'));
   const schema = JSON.parse(readFileSync(join(checkout, 'examples/failover/scenario.schema.json'), 'utf8'));
   const facts: Facts = { 'scenario fields': schemaFacts(schema, '') };
-  for (const file of tests) {
-    const { cases, client, objects, ...test } = await parseExample(file);
+  for (const example of tests) {
+    const { cases, client, objects, ...test } = await parseExample(example);
     const [container] = client.template.spec.containers;
     const program = container.image === 'kubelab/probe' ? JSON.parse(container.args[0]) : container;
     const results = valueFacts({
@@ -31,7 +31,7 @@ export async function scenarioFacts(checkout: string): Promise<Facts> {
       const limited = Object.keys(limits).sort().join();
       results.push(...valueFacts({ [name]: { limited, limits, durationMs, target } }));
     }
-    facts[`test ${JSON.stringify(file)}`] = results;
+    facts[`test ${JSON.stringify(example)}`] = results;
   }
   const parsed = (await parseExample({ steps })).cases[0].scenario.steps;
   for (const [index, step] of steps.entries())

@@ -38,9 +38,9 @@ async function upDefaults(checkout: string): Promise<string[]> {
 
 /** A variable is public if the manual names it, and a program or a Compose file uses it. */
 function documentedVariables(checkout: string): string[] {
-  const namesIn = (folder: string, files: RegExp, recursive = true): string[] =>
+  const namesIn = (folder: string, filePattern: RegExp, recursive = true): string[] =>
     readdirSync(join(checkout, folder), { recursive, encoding: 'utf8' })
-      .filter((file) => files.test(file))
+      .filter((file) => filePattern.test(file))
       .flatMap(
         (file) => readFileSync(join(checkout, folder, file), 'latin1').match(/\b(KUBELAB|OTEL)_\w+/g) ?? [],
       );

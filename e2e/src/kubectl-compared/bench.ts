@@ -11,7 +11,7 @@ import { Client, isNotFound } from '@kubelab/client';
 import { createHttpsLink, type Server } from '@kubelab/kubectl';
 import type * as Library from 'kubelab';
 import { serverOf } from '../built-in-kubectl.js';
-import { files, widgetDefinition } from './objects.js';
+import { fixtureFiles, widgetDefinition } from './objects.js';
 
 const widgetKind: KindInfo = {
   ...configMapKind,
@@ -66,7 +66,7 @@ export class ResettableCluster {
     this.#initialObjects = manifests.flatMap((text) => parseManifests(text)).map(withDefaultNamespace);
     this.#kinds = [...new Set([...this.#initialObjects.map(({ kind }) => kind), ...createdKinds])];
     const pems = { 'tls.crt': this.server.tls.certPem, 'tls.key': this.server.tls.keyPem };
-    for (const [name, text] of Object.entries({ ...files, ...pems })) {
+    for (const [name, text] of Object.entries({ ...fixtureFiles, ...pems })) {
       mkdirSync(dirname(join(this.directory, name)), { recursive: true });
       writeFileSync(join(this.directory, name), text);
     }

@@ -157,7 +157,7 @@ const joined = (...documents: string[]) => documents.map((text) => `---\n${text}
 const manifest = (name: string) => object('apps/v1 Deployment', name, `spec: { ${workload(name, 'new')} }`);
 const configMapWithBom = (name: string) => `\ufeffapiVersion: v1\nkind: ConfigMap\n${meta(name)}\n`;
 
-export const files: Readonly<Record<string, string>> = {
+export const fixtureFiles: Readonly<Record<string, string>> = {
   'two.yaml': joined(manifest('web'), manifest('db')),
   'one.yaml': joined(manifest('web')),
   'new.yaml': joined(manifest('new'), object('v1 ConfigMap', 'new', 'data: { a: "<b>", c: null }')),

@@ -20,10 +20,10 @@ export const patch: Verb = {
     const type = session.args.text('type')?.toLowerCase() ?? 'strategic';
     if (type !== 'strategic' && type !== 'merge' && type !== 'json')
       throw new KubectlError(`--type must be one of [json merge strategic], not "${type}"`);
-    const file = session.args.text('patch-file');
-    if (file && session.args.text('patch'))
+    const patchFile = session.args.text('patch-file');
+    if (patchFile && session.args.text('patch'))
       throw new KubectlError('cannot specify --patch and --patch-file together');
-    const change = parsePatch(file ? await readText(session.context, file) : session.args.required('patch'));
+    const change = parsePatch(patchFile ? await readText(session.context, patchFile) : session.args.required('patch'));
     await session.each(await readSelectedObjects(session, { trustsFiles: true }), async (target) => {
       const after = await session.patch(target, type, change).catch((error: unknown) => {
         if (!(error instanceof ApiError) || error.code !== 415) throw error;

@@ -31,7 +31,7 @@ interface HealthOptions {
 }
 
 export function keepHealthFiles({ directory, name, running, log }: HealthOptions): HealthFiles {
-  const files = { running: join(directory, `${name}.running`), ready: join(directory, `${name}.ready`) };
+  const paths = { running: join(directory, `${name}.running`), ready: join(directory, `${name}.ready`) };
   mkdirSync(directory, { recursive: true });
   let timer: NodeJS.Timeout | undefined;
   let wasReady = false;
@@ -40,9 +40,9 @@ export function keepHealthFiles({ directory, name, running, log }: HealthOptions
     wasReady ||= ready;
     timer = setTimeout(updateFiles, wasReady ? everyMs : startingEveryMs).unref();
     try {
-      writeFileSync(files.running, '');
-      if (ready) writeFileSync(files.ready, '');
-      else rmSync(files.ready, { force: true });
+      writeFileSync(paths.running, '');
+      if (ready) writeFileSync(paths.ready, '');
+      else rmSync(paths.ready, { force: true });
     } catch (error) {
       // Health checks then fail, and the log says why. The component continues.
       log.error({ error, directory }, 'the files for health checks cannot be written');
@@ -52,7 +52,7 @@ export function keepHealthFiles({ directory, name, running, log }: HealthOptions
   return {
     stop: () => {
       clearTimeout(timer);
-      for (const file of Object.values(files)) rmSync(file, { force: true });
+      for (const file of Object.values(paths)) rmSync(file, { force: true });
     },
   };
 }

@@ -240,13 +240,13 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
   try {
     const isStandalone = common['cert-file'] === '' && 'program' in definition.flags;
     const tls = isStandalone ? noCertificate : await loadComponentTls(world, telemetry, common);
-    const files = { ca: common['ca-file'], cert: common['cert-file'], key: common['key-file'] };
+    const tlsFiles = { ca: common['ca-file'], cert: common['cert-file'], key: common['key-file'] };
     const selfControl = selfControlService({
       context: { world, telemetry, links: createLinks() },
       name: common.name,
       listen: common.listen,
       tls,
-      files,
+      tlsFiles,
       getComponent: () => component,
       onStopped: () => health?.stop(),
     });

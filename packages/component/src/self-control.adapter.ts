@@ -29,7 +29,7 @@ export interface SelfControlOptions {
   readonly name: string;
   readonly listen: Address;
   readonly tls: TlsMaterial;
-  readonly files: { readonly ca: string; readonly cert: string; readonly key: string };
+  readonly tlsFiles: { readonly ca: string; readonly cert: string; readonly key: string };
   readonly getComponent: () => RunningComponent | undefined;
   /** Called when the component stops while its process continues. */
   readonly onStopped: () => void;
@@ -196,8 +196,8 @@ export function expiredFile(path: string): string {
 }
 
 async function expire(options: SelfControlOptions, afterResponse: (work: () => void) => void): Promise<void> {
-  const { files, name } = options;
-  const expired = new Map([files.cert, files.key].map((path) => [path, expiredFile(path)]));
+  const { tlsFiles, name } = options;
+  const expired = new Map([tlsFiles.cert, tlsFiles.key].map((path) => [path, expiredFile(path)]));
   if (![...expired.values()].every((path) => existsSync(path)))
     throw new WireError(
       'failedPrecondition',
@@ -209,7 +209,7 @@ async function expire(options: SelfControlOptions, afterResponse: (work: () => v
     child?.kill('SIGTERM');
     exitSoon(options);
   };
-  const notAfter = new Date(expiryOf(readFileSync(expiredFile(files.cert), 'utf8'))).toISOString();
+  const notAfter = new Date(expiryOf(readFileSync(expiredFile(tlsFiles.cert), 'utf8'))).toISOString();
   await serveOnHoldPort(options, holdService('expired', 'renew', renew, notAfter));
   const args = process.argv.slice(1).map((argument) => {
     const [validPath = '', expiredPath = ''] = [...expired].find(([path]) => argument.endsWith(path)) ?? [];
@@ -270,15 +270,15 @@ async function stopComponent(options: SelfControlOptions, wholeNode = false): Pr
  */
 function startHelper(options: SelfControlOptions): Promise<void> {
   const { host, port } = holdAddress(options);
-  const { name, files } = options;
+  const { name, tlsFiles } = options;
   const entry = fileURLToPath(new URL('./sleep-main.js', import.meta.url));
   const flags = {
     name: `${name}-sleep`,
     listen: `${host}:${port}`,
     pid: String(process.pid),
-    'ca-file': files.ca,
-    'cert-file': files.cert,
-    'key-file': files.key,
+    'ca-file': tlsFiles.ca,
+    'cert-file': tlsFiles.cert,
+    'key-file': tlsFiles.key,
   };
   const args = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`);
   args.push(`--program-pid=${options.getComponent()?.program?.pid ?? 0}`);

@@ -50,29 +50,29 @@ t.test('a component reports that it runs, and whether it is ready', async (t) =>
 
 t.test('the liveness check detects a component that hangs', async (t) => {
   const directory = t.testdir();
-  const file = join(directory, 'tiny-0.ready');
-  writeFileSync(file, '');
+  const readyFile = join(directory, 'tiny-0.ready');
+  writeFileSync(readyFile, '');
   t.match(await check(directory), { code: 0 }, 'the first check reports at once');
   const watching = check(directory);
-  const heartbeats = setInterval(() => writeFileSync(file, ''), 100);
+  const heartbeats = setInterval(() => writeFileSync(readyFile, ''), 100);
   await world.timers.sleep(2_500);
   // The check must still be running, because the file keeps being updated.
   t.equal(await Promise.race([watching, 'it watches']), 'it watches');
   clearInterval(heartbeats);
   t.match(await watching, { code: 1, stdout: 'tiny-0 has stopped responding' });
-  t.notOk(existsSync(file), 'the stale status file is removed');
-  writeFileSync(file, '');
+  t.notOk(existsSync(readyFile), 'the stale status file is removed');
+  writeFileSync(readyFile, '');
   t.match(await check(directory), { code: 0 }, 'the component has recovered');
 });
 
 t.test('the health check returns immediately if the previous check was interrupted by a pause', async (t) => {
   const directory = t.testdir();
-  const file = join(directory, 'tiny-0.ready');
-  writeFileSync(file, '');
+  const readyFile = join(directory, 'tiny-0.ready');
+  writeFileSync(readyFile, '');
   t.match(await check(directory), { code: 0 });
   // An interrupted check leaves this marker file behind.
   writeFileSync(join(directory, 'tiny-0.mark.1'), '');
-  const heartbeats = setInterval(() => writeFileSync(file, ''), 100);
+  const heartbeats = setInterval(() => writeFileSync(readyFile, ''), 100);
   t.teardown(() => clearInterval(heartbeats));
   const late = world.timers.sleep(5_000).then(() => 'it watches');
   t.match(await Promise.race([check(directory), late]), { code: 0, stdout: 'tiny-0 is ready' });

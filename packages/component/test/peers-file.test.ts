@@ -26,15 +26,15 @@ t.test('the peers file overrides the command line, and an omitted updatable flag
 });
 
 t.test('the error for an invalid peers file has its path and the reason', async (t) => {
-  const files = {
+  const invalidFiles = {
     cut: ['{"flags":', /JSON/],
     list: ['{"flags":[]}', /"flags" must be an object/],
     typo: ['{"flags":{"apiservers":"a:1"}}', /no flag --apiservers/],
     number: ['{"flags":{"apiserver":1}}', /must be a string/],
     newer: ['{"format":2,"flags":{}}', /format/],
   } as const;
-  const folder = t.testdir(Object.fromEntries(Object.entries(files).map(([name, [text]]) => [name, text])));
-  for (const [name, [, reason]] of Object.entries(files))
+  const folder = t.testdir(Object.fromEntries(Object.entries(invalidFiles).map(([name, [text]]) => [name, text])));
+  for (const [name, [, reason]] of Object.entries(invalidFiles))
     t.throws(() => readPeersFile(`${folder}/${name}`, knownFlags), { name: 'FlagError', message: reason });
   t.throws(() => readPeersFile(`${folder}/none`, knownFlags), /--peers-file .*none cannot be used/);
 });

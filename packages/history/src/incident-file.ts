@@ -9,11 +9,11 @@ import { timelineRows } from './timeline.js';
  * Renders an incident report as a standalone HTML file, which needs no cluster, network or scripts. The file
  * contains the descriptions and times of the incident's steps, but no objects, log lines or credentials.
  */
-export function incidentFile(recorded: Incident, options: { readonly all: boolean }): string {
+export function renderIncidentHtml(recorded: Incident, options: { readonly all: boolean }): string {
   const incident = redactIncident(recorded);
   const footer = element('footer', {}, 'Recorded by kubelab. Times count from the failure.');
   const body = element('main', { class: 'story' }, ...savedIncident(incident, options), footer);
-  return htmlFile({ title: `Incident ${incident.id}: ${incident.title}`, body, styles: '' });
+  return renderHtmlDocument({ title: `Incident ${incident.id}: ${incident.title}`, body, styles: '' });
 }
 
 /**
@@ -36,7 +36,7 @@ export function savedIncident(incident: Incident, options: { readonly all: boole
  * Wraps markup in a complete HTML document with the incident report's CSS. `styles` is additional CSS, which
  * is not escaped and must be trusted.
  */
-export function htmlFile({ title, body, styles }: { title: string; body: Markup; styles: string }): string {
+export function renderHtmlDocument({ title, body, styles }: { title: string; body: Markup; styles: string }): string {
   return [
     '<!doctype html>',
     '<html lang="en">',

@@ -2,7 +2,7 @@
 // replaced in four steps, the cluster recovers after 10.4 s, and the node returns after an hour.
 
 import t from 'tap';
-import { incidentFile } from '../src/incident-file.js';
+import { renderIncidentHtml } from '../src/incident-file.js';
 import { offsetText, spanText, waitText } from '../src/incident-words.js';
 import { isTimerWait, timelineRows, waitedMs } from '../src/timeline.js';
 import { lanesOf } from '../src/timeline-lanes.js';
@@ -80,8 +80,8 @@ t.test('an arrow runs from its cause to its effect, and bypasses the steps in be
 
 t.test('the HTML file contains the whole report and loads no external resources', async (t) => {
   const gaps = [{ source: 'node-2', lane: 'steps', count: 3, timeMs: startMs + 20 }];
-  const file = incidentFile({ ...lostNode(8), open: ['node-1 is down'], gaps, omitted: 12 }, { all: false });
-  const text = file.replace(/<style>.*<\/style>/s, '').replace(/<[^>]*>/g, '');
+  const html = renderIncidentHtml({ ...lostNode(8), open: ['node-1 is down'], gaps, omitted: 12 }, { all: false });
+  const text = html.replace(/<style>.*<\/style>/s, '').replace(/<[^>]*>/g, '');
   for (const part of [
     'controller-manager-0 marks node-1 NotReady  because of 1 (inferred)',
     'Waited 5.0 s: tolerationSeconds is 5 s here; default in Kubernetes: 300 s',
@@ -93,27 +93,27 @@ t.test('the HTML file contains the whole report and loads no external resources'
     'leaves out 12 steps',
   ])
     t.match(text, part);
-  t.match(file, /class="story-line is-main is-inferred"/);
-  t.match(file, /class="story-bar is-main"/);
-  t.notMatch(file, /<script|<link|<img|src=|url\(|@import|https?:/);
-  for (const [, target] of file.matchAll(/href="([^"]*)"/g)) t.match(file, `id="${target?.slice(1)}"`);
+  t.match(html, /class="story-line is-main is-inferred"/);
+  t.match(html, /class="story-bar is-main"/);
+  t.notMatch(html, /<script|<link|<img|src=|url\(|@import|https?:/);
+  for (const [, target] of html.matchAll(/href="([^"]*)"/g)) t.match(html, `id="${target?.slice(1)}"`);
 });
 
 t.test('user-provided text is escaped in the HTML file', async (t) => {
   const text = `"></title><script>alert('x')</script>&`;
   const wait = { setting: text, value: text, kubernetes: text };
   const step = { atMs: 0, kind: 'container.crashed', instance: text, subject: text, text, wait } as const;
-  const file = incidentFile(incidentOf([step], { title: text, open: [text] }), { all: true });
-  t.notMatch(file, /<script|"><\/title>/);
-  t.match(file, '&#60;script&#62;alert(&#39;x&#39;)');
+  const html = renderIncidentHtml(incidentOf([step], { title: text, open: [text] }), { all: true });
+  t.notMatch(html, /<script|"><\/title>/);
+  t.match(html, '&#60;script&#62;alert(&#39;x&#39;)');
 });
 
 t.test('the saved file masks credentials in steps that were recorded unredacted', async (t) => {
   const text = 'cannot run "server --password hunter2"';
   const step = { atMs: 0, kind: 'container.crashed', instance: 'node-1', subject: 'pod/a/b', text } as const;
-  const file = incidentFile(incidentOf([step], { title: text, open: [text] }), { all: true });
-  t.notMatch(file, 'hunter2');
-  t.match(file, 'server --password (not kept)');
+  const html = renderIncidentHtml(incidentOf([step], { title: text, open: [text] }), { all: true });
+  t.notMatch(html, 'hunter2');
+  t.match(html, 'server --password (not kept)');
 });
 
 t.test('a wait is attributed to a timer unless it is much longer than the configured timeout', async (t) => {

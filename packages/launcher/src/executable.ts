@@ -31,22 +31,22 @@ const headerBytes = 64 + 56;
 
 /** Returns the launcher as an executable file for Linux, which needs no library. */
 export function launcherExecutable(architecture: Architecture): Uint8Array {
-  const file = Buffer.concat([Buffer.alloc(headerBytes), Buffer.from(machineCode[architecture], 'hex')]);
+  const elfBytes = Buffer.concat([Buffer.alloc(headerBytes), Buffer.from(machineCode[architecture], 'hex')]);
   // Elf64_Ehdr of elf(5): 64 bits, little endian, version 1, an executable with one segment.
-  file.set([0x7f, 0x45, 0x4c, 0x46, 2, 1, 1]);
-  file.writeUInt16LE(2, 16);
-  file.writeUInt16LE(machines[architecture], 18);
-  file.writeUInt32LE(1, 20);
-  file.writeBigUInt64LE(loadAddress + BigInt(headerBytes), 24);
-  file.writeBigUInt64LE(64n, 32);
-  file.writeUInt16LE(64, 52);
-  file.writeUInt16LE(56, 54);
-  file.writeUInt16LE(1, 56);
+  elfBytes.set([0x7f, 0x45, 0x4c, 0x46, 2, 1, 1]);
+  elfBytes.writeUInt16LE(2, 16);
+  elfBytes.writeUInt16LE(machines[architecture], 18);
+  elfBytes.writeUInt32LE(1, 20);
+  elfBytes.writeBigUInt64LE(loadAddress + BigInt(headerBytes), 24);
+  elfBytes.writeBigUInt64LE(64n, 32);
+  elfBytes.writeUInt16LE(64, 52);
+  elfBytes.writeUInt16LE(56, 54);
+  elfBytes.writeUInt16LE(1, 56);
   // Elf64_Phdr: the whole file is loaded, readable and executable.
-  file.writeUInt32LE(1, 64);
-  file.writeUInt32LE(5, 68);
-  for (const offset of [80, 88]) file.writeBigUInt64LE(loadAddress, offset);
-  for (const offset of [96, 104]) file.writeBigUInt64LE(BigInt(file.length), offset);
-  file.writeBigUInt64LE(0x10000n, 112);
-  return file;
+  elfBytes.writeUInt32LE(1, 64);
+  elfBytes.writeUInt32LE(5, 68);
+  for (const offset of [80, 88]) elfBytes.writeBigUInt64LE(loadAddress, offset);
+  for (const offset of [96, 104]) elfBytes.writeBigUInt64LE(BigInt(elfBytes.length), offset);
+  elfBytes.writeBigUInt64LE(0x10000n, 112);
+  return elfBytes;
 }

@@ -22,16 +22,16 @@ export interface CertificateRequest extends CertificateSubject {
 }
 
 interface AuthorityFile {
-  readonly file: string;
+  readonly baseName: string;
   readonly commonName: string;
 }
 
-const clusterAuthority: AuthorityFile = { file: 'ca', commonName: 'kubelab-ca' };
+const clusterAuthority: AuthorityFile = { baseName: 'ca', commonName: 'kubelab-ca' };
 /**
  * Extension servers trust the X-Remote-User header of any client with a certificate of this authority. It
  * must therefore be separate from the CA that signs user certificates.
  */
-const frontProxyAuthority: AuthorityFile = { file: 'front-proxy-ca', commonName: 'front-proxy-ca' };
+const frontProxyAuthority: AuthorityFile = { baseName: 'front-proxy-ca', commonName: 'front-proxy-ca' };
 const frontProxyClient: CertificateRequest = {
   name: 'front-proxy-client',
   commonName: 'front-proxy-client',
@@ -86,9 +86,9 @@ type PkiWorld = Parameters<typeof ensurePki>[0];
 async function ensureAuthority(
   world: PkiWorld,
   directory: string,
-  { file, commonName }: AuthorityFile,
+  { baseName, commonName }: AuthorityFile,
 ): Promise<AuthorityPem> {
-  const [certPem, keyPem] = await readPair(world, directory, file);
+  const [certPem, keyPem] = await readPair(world, directory, baseName);
   if (certPem !== undefined && keyPem !== undefined) {
     const problem = authorityProblem({ certPem, keyPem }, world.clock.nowMs() + renewBeforeMs);
     if (problem === undefined) return { certPem, keyPem };
@@ -99,10 +99,10 @@ async function ensureAuthority(
   }
   if (certPem !== undefined)
     throw new Error(
-      `${directory} holds only half of a certificate authority: restore ${file}.key, or remove the folder`,
+      `${directory} holds only half of a certificate authority: restore ${baseName}.key, or remove the folder`,
     );
   const authority = await createAuthority(commonName, issueOptions(world, authorityDays));
-  await writePair(world, directory, file, authority);
+  await writePair(world, directory, baseName, authority);
   return authority;
 }
 

@@ -163,8 +163,8 @@ async function loadOciLayout(options: LoadOptions, source: Source): Promise<Stor
 function layoutName(options: LoadOptions, { annotations = {} }: Descriptor): string {
   const annotatedName = nameAnnotations.map((key) => annotations[key]).find((value) => value !== undefined);
   const isComplete = annotatedName !== undefined && /[/:]/.test(annotatedName);
-  const file = basename(options.path).replace(/(\.oci)?\.tar(\.\w+)?$|\.tgz$/, '');
-  const fullName = isComplete ? annotatedName : `${file}:${annotatedName ?? 'latest'}`;
+  const fileStem = basename(options.path).replace(/(\.oci)?\.tar(\.\w+)?$|\.tgz$/, '');
+  const fullName = isComplete ? annotatedName : `${fileStem}:${annotatedName ?? 'latest'}`;
   const isUnnamed = !isComplete && options.path === standardInput;
   return namesOf(options, isUnnamed ? [] : [fullName])[0] ?? fullName;
 }

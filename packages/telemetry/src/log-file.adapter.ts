@@ -12,15 +12,15 @@ export const logFileMiB = 16;
 export class LogFile {
   readonly #path: string;
   readonly #bytesMax: number;
-  #file: number;
+  #fd: number;
   #bytes: number;
 
   constructor(path: string, bytesMax: number) {
     this.#path = path;
     this.#bytesMax = bytesMax;
     mkdirSync(dirname(path), { recursive: true });
-    this.#file = openSync(path, 'a', 0o600);
-    this.#bytes = fstatSync(this.#file).size;
+    this.#fd = openSync(path, 'a', 0o600);
+    this.#bytes = fstatSync(this.#fd).size;
   }
 
   write(line: string): void {
@@ -29,7 +29,7 @@ export class LogFile {
     try {
       if (isFull) this.#rotate();
       let written = 0;
-      while (written < bytes.length) written += writeSync(this.#file, bytes, written);
+      while (written < bytes.length) written += writeSync(this.#fd, bytes, written);
       this.#bytes += written;
     } catch {
       // If the disk is full or fails, log lines are lost. This cannot be reported anywhere, and the component
@@ -40,8 +40,8 @@ export class LogFile {
   #rotate(): void {
     renameSync(this.#path, `${this.#path}.1`);
     const newFd = openSync(this.#path, 'a', 0o600);
-    closeSync(this.#file);
-    this.#file = newFd;
+    closeSync(this.#fd);
+    this.#fd = newFd;
     this.#bytes = 0;
   }
 }

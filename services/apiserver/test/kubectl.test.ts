@@ -147,8 +147,8 @@ t.test('stock kubectl', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const kubeconfig = server.kubeconfig('admin');
-  const file = join(server.directory, 'manifest.yaml');
-  writeFileSync(file, manifest);
+  const manifestPath = join(server.directory, 'manifest.yaml');
+  writeFileSync(manifestPath, manifest);
   for (const [index, path] of kubectls.entries()) {
     const namespace = `test-${index}`;
     const cache = join(server.directory, `cache-${index}`);
@@ -156,7 +156,7 @@ t.test('stock kubectl', async (t) => {
     for (const [command, expected] of runsFullScript
       ? script
       : script.filter(([line]) => shortScriptPattern.test(line))) {
-      const args = command.split(' ').map((word) => word.replace('NS', namespace).replace('FILE', file));
+      const args = command.split(' ').map((word) => word.replace('NS', namespace).replace('FILE', manifestPath));
       const { stdout, stderr } = await runKubectl(path, ['--cache-dir', cache, ...args], {
         cwd: server.directory,
         kubeconfig,

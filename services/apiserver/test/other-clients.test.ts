@@ -81,11 +81,11 @@ t.test('a kubeconfig that cannot be used is refused, with its name and the reaso
 });
 
 t.test("a hosted program gets its host's identity only with the token in its kubeconfig", async (t) => {
-  const file = (name: string) => join(directory, name);
+  const pathTo = (name: string) => join(directory, name);
   const tls = await loadTls(world, {
-    caFile: file('ca.crt'),
-    certFile: file('admin.crt'),
-    keyFile: file('admin.key'),
+    caFile: pathTo('ca.crt'),
+    certFile: pathTo('admin.crt'),
+    keyFile: pathTo('admin.key'),
   });
   const context = { world, telemetry, links: createLinks() };
   const transport = connectApiserver(context, { addresses: [apiserver.address], tls });
@@ -98,10 +98,10 @@ t.test("a hosted program gets its host's identity only with the token in its kub
     address: apiserver.address,
     lease: 'kube-scheduler',
     kubernetesFlags: {},
-    program: { path: '/bin/sleep', args: ['60'], directory: file('program') },
+    program: { path: '/bin/sleep', args: ['60'], directory: pathTo('program') },
   });
   t.teardown(() => hosted.stop().then(() => transport.close()));
-  const kubeconfigPath = file('program/kubeconfig');
+  const kubeconfigPath = pathTo('program/kubeconfig');
   t.equal(await userOf(kubeconfigPath), 'kubernetes-admin');
   const { cluster } = JSON.parse(Buffer.from(await world.disk.readFile(kubeconfigPath)).toString())
     .clusters[0];

@@ -39,7 +39,7 @@ export interface EngineDependencies extends ResolveDependencies, Pick<InjectionD
   /** The engine's own instance name. */
   readonly name: string;
   readonly processes: ProcessControl;
-  readonly file: StateStorage;
+  readonly stateFile: StateStorage;
 }
 
 export interface InjectOptions {
@@ -69,8 +69,8 @@ export class ChaosEngine {
 
   private constructor(dependencies: EngineDependencies, state: EngineState) {
     this.#dependencies = dependencies;
-    const { log, calls, processes, file } = dependencies;
-    this.#store = new FaultStore(file, log, state);
+    const { log, calls, processes, stateFile } = dependencies;
+    this.#store = new FaultStore(stateFile, log, state);
     this.#reconciler = new Reconciler({
       log,
       calls,
@@ -86,7 +86,7 @@ export class ChaosEngine {
 
   /** Starts the engine with the faults that were saved before its last exit. */
   static async start(dependencies: EngineDependencies): Promise<ChaosEngine> {
-    const engine = new ChaosEngine(dependencies, await dependencies.file.read());
+    const engine = new ChaosEngine(dependencies, await dependencies.stateFile.read());
     await engine.#resume();
     engine.#checkSoon();
     return engine;

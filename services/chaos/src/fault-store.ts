@@ -27,14 +27,14 @@ export class FaultStore {
    */
   readonly owned: Map<string, AppliedFaults>;
   readonly #entries: Map<string, FaultEntry>;
-  readonly #file: StateStorage;
+  readonly #stateFile: StateStorage;
   readonly #log: Logger;
   readonly #runSerially = createSerialQueue();
   #nextId: number;
   #needsSave = false;
 
   constructor(file: StateStorage, log: Logger, state: EngineState) {
-    this.#file = file;
+    this.#stateFile = file;
     this.#log = log;
     this.#nextId = state.next;
     this.#entries = new Map(state.entries.map((entry) => [entry.record.id, entry]));
@@ -104,7 +104,7 @@ export class FaultStore {
   async #write(added: readonly FaultEntry[]): Promise<void> {
     const owned = Object.fromEntries(this.owned);
     try {
-      await this.#file.write({ next: this.#nextId + added.length, entries: [...this.allEntries, ...added], owned });
+      await this.#stateFile.write({ next: this.#nextId + added.length, entries: [...this.allEntries, ...added], owned });
       this.#needsSave = false;
     } catch (error) {
       if (!this.#needsSave) this.#log.error({ error }, 'the faults could not be saved; retrying');

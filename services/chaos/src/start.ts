@@ -67,14 +67,14 @@ async function startEngine(world: World, config: ChaosConfig): Promise<RunningCo
   const transport = connectApiserver(context, { addresses: config.apiservers, tls });
   const client = new Client(transport);
   await world.disk.makeDirectory(dataDirectory, { private: true });
-  const file = new StateFile(world, dataDirectory);
+  const stateFile = new StateFile(world, dataDirectory);
   const engine = await ChaosEngine.start({
     world,
     log,
     name,
     calls,
     processes,
-    file,
+    stateFile,
     lookUp: (lookups) => lookUp(client, calls, lookups),
     killPods: (fault, missed) => killPods(world, client, fault, missed),
   });

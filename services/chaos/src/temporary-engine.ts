@@ -40,7 +40,7 @@ export async function startTemporaryEngine(
     name: telemetry.instance,
     calls,
     processes,
-    file: {
+    stateFile: {
       read: async () => state,
       write: async (newState) => {
         state = newState;

@@ -166,14 +166,14 @@ export class SimulatedCluster {
       if (this.savesLeft < 0) throw new DiskError('noSpace', path, 'the disk is full');
       await world.disk.writeFileAtomic(path, data);
     };
-    const file = new StateFile({ ...world, disk: { ...world.disk, writeFileAtomic } }, '/data');
+    const stateFile = new StateFile({ ...world, disk: { ...world.disk, writeFileAtomic } }, '/data');
     this.#calls = calls;
     this.#engine = await ChaosEngine.start({
       world,
       log: telemetry.log,
       name: 'chaos-0',
       calls,
-      file,
+      stateFile,
       processes: supervisorControl(context, { address: supervisor, tls }),
       lookUp: async () => {
         const site = testSite({ sharesNetwork: false });

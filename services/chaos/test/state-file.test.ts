@@ -13,19 +13,19 @@ const world = createRealWorld({ host: 'state-file-test' });
 t.test('a state file from the first release is read, and written back with its format version', async (t) => {
   const directory = t.testdir();
   copyFileSync(released, `${directory}/faults.json`);
-  const file = new StateFile(world, directory);
-  const state = await file.read();
+  const stateFile = new StateFile(world, directory);
+  const state = await stateFile.read();
   t.match(state, { next: 3, entries: [{ record: { state: 'active' } }, { record: { state: 'healed' } }] });
-  await file.write(state);
+  await stateFile.write(state);
   t.equal(JSON.parse(readFileSync(`${directory}/faults.json`, 'utf8')).format, 1);
-  t.strictSame(await file.read(), state);
+  t.strictSame(await stateFile.read(), state);
 });
 
 t.test('a newer format is rejected, and the error for a damaged file advises removal', async (t) => {
   const directory = t.testdir();
-  const file = new StateFile(world, directory);
+  const stateFile = new StateFile(world, directory);
   writeFileSync(`${directory}/faults.json`, '{"format":2,"faults":[]}');
-  await t.rejects(file.read(), { name: 'NewerFormatError' });
+  await t.rejects(stateFile.read(), { name: 'NewerFormatError' });
   writeFileSync(`${directory}/faults.json`, '{"next":');
-  await t.rejects(file.read(), /is not a valid chaos state file .*remove it/);
+  await t.rejects(stateFile.read(), /is not a valid chaos state file .*remove it/);
 });

@@ -25,13 +25,13 @@ async function writeDatabase(buckets: readonly BoltBucket[]): Promise<Buffer> {
   return bytes;
 }
 
-const file = (bytes: Buffer): Pick<DiskFile, 'path' | 'read'> => ({
+const inMemoryFile = (bytes: Buffer): Pick<DiskFile, 'path' | 'read'> => ({
   path: 'saved.db',
   read: async (position, length) => new Uint8Array(bytes.subarray(position, position + length)),
 });
 
 async function readDatabase(bytes: Buffer): Promise<Content> {
-  const database = await openBolt(file(bytes), bytes.byteLength);
+  const database = await openBolt(inMemoryFile(bytes), bytes.byteLength);
   const content: Record<string, (readonly [string, string])[]> = {};
   for (const name of await database.bucketNames()) {
     const entries: (readonly [string, string])[] = [];

@@ -1,7 +1,7 @@
 // Tests which incidents the history service reports after it was down itself.
 
 import type { Availability } from '@kubelab/history/availability';
-import { incidentFile } from '@kubelab/history/incident-file';
+import { renderIncidentHtml } from '@kubelab/history/incident-file';
 import type { Incident, IncidentList } from '@kubelab/history/incidents';
 import { failureOf } from '@kubelab/telemetry';
 import t from 'tap';
@@ -101,7 +101,7 @@ await t.test('an incident in the older format, without an effect field, can stil
   await run(simulation.world('history-0').disk.writeFileAtomic('/data/incidents/7.incident', data));
   t.strictSame(await restart(), [summary]);
   t.match(
-    incidentFile(await run(queryHistory<Incident>('incident', { id: 7 })), { all: true }),
+    renderIncidentHtml(await run(queryHistory<Incident>('incident', { id: 7 })), { all: true }),
     /Recovered after.*90 ms/,
   );
 });

@@ -1,7 +1,7 @@
 // Tests the impact section of incident reports. Times are in seconds.
 
 import type { ServiceAvailability } from '@kubelab/history/availability';
-import { incidentFile } from '@kubelab/history/incident-file';
+import { renderIncidentHtml } from '@kubelab/history/incident-file';
 import { summaryOf } from '@kubelab/history/incident-summary';
 import { failureOf, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
@@ -65,7 +65,7 @@ t.test('the impact has one line for each Service, worst first, and the caveats c
     heading: 'Caveats',
     paragraphs: ['No traffic to Services idle and halved was observed.'],
   });
-  const file = incidentFile(incident, { all: false });
+  const file = renderIncidentHtml(incident, { all: false });
   for (const line of incident.impact) t.match(file, `>${line}<`);
 });
 
@@ -88,8 +88,8 @@ t.test('the number of lines is bounded', async (t) => {
 
 t.test('inference rules are shown only in the report with all steps', async (t) => {
   const incident = report(outage('dns-0', 5));
-  t.match(incidentFile(incident, { all: true }), '(inferred: closes-condition)');
-  t.notMatch(incidentFile(incident, { all: false }), 'closes-condition');
+  t.match(renderIncidentHtml(incident, { all: true }), '(inferred: closes-condition)');
+  t.notMatch(renderIncidentHtml(incident, { all: false }), 'closes-condition');
 });
 
 t.test('a lossy link is named, and its impact is unknown', async (t) => {

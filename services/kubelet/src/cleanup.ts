@@ -66,8 +66,8 @@ export async function stopAllPods(world: World, options: StopOptions): Promise<s
  * the pods.
  */
 export async function finishPowerOff(world: World, options: StopOptions): Promise<string | undefined> {
-  const file = await readFaultFile(world, options.dataDirectory);
-  if (!file?.faults.some(({ fault }) => fault.action === 'powerOff')) return undefined;
+  const faultFile = await readFaultFile(world, options.dataDirectory);
+  if (!faultFile?.faults.some(({ fault }) => fault.action === 'powerOff')) return undefined;
   return stopAllPods(world, { ...options, keepsCuts: true });
 }
 
@@ -119,12 +119,12 @@ async function killShims(world: World, podDirectory: string): Promise<ProcessRef
   const containers = `${podDirectory}/containers`;
   const killed: ProcessReference[] = [];
   for (const name of await namesIn(world, containers)) {
-    const file = await readRecord<{ process?: ProcessReference }>(
+    const containerRecord = await readRecord<{ process?: ProcessReference }>(
       world,
       `${containers}/${name}/container.json`,
     );
     // If the kubelet exited before it recorded the shim, use the record that the shim itself wrote.
-    const shim = file?.process ?? (await recordedProcess(world, `${containers}/${name}/shim`));
+    const shim = containerRecord?.process ?? (await recordedProcess(world, `${containers}/${name}/shim`));
     if (shim === undefined) continue;
     if (await world.processes.signal(shim, 'SIGKILL', { group: true })) killed.push(shim);
   }

@@ -92,16 +92,16 @@ t.test('after a node restart, a pod runs its init containers again, even in a mo
   const volumes = [{ name: 'data', emptyDir: { medium: 'Memory' } }];
   api.putPod(shellPod(name, 'exec sleep 600', { initContainers, volumes }, mounted));
   const status = () => api.pod(name)?.status;
-  const filesAt = async (restartCount: number) => {
+  const listVolumeAfterRestarts = async (restartCount: number) => {
     const main = () => status()?.containerStatuses?.[0];
     await eventually('it runs', () => main()?.restartCount === restartCount && main()?.state?.running);
     return (await kubelet.runtime.ExecSync(`uid-${name}_main_${restartCount}`, ['ls'], 5_000)).output;
   };
-  t.equal(await filesAt(0), 'filled\n');
+  t.equal(await listVolumeAfterRestarts(0), 'filled\n');
   await kubelet.stop();
   kubelet = await startKubelet(oldDirectory, api);
   await kubelet.runtime.StopContainer(`uid-${name}_main_0`, 0);
-  t.equal(await filesAt(1), 'filled\n');
+  t.equal(await listVolumeAfterRestarts(1), 'filled\n');
   t.equal(
     status()?.initContainerStatuses?.[0]?.restartCount,
     0,
@@ -112,7 +112,7 @@ t.test('after a node restart, a pod runs its init containers again, even in a mo
   t.notOk(await world.disk.exists(`/dev/shm/kubelab-uid-${name}`), 'the in-memory volume is removed');
   await world.disk.rename(oldDirectory, second);
   kubelet = await startKubelet(second, api);
-  t.equal(await filesAt(2), 'filled\n');
+  t.equal(await listVolumeAfterRestarts(2), 'filled\n');
   t.equal(status()?.initContainerStatuses?.[0]?.restartCount, 1);
   t.notOk(await world.disk.exists(oldDirectory), 'the old data directory is not recreated');
   await kubelet.stop();

@@ -14,7 +14,7 @@ const directory = mkdtempSync(join(tmpdir(), 'kubelab-probe-'));
 t.teardown(() => rmSync(directory, { recursive: true, force: true }));
 const subject = { name: 'web', hosts: ['elsewhere.example'], commonName: 'web', organizations: [] };
 await ensurePki(createRealWorld({ host: 'probe-test' }), directory, [subject]);
-const file = (name: string) => readFileSync(join(directory, name), 'utf8');
+const readPkiFile = (name: string) => readFileSync(join(directory, name), 'utf8');
 
 t.test('an httpGet probe uses its scheme, and accepts any certificate', async (t) => {
   const respond = ({ url, headers }: IncomingMessage, response: ServerResponse) => {
@@ -24,7 +24,7 @@ t.test('an httpGet probe uses its scheme, and accepts any certificate', async (t
     const server =
       scheme === 'HTTP'
         ? createServer(respond)
-        : createSecureServer({ key: file('web.key'), cert: file('web.crt') }, respond);
+        : createSecureServer({ key: readPkiFile('web.key'), cert: readPkiFile('web.crt') }, respond);
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const address = server.address();
     const port = typeof address === 'object' && address !== null ? address.port : 0;

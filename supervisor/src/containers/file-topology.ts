@@ -60,15 +60,15 @@ export function differOnlyInPhases(first: Instances, second: Instances): boolean
   return isDeepStrictEqual(withoutPhases(first), withoutPhases(second));
 }
 
-export function topologyOfFile(file: FileTopology): Topology {
-  const nodePorts = parsePortRange(file.nodePorts ?? '') ?? defaultNodePorts;
-  return { ...topologyOf({ ...file, containers: true }), nodePorts };
+export function topologyOfFile(topology: FileTopology): Topology {
+  const nodePorts = parsePortRange(topology.nodePorts ?? '') ?? defaultNodePorts;
+  return { ...topologyOf({ ...topology, containers: true }), nodePorts };
 }
 
 /**
  * Serializes a topology as an environment variable's value in a Compose file, in which `$$` stands for `$`.
  */
-export const serializeTopology = (file: FileTopology): string => JSON.stringify(file).split('$').join('$$');
+export const serializeTopology = (topology: FileTopology): string => JSON.stringify(topology).split('$').join('$$');
 
 /** Returns undefined if the variable is not set. Throws UsageError if its value is damaged. */
 export function topologyFromEnv(

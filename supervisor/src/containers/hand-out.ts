@@ -15,16 +15,16 @@ import { copyKeys, identityFiles } from './identities.js';
 import { writePrometheusTargets } from './prometheus-targets.js';
 
 export const heldFile = (folder: string): string => `${folder}/held`;
-const eraseFile = (folder: string) => `${folder}/erase`;
+const eraseMarkerPath = (folder: string) => `${folder}/erase`;
 
 export async function requestErasure({ disk, clock }: World, folder: string): Promise<void> {
-  await disk.writeFileAtomic(eraseFile(folder), String(clock.nowMs()));
+  await disk.writeFileAtomic(eraseMarkerPath(folder), String(clock.nowMs()));
 }
 
 /** Returns the time of the request, or undefined if there is none. */
 export async function erasureRequestedAtMs({ disk }: World, folder: string): Promise<number | undefined> {
-  if (!(await disk.exists(eraseFile(folder)))) return undefined;
-  return Number(new TextDecoder().decode(await disk.readFile(eraseFile(folder))));
+  if (!(await disk.exists(eraseMarkerPath(folder)))) return undefined;
+  return Number(new TextDecoder().decode(await disk.readFile(eraseMarkerPath(folder))));
 }
 
 /**
@@ -38,15 +38,15 @@ export async function distributeKeys(
 ): Promise<void> {
   const { disk } = world;
   const mounted = await disk.list(identities);
-  const files = identityFiles(topology);
+  const filesByIdentity = identityFiles(topology);
   const folderOf = (name: string) => `${identities}/${name}`;
   const syncVolume = async (name: string) => {
     const folder = folderOf(name);
-    const requiredFiles = files.get(name);
+    const requiredFiles = filesByIdentity.get(name);
     if (requiredFiles === undefined) return instanceNamed(name) && emptyVolume(world, folder, name);
     const phase = topology.own?.[name]?.phase;
     if (phase === undefined)
-      await Promise.all([disk.remove(eraseFile(folder)), disk.remove(heldFile(folder))]);
+      await Promise.all([disk.remove(eraseMarkerPath(folder)), disk.remove(heldFile(folder))]);
     if (phase === 'joining' && !(await disk.exists(`${folder}/${name}.crt`)))
       await prepareNewInstance(world, folder, name);
     await copyKeys(world, requiredFiles, { from: pki, to: folder });

@@ -24,9 +24,9 @@ const idsPerUser = 65_536;
  * Returns the next ID range after all ranges in the given subuid and subgid file contents, such as
  * `165536-231071`. Pure.
  */
-export function freeRange(...files: readonly string[]): string {
-  const rangeEnds = files
-    .flatMap((file) => file.split('\n'))
+export function freeRange(...fileTexts: readonly string[]): string {
+  const rangeEnds = fileTexts
+    .flatMap((fileText) => fileText.split('\n'))
     .map((line) => rangeLine.exec(line) ?? [])
     .map(([, , start = '0', count = '0']) => Number(start) + Number(count));
   const start = Math.max(firstId, ...rangeEnds);

@@ -106,8 +106,8 @@ async function invoke(
 ): Promise<number> {
   const { context, io } = session;
   const args = [...rawArgs];
-  const [file, contextName] = [takeFlag(args, 'kubeconfig'), takeFlag(args, 'context')];
-  if (file !== undefined) task.env.set('KUBECONFIG', file);
+  const [kubeconfigFile, contextName] = [takeFlag(args, 'kubeconfig'), takeFlag(args, 'context')];
+  if (kubeconfigFile !== undefined) task.env.set('KUBECONFIG', kubeconfigFile);
   const { namespace, flags } =
     verb === 'config' ? { namespace: 'default', flags: [] } : resolveContext(task, contextName);
   const verbs = tabVerbs.map((verb): Verb => ({ ...verb, run: (run) => verb.run(run, task, session) }));

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import { freshnessWarnings } from '@kubelab/history/freshness';
-import { incidentFile } from '@kubelab/history/incident-file';
+import { renderIncidentHtml } from '@kubelab/history/incident-file';
 import type { Freshness, Incident, IncidentList } from '@kubelab/history/incidents';
 import { withoutRuleNames } from '@kubelab/history/timeline';
 import { styled, type Terminal, UsageError } from '@kubelab/terminal';
@@ -52,7 +52,7 @@ export async function incidents(
       terminal.progress(`incident ${requestedId} was merged into incident ${incident.id}`);
     printWarnings(terminal, incident.freshness, output);
     if (path !== undefined) {
-      await host.world.disk.writeFileAtomic(path, incidentFile(incident, { all }), { mode: 0o644 });
+      await host.world.disk.writeFileAtomic(path, renderIncidentHtml(incident, { all }), { mode: 0o644 });
       terminal.progress(
         `incident ${incident.id} is saved in ${path}; it opens in a browser, without a cluster`,
       );

@@ -69,14 +69,14 @@ export class CheckoutFiles {
    * corrected value; otherwise undefined.
    */
   async neededInShell(): Promise<string | undefined> {
-    const files = this.#shellComposeFiles();
-    if (files === '') return undefined;
+    const composeFiles = this.#shellComposeFiles();
+    if (composeFiles === '') return undefined;
     const separator = await this.#separator();
     // Takes the checkout's path from the first compose file, which has to be in the checkout because it uses
     // relative paths.
-    const folder = /^.*[/\\]/.exec(files.split(separator)[0] ?? '')?.[0] ?? '';
-    const needed = withTopologyFile(files, separator, `${folder}${this.#topologyFile}`);
-    return needed === files ? undefined : needed;
+    const folder = /^.*[/\\]/.exec(composeFiles.split(separator)[0] ?? '')?.[0] ?? '';
+    const needed = withTopologyFile(composeFiles, separator, `${folder}${this.#topologyFile}`);
+    return needed === composeFiles ? undefined : needed;
   }
 
   /** Returns what the user has to do so that plain `docker compose` knows the topology, if anything. */

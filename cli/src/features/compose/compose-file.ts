@@ -64,8 +64,8 @@ x-completed: &completed { condition: service_completed_successfully }
 `;
 
 /** Returns docker-compose.yml for a cluster of this topology. Its paths are relative to the checkout. */
-export function composeFile(file: FileTopology): string {
-  const services = [...toolServices(file), ...componentServices(topologyOfFile(file)), ...profileServices];
+export function composeFile(topology: FileTopology): string {
+  const services = [...toolServices(topology), ...componentServices(topologyOfFile(topology)), ...profileServices];
   return `${fileHeader}
 ${anchors}
 services:

@@ -39,9 +39,9 @@ const userFileCapabilities = ['CHOWN', 'DAC_OVERRIDE', 'FOWNER'];
  * Returns the docker-compose.yml services that run the kubelab CLI instead of a cluster component: set-up,
  * supervisor, kubelab and cli.
  */
-export function toolServices(file: FileTopology): ComposeService[] {
-  const topology = topologyOfFile(file);
-  const variables = { [fileTopologyVariable]: serializeTopology(file) };
+export function toolServices(fileTopology: FileTopology): ComposeService[] {
+  const topology = topologyOfFile(fileTopology);
+  const variables = { [fileTopologyVariable]: serializeTopology(fileTopology) };
   return [
     setUpService(topology, variables),
     supervisorService(topology, variables),

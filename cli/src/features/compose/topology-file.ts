@@ -33,12 +33,12 @@ export const serviceNames = (topology: Topology): string[] =>
   componentServices(topology).map(({ name }) => name);
 
 /** Returns the services that Compose knows from a compose file and the text of its topology file. */
-export function parseTopologyServices(file: FileTopology, text: string): TopologyServices {
+export function parseTopologyServices(baseTopology: FileTopology, text: string): TopologyServices {
   const listed = (key: string) => new RegExp(`^x-${key}: \\[(.*)\\]\\r?$`, 'm').exec(text)?.[1];
   const parseNames = (list: string | undefined) => list?.match(/[a-z][a-z-]*-\d+/g) ?? [];
   const active = listed('active');
   return {
-    active: active === undefined ? serviceNames(topologyOfFile(file)) : parseNames(active),
+    active: active === undefined ? serviceNames(topologyOfFile(baseTopology)) : parseNames(active),
     removed: parseNames(listed('removed')),
   };
 }
@@ -48,10 +48,10 @@ export function parseTopologyServices(file: FileTopology, text: string): Topolog
  * lists the services of the previous topology file. docs/design/decisions/0005-shapes-in-compose.md has the
  * reasons.
  */
-export function topologyFile(file: FileTopology, cluster: Instances, previousServices: TopologyServices): string {
+export function topologyFile(baseTopology: FileTopology, cluster: Instances, previousServices: TopologyServices): string {
   const founders = asInitialInstances(cluster);
-  const topology = topologyOfFile({ ...founders, nodePorts: file.nodePorts });
-  const base = new Map(componentServices(topologyOfFile(file)).map((service) => [service.name, service]));
+  const topology = topologyOfFile({ ...founders, nodePorts: baseTopology.nodePorts });
+  const base = new Map(componentServices(topologyOfFile(baseTopology)).map((service) => [service.name, service]));
   const desiredServices = componentServices(topology);
   const active = desiredServices.map(({ name }) => name);
   const allNames = [...new Set([...base.keys(), ...previousServices.active, ...previousServices.removed, ...active])].sort();

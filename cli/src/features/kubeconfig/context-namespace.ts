@@ -40,14 +40,14 @@ export function selectNamespace(kubectlConfigs: readonly unknown[], clusterKubec
 }
 
 /** If several files have an entry, the first file takes precedence. */
-function currentContextOf(files: readonly unknown[]) {
+function currentContextOf(configs: readonly unknown[]) {
   const field = (value: unknown, name: string): unknown => (isObject(value) ? value[name] : undefined);
   const entry = (type: string, name: unknown) =>
     field(
-      files.flatMap((file) => field(file, `${type}s`)).find((item) => field(item, 'name') === name),
+      configs.flatMap((config) => field(config, `${type}s`)).find((item) => field(item, 'name') === name),
       type,
     );
-  const context = entry('context', files.map((file) => field(file, 'current-context')).find(Boolean));
+  const context = entry('context', configs.map((config) => field(config, 'current-context')).find(Boolean));
   return {
     namespace: field(context, 'namespace'),
     server: field(entry('cluster', field(context, 'cluster')), 'server'),

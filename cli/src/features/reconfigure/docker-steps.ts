@@ -90,8 +90,8 @@ export async function dockerStepsFor(
     throw new UsageError(
       "this command has to create and remove Docker containers, so run it with './kubelab'",
     );
-  const file = topologyFromEnv(env, fileTopologyVariable);
-  if (file === undefined)
+  const fileTopology = topologyFromEnv(env, fileTopologyVariable);
+  if (fileTopology === undefined)
     throw new UsageError(
       "this Compose file is from an earlier version that cannot add or remove components. Regenerate it with 'kubelab compose-file' and the same options, and run 'docker compose up -d --build'; the cluster keeps its state",
     );
@@ -109,7 +109,7 @@ export async function dockerStepsFor(
     throw new UsageError(
       `the cluster was started with a different ${differing.join(' and ')}, or with different files. Set the variables as for 'docker compose up', or run 'docker compose up -d' first`,
     );
-  return new DockerSteps(host, knownCluster, file, paths);
+  return new DockerSteps(host, knownCluster, fileTopology, paths);
 }
 
 async function readTextOrEmpty({ disk }: World, path: string): Promise<string> {
@@ -123,14 +123,14 @@ async function readTextOrEmpty({ disk }: World, path: string): Promise<string> {
 export class DockerSteps {
   readonly #host: Host;
   readonly #knownCluster: KnownCluster;
-  readonly #file: FileTopology;
+  readonly #fileTopology: FileTopology;
   readonly #paths: ContainerPaths;
   readonly #checkout: CheckoutFiles;
 
-  constructor(host: Host, knownCluster: KnownCluster, file: FileTopology, paths: ContainerPaths) {
+  constructor(host: Host, knownCluster: KnownCluster, fileTopology: FileTopology, paths: ContainerPaths) {
     this.#host = host;
     this.#knownCluster = knownCluster;
-    this.#file = file;
+    this.#fileTopology = fileTopology;
     this.#paths = paths;
     this.#checkout = new CheckoutFiles(host, paths.checkout, knownCluster.cluster.published?.prefix ?? '');
   }
@@ -187,12 +187,12 @@ export class DockerSteps {
   async interrupted(resume: string): Promise<boolean> {
     const { start } = await this.#update(joiningServices);
     const { active, removed: remove } = parseTopologyServices(
-      this.#file,
+      this.#fileTopology,
       await this.#checkout.readTopologyFile(),
     );
     if (!(await isListening(this.#host.world, this.#knownCluster)))
       return this.#writeSteps({ start: [], remove }, resume, { startsAll: true });
-    const baseServices = serviceNames(topologyOfFile(this.#file));
+    const baseServices = serviceNames(topologyOfFile(this.#fileTopology));
     const added = active.filter((name) => start.includes(name) || !baseServices.includes(name));
     return this.#writeSteps({ start: [supervisorContainer.host, ...added], remove }, resume);
   }
@@ -221,8 +221,8 @@ export class DockerSteps {
     const { world } = this.#host;
     const { machineCopy } = this.#paths;
     const cluster = await this.#readStoredCluster();
-    const previousServices = parseTopologyServices(this.#file, await this.#checkout.readTopologyFile());
-    const now = serviceNames(topologyOfFile({ ...this.#file, ...pickInstances(cluster) }));
+    const previousServices = parseTopologyServices(this.#fileTopology, await this.#checkout.readTopologyFile());
+    const now = serviceNames(topologyOfFile({ ...this.#fileTopology, ...pickInstances(cluster) }));
     const { start, remove } = (await readPendingWork(world, machineCopy)) ?? noPendingWork;
     // Skips leaving instances: the user may be removing an instance whose container failed to start.
     const pendingStarts = start.filter((name) => !isLeaving(cluster, name));
@@ -231,7 +231,7 @@ export class DockerSteps {
       { oldServices: previousServices.active, now },
     );
     await this.#writePendingWork(pending);
-    await this.#checkout.writeTopologyFile(topologyFile(this.#file, cluster, previousServices));
+    await this.#checkout.writeTopologyFile(topologyFile(this.#fileTopology, cluster, previousServices));
     const copy = (await readCluster(world, machineCopy)) ?? { ...cluster, fromMachine: true };
     await writeCluster(world, { ...copy, ...pickInstances(cluster), dataDirectory: machineCopy });
     await copyOwnership(machineCopy, [clusterPaths(machineCopy).clusterFile]);

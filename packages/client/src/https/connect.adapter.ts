@@ -39,7 +39,7 @@ export async function connectKubeconfig(
   let readToken: (() => Promise<string>) | undefined;
   try {
     createSecureContext(tls);
-    if (tokenFile !== undefined) readToken = await tokenFileReader(world, tokenFile, warn);
+    if (tokenFile !== undefined) readToken = await createTokenReader(world, tokenFile, warn);
     else if (token !== undefined) {
       const validToken = validateToken(token);
       readToken = async () => validToken;
@@ -83,7 +83,7 @@ function validateToken(text: string): string {
  * Reads a token file and returns a getter. The getter rereads the file when the token is stale, and keeps the
  * previous token if that fails.
  */
-async function tokenFileReader({ disk, clock }: World, path: string, warn: (problem: string) => void) {
+async function createTokenReader({ disk, clock }: World, path: string, warn: (problem: string) => void) {
   const readTokenFile = async () => validateToken(await readPemFile(disk, path));
   let token = await readTokenFile();
   let readMs = clock.monotonicMs();

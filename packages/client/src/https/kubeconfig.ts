@@ -60,13 +60,13 @@ async function readCurrentContext(disk: Pick<Disk, 'readFile'>, path: string): P
   if (!server.startsWith('https://') || !URL.canParse(server))
     throw configError('the server of the cluster must be a URL like https://127.0.0.1:6443');
   const pathOf = (fields: Fields, name: string) => {
-    const file = textOf(fields, name);
-    return file === undefined ? undefined : resolve(dirname(path), file);
+    const filePath = textOf(fields, name);
+    return filePath === undefined ? undefined : resolve(dirname(path), filePath);
   };
   const readPem = async (fields: Fields, name: string) => {
     const data = textOf(fields, `${name}-data`);
-    const file = pathOf(fields, name);
-    const pem = data === undefined ? file && (await readPemFile(disk, file)) : decodeBase64(data);
+    const filePath = pathOf(fields, name);
+    const pem = data === undefined ? filePath && (await readPemFile(disk, filePath)) : decodeBase64(data);
     if (pem !== undefined && !pem.includes('-----BEGIN '))
       throw configError(`"${name}" is not in PEM format`);
     return pem;

@@ -6,7 +6,7 @@ export interface LauncherCommand {
   readonly command: string;
   readonly args: readonly string[];
   /** The open executable and plan file. Pass them to the child process as descriptors 3 and 4. */
-  readonly files: readonly number[];
+  readonly descriptors: readonly number[];
 }
 
 /** The first descriptor of the child that the caller may use. */
@@ -25,13 +25,13 @@ export function withAnonymousLauncher<T>(
   const architecture = process.arch === 'x64' ? 'amd64' : process.arch;
   if (process.platform !== 'linux' || !isArchitecture(architecture))
     throw new Error('this needs Linux on x86-64 or ARM64');
-  const files: number[] = [];
+  const descriptors: number[] = [];
   try {
-    files.push(openAnonymous(launcherExecutable(architecture)));
-    files.push(openAnonymous(planFor(architecture)));
-    return start({ command: '/proc/self/fd/3', args: ['/proc/self/fd/4'], files });
+    descriptors.push(openAnonymous(launcherExecutable(architecture)));
+    descriptors.push(openAnonymous(planFor(architecture)));
+    return start({ command: '/proc/self/fd/3', args: ['/proc/self/fd/4'], descriptors });
   } finally {
-    for (const file of files) closeSync(file);
+    for (const descriptor of descriptors) closeSync(descriptor);
   }
 }
 

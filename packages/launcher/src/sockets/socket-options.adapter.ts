@@ -37,10 +37,10 @@ export function setSocketOptions(changes: readonly SocketChange[]): void {
     const sockets = batch.map(({ descriptor }) => descriptor);
     const { error, status, stderr } = withAnonymousLauncher(
       (architecture) => optionsPlan(architecture, batch),
-      ({ command, args, files }) =>
+      ({ command, args, descriptors }) =>
         spawnSync(command, args, {
           env: {},
-          stdio: ['ignore', 'ignore', 'pipe', ...files, ...sockets],
+          stdio: ['ignore', 'ignore', 'pipe', ...descriptors, ...sockets],
           timeout: timeoutMs,
           killSignal: 'SIGKILL',
         }),

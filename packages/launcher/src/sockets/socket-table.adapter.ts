@@ -80,12 +80,12 @@ export class SocketTable {
   }
 
   #startRelay(): ChildProcess {
-    const relay = withAnonymousLauncher(relayPlan, ({ command, args, files }) =>
+    const relay = withAnonymousLauncher(relayPlan, ({ command, args, descriptors }) =>
       spawn(command, args, {
         argv0: relayName,
         cwd: '/',
         env: {},
-        stdio: ['pipe', 'pipe', 'ignore', ...files],
+        stdio: ['pipe', 'pipe', 'ignore', ...descriptors],
       }),
     );
     const onFailure = (error: Error) => {

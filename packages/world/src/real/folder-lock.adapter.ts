@@ -151,7 +151,7 @@ function queryHolder(path: string): Promise<string | undefined> {
       else if (code === 'EAGAIN' || code === 'ECONNRESET') done();
       // Another user has held the lock, as with sudo. Only a plain file shows that it was released.
       else if (code === 'EACCES')
-        lstat(path).then((file) => (file.isFile() ? resolve(undefined) : reject(error)), reject);
+        lstat(path).then((stats) => (stats.isFile() ? resolve(undefined) : reject(error)), reject);
       else reject(error);
     });
   });

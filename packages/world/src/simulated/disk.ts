@@ -115,9 +115,9 @@ export class SimulatedDisk {
     return {
       open: (path, options) =>
         this.#io(async () => this.#open(path, options?.create === true, options?.truncate === true)),
-      readFile: (path) => this.#io(async () => this.#file(path).content.slice()),
+      readFile: (path) => this.#io(async () => this.#requireFile(path).content.slice()),
       fileSize: (path) =>
-        this.#io(async () => (this.#folders.has(path) ? undefined : this.#file(path).content.length)),
+        this.#io(async () => (this.#folders.has(path) ? undefined : this.#requireFile(path).content.length)),
       writeFileAtomic: (path, data) =>
         this.#io(async () => {
           this.#requireWritable(path);
@@ -135,7 +135,7 @@ export class SimulatedDisk {
       makeDirectory: (path) => this.#io(async () => void this.#folders.add(path)),
       rename: (from, to) =>
         this.#io(async () => {
-          const file = this.#file(from);
+          const file = this.#requireFile(from);
           if (from === to) return;
           this.#change([
             { path: to, file },
@@ -188,7 +188,7 @@ export class SimulatedDisk {
       throw new DiskError('noSpace', path, `${path}: no space left on device (simulated)`);
   }
 
-  #file(path: string): FileState {
+  #requireFile(path: string): FileState {
     const file = this.#filesByPath.get(path);
     if (file === undefined) throw new DiskError('notFound', path, `${path}: no such file`);
     return file;
@@ -224,7 +224,7 @@ export class SimulatedDisk {
       this.#requireWritable(path);
       this.#change([{ path, file: { content: new Uint8Array(0), synced: new Uint8Array(0), dirty: [] } }]);
     }
-    const file = this.#file(path);
+    const file = this.#requireFile(path);
     if (truncate) {
       file.content = new Uint8Array(0);
       file.synced = new Uint8Array(0);

@@ -120,9 +120,9 @@ t.test('the apiserver calls webhooks that run in a separate process', async (t) 
   t.teardown(() => rmSync(directory, { recursive: true, force: true }));
   const hosts = ['127.0.0.1', 'localhost'];
   await ensurePki(world, directory, [{ name: 'hook', hosts, commonName: 'hook', organizations: [] }]);
-  const file = (name: string) => join(directory, name);
+  const pkiPath = (name: string) => join(directory, name);
   const main = fileURLToPath(new URL('webhook-main.js', import.meta.url));
-  const child = spawn(process.execPath, [main, file('hook.key'), file('hook.crt')], {
+  const child = spawn(process.execPath, [main, pkiPath('hook.key'), pkiPath('hook.crt')], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   t.teardown(() => void child.kill('SIGKILL'));
@@ -132,7 +132,7 @@ t.test('the apiserver calls webhooks that run in a separate process', async (t) 
   const server = await readyServer();
   t.teardown(() => server.stop());
   const { call } = server;
-  const caBundle = readFileSync(file('ca.crt')).toString('base64');
+  const caBundle = readFileSync(pkiPath('ca.crt')).toString('base64');
   const configure = async (kind: string, path: string) => {
     const rules = [
       { apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['configmaps'] },

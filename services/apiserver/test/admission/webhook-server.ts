@@ -24,12 +24,12 @@ export async function startWebhook(
   await ensurePki(createRealWorld({ host: 'webhook-test' }), directory, [
     { name: 'hook', hosts, commonName: 'hook', organizations: [] },
   ]);
-  const file = (name: string) => readFileSync(join(directory, name));
+  const readPkiFile = (name: string) => readFileSync(join(directory, name));
   let port = 0;
   let server: Server | undefined;
   const open = async () => {
     const httpsServer = createServer(
-      { key: file('hook.key'), cert: file('hook.crt') },
+      { key: readPkiFile('hook.key'), cert: readPkiFile('hook.crt') },
       (request, response) => {
         const pieces: Buffer[] = [];
         request.on('data', (piece: Buffer) => pieces.push(piece));
@@ -52,7 +52,7 @@ export async function startWebhook(
   await open();
   return {
     url: `https://localhost:${port}`,
-    caBundle: file('ca.crt').toString('base64'),
+    caBundle: readPkiFile('ca.crt').toString('base64'),
     close,
     open,
     remove: async () => {

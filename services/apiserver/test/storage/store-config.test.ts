@@ -34,16 +34,16 @@ t.test('flags of the store', async (t) => {
   });
 
   t.test('an external etcd can be given by URL, with separate client certificates', async (t) => {
-    const files = await certificate(t.testdir(), 'etcd-client');
+    const certificateFiles = await certificate(t.testdir(), 'etcd-client');
     const servers = ['https://a:1', '[::1]:2379', 'https://127.0.0.1:2379/'];
-    const tls: TlsMaterial = await loadTls(world, files);
-    t.strictSame(await readConfig({ store: 'etcd', servers, ...files }), {
+    const tls: TlsMaterial = await loadTls(world, certificateFiles);
+    t.strictSame(await readConfig({ store: 'etcd', servers, ...certificateFiles }), {
       type: 'etcd',
       servers: [a, { host: '::1', port: 2379 }, { host: '127.0.0.1', port: 2379 }],
       tls,
     });
     t.equal(tls.identity.commonName, identityOf(tls.certPem).commonName);
-    const { caFile } = files;
+    const { caFile } = certificateFiles;
     const caOnlyConfig = await readConfig({ store: 'etcd', caFile });
     t.match(caOnlyConfig, { tls: { caPem: tls.caPem, certPem: componentTls.certPem } });
   });

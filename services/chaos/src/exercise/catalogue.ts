@@ -2,7 +2,7 @@
 
 import type { ExerciseList, ExerciseSource, ExerciseSummary } from '@kubelab/chaos';
 import { type Disk, DiskError, UserFileError } from '@kubelab/world';
-import { readWithFiles, type ScenarioFile } from '../scenario/file.js';
+import { readWithManifests, type ScenarioFile } from '../scenario/file.js';
 import type { Exercise } from './exercise.js';
 import { parseExercise } from './parse.js';
 
@@ -13,7 +13,7 @@ export const exerciseNameRule =
 
 /** Reads an exercise and the files that it applies. Rejects with DiskError or UserFileError. */
 export function readExerciseFile(disk: Disk, path: string): Promise<ScenarioFile<Exercise>> {
-  return readWithFiles(disk, path, parseExercise);
+  return readWithManifests(disk, path, parseExercise);
 }
 
 /**
@@ -57,9 +57,9 @@ export async function findExercise(
 async function pathsByName(disk: Disk, folders: readonly string[]): Promise<Map<string, string>> {
   const paths = new Map<string, string>();
   for (const folder of folders) {
-    for (const file of (await disk.exists(folder)) ? await disk.list(folder) : []) {
-      const name = /^([^.].*)\.ya?ml$/.exec(file)?.[1];
-      if (name !== undefined) paths.set(name, `${folder}/${file}`);
+    for (const fileName of (await disk.exists(folder)) ? await disk.list(folder) : []) {
+      const name = /^([^.].*)\.ya?ml$/.exec(fileName)?.[1];
+      if (name !== undefined) paths.set(name, `${folder}/${fileName}`);
     }
   }
   return paths;

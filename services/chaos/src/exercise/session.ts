@@ -23,18 +23,18 @@ const waitingMax = 20;
  */
 export class ExerciseSession {
   readonly #dependencies: ExerciseDependencies;
-  readonly #file: ProgressFile;
+  readonly #progressFile: ProgressFile;
   readonly #listeners = new Set<(progress: ExerciseProgress) => void>();
   readonly #runSerially = createSerialQueue();
   #waiting = 0;
 
   constructor(dependencies: ExerciseDependencies) {
     this.#dependencies = dependencies;
-    this.#file = new ProgressFile(dependencies.world.disk, dependencies.dataDirectory);
+    this.#progressFile = new ProgressFile(dependencies.world.disk, dependencies.dataDirectory);
   }
 
   async progress(): Promise<ExerciseProgress> {
-    return publicPartOf(await this.#file.read());
+    return publicPartOf(await this.#progressFile.read());
   }
 
   /** Calls the listener after each change, until the returned function is called. */
@@ -60,7 +60,7 @@ export class ExerciseSession {
         // Delete leftovers first: restoring an etcd backup can bring back the namespace of an earlier
         // exercise.
         await deleteNamespaces(cluster);
-        const { solved } = await this.#file.read();
+        const { solved } = await this.#progressFile.read();
         const nodes = (await cluster.client.for<Node>(nodeKind).list()).items.map(settingsOf);
         const attempt = { source, nodes, isOpen: false, hintsShown: 0, isSolutionShown: false };
         await this.#save({ solved, attempt });
@@ -102,7 +102,7 @@ export class ExerciseSession {
   }
 
   async #endAttempt(cluster: ScenarioDependencies): Promise<void> {
-    const { solved, attempt } = await this.#file.read();
+    const { solved, attempt } = await this.#progressFile.read();
     if (attempt === undefined) return;
     await this.#save({ solved, attempt: { ...attempt, isOpen: false } });
     try {
@@ -120,9 +120,9 @@ export class ExerciseSession {
     changeOf: (attempt: Attempt, cluster: ScenarioDependencies) => Promise<Partial<Attempt>>,
   ): Promise<OpenExercise> {
     // Fail early if no exercise is open. The caller would otherwise queue behind a long set-up.
-    openAttemptOf(await this.#file.read());
+    openAttemptOf(await this.#progressFile.read());
     return this.#serialized(async (cluster) => {
-      const progress = await this.#file.read();
+      const progress = await this.#progressFile.read();
       const currentAttempt = openAttemptOf(progress);
       const attempt = { ...currentAttempt, ...(await changeOf(currentAttempt, cluster)) };
       const solved = new Set(progress.solved);
@@ -146,7 +146,7 @@ export class ExerciseSession {
   }
 
   async #save(progress: Progress): Promise<void> {
-    await this.#file.write(progress);
+    await this.#progressFile.write(progress);
     for (const listener of this.#listeners) listener(publicPartOf(progress));
   }
 }

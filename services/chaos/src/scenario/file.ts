@@ -19,11 +19,11 @@ export function readScenarioFile(
   options?: ParseOptions,
   text?: string,
 ): Promise<ScenarioFile> {
-  return readWithFiles(disk, path, (content, files) => parseScenario(content, files, options), text);
+  return readWithManifests(disk, path, (content, files) => parseScenario(content, files, options), text);
 }
 
 /** Reads a file and the manifests that its `apply` steps name, and passes both to `parse`. */
-export async function readWithFiles<T>(
+export async function readWithManifests<T>(
   disk: Disk,
   path: string,
   parse: (text: string, files: ScenarioFiles) => T,

@@ -114,7 +114,7 @@ export class LmdbBackend implements Backend {
     this.#cacheBytesMax = options.cacheBytesMax ?? defaults.cacheBytesMax;
     for (const file of readdirSync(dirname(this.#path)))
       if (file.startsWith(`${basename(this.#path)}.defragment-`)) rmSync(join(dirname(this.#path), file));
-    this.#database = openFile(this.#path);
+    this.#database = openPrivateDatabase(this.#path);
     this.#fileBytes = fileBytes(this.#database);
   }
 
@@ -359,7 +359,7 @@ export class LmdbBackend implements Backend {
     const old = this.#database;
     await old.backup(path, true);
     await sync(path);
-    const database = openFile(path);
+    const database = openPrivateDatabase(path);
     // Open files can be renamed. After a crash there is either the old file or the new one.
     await rename(path, this.#path);
     await sync(dirname(this.#path));
@@ -374,7 +374,7 @@ export class LmdbBackend implements Backend {
  * Opens the database with private permissions. By default the library creates files that everybody can read,
  * but the store contains every Secret.
  */
-function openFile(path: string): RootDatabase<Buffer, Buffer> {
+function openPrivateDatabase(path: string): RootDatabase<Buffer, Buffer> {
   const database = openDatabase(path);
   for (const file of [path, `${path}-lock`]) if (existsSync(file)) chmodSync(file, 0o600);
   return database;

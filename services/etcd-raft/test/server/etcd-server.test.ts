@@ -291,10 +291,10 @@ t.test('all members have the same hash, and a snapshot can be restored into a ne
     const hashes = await Promise.all(memberNames.map((name) => group.of(name).hashKv(0, caller())));
     t.equal(new Set(hashes.map(({ hash }) => hash)).size, 1);
     const { chunks, header } = await group.follower().snapshot(caller());
-    const file: Uint8Array[] = [];
-    for await (const chunk of chunks) file.push(chunk);
+    const snapshotChunks: Uint8Array[] = [];
+    for await (const chunk of chunks) snapshotChunks.push(chunk);
     // The gateway appends a hash for etcdctl.
-    const database = Buffer.concat(file);
+    const database = Buffer.concat(snapshotChunks);
     const saved = Buffer.concat([database, createHash('sha256').update(database).digest()]);
 
     const newMemberNames = ['x', 'y', 'z'];

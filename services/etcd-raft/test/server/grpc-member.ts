@@ -40,11 +40,11 @@ export async function startGrpcMember(
   const tlsOf = async (commonName: string, organizations: readonly string[]) => {
     const name = commonName.replaceAll(':', '-');
     await ensurePki(world, directory, [{ name, commonName, organizations, hosts: ['localhost'] }]);
-    const file = (fileName: string) => `${directory}/${fileName}`;
+    const pathOf = (fileName: string) => `${directory}/${fileName}`;
     return loadTls(world, {
-      caFile: file('ca.crt'),
-      certFile: file(`${name}.crt`),
-      keyFile: file(`${name}.key`),
+      caFile: pathOf('ca.crt'),
+      certFile: pathOf(`${name}.crt`),
+      keyFile: pathOf(`${name}.key`),
     });
   };
   const tls = await tlsOf('etcd', ['kubelab:operators']);

@@ -21,7 +21,7 @@ t.test("snapshot chunks are not overwritten while they wait in the stream's send
     await serve?.(stream as WireStream, { head: {}, payload: noBytes }, { peer, signal } as RequestContext);
   });
   // The last 32 bytes of a snapshot are the SHA-256 hash of the rest.
-  const file = Buffer.concat(queued);
-  t.ok(file.length > 1_600_000);
-  t.strictSame(createHash('sha256').update(file.subarray(0, -32)).digest(), file.subarray(-32));
+  const snapshotBytes = Buffer.concat(queued);
+  t.ok(snapshotBytes.length > 1_600_000);
+  t.strictSame(createHash('sha256').update(snapshotBytes.subarray(0, -32)).digest(), snapshotBytes.subarray(-32));
 });

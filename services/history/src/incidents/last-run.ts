@@ -34,17 +34,17 @@ export async function takeOverRun({ world, folder, telemetry, compose }: Recorde
   const markerText = (await disk.exists(path)) ? Buffer.from(await disk.readFile(path)).toString() : '';
   const [time, container] = markerText.split(' ');
   const now = () => String(Math.round(telemetry.tracer.nowMs()));
-  let file: DiskFile | undefined;
+  let heartbeatFile: DiskFile | undefined;
   await folder.attempt(async () => {
     await disk.writeFileAtomic(runningPath, `${now()} ${compose?.container ?? ''}`);
-    file = await disk.open(runningPath);
+    heartbeatFile = await disk.open(runningPath);
   });
   let writing: Promise<unknown> | undefined;
   const writeHeartbeat = () => {
     // An overwrite succeeds even on a full disk, and would wrongly clear the disk problem, so skip it.
     if (folder.problem !== undefined) return;
     writing ??= folder
-      .attempt(async () => file?.write(0, [Buffer.from(now())]))
+      .attempt(async () => heartbeatFile?.write(0, [Buffer.from(now())]))
       .finally(() => {
         writing = undefined;
       });
@@ -59,7 +59,7 @@ export async function takeOverRun({ world, folder, telemetry, compose }: Recorde
     stop: async () => {
       timer.cancel();
       await writing;
-      await file?.close();
+      await heartbeatFile?.close();
       await folder.attempt(() => disk.remove(runningPath));
       await folder.attempt(() => disk.writeFileAtomic(stopped, `${now()} ${compose?.container ?? ''}`));
     },

@@ -17,13 +17,13 @@ export interface Part {
   close(): Promise<void>;
 }
 
-function readManifest(file: string, data: Uint8Array): Record<string, unknown> {
+function readManifest(manifestPath: string, data: Uint8Array): Record<string, unknown> {
   try {
-    return decodeDocument(file, data, format);
+    return decodeDocument(manifestPath, data, format);
   } catch (error) {
     if (!(error instanceof DamagedDocumentError)) throw error;
     throw new Error(
-      `${file} is damaged (${error.message}); if you delete it, the history is read as format ${format}`,
+      `${manifestPath} is damaged (${error.message}); if you delete it, the history is read as format ${format}`,
       { cause: error },
     );
   }
@@ -58,16 +58,16 @@ export class DataFolder {
   /** Rejects with NewerFormatError if a later version wrote the folder. */
   static async open(world: World, log: Logger, path: string, limits: LogLimits): Promise<DataFolder> {
     const { disk } = world;
-    const file = `${path}/history.json`;
+    const manifestPath = `${path}/history.json`;
     await disk.makeDirectory(path, { private: true });
-    if (!(await disk.exists(file))) {
+    if (!(await disk.exists(manifestPath))) {
       const isNew = !(await disk.exists(`${path}/steps`));
       await disk.writeFileAtomic(
-        file,
+        manifestPath,
         encodeDocument(format, isNew ? { createdMs: world.clock.nowMs() } : {}),
       );
     }
-    const { createdMs } = readManifest(file, await disk.readFile(file));
+    const { createdMs } = readManifest(manifestPath, await disk.readFile(manifestPath));
     return new DataFolder(world, log, {
       path,
       limits,

@@ -56,10 +56,10 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
   readonly #world: Pick<World, 'disk' | 'clock'>;
   readonly #directory: string;
   readonly #limits: LogLimits;
-  /** Oldest first. The last one is open if `#file` is set. */
+  /** Oldest first. The last one is open if `#openFile` is set. */
   readonly #segments: Segment[] = [];
   readonly #cursors = new Map<string, Cursor>();
-  #file: DiskFile | undefined;
+  #openFile: DiskFile | undefined;
   #nextNumber = 1;
   #openedMs = 0;
   /** Serializes changes of the folder. */
@@ -96,7 +96,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
       const { bytesMax } = this.#limits;
       const isFull = (this.#segments.at(-1)?.bytes ?? 0) >= Math.min(segmentBytesMax, bytesMax / segmentsMin);
       if (isFull) await this.#seal();
-      const file = this.#file ?? (await this.#openSegment());
+      const file = this.#openFile ?? (await this.#openSegment());
       const segment = this.#segments.at(-1);
       if (segment === undefined) throw new Error('an open file has a segment');
       const parts = encodeBlock(head, body);
@@ -147,14 +147,14 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
     return this.#serialize(async () => {
       const ageMs = this.#world.clock.nowMs() - this.#openedMs;
       if (ageMs > segmentAgeMaxMs) await this.#seal();
-      await this.#file?.sync();
+      await this.#openFile?.sync();
       await this.#removeOld();
     });
   }
 
   close(): Promise<void> {
     return this.#serialize(async () => {
-      const file = this.#file;
+      const file = this.#openFile;
       await file?.sync().finally(() => file.close());
     });
   }
@@ -191,7 +191,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
     for (const { head, end } of decodeBlocks(await disk.readFile(path)))
       this.#recordBlock(segment, head, end);
     this.#segments.push(segment);
-    this.#file = await disk.open(path);
+    this.#openFile = await disk.open(path);
   }
 
   #recordBlock(segment: Segment, { fromMs, toMs, cursor }: BlockHead, bytes: number): void {
@@ -213,18 +213,18 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
       throw new DiskError('noSpace', this.#directory, message);
     }
     const segment = emptySegment(this.#nextNumber);
-    this.#file = await disk.open(`${this.#directory}/${paddedNumber(segment)}.open`, { create: true });
+    this.#openFile = await disk.open(`${this.#directory}/${paddedNumber(segment)}.open`, { create: true });
     this.#segments.push(segment);
     this.#nextNumber += 1;
     this.#openedMs = clock.nowMs();
     await disk.syncDirectory(this.#directory);
-    return this.#file;
+    return this.#openFile;
   }
 
   /** Closes the open segment, and renames it to include its time range. */
   async #seal(): Promise<void> {
     const { disk } = this.#world;
-    const [file, segment] = [this.#file, this.#segments.at(-1)];
+    const [file, segment] = [this.#openFile, this.#segments.at(-1)];
     if (file === undefined || segment === undefined || segment.bytes === 0) return;
     await file.truncate(segment.bytes);
     await file.sync();
@@ -232,7 +232,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
     const saved = Buffer.concat(encodeBlock({ fromMs: 0, toMs: 0 }, cursors));
     await disk.writeFileAtomic(`${this.#directory}/cursors`, saved);
     await disk.rename(this.#pathOf(segment), this.#sealedPathOf(segment));
-    this.#file = undefined;
+    this.#openFile = undefined;
     await file.close();
     await disk.syncDirectory(this.#directory);
   }
@@ -254,7 +254,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
   }
 
   #isOpen(segment: Segment): boolean {
-    return this.#file !== undefined && segment === this.#segments.at(-1);
+    return this.#openFile !== undefined && segment === this.#segments.at(-1);
   }
 
   #pathOf(segment: Segment): string {

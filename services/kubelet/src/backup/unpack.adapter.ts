@@ -43,7 +43,7 @@ class Unpacker {
   readonly #volume: string;
   readonly #order: EntryOrder;
   /** The file being written. `left` is a stack of the extents whose data has not arrived yet. */
-  #file: { readonly entry: TarEntry; readonly handle: FileHandle; readonly left: Extent[] } | undefined;
+  #currentFile: { readonly entry: TarEntry; readonly handle: FileHandle; readonly left: Extent[] } | undefined;
   #chownFailures = 0;
 
   constructor(folder: string, volume: string) {
@@ -68,7 +68,7 @@ class Unpacker {
     const path = this.#pathOf(entry.path);
     if (entry.type === 'directory') await mkdir(path, { mode: 0o700 });
     else if (entry.type === 'file')
-      this.#file = { entry, handle: await open(path, 'wx', 0o600), left: extentsOf(entry).toReversed() };
+      this.#currentFile = { entry, handle: await open(path, 'wx', 0o600), left: extentsOf(entry).toReversed() };
     else if (entry.type === 'link') await link(await this.#linkedFile(entry), path);
     else {
       await symlink(Buffer.from(entry.target, 'latin1'), path);
@@ -81,7 +81,7 @@ class Unpacker {
    * disk.
    */
   async write(piece: Buffer): Promise<void> {
-    const file = this.#file;
+    const file = this.#currentFile;
     if (file === undefined) return;
     for (let rest = piece; rest.length > 0; ) {
       const extent = file.left.pop();
@@ -105,13 +105,13 @@ class Unpacker {
   }
 
   async close(): Promise<void> {
-    await this.#file?.handle.close();
-    this.#file = undefined;
+    await this.#currentFile?.handle.close();
+    this.#currentFile = undefined;
   }
 
   async #finishFile(): Promise<void> {
-    if (this.#file === undefined) return;
-    const { entry, handle } = this.#file;
+    if (this.#currentFile === undefined) return;
+    const { entry, handle } = this.#currentFile;
     const { at = 0, bytes = 0 } = extentsOf(entry).at(-1) ?? {};
     await handle.truncate(at + bytes);
     await this.close();

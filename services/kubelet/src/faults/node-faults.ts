@@ -36,7 +36,7 @@ export class NodeFaults implements FaultableNode {
   readonly #serialize = createSerialQueue();
   /** The ids of the containers that each fault has frozen. */
   readonly #frozen = new Map<string, readonly string[]>();
-  #file: FaultFile | undefined;
+  #faultFile: FaultFile | undefined;
   /** The pod IPs that must be probed from `probeAddress` while the node is isolated. */
   #isolatedHosts: ReadonlySet<string> = new Set();
 
@@ -63,8 +63,8 @@ export class NodeFaults implements FaultableNode {
    */
   async resume(): Promise<void> {
     const { world, log, dataDirectory } = this.#options;
-    this.#file = await readFaultFile(world, dataDirectory);
-    const earlier = this.#file?.faults ?? [];
+    this.#faultFile = await readFaultFile(world, dataDirectory);
+    const earlier = this.#faultFile?.faults ?? [];
     const faults = earlier.filter(({ fault }) => fault.action !== 'powerOff');
     await this.freezer.thaw((holder) => !faults.some(({ id }) => id === holder));
     if (faults.length < earlier.length) {
@@ -72,7 +72,7 @@ export class NodeFaults implements FaultableNode {
         log.warn({ error }, 'some connections from before the power-off will not be reset'),
       );
     }
-    if (this.#file?.hasCuts === true) await runSilenceScript(world, dataDirectory, 'unroute');
+    if (this.#faultFile?.hasCuts === true) await runSilenceScript(world, dataDirectory, 'unroute');
     await this.set(faults).catch((error: unknown) =>
       log.error({ error }, 'the faults could not be restored; chaos-0 sets them again'),
     );
@@ -89,7 +89,7 @@ export class NodeFaults implements FaultableNode {
       hits: this.#cuts.hits(fault.id),
       warnings: await this.#warnings(fault),
     });
-    return Promise.all((this.#file?.faults ?? []).map(activityOf));
+    return Promise.all((this.#faultFile?.faults ?? []).map(activityOf));
   }
 
   async inspect(): Promise<NodeFacts> {
@@ -116,7 +116,7 @@ export class NodeFaults implements FaultableNode {
 
   async #set(faults: readonly NodeFault[]): Promise<void> {
     const { world, dataDirectory } = this.#options;
-    const previousFile = this.#file;
+    const previousFile = this.#faultFile;
     if (previousFile === undefined && faults.length === 0) return;
     const healed = (previousFile?.faults ?? [])
       .map(({ id }) => id)
@@ -126,7 +126,7 @@ export class NodeFaults implements FaultableNode {
     const hasCuts = previousFile?.hasCuts === true || faults.some(({ fault }) => fault.action !== 'freeze');
     if (faults.length > 0 && JSON.stringify(faults) !== JSON.stringify(previousFile?.faults)) {
       await writeRecord(world, faultFileOf(dataDirectory), { faults, hasCuts });
-      this.#file = { faults, hasCuts };
+      this.#faultFile = { faults, hasCuts };
     }
     if (hasCuts) await this.#applyCuts(faults);
     for (const { id, fault } of faults) {
@@ -135,7 +135,7 @@ export class NodeFaults implements FaultableNode {
     }
     if (faults.length > 0) return;
     await world.disk.remove(faultFileOf(dataDirectory));
-    this.#file = undefined;
+    this.#faultFile = undefined;
   }
 
   /** Looks up the addresses each time, so that a later pod with the same address is not affected. */

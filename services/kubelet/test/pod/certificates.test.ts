@@ -61,7 +61,7 @@ t.test('a certificate is awaited, renewed with a new key, and kept if its renewa
   });
   const source = { signerName: 'a/b', keyType: 'ED25519', credentialBundlePath: 'both', keyPath: 'key' };
   const context = { pod, fail, sources: { certificates, trustBundles: async () => [] } };
-  const files = async () => Object.fromEntries(await credentialFiles('v/0', source, context));
+  const readCredentials = async () => Object.fromEntries(await credentialFiles('v/0', source, context));
   const request = () => api.list(resource)[0] as PodCertificateRequest;
   const deleteRequest = () => api.remove(resource, `default/${request().metadata.name}`);
   const completeRequest = async (type: string) => {
@@ -70,24 +70,24 @@ t.test('a certificate is awaited, renewed with a new key, and kept if its renewa
       ...request(),
       status: { conditions: [{ type }], certificateChain: pem('AAAA'), ...times },
     });
-    return files().finally(deleteRequest);
+    return readCredentials().finally(deleteRequest);
   };
-  await t.rejects(files(), /not issued yet/);
+  await t.rejects(readCredentials(), /not issued yet/);
   deleteRequest();
-  await t.rejects(files(), /not issued yet/);
+  await t.rejects(readCredentials(), /not issued yet/);
   // The deleted request has been replaced by a new one.
   t.has(request().spec, { podUID: 'uid-web', nodeUID: 'uid-a', serviceAccountUID: 'uid-default' });
   const initialFiles = await completeRequest('Issued');
   t.equal(initialFiles.both, initialFiles.key + pem('AAAA'));
-  t.strictSame([await files(), api.list(resource)], [initialFiles, []]);
+  t.strictSame([await readCredentials(), api.list(resource)], [initialFiles, []]);
   nowMs += 60_000;
-  t.strictSame(await files(), initialFiles);
+  t.strictSame(await readCredentials(), initialFiles);
   const second = await completeRequest('Issued');
   t.not(second.key, initialFiles.key);
   nowMs += 60_000;
-  await files();
+  await readCredentials();
   t.strictSame(await completeRequest('Denied'), second);
   nowMs += 60_000;
-  t.strictSame([await files(), api.list(resource)], [second, []]);
+  t.strictSame([await readCredentials(), api.list(resource)], [second, []]);
   t.strictSame(reasons, ['CertificateOverdueForRefresh', 'CertificateExpired']);
 });

@@ -33,7 +33,7 @@ class FakeSources implements EnvSources {
   readonly podIp = '10.0.0.9';
   readonly hostIp = '10.0.0.1';
   readonly allocatable = { cpu: '4', memory: '8Gi' };
-  files = async (kind: string, name: string) => this.objects.get(`${kind}/${name}`);
+  readFiles = async (kind: string, name: string) => this.objects.get(`${kind}/${name}`);
   configMap = async () => undefined;
   secret = async () => undefined;
   trustBundles = async () => [];

@@ -201,10 +201,10 @@ t.test('all nodes of a machine share images', async (t) => {
 
   await t.test('an image with missing layers is pulled again', async (t) => {
     const incomplete = `${registry.host}/torn`;
-    const files = layer({ name: 'a' });
-    registry.addImage('torn', 'latest', [files]);
+    const onlyLayer = layer({ name: 'a' });
+    registry.addImage('torn', 'latest', [onlyLayer]);
     const { rootfs = '' } = await nodeA.pull(incomplete, undefined);
-    rmSync(new ImageStore(world, imageStore).blobPath(digestOf(files)));
+    rmSync(new ImageStore(world, imageStore).blobPath(digestOf(onlyLayer)));
     t.ok(await nodeA.present(incomplete), 'the image is still unpacked');
     rmSync(join(rootfs, '..'), { recursive: true });
     t.equal(await nodeA.present(incomplete), undefined);

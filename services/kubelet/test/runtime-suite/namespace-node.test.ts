@@ -326,10 +326,10 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
     const init = await recordedProcess(world, `${folder}/init`);
     assert.ok(init);
     await node.kubelet.stop();
-    const file = JSON.parse(readFileSync(`${folder}/container.json`, 'utf8'));
+    const containerRecord = JSON.parse(readFileSync(`${folder}/container.json`, 'utf8'));
     await world.disk.writeFileAtomic(
       `${folder}/container.json`,
-      JSON.stringify({ ...file, startedAtMs: 0, process: undefined }),
+      JSON.stringify({ ...containerRecord, startedAtMs: 0, process: undefined }),
     );
     await node.restart();
     for (let n = 0; n < 1_000 && (await world.processes.isAlive(init)); n += 1) await world.timers.sleep(25);

@@ -64,7 +64,7 @@ export const nodeFacilities: readonly Behaviour[] = [
     not: { process: 'only in arguments that begin with the mount path' },
     run: async (node) => {
       const talker = create(node, 'talker', { containers: [script('echo collect me; exec sleep 300')] });
-      const files = [
+      const logFiles = [
         '/host/pods/default_talker_uid-talker/main/0.log',
         '/var/log/pods/default_talker_*/main/0.log',
         '/containers/talker_default_main-*.log',
@@ -88,7 +88,7 @@ export const nodeFacilities: readonly Behaviour[] = [
         ],
       });
       await collector.ready();
-      const readLogs = () => collector.exec('sh', '-c', `cat ${files.join(' ')}`);
+      const readLogs = () => collector.exec('sh', '-c', `cat ${logFiles.join(' ')}`);
       await eventually(async () => /^(\S+ stdout F collect me\n){3}$/.test(await readLogs()));
       const shown = (await collector.exec('ls', '-A', '/host')).split('\n');
       for (const entry of await readdir('/var/log', { withFileTypes: true }))

@@ -7,7 +7,7 @@ import { missingForNamespaces } from '../../src/runtime/namespace/host/preflight
 import type { Behaviour } from './behaviour.js';
 import { centralLogs } from './behaviours/central-logs.js';
 import { confinement } from './behaviours/confinement.js';
-import { files } from './behaviours/files.js';
+import { fileBehaviours } from './behaviours/files.js';
 import { imageSettings } from './behaviours/image-settings.js';
 import { isolation } from './behaviours/isolation.js';
 import { lifecycleBehaviours } from './behaviours/life.js';
@@ -26,7 +26,7 @@ import { skipCgroupTests } from './without-cgroups.js';
  */
 export const behaviours: readonly Behaviour[] = [
   ...lifecycleBehaviours,
-  ...files,
+  ...fileBehaviours,
   ...processes,
   ...imageSettings,
   ...owners,

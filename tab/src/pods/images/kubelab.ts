@@ -97,8 +97,8 @@ function startProblem(task: Task): string | undefined {
     ?.split(',')
     .find((name) => name !== '' && !env.get(name));
   if (unset !== undefined) return `the variable ${unset} is not set`;
-  const file = env.get('REQUIRED_FILE');
-  if (file && !system.files.exists(pathOf(task, file))) return `the file ${file} does not exist`;
+  const requiredPath = env.get('REQUIRED_FILE');
+  if (requiredPath && !system.files.exists(pathOf(task, requiredPath))) return `the file ${requiredPath} does not exist`;
   const url = env.get('UPSTREAM');
   return url && !(url.startsWith('http://') && parseUrl(url)) ? 'UPSTREAM is no http:// URL' : undefined;
 }

@@ -11,7 +11,7 @@ export interface Directive {
   readonly block: Directive[];
 }
 
-export const mainFile = '/etc/nginx/nginx.conf';
+export const mainConfigPath = '/etc/nginx/nginx.conf';
 const root = '/usr/share/nginx/html';
 /** The maximum number of included files. This limit also stops include cycles. */
 const filesMax = 64;
@@ -21,7 +21,7 @@ export const nginxFiles = (port: number) => ({
   [`${root}/index.html`]:
     '<!DOCTYPE html>\n<title>Welcome to nginx!</title>\n<h1>Welcome to nginx!</h1>\n<p>A simulated pod has served this page.</p>\n',
   '/etc/nginx/mime.types': 'types {\n    text/html html;\n}\n',
-  [mainFile]: `# The simulated nginx reads include, listen, server_name, location, root, alias, index, try_files,
+  [mainConfigPath]: `# The simulated nginx reads include, listen, server_name, location, root, alias, index, try_files,
 # return, proxy_pass, upstream, add_header and access_log.
 worker_processes auto;
 

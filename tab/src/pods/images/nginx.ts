@@ -6,7 +6,7 @@ import { controlCharacters } from '../system/escapes.js';
 import { Options } from '../system/options.js';
 import { compileRe2 } from '../system/regex.js';
 import { containerOf, printLines, readFile } from '../system/task.js';
-import { type Directive, mainFile, named, readConfig } from './nginx-config.js';
+import { type Directive, mainConfigPath, named, readConfig } from './nginx-config.js';
 import { listen, requestedFile, waitForSigterm, withoutQuery } from './serve.js';
 import { errorPage, logged } from './web-servers.js';
 
@@ -23,7 +23,7 @@ export const nginx: Program = (task, args) => {
   const name = `nginx/${task.env.get('NGINX_VERSION')}`;
   const report = (text: string) => printLines({ ...task, stdout: task.stderr }, [text]);
   if (options.has('v')) return report(`nginx version: ${name}`);
-  const path = options.text('c') ?? mainFile;
+  const path = options.text('c') ?? mainConfigPath;
   const paths: string[] = [];
   readConfig(task, path, paths);
   const dump = paths.map((file) => `# configuration file ${file}:\n${readFile(task, file)}`);

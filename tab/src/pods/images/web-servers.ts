@@ -37,9 +37,9 @@ function serveFolder(
 ): void {
   listen(task, port, {
     http: (request) => {
-      const file = requestedFile(task, root, request);
+      const content = requestedFile(task, root, request);
       const missing = withoutQuery(request) === '/' ? 403 : 404;
-      const page = file === undefined ? errorPage(missing) : { status: 200, body: file };
+      const page = content === undefined ? errorPage(missing) : { status: 200, body: content };
       return logged(task, request, { ...page, headers: { Server: name, 'Content-Type': 'text/html' } });
     },
   });

@@ -62,7 +62,7 @@ export class MachineRuntime implements SimulatedRuntime {
         reason: 'CreateContainerConfigError',
       });
     const mounts = config.mounts.map((mount, index) =>
-      this.#withImageFiles(mount, `${podFolder(sandboxId)}/.images/${config.name}/${index}`),
+      this.#prepareImageMount(mount, `${podFolder(sandboxId)}/.images/${config.name}/${index}`),
     );
     const container = new Container({ node, sandbox, config: { ...config, mounts }, image });
     node.containers.set(container.status.id, container);
@@ -153,7 +153,7 @@ export class MachineRuntime implements SimulatedRuntime {
   }
 
   /** Writes the files of an image volume to a folder of the node. */
-  #withImageFiles(mount: Mount, hostPath: string): Mount {
+  #prepareImageMount(mount: Mount, hostPath: string): Mount {
     if (mount.image === undefined) return mount;
     const { reference, subPath } = mount.image;
     const { files } = requireImage(reference);

@@ -40,12 +40,12 @@ const sh: Program = async (task, args) => {
   const flags = takeOptions(words, options, 'cils');
   const inline = flags.includes('c') ? words.shift() : undefined;
   if (flags.includes('c') && inline === undefined) throw new ProgramError('-c requires an argument', 2);
-  const file = inline === undefined && !flags.includes('s') ? words[0] : undefined;
+  const scriptPath = inline === undefined && !flags.includes('s') ? words[0] : undefined;
   // A shell never inherits IFS.
   task.env.delete('IFS');
-  if ((inline ?? file) === undefined && task.stdin instanceof Tty) return interact(task, task.stdin);
-  const script = inline ?? (file === undefined ? await readAllText(task.stdin) : readFile(task, file));
-  const hasName = (inline ?? file) !== undefined && words.length > 0;
+  if ((inline ?? scriptPath) === undefined && task.stdin instanceof Tty) return interact(task, task.stdin);
+  const script = inline ?? (scriptPath === undefined ? await readAllText(task.stdin) : readFile(task, scriptPath));
+  const hasName = (inline ?? scriptPath) !== undefined && words.length > 0;
   const [firstTask] = task.system.tasks;
   const isInit = task.system.container !== undefined && firstTask === task;
   const shell = new Interpreter({

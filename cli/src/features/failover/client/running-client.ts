@@ -54,13 +54,13 @@ export class RunningClient {
   async start(): Promise<void> {
     const { namespace, name } = this.pod.metadata;
     if (Object.keys(this.#spec.files).length > 0) {
-      const files = {
+      const configMap = {
         apiVersion: 'v1',
         kind: 'ConfigMap',
         metadata: { namespace, name },
         data: this.#spec.files,
       };
-      await this.#session.api.for(configMapKind).create(files);
+      await this.#session.api.for(configMapKind).create(configMap);
     }
     await createClientPod(this.#session, this.pod);
     const hasStarted = () => (this.#state?.running ?? this.#state?.terminated) !== undefined;

@@ -31,10 +31,10 @@ function helmCall({ release, path, namespace, values, set }: Chart, version: str
   // Charts test for entries such as policy/v1/PodDisruptionBudget, which Helm knows only from a cluster.
   const kinds = builtInKinds.map((info) => [info.group, info.version, info.kind].filter(Boolean).join('/'));
   // Helm reads the list of files as CSV.
-  const files = values.map((file) => (/[",]/.test(file) ? `"${file.replaceAll('"', '""')}"` : file));
+  const valuesFiles = values.map((file) => (/[",]/.test(file) ? `"${file.replaceAll('"', '""')}"` : file));
   return {
     tool: 'helm',
-    parameters: [release, path, namespace, files.join(), set.join(), version, kinds.join()],
+    parameters: [release, path, namespace, valuesFiles.join(), set.join(), version, kinds.join()],
   };
 }
 

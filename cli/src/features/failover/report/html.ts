@@ -1,4 +1,4 @@
-import { htmlFile, savedIncident } from '@kubelab/history/incident-file';
+import { renderHtmlDocument, savedIncident } from '@kubelab/history/incident-file';
 import { element, type Markup } from '@kubelab/history/incident-markup';
 import type { Incident } from '@kubelab/history/incidents';
 import { formatLimits } from '../client/limits.js';
@@ -75,7 +75,7 @@ export function htmlReport(report: TestReport): string {
       "Recorded by kubelab. The table and the charts show the test client's own operations.",
     ),
   );
-  return htmlFile({ title, body, styles });
+  return renderHtmlDocument({ title, body, styles });
 }
 
 function tableRow(result: CaseResult): Markup {

@@ -66,15 +66,15 @@ export class TemporaryCluster {
     } catch (error) {
       throw new UsageError(`${messageOf(error)}; choose another directory with --directory`);
     }
-    const file = join(this.#folder, 'config.json');
+    const configPath = join(this.#folder, 'config.json');
     const data = join(this.#folder, 'data');
-    await writeFile(file, JSON.stringify({ ...config, port: config.port ?? (await this.#reservePorts()) }));
+    await writeFile(configPath, JSON.stringify({ ...config, port: config.port ?? (await this.#reservePorts()) }));
     const session = { ...options, host: this.#host, test, dataDirectory: data };
     await this.#host.world.disk.makeDirectory(data, { private: true });
     this.#cache = new ClusterCache(session);
     if (cache !== undefined) await this.#cache.open(cache);
     const starting = this.#kubelab(
-      ['up', '--detach', '--data', data, '--config', file, '--until-exit-of', String(this.#host.pid)],
+      ['up', '--detach', '--data', data, '--config', configPath, '--until-exit-of', String(this.#host.pid)],
       warn,
     );
     this.#images = new ImagePreparation(session);

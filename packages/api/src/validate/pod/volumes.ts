@@ -146,7 +146,7 @@ function checkDownwardFile(file: Cursor<DownwardAPIVolumeFile>): void {
   file.ifSet('mode')?.check(checkMode);
 }
 
-const certificateFiles = ['credentialBundlePath', 'keyPath', 'certificateChainPath'] as const;
+const certificatePathFields = ['credentialBundlePath', 'keyPath', 'certificateChainPath'] as const;
 
 function checkProjected(projected: Cursor<ProjectedVolumeSource>): void {
   projected.ifSet('defaultMode')?.check(checkMode);
@@ -172,12 +172,12 @@ function checkProjected(projected: Cursor<ProjectedVolumeSource>): void {
     const [bundle, certificate] = [source.ifSet('clusterTrustBundle'), source.ifSet('podCertificate')];
     bundle?.check(checkBundleSource);
     certificate?.check(checkCertificateSource);
-    const files = certificate ? certificateFiles.flatMap((name) => certificate.ifSet(name) ?? []) : [];
-    if (files.length === 0)
+    const certificatePaths = certificate ? certificatePathFields.flatMap((name) => certificate.ifSet(name) ?? []) : [];
+    if (certificatePaths.length === 0)
       certificate?.required(
         'specify at least one of credentialBundlePath, keyPath, and certificateChainPath',
       );
-    for (const path of bundle === undefined ? files : [bundle.at('path')]) {
+    for (const path of bundle === undefined ? certificatePaths : [bundle.at('path')]) {
       checkFilePath(path);
       checkUniquePath({ path: path.text });
     }

@@ -1,4 +1,4 @@
-import { incidentFile } from '@kubelab/history/incident-file';
+import { renderIncidentHtml } from '@kubelab/history/incident-file';
 import type { Markup } from '@kubelab/history/incident-markup';
 import { incidentStyles } from '@kubelab/history/incident-styles';
 import { headingMarkup, incidentMarkup } from '@kubelab/history/incident-view';
@@ -137,7 +137,7 @@ function elementsOf(markup: Markup): ComponentChild {
 
 function download(incident: Incident, showAll: boolean): void {
   const anchor = document.createElement('a');
-  anchor.href = URL.createObjectURL(new Blob([incidentFile(incident, { all: showAll })], { type: 'text/html' }));
+  anchor.href = URL.createObjectURL(new Blob([renderIncidentHtml(incident, { all: showAll })], { type: 'text/html' }));
   anchor.download = `incident-${incident.id}.html`;
   anchor.click();
   URL.revokeObjectURL(anchor.href);

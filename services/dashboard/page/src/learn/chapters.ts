@@ -1,6 +1,6 @@
 import { type Chapter, parseChapter } from './model/chapter.js';
 
-const files = import.meta.glob(['../../../../../docs/course/*.md', '!**/first-steps.md'], {
+const markdownByPath = import.meta.glob(['../../../../../docs/course/*.md', '!**/first-steps.md'], {
   query: '?raw',
   import: 'default',
   eager: true,
@@ -11,7 +11,7 @@ const files = import.meta.glob(['../../../../../docs/course/*.md', '!**/first-st
  * dashboard, so they can be read while the cluster is broken.
  */
 export const courseTexts: ReadonlyMap<string, Chapter> = new Map(
-  Object.entries(files).map(([path, markdown]) => {
+  Object.entries(markdownByPath).map(([path, markdown]) => {
     const name = path.replace(/^.*\/|\.md$/g, '');
     return [name, parseChapter(name, markdown)];
   }),

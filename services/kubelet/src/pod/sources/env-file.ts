@@ -6,10 +6,10 @@ const assignment = /^([^=\n]*[^=\s])=(?:'([^']*)'|(?=[ \t]))(?:[ \t]+(?:#[^\n]*)
  * before it. Values are in single quotes, have no escapes, and may span lines.
  */
 export function findInEnvFile(
-  file: string,
+  fileContent: string,
   key: string,
 ): { readonly value?: string; readonly invalidLine?: number } {
-  const text = file.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n');
+  const text = fileContent.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n');
   for (let rest = text.trimStart(); rest !== ''; ) {
     const [whole, name, value = ''] = /^#[^\n]*/.exec(rest) ?? assignment.exec(rest) ?? [];
     if (whole === undefined) return { invalidLine: text.slice(0, -rest.length).split('\n').length };

@@ -46,7 +46,7 @@ export interface EnvSources {
   configMap(name: string): Promise<Readonly<Record<string, string>> | undefined>;
   secret(name: string): Promise<Readonly<Record<string, string>> | undefined>;
   /** Returns all keys for a volume, including binary ones. */
-  files(
+  readFiles(
     kind: 'configmap' | 'secret',
     name: string,
   ): Promise<Readonly<Record<string, Uint8Array>> | undefined>;

@@ -40,7 +40,7 @@ export function envSources(
       const secretObject = await secret(name);
       return secretObject && decodeSecretData(secretObject.data ?? {});
     },
-    files: async (kind, name) => {
+    readFiles: async (kind, name) => {
       if (kind === 'secret') {
         const secretObject = await secret(name);
         return secretObject && bytesOf(secretObject.data ?? {}, 'base64');

@@ -46,11 +46,11 @@ export async function writePayload(
   try {
     await chmod(newFolder, folderMode);
     for (const [path, { data: bytes, mode, uid }] of files) {
-      const file = join(newFolder, path);
-      if (path.includes('/')) await makeFolder(dirname(file), folderMode);
-      await writeFile(file, bytes, { mode });
-      await changeOwner(file, { uid, gid });
-      await chmod(file, modeFor(mode, gid)); // writeFile applies the umask.
+      const filePath = join(newFolder, path);
+      if (path.includes('/')) await makeFolder(dirname(filePath), folderMode);
+      await writeFile(filePath, bytes, { mode });
+      await changeOwner(filePath, { uid, gid });
+      await chmod(filePath, modeFor(mode, gid)); // writeFile applies the umask.
     }
   } catch (error) {
     await rm(newFolder, { recursive: true, force: true });

@@ -84,7 +84,7 @@ async function addObject(
   { sources, fail, defaultMode }: SourceContext,
 ): Promise<void> {
   const { name = '', optional = false } = from;
-  const data = await sources.files(kind, name);
+  const data = await sources.readFiles(kind, name);
   if (data === undefined && !optional) throw fail(`${kind} "${name}" not found`);
   const items: readonly Item[] = from.items?.length
     ? from.items

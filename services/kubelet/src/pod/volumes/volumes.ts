@@ -139,7 +139,7 @@ async function makeNestedMountPoints(
   name: string,
   directory: string,
 ): Promise<void> {
-  const files = new Set((spec?.volumes ?? []).filter(isWrittenByKubelet).map((volume) => volume.name));
+  const managedVolumeNames = new Set((spec?.volumes ?? []).filter(isWrittenByKubelet).map((volume) => volume.name));
   for (const { volumeMounts = [] } of [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])])
     for (const outer of volumeMounts.filter((mount) => mount.name === name && !hasSubPath(mount)))
       for (const inner of volumeMounts) {
@@ -154,7 +154,7 @@ async function makeNestedMountPoints(
         const path = `${directory}/${relativePath}`;
         if (await disk.exists(path)) continue;
         // A subPath of a volume that the kubelet writes is usually one of its files.
-        const isFile = hasSubPath(inner) && files.has(inner.name);
+        const isFile = hasSubPath(inner) && managedVolumeNames.has(inner.name);
         await makeFolder(isFile ? path.slice(0, path.lastIndexOf('/')) : path);
         if (isFile) await disk.writeFileAtomic(path, '', { mode: 0o644 });
       }

@@ -175,10 +175,10 @@ async function volumesOf(
 async function bundleOf(
   node: NodeContext,
   { config, directory, sandbox, pause, targetPid }: Target,
-  files: Pick<Parameters<typeof ociSpec>[0], 'image' | 'volumes' | 'layered'>,
+  filesystem: Pick<Parameters<typeof ociSpec>[0], 'image' | 'volumes' | 'layered'>,
 ): Promise<Bundle> {
   const { world, cgroups } = node;
-  const { user: imageUser = '', rootfs = '' } = files.image;
+  const { user: imageUser = '', rootfs = '' } = filesystem.image;
   const context = config.linux?.securityContext;
   const identity = await identityOf(world, { context, imageUser, rootfs, container: config.name });
   assertIdsExist(identity, sandbox);
@@ -212,7 +212,7 @@ async function bundleOf(
     cgroupsPath: runcCanJoin && runtime.name === 'runc' ? cgroups.path(...group) : undefined,
     needsNodev,
     hasSingleId: hasSingleId(),
-    ...files,
+    ...filesystem,
   });
   return { directory, spec, runtime, cgroups: cgroups?.directories(...group) ?? [] };
 }

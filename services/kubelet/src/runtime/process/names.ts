@@ -19,7 +19,7 @@ const probeTimeoutMs = 5_000;
  * the machine still appear there.
  */
 const script = 'PATH=/usr/bin:/bin mount --bind "$0" /etc/resolv.conf && exec "$@"';
-const withResolvConf = (file: string) => [
+const withResolvConf = (resolvConfPath: string) => [
   '/usr/bin/unshare',
   '--mount',
   '--propagation',
@@ -27,7 +27,7 @@ const withResolvConf = (file: string) => [
   '/bin/sh',
   '-c',
   script,
-  file,
+  resolvConfPath,
 ];
 
 /**
@@ -63,11 +63,11 @@ export class PodDnsSetup {
 
   /** Returns the command line that runs `argv` with the pod's resolv.conf. */
   async command({ directory }: PodSandbox, argv: readonly string[]): Promise<readonly string[]> {
-    const file = `${directory}/${fileName}`;
+    const resolvConfPath = `${directory}/${fileName}`;
     // Pods of earlier releases have no such file. Pods that ran in the namespace runtime have one even if it
     // cannot be mounted.
-    const hasResolvConf = (await this.#world.disk.exists(file)) && (await this.#mayBind());
-    return hasResolvConf ? [...withResolvConf(file), ...argv] : argv;
+    const hasResolvConf = (await this.#world.disk.exists(resolvConfPath)) && (await this.#mayBind());
+    return hasResolvConf ? [...withResolvConf(resolvConfPath), ...argv] : argv;
   }
 
   /**

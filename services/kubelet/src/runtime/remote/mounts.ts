@@ -15,8 +15,8 @@ export async function containerMounts(
   findImage: (name: string) => Promise<{ readonly id: string } | undefined>,
 ): Promise<Mount[]> {
   const taken = new Set(config.mounts.map(({ containerPath }) => containerPath));
-  const files = { '/etc/hosts': 'etc-hosts', '/etc/resolv.conf': 'resolv.conf' };
-  const fileMounts = Object.entries(files)
+  const podFileNames = { '/etc/hosts': 'etc-hosts', '/etc/resolv.conf': 'resolv.conf' };
+  const fileMounts = Object.entries(podFileNames)
     .filter(([containerPath]) => !taken.has(containerPath))
     .map(([containerPath, name]) => ({ containerPath, hostPath: `${podDirectory}/${name}` }));
   await removeWithMounts(world, subPaths); // Cleans up after a failed earlier attempt.

@@ -22,7 +22,7 @@ function put(node: TestNode, kind: 'configmaps' | 'secrets', name: string, value
 }
 
 /** Tests of volumes, environment, logs, and commands in running containers. */
-export const files: readonly Behaviour[] = [
+export const fileBehaviours: readonly Behaviour[] = [
   {
     name: 'command and args replace those of the image, whose environment stays',
     run: async (node) => {

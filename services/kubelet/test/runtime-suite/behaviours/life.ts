@@ -271,14 +271,14 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
     run: async (node) => {
       const createPod = (name: string, text: string, overrides = {}) =>
         create(node, name, { ...neverRestart, containers: [script(text, overrides)] });
-      const file = createPod('message', 'echo why >/dev/termination-log; exit 1');
+      const defaultPathPod = createPod('message', 'echo why >/dev/termination-log; exit 1');
       const customPathPod = createPod('message-elsewhere', 'echo there >/tmp/said; exit 0', {
         terminationMessagePath: '/tmp/said',
       });
       const log = createPod('message-log', 'echo the log; exit 1', {
         terminationMessagePolicy: 'FallbackToLogsOnError',
       });
-      assert.equal((await file.terminated()).message, 'why\n');
+      assert.equal((await defaultPathPod.terminated()).message, 'why\n');
       assert.equal((await customPathPod.terminated()).message, 'there\n');
       assert.equal((await log.terminated()).message, 'the log\n');
     },

@@ -17,8 +17,8 @@ const assignmentSyntax = /^([A-Za-z_]\w*)=(.*)$/s;
  */
 export async function awk(task: Task, args: readonly string[]): Promise<number> {
   const options = new Options(args, 'F= v= f=', { endAtWord: true });
-  const programFiles = options.all('f').map((name) => readFile(task, name));
-  const programText = programFiles.length > 0 ? programFiles.join('\n') : options.positionals.shift();
+  const programTexts = options.all('f').map((name) => readFile(task, name));
+  const programText = programTexts.length > 0 ? programTexts.join('\n') : options.positionals.shift();
   if (programText === undefined)
     throw new ProgramError("usage: awk [-F SEPARATOR] [-v NAME=VALUE] 'PROGRAM' [FILE...]", 2);
   if (options.positionals.some((word) => assignmentSyntax.test(word))) {

@@ -40,10 +40,10 @@ const selfSign: Program = (task, args) => {
   const notAfter = new Date(nowMs + parseCount(options.text('days') ?? '30') * 86_400_000);
   const key = generateKey(world.random, Number(bits));
   const certificate = certificatePem(key, { subject, hosts, validity: [new Date(nowMs), notAfter] });
-  const [keyFile = 'privkey.pem', file] = [options.text('keyout'), options.text('out')];
+  const [keyFile = 'privkey.pem', certificateFile] = [options.text('keyout'), options.text('out')];
   files.write(pathOf(task, keyFile), keyPem(key));
-  if (file === undefined) task.stdout(certificate);
-  else files.write(pathOf(task, file), file === keyFile ? keyPem(key) + certificate : certificate);
+  if (certificateFile === undefined) task.stdout(certificate);
+  else files.write(pathOf(task, certificateFile), certificateFile === keyFile ? keyPem(key) + certificate : certificate);
   task.stderr('This key is predictable. Use it only in this simulated cluster.\n');
   return 0;
 };

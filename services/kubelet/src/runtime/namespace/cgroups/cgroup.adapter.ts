@@ -318,10 +318,10 @@ async function writeLimitsV1(directory: string, limits: LinuxContainerResources)
   // The limit with swap must never be lower than the limit without. To raise both,
   // write the limit with swap first.
   const memory = `${directory}/memory.limit_in_bytes`;
-  const files = [memory, `${directory}/memory.memsw.limit_in_bytes`];
+  const limitPaths = [memory, `${directory}/memory.memsw.limit_in_bytes`];
   const currentLimit = (await exists(memory)) ? Number(await readFile(memory, 'utf8')) : 0;
-  if (memoryBytes === 0 || memoryBytes > currentLimit) files.reverse();
-  for (const file of files) await writeIfExists(file, memoryBytes === 0 ? -1 : memoryBytes);
+  if (memoryBytes === 0 || memoryBytes > currentLimit) limitPaths.reverse();
+  for (const file of limitPaths) await writeIfExists(file, memoryBytes === 0 ? -1 : memoryBytes);
   await writeIfExists(`${directory}/cpu.shares`, limits.cpuShares);
   await writeIfExists(`${directory}/cpu.cfs_period_us`, cpuPeriod);
   await writeIfExists(`${directory}/cpu.cfs_quota_us`, cpuQuota === 0 ? -1 : Math.round(cpuQuota));

@@ -141,16 +141,16 @@ interface Result extends ReturnType<typeof machine> {
 }
 
 function formatTable(result: Result): string {
-  const line = (title: string, ...cells: string[]) =>
+  const formatRow = (title: string, ...cells: string[]) =>
     title.padEnd(38) + cells.map((cell) => cell.padStart(10)).join('');
   const lines = result.rows.map(({ title, ours, theirs }) => {
     const ratios = ours.map((value, round) => (theirs[round] ?? Number.NaN) / value);
-    return line(
+    return formatRow(
       title,
       ...[ours, theirs].map((values) => median(values).toFixed(1)),
       ...[median(ratios), Math.min(...ratios), Math.max(...ratios)].map((ratio) => ratio.toFixed(2)),
     );
   });
-  const headerRow = line('', result.commit, result.against, 'ratio', 'lowest', 'highest');
+  const headerRow = formatRow('', result.commit, result.against, 'ratio', 'lowest', 'highest');
   return [headerRow, ...lines, `A ratio above 1 favours this checkout. ${result.machine}`].join('\n');
 }

@@ -90,12 +90,12 @@ async function readStdin(): Promise<Uint8Array> {
   return Buffer.concat(chunks);
 }
 
-let lines: AsyncIterator<string> | undefined;
+let stdinLines: AsyncIterator<string> | undefined;
 
 async function readLine(): Promise<string | undefined> {
   // Set `terminal: false`, because otherwise readline would handle Ctrl-C itself.
-  lines ??= createInterface({ input: process.stdin, terminal: false })[Symbol.asyncIterator]();
-  const { done, value } = await lines.next();
+  stdinLines ??= createInterface({ input: process.stdin, terminal: false })[Symbol.asyncIterator]();
+  const { done, value } = await stdinLines.next();
   return done === true ? undefined : value;
 }
 

@@ -100,12 +100,12 @@ t.test('commands use published ports from the machine, and service names inside 
 });
 
 t.test('env prints values for the machine, also in a container', async (t) => {
-  const lines = await kubelab(state, 'env', 'etcdctl');
+  const output = await kubelab(state, 'env', 'etcdctl');
   t.match(
-    lines,
+    output,
     'ETCDCTL_ENDPOINTS=https://127.0.0.1:26504,https://127.0.0.1:26505,https://127.0.0.1:26506\n',
   );
-  t.match(lines, 'ETCDCTL_KEY="$PWD"/.kubelab/compose/pki/admin.key\n');
+  t.match(output, 'ETCDCTL_KEY="$PWD"/.kubelab/compose/pki/admin.key\n');
   const { cluster } = await loadCluster(state);
   const path = (checkout: string, data: string) =>
     shellPathOnHost(

@@ -113,22 +113,22 @@ t.test('a custom program is mounted, even if its service is in the compose file'
 
 t.test(".env gets a COMPOSE_FILE line that keeps the user's compose files", async (t) => {
   const topologyPath = `.compose/shape\${KUBELAB_PORT_PREFIX:-}.yml`;
-  const line = (text: string, separator = ':', extraFiles: readonly string[] = []) =>
+  const composeFileValue = (text: string, separator = ':', extraFiles: readonly string[] = []) =>
     /^COMPOSE_FILE=(.*)/m.exec(envAddition(text, separator, ['docker-compose.yml', ...extraFiles]))?.[1];
   const generatedLine = `COMPOSE_FILE=docker-compose.yml:${topologyPath}\n`;
-  t.equal(line(''), `docker-compose.yml:${topologyPath}`);
-  t.equal(line(generatedLine), undefined);
+  t.equal(composeFileValue(''), `docker-compose.yml:${topologyPath}`);
+  t.equal(composeFileValue(generatedLine), undefined);
   t.equal(
-    line(generatedLine, ':', ['docker-compose.override.yml']),
+    composeFileValue(generatedLine, ':', ['docker-compose.override.yml']),
     `docker-compose.yml:${topologyPath}:docker-compose.override.yml`,
   );
   t.equal(
-    line(`${generatedLine}COMPOSE_FILE="large.yml;my file.yml"\r\n`, ';'),
+    composeFileValue(`${generatedLine}COMPOSE_FILE="large.yml;my file.yml"\r\n`, ';'),
     `large.yml;${topologyPath};my file.yml`,
   );
-  t.equal(line('export COMPOSE_FILE=large.yml # mine'), `large.yml:${topologyPath}`);
+  t.equal(composeFileValue('export COMPOSE_FILE=large.yml # mine'), `large.yml:${topologyPath}`);
   t.equal(
-    line(`${generatedLine}KUBELAB_PORT_PREFIX=2\n`),
+    composeFileValue(`${generatedLine}KUBELAB_PORT_PREFIX=2\n`),
     `docker-compose.yml:${topologyPath}`,
     'the line is added again after KUBELAB_PORT_PREFIX, which it uses',
   );
@@ -228,7 +228,7 @@ async function mockCliContainer(t: Test, variables: object = {}) {
   const cluster = { ...defaults, dataDirectory: `${root}/state` };
   await writeCluster(world, cluster);
   const printed: string[] = [];
-  const print = (line: string) => void printed.push(line);
+  const print = (composeFileValue: string) => void printed.push(composeFileValue);
   const terminal = {
     print,
     progress: print,

@@ -4,7 +4,7 @@ import { resolveTargets } from '@kubelab/supervisor/control';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { noOpMessage, undoHint } from '../src/actions/faults/control.js';
-import { writesLine } from '../src/features/faults/after-kill.js';
+import { describeWrites } from '../src/features/faults/after-kill.js';
 import { WriteProbe } from '../src/features/faults/write-probe.js';
 
 t.test('`kubelab kill` accepts an instance, a kind or a role, like faults', async (t) => {
@@ -79,10 +79,10 @@ t.test('writes during a kill are counted; a write without a response is retried'
   t.match(writes, { failed: 0, repeated: 1, lost: false });
   t.ok(writes.count > 20);
   t.match(
-    writesLine(writes),
+    describeWrites(writes),
     /^\d+ writes during the recovery: none failed, none was lost, the slowest took .* \(1 got no response/,
   );
-  t.match(writesLine({ ...writes, failed: 2, lost: true }), /: 2 failed, an acknowledged write is LOST/);
+  t.match(describeWrites({ ...writes, failed: 2, lost: true }), /: 2 failed, an acknowledged write is LOST/);
 });
 
 t.test('a kill can be reported while etcd has no quorum', async (t) => {
@@ -106,5 +106,5 @@ t.test('a kill can be reported while etcd has no quorum', async (t) => {
   await simulation.run({ untilMs: 1_000 });
   const writes = await stopping;
   t.equal(writes.lost, undefined);
-  t.match(writesLine(writes), /etcd is not responding now/);
+  t.match(describeWrites(writes), /etcd is not responding now/);
 });

@@ -141,8 +141,8 @@ export async function createEnvironment(assets: string) {
       return program;
     },
     /** Sends a request such as `GET /version` as the administrator, or with the token. */
-    callApi: (line: string, body?: object, token?: string): Promise<ApiResult> => {
-      const [method, path] = line.split(' ');
+    callApi: (requestLine: string, body?: object, token?: string): Promise<ApiResult> => {
+      const [method, path] = requestLine.split(' ');
       const headers = {
         'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json',
       };

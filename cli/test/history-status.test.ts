@@ -3,7 +3,7 @@
 
 import type { HistoryStatus } from '@kubelab/history/status';
 import t from 'tap';
-import { statusLines } from '../src/actions/history/history-status.js';
+import { formatHistoryStatus } from '../src/actions/history/history-status.js';
 
 const terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: false };
 const noon = Date.UTC(2026, 0, 1, 12);
@@ -18,7 +18,7 @@ const healthy: HistoryStatus = {
 };
 
 t.test('the table shows the size, limit and oldest record of each kind of stored data', async (t) => {
-  t.strictSame(statusLines(terminal, healthy), [
+  t.strictSame(formatHistoryStatus(terminal, healthy), [
     'PART   SIZE      LIMIT     OLDEST RECORD',
     'logs   1.5 MiB   512 MiB   2026-01-01T12:00:00Z',
     'gaps   0 B       16 KiB    -',
@@ -35,7 +35,7 @@ t.test('drops are summed per source, and unreachable components and a full disk 
     { source: 'default/flood/main', lane: 'logs', count: 50, timeMs: noon + 2_000 },
   ];
   const status = { ...healthy, gaps, unreached: ['node-2', 'kube-proxy-2'], problem: 'no space left' };
-  t.strictSame(statusLines(terminal, status).slice(-7), [
+  t.strictSame(formatHistoryStatus(terminal, status).slice(-7), [
     'SOURCE               RECORDS   DROPPED   LAST TIME',
     'node-1               spans     3         2026-01-01T12:00:01Z',
     'default/flood/main   logs      750       2026-01-01T12:00:02Z',
@@ -53,6 +53,6 @@ t.test('the list of sources is truncated with a notice', async (t) => {
     count: 1,
     timeMs: n,
   }));
-  const lines = statusLines(terminal, { ...healthy, gaps });
+  const lines = formatHistoryStatus(terminal, { ...healthy, gaps });
   t.match(lines.slice(-2), [/^pod-24 /, 'and 5 more; -o json lists them']);
 });

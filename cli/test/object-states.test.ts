@@ -5,7 +5,7 @@ import type { KeyValue } from '@kubelab/store';
 import type { SpanRecord } from '@kubelab/telemetry';
 import type { Terminal } from '@kubelab/terminal';
 import t from 'tap';
-import { historyLines } from '../src/actions/trace/history-lines.js';
+import { formatObjectHistory } from '../src/actions/trace/history-lines.js';
 import { revisionCauseLines } from '../src/actions/trace/trace-object.js';
 import { historyOf } from '../src/features/trace/object-history.js';
 import { statesOf } from '../src/features/trace/object-states.js';
@@ -43,7 +43,7 @@ async function readStates(records: ChangeRecord[], retained?: readonly (readonly
 }
 
 const linesOf = ({ states }: Awaited<ReturnType<typeof readStates>>, spans: SpanRecord[] = []) =>
-  historyLines(terminal, historyOf(states, spans, false), 0).map((line) => line.trim().replace(/ +/g, ' '));
+  formatObjectHistory(terminal, historyOf(states, spans, false), 0).map((line) => line.trim().replace(/ +/g, ' '));
 
 t.test('without etcd, deletion and recreation are shown, and unreported writes are marked', async (t) => {
   const records = [record(1, 0), record(3, 2), record(4, 3, { type: 'deleted' }), record(5, 0)];

@@ -17,7 +17,7 @@ const replication: ObservedFlow = {
 
 t.test("a pod's trace prints flow changes, and does not report unobserved flows as closed", async (t) => {
   const traffic = new PodTraffic('default/db-0');
-  const lines = (timeMs: number, flows: ObservedFlow[] | undefined, cuts: PodCut[] = []) => {
+  const linesAt = (timeMs: number, flows: ObservedFlow[] | undefined, cuts: PodCut[] = []) => {
     const listening = [{ protocol: 'TCP', address: '::', port: 5432 }] as const;
     const pod = { pod: 'default/db-0', uid: '', node: '', addresses: [], listening, timeMs, periodMs: 2_000 };
     const pods: ObservedPod[] = flows === undefined ? [] : [{ ...pod, flows }];
@@ -26,8 +26,8 @@ t.test("a pod's trace prints flow changes, and does not report unobserved flows 
       .map(({ traffic: { subject, state, detail } }) => `${subject} ${state} ${detail}`.trim());
   };
   const open = 'db-1 > db-0:5432 open 1 connection, 40 B/s sent, 300 B/s received';
-  t.strictSame(lines(0, [replication]), ['db-0 listening [::]:5432/tcp', open]);
-  t.strictSame(lines(2_000, [{ ...replication, sentBytes: 9 }]), []);
+  t.strictSame(linesAt(0, [replication]), ['db-0 listening [::]:5432/tcp', open]);
+  t.strictSame(linesAt(2_000, [{ ...replication, sentBytes: 9 }]), []);
   const cut = {
     id: 'f1',
     text: 'isolate pod/db-0',
@@ -35,11 +35,11 @@ t.test("a pod's trace prints flow changes, and does not report unobserved flows 
     targets: new Set(['default/db-0']),
     blocks: () => true,
   };
-  t.strictSame(lines(6_000, [{ ...replication, stalled: 1, stalledSinceMs: 3_000 }], [cut]), [
+  t.strictSame(linesAt(6_000, [{ ...replication, stalled: 1, stalledSinceMs: 3_000 }], [cut]), [
     'db-0 cut fault f1: isolate pod/db-0',
     'db-1 > db-0:5432 stalled 1 of 1 connection without a response for 3 s; fault f1',
   ]);
-  t.strictSame(lines(8_000, []), ['db-1 > db-0:5432 closed', 'db-0 healed fault f1: isolate pod/db-0']);
-  t.strictSame(lines(10_000, [replication]), [open]);
-  t.strictSame(lines(12_000, undefined), ['db-0 not observed its sockets are no longer reported']);
+  t.strictSame(linesAt(8_000, []), ['db-1 > db-0:5432 closed', 'db-0 healed fault f1: isolate pod/db-0']);
+  t.strictSame(linesAt(10_000, [replication]), [open]);
+  t.strictSame(linesAt(12_000, undefined), ['db-0 not observed its sockets are no longer reported']);
 });

@@ -1,6 +1,6 @@
 import type { Ingress, Service } from '@kubelab/api';
 import t from 'tap';
-import { urlLines } from '../src/actions/access/services.js';
+import { formatUrlTable } from '../src/actions/access/services.js';
 import { serviceUrls } from '../src/features/access/service-urls.js';
 
 const service = (name: string, spec: Service['spec'], ip = '', published = ''): Service => ({
@@ -26,7 +26,7 @@ const ingress = (name: string, ip: string): Ingress => ({
  * Returns the printed URL table for sample Services and Ingresses. `range` is the first three octets of their
  * load balancer IPs.
  */
-function lines(inContainers: boolean, range: string): string[] {
+function urlTable(inContainers: boolean, range: string): string[] {
   const web = { type: 'LoadBalancer', ports: [{ port: 443, nodePort: 30_081 }, { port: 81 }] };
   const dns = { type: 'NodePort', ports: [{ port: 53, protocol: 'UDP', nodePort: 32_000 }] };
   const ports = Object.entries({ http: 80, https: 443, 'http-alt': 8080, 'https-alt': 8443 }).map(
@@ -43,11 +43,11 @@ function lines(inContainers: boolean, range: string): string[] {
     ingressService: service('kubelab-ingress', { type: 'LoadBalancer', ports }, `${range}.2`, ingressPorts),
     inContainers,
   });
-  return urlLines(urls, false);
+  return formatUrlTable(urls, false);
 }
 
 t.test('in a `kubelab up` cluster, URLs use NodePorts and load balancer IPs', async (t) => {
-  t.strictSame(lines(false, '127.160.0'), [
+  t.strictSame(urlTable(false, '127.160.0'), [
     'NAME   TYPE           PORT       URL',
     'web    LoadBalancer   443/TCP    https://127.0.0.1:30081',
     'web    LoadBalancer   443/TCP    https://127.160.0.1:443',
@@ -89,7 +89,7 @@ t.test('a web interface that is named after a database gets an HTTP URL', async 
 });
 
 t.test('in a Compose cluster, URLs use the ports published on the host', async (t) => {
-  t.strictSame(lines(true, '10.97.0'), [
+  t.strictSame(urlTable(true, '10.97.0'), [
     'NAME   TYPE           PORT      URL',
     'web    LoadBalancer   443/TCP   https://127.0.0.1:50081',
     'dns    NodePort       53/UDP    <none>',

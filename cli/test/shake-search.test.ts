@@ -1,7 +1,7 @@
 // Tests the search loop of `kubelab shake` with fake runs. A "plan" is one fault to inject into a run.
 
 import t from 'tap';
-import { junitXml, reportLines } from '../src/actions/shake/report-text.js';
+import { junitXml, formatReport } from '../src/actions/shake/report-text.js';
 import { type Entry, planKinds, type Run } from '../src/features/shake/contract.js';
 import { parsePlan, planText } from '../src/features/shake/plan-text.js';
 import { exitCodeOf } from '../src/features/shake/report.js';
@@ -64,7 +64,7 @@ t.test('a short budget covers each kind of plan, and the report lists the skippe
   );
   t.equal(report.plans.filter(({ outcome }) => outcome === 'notRun').length, 16);
   t.match(
-    reportLines(report).join('\n'),
+    formatReport(report).join('\n'),
     /Not run, because the time budget was used up:\n {2}step \d: restart/,
   );
   t.equal(exitCodeOf(report), 0);
@@ -128,7 +128,7 @@ t.test('symptoms that overlap are one finding, with only an excerpt of the outpu
     [['step 1: down', 'step 2: down'], ['step 3: down']],
   );
   t.match(
-    reportLines(report).join('\n'),
+    formatReport(report).join('\n'),
     /all\):\n {2}ERROR x{69} \.\.\. x{65} the cause\nOther.*\n {2}step 2: down \(a is missing\)/,
   );
 });

@@ -25,14 +25,14 @@ wrong: [kubectl -n exercise expose deployment web --port=8080 --type=NodePort]
 explanation: None.`;
     const manifests = { 'web.yaml': readFileSync(join(root, 'examples/exercises/manifests/web.yaml')) };
     const directory = t.testdir({ own: { 'mine.yaml': exercise, manifests } });
-    const lines: string[] = [];
-    const print = (line: unknown) => void lines.push(String(line));
+    const outputLines: string[] = [];
+    const print = (line: unknown) => void outputLines.push(String(line));
     const terminal = { print, write: print, progress: print, colour: false };
     const host = { terminal, root, env: {}, version: '1.0.0', world: createRealWorld({ host: 'teacher' }) };
     const folder = join(directory, 'public');
     const options = { exercises: join(directory, 'own'), onlyOwn: true };
     await t.rejects(writeSite(host, folder, options), /1 of 2 failed/);
-    t.match(lines, [/^ok .* the solution/, /^FAILED .* wrong repair 1/, /passes the check/]);
+    t.match(outputLines, [/^ok .* the solution/, /^FAILED .* wrong repair 1/, /passes the check/]);
     t.notOk(existsSync(folder));
 
     await writeSite(host, folder, { ...options, play: false });
@@ -50,7 +50,7 @@ explanation: None.`;
     );
     writeFileSync(join(options.exercises, 'mine.yaml'), interactiveExercise);
     await writeSite(host, join(directory, 'warned'), options);
-    t.match(lines.join('\n'), /WARNING .* the solution.*opens an editor/s);
+    t.match(outputLines.join('\n'), /WARNING .* the solution.*opens an editor/s);
     t.ok(
       existsSync(join(directory, 'warned/index.html')),
       'an exercise whose solution opens an editor (allowed in 0.12) is still published',

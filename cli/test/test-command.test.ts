@@ -69,8 +69,8 @@ t.test('in a terminal, the command can open /dev/tty and gets Ctrl-C once', asyn
     process.on('SIGINT', () => { count += 1; process.kill(process.ppid, 'SIGTERM'); });
     process.on('SIGTERM', () => process.exit(40 + count)); console.log('runs');`;
   const argv = [...minimalTestCommand, '--', process.execPath, '-e', counter];
-  const line = argv.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
-  const { child, printed, ended } = startCommand(t, ['script', '-qec', `exec ${line}`, '/dev/null'], {
+  const commandLine = argv.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
+  const { child, printed, ended } = startCommand(t, ['script', '-qec', `exec ${commandLine}`, '/dev/null'], {
     SHELL: '/bin/sh',
   });
   await printed('stdout', /runs/);

@@ -1,9 +1,9 @@
 import type { SpanRecord } from '@kubelab/telemetry';
 import t from 'tap';
-import { historyLines } from '../src/actions/trace/history-lines.js';
+import { formatObjectHistory } from '../src/actions/trace/history-lines.js';
 import { revisionCauseLines } from '../src/actions/trace/trace-object.js';
-import { treeLines } from '../src/actions/trace/trace-spans.js';
-import { causalPathLines } from '../src/actions/trace/way-lines.js';
+import { formatSpanTree } from '../src/actions/trace/trace-spans.js';
+import { formatCausalPath } from '../src/actions/trace/way-lines.js';
 import { historyOf } from '../src/features/trace/object-history.js';
 import type { StoredState } from '../src/features/trace/object-states.js';
 import { SeenMessageKinds } from '../src/features/trace/passing-messages.js';
@@ -62,7 +62,7 @@ t.test('the causal path lists each step, marks slow steps, and sums the time per
   t.equal(effect?.name, 'store txn');
   if (effect === undefined) return;
   const event = span([10, 4], ['apiserver-0', 'POST events'], [300, 455], request);
-  t.strictSame(causalPathLines(terminal, 'How it came', causalPathTo([...spans, event], effect)), [
+  t.strictSame(formatCausalPath(terminal, 'How it came', causalPathTo([...spans, event], effect)), [
     'How it came: 490 ms in 7 steps',
     '',
     '      0.0     10.0 ms              apiserver-0  PATCH pods',
@@ -95,7 +95,7 @@ t.test('the span tree starts at the request, shows Raft details once, and labels
     ...original,
     kind: original.name === 'PATCH pods' ? ('server' as const) : original.kind,
   }));
-  t.strictSame(treeLines(terminal, { spans: allSpans, silent: ['node-3'] }, false), [
+  t.strictSame(formatSpanTree(terminal, { spans: allSpans, silent: ['node-3'] }, false), [
     '     0.0 +    20.0 ms  apiserver-0  PATCH pods',
     '    10.0 +    10.0 ms  apiserver-0  └ store txn (etcd-raft-0 is the leader, fsync on 2 members) default/web',
     '    20.0 +     1.0 ms  apiserver-0    └ watch pods default/web',
@@ -133,7 +133,7 @@ t.test("an object's history shows the time, author, change and cause of each rev
       },
     },
   ];
-  t.strictSame(historyLines(terminal, historyOf(states, spans, false), 0), [
+  t.strictSame(formatObjectHistory(terminal, historyOf(states, spans, false), 0), [
     '2026-01-01',
     '      7  00:00:00.010  kubectl  created',
     '                       apiserver-0: PATCH pods by kubernetes-admin',
@@ -169,12 +169,12 @@ t.test('for an object, the latest revision with a known trace is explained', asy
     object: {},
     trace: `00-${traceId}-${spanId.padStart(16, '0')}-${flags}`,
   });
-  const lines = (...states: readonly StoredState[]) => revisionCauseLines(terminal, states, spans).join('\n');
-  t.match(lines(state(7, '8', '01')), /^What led to revision 7(?!.*Later revisions)/s);
+  const explainRevisions = (...states: readonly StoredState[]) => revisionCauseLines(terminal, states, spans).join('\n');
+  t.match(explainRevisions(state(7, '8', '01')), /^What led to revision 7(?!.*Later revisions)/s);
   t.match(
-    lines(state(7, '8', '01'), state(8, 'ff', '00')),
+    explainRevisions(state(7, '8', '01'), state(8, 'ff', '00')),
     /^What led to revision 7.*\nLater revisions were not traced/s,
   );
-  t.match(lines(state(7, '8', '01'), state(8, 'ff', '01')), /The spans of revision 8 are missing/);
-  t.match(lines(state(8, 'ff', '00')), /^Revision 8 was not traced/);
+  t.match(explainRevisions(state(7, '8', '01'), state(8, 'ff', '01')), /The spans of revision 8 are missing/);
+  t.match(explainRevisions(state(8, 'ff', '00')), /^Revision 8 was not traced/);
 });

@@ -2,7 +2,7 @@
 
 import type { EndpointSlice, Ingress, IngressClass, Pod, Service } from '@kubelab/api';
 import t from 'tap';
-import { connectionLines } from '../src/actions/why/why-connection.js';
+import { formatConnectionReport } from '../src/actions/why/why-connection.js';
 import { type ConnectionObjects, explainConnection } from '../src/features/why/explain-connection.js';
 
 const terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: false };
@@ -83,7 +83,7 @@ const objects: ConnectionObjects = {
 
 function explain(to: string | undefined, changed: Partial<ConnectionObjects> = {}, from = 'web-0'): string[] {
   const options = { from, to, namespace: 'default', output: 'text' } as const;
-  return connectionLines(terminal, explainConnection({ ...objects, ...changed }, options));
+  return formatConnectionReport(terminal, explainConnection({ ...objects, ...changed }, options));
 }
 
 t.test('for a blocked connection, the policy is named', async (t) => {

@@ -72,10 +72,10 @@ t.test('an unschedulable pod is reported with the number of rejected nodes', asy
     refused: [{ plugin: 'NodeResourcesFit', reasons: ['Insufficient cpu'], nodes: ['n1'], more: 4_999 }],
     scores: [],
   };
-  const lines = whyLines(terminal, unschedulable, true).join('\n');
-  t.match(lines, /^default\/web would not fit on any node \(now, /);
-  t.match(lines, /0\/5000 nodes are available: 5000 Insufficient cpu\./);
-  t.match(lines, /NodeResourcesFit +Insufficient cpu +n1 and 4999 more/);
+  const output = whyLines(terminal, unschedulable, true).join('\n');
+  t.match(output, /^default\/web would not fit on any node \(now, /);
+  t.match(output, /0\/5000 nodes are available: 5000 Insufficient cpu\./);
+  t.match(output, /NodeResourcesFit +Insufficient cpu +n1 and 4999 more/);
 });
 
 t.test('the pod is read from a manifest, or from the template of a workload', async (t) => {

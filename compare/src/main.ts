@@ -6,7 +6,7 @@ import { Comparison, type Outcome } from './comparison.js';
 import type { Scenario } from './contract.js';
 import { compareFailover } from './failover/command.js';
 import { type Subject, searchSeed, subjects } from './random/search.js';
-import { outcomeLines, type Verdict, verdictOf, verdicts } from './report.js';
+import { formatOutcome, type Verdict, verdictOf, verdicts } from './report.js';
 import { gateScenarios } from './scenarios/gates/index.js';
 import { areas } from './scenarios/index.js';
 
@@ -116,7 +116,7 @@ async function main(): Promise<number> {
   const results: Verdict[] = [];
   const report = (outcome: Outcome) => {
     results.push(verdictOf(outcome, self));
-    print(...outcomeLines(outcome, { self, show }));
+    print(...formatOutcome(outcome, { self, show }));
     if (out !== undefined) writeTranscripts(out, outcome);
   };
   const search = async (subject: Subject, seeds: Iterable<number>) => {

@@ -18,7 +18,7 @@ export function verdictOf({ scenario, expected, differences }: Outcome, self: bo
   return scenario.divergence === undefined || self ? 'differs' : 'known';
 }
 
-export function outcomeLines(outcome: Outcome, { self, show }: { self: boolean; show: number }): string[] {
+export function formatOutcome(outcome: Outcome, { self, show }: { self: boolean; show: number }): string[] {
   const { scenario, expected, differences, tookMs } = outcome;
   const verdict = verdictOf(outcome, self);
   const labels = new Set(differences.map(({ path }) => path[0])).size;

@@ -10,14 +10,14 @@ import { comparisonOf } from '../src/failover/table.js';
  * `errors` requests fail.
  */
 function runOf(side: SideName, fault: FaultName, errors: number, overrides: Partial<Row> = {}): Run {
-  const lines = Array.from({ length: 800 }, (_, index) => {
+  const logLines = Array.from({ length: 800 }, (_, index) => {
     // Requests after `endMs` (index 700) also fail. They belong to the next fault and must not be counted.
     const fails = (index >= 100 && index < 100 + errors) || index > 700;
     return `${new Date(index * 100).toISOString()} kubelab ${fails ? 'fail' : 'ok'}`;
   });
   const rounds = [{ fromMs: 10_000, toMs: 45_000 }];
   const row = { application: 'web', fault, rounds, readyMs: 50_000, endMs: 70_000, isStable: true, load: 1 };
-  return { side, rows: [{ ...row, ...overrides }], logs: { web: lines.join('\n') } };
+  return { side, rows: [{ ...row, ...overrides }], logs: { web: logLines.join('\n') } };
 }
 
 const rowOf = (...runs: Run[]) => comparisonOf(runs).lines[2];

@@ -84,7 +84,7 @@ export const serviceRows: readonly ClusterTest[] = [
         'the trace has the whole way of a connection and of a request',
         async () => {
           for (const port of [echoPort, ingressPort]) await sendRequest(cluster, port);
-          const lines = await cluster.kubelab(
+          const traceOutput = await cluster.kubelab(
             'trace',
             '--about',
             'service/echo',
@@ -95,7 +95,7 @@ export const serviceRows: readonly ClusterTest[] = [
           );
           const pathPrefix = 'client > load-balancer-0 > kube-proxy-\\d > ';
           return ['echo-', `ingress/${namespace}/web > echo-`].every((rest) =>
-            new RegExp(`${pathPrefix}${rest}.* ok `).test(lines),
+            new RegExp(`${pathPrefix}${rest}.* ok `).test(traceOutput),
           );
         },
         { timeoutMs: waitTimeoutMs },

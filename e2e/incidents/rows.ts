@@ -99,12 +99,12 @@ const faults = {
 };
 
 const faultRows = Object.entries(faults).map(
-  ([name, line]): MatrixRow => ({
+  ([name, chaosArgs]): MatrixRow => ({
     name: `fault-${name}`,
     inject: async ({ kubelab, kubectl }) => {
       const [pod = ''] = (await kubectl('get', 'pods', '-l', 'app=echo', '-o', 'name')).split('\n');
       const { id } = JSON.parse(
-        await kubelab('chaos', 'inject', ...line.replace('POD', pod).split(' '), '-o', 'json'),
+        await kubelab('chaos', 'inject', ...chaosArgs.replace('POD', pod).split(' '), '-o', 'json'),
       );
       return { subjects: [`fault/${id}`], heal: () => kubelab('chaos', 'heal') };
     },

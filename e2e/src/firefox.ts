@@ -37,10 +37,10 @@ export async function openInFirefox(url: string): Promise<{ close(): Promise<voi
     'ui.prefersReducedMotion': 1,
   };
   const profile = await mkdtemp(join(tmpdir(), 'kubelab-firefox-'));
-  const lines = Object.entries(preferences).map(
+  const preferenceLines = Object.entries(preferences).map(
     ([name, value]) => `user_pref("${name}", ${JSON.stringify(value)});\n`,
   );
-  await writeFile(join(profile, 'user.js'), lines.join(''));
+  await writeFile(join(profile, 'user.js'), preferenceLines.join(''));
   const firefox = spawn(
     process.env.KUBELAB_FIREFOX ?? 'firefox-esr',
     ['--headless', '--no-remote', '--profile', profile, url],

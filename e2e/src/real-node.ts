@@ -37,11 +37,11 @@ export interface RealNode {
   /** The id of a process in the node's network namespace. */
   readonly pid: number;
   /** Runs a shell command as root, and returns its output. */
-  shell(line: string): Promise<string>;
+  shell(command: string): Promise<string>;
   /**
    * Starts a program that keeps running. Its output is in /var/log/NAME.log, and its PID in /run/NAME.pid.
    */
-  daemon(name: string, line: string): void;
+  daemon(name: string, command: string): void;
   /** Replaces the systemd unit: starts the kubelet as soon as kubeadm has configured it. */
   startKubelet(): void;
   /** Returns the last lines of each daemon's log. */
@@ -61,7 +61,7 @@ export async function startRealNode(name: string, programs: readonly string[]): 
   await Promise.race([once(holder.stdout, 'data'), exited]);
   if (holder.exitCode !== null) throw new Error('the namespaces of the node could not be made');
   const pid = childOf(childOf(holder.pid ?? 0));
-  const nsenterArgs = (line: string) => [
+  const nsenterArgs = (command: string) => [
     '--target',
     String(pid),
     '--mount',
@@ -77,15 +77,15 @@ export async function startRealNode(name: string, programs: readonly string[]): 
     'TMPDIR=/run',
     'sh',
     '-ec',
-    `for file in /sys/fs/cgroup/*/cgroup.procs; do echo 0 >$file; done; ${line}`,
+    `for file in /sys/fs/cgroup/*/cgroup.procs; do echo 0 >$file; done; ${command}`,
   ];
   const daemons: Background[] = [];
-  const shell = (line: string) => mustRun('nsenter', nsenterArgs(line), { timeoutMs });
-  const daemon = (log: string, line: string) =>
+  const shell = (command: string) => mustRun('nsenter', nsenterArgs(command), { timeoutMs });
+  const daemon = (log: string, command: string) =>
     void daemons.push(
       runInBackground(
         'nsenter',
-        nsenterArgs(`exec >/var/log/${log}.log 2>&1; echo $$ >/run/${log}.pid; ${line}`),
+        nsenterArgs(`exec >/var/log/${log}.log 2>&1; echo $$ >/run/${log}.pid; ${command}`),
       ),
     );
   const node: RealNode = {

@@ -17,7 +17,7 @@
  * columns depends on their contents. `<from>` is the namespace that kubectl 1.34 added to "deleted".
  */
 export interface Step {
-  readonly line: number;
+  readonly lineNumber: number;
   readonly command: string;
   readonly expected: readonly string[];
   /** True for `$~`: repeat the command until its output is as expected. */
@@ -47,7 +47,7 @@ export function parseTranscript(text: string): Step[] {
       const [, mark, first = '', sign = '', second = '', command = ''] = commandMatch;
       expected = [];
       steps.push({
-        line: index + 1,
+        lineNumber: index + 1,
         command,
         expected,
         eventually: mark === '~',

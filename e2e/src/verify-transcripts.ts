@@ -40,7 +40,7 @@ export async function verifyTranscripts(options: {
         const shell = transcriptShell({ path, kubeconfig: cluster.kubeconfig, namespace });
         t.teardown(() => shell.close());
         for await (const { step, printed, wrong } of shell.play(name)) {
-          const title = `${name}.txt:${step.line} ${step.command.split('\n')[0]}`;
+          const title = `${name}.txt:${step.lineNumber} ${step.command.split('\n')[0]}`;
           if (wrong === undefined) t.pass(title);
           else t.equal(printed.join('\n'), step.expected.join('\n'), `${title} (${wrong})`);
         }

@@ -15,8 +15,8 @@ t.test('kubelab/echo serves after SIGTERM until requests stop arriving', async (
   });
   t.teardown(() => server.kill('SIGKILL'));
   const exited = once(server, 'exit');
-  const [line] = await once(server.stdout, 'data');
-  const url = `http://127.0.0.1:${/"port":(\d+)/.exec(String(line))?.[1]}/`;
+  const [startupLine] = await once(server.stdout, 'data');
+  const url = `http://127.0.0.1:${/"port":(\d+)/.exec(String(startupLine))?.[1]}/`;
   await curl(url, 10_000);
 
   let servedMs = performance.now();

@@ -205,10 +205,10 @@ t.test('member list, transfer of leadership, add and remove of a member that nev
   const status: EndpointStatus[] = await json('endpoint', 'status');
   const follower = status.find((endpoint) => endpoint.Status.leader !== endpoint.Status.header.member_id);
   const leader = status.find((endpoint) => endpoint.Status.leader === endpoint.Status.header.member_id);
-  const line = (await etcdctl('member', 'list'))
+  const followerLine = (await etcdctl('member', 'list'))
     .split('\n')
     .find((text) => text.includes(follower?.Endpoint ?? 'nobody'));
-  const target = line?.split(',')[0] ?? '';
+  const target = followerLine?.split(',')[0] ?? '';
   t.match(await etcdctl.forEndpoint(leader?.Endpoint ?? '')('move-leader', target), /Leadership transferred from/);
   const added = await etcdctl('member', 'add', 'newcomer', '--learner', '--peer-urls=https://127.0.0.1:9');
   const id = /Member\s+([0-9a-f]+) added/.exec(added)?.[1] ?? '';

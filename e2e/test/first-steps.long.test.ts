@@ -100,9 +100,9 @@ t.test('a step is completed by its result, whether it is clicked or typed', wait
 t.test('long output is shown from its top', waitOptions, async (t) => {
   await runCommand('kubectl get deployment web -o yaml');
   await outputOf('-o yaml');
-  const line = await page.locator('.transcript-line').last().boundingBox();
+  const commandLineBox = await page.locator('.transcript-line').last().boundingBox();
   const screen = await page.locator('.transcript').boundingBox();
-  t.ok(line !== null && screen !== null && Math.abs(line.y - screen.y) < line.height);
+  t.ok(commandLineBox !== null && screen !== null && Math.abs(commandLineBox.y - screen.y) < commandLineBox.height);
 });
 
 t.test(

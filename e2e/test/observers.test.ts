@@ -8,9 +8,9 @@ const [busy = '', unresponsive = '', down = ''] = (['busy', 'unresponsive', 'dow
 );
 
 /** Counts how often `retryOnTimeout` runs a kubelab command whose first run returns `firstResult`. */
-async function attemptsOf(line: string, firstResult: Partial<Result>): Promise<number> {
+async function attemptsOf(commandLine: string, firstResult: Partial<Result>): Promise<number> {
   let attempts = 0;
-  await retryOnTimeout(line.split(' '), async () => {
+  await retryOnTimeout(commandLine.split(' '), async () => {
     attempts += 1;
     return { code: 0, stdout: '', stderr: '', ...(attempts === 1 ? firstResult : {}) };
   });
@@ -22,6 +22,6 @@ t.test('only a read-only command that reports a timeout is repeated', async (t) 
   t.equal(await attemptsOf('why web', { stdout: unresponsive }), 2);
   t.equal(await attemptsOf('incidents', { stderr: down }), 1);
   t.equal(await attemptsOf('logs', { stdout: busy }), 1);
-  for (const line of ['kill leader', 'trace apply -f web.yaml', 'trace --bodies'])
-    t.equal(await attemptsOf(line, { stderr: busy }), 1, line);
+  for (const commandLine of ['kill leader', 'trace apply -f web.yaml', 'trace --bodies'])
+    t.equal(await attemptsOf(commandLine, { stderr: busy }), 1, commandLine);
 });

@@ -8,9 +8,9 @@ t.test('the tested commands match the README and the tour in the manual exactly'
   const readme = ['README.md', 'docs/start/tour.md']
     .map((page) => readFileSync(join(root, page), 'utf8'))
     .join('');
-  const lines = [...readme.matchAll(/^```sh\n(.*?)\n```$/gms)].flatMap(([, block = '']) => block.split('\n'));
+  const commandLines = [...readme.matchAll(/^```sh\n(.*?)\n```$/gms)].flatMap(([, block = '']) => block.split('\n'));
   t.strictSame(
-    lines.map((line) => line.replace(/ +# .*/, '')),
+    commandLines.map((line) => line.replace(/ +# .*/, '')),
     readmeSteps.map(({ command }) => command),
   );
 });

@@ -29,7 +29,7 @@ const site = await serveSite({
 async function recordRunInNodeJs(): Promise<string> {
   const [, content] = [...site.files].find(([name]) => /site-\w+\.json$/.test(name)) ?? [];
   const simulation = await startRun(11, JSON.parse(String(content)));
-  const lines = [
+  const commands = [
     'kubectl create deployment web --image=nginx --replicas=3',
     'kubectl expose deployment web --port=80',
     'kubectl create secret generic greeting --from-literal=text=grüße',
@@ -40,7 +40,7 @@ async function recordRunInNodeJs(): Promise<string> {
     'kubectl logs deployment/web',
     `kubectl logs $(kubectl get pods -o json | jq -r '.items[].metadata.name' | awk 'NR == 2')`,
   ];
-  for (const line of lines) {
+  for (const line of commands) {
     const { code, output } = await shell(simulation, line);
     if (code !== 0) throw new Error(`${line}: ${output}`);
   }

@@ -62,11 +62,11 @@ t.test(
     await page.locator('.node', { hasText: 'term' }).nth(2).waitFor();
     await page.getByRole('button', { name: 'Kill the leader' }).click();
     await page.locator(`${leading}:not([data-component=${oldLeader}])`).waitFor();
-    const lines = page.locator('.happenings li');
-    await lines.filter({ hasText: `${oldLeader} is back after` }).waitFor();
-    const incidentLink = lines.getByRole('link', { name: 'is the new leader' });
+    const eventItems = page.locator('.happenings li');
+    await eventItems.filter({ hasText: `${oldLeader} is back after` }).waitFor();
+    const incidentLink = eventItems.getByRole('link', { name: 'is the new leader' });
     await incidentLink.first().waitFor();
-    const eventTexts = (await lines.allTextContents()).reverse();
+    const eventTexts = (await eventItems.allTextContents()).reverse();
     const terms = eventTexts.flatMap((text) => /in term (\d+)/.exec(text)?.[1] ?? []);
     t.strictSame(
       terms,
@@ -115,9 +115,9 @@ t.test(
       await page.locator('.connection-steps').textContent(),
       /kube-proxy-\d chooses.*shop on node-\d did not accept/,
     );
-    const lines = await cluster.kubelab('trace', '--kind', 'tcp');
-    t.match(lines, /client > kube-proxy-\d > shop {2}tcp service\/shop {2}refused/);
-    t.match(lines, /client > endpoint-0 > apiserver-\d/);
+    const traceOutput = await cluster.kubelab('trace', '--kind', 'tcp');
+    t.match(traceOutput, /client > kube-proxy-\d > shop {2}tcp service\/shop {2}refused/);
+    t.match(traceOutput, /client > endpoint-0 > apiserver-\d/);
     await page.getByTitle('List all links').click();
     await until(
       'the links of the endpoint count kubectl',

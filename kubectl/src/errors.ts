@@ -38,8 +38,8 @@ export function toKubectlError(error: unknown, context = ''): KubectlError {
   const plain = new KubectlError(`${context}${error.message}`, { prefix: `Error from server${reason}: ` });
   if (error.reason !== 'Invalid') return plain;
   const { kind, name = '', causes = [] } = error.status.details ?? {};
-  const lines = [...new Set(causes.map(({ field = '', message }) => `${field}: ${message}`))];
-  const why = lines.length > 1 ? lines.map((line) => `\n* ${line}`).join('') : (lines[0] ?? error.message);
+  const causeLines = [...new Set(causes.map(({ field = '', message }) => `${field}: ${message}`))];
+  const why = causeLines.length > 1 ? causeLines.map((line) => `\n* ${line}`).join('') : (causeLines[0] ?? error.message);
   const prefix = `The ${kind ? `${kind} "${name}"` : 'request'} is invalid: `;
   return new KubectlError(why, { prefix, amongOthers: plain.text });
 }

@@ -149,7 +149,7 @@ export class Session {
   }
 
   /** Yields a response as it arrives, in whole lines with their line breaks. */
-  async *lines(request: ApiRequest): AsyncGenerator<string> {
+  async *streamLines(request: ApiRequest): AsyncGenerator<string> {
     const streamDecoder = new TextDecoder();
     let rest = '';
     for await (const bytes of this.chunks(request)) {

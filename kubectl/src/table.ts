@@ -27,7 +27,7 @@ export function asTable(value: unknown): Table {
 export function tableFormat(kind: KindInfo, args: Arguments, showsKind: boolean): (table: Table) => string[] {
   const showsNamespace = kind.namespaced && args.has('all-namespaces');
   const labelKeys = args.list('label-columns');
-  const line = (namespace: string, cells: string[], labels: string) => [
+  const buildRow = (namespace: string, cells: string[], labels: string) => [
     ...(showsNamespace ? [namespace] : []),
     ...cells,
     ...(args.has('show-labels') ? [labels] : []),
@@ -45,7 +45,7 @@ export function tableFormat(kind: KindInfo, args: Arguments, showsKind: boolean)
           `${showsKind && definitions[index]?.format === 'name' ? `${typeName(kind)}/` : ''}${cellText(cell)}`,
       );
       const pairs = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
-      return line(
+      return buildRow(
         namespace,
         [...cellTexts.filter(isShown), ...labelKeys.map((key) => getField(labels, key) ?? '')],
         pairs.sort().join(',') || '<none>',
@@ -56,7 +56,7 @@ export function tableFormat(kind: KindInfo, args: Arguments, showsKind: boolean)
       ...labelKeys.map((key) => key.replace(/.*\//, '')),
     ];
     return aligned(
-      line(
+      buildRow(
         'NAMESPACE',
         titles.map((title) => title.toUpperCase()),
         'LABELS',

@@ -59,10 +59,10 @@ function compareNaturally(a: string, b: string): number {
 }
 
 function scalar(text: string, indent: string, column: number): string {
-  const hasLines = text.includes('\n');
-  if (unprintable.test(text) || (hasLines && / (\n|$)/.test(text)) || looksLikeNonString(text))
+  const isMultiline = text.includes('\n');
+  if (unprintable.test(text) || (isMultiline && / (\n|$)/.test(text)) || looksLikeNonString(text))
     return foldLines(doubleQuoted(text).split(/(?<! |^") (?!"$)/), indent, column);
-  if (hasLines) {
+  if (isMultiline) {
     const chomp = /(^|\n)\n$/.test(text) ? '+' : text.endsWith('\n') ? '' : '-';
     return `|${/^[ \n]/.test(text) ? '2' : ''}${chomp}\n${text.replace(/\n$/, '').replace(/^(?=.)/gm, indent)}`;
   }

@@ -52,7 +52,7 @@ export function lazyParts(paths) {
 
 function proxyOf(path) {
   const { body } = parseSync(path, readWithoutTypes(path)).program;
-  const lines = body
+  const stubs = body
     .filter(({ type }) => type.startsWith('Export'))
     .map(({ declaration }) => {
       if (declaration?.type !== 'FunctionDeclaration')
@@ -61,5 +61,5 @@ function proxyOf(path) {
       return `export function ${name}(...args) { return part().${name}(...args); }`;
     });
   const target = JSON.stringify(path + original);
-  return [`function part() { return loadPart(import(${target})).value; }`, ...lines].join('\n');
+  return [`function part() { return loadPart(import(${target})).value; }`, ...stubs].join('\n');
 }

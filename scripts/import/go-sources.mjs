@@ -66,8 +66,8 @@ function addFile({ structs, aliases, groups }, packagePath, text) {
  * `{}T` for a map.
  */
 function qualifier(packagePath, text) {
-  const lines = [...text.matchAll(/^(?:import |\t)(\w+ )?"(k8s\.io\/.*?(\w+))"/gm)];
-  const imports = new Map(lines.map(([, alias, path, packageName]) => [alias?.trim() ?? packageName, dotted(path)]));
+  const importMatches = [...text.matchAll(/^(?:import |\t)(\w+ )?"(k8s\.io\/.*?(\w+))"/gm)];
+  const imports = new Map(importMatches.map(([, alias, path, packageName]) => [alias?.trim() ?? packageName, dotted(path)]));
   return (type) =>
     type
       .replace(/map\[[\w.]+\]/g, '{}')

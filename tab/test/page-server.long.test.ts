@@ -71,7 +71,7 @@ t.test('reads, watches and speed changes do not affect the simulation', async (t
   t.equal((await page.fetch('/api/v1/namespaces/default/pods', pod)).status, 201);
   await keepReading(5_000);
   const followed = page.fetch('/api/v1/namespaces/default/pods/solo/log?follow=true');
-  const lines = [
+  const commands = [
     'kubectl create deployment web --image=nginx --replicas=4',
     'kubelab kill leader',
     'kubelab trace --bodies --all --limit 9',
@@ -80,7 +80,7 @@ t.test('reads, watches and speed changes do not affect the simulation', async (t
     'kubelab kill kubelet',
     'kubectl top pods; kubectl get pods -o wide; kubelab incidents',
   ];
-  for (const line of lines) {
+  for (const line of commands) {
     await page.call('run', line);
     await keepReading(2_000);
   }
@@ -91,7 +91,7 @@ t.test('reads, watches and speed changes do not affect the simulation', async (t
   t.equal((await followed).status, 200);
   t.match(watch(), '"phase":"Running"');
   await eventually(() => live().includes('"traffic"') && live().includes('"raft"'));
-  t.strictSame(page.labels, ['POST /api/v1/namespaces/default/pods', ...lines, 'verdict start']);
+  t.strictSame(page.labels, ['POST /api/v1/namespaces/default/pods', ...commands, 'verdict start']);
 
   const moment = await page.call('moment');
   t.ok(moment.length < 800, `the link is short: ${moment.length}`);

@@ -172,10 +172,10 @@ class Connection {
       this.#finishResponse();
       return this.#length;
     }
-    const line = bytes.indexOf(lineEnd);
-    if (line < 0) return 0;
-    const size = Number.parseInt(bytes.toString('latin1', 0, line), 16);
-    const start = line + lineEnd.byteLength;
+    const sizeLineEnd = bytes.indexOf(lineEnd);
+    if (sizeLineEnd < 0) return 0;
+    const size = Number.parseInt(bytes.toString('latin1', 0, sizeLineEnd), 16);
+    const start = sizeLineEnd + lineEnd.byteLength;
     const end = start + size + lineEnd.byteLength;
     this.#neededBytes = end;
     if (bytes.byteLength < end) return 0;

@@ -130,8 +130,8 @@ export class ApiCluster {
   ): Promise<HttpResult> {
     const type = body === undefined ? {} : { 'content-type': 'application/json' };
     const headers = Object.entries({ accept: 'application/json', ...type, ...extraHeaders });
-    const lines = headers.map(([name, value]) => `${name}: ${value}\r\n`).join('');
-    return this.#client.call(method, path, lines, body === undefined ? '' : JSON.stringify(body));
+    const headerLines = headers.map(([name, value]) => `${name}: ${value}\r\n`).join('');
+    return this.#client.call(method, path, headerLines, body === undefined ? '' : JSON.stringify(body));
   }
 
   /** Starts a watch and calls `event` for each event. Resolves when the response starts. */

@@ -118,7 +118,7 @@ async function untilReady(project: BenchProject): Promise<void> {
 }
 
 function formatTable(rows: Record<string, Times>): string[] {
-  const line = (cells: readonly string[]) =>
+  const formatRow = (cells: readonly string[]) =>
     cells
       .map((cell) => cell.padEnd(19))
       .join('')
@@ -129,9 +129,9 @@ function formatTable(rows: Record<string, Times>): string[] {
     return `${median(seconds).toFixed(2)} (${Math.max(...seconds).toFixed(2)})${isSlow ? ' !' : ''}`;
   };
   return [
-    line(['', ...commands.map((command) => command.replace(/ .*/, ''))]),
+    formatRow(['', ...commands.map((command) => command.replace(/ .*/, ''))]),
     ...Object.entries(rows).map(([name, times]) =>
-      line([name, ...commands.map((command) => cell(command, times[command]))]),
+      formatRow([name, ...commands.map((command) => cell(command, times[command]))]),
     ),
     'Median (maximum) in seconds. ! marks a run above both 1.5 times the healthy median and one second more.',
   ];

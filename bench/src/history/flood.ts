@@ -27,13 +27,13 @@ export interface FloodMetrics {
 }
 
 /** Writes numbered lines of 100 bytes, and compensates for late timers. */
-const floodProgram = (lines: number) => `
+const floodProgram = (lineCount: number) => `
   const startMs = Date.now();
   let next = 0;
   const timer = setInterval(() => {
-    const due = Math.min(${lines}, ((Date.now() - startMs) * ${linesPerSecond}) / 1000);
+    const due = Math.min(${lineCount}, ((Date.now() - startMs) * ${linesPerSecond}) / 1000);
     while (next < due) console.log(String(next++).padEnd(99, ' x'));
-    if (next === ${lines}) clearInterval(timer);
+    if (next === ${lineCount}) clearInterval(timer);
   }, 10);`;
 
 function podOf(name: string, source: string): Pod {

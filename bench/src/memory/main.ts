@@ -69,15 +69,15 @@ export async function benchCrdMemory({ root, json }: { root: string; json: boole
 }
 
 function table(rows: readonly Row[], about: { readonly machine: string; readonly commit: string }): string {
-  const line = (name: string, cells: readonly string[]) =>
+  const formatRow = (name: string, cells: readonly string[]) =>
     name.padEnd(12) + cells.map((cell) => cell.padStart(15)).join('');
   const lines = rows.map((row) => {
     const bytes = [row.storeResidentBytes, row.apiserverResidentBytes, row.storeBytes, row.apiserverBytes];
-    return line(
+    return formatRow(
       row.when,
       bytes.map((amount) => (amount / 2 ** 20).toFixed(0)),
     );
   });
-  const headerRow = line('MiB', ['store', 'apiserver', 'store, own', 'apiserver, own']);
+  const headerRow = formatRow('MiB', ['store', 'apiserver', 'store, own', 'apiserver, own']);
   return `${[churnTitle, headerRow, ...lines].join('\n')}\n${about.machine}, commit ${about.commit}\n`;
 }

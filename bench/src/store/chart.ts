@@ -21,7 +21,7 @@ export function drawChart(
   const x = (ratio: number) => left + Math.log(ratio / min) * scale;
   const height = top + results.length * rowHeight + 34;
   const grid = [0.5, 1, 2, 5, 10, 20, 50].filter((tick) => tick >= min && tick <= max);
-  const lines = grid.map(
+  const gridLines = grid.map(
     (tick) =>
       `<line x1="${x(tick)}" x2="${x(tick)}" y1="${top - 6}" y2="${height - 28}" class="${tick === 1 ? 'one' : 'grid'}"/>` +
       `<text x="${x(tick)}" y="${height - 12}" text-anchor="middle" class="small">${tick}x</text>`,
@@ -55,7 +55,7 @@ export function drawChart(
 </style>
 <text x="8" y="20" class="strong">The store against etcd: how many times better, bar from 1x, tick at the goal</text>
 <text x="8" y="40" class="small">${about.versions}; ${about.machine}; commit ${about.commit}. At the right: kubelab | etcd.</text>
-${[...lines, ...bars].join('\n')}
+${[...gridLines, ...bars].join('\n')}
 </svg>
 `;
 }

@@ -53,7 +53,7 @@ export async function benchPods(options: WorkloadsOptions): Promise<void> {
     lines.push(
       ...(options.json
         ? [JSON.stringify({ name, ...about, ...times, ...cpuOf(metrics) })]
-        : reportLines(name, times, metrics)),
+        : formatPodResults(name, times, metrics)),
     );
   }
   process.stdout.write(`${lines.join('\n')}\n`);
@@ -73,7 +73,7 @@ function cpuOf(metrics: Metrics): { readonly cpuSeconds: Readonly<Record<string,
   return { cpuSeconds };
 }
 
-function reportLines(name: string, times: PodTimes | undefined, metrics: Metrics): string[] {
+function formatPodResults(name: string, times: PodTimes | undefined, metrics: Metrics): string[] {
   const { allReadyMs = 0, p50Ms = 0, p99Ms = 0 } = times ?? {};
   const used = Object.entries(cpuOf(metrics).cpuSeconds).sort(([, a], [, b]) => b - a);
   const total = used.reduce((sum, [, seconds]) => sum + seconds, 0);
@@ -140,7 +140,7 @@ function report(
     return;
   }
   const mib = (bytes = 0) => (bytes / 2 ** 20).toFixed(0).padStart(5);
-  const line = (name: string, a: ProcessMetrics, b: ProcessMetrics | undefined, cpu: readonly number[]) =>
+  const formatRow = (name: string, a: ProcessMetrics, b: ProcessMetrics | undefined, cpu: readonly number[]) =>
     [
       name.padEnd(22),
       ...[a.residentBytes, a.proportionalBytes, a.ownBytes].map(mib),
@@ -164,7 +164,7 @@ function report(
   const cpus = (key: 'idle' | 'loaded') =>
     rows.reduce((total, row) => total + (row[key]?.cpuPercent ?? 0), 0);
   const lines = rows.map((row) =>
-    line(row.name, row.idle, row.loaded, [row.idle.cpuPercent, row.loaded?.cpuPercent ?? 0]),
+    formatRow(row.name, row.idle, row.loaded, [row.idle.cpuPercent, row.loaded?.cpuPercent ?? 0]),
   );
   const idleSum = sum(rows.map((row) => row.idle));
   const loadedSum = sum(rows.map((row) => row.loaded));
@@ -172,7 +172,7 @@ function report(
     [
       `MiB: resident, with shared pages divided, own | the same after ${loadedPods} pods came and went | CPU idle, then`,
       ...lines,
-      line('all', idleSum, loadedSum, [cpus('idle'), cpus('loaded')]),
+      formatRow('all', idleSum, loadedSum, [cpus('idle'), cpus('loaded')]),
       `${about.machine}, commit ${about.commit}`,
       '',
     ].join('\n'),

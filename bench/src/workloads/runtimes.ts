@@ -109,14 +109,14 @@ const rows: Readonly<Record<string, (starts: PodStarts) => string>> = {
  */
 function report(outcomes: readonly Outcome[]): string[] {
   const measured = outcomes.flatMap((outcome) => ('notMeasured' in outcome ? [] : [outcome]));
-  const line = (title: string, cells: readonly string[]) =>
+  const formatRow = (title: string, cells: readonly string[]) =>
     title.padEnd(22) + cells.map((cell) => cell.padStart(12)).join('');
   const table = [
-    line(
+    formatRow(
       'starts',
       measured.map(({ runtime }) => runtime),
     ),
-    ...Object.entries(rows).map(([title, cell]) => line(title, measured.map(cell))),
+    ...Object.entries(rows).map(([title, cell]) => formatRow(title, measured.map(cell))),
   ];
   const reasons = outcomes.flatMap((outcome) =>
     'notMeasured' in outcome ? [`${outcome.runtime} is not measured: ${outcome.notMeasured}`] : [],

@@ -18,7 +18,7 @@ export async function servicesWithoutEndpoints(
 }
 
 /** Formats a warning for each of these Services, for `kubelab status` and `kubelab services`. */
-export function emptyServiceLines(services: readonly string[]): string[] {
+export function formatEmptyServices(services: readonly string[]): string[] {
   const lines = services.slice(0, linesMax).map((service) => {
     const [namespace = '', name = ''] = service.split('/');
     return `Service ${service} has no ready endpoint: 'kubelab why ${kubectlArgsOf({ kind: 'Service', namespace, name })}'`;

@@ -71,7 +71,7 @@ function addProcesses(byHand: Command, host: CommandHost, getDataDirectory: () =
     .argument('<name>')
     .addHelpText('after', byHandExamples('line scheduler-1'))
     .action(async (name: string) =>
-      (await import('../actions/by-hand/start.js')).printLine(host, getDataDirectory(), name),
+      (await import('../actions/by-hand/start.js')).printStartCommand(host, getDataDirectory(), name),
     );
   byHand
     .command('log')

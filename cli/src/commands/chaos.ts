@@ -57,7 +57,7 @@ function addInject(command: Command, host: ActionHost, getDataDirectory: () => s
   const kinds = faultTypes.map((type) => type.command.commandName ?? hyphenated(type.kind));
   // Deduplicates, because all process faults share one set of arguments.
   const commands = [...new Set(faultTypes.map((type) => type.command))];
-  const lines = commands.flatMap((part) => part.examples ?? []).map((line) => `kubelab chaos inject ${line}`);
+  const exampleLines = commands.flatMap((part) => part.examples ?? []).map((line) => `kubelab chaos inject ${line}`);
   const inject = command
     .command('inject')
     .description(
@@ -75,7 +75,7 @@ function addInject(command: Command, host: ActionHost, getDataDirectory: () => s
   inject.option('--reason <text>', 'note to store with the fault');
   withEngineOptions(inject)
     .addOption(outputOption('table'))
-    .addHelpText('after', examples(...lines))
+    .addHelpText('after', examples(...exampleLines))
     .action(async (faultArgs: string[], options: InjectOptions) => {
       const { engine, kubeconfig, output, reason, ...faultOptions } = options;
       const fault = parseFaultArguments(faultArgs, faultOptions);

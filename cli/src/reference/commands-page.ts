@@ -100,9 +100,9 @@ function textAfterHelp(command: Command): string {
 /** Returns one block, or none if there are no rows. */
 function table(headings: readonly string[], rows: readonly (readonly string[])[]): string[] {
   if (rows.length === 0) return [];
-  const line = (cells: readonly string[]) =>
+  const formatRow = (cells: readonly string[]) =>
     `| ${cells.map((cell) => cell.replaceAll('|', '\\|').replace(/\s*\n\s*/g, ' ')).join(' | ')} |`;
-  return [[headings, headings.map(() => '---'), ...rows].map(line).join('\n')];
+  return [[headings, headings.map(() => '---'), ...rows].map(formatRow).join('\n')];
 }
 
 function fenced(text: string): string {

@@ -1,5 +1,5 @@
 import { things } from '../scenarios/api/custom.js';
-import { anyFields, define, lines, thing, version } from '../scenarios/registry/parts.js';
+import { anyFields, define, joinSteps, thing, version } from '../scenarios/registry/parts.js';
 import type { RandomChoice } from './pick.js';
 
 /*
@@ -32,7 +32,7 @@ export function patchScript(pick: RandomChoice): string {
     ${define(version('v1', `d: {${anyFields}}`))}
     POST ${things} {${thing('a')}, spec: {d: {a: 1, list: [1, 2, {a: 1}], map: {a: 1, a/b: 2, '~': a, b: null}}}}
     MERGE ${things}/a {metadata: {managedFields: [{}]}}
-    ${lines(repeat(inputCount, patch))}`;
+    ${joinSteps(repeat(inputCount, patch))}`;
 }
 
 export function selectorScript(pick: RandomChoice): string {
@@ -61,5 +61,5 @@ export function selectorScript(pick: RandomChoice): string {
   return `
     POST v1/secrets {metadata: {name: a, labels: {a: '1', b: ''}}, type: a}
     POST v1/secrets {metadata: {name: b, labels: {a: in, b: '2', a.io/c: a}}}
-    ${lines(repeat(2 * inputCount, query))}`;
+    ${joinSteps(repeat(2 * inputCount, query))}`;
 }

@@ -7,7 +7,7 @@ import {
   crdPath,
   define,
   deleteCrd,
-  lines,
+  joinSteps,
   patchCrd,
   renameAddress,
   setStorageVersion,
@@ -35,7 +35,7 @@ export interface ScriptMaker {
 export function scenarioOfScript(name: string, maker: ScriptMaker, steps: readonly string[]): Scenario {
   const { setupSteps = [], after = [], respond = () => ({}) } = maker;
   const numbered = steps.flatMap((step, index) => [step, `step ${index + 1}`]);
-  return withWebhook(name, respond, lines(['', setupSteps, numbered, after].flat()));
+  return withWebhook(name, respond, joinSteps(['', setupSteps, numbered, after].flat()));
 }
 
 /** Changes a CRD that has two custom resources: its rules, defaults, storage version and versions. */
@@ -61,8 +61,8 @@ export function crdScript(pick: RandomChoice): ScriptMaker {
     patchCrd(
       `{op: ${pick('add', 'add', 'add', 'remove')}, path: ${specPointer(pick(0, 1))}/properties/${property()}}`,
     );
-  const forBothObjects = (step: (name: string) => string) => lines(['a', 'b'].map(step));
-  const migrate = lines([
+  const forBothObjects = (step: (name: string) => string) => joinSteps(['a', 'b'].map(step));
+  const migrate = joinSteps([
     setStorageVersion('v2'),
     forBothObjects((name) => `MERGE $NS.io/v2/things/${name} {}`),
     `MERGE ${crdPath}/status quiet {status: {storedVersions: [v2]}}`,
@@ -70,7 +70,7 @@ export function crdScript(pick: RandomChoice): ScriptMaker {
   ]);
   return {
     respond: renameAddress,
-    setupSteps: lines([
+    setupSteps: joinSteps([
       define(
         `${version('v2', fields('host'))}, ${version('v1', fields('address'))}`,
         pick(webhookConversion, webhookConversion, ''),
@@ -82,7 +82,7 @@ export function crdScript(pick: RandomChoice): ScriptMaker {
       forBothObjects((name) => `MERGE ${things}/${name} {metadata: {managedFields: [{}]}}`),
     ]),
     nextStep: () =>
-      lines([
+      joinSteps([
         pick(change(), change(), change(), setStorageVersion(pick('v1', 'v2')), pick(write(), migrate)),
         write(),
         forBothObjects((name) => `GET $NS.io/v2/things/${name}`),
@@ -127,7 +127,7 @@ export function webhookScript(pick: RandomChoice): ScriptMaker {
   };
   return {
     setupSteps: 'POST v1/secrets {metadata: {name: a}}',
-    nextStep: () => lines([configure(), 'settle', write(), write(), write()]),
+    nextStep: () => joinSteps([configure(), 'settle', write(), write(), write()]),
     respond: ({ object }) => {
       const { answer = '', calls = '0' } = object?.metadata.labels ?? {};
       const responses: Record<string, object> = {
@@ -170,7 +170,7 @@ export function classScript(pick: RandomChoice): ScriptMaker {
     const path = `/apis/${group}.k8s.io/v1/${kind?.toLowerCase()}es/${name}`;
     const annotation = `${kind?.toLowerCase()}${pick('', '', '', '.beta')}.kubernetes.io/is-default-class: '${isDefault}'`;
     const object = `{apiVersion: ${group}.k8s.io/v1, kind: ${kind}, metadata: {name: ${name}, annotations: {${annotation}}}, ${fields}}`;
-    return lines([
+    return joinSteps([
       pick(true, true, true, false) ? `APPLY ${path}?fieldManager=a ${object}` : `DELETE ${path}`,
       'settle',
       `POST ${resource}?dryRun=All {metadata: {name: a}, spec: {${spec}}}`,
@@ -201,7 +201,7 @@ export function managerScript(pick: RandomChoice): ScriptMaker {
     );
     // managedFields entries are sorted by a timestamp in whole seconds, so wait for over a second after each
     // write.
-    return lines([`${verb} v1/podtemplates/a?fieldManager=${pick('a', 'b', 'c')}${force} ${body}`, 'settle']);
+    return joinSteps([`${verb} v1/podtemplates/a?fieldManager=${pick('a', 'b', 'c')}${force} ${body}`, 'settle']);
   };
   return { nextStep };
 }

@@ -15,10 +15,10 @@ function shell(script: string, extraFields: object = {}): object {
 }
 
 /** Runs `env` in a container, and checks that its output has these lines. */
-async function expectEnv(lab: Lab, container: object, lines: readonly (string | RegExp)[]): Promise<void> {
+async function expectEnv(lab: Lab, container: object, expectedLines: readonly (string | RegExp)[]): Promise<void> {
   const text = await output(lab, ['env'], { container });
   const actualLines = text.split('\n');
-  for (const line of lines)
+  for (const line of expectedLines)
     if (!actualLines.some((actual) => (typeof line === 'string' ? actual === line : line.test(actual))))
       throw new Error(`the environment has no ${line}`);
 }

@@ -54,19 +54,19 @@ const apply = (masks: readonly Mask[], text: string) =>
 
 export const maskedObjects = (text: string): string => apply(randomValueMasks, text);
 
-export function maskedOutput(line: string, output: string): string {
+export function maskedOutput(commandLine: string, output: string): string {
   const text = apply(
     [...randomValueMasks, ...wordingMasks],
-    line.startsWith('top') ? output.replace(/\b\d+(m|Mi|%) */g, 'N ') : output,
+    commandLine.startsWith('top') ? output.replace(/\b\d+(m|Mi|%) */g, 'N ') : output,
   );
   // Sort the output, because kubectl prints containers, pods and keys in Go's random map order.
-  if (/^(logs|drain|top)/.test(line))
+  if (/^(logs|drain|top)/.test(commandLine))
     return text
       .split(/\n|[,;] |: \[?|[[\]]/)
       .sort()
       .join('\n');
   // The JSONPath steps `..` and `.*` visit Go maps in random order, so sort the words of each output line.
-  return /\.[.*]/.test(line)
+  return /\.[.*]/.test(commandLine)
     ? text.replace(/.+/g, (words) => words.split(' ').filter(Boolean).sort().join(' '))
     : text;
 }

@@ -38,7 +38,7 @@ t.test('the built-in kubectl prints the same transcript as the real kubectl', as
   const namespace = 'first-hour';
   await kubectl(`create namespace ${namespace}`);
   const text = readFileSync(join(root, 'e2e/test/kubectl/transcripts/first-hour.txt'), 'utf8');
-  for (const { command, expected, eventually, line } of parseTranscript(text)) {
+  for (const { command, expected, eventually, lineNumber } of parseTranscript(text)) {
     const [commandLine = '', heredoc] = command.replaceAll('$NS', namespace).split(/ <<<| <<END\n/);
     const args = (commandLine.match(/'[^']*'|\S+/g) ?? []).slice(1).map((word) => word.replaceAll("'", ''));
     const input = `${heredoc?.replace(/^'|'$|\nEND$/g, '') ?? ''}\n`;
@@ -53,7 +53,7 @@ t.test('the built-in kubectl prints the same transcript as the real kubectl', as
       t.equal(
         printed.join('\n'),
         expected.join('\n'),
-        `first-hour.txt:${line} ${commandLine} (${mismatch(expected, printed, namespace)})`,
+        `first-hour.txt:${lineNumber} ${commandLine} (${mismatch(expected, printed, namespace)})`,
       );
   }
 });

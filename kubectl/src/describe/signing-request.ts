@@ -60,13 +60,13 @@ function subjectLines(request: string): Lines {
     .flatMap(childrenOf)
     .flatMap(childrenOf);
   const alternativeNames = withOid(extensions, alternativeNamesOid).flatMap(childrenOf).flatMap(childrenOf);
-  const line = (title: string, texts: readonly string[]) => optional(`\t${title}`, texts.join('\n\t\t'));
+  const fieldLine = (title: string, texts: readonly string[]) => optional(`\t${title}`, texts.join('\n\t\t'));
   return [
     `Subject:\n\tCommon Name:\t${values(3)}\n\tSerial Number:\t${values(5)}`,
-    Object.entries(attributes).map(([title, number]) => line(title, values(number))),
+    Object.entries(attributes).map(([title, number]) => fieldLine(title, values(number))),
     alternativeNames.length > 0 && 'Subject Alternative Names:',
     Object.entries(nameTags).map(([title, nameTag]) =>
-      line(title, alternativeNames.filter(({ tag }) => tag === nameTag).map(nameText)),
+      fieldLine(title, alternativeNames.filter(({ tag }) => tag === nameTag).map(nameText)),
     ),
   ];
 }

@@ -166,7 +166,7 @@ async function watch(session: Session, [target, ...otherTargets]: readonly Targe
     resourceVersion: initialList.metadata.resourceVersion,
   };
   const headers: Record<string, string> = printer === undefined ? { accept: tableAccept } : {};
-  for await (const line of session.lines({
+  for await (const line of session.streamLines({
     method: 'GET',
     path: objectPath(kind, namespace),
     query,

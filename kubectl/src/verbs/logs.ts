@@ -62,7 +62,7 @@ export const logs: Verb = {
         args.has('prefix') || args.has('all-pods') ? `[pod/${pod.metadata.name}/${container}] ` : '';
       if (sources.length === 1 && prefix === '')
         for await (const bytes of session.chunks(request)) write(bytes);
-      else for await (const line of session.lines(request)) write(encoder.encode(prefix + line));
+      else for await (const line of session.streamLines(request)) write(encoder.encode(prefix + line));
     };
     if (args.has('follow')) await Promise.all(sources.map(print));
     else for (const source of sources) await print(source);

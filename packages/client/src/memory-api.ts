@@ -19,7 +19,7 @@ interface Target {
   readonly subresource: string;
 }
 
-type Line = { readonly bytes: Uint8Array; readonly trace: string | undefined };
+type WatchLine = { readonly bytes: Uint8Array; readonly trace: string | undefined };
 
 interface Change {
   readonly revision: number;
@@ -112,7 +112,7 @@ export class MemoryApi implements ApiTransport {
   stream(request: ApiRequest): Promise<ApiStream> {
     const resource = parsePath(request.path)?.kind.resource;
     const from = Number(request.query?.resourceVersion ?? this.#revision);
-    const waiting: Line[] = [];
+    const waiting: WatchLine[] = [];
     let wake = () => {};
     const watcher = (change: Change) => {
       if (change.resource !== resource) return;
@@ -125,7 +125,7 @@ export class MemoryApi implements ApiTransport {
     watchers.add(watcher);
     const { signal } = request;
     signal?.addEventListener('abort', () => wake(), { once: true });
-    async function* chunks(): AsyncGenerator<Line> {
+    async function* chunks(): AsyncGenerator<WatchLine> {
       while (signal?.aborted !== true) {
         for (const line of waiting.splice(0)) yield line;
         await new Promise<void>((resolve) => {

@@ -4,7 +4,7 @@ import { Client, isConflict, isNotFound } from '../src/client.js';
 import { MemoryApi } from '../src/memory-api.js';
 import { renewNodeLease } from '../src/node-lease.js';
 import type { ApiStream } from '../src/transport.js';
-import { line, reply, ScriptedTransport, streamOf, textOf } from './support.js';
+import { jsonLine, reply, ScriptedTransport, streamOf, textOf } from './support.js';
 
 const web = { namespace: 'shop', name: 'web' };
 const pod = { apiVersion: 'v1', kind: 'Pod', metadata: web };
@@ -89,17 +89,17 @@ t.test('watch events may be split anywhere, even inside a character', async (t) 
     type,
     object: { ...pod, status: { message: 'größer €' } },
   }));
-  const bytes = Buffer.concat([...events.map(line), Buffer.from('\n')]);
+  const bytes = Buffer.concat([...events.map(jsonLine), Buffer.from('\n')]);
   t.strictSame(await watch(streamOf([bytes])), events);
   t.strictSame(await watch(streamOf([...bytes].map((byte) => Uint8Array.of(byte)))), events);
 });
 
 t.test('a watch throws on error responses, ERROR events and malformed lines', async (t) => {
   const { status } = statusErrors.badRequest('no');
-  await t.rejects(watch(streamOf([line(status)], 400)), { code: 400 });
-  await t.rejects(watch(streamOf([line({ type: 'ERROR', object: status })])), { code: 400 });
+  await t.rejects(watch(streamOf([jsonLine(status)], 400)), { code: 400 });
+  await t.rejects(watch(streamOf([jsonLine({ type: 'ERROR', object: status })])), { code: 400 });
   for (const value of [null, 5, { type: 'ADDED' }, { object: pod }, { type: 'ERROR', object: {} }])
-    await t.rejects(watch(streamOf([line(value)])), { code: 500, message: /not understood/ });
+    await t.rejects(watch(streamOf([jsonLine(value)])), { code: 500, message: /not understood/ });
 });
 
 t.test("a node's Lease is created once, and then renewed", async (t) => {

@@ -6,7 +6,7 @@ import t, { type Test } from 'tap';
 import { connectCluster } from '../src/connect.js';
 import { serveGateway } from '../src/program/gateway.adapter.js';
 import { tls } from './loopback-tls.js';
-import { line, readAll, reply, ScriptedTransport, simulatedHost, streamOf, textOf } from './support.js';
+import { jsonLine, readAll, reply, ScriptedTransport, simulatedHost, streamOf, textOf } from './support.js';
 
 const get = { method: 'GET', path: '/api/v1/pods' } as const;
 const trustedCa = { 'certificate-authority-data': btoa(tls.caPem) };
@@ -41,13 +41,13 @@ t.test('a request arrives with its query, body, trace and headers, but without c
     'content-type': 'a/b',
     'user-agent': 'me',
   };
-  const request = { method: 'POST', path: '/api', body: line('x'), trace: 'trace' } as const;
+  const request = { method: 'POST', path: '/api', body: jsonLine('x'), trace: 'trace' } as const;
   const { code, body } = await transport.request({
     ...request,
     query: { watch: '1', b: undefined },
     headers: { cookie: 'x', ...headers },
   });
-  t.strictSame([code, body, logged], [201, line('made'), []]);
+  t.strictSame([code, body, logged], [201, jsonLine('made'), []]);
   t.hasStrict(api.requests[0], request);
   t.strictSame([api.requests[0]?.query, api.requests[0]?.headers], [{ watch: '1' }, headers]);
 });
@@ -102,7 +102,7 @@ t.test('a 403 is logged only if the request was for a Lease', async (t) => {
 
 t.test('watches and followed logs are streamed, and end when the upstream stream fails', async (t) => {
   const { api, transport } = await connectToGateway(t);
-  api.open = () => streamOf([line(1), line(2)]);
+  api.open = () => streamOf([jsonLine(1), jsonLine(2)]);
   const readStream = async (request: object) => (await readAll(transport.stream({ ...get, ...request }))).join('');
   for (const request of [
     { query: { watch: 'true' } },
@@ -111,7 +111,7 @@ t.test('watches and followed logs are streamed, and end when the upstream stream
   ])
     t.equal(await readStream(request), '1\n2\n');
   t.equal(await readStream({ query: { watch: 'false' } }), '{}\n');
-  api.open = () => streamOf([line(1), statusErrors.serviceUnavailable('gone')], 410);
+  api.open = () => streamOf([jsonLine(1), statusErrors.serviceUnavailable('gone')], 410);
   const { code, body } = await transport.request({ ...get, query: { watch: '1' } });
   t.strictSame([code, textOf(body)], [410, '1\n']);
 });

@@ -3,7 +3,7 @@ import t from 'tap';
 import { Client } from '../src/client.js';
 import { Informer, keyOf, splitKey } from '../src/informer.js';
 import { MemoryApi } from '../src/memory-api.js';
-import { line, reply, ScriptedTransport, simulatedHost, streamOf } from './support.js';
+import { jsonLine, reply, ScriptedTransport, simulatedHost, streamOf } from './support.js';
 
 const makePod = (name: string, metadata: Partial<KubeObject['metadata']> = {}) => ({
   apiVersion: 'v1',
@@ -32,9 +32,9 @@ t.test('keys have a namespace only if the object has one', async (t) => {
 t.test('a watch resumes after its last event or bookmark, and lists again only after 410', async (t) => {
   const { transport, informer, pass } = setUpInformer();
   const streams = [
-    streamOf([line({ type: 'ADDED', object: makePod('a', { resourceVersion: '2' }) })]),
-    streamOf([line({ type: 'DELETED', object: makePod('unknown', { resourceVersion: '3' }) })]),
-    streamOf([line({ type: 'BOOKMARK', object: makePod('', { resourceVersion: '7' }) })]),
+    streamOf([jsonLine({ type: 'ADDED', object: makePod('a', { resourceVersion: '2' }) })]),
+    streamOf([jsonLine({ type: 'DELETED', object: makePod('unknown', { resourceVersion: '3' }) })]),
+    streamOf([jsonLine({ type: 'BOOKMARK', object: makePod('', { resourceVersion: '7' }) })]),
     streamOf([], 500),
     streamOf([], 410),
   ];
@@ -57,7 +57,7 @@ t.test('a watch resumes after its last event or bookmark, and lists again only a
 });
 
 t.test('a watch reopens within 50 ms if it ends normally, fails after an event, or gets 503', async (t) => {
-  const broken = [line({ type: 'ADDED', object: makePod('a') }), line(null)];
+  const broken = [jsonLine({ type: 'ADDED', object: makePod('a') }), jsonLine(null)];
   for (const stream of [streamOf([]), streamOf(broken), streamOf([], 503)]) {
     const { transport, informer, pass } = setUpInformer();
     transport.open = () => stream;

@@ -14,7 +14,7 @@ import { InferredTraces } from '../src/program/inferred-traces.js';
 import { ObservedLease } from '../src/program/observed-lease.js';
 import type { ApiRequest } from '../src/transport.js';
 import { tls } from './loopback-tls.js';
-import { line, readAll, reply, ScriptedTransport, simulatedHost, streamOf } from './support.js';
+import { jsonLine, readAll, reply, ScriptedTransport, simulatedHost, streamOf } from './support.js';
 
 const encode = (value: unknown) => Buffer.from(JSON.stringify(value));
 
@@ -177,7 +177,7 @@ t.test('a program gets JSON if it accepts that, except for ControllerRevisions',
   const { api, hosted, transport, pass } = await hostScript(t, 'exec sleep 600');
   const [protobuf, json] = ['application/vnd.kubernetes.protobuf', 'application/json'];
   const both = `${protobuf},${json}`;
-  api.open = () => streamOf([line(1)]);
+  api.open = () => streamOf([jsonLine(1)]);
   for (const [path, accept, expected] of [
     ['/apis/apps/v1/deployments', both, json],
     ['/apis/apps/v1/deployments', protobuf, protobuf],
@@ -253,7 +253,7 @@ t.test("renewals extend a program's term, and reads or dry runs do not start a t
 t.test("a write continues the latest change's trace, ignoring Leases and own status writes", async (t) => {
   const { world, telemetry, pass } = simulatedHost();
   const traces = new InferredTraces(telemetry.tracer, world.clock, 'mine');
-  const event = line({
+  const event = jsonLine({
     type: 'MODIFIED',
     object: { apiVersion: 'v1', kind: 'Any', metadata: { name: 'x' } },
   });

@@ -20,12 +20,12 @@ t.test(
       }, ms);
       await simulation.run({ untilMs: simulation.nowMs + 2 * ms, until: () => hasElapsed });
     };
-    const value = (line: string) =>
+    const value = (series: string) =>
       Number(
         metrics
           .text()
           .split('\n')
-          .find((sample) => sample.startsWith(`${line} `))
+          .find((sample) => sample.startsWith(`${series} `))
           ?.split(' ')[1],
       );
     world.timers.setTimeout(() => {

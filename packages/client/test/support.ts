@@ -6,9 +6,9 @@ import { createSimulation } from '@kubelab/world';
 import type { ApiRequest, ApiResponse, ApiStream, ApiTransport } from '../src/transport.js';
 
 export const textOf = (bytes: Uint8Array | undefined): string => new TextDecoder().decode(bytes);
-export const line = (value: unknown): Uint8Array => Buffer.from(`${JSON.stringify(value)}\n`);
+export const jsonLine = (value: unknown): Uint8Array => Buffer.from(`${JSON.stringify(value)}\n`);
 const headers = { 'content-type': 'application/json' };
-export const reply = (value: unknown, code = 200): ApiResponse => ({ code, headers, body: line(value) });
+export const reply = (value: unknown, code = 200): ApiResponse => ({ code, headers, body: jsonLine(value) });
 
 /** Creates a stream that yields the chunks in order. If a chunk is an Error, the stream throws it. */
 export function streamOf(chunks: readonly (Uint8Array | Error)[], code = 200): ApiStream {

@@ -26,7 +26,7 @@ export function axisMarkup(incident: Incident, rows: readonly TimelineRow[], lin
   );
   const scale = timeScale(incident, waits);
   const settings = [...new Set(waits.map(({ setting }) => setting))];
-  const waitLines = settings.map((setting) => {
+  const waitTracks = settings.map((setting) => {
     const settingRows = rows.filter(({ wait }) => wait?.setting === setting && waits.includes(wait));
     return track(
       element('code', { title: setting }, withoutParenthetical(setting)),
@@ -55,9 +55,9 @@ export function axisMarkup(incident: Incident, rows: readonly TimelineRow[], lin
     element('h2', {}, 'Time'),
     background(incident, scale),
     ...effectLines(incident, scale),
-    ...waitLines,
+    ...waitTracks,
     ...actorLines,
-    ...overlapLines(incident, scale),
+    ...overlapTracks(incident, scale),
   );
   return element('section', { class: 'story-card' }, chart, legendOf(chart));
 }
@@ -87,7 +87,7 @@ function legendOf(chart: Markup): Markup {
   return element('p', { class: 'story-key' }, ...entries);
 }
 
-function overlapLines({ overlapping = [] }: Incident, scale: TimeScale): Markup[] {
+function overlapTracks({ overlapping = [] }: Incident, scale: TimeScale): Markup[] {
   return overlapping
     .filter(({ fromMs }) => scale.positionOf(fromMs) < 1)
     .map((other) => {

@@ -163,7 +163,7 @@ function drawing(...shapes: readonly Markup[]): Markup {
 function stepShapes(step: IncidentStep, { x, arriving, passing, leaving }: LaneRow): Markup[] {
   const radius = step.isMain ? 5.5 : 4;
   const dot = { class: classes('story-dot', { 'is-inferred': step.inferred }), cx: x, cy: dotY, r: radius };
-  const lines = (isMain: boolean) => {
+  const renderLayer = (isMain: boolean) => {
     const ofLayer = (strokes: readonly Stroke[]) => strokes.filter((stroke) => stroke.isMain === isMain);
     return [
       ...ofLayer(passing).map((stroke) => vertical(stroke, 0)),
@@ -172,7 +172,7 @@ function stepShapes(step: IncidentStep, { x, arriving, passing, leaving }: LaneR
     ];
   };
   // The main chain is drawn over the other lines.
-  return [...lines(false), ...lines(true), element('circle', dot)];
+  return [...renderLayer(false), ...renderLayer(true), element('circle', dot)];
 }
 
 function strokeClass({ isMain, inferred }: Omit<Stroke, 'x'>): string {

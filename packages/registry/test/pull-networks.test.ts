@@ -78,11 +78,11 @@ for (const { title, folders, before = '' } of certificateCases)
     const { pull, hosts, proxies, directory } = await behindProxy(t);
     if (before !== '') hosts('docker.io', before);
     const message = await failureOf(pull('nginx', { proxies, ...folders }));
-    const [, copy = '', section = '', hostsTomlPath = '', line] =
+    const [, copy = '', section = '', hostsTomlPath = '', advisedLine] =
       /certificate to (\S+), and write (?:at the top of|below (\S+) in) (\S+): (ca = ".*")/.exec(message) ??
       [];
     write(resolve(directory, copy), authority.certPem);
-    write(resolve(directory, hostsTomlPath), before.replace(section, `${section}\n${line}`));
+    write(resolve(directory, hostsTomlPath), before.replace(section, `${section}\n${advisedLine}`));
     await t.resolves(pull('nginx', { proxies, ...folders }));
   });
 
@@ -109,9 +109,9 @@ t.test('the advice for a registry without TLS works, and leaves _default alone',
   const { registry, pull, hosts, host, directory } = await setUp(t);
   registry.addImage('app', 'latest', [randomBytes(10)]);
   hosts('_default', '');
-  const [, hostsTomlPath = '', line = ''] = /top of (\S+): (.*)/.exec(await failureOf(pull(`${host}/app`))) ?? [];
+  const [, hostsTomlPath = '', advisedLine = ''] = /top of (\S+): (.*)/.exec(await failureOf(pull(`${host}/app`))) ?? [];
   t.not(dirname(hostsTomlPath), join(directory, 'certs.d/_default'));
-  write(hostsTomlPath, line);
+  write(hostsTomlPath, advisedLine);
   await t.resolves(pull(`${host}/app`));
 });
 

@@ -70,7 +70,7 @@ export class Counter implements Metric {
 
   text(): string {
     return (
-      this.#header + this.#series.lines((name, labels, { value }) => `${name}${braced(labels)} ${value}\n`)
+      this.#header + this.#series.formatLines((name, labels, { value }) => `${name}${braced(labels)} ${value}\n`)
     );
   }
 }
@@ -130,7 +130,7 @@ export class Histogram implements Metric {
   text(): string {
     return (
       this.#header +
-      this.#series.lines((name, labels, { counts, sum, count }) => {
+      this.#series.formatLines((name, labels, { counts, sum, count }) => {
         let cumulative = 0;
         const rows = this.#buckets.map((bound, bucketIndex) => {
           cumulative += counts[bucketIndex] ?? 0;
@@ -266,8 +266,8 @@ class SeriesMap<T> {
     return this.#byLabels;
   }
 
-  lines(line: (name: string, labels: string, series: T) => string): string {
-    return [...this.#byLabels].map(([labels, series]) => line(this.#name, labels, series)).join('');
+  formatLines(formatLine: (name: string, labels: string, series: T) => string): string {
+    return [...this.#byLabels].map(([labels, series]) => formatLine(this.#name, labels, series)).join('');
   }
 }
 

@@ -223,7 +223,7 @@ function lineOf(value: object): string {
 /** Reads a recording in pieces of any size. Throws RecordingError. `header` is set after the first line. */
 export class RecordingReader {
   #rest = '';
-  #line = 0;
+  #lineNumber = 0;
   #bytes = 0;
   #header: RecordingHeader | undefined;
 
@@ -234,12 +234,12 @@ export class RecordingReader {
   push(text: string): RecordingEntry[] {
     this.#bytes += text.length;
     if (this.#bytes > recordingBytesMax)
-      throw new RecordingError(this.#line + 1, `a recording has at most ${recordingBytesMax} bytes`);
+      throw new RecordingError(this.#lineNumber + 1, `a recording has at most ${recordingBytesMax} bytes`);
     const lines = (this.#rest + text).split('\n');
     this.#rest = lines.pop() ?? '';
     const entries = lines.flatMap((line) => this.#parseLine(line));
     if (this.#rest.length > lineBytesMax)
-      throw new RecordingError(this.#line + 1, `a line has at most ${lineBytesMax} bytes`);
+      throw new RecordingError(this.#lineNumber + 1, `a line has at most ${lineBytesMax} bytes`);
     return entries;
   }
 
@@ -254,12 +254,12 @@ export class RecordingReader {
   }
 
   #parseLine(line: string): RecordingEntry[] {
-    this.#line += 1;
+    this.#lineNumber += 1;
     if (line.trim() === '') return [];
     const value = tryParseJson(line);
-    if (value === undefined) throw new RecordingError(this.#line, `not JSON: ${truncate(line)}`);
-    if (this.#header !== undefined) return [parseEntry(value, this.#line)];
-    this.#header = parseHeader(value, this.#line);
+    if (value === undefined) throw new RecordingError(this.#lineNumber, `not JSON: ${truncate(line)}`);
+    if (this.#header !== undefined) return [parseEntry(value, this.#lineNumber)];
+    this.#header = parseHeader(value, this.#lineNumber);
     return [];
   }
 }

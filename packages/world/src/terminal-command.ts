@@ -33,11 +33,11 @@ export function terminalCommand(
   const onDescriptor = typeof options.report === 'number';
   const target = onDescriptor ? `&${options.report}` : quoted(options.report);
   const close = onDescriptor ? `exec ${options.report}>&-; ` : '';
-  const line = `echo "$$ $(command -p tty)" >${target}; ${close}${shell}; exec ${argv.map(quoted).join(' ')}`;
+  const shellLine = `echo "$$ $(command -p tty)" >${target}; ${close}${shell}; exec ${argv.map(quoted).join(' ')}`;
   // `script` runs the line with $SHELL, so that must be a POSIX shell, whatever
   // SHELL the command itself gets.
   const { script = 'script' } = options;
-  return ['/usr/bin/env', 'SHELL=/bin/sh', script, '-q', '-e', '-f', '-E', 'always', '-c', line, '/dev/null'];
+  return ['/usr/bin/env', 'SHELL=/bin/sh', script, '-q', '-e', '-f', '-E', 'always', '-c', shellLine, '/dev/null'];
 }
 
 /**

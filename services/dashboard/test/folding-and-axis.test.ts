@@ -1,5 +1,5 @@
 import t from 'tap';
-import { eventLines, foldRepeats } from '../page/src/model/folding.js';
+import { mergeActivity, foldRepeats } from '../page/src/model/folding.js';
 import type { ActivityEntry } from '../page/src/model/happening.js';
 import { endOfFirstBurst, ticksOf } from '../page/src/model/trace-axis.js';
 
@@ -8,7 +8,7 @@ t.test('the activity feed merges repeated changes and pins a recent failure abov
   const changes = foldRepeats([tick(4_000), ...foldRepeats([tick(3_000), tick(2_000)])]);
   t.strictSame(changes, [{ ...tick(4_000), count: 3 }]);
   const events: ActivityEntry[] = [{ atMs: 1_000, name: 'node-1', text: 'is down', tone: 'bad' }];
-  const namesAt = (nowMs: number) => eventLines({ events, changes }, nowMs).map(({ name }) => name);
+  const namesAt = (nowMs: number) => mergeActivity({ events, changes }, nowMs).map(({ name }) => name);
   t.strictSame(namesAt(5_000), ['node-1', 'You']);
   t.strictSame(namesAt(90_000), ['You', 'node-1']);
 });

@@ -72,7 +72,7 @@ t.test('quorum is reported as lost only with evidence', async (t) => {
 });
 
 t.test('short delays of unrelated components become one notice, but outages stay listed', async (t) => {
-  const linesAfter = (names: readonly string[], absence: 'silent' | 'down') => {
+  const feedAfterTwoOutages = (names: readonly string[], absence: 'silent' | 'down') => {
     const activity = new ActivityLog();
     for (const [step, state] of (['running', absence, 'running', absence, 'running'] as const).entries()) {
       const sinceMs = step * 9_000;
@@ -84,11 +84,11 @@ t.test('short delays of unrelated components become one notice, but outages stay
     return activity.list.map(({ name, text }) => `${name} ${text}`);
   };
   const unrelated = ['node-2', 'dns-1', 'chaos-0', 'scheduler-0'];
-  t.strictSame(linesAfter(unrelated, 'silent'), [
+  t.strictSame(feedAfterTwoOutages(unrelated, 'silent'), [
     'The machine may be overloaded: 4 components responded up to 9.0 s late',
   ]);
-  t.equal(linesAfter(unrelated, 'down').length, 16);
-  t.equal(linesAfter(['node-1', 'kube-proxy-1', 'cloud-controller-manager-0'], 'silent').length, 12);
+  t.equal(feedAfterTwoOutages(unrelated, 'down').length, 16);
+  t.equal(feedAfterTwoOutages(['node-1', 'kube-proxy-1', 'cloud-controller-manager-0'], 'silent').length, 12);
 });
 
 t.test(

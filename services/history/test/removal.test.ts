@@ -59,18 +59,18 @@ await t.test("a removal leaves no open incident, and the component's name can be
   await pass(5);
   t.strictSame(await incidents(), ['scheduler-0 was removed: resolved']);
   t.strictSame((await queryHistory<HistoryStatus>('status')).unreached, []);
-  const lines = async () =>
+  const readLogMessages = async () =>
     (await queryHistory<LogResponse>('logs', { component: 'scheduler-0' })).lines.map(
       ({ text }) => JSON.parse(text).msg,
     );
-  t.ok((await lines()).includes('first'));
+  t.ok((await readLogMessages()).includes('first'));
 
   components.set(addressesOf('supervisor', 'scheduler-0'));
   await pass(70);
   await fixture.startScheduler('second');
   await pass(10);
   t.strictSame(
-    (await lines()).filter((line) => line === 'first' || line === 'second'),
+    (await readLogMessages()).filter((line) => line === 'first' || line === 'second'),
     ['first', 'second'],
   );
   fixture.crashScheduler();

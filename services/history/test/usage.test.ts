@@ -98,19 +98,19 @@ t.test('queries filter and sum pods, and return null for times without samples',
     await add(atMs, [podMeasurement('web-1', { cpu: 1 }), podMeasurement('db', { cpu: 4 }), podMeasurement('other', { cpu: 8 }, 'lab')]);
     await add(atMs, [podMeasurement('web-2', { cpu: 2 })], 'node-2');
   }
-  const line = (value: number) => [value, value, null, null, value];
-  t.strictSame(curves(await queryHistory({ node: 'node-2' })), { 'web-2': line(2) });
+  const curveWithGap = (value: number) => [value, value, null, null, value];
+  t.strictSame(curves(await queryHistory({ node: 'node-2' })), { 'web-2': curveWithGap(2) });
   t.strictSame(curves(await queryHistory({ workload: 'Deployment/web' })), {
-    'web-1': line(1),
-    'web-2': line(2),
+    'web-1': curveWithGap(1),
+    'web-2': curveWithGap(2),
   });
-  t.strictSame(curves(await queryHistory({ by: 'namespace' })), { lab: line(8), shop: line(7) });
+  t.strictSame(curves(await queryHistory({ by: 'namespace' })), { lab: curveWithGap(8), shop: curveWithGap(7) });
   t.strictSame(curves(await queryHistory({ by: 'workload', namespace: 'shop' })), {
-    'Deployment/web': line(3),
-    'Pod/db': line(4),
+    'Deployment/web': curveWithGap(3),
+    'Pod/db': curveWithGap(4),
   });
   const top = await queryHistory({ limit: 2 });
-  t.strictSame([curves(top), top.isLimited], [{ other: line(8), db: line(4) }, true]);
+  t.strictSame([curves(top), top.isLimited], [{ other: curveWithGap(8), db: curveWithGap(4) }, true]);
 });
 
 t.test('downsampling counts each sample once, even with late samples and a restart', async (t) => {

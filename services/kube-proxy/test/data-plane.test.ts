@@ -50,7 +50,7 @@ async function freePort(): Promise<number> {
 interface Client {
   readonly socket: Socket;
   /** Returns the next line, the error's code, or `end`. */
-  line(): Promise<string>;
+  readLine(): Promise<string>;
 }
 
 function dial(port: number): Client {
@@ -69,7 +69,7 @@ function dial(port: number): Client {
   });
   socket.on('error', (error: NodeJS.ErrnoException) => push(error.code ?? 'error'));
   socket.on('end', () => push('end'));
-  const line = async (): Promise<string> => {
+  const readLine = async (): Promise<string> => {
     for (;;) {
       const next = lines.shift();
       if (next !== undefined) return next;
@@ -78,12 +78,12 @@ function dial(port: number): Client {
       });
     }
   };
-  return { socket, line };
+  return { socket, readLine };
 }
 
 async function backendNameAt(port: number): Promise<string> {
   const client = dial(port);
-  const line = await client.line();
+  const line = await client.readLine();
   client.socket.destroy();
   return line;
 }
@@ -159,11 +159,11 @@ t.test('changed endpoints apply to new connections; existing ones continue', asy
   proxy.apply([listener(port, [a])]);
   await proxy.settled();
   const old = dial(port);
-  t.equal(await old.line(), 'a');
+  t.equal(await old.readLine(), 'a');
   proxy.apply([listener(port, [b])]);
   t.strictSame([await backendNameAt(port), await backendNameAt(port)], ['b', 'b']);
   old.socket.write('still here\n');
-  t.equal(await old.line(), 'still here');
+  t.equal(await old.readLine(), 'still here');
   old.socket.destroy();
 });
 
@@ -176,13 +176,13 @@ t.test(
     proxy.apply([listener(port, [a])]);
     await proxy.settled();
     const old = dial(port);
-    t.equal(await old.line(), 'a');
+    t.equal(await old.readLine(), 'a');
     proxy.apply([]);
     t.strictSame(proxy.bound(), []);
     t.equal(await backendNameAt(port), 'ECONNREFUSED');
     old.socket.write('to the end\n');
-    t.equal(await old.line(), 'to the end');
-    t.match(await old.line(), /^(end|ECONNRESET)$/, 'the connection is closed after the drain time');
+    t.equal(await old.readLine(), 'to the end');
+    t.match(await old.readLine(), /^(end|ECONNRESET)$/, 'the connection is closed after the drain time');
   },
 );
 
@@ -192,16 +192,16 @@ t.test('a connection outlives its Service, and keeps its address in use', async 
   proxy.apply([listener(port, [await startBackend(t, 'a')])]);
   await proxy.settled();
   const old = dial(port);
-  t.equal(await old.line(), 'a');
+  t.equal(await old.readLine(), 'a');
   const timeouts = t.capture(world.timers, 'setTimeout');
   proxy.apply([]);
   t.strictSame(timeouts(), [], 'there is no deadline');
   timeouts.restore();
   old.socket.write('still open\n');
-  t.equal(await old.line(), 'still open');
+  t.equal(await old.readLine(), 'still open');
   t.strictSame(proxy.hostsInUse(), [host]);
   proxy.stop();
-  t.equal(await old.line(), 'end');
+  t.equal(await old.readLine(), 'end');
   t.strictSame(proxy.hostsInUse(), []);
 });
 

@@ -178,9 +178,9 @@ t.test('cgroup and network counters are parsed with the right units', async (t) 
     cacheBytes: 8_192,
   });
   t.strictSame([details.usageBytes, details.maxUsageBytes], [12_288, undefined]);
-  const lines = ['    lo: 9 9 0 0 0 0 0 0 9 9 0 0 0 0 0 0', '  sit0: 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0'];
+  const ignoredInterfaceLines = ['    lo: 9 9 0 0 0 0 0 0 9 9 0 0 0 0 0 0', '  sit0: 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0'];
   t.strictSame(
-    parseInterfaces([...lines, '  eth0:12345678  2 3 4 0 0 0 0   5 6 7 8 0 0 0 0', ''].join('\n')),
+    parseInterfaces([...ignoredInterfaceLines, '  eth0:12345678  2 3 4 0 0 0 0   5 6 7 8 0 0 0 0', ''].join('\n')),
     [
       {
         name: 'eth0',

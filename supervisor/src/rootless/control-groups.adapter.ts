@@ -32,8 +32,8 @@ function foldersOf(group: string): string[] {
 /** Returns the group of a process, or undefined if it is outside of this cgroup namespace. */
 async function cgroupOf(pid: number | 'self'): Promise<string | undefined> {
   // `0::/user.slice/x.scope`, or in version 1 `4:memory:/x`. Version 1 has the line `0::` for other purposes.
-  const line = isUnified() ? /^0::(\/.*)$/m : /^\d+:memory:(\/.*)$/m;
-  const [, group] = line.exec(await readFile(`/proc/${pid}/cgroup`, 'utf8').catch(() => '')) ?? [];
+  const linePattern = isUnified() ? /^0::(\/.*)$/m : /^\d+:memory:(\/.*)$/m;
+  const [, group] = linePattern.exec(await readFile(`/proc/${pid}/cgroup`, 'utf8').catch(() => '')) ?? [];
   return group === undefined || group.includes('/..') ? undefined : group.replace(/\/$/, '');
 }
 

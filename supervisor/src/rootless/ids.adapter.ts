@@ -101,19 +101,19 @@ export async function mapIds(pid: number, ids: Ids): Promise<void> {
 }
 
 async function writeMaps(pid: number, { users, groups, single }: Ids): Promise<void> {
-  const lines = (mappings: readonly IdMapping[]) =>
+  const toMapLines = (mappings: readonly IdMapping[]) =>
     mappings.map(({ inside, outside, count }) => `${inside} ${outside} ${count}`);
   if (single === undefined && currentUser().id !== 0) {
     const env = { PATH: systemPath };
-    const toMapArgs = (mappings: readonly IdMapping[]) => lines(mappings).flatMap((line) => line.split(' '));
+    const toMapArgs = (mappings: readonly IdMapping[]) => toMapLines(mappings).flatMap((line) => line.split(' '));
     await runProgram('newuidmap', [String(pid), ...toMapArgs(users)], { env });
     await runProgram('newgidmap', [String(pid), ...toMapArgs(groups)], { env });
     return;
   }
   // Without newuidmap and newgidmap, users can map only their own id, and must first deny setgroups(2).
   if (single !== undefined) await writeFile(`/proc/${pid}/setgroups`, 'deny');
-  await writeFile(`/proc/${pid}/uid_map`, lines(users).join('\n'));
-  await writeFile(`/proc/${pid}/gid_map`, lines(groups).join('\n'));
+  await writeFile(`/proc/${pid}/uid_map`, toMapLines(users).join('\n'));
+  await writeFile(`/proc/${pid}/gid_map`, toMapLines(groups).join('\n'));
 }
 
 function failureText(error: unknown): string {

@@ -4,7 +4,7 @@ import { ingressKind, ingressServiceKey } from '@kubelab/cloud-controller-manage
 import { withApiClient } from '@kubelab/supervisor/api-client';
 import { columns, UsageError } from '@kubelab/terminal';
 import { adaptQuotedCommands } from '../../cluster/data-directory.js';
-import { emptyServiceLines, servicesWithoutEndpoints } from '../../cluster/empty-services.js';
+import { formatEmptyServices, servicesWithoutEndpoints } from '../../cluster/empty-services.js';
 import { requireCluster } from '../../cluster/running-cluster.js';
 import { type ServiceUrl, serviceUrls } from '../../features/access/service-urls.js';
 import type { CommandHost } from '../../host/command-host.js';
@@ -37,7 +37,7 @@ export async function services(
   const urls = serviceUrls({ ...requested, ingressService, inContainers: clusterObjects.inContainers });
   const scopeText = allNamespaces ? 'any namespace' : `the namespace ${namespace}`;
   const empty = requested.services.map(keyOf).filter((service) => clusterObjects.empty.includes(service));
-  const warnings = emptyServiceLines(empty).map((line) => adaptQuotedCommands(host, dataDirectory, line));
+  const warnings = formatEmptyServices(empty).map((line) => adaptQuotedCommands(host, dataDirectory, line));
   if (name !== undefined && urls.length === 0) {
     for (const line of warnings) host.terminal.progress(line);
     if (requested.services.length > 0)
@@ -58,7 +58,7 @@ export async function services(
   if (options.output === 'json') host.terminal.print(JSON.stringify(marked, undefined, 2));
   else if (urls.length === 0)
     host.terminal.print(`No NodePorts, load balancers or Ingresses in ${scopeText}.`);
-  else for (const line of urlLines(urls, allNamespaces)) host.terminal.print(line);
+  else for (const line of formatUrlTable(urls, allNamespaces)) host.terminal.print(line);
   if (options.output === 'table' && warnings.length > 0)
     for (const line of ['', ...warnings]) host.terminal.print(line);
   return name !== undefined && urls.every(({ url }) => url === undefined) ? 1 : 0;
@@ -83,7 +83,7 @@ async function readObjects(host: CommandHost, dataDirectory: string) {
   });
 }
 
-export function urlLines(urls: readonly ServiceUrl[], withNamespace: boolean): string[] {
+export function formatUrlTable(urls: readonly ServiceUrl[], withNamespace: boolean): string[] {
   const rows = urls.map(({ namespace, name, type, port, url, host }) => {
     const urlCell = url === undefined ? '<none>' : `${url}${host === undefined ? '' : ` (Host: ${host})`}`;
     return [namespace, name, type, port, urlCell];

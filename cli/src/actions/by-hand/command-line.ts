@@ -26,10 +26,10 @@ export async function flagDescriptions(
     timeoutMs: helpMsMax,
     outputBytesMax: helpBytesMax,
   });
-  const lines = new TextDecoder()
+  const flagMatches = new TextDecoder()
     .decode(stdout)
     .matchAll(/^ {2}--(\S+) +(.*?)(?: \((?:required|default [^()]*)\))?$/gm);
-  return new Map([...lines].map(([, name = '', meaning = '']) => [name, meaning]));
+  return new Map([...flagMatches].map(([, name = '', meaning = '']) => [name, meaning]));
 }
 
 /** Returns the program, and a line for each flag with its meaning. */
@@ -51,7 +51,7 @@ export function explainedLines(
 }
 
 /** Returns the lines of a command that can be pasted into a shell in any working directory. */
-export function shellLines(root: string, { description }: Instance, flags: readonly Flag[]): string[] {
+export function formatShellCommand(root: string, { description }: Instance, flags: readonly Flag[]): string[] {
   const lines = [
     `cd ${shellQuote(root)} && node ${programOf(description.kind)}`,
     ...flags.map((flag) => `  ${shellQuote(formatFlag(flag))}`),

@@ -17,7 +17,7 @@ import {
 import { factsOf, quorumProblem, startProblem } from '../../features/by-hand/problems.js';
 import { startCommand } from '../../features/by-hand/steps.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { explainedLines, flagDescriptions, shellLines } from './command-line.js';
+import { explainedLines, flagDescriptions, formatShellCommand } from './command-line.js';
 import { printHint } from './hint.js';
 
 const readyMsMax = 120_000;
@@ -35,14 +35,14 @@ export async function start(host: CommandHost, directory: string, componentNames
 }
 
 /** Adds the component to the cluster, and prints the command that starts it. */
-export async function printLine(host: CommandHost, directory: string, name: string): Promise<void> {
+export async function printStartCommand(host: CommandHost, directory: string, name: string): Promise<void> {
   const originalCluster = await requireByHand(host, directory);
   const instance = requireInstance(originalCluster, name);
   const facts = await observeMachine(host, originalCluster);
   const { flags } = await registerComponent(host, originalCluster, instance, facts);
   if (factsOf(facts, name).pid !== undefined)
     host.terminal.progress(`${name} is already running; stop it first: 'kubelab by-hand stop ${name}'`);
-  for (const line of shellLines(host.root, instance, flags)) host.terminal.print(line);
+  for (const line of formatShellCommand(host.root, instance, flags)) host.terminal.print(line);
 }
 
 async function registerComponent(

@@ -1,7 +1,7 @@
 import { components, supervisorAddress } from '@kubelab/supervisor/cluster';
 import { connectSupervisor } from '@kubelab/supervisor/control';
 import { requireCluster } from '../../cluster/running-cluster.js';
-import { reportLines } from '../../features/check/metrics.js';
+import { formatCheckReport } from '../../features/check/metrics.js';
 import { Check, type CheckRequest, requireReady } from '../../features/check/run.js';
 import type { CommandHost } from '../../host/command-host.js';
 
@@ -44,7 +44,7 @@ export async function check(
       stop: stop.signal,
     }).run();
     if (request.output === 'json') host.terminal.print(JSON.stringify(report, null, 2));
-    else for (const line of reportLines(report)) host.terminal.print(line);
+    else for (const line of formatCheckReport(report)) host.terminal.print(line);
     if (report.verdict === 'violation' || report.notMended.length > 0) return 1;
     return report.verdict === 'undecided' ? 2 : 0;
   } finally {

@@ -8,7 +8,7 @@ import { type EngineOptions, lastsUntilHealed, withEngine } from '../../features
 import { type KillReport, latestKillReport } from '../../features/incidents/kill-report.js';
 import { withShortDeadline } from '../../features/incidents/short-deadline.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { reportLines } from './verdict.js';
+import { formatFaultReport } from './verdict.js';
 
 export interface ReportOptions extends EngineOptions {
   /** The ID of the fault to report on. Defaults to the most recent fault or `kubelab kill`. */
@@ -25,7 +25,7 @@ export async function chaosReport(
   const print = (report: FailoverReport | KillReport, lines: readonly string[]) => {
     if (options.output === 'json') host.terminal.print(JSON.stringify(report, null, 2));
     else
-      for (const line of reportLines(lines))
+      for (const line of formatFaultReport(lines))
         host.terminal.print(adaptQuotedCommands(host, dataDirectory, line));
   };
   await withEngine(host, dataDirectory, options, async (client) => {

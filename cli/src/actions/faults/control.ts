@@ -82,7 +82,7 @@ export async function control(
       host.terminal.print(adaptQuotedCommands(host, dataDirectory, noOpMessage(request.action, target)));
     if (changed.length === 0) return;
     const lines =
-      report === undefined ? [] : await withWaitNotice(host, 'the cluster to recover', report.lines());
+      report === undefined ? [] : await withWaitNotice(host, 'the cluster to recover', report.awaitReportLines());
     for (const line of lines) host.terminal.progress(line);
     if (request.action === 'kill' && wait && report === undefined)
       host.terminal.progress("'kubelab incidents last --follow' shows how the cluster responds");
@@ -158,15 +158,15 @@ async function prepareKillReport(
   knownCluster: KnownCluster,
   client: SupervisorClient,
   request: ControlRequest,
-): Promise<{ readonly request: ControlRequest; readonly lines: () => Promise<string[]> } | undefined> {
+): Promise<{ readonly request: ControlRequest; readonly awaitReportLines: () => Promise<string[]> } | undefined> {
   if (request.wholeNode) return undefined;
   const components = await componentsOnceElected(host, client, request.name);
   const [name, ...otherNames] = resolveTargets(request.name, components);
   const victim = otherNames.length === 0 ? components.find((target) => target.name === name) : undefined;
   if (victim === undefined || victim.pid === null) return undefined;
   // The leader may change in the meantime, so the request names the instance.
-  const lines = await prepareReport(host, dataDirectory, { known: knownCluster, supervisor: client }, victim);
-  return { request: { ...request, name: victim.name }, lines };
+  const awaitReportLines = await prepareReport(host, dataDirectory, { known: knownCluster, supervisor: client }, victim);
+  return { request: { ...request, name: victim.name }, awaitReportLines };
 }
 
 /**

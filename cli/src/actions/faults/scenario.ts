@@ -17,7 +17,7 @@ import type { CommandHost } from '../../host/command-host.js';
 import { diskErrorText } from '../../host/disk-error.js';
 import { wrapText } from '../../host/words.js';
 import { LessonPresenter } from './lessons.js';
-import { reportLines, verdictLines } from './verdict.js';
+import { formatFaultReport, formatVerdict } from './verdict.js';
 
 const introductionWidth = 100;
 
@@ -121,7 +121,7 @@ function showEvent(terminal: Terminal, live: LiveLine, event: ScenarioEvent): vo
     return;
   }
   live.clear();
-  for (const line of eventLines(terminal, event)) terminal.print(line);
+  for (const line of formatEvent(terminal, event)) terminal.print(line);
 }
 
 export async function listLabs(
@@ -193,19 +193,19 @@ async function readScenario(host: CommandHost, options: ScenarioOptions): Promis
   }
 }
 
-function eventLines(terminal: Terminal, event: ScenarioEvent): string[] {
+function formatEvent(terminal: Terminal, event: ScenarioEvent): string[] {
   if (!('done' in event)) {
     const mark =
       event.state === 'passed' ? styled(terminal, 'green', 'ok    ') : styled(terminal, 'red', 'FAILED');
     return [`${humanDuration(event.atMs).padStart(7)}  ${mark}  ${event.text}`];
   }
   const reports = event.faults.flatMap(({ report }) =>
-    report === undefined ? [] : ['', ...reportLines(report.text)],
+    report === undefined ? [] : ['', ...formatFaultReport(report.text)],
   );
   const summary = `${event.passed} passed, ${event.failed} failed`;
   return [
     ...reports,
-    ...(event.verdict.state === 'off' ? [] : ['', ...verdictLines(terminal, event.verdict)]),
+    ...(event.verdict.state === 'off' ? [] : ['', ...formatVerdict(terminal, event.verdict)]),
     '',
     styled(terminal, event.failed === 0 ? 'green' : 'red', summary),
   ];

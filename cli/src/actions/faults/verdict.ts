@@ -91,7 +91,7 @@ const stillRunningNotice = "the checks continue in the background; stop them wit
 
 function print(terminal: Terminal, report: VerdictReport, output: 'text' | 'json'): void {
   if (output === 'json') terminal.print(JSON.stringify(report, null, 2));
-  else for (const line of verdictLines(terminal, report)) terminal.print(line);
+  else for (const line of formatVerdict(terminal, report)) terminal.print(line);
   if (output === 'text' && report.state === 'off')
     terminal.progress("'kubelab verdict start' starts the checks");
 }
@@ -138,7 +138,7 @@ function requestsText({ requests, failed, lastFailure, skipped }: VerdictReport[
 }
 
 /** Formats a verdict as text. */
-export function verdictLines(terminal: Terminal, report: VerdictReport): string[] {
+export function formatVerdict(terminal: Terminal, report: VerdictReport): string[] {
   const { state, sinceMs, store, watch, controllers, services } = report;
   const linearizabilityTexts = { true: 'linearizable', false: 'NOT linearizable', null: 'not checked yet' };
   const lines = [
@@ -163,7 +163,7 @@ export function verdictLines(terminal: Terminal, report: VerdictReport): string[
 }
 
 /** Formats the report of a fault as text. */
-export function reportLines(text: readonly string[]): string[] {
+export function formatFaultReport(text: readonly string[]): string[] {
   const [headline = '', ...rest] = text;
   return [headline, ...rest.map((line) => `  ${line}`)];
 }

@@ -20,11 +20,11 @@ export async function historyStatus(
     waitWhileBusy,
   );
   const lines =
-    output === 'json' ? JSON.stringify(status, null, 2).split('\n') : statusLines(terminal, status);
+    output === 'json' ? JSON.stringify(status, null, 2).split('\n') : formatHistoryStatus(terminal, status);
   for (const line of lines) terminal.print(line);
 }
 
-export function statusLines(terminal: Terminal, status: HistoryStatus): string[] {
+export function formatHistoryStatus(terminal: Terminal, status: HistoryStatus): string[] {
   const { parts, gaps, unreached, problem } = status;
   const rows = parts.map(({ name, bytes, bytesMax, oldestMs }) => [
     name,
@@ -37,7 +37,7 @@ export function statusLines(terminal: Terminal, status: HistoryStatus): string[]
     ...table(terminal, ['PART', 'SIZE', 'LIMIT', 'OLDEST RECORD'], rows),
     '',
     `The oldest records are removed when a part reaches its size limit, or after ${hours} ${hours === 1 ? 'hour' : 'hours'}.`,
-    ...gapLines(terminal, gaps),
+    ...formatGaps(terminal, gaps),
   ];
   if (unreached.length > 0)
     lines.push('', styled(terminal, 'yellow', `Currently unreachable: ${unreached.join(', ')}`));
@@ -46,7 +46,7 @@ export function statusLines(terminal: Terminal, status: HistoryStatus): string[]
 }
 
 /** Formats a table of dropped records (gaps), totalled by source and record type (`lane`), oldest first. */
-function gapLines(terminal: Terminal, gaps: readonly Gap[]): string[] {
+function formatGaps(terminal: Terminal, gaps: readonly Gap[]): string[] {
   if (gaps.length === 0) return ['No records were dropped.'];
   const sums = new Map<string, Gap>();
   for (const gap of gaps) {

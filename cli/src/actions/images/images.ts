@@ -68,17 +68,17 @@ export async function loadImageFile(
 export async function pullImageByName(host: CommandHost, dataDirectory: string, reference: string): Promise<void> {
   const { world, terminal } = host;
   const name = await withImages(host, dataDirectory, async (images) => {
-    const line = new LiveLine(terminal);
+    const progressLine = new LiveLine(terminal);
     let showing = Promise.resolve();
     const timer = world.timers.setInterval(() => {
-      showing = showProgress(images, line);
+      showing = showProgress(images, progressLine);
     }, progressMs);
     try {
       return await images.pull(reference, await readRegistryCredentials(host, parseReference(reference)));
     } finally {
       timer.cancel();
       await showing;
-      line.clear();
+      progressLine.clear();
     }
   });
   terminal.print(`Pulled image: ${familiarName(name)}`);
@@ -89,11 +89,11 @@ export async function pullImageByName(host: CommandHost, dataDirectory: string, 
     );
 }
 
-async function showProgress(images: ImageManager, line: LiveLine): Promise<void> {
+async function showProgress(images: ImageManager, progressLine: LiveLine): Promise<void> {
   // Errors are ignored here, because the command itself reports them.
   const { pulls } = await images.list().catch(() => ({ pulls: [] }));
   if (pulls.length > 0)
-    line.show(pulls.map((pull) => `${familiarName(pull.name)}: ${progressOf(pull)}`).join(', '));
+    progressLine.show(pulls.map((pull) => `${familiarName(pull.name)}: ${progressOf(pull)}`).join(', '));
 }
 
 /** Removes images. Running containers are not affected. */

@@ -1,6 +1,6 @@
 import { unfinishedChange } from '@kubelab/supervisor/control';
 import { adaptQuotedCommands } from '../../cluster/data-directory.js';
-import { emptyServiceLines } from '../../cluster/empty-services.js';
+import { formatEmptyServices } from '../../cluster/empty-services.js';
 import { clusterOf } from '../../cluster/running-cluster.js';
 import { clusterStatus } from '../../features/compose/cluster-status.js';
 import { hasPendingWork } from '../../features/compose/docker-note.js';
@@ -28,7 +28,7 @@ export async function status(
     const unfinished = (await hasPendingWork(host.world, knownCluster.cluster)) ? [unfinishedChange] : [];
     for (const line of new Set([...remediesOf(reported.components), ...unfinished]))
       terminal.print(adaptQuotedCommands(host, dataDirectory, line));
-    for (const line of [...emptyServiceLines(empty ?? []), `${reported.api} ${healthText}`])
+    for (const line of [...formatEmptyServices(empty ?? []), `${reported.api} ${healthText}`])
       terminal.print(adaptQuotedCommands(host, dataDirectory, line));
   }
   return reported.ready ? 0 : 1;

@@ -44,7 +44,7 @@ function excerptOf(output: readonly string[]): string[] {
   return lines.filter((line, index) => !lines.includes(line, index + 1)).slice(-outputLinesMax);
 }
 
-function findingLines(finding: Finding, results: readonly PlanResult[]): string[] {
+function formatFinding(finding: Finding, results: readonly PlanResult[]): string[] {
   const { plan, plans, differences, story: timeline, output, command } = finding;
   const otherPlans = results
     .filter((other) => other.plan !== plan && plans.includes(other.plan))
@@ -64,7 +64,7 @@ function findingLines(finding: Finding, results: readonly PlanResult[]): string[
   ];
 }
 
-export function reportLines(report: Report): string[] {
+export function formatReport(report: Report): string[] {
   const { plans, findings } = report;
   const plansWithOutcome = (outcome: Outcome) => plans.filter((result) => result.outcome === outcome);
   const rows = planKinds
@@ -78,7 +78,7 @@ export function reportLines(report: Report): string[] {
   const header = ['KIND', ...outcomes.map((outcome) => outcomeLabels[outcome].toUpperCase())];
   const notRun = plansWithOutcome('notRun');
   const parts = [
-    ...findings.map((finding, index) => [`FINDING ${index + 1}`, ...findingLines(finding, plans)]),
+    ...findings.map((finding, index) => [`FINDING ${index + 1}`, ...formatFinding(finding, plans)]),
     section('Not compared, because the values vary even without faults', report.varying),
     section(
       'The fault never fired',
@@ -113,7 +113,7 @@ function escapeXml(text: string): string {
  */
 export function junitXml({ title, seconds, plans, findings }: Report): string {
   const failure = (finding: Finding) =>
-    `<failure message="${escapeXml(finding.differences[0]?.text ?? '')}">${escapeXml(findingLines(finding, plans).join('\n'))}</failure>`;
+    `<failure message="${escapeXml(finding.differences[0]?.text ?? '')}">${escapeXml(formatFinding(finding, plans).join('\n'))}</failure>`;
   const bodyOf = ({ plan, outcome, reason }: PlanResult) => {
     const finding = findings.find((candidate) => candidate.plans.includes(plan));
     if (finding !== undefined) return failure(finding);

@@ -23,7 +23,7 @@ import {
 } from '../../features/test-run/start-options.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { diskErrorText } from '../../host/disk-error.js';
-import { junitXml, reportLines } from './report-text.js';
+import { junitXml, formatReport } from './report-text.js';
 
 /** The flags of `kubelab shake`. Durations are in milliseconds. */
 export interface ShakeFlags extends ClusterFlags {
@@ -104,7 +104,7 @@ async function searchAndReport(host: CommandHost, invocation: Invocation): Promi
     },
   );
   if (flags.output === 'json') terminal.print(JSON.stringify(report, undefined, 2));
-  else for (const line of ['', ...reportLines(report)]) terminal.print(line);
+  else for (const line of ['', ...formatReport(report)]) terminal.print(line);
   if (junit !== undefined) await world.disk.writeFileAtomic(junit, junitXml(report), { mode: 0o644 });
   return exitCodeOf(report);
 }

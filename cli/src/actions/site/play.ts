@@ -81,18 +81,18 @@ async function labTests(disk: Disk, folder: string): Promise<MaterialTest[]> {
     const path = join(folder, name, 'lab.yaml');
     if (!(await disk.exists(path))) continue;
     const { runsInTab } = (await readScenarioFile(disk, path)).scenario;
-    const line = `kubelab scenario run -- '${name.replaceAll("'", "'\\''")}'`;
+    const command = `kubelab scenario run -- '${name.replaceAll("'", "'\\''")}'`;
     tests.push({
       title: `lab ${name}`,
       runsInTab,
       mustPass: false,
-      play: (runCommand) => outputIfFailed(runCommand, line),
+      play: (runCommand) => outputIfFailed(runCommand, command),
     });
   }
   return tests;
 }
 
-async function outputIfFailed(runCommand: RunInShell, line: string): Promise<string | undefined> {
-  const { code, output } = await runCommand(line);
+async function outputIfFailed(runCommand: RunInShell, command: string): Promise<string | undefined> {
+  const { code, output } = await runCommand(command);
   return code === 0 ? undefined : output;
 }

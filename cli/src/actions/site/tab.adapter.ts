@@ -48,9 +48,9 @@ export async function withTab<T>(
   const messages = on(worker, 'message');
   const post = (message: ToWorker) => worker.postMessage(message);
   let id = 0;
-  const runCommand: RunInShell = (line) => {
+  const runCommand: RunInShell = (commandLine) => {
     id += 1;
-    post({ type: 'call', id, name: 'run', args: [line] });
+    post({ type: 'call', id, name: 'run', args: [commandLine] });
     return waitForCommandResult(async () => (await messages.next()).value[0]);
   };
   try {

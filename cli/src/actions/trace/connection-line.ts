@@ -23,7 +23,7 @@ const trafficStyles = {
 } as const;
 
 /** Formats a flow or a pod's state: `12:00:01.234  db-1 > db-0:5432  open  1 connection, idle`. */
-export function trafficLine(terminal: Terminal, { timeMs, traffic }: TrafficRecord): string {
+export function formatTraffic(terminal: Terminal, { timeMs, traffic }: TrafficRecord): string {
   const time = styled(terminal, 'dim', new Date(timeMs).toISOString().slice(11, 23));
   const state = styled(terminal, trafficStyles[traffic.state], traffic.state);
   return [time, traffic.subject, state, traffic.detail].join('  ').trimEnd();
@@ -33,7 +33,7 @@ export function trafficLine(terminal: Terminal, { timeMs, traffic }: TrafficReco
  * Formats a connection: `12:00:01.234  client > load-balancer-0 > kube-proxy-1 > web-0  tcp service/web  ok
  * 78 B sent, 412 B received, 2.1 ms  4bf92f35`.
  */
-export function connectionLine(terminal: Terminal, { timeMs, connection }: ConnectionRecord): string {
+export function formatConnection(terminal: Terminal, { timeMs, connection }: ConnectionRecord): string {
   const { id, service, questions, sentBytes, receivedBytes, durationMs } = connection;
   const { protocol, status, skipped, attempts } = lastHop(connection);
   const resolvedQuery = questions.findLast(({ answer }) => answer === 'NOERROR');

@@ -5,7 +5,7 @@ import { changesShownMax, indent, type ObjectRevision } from '../../features/tra
  * Formats an object's history for `kubelab trace KIND/NAME`: one line for each revision, followed by the
  * reason for the write. Times are UTC.
  */
-export function historyLines(
+export function formatObjectHistory(
   terminal: Terminal,
   revisions: readonly ObjectRevision[],
   nowMs: number,

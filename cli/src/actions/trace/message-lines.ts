@@ -12,7 +12,7 @@ import { bytesText } from '@kubelab/world/helpers';
 import { isConnection } from '../../features/trace/connection-filter.js';
 import { isTraffic } from '../../features/trace/pod-traffic.js';
 import { componentName } from '../component-text.js';
-import { connectionLine, trafficLine } from './connection-line.js';
+import { formatConnection, formatTraffic } from './connection-line.js';
 
 const messagesPerList = 1_000;
 const printedResponsesMax = 10_000;
@@ -23,8 +23,8 @@ const routeWidth = 40;
  * 3 idx 17..20  412 B  4bf92f35`.
  */
 export function formatRecord(terminal: Terminal, record: MessageRecord): string {
-  if (isConnection(record)) return connectionLine(terminal, record);
-  if (isTraffic(record)) return trafficLine(terminal, record);
+  if (isConnection(record)) return formatConnection(terminal, record);
+  if (isTraffic(record)) return formatTraffic(terminal, record);
   const time = new Date(record.timeMs).toISOString().slice(11, 23);
   const traceId = record.trace?.slice(3, 11) ?? '';
   const { from, to } = record;
@@ -65,11 +65,11 @@ export class BodyPrinter {
     // Within one millisecond, a response can be sorted before its request.
     if (opened.answer !== undefined)
       this.#printedResponses.add(opened.id === listed.id ? opened.answer.id : opened.id);
-    return output === 'json' ? [JSON.stringify(opened)] : messageDetailLines(terminal, opened);
+    return output === 'json' ? [JSON.stringify(opened)] : formatMessageDetails(terminal, opened);
   }
 }
 
-function messageDetailLines(terminal: Terminal, message: OpenedMessage): string[] {
+function formatMessageDetails(terminal: Terminal, message: OpenedMessage): string[] {
   const { purpose, answer, expectsAnswer, writes } = message;
   const section = (title: string, lines: readonly string[]) => [
     `  ${styled(terminal, 'bold', title)}`,

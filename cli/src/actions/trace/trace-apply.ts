@@ -14,8 +14,8 @@ import { type CollectedSpans, collectSpans } from '../../features/trace/collect-
 import { causalPathTo, lastEffect } from '../../features/trace/trace-way.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { readManifestFile } from '../../host/manifest-file.js';
-import { treeLines } from './trace-spans.js';
-import { causalPathLines } from './way-lines.js';
+import { formatSpanTree } from './trace-spans.js';
+import { formatCausalPath } from './way-lines.js';
 
 /**
  * The wait before spans are collected, because some spans end after all objects are ready: the last watch
@@ -95,6 +95,6 @@ function formatTrace(terminal: Terminal, collected: CollectedSpans, showsAllSpan
   const pathLines =
     effect === undefined
       ? []
-      : causalPathLines(terminal, `From the apply to ${what}`, causalPathTo(spans, effect));
-  return [...pathLines, ...(pathLines.length === 0 ? [] : ['']), ...treeLines(terminal, collected, showsAllSpans)];
+      : formatCausalPath(terminal, `From the apply to ${what}`, causalPathTo(spans, effect));
+  return [...pathLines, ...(pathLines.length === 0 ? [] : ['']), ...formatSpanTree(terminal, collected, showsAllSpans)];
 }

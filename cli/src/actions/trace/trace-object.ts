@@ -14,9 +14,9 @@ import {
 } from '../../features/trace/object-timeline.js';
 import { causalPathTo } from '../../features/trace/trace-way.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { historyLines } from './history-lines.js';
-import { treeLines } from './trace-spans.js';
-import { causalPathLines } from './way-lines.js';
+import { formatObjectHistory } from './history-lines.js';
+import { formatSpanTree } from './trace-spans.js';
+import { formatCausalPath } from './way-lines.js';
 
 /**
  * Implements `kubelab trace KIND/NAME`. Prints an object's history: each known revision with its changes, its
@@ -52,13 +52,13 @@ export async function traceObject(
   }
   const lines = [
     ...(before === undefined ? [] : [`(${before})`]),
-    ...historyLines(terminal, revisions, host.world.clock.nowMs()),
+    ...formatObjectHistory(terminal, revisions, host.world.clock.nowMs()),
     ...(after === undefined ? [] : [`(${after})`]),
     '',
     ...revisionCauseLines(terminal, states, spans).map(withCommands),
     ...(options.all ? traces : []).flatMap((spans) => [
       '',
-      ...treeLines(terminal, { spans, silent: [] }, true),
+      ...formatSpanTree(terminal, { spans, silent: [] }, true),
     ]),
   ];
   for (const line of lines) terminal.print(line);
@@ -79,7 +79,7 @@ export function revisionCauseLines(
     : 'Later revisions were not traced.';
   if (traced !== undefined && write !== undefined)
     return [
-      ...causalPathLines(terminal, `What led to revision ${traced.revision}`, causalPathTo(spans, write)),
+      ...formatCausalPath(terminal, `What led to revision ${traced.revision}`, causalPathTo(spans, write)),
       ...(traced.revision === revision ? [] : [later]),
       styled(terminal, 'dim', '--all prints everything that followed from the same causes'),
     ];

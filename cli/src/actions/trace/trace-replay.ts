@@ -34,7 +34,7 @@ export async function traceReplay(host: CommandHost, options: ReplayOptions): Pr
   const beganMs = clock.monotonicMs();
   const [firstEntry] = entries;
   for (const entry of entries) {
-    const lines = player.lines(entry);
+    const lines = player.formatEntry(entry);
     if (lines.length === 0) continue;
     const dueMs = beganMs + (entry.t - (firstEntry?.t ?? 0)) / options.speed;
     const waitMs = dueMs - clock.monotonicMs();
@@ -69,7 +69,7 @@ class Player {
     return this.#messages >= (this.#options.limit ?? Number.POSITIVE_INFINITY);
   }
 
-  lines(entry: RecordingEntry): string[] {
+  formatEntry(entry: RecordingEntry): string[] {
     if ('message' in entry) {
       const { routine } = this.#options;
       if (!matches(entry.message, this.#options)) return [];
@@ -82,7 +82,7 @@ class Player {
       ];
     }
     if (this.#hasFilter || this.#options.output === 'json') return [];
-    return this.#changes(entry).map((text) => this.#changeLine(entry.t, text));
+    return this.#changes(entry).map((text) => this.#formatChange(entry.t, text));
   }
 
   /** Returns what has changed since the last printed state. */
@@ -111,7 +111,7 @@ class Player {
     return [text];
   }
 
-  #changeLine(t: number, text: string): string {
+  #formatChange(t: number, text: string): string {
     const time = new Date(this.#startedAtMs + t).toISOString().slice(11, 23);
     return `${styled(this.#terminal, 'dim', time)}  ${styled(this.#terminal, 'yellow', `-- ${text}`)}`;
   }

@@ -43,7 +43,7 @@ class TraceCondenser {
  * Formats a trace's spans as a tree for `kubelab trace`, with each span's start, duration, component and
  * name.
  */
-export function treeLines(terminal: Terminal, { spans, silent }: CollectedSpans, showsAll: boolean): string[] {
+export function formatSpanTree(terminal: Terminal, { spans, silent }: CollectedSpans, showsAll: boolean): string[] {
   const joined = joinTrace(spans);
   const short = new TraceCondenser();
   const shown = (nodes: readonly TraceNode[]) => (showsAll ? nodes : short.shorten(nodes));
@@ -55,7 +55,7 @@ export function treeLines(terminal: Terminal, { spans, silent }: CollectedSpans,
   const width = Math.max(8, ...spans.map(({ instance }) => instance.length));
   const lines: string[] = [];
   const visit = (node: TraceNode, lead: string, branch: string, childIndent: string) => {
-    lines.push(spanLine(terminal, node.span, { startMs, width, lead: `${lead}${branch}`, showsAll }));
+    lines.push(formatSpan(terminal, node.span, { startMs, width, lead: `${lead}${branch}`, showsAll }));
     node.children.forEach((child, index) => {
       const isLastChild = index === node.children.length - 1;
       visit(child, `${lead}${childIndent}`, isLastChild ? '└ ' : '├ ', isLastChild ? '  ' : '│ ');
@@ -86,7 +86,7 @@ function splitBy<T>(items: readonly T[], belongs: (item: T) => boolean): readonl
   return [items.filter(belongs), items.filter((item) => !belongs(item))];
 }
 
-function spanLine(
+function formatSpan(
   terminal: Terminal,
   span: SpanRecord,
   {

@@ -6,7 +6,7 @@ import { componentName } from '../component-text.js';
  * Formats the chain of spans that led to an effect, for `kubelab trace`. Shows each step with its share of
  * the time, then the total time of each component.
  */
-export function causalPathLines(terminal: Terminal, title: string, path: readonly PathStep[]): string[] {
+export function formatCausalPath(terminal: Terminal, title: string, path: readonly PathStep[]): string[] {
   const [firstStep] = path;
   if (firstStep === undefined) return [];
   const totalMs = path.reduce((sum, { tookMs }) => sum + tookMs, 0);

@@ -9,7 +9,7 @@ import {
 } from '../../features/why/explain-connection.js';
 import { observeConnection } from '../../features/why/observe-connection.js';
 import type { LiveEvidence } from '../../features/why/read-evidence.js';
-import { noteLines } from './why-object.js';
+import { formatNotes } from './why-object.js';
 
 /**
  * Implements `kubelab why POD --to TARGET`. Explains whether a pod can connect to another pod, a Service or
@@ -36,7 +36,7 @@ export async function whyConnection(
 /** The maximum number of endpoints that are printed in detail. */
 const resultsMax = 10;
 
-export function connectionLines(terminal: Terminal, report: ConnectionReport): string[] {
+export function formatConnectionReport(terminal: Terminal, report: ConnectionReport): string[] {
   const { from, to, open, problem, answers, unfiltered, lastKnown } = report;
   const isPartlyOpen = open && answers.some((result) => !result.open);
   const [style, verbPhrase] = open
@@ -56,7 +56,7 @@ export function connectionLines(terminal: Terminal, report: ConnectionReport): s
     lines.push(
       `  ${node} does not filter packets between pods, so this works here, but not where policies are enforced`,
     );
-  return [...lines, ...noteLines(report.notes ?? [])];
+  return [...lines, ...formatNotes(report.notes ?? [])];
 }
 
 function resultLines(terminal: Terminal, from: string, result: DestinationResult): string[] {

@@ -25,10 +25,10 @@ const styles = {
  * Formats the output of `kubelab why KIND/NAME`: each symptom with its chain of causes, followed by recent
  * changes and notes.
  */
-export function diagnosisLines(terminal: Terminal, diagnosis: Diagnosis): string[] {
+export function formatDiagnosis(terminal: Terminal, diagnosis: Diagnosis): string[] {
   const { works, findings, lastChange, failures, notes, lastKnown, configurationChanges } = diagnosis;
   const lines = findings.flatMap((finding, index) => {
-    const [symptom = '', ...rest] = findingLines(finding, lastKnown === undefined).map(printable);
+    const [symptom = '', ...rest] = formatFinding(finding, lastKnown === undefined).map(printable);
     if (failures && index === 0 && !works)
       rest.unshift(
         `  failed connections: at least ${failures.count}, most recently at ${formatTime(failures.toMs)}`,
@@ -37,30 +37,30 @@ export function diagnosisLines(terminal: Terminal, diagnosis: Diagnosis): string
   });
   const isIrrelevant = findings.some(({ isFault }) => isFault) || (!works && lastChange?.type === 'created');
   for (const change of configurationChanges)
-    lines.push(...changeLines('Configuration change (may be unrelated)', change).map(printable));
+    lines.push(...formatChange('Configuration change (may be unrelated)', change).map(printable));
   if (
     lastChange !== undefined &&
     !isIrrelevant &&
     !configurationChanges.some((change) => isSameChange(change, lastChange))
   )
     lines.push(
-      ...changeLines(works ? 'Last change' : 'Last change (may be unrelated)', lastChange).map(printable),
+      ...formatChange(works ? 'Last change' : 'Last change (may be unrelated)', lastChange).map(printable),
     );
-  return [...lines, ...noteLines([...notes, ...historyNotes(diagnosis)])];
+  return [...lines, ...formatNotes([...notes, ...historyNotes(diagnosis)])];
 }
 
 /** Formats the warning that the API is down, with the source and age of the data used instead. */
-export function outageLines({ reason, source, asOfMs, ageMs = 0 }: LastKnown): string[] {
+export function formatOutage({ reason, source, asOfMs, ageMs = 0 }: LastKnown): string[] {
   const age = asOfMs === undefined ? 'of unknown age' : `as of ${formatTime(asOfMs)} (${ago(ageMs)})`;
   const sourceLines = source === undefined ? [] : [`Using the last known objects from ${source}, ${age}.`];
   return [`The API is unavailable: ${reason}.`, ...sourceLines].map(printable);
 }
 
-export function noteLines(notes: readonly string[]): string[] {
+export function formatNotes(notes: readonly string[]): string[] {
   return notes.map((note) => printable(`Note: ${note}.`));
 }
 
-function findingLines(finding: Finding, isCurrent: boolean): string[] {
+function formatFinding(finding: Finding, isCurrent: boolean): string[] {
   const { state, links, changes, lastLogLine } = finding;
   const lines = links.map((link, index) => {
     const prefix = index === 0 ? '' : `  ${link.isInferred ? 'probably ' : ''}because `;
@@ -69,7 +69,7 @@ function findingLines(finding: Finding, isCurrent: boolean): string[] {
   if (lastLogLine !== undefined) lines.push(`Last log line: ${lastLogLine}`);
   if (state !== 'works' && !isProblem(finding))
     return isCurrent ? [...lines, ...expectedLines(finding)] : lines;
-  for (const change of changes) lines.push(...changeLines(changeTitle(change, state), change));
+  for (const change of changes) lines.push(...formatChange(changeTitle(change, state), change));
   const remedy = remedyOf(state === 'waiting' ? { ...finding, changes: [] } : finding);
   return remedy === undefined ? lines : [...lines, remedy];
 }
@@ -78,7 +78,7 @@ function expectedLines({ state, changes }: Finding): string[] {
   if (state === 'waiting') return ['No problem found so far: this is a normal step of a start or rollout.'];
   return [
     'No problem found: the spec asks for this state.',
-    ...changes.flatMap((change) => changeLines('Requested', change)),
+    ...changes.flatMap((change) => formatChange('Requested', change)),
   ];
 }
 
@@ -87,7 +87,7 @@ function changeTitle({ isInferred, isCircumstantial }: ObjectChange, state: Find
   return isInferred || state === 'doubtful' || state === 'waiting' ? 'Likely cause (inferred)' : 'Cause';
 }
 
-function changeLines(title: string, change: ObjectChange): string[] {
+function formatChange(title: string, change: ObjectChange): string[] {
   return [
     `${title}: ${change.user} ${formatAction(change, 'past')} at ${formatTime(change.timeMs)}`,
     ...formatFieldChanges(change).map((text) => `  ${text}`),

@@ -10,8 +10,8 @@ import { chosenPort, parseTarget } from '../../features/why/why-target.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { readManifestFile } from '../../host/manifest-file.js';
 import { type WhyOptions, whatIf, whyScheduled } from './why.js';
-import { connectionLines, whyConnection } from './why-connection.js';
-import { diagnosisLines, noteLines, outageLines } from './why-object.js';
+import { formatConnectionReport, whyConnection } from './why-connection.js';
+import { formatDiagnosis, formatNotes, formatOutage } from './why-object.js';
 
 export interface WhyQuery extends WhyOptions {
   /** KIND/NAME, or a pod as NAME or NAMESPACE/NAME. */
@@ -34,7 +34,7 @@ export async function answerWhy(host: CommandHost, dataDirectory: string, query:
   const attempt = () =>
     withSession(host, dataDirectory, (session) => {
       const { lastKnown } = session.evidence;
-      for (const line of lastKnown ? outageLines(lastKnown) : []) {
+      for (const line of lastKnown ? formatOutage(lastKnown) : []) {
         if (query.output === 'json') terminal.progress(line);
         else terminal.print(styled(terminal, 'yellow', line));
       }
@@ -94,7 +94,7 @@ async function explainObject(
     );
   const diagnosis = await diagnoseObject(evidence, target);
   if (output === 'json') terminal.print(JSON.stringify(diagnosis, null, 2));
-  else for (const line of diagnosisLines(terminal, diagnosis)) terminal.print(line);
+  else for (const line of formatDiagnosis(terminal, diagnosis)) terminal.print(line);
   return diagnosis.works ? 0 : 1;
 }
 
@@ -127,7 +127,7 @@ async function printConnection(
     to?.kind === 'service' ? `${namespace}/${to.name}` : undefined,
   );
   const lines =
-    options.output === 'json' ? [JSON.stringify(report, null, 2)] : connectionLines(terminal, report);
+    options.output === 'json' ? [JSON.stringify(report, null, 2)] : formatConnectionReport(terminal, report);
   if (options.output === 'text' && to?.kind !== 'address') {
     const subject: Target = to
       ? { kind: to.kind === 'pod' ? 'Pod' : 'Service', namespace, name: to.name }
@@ -140,7 +140,7 @@ async function printConnection(
     );
     const notes = diagnosis.notes.filter((note) => !report.notes?.includes(note));
     if (!diagnosis.works || diagnosis.configurationChanges.length > 0)
-      lines.push('', ...diagnosisLines(terminal, { ...diagnosis, notes, withoutHistory: undefined }));
+      lines.push('', ...formatDiagnosis(terminal, { ...diagnosis, notes, withoutHistory: undefined }));
   }
   for (const line of lines) terminal.print(line);
   return report.open ? 0 : 1;
@@ -172,8 +172,8 @@ async function printCause(terminal: Terminal, evidence: LiveEvidence, pod: Targe
     const diagnosis = await diagnoseObject(evidence, pod);
     if (diagnosis.findings[0]?.state === 'off') return;
     const lines = diagnosis.findings.some(({ state }) => state !== 'works')
-      ? diagnosisLines(terminal, diagnosis)
-      : noteLines([...diagnosis.notes, ...historyNotes(diagnosis)]);
+      ? formatDiagnosis(terminal, diagnosis)
+      : formatNotes([...diagnosis.notes, ...historyNotes(diagnosis)]);
     if (lines.length > 0) for (const line of ['', ...lines]) terminal.print(line);
   } catch (error) {
     if (!(error instanceof UsageError || error instanceof ApiError)) throw error;

@@ -21,7 +21,7 @@ const warnings = ['FailedAttachVolume', 'FailedMount', 'ProvisioningFailed'];
  * Formats a table of a pod's PVCs and their latest warning Events, for `kubelab why`. `key` is the pod's
  * NAMESPACE/NAME. Returns no lines if the pod has no PVCs.
  */
-export async function volumeLines(client: Client, key: string): Promise<string[]> {
+export async function explainVolumes(client: Client, key: string): Promise<string[]> {
   return linesOf(client, key).catch((error: unknown) => {
     if (!(error instanceof ApiError || error instanceof UsageError)) throw error;
     return isNotFound(error) ? [] : [`its volumes cannot be read: ${error.message}`];

@@ -9,7 +9,7 @@ import {
 } from '../../features/why/decisions.js';
 import type { WhySession } from '../../features/why/read-evidence.js';
 import { describeBinding, readBindingEvidence } from '../../features/why/why-binder.js';
-import { volumeLines } from './why-volumes.js';
+import { explainVolumes } from './why-volumes.js';
 
 export interface WhyOptions {
   readonly output: 'text' | 'json';
@@ -28,7 +28,7 @@ export async function whyScheduled(
   options: WhyOptions,
 ): Promise<number> {
   // Volumes are always shown, because they can block a pod both before and after it is scheduled.
-  const volumes = options.output === 'json' ? [] : await volumeLines(session.client, pod);
+  const volumes = options.output === 'json' ? [] : await explainVolumes(session.client, pod);
   try {
     const records = await recordedDecisions(terminal, session, pod, options);
     printDecisions(terminal, session, records, { ...options, isWhatIf: false });
@@ -118,7 +118,7 @@ export function whyLines(
     nodeListText(refusal.nodes, refusal.more),
   ]);
   if (refused.length > 0) lines.push('', ...columns([['REFUSED BY', 'WHY', 'NODES'], ...refused]));
-  return [...lines, ...scoreLines(terminal, record)];
+  return [...lines, ...formatScores(terminal, record)];
 }
 
 function nodeListText(nodes: readonly string[], omittedCount: number): string {
@@ -130,7 +130,7 @@ function nodeListText(nodes: readonly string[], omittedCount: number): string {
  * Formats the scores with a column for each plugin and its weight in the header. The values are weighted,
  * so a row adds up to its total.
  */
-function scoreLines(terminal: Terminal, { scores, node }: DecisionRecord): string[] {
+function formatScores(terminal: Terminal, { scores, node }: DecisionRecord): string[] {
   const [firstScore] = scores;
   if (firstScore === undefined) return [];
   const pluginHeaders = firstScore.plugins.map(({ name, weight }) => (weight === 1 ? name : `${name} x${weight}`));

@@ -82,13 +82,13 @@ async function* entriesOf({ manifest, snapshot, volumes, gaps }: ArchiveContent)
   yield* snapshot.chunks;
   yield padding(snapshot.bytes);
   yield* volumes;
-  const lines = Buffer.from(
+  const gapsContent = Buffer.from(
     gaps()
       .map((gap) => `${gap}\n`)
       .join(''),
   );
-  if (lines.length > 0)
-    yield Buffer.concat([headerOf(entryNames.gaps, lines.length, seconds), lines, padding(lines.length)]);
+  if (gapsContent.length > 0)
+    yield Buffer.concat([headerOf(entryNames.gaps, gapsContent.length, seconds), gapsContent, padding(gapsContent.length)]);
 }
 
 /** Reads and checks the whole file, except for the content of its snapshot. Rejects with UsageError. */

@@ -124,7 +124,7 @@ export function longestSilence(
   return { ms: round(longest.ms), atMs: round(longest.atMs), during: fault?.what ?? 'no fault' };
 }
 
-export function reportLines(report: CheckReport): string[] {
+export function formatCheckReport(report: CheckReport): string[] {
   const { operations, latencyMs, checked, faults, longestUnavailability: unavailability } = report;
   const countFaults = (kind: InjectedFault['kind']) => faults.filter((fault) => fault.kind === kind).length;
   const kinds = (['kill', 'pause', 'partition'] as const)

@@ -84,7 +84,7 @@ export async function prepareReport(
       recorded ?? (await observe(recoveryFromStatus(supervisor, victim, elapsedMs)));
     return [
       ...(hasSuccessor ? [succession ?? `no ${victim.kind} took over within ${waitMaxMs / 1_000} s`] : []),
-      ...(writes === undefined ? [] : [writesLine(writes)]),
+      ...(writes === undefined ? [] : [describeWrites(writes)]),
       back === undefined
         ? `${victim.name} is not ready after ${waitMaxMs / 1_000} s; 'kubelab status' shows its state`
         : `${back}: there is nothing to repair`,
@@ -116,7 +116,7 @@ function ignoreNoHistory(error: unknown): undefined {
 }
 
 /** Describes the writes that were sent from the kill until the new leader was known. */
-export function writesLine({ count, failed, repeated, longestMs, lost }: ProbedWrites): string {
+export function describeWrites({ count, failed, repeated, longestMs, lost }: ProbedWrites): string {
   const failures = failed === 0 ? 'none failed' : `${failed} failed`;
   const losses = { true: 'an acknowledged write is LOST', false: 'none was lost' };
   const loss = lost === undefined ? 'etcd is not responding now' : losses[`${lost}`];

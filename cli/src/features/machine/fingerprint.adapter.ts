@@ -43,15 +43,15 @@ export function fingerprint(host: Pick<CommandHost, 'root' | 'node' | 'version'>
     `/var/lib/systemd/linger/${currentUser().name}`,
   ];
   const real = realpathSync(folder);
-  const mounts = lines('/proc/self/mounts').filter((line) => {
+  const mounts = readLines('/proc/self/mounts').filter((line) => {
     const [, target = ''] = line.split(' ');
     return target === '/' || sharedFolders.test(target) || `${real}/`.startsWith(`${target}/`);
   });
   const facts = [
     [host.version, release(), version(), arch(), real],
     files.map((path) => [path, identityOf(path)]),
-    settings.map(lines),
-    lines('/proc/self/status').filter((line) => privilegeFields.test(line)),
+    settings.map(readLines),
+    readLines('/proc/self/status').filter((line) => privilegeFields.test(line)),
     mounts,
   ];
   return createHash('sha256').update(JSON.stringify(facts)).digest('hex');
@@ -67,7 +67,7 @@ function identityOf(path: string): number[] {
   }
 }
 
-function lines(path: string): string[] {
+function readLines(path: string): string[] {
   try {
     return readFileSync(path, 'utf8').split('\n');
   } catch {

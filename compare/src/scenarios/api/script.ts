@@ -29,8 +29,8 @@ export async function script(session: Session, text: string): Promise<void> {
     .replaceAll('$NS', session.namespace)
     .trim()
     .split(new RegExp(`${indentation}(?! )`));
-  for (const lines of steps) {
-    const line = lines.replace(/\n */g, ' ');
+  for (const rawStep of steps) {
+    const line = rawStep.replace(/\n */g, ' ');
     const step = await withReferences(session, line);
     const [verb = '', ...words] = step.split(' ');
     const action = actions.get(verb);

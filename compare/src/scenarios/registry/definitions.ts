@@ -4,10 +4,10 @@
 import type { Scenario } from '../../contract.js';
 import { anySchema, crds, named, things } from '../api/custom.js';
 import { scripted } from '../api/script.js';
-import { anyFields, crdPath, define, lines, thing, version } from './parts.js';
+import { anyFields, crdPath, define, joinSteps, thing, version } from './parts.js';
 
 const stepPerLine = (text: string, makeStep: (line: string) => string) =>
-  lines(text.trim().split(/\n */).map(makeStep));
+  joinSteps(text.trim().split(/\n */).map(makeStep));
 const dryRunCrd = (spec: string) => `POST ${crds}?dryRun=All quiet {${named}, ${spec}}}`;
 const v1 = 'name: v1, served: true, storage: true';
 const mapList = 'type: array, x-kubernetes-list-type: map, x-kubernetes-list-map-keys';

@@ -25,7 +25,7 @@ export const define = (versions: string, extraFields = '') =>
 
 export const patchCrd = (operations: string) => `JSON ${crdPath} quiet [${operations}]\n    settle`;
 export const deleteCrd = `DELETE ${crdPath} quiet\n    gone customresourcedefinitions/things.$NS.io`;
-export const lines = (steps: readonly string[]) => steps.join('\n    ');
+export const joinSteps = (steps: readonly string[]) => steps.join('\n    ');
 
 /** Assumes that the CRD lists the versions v2 and v1, in this order. */
 export const setStorageVersion = (name: string) =>

@@ -5,7 +5,7 @@ import type { Scenario } from '../../contract.js';
 import { idleSpec, scripted } from '../api/script.js';
 import { header } from '../usage/parts.js';
 import { register, withWebhook } from '../usage/webhooks.js';
-import { lines } from './parts.js';
+import { joinSteps } from './parts.js';
 
 const owner = '{apiVersion: a.io/v1, kind: A, name: a, uid: a}';
 const claim = 'accessModes: [ReadWriteOnce], storageClassName: none, resources: {requests: {storage';
@@ -51,7 +51,7 @@ const nonCanonicalObjects = [
   ],
 ];
 const applyAll = (query: string) =>
-  lines([
+  joinSteps([
     ...nonCanonicalObjects.map(
       ([apiVersion = '', kind = '', resource, fields], index) =>
         `APPLY ${apiVersion}/${resource}/a${index}?fieldManager=${query} {${header(apiVersion, kind, `a${index}`)}, ${fields}}`,
@@ -87,17 +87,17 @@ const containerPatches = [
 const patchContainer = (patch: string) => `STRATEGIC v1/podtemplates/a?dryRun=All {${container(patch)}}`;
 
 export const verbScenarios: readonly Scenario[] = [
-  scripted('verbs-applied-again', lines(['', ...['a', 'a', 'b', 'a', 'b&force=true', 'b'].map(applyAll)])),
+  scripted('verbs-applied-again', joinSteps(['', ...['a', 'a', 'b', 'a', 'b&force=true', 'b'].map(applyAll)])),
   scripted(
     'verbs-directives',
     `
     POST v1/podtemplates {metadata: {name: a}, ${container('env: [{name: a}]')}}
-    ${lines(containerPatches.map(patchContainer))}`,
+    ${joinSteps(containerPatches.map(patchContainer))}`,
   ),
   scripted(
     'verbs-options',
     `
-    ${lines([...'abcdef'].map((name) => `POST v1/secrets quiet {metadata: {name: ${name}}}`))}
+    ${joinSteps([...'abcdef'].map((name) => `POST v1/secrets quiet {metadata: {name: ${name}}}`))}
     POST v1/secrets {metadata: {name: a, generateName: a}}
     DELETE v1/secrets?limit=1
     DELETE v1/secrets?limit=a
@@ -122,7 +122,7 @@ export const verbScenarios: readonly Scenario[] = [
     APPLY v1/secrets/f?fieldManager=a {${header('v1', 'ConfigMap', 'f')}}
     APPLY v1/secrets/f?fieldManager=a {${header('v2', 'Secret', 'f')}}
     APPLY v1/pods/none/status?fieldManager=a {${header('v1', 'Pod', 'none')}}
-    ${lines([...'abcdefghijkl'].map((name) => `MERGE v1/secrets/f?fieldManager=m${name} quiet {data: {${name}: ''}}`))}
+    ${joinSteps([...'abcdefghijkl'].map((name) => `MERGE v1/secrets/f?fieldManager=m${name} quiet {data: {${name}: ''}}`))}
     GET v1/secrets/f
     GET v1/secrets/f?timeout=a
     GET v1/secrets/f?export=true
@@ -166,7 +166,7 @@ export const verbScenarios: readonly Scenario[] = [
     `
     POST ${ingresses} {metadata: {name: a, ownerReferences: [${owner}]}, ${backend}}
     ${register('Mutating', 'operations: [CREATE, UPDATE], resources: [ingresses, ingresses/status]')}
-    ${lines(
+    ${joinSteps(
       Object.keys(mutations).flatMap((name) => [
         `POST ${ingresses}?dryRun=All {metadata: {labels: {patch: ${name}}, name: b, ownerReferences: [${owner}]}, ${backend}}`,
         `MERGE ${ingresses}/a?dryRun=All {metadata: {labels: {patch: ${name}}}}`,

@@ -65,7 +65,7 @@ function refusalOf(status: unknown, { unordered }: Context): object {
   const causes = isObject(details) && Array.isArray(details.causes) ? details.causes.filter(isObject) : [];
   if (reason !== 'Invalid' || causes.length === 0) return { reason, message: maskRandom(String(message)) };
   const causeTexts = [...new Set(causes.map((cause) => `${cause.field}: ${cause.message}`))];
-  const lines = causes.map((cause) =>
+  const maskedCauses = causes.map((cause) =>
     maskRandom(`${cause.reason} ${cause.field}: ${maskKnownDifferences(String(cause.message))}`),
   );
   return {
@@ -74,7 +74,7 @@ function refusalOf(status: unknown, { unordered }: Context): object {
       String(message).replace(causeTexts.length > 1 ? `[${causeTexts.join(', ')}]` : causeTexts.join(), 'CAUSES'),
     ),
     // Kubernetes runs some checks twice. Remove the duplicate causes, as its error message and kubectl do.
-    causes: [...new Set(unordered ? lines.sort() : lines)],
+    causes: [...new Set(unordered ? maskedCauses.sort() : maskedCauses)],
   };
 }
 

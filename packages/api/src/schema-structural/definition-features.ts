@@ -165,22 +165,22 @@ function* absentKeyErrors(items: Schema, path: string, keys: readonly string[]):
 /** Checks the fields of each x-kubernetes-validations rule, without compiling its CEL expression. */
 function* ruleErrors(schema: Schema, path: string): Iterable<FieldError> {
   const isBlank = (text: string) => text !== '' && text.trim() === '';
-  const hasLines = (text: string) => /[\n\r]/.test(text.trim());
-  const [blank, lines] = ['must be non-empty if specified', 'must not contain line breaks'];
+  const hasLineBreaks = (text: string) => /[\n\r]/.test(text.trim());
+  const [blank, lineBreakMessage] = ['must be non-empty if specified', 'must not contain line breaks'];
   for (const [at, validationRule] of (schema['x-kubernetes-validations'] ?? []).entries()) {
     const { rule = '', message = '', messageExpression = '', reason, fieldPath = '' } = validationRule;
     const field = `${path}.x-kubernetes-validations[${at}]`;
     if (rule.trim() === '') yield required(`${field}.rule`, 'rule is not specified');
-    else if (isBlank(message) || hasLines(message))
-      yield invalid(`${field}.message`, message, isBlank(message) ? blank : lines);
-    else if (hasLines(rule) && message === '')
+    else if (isBlank(message) || hasLineBreaks(message))
+      yield invalid(`${field}.message`, message, isBlank(message) ? blank : lineBreakMessage);
+    else if (hasLineBreaks(rule) && message === '')
       yield required(`${field}.message`, 'message must be specified if rule contains line breaks');
     if (isBlank(messageExpression))
       yield required(`${field}.messageExpression`, `messageExpression ${blank}`);
     if (reason !== undefined && !reasons.includes(reason))
       yield notSupported(`${field}.reason`, reason, reasons);
-    if (isBlank(fieldPath) || hasLines(fieldPath))
-      yield invalid(`${field}.fieldPath`, fieldPath, isBlank(fieldPath) ? blank : lines);
+    if (isBlank(fieldPath) || hasLineBreaks(fieldPath))
+      yield invalid(`${field}.fieldPath`, fieldPath, isBlank(fieldPath) ? blank : lineBreakMessage);
     if ('fault' in resolveFieldPath(schema, fieldPath))
       yield invalid(`${field}.fieldPath`, fieldPath, 'must be a valid path');
   }

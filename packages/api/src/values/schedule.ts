@@ -51,9 +51,9 @@ export function parseCron(schedule: string): Cron {
     if (typeof nanos === 'string') throw new ScheduleError(`failed to parse duration ${text}: ${nanos}`);
     return { everyMs: Math.max(1, Number(nanos / 1_000_000_000n)) * 1_000 };
   }
-  const line = macros.get(text) ?? text;
-  if (line.startsWith('@')) throw new ScheduleError(`unrecognized descriptor: ${text}`);
-  const words = line.match(/\P{White_Space}+/gu) ?? [];
+  const expression = macros.get(text) ?? text;
+  if (expression.startsWith('@')) throw new ScheduleError(`unrecognized descriptor: ${text}`);
+  const words = expression.match(/\P{White_Space}+/gu) ?? [];
   if (words.length !== 5)
     throw new ScheduleError(`expected exactly 5 fields, found ${words.length}: [${words.join(' ')}]`);
   const [minute = '', hour = '', day = '', month = '', weekday = ''] = words;

@@ -53,12 +53,12 @@ const partLabels: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 };
 
 const listedRoles: readonly ClusterRole[] = [
-  ...Object.entries(clusterRoles).map(([name, lines]) => clusterRole(name, lines.map(parseRule))),
-  ...Object.entries(aggregatedRoles).map(([name, lines]) =>
-    clusterRole(name, lines.map(parseRule), partLabels[name]),
+  ...Object.entries(clusterRoles).map(([name, ruleLines]) => clusterRole(name, ruleLines.map(parseRule))),
+  ...Object.entries(aggregatedRoles).map(([name, ruleLines]) =>
+    clusterRole(name, ruleLines.map(parseRule), partLabels[name]),
   ),
-  ...Object.entries(controllerRoles).map(([name, lines]) =>
-    clusterRole(`system:controller:${name}`, lines.map(parseRule)),
+  ...Object.entries(controllerRoles).map(([name, ruleLines]) =>
+    clusterRole(`system:controller:${name}`, ruleLines.map(parseRule)),
   ),
   // Everybody who can view objects can view their usage. In Kubernetes, metrics-server brings such a role.
   clusterRole('kubelab:metrics-reader', [parseRule('read | metrics.k8s.io | nodes pods')], {
@@ -100,8 +100,8 @@ const narrowedRoles: RoleTable = {
 const kubelabRoles: readonly ClusterRole[] = [
   clusterRole('kubelab:controllers', [
     ...uniqueRules(
-      Object.entries(controllerRoles).flatMap(([name, lines]) =>
-        (narrowedRoles[name] ?? lines).map(parseRule),
+      Object.entries(controllerRoles).flatMap(([name, ruleLines]) =>
+        (narrowedRoles[name] ?? ruleLines).map(parseRule),
       ),
     ),
     parseRule('delete read | - | secrets'),
@@ -272,14 +272,14 @@ const controllerPrefix = 'system:controller:';
 
 export function bootstrapRoles(cluster: Versioned): ClusterRole[] {
   const roles = new Map(commonRoles.map((role) => [role.metadata.name, role]));
-  const extend = (name: string, lines: readonly string[]) => {
+  const extend = (name: string, ruleLines: readonly string[]) => {
     const role = roles.get(name) ?? clusterRole(name, []);
-    roles.set(name, { ...role, rules: uniqueRules([...(role.rules ?? []), ...lines.map(parseRule)]) });
+    roles.set(name, { ...role, rules: uniqueRules([...(role.rules ?? []), ...ruleLines.map(parseRule)]) });
   };
   for (const [feature, table] of featureRoles)
-    for (const [name, lines] of hasFeature(cluster, feature) ? Object.entries(table) : []) {
-      extend(name, lines);
-      if (name.startsWith(controllerPrefix)) extend('kubelab:controllers', lines);
+    for (const [name, ruleLines] of hasFeature(cluster, feature) ? Object.entries(table) : []) {
+      extend(name, ruleLines);
+      if (name.startsWith(controllerPrefix)) extend('kubelab:controllers', ruleLines);
     }
   return [...roles.values()];
 }
@@ -343,11 +343,11 @@ export function bootstrapBindings(cluster: Versioned): ClusterRoleBinding[] {
 
 export const bootstrapNamespaceRoles: readonly Role[] = Object.entries(namespaceRoles).flatMap(
   ([namespace, table]) =>
-    Object.entries(table).map(([name, lines]) => ({
+    Object.entries(table).map(([name, ruleLines]) => ({
       apiVersion: `${rbac}/v1`,
       kind: 'Role',
       metadata: { ...metadataOf(name), namespace },
-      rules: lines.map(parseRule),
+      rules: ruleLines.map(parseRule),
     })),
 );
 

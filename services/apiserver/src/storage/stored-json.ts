@@ -71,7 +71,7 @@ export class WrittenValue {
   readonly bytes: Buffer;
   /** Position of the resourceVersion. Undefined if the text does not begin as expected. */
   readonly #insertOffset: number | undefined;
-  #line: { readonly revision: number; readonly bytes: Buffer } | undefined;
+  #cachedLine: { readonly revision: number; readonly bytes: Buffer } | undefined;
 
   /** `text` is the JSON of an object, as storedText() returns it. */
   constructor(text: string) {
@@ -80,20 +80,20 @@ export class WrittenValue {
   }
 
   /** Returns the JSON with the resourceVersion, and a line feed. */
-  line(revision: number): Uint8Array | undefined {
+  toJsonLine(revision: number): Uint8Array | undefined {
     if (this.#insertOffset === undefined) return undefined;
-    if (this.#line?.revision !== revision) {
+    if (this.#cachedLine?.revision !== revision) {
       const bytes = insertResourceVersion(this.bytes, this.#insertOffset, revision, (size) =>
         Buffer.allocUnsafeSlow(size),
       );
-      this.#line = { revision, bytes };
+      this.#cachedLine = { revision, bytes };
     }
-    return this.#line.bytes;
+    return this.#cachedLine.bytes;
   }
 
   /** Returns the shared JSON if the given stored value equals this written value, and undefined otherwise. */
   jsonOf({ value, modRevision }: Pick<KeyValue, 'value' | 'modRevision'>): Uint8Array | undefined {
-    return this.bytes.equals(value) ? this.line(modRevision)?.subarray(0, -1) : undefined;
+    return this.bytes.equals(value) ? this.toJsonLine(modRevision)?.subarray(0, -1) : undefined;
   }
 }
 
@@ -109,7 +109,7 @@ const writtenLines = new WeakMap<KubeObject, ReadObject['line']>();
 
 /** Remembers the value of an object that was just written. The object must not be modified afterwards. */
 export function rememberWritten(object: KubeObject, written: WrittenValue, revision: number): void {
-  writtenLines.set(object, () => written.line(revision));
+  writtenLines.set(object, () => written.toJsonLine(revision));
 }
 
 /** Returns the JSON of an object and a line feed, or undefined if the object was not just written. */

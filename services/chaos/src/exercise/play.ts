@@ -8,7 +8,7 @@ export type RunInShell = (line: string) => Promise<{ readonly code: number; read
 
 interface Repair {
   readonly title: string;
-  readonly lines: readonly string[];
+  readonly commands: readonly string[];
   readonly isRight: boolean;
 }
 
@@ -17,13 +17,13 @@ const timeouts = { right: '150s', wrong: '20s' };
 
 export function repairsOf({ solution, repairs }: Exercise): Repair[] {
   const alternatives = (['right', 'wrong'] as const).flatMap((category) =>
-    repairs[category].map((lines, index) => ({
+    repairs[category].map((commands, index) => ({
       title: `${category} repair ${index + 1}`,
-      lines,
+      commands,
       isRight: category === 'right',
     })),
   );
-  return [{ title: 'the solution', lines: solution, isRight: true }, ...alternatives];
+  return [{ title: 'the solution', commands: solution, isRight: true }, ...alternatives];
 }
 
 /**
@@ -32,10 +32,10 @@ export function repairsOf({ solution, repairs }: Exercise): Repair[] {
  */
 export async function verifyRepair(
   runInShell: RunInShell,
-  { title, lines, isRight }: Repair,
+  { title, commands, isRight }: Repair,
 ): Promise<string | undefined> {
   // Run all lines as one script, so that variables, here-documents and line continuations work.
-  const repairResult = await runInShell(lines.join('\n'));
+  const repairResult = await runInShell(commands.join('\n'));
   if (repairResult.code !== 0)
     return `${title} exited with code ${repairResult.code}:\n${repairResult.output}`;
   const { code, output } = await runInShell(

@@ -17,7 +17,7 @@ export interface SpanHead extends TaggedHead {
   readonly traces: readonly TraceSummary[];
 }
 
-interface Line {
+interface SpanLine {
   readonly span: SpanRecord;
   readonly text: string;
 }
@@ -31,7 +31,7 @@ export class SpanLog implements LaneSink {
   readonly notable: TaggedLog<SpanHead>;
   readonly routine: TaggedLog<SpanHead>;
   readonly #notableIds = new Set<string>();
-  #undecided: readonly Line[] = [];
+  #undecided: readonly SpanLine[] = [];
 
   constructor(logs: Readonly<Record<'notable' | 'routine', TaggedLog<SpanHead>>>) {
     this.notable = logs.notable;
@@ -46,9 +46,9 @@ export class SpanLog implements LaneSink {
   }
 
   async append({ cursor }: Batch['head'], body: Uint8Array): Promise<void> {
-    const lines = splitLines(body).map((text): Line => ({ span: JSON.parse(text), text }));
+    const lines = splitLines(body).map((text): SpanLine => ({ span: JSON.parse(text), text }));
     for (const { span } of lines) if (isNotable(span)) this.#markNotable(span.traceId);
-    const isInNotableTrace = ({ span }: Line) => this.#notableIds.has(span.traceId);
+    const isInNotableTrace = ({ span }: SpanLine) => this.#notableIds.has(span.traceId);
     const notable = [...this.#undecided, ...lines].filter(isInNotableTrace);
     const routine = lines.filter((line) => !isInNotableTrace(line));
     this.#undecided = trimToByteLimit([
@@ -81,11 +81,11 @@ function isNotable({ name, attributes }: SpanRecord): boolean {
 }
 
 /** In V8, a substring refers to its source, so one retained line would keep its whole batch in memory. */
-function copyLine({ span, text }: Line): Line {
+function copyLine({ span, text }: SpanLine): SpanLine {
   return { span, text: Buffer.from(text).toString() };
 }
 
-function trimToByteLimit(lines: readonly Line[]): readonly Line[] {
+function trimToByteLimit(lines: readonly SpanLine[]): readonly SpanLine[] {
   let bytes = 0;
   const excess = lines.findLastIndex(({ text }) => {
     bytes += text.length;
@@ -94,7 +94,7 @@ function trimToByteLimit(lines: readonly Line[]): readonly Line[] {
   return lines.slice(excess + 1);
 }
 
-async function write(log: TaggedLog<SpanHead>, lines: readonly Line[], cursor: Cursor | undefined) {
+async function write(log: TaggedLog<SpanHead>, lines: readonly SpanLine[], cursor: Cursor | undefined) {
   if (lines.length === 0) return;
   const traces = summariesOf(lines.map(({ span }) => span));
   const head: SpanHead = {

@@ -99,8 +99,8 @@ async function diagnoseTermination(context: ContainerCase): Promise<Finding> {
   const sinceMs = timeOf(startedAt);
   // finishedAt is rounded down to seconds.
   const logQuery = { container: container.name, sinceMs, untilMs: timeOf(finishedAt) + 1_000 };
-  const line = sinceMs > 0 && logQuery.untilMs > 0 ? await evidence.lastLogLine(pod, logQuery) : undefined;
-  const output = line === undefined ? '' : await evidence.redactOutput(pod, line);
+  const logLine = sinceMs > 0 && logQuery.untilMs > 0 ? await evidence.lastLogLine(pod, logQuery) : undefined;
+  const output = logLine === undefined ? '' : await evidence.redactOutput(pod, logLine);
   const failureFinding = async (text: string, ...suspects: Suspect[]): Promise<Finding> => ({
     ...finding(
       'broken',

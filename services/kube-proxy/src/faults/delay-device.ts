@@ -81,8 +81,8 @@ export class DelayDevice {
     return new Map([...links].map(([, index, name = '']) => [name, Number(index)]));
   }
 
-  #run(line: string): Promise<string> {
-    const [command = '', ...args] = line.split(' ');
+  #run(commandLine: string): Promise<string> {
+    const [command = '', ...args] = commandLine.split(' ');
     return networkCommand(this.#world, command, args);
   }
 }

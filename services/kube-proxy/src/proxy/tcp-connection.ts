@@ -272,7 +272,7 @@ class Pipe implements StreamReader {
   readonly #way: TrafficDirection;
   #onFirstBytes: (() => void) | undefined;
   /** Once a fault affects this direction, all further data goes through this queue. */
-  #line: DelayLine | undefined;
+  #activeDelayLine: DelayLine | undefined;
 
   constructor(connection: TcpConnection, { way, from, to, onFirstBytes }: PipeOptions) {
     this.#connection = connection;
@@ -288,32 +288,32 @@ class Pipe implements StreamReader {
       this.#onFirstBytes();
       this.#onFirstBytes = undefined;
     }
-    const line = this.#delayLine();
-    if (line !== undefined) line.data(bytes);
+    const delayLine = this.#delayLine();
+    if (delayLine !== undefined) delayLine.data(bytes);
     else if (!this.#to.write(bytes, this.#written)) this.#from.pause();
   }
 
   ended(): void {
-    const line = this.#delayLine();
-    if (line !== undefined) line.ended();
+    const delayLine = this.#delayLine();
+    if (delayLine !== undefined) delayLine.ended();
     else this.#connection.ended(this.#to);
   }
 
   broken(): void {
-    const line = this.#delayLine();
-    if (line !== undefined) line.broken();
+    const delayLine = this.#delayLine();
+    if (delayLine !== undefined) delayLine.broken();
     else this.#connection.broken(this.#to);
   }
 
   close(): void {
-    this.#line?.close();
+    this.#activeDelayLine?.close();
   }
 
   #delayLine(): DelayLine | undefined {
-    if (this.#line !== undefined) return this.#line;
+    if (this.#activeDelayLine !== undefined) return this.#activeDelayLine;
     const link = this.#connection.link();
     if (link === undefined || link.isClear(this.#way)) return undefined;
-    this.#line = new DelayLine({
+    this.#activeDelayLine = new DelayLine({
       link,
       way: this.#way,
       from: this.#from,
@@ -321,7 +321,7 @@ class Pipe implements StreamReader {
       ended: () => this.#connection.ended(this.#to),
       broken: () => this.#connection.broken(this.#to),
     });
-    return this.#line;
+    return this.#activeDelayLine;
   }
 
   readonly #written = () => this.#from.resume();

@@ -21,7 +21,7 @@ export interface LogOffset {
 }
 
 /** A batch of lines, encoded for history-0, with the time range that it covers. */
-export interface Lines {
+export interface LineBatch {
   readonly payload: Uint8Array;
   readonly fromMs: number;
   readonly toMs: number;
@@ -140,7 +140,7 @@ export class LineJoiner {
   }
 
   /** Returns the lines that have been finished since the last call. */
-  take(): Lines | undefined {
+  take(): LineBatch | undefined {
     if (this.#output === '') return undefined;
     const lines = { payload: Buffer.from(this.#output, 'latin1'), fromMs: this.#fromMs, toMs: this.#toMs };
     [this.#output, this.#fromMs, this.#toMs] = ['', Number.POSITIVE_INFINITY, 0];

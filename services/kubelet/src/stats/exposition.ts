@@ -14,11 +14,11 @@ export function family(
   samples: readonly Sample[],
 ): string[] {
   const quoted = (text: string) => `"${text.replace(/[\\"]/g, '\\$&').replaceAll('\n', '\\n')}"`;
-  const line = ({ labels, value }: Sample) => {
+  const formatSample = ({ labels, value }: Sample) => {
     const labelPairs = Object.keys(labels)
       .sort()
       .map((key) => `${key}=${quoted(labels[key] ?? '')}`);
     return `${name}${labelPairs.length === 0 ? '' : `{${labelPairs.join(',')}}`} ${value}`;
   };
-  return [`# HELP ${name} ${help}`, `# TYPE ${name} ${type}`, ...samples.map(line)];
+  return [`# HELP ${name} ${help}`, `# TYPE ${name} ${type}`, ...samples.map(formatSample)];
 }

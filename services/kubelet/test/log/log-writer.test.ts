@@ -119,8 +119,8 @@ t.test('a new log writer removes the pipes of a container that exited as the old
 
 t.test('a full log is rotated; readers follow, and the oldest files are deleted', async (t) => {
   const { runContainer } = await startWriter(t);
-  const lines = 130_000;
-  const { directory, ended } = runContainer(`seq -f '%099g' ${lines}`);
+  const lineCount = 130_000;
+  const { directory, ended } = runContainer(`seq -f '%099g' ${lineCount}`);
   await ended;
   await waitUntilDrained(directory);
   t.strictSame(readdirSync(`${directory}/log`), ['0', '1']);
@@ -133,9 +133,9 @@ t.test('a full log is rotated; readers follow, and the oldest files are deleted'
         t.fail('lost');
     }
   await reader.close();
-  t.equal(linesRead, lines);
-  const tailLines = (await logTail(world, `${directory}/log`, lines - 1)).split('\n');
-  t.strictSame([Number(tailLines[0]), tailLines.length], [2, lines]);
+  t.equal(linesRead, lineCount);
+  const tailLines = (await logTail(world, `${directory}/log`, lineCount - 1)).split('\n');
+  t.strictSame([Number(tailLines[0]), tailLines.length], [2, lineCount]);
   const written = 4_000;
   const verboseContainer = runContainer(`seq -f '%016000g' ${written}`);
   await verboseContainer.ended;

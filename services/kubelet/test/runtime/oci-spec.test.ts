@@ -203,11 +203,11 @@ t.test('the built-in runtime rejects features that need crun or runc, with an in
 });
 
 t.test('errors of every OCI runtime are normalized to the wording of containerd with runc', async (t) => {
-  const line = (level: string, msg: string) => `${JSON.stringify({ level, msg })}\n`;
+  const logLine = (level: string, msg: string) => `${JSON.stringify({ level, msg })}\n`;
   const expected = 'exec: "x": executable file not found in $PATH: unknown';
   const runcError =
     'runc run failed: unable to start container process: exec: "x": executable file not found in $PATH';
-  t.equal(errorOfLog(line('error', runcError) + line('warning', 'later')), expected);
+  t.equal(errorOfLog(logLine('error', runcError) + logLine('warning', 'later')), expected);
   t.equal(
     errorOfLog(
       '2026-01-01T00:00:00.1Z: warned\n2026-01-01T00:00:00.2Z: executable file `x` not found in $PATH: No such file\n',
@@ -215,7 +215,7 @@ t.test('errors of every OCI runtime are normalized to the wording of containerd 
     expected,
   );
   t.equal(errorOfLog('exec: "x": executable file not found in $PATH\n'), expected);
-  t.equal(errorOfLog(`${line('warning', 'first')}the runtime was killed\n`), 'the runtime was killed');
+  t.equal(errorOfLog(`${logLine('warning', 'first')}the runtime was killed\n`), 'the runtime was killed');
 });
 
 t.test('a privileged container gets a writable sysfs only where the node can mount one', async (t) => {

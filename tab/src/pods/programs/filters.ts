@@ -61,7 +61,7 @@ const tr: Program = async (task, args) => {
 };
 
 /** Formats rows as lines with aligned columns. */
-export function tableLines(rows: readonly (readonly string[])[]): string[] {
+export function formatTable(rows: readonly (readonly string[])[]): string[] {
   const widths: number[] = [];
   for (const row of rows)
     for (const [at, cell] of row.entries()) widths[at] = Math.max(widths[at] ?? 0, cell.length);
@@ -80,7 +80,7 @@ const column: Program = async (task, args) => {
   const options = new Options(args, 't s=');
   if (!options.has('t')) throw new ProgramError("only 'column -t' is simulated");
   const lines = (await allLines(task, options.positionals)).filter((line) => line.trim() !== '');
-  return printLines(task, tableLines(lines.map((line) => line.trim().split(options.text('s') ?? /\s+/))));
+  return printLines(task, formatTable(lines.map((line) => line.trim().split(options.text('s') ?? /\s+/))));
 };
 
 const paste: Program = async (task, args) => {

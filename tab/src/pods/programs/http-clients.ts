@@ -54,13 +54,13 @@ export function fetchUrl(
   const target = parseUrl(url);
   if (target === undefined) throw new ProgramError(`expected a URL such as http://web:80/, got '${url}'`, 3);
   const { host, port, path } = target;
-  const lines = [
+  const headerLines = [
     `host: ${port === 80 ? host : `${host}:${port}`}`,
     `user-agent: ${agent}`,
     'accept: */*',
     ...headers,
   ];
-  const entries = lines
+  const entries = headerLines
     .map((line) => line.split(':'))
     .map(([name = '', ...value]) => [name.toLowerCase(), value.join(':').trim()]);
   const request = { method, path, body, headers: Object.fromEntries(entries) };
@@ -85,10 +85,10 @@ async function fetchWithRedirects(
 }
 
 function formatResponseHead({ status, headers = {}, body }: HttpResponse): string {
-  const lines = Object.entries({ ...headers, 'Content-Length': Buffer.byteLength(body) }).map(
+  const headerLines = Object.entries({ ...headers, 'Content-Length': Buffer.byteLength(body) }).map(
     ([name, value]) => `${name}: ${value}\n`,
   );
-  return `HTTP/1.1 ${statusText(status)}\n${lines.join('')}\n`;
+  return `HTTP/1.1 ${statusText(status)}\n${headerLines.join('')}\n`;
 }
 
 function save(task: Task, name: string, text: string): void {

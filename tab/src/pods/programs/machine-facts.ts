@@ -5,7 +5,7 @@ import { nodeSize } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
 import { containerOf, pathOf, printLines, programNamed } from '../system/task.js';
-import { tableLines } from './filters.js';
+import { formatTable } from './filters.js';
 
 const userOf = ({ system }: Task) => system.user ?? { uid: 0, gid: 0, groups: [] };
 const accountNameOf = (id: number) => (id === 0 ? 'root' : String(id));
@@ -38,7 +38,7 @@ const ps: Program = (task) => {
     accountNameOf(userOf(task).uid),
     title,
   ]);
-  return printLines(task, tableLines([['PID', 'USER', 'COMMAND'], ...rows]));
+  return printLines(task, formatTable([['PID', 'USER', 'COMMAND'], ...rows]));
 };
 
 /** Prints once, as `top -bn1` does. */
@@ -56,7 +56,7 @@ const free: Program = (task, args) => {
     `${Math.round(bytes / 2 ** (args.length > 0 ? 20 : 10))}${options.has('h') ? 'Mi' : ''}`;
   return printLines(
     task,
-    tableLines([
+    formatTable([
       ['', 'total', 'used', 'free'],
       ['Mem:', ...[total, used, total - used].map(formatBytes)],
     ]),
@@ -84,7 +84,7 @@ const df: Program = (task, args) => {
     ...[used + free, used, free].map((length) => `${Math.ceil(length / 1_024)}K`),
     path,
   ]);
-  return printLines(task, tableLines([['Filesystem', 'Size', 'Used', 'Available', 'Mounted on'], ...rows]));
+  return printLines(task, formatTable([['Filesystem', 'Size', 'Used', 'Available', 'Mounted on'], ...rows]));
 };
 
 const ip: Program = (task, args) => {
@@ -105,7 +105,7 @@ const netstat: Program = (task, args) => {
   const ports = options.has('u') && !options.has('t') ? [] : [...containerOf(task).ports];
   return printLines(
     task,
-    tableLines([
+    formatTable([
       ['Proto', 'Local Address', 'State'],
       ...ports.map((port) => ['tcp', `0.0.0.0:${port}`, 'LISTEN']),
     ]),

@@ -51,13 +51,13 @@ export async function expandArithmetic(word: Word, shell: Expansions): Promise<b
 /** Expands braces and variables, splits the results of unquoted expansions, and resolves wildcards. */
 export async function expandFields(words: readonly Word[], shell: Expansions): Promise<string[]> {
   const fields: string[] = [];
-  let line = '';
+  let totalText = '';
   for (const original of words) {
     const variants = expandBraces(original);
     for (const variant of variants) {
       const word = expandTilde(variant, homeFolder(shell), { inValue: variant === original });
       const pieces = await expandPieces(word, shell);
-      line = checkLength(line + joinPieces(pieces));
+      totalText = checkLength(totalText + joinPieces(pieces));
       const separators = shell.get('IFS') ?? defaultSeparators;
       refuseSplitBeforeDollar(pieces, separators);
       for (const field of splitFields(pieces, separators)) {

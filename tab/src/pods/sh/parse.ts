@@ -90,7 +90,7 @@ class Parser {
   #list(): Command & { readonly commands: readonly Command[] } {
     const source = this.#source;
     const commands: Command[] = [];
-    for (this.#skipLines(); !source.sees(endOfList); this.#skipLines()) {
+    for (this.#skipNewlines(); !source.sees(endOfList); this.#skipNewlines()) {
       const start = source.position;
       const command = this.#chain();
       const text = source.text.slice(start, source.position).trim();
@@ -120,7 +120,7 @@ class Parser {
     for (;;) {
       const operator = this.#source.token(/&&|\|\|/y);
       if (operator === undefined) return rest.length === 0 ? first : { kind: 'chain', first, rest };
-      this.#skipLines();
+      this.#skipNewlines();
       rest.push({ operator, command: this.#pipeline() });
     }
   }
@@ -132,7 +132,7 @@ class Parser {
     const commands = [first];
     while (source.hasToken(/\|(?!\|)/y)) {
       source.refuse([[/&/y, 'the pipe |&; use 2>&1 |']]);
-      this.#skipLines();
+      this.#skipNewlines();
       commands.push(this.#command());
     }
     return commands.length === 1 ? first : { kind: 'pipeline', commands };
@@ -149,7 +149,7 @@ class Parser {
   }
 
   #function(name: string): Command {
-    this.#skipLines();
+    this.#skipNewlines();
     const body = this.#redirectedCompound();
     if (body === undefined) throw this.#source.unexpected('{');
     return { kind: 'function', name, body };
@@ -210,7 +210,7 @@ class Parser {
     const word = this.#wordParser.parseWord();
     this.#expectKeyword('in');
     const branches: Branch[] = [];
-    for (this.#skipLines(); !source.hasToken(keyword('esac')); this.#skipLines()) {
+    for (this.#skipNewlines(); !source.hasToken(keyword('esac')); this.#skipNewlines()) {
       source.accept(/\(/y);
       const patterns = [this.#wordParser.parseWord()];
       while (source.hasToken(/\|/y)) patterns.push(this.#wordParser.parseWord());
@@ -251,7 +251,7 @@ class Parser {
     const source = this.#source;
     const name = source.token(/[A-Za-z_]\w*/y);
     if (name === undefined) throw source.unexpected('a variable name');
-    this.#skipLines();
+    this.#skipNewlines();
     if (!source.hasToken(keyword('in')))
       return { kind: 'for', name, words: [allArguments], body: this.#loopBody() };
     const words: Word[] = [];
@@ -261,14 +261,14 @@ class Parser {
 
   #loopBody(): Command {
     this.#source.token(/;/y);
-    this.#skipLines();
+    this.#skipNewlines();
     this.#source.refuse([[keyword('\\{'), 'a loop body in braces']]);
     this.#expectKeyword('do');
     return this.#bodyUntil('done');
   }
 
   #expectKeyword(word: string): void {
-    this.#skipLines();
+    this.#skipNewlines();
     if (!this.#source.hasToken(keyword(word))) throw this.#source.unexpected(word);
   }
 
@@ -304,7 +304,7 @@ class Parser {
     }
   }
 
-  #skipLines(): void {
+  #skipNewlines(): void {
     while (this.#source.hasToken(/\n/y)) this.#readDocuments();
   }
 }

@@ -122,7 +122,7 @@ export class ClientLog {
     this.firstReadMs = undefined;
   }
 
-  #reject(reason: string, line = this.lines.length): void {
-    this.defect ??= `line ${line} of the client's output: ${reason}`;
+  #reject(reason: string, lineNumber = this.lines.length): void {
+    this.defect ??= `line ${lineNumber} of the client's output: ${reason}`;
   }
 }

@@ -11,7 +11,7 @@ export function evidenceFiles(evidence: Evidence): Map<string, string> {
   const files = new Map<string, readonly string[]>([
     ['evidence.json', [JSON.stringify(evidence)]],
     ['pods.txt', placementLines(evidence)],
-    ['events.txt', eventLines(evidence)],
+    ['events.txt', formatTimeline(evidence)],
   ]);
   for (const { key, uid, logs } of evidence.pods) {
     for (const { container, run, lines } of logs) {
@@ -37,7 +37,7 @@ function placementLines({ pods, nodes, why, gaps }: Evidence): string[] {
   ];
 }
 
-function eventLines({ pods, endpoints, nodes, events }: Evidence): readonly string[] {
+function formatTimeline({ pods, endpoints, nodes, events }: Evidence): readonly string[] {
   const podNamesByUid = new Map(pods.map(({ uid, key }) => [uid, key.split('/')[1]]));
   const entries = [
     ...events.map(

@@ -47,11 +47,11 @@ function tableLines(terminal: Terminal, [columnNames, ...cells]: readonly (reado
 
 function explanationLines(terminal: Terminal, { title, rows, parts }: Explanation, number: number): string[] {
   const width = Math.max(40, Math.min(terminal.columns ?? widthMax, widthMax) - labelWidth);
-  const line = new RegExp(`\\S.{0,${width - 1}}(?=\\s|$)|\\S+`, 'g');
+  const wrapPattern = new RegExp(`\\S.{0,${width - 1}}(?=\\s|$)|\\S+`, 'g');
   return [
     styled(terminal, 'bold', `${number}. ${title}`),
     ...[['Rows', rows.join(', ')] as const, ...parts].flatMap(([label, text]) =>
-      (text.match(line) ?? []).map(
+      (text.match(wrapPattern) ?? []).map(
         (part, index) => `${(index === 0 ? `   ${label}:` : '').padEnd(labelWidth)}${part}`,
       ),
     ),

@@ -25,7 +25,7 @@ const sourceNameOf = ({ component, namespace, pod }: LogLine) => component ?? `$
  * A virtualized list of log lines. The list stays scrolled to the newest line unless the user has scrolled
  * up.
  */
-export function Lines(props: Pick<LogRows, 'rows' | 'firstNumber'> & { readonly address: LogViewState }) {
+export function LogLineList(props: Pick<LogRows, 'rows' | 'firstNumber'> & { readonly address: LogViewState }) {
   const { rows, firstNumber, address } = props;
   const box = useRef<HTMLDivElement>(null);
   const { height } = useSize(box);

@@ -9,7 +9,7 @@ import { CollapsibleFilters } from '../ui/collapsible-filters.js';
 import { Notice } from '../ui/notice.js';
 import { Periods, Search, Sources } from './filters.js';
 import { Histogram } from './histogram.js';
-import { Lines } from './lines.js';
+import { LogLineList } from './lines.js';
 import { changed, kindOfSources, type LogViewState, logsLink, parseLogViewState } from './model/address.js';
 import { useLog } from './use-log.js';
 
@@ -101,7 +101,7 @@ function Results({ address }: { readonly address: LogViewState }) {
       {log.rows.length === 0 ? (
         <NoLines address={address} />
       ) : (
-        <Lines rows={log.rows} firstNumber={log.firstNumber} address={address} />
+        <LogLineList rows={log.rows} firstNumber={log.firstNumber} address={address} />
       )}
     </>
   );

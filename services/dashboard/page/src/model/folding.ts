@@ -23,7 +23,7 @@ export function foldRepeats(entries: readonly ActivityEntry[]): ActivityEntry[] 
  * Merges cluster events and user changes, latest first. A recent failure and the events after it are pinned
  * to the top. The latest user change is pinned too, if it came after the failure and is not a repeat.
  */
-export function eventLines(
+export function mergeActivity(
   {
     events,
     changes,

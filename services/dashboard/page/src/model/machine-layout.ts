@@ -181,9 +181,9 @@ function bandShapes(
     const pods = Math.max(...names.map((name) => shape.counts[name] ?? 0));
     if (pods === 0 && (tier > 0 || shape.heads === 0)) return [];
     const { look, pod } = podStyleOf(shape, { pods, width, isLarge: hasLargePods });
-    const lines = Math.ceil(pods / perLine(pod, width));
+    const lineCount = Math.ceil(pods / perLine(pod, width));
     const podsHeight =
-      roomAbove(pod) + (lines - 1) * podSpacingOf(pod).height + pod.height + (hasLargePods ? 8 : 4);
+      roomAbove(pod) + (lineCount - 1) * podSpacingOf(pod).height + pod.height + (hasLargePods ? 8 : 4);
     const band = { row, look, pod, y: nextY, height: Math.max(shape.heads * cardHeight, podsHeight) };
     nextY += band.height + bandGap;
     return band;

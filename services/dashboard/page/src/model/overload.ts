@@ -24,17 +24,17 @@ export class OverloadDetector {
   #notice: ActivityEntry | undefined;
 
   /**
-   * Records a delay and returns the updated feed. `lines` already contains the delay's start and end entries.
+   * Records a delay and returns the updated feed. `entries` already contains the delay's start and end entries.
    */
-  merge(delay: Delay, lines: readonly ActivityEntry[]): readonly ActivityEntry[] {
-    if (lengthOf(delay) > delayMsMax) return lines;
+  merge(delay: Delay, entries: readonly ActivityEntry[]): readonly ActivityEntry[] {
+    if (lengthOf(delay) > delayMsMax) return entries;
     if (delay.start.atMs - (this.#delays.at(-1)?.end.atMs ?? 0) > quietMs) {
       this.#delays = [];
       this.#notice = undefined;
     }
     this.#delays = [...this.#delays, delay].slice(-delaysMax);
     const delayedComponents = [...new Set(this.#delays.map(({ start }) => start.name))];
-    if (new Set(delayedComponents.map(sourceOf)).size < sourcesMin) return lines;
+    if (new Set(delayedComponents.map(sourceOf)).size < sourcesMin) return entries;
     const replaced = new Set([this.#notice, ...this.#delays.flatMap(({ start, end }) => [start, end])]);
     const longest = durationText(Math.max(...this.#delays.map(lengthOf)));
     this.#notice = {
@@ -44,7 +44,7 @@ export class OverloadDetector {
       tone: 'warn',
       target: '#/usage?of=components',
     };
-    return [this.#notice, ...lines.filter((line) => !replaced.has(line))];
+    return [this.#notice, ...entries.filter((entry) => !replaced.has(entry))];
   }
 }
 

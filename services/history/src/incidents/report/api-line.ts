@@ -15,10 +15,10 @@ const subject = 'the API';
 /**
  * Returns the line of an incident report that describes the impact on the API, such as "The API stayed up".
  */
-export function apiLine(assessment: Assessment, model: ClusterModel): ImpactLine {
+export function describeApiImpact(assessment: Assessment, model: ClusterModel): ImpactLine {
   const { graph, api, observed } = assessment;
   const { nowMs } = model.evidence;
-  if (api.writes.length > 0) return outageLine(assessment, model);
+  if (api.writes.length > 0) return describeOutage(assessment, model);
   const servers = serverStallText(assessment, model);
   if (servers !== undefined) return { subject, severity: 'degraded', text: servers };
   const down = mergeSpans(spansIn(observed.api, 'down'));
@@ -38,7 +38,7 @@ export function apiLine(assessment: Assessment, model: ClusterModel): ImpactLine
 }
 
 /**
- * Returns extra sentences about individual apiservers or requests that stalled for longer than `apiLine`
+ * Returns extra sentences about individual apiservers or requests that stalled for longer than `describeApiImpact`
  * reports.
  */
 export function apiCaveats(assessment: Assessment, model: ClusterModel): string[] {
@@ -77,7 +77,7 @@ function isProlonged({ writes }: ApiImpact, model: ClusterModel): boolean {
   return model.api.writes.some(({ fromMs, toMs }) => fromMs < endMs && endMs < toMs);
 }
 
-function outageLine({ api, servedMs }: Assessment, model: ClusterModel): ImpactLine {
+function describeOutage({ api, servedMs }: Assessment, model: ClusterModel): ImpactLine {
   const { nowMs } = model.evidence;
   const lengthMs = lengthOf(api.writes, nowMs);
   const includesReads = api.reads.length > 0 && lengthMs - lengthOf(api.reads, nowMs) < simultaneousMs;

@@ -5,7 +5,7 @@ import type { ClusterModel } from '../model/cluster-model.js';
 import { Multimap } from '../model/multimap.js';
 import { isOneOf } from '../model/names.js';
 import { lengthOf, mergeSpans, type Span } from '../model/spans.js';
-import { apiCaveats, apiLine } from './api-line.js';
+import { apiCaveats, describeApiImpact } from './api-line.js';
 import { type ImpactLine, worstFirst } from './impact-lines.js';
 import { durationText, listText } from './phrases.js';
 import { serviceCaveats, serviceLines } from './service-lines.js';
@@ -44,7 +44,7 @@ export function impactOf(
 ): Pick<Effect, 'impact' | 'caveats' | 'noticed'> {
   const { nowMs } = model.evidence;
   const sentence = (text: string) => `${text}.`;
-  const api = apiLine(assessment, model);
+  const api = describeApiImpact(assessment, model);
   const impact = worstFirst([
     ...pathLines(assessment, model),
     // Do not say that the API stayed up if a scenario's check failed, because the check may have been an API

@@ -33,13 +33,13 @@ export function serviceLines(assessment: Assessment, nowMs: number): ImpactLine[
     ...symptoms.map(({ onset }) => onset.subject),
   ]);
   return [
-    ...services.map((impact) => callerLine(impact, assessment, nowMs) ?? outageLine(impact, nowMs)),
+    ...services.map((impact) => callerLine(impact, assessment, nowMs) ?? describeOutage(impact, nowMs)),
     ...observed.services
       .filter(({ service }) => !described.has(`service/${service}`) && !(service in builtInNames))
       .flatMap((service) =>
         service.outages.length > 0
-          ? unattributedLines(service, assessment, nowMs)
-          : readinessLine(service, assessment, nowMs),
+          ? describeUnattributed(service, assessment, nowMs)
+          : describeReadiness(service, assessment, nowMs),
       ),
   ];
 }
@@ -86,7 +86,7 @@ function findingsText({ noPod, failures, failed, succeeded }: ServiceImpact): st
   return findings.filter(Boolean).join(', ');
 }
 
-function outageLine(impact: ServiceImpact, nowMs: number): ImpactLine {
+function describeOutage(impact: ServiceImpact, nowMs: number): ImpactLine {
   const { measured, down } = impact;
   const ports = measured.ports.filter((port) => sharedBy([spansIn(port, 'down'), down]).length > 0);
   const portNames = ports.length < measured.ports.length ? ports.flatMap(({ port }) => port ?? []) : [];
@@ -109,7 +109,7 @@ function outageLine(impact: ServiceImpact, nowMs: number): ImpactLine {
 }
 
 /** Describes a Service that was down during the incident for another reason. */
-function unattributedLines(
+function describeUnattributed(
   { service, ports, outages }: ObservedService,
   { graph }: Assessment,
   nowMs: number,
@@ -133,7 +133,7 @@ function unattributedLines(
 }
 
 /** States what is known about a Service without an observed outage. */
-function readinessLine(service: ObservedService, assessment: Assessment, nowMs: number): ImpactLine {
+function describeReadiness(service: ObservedService, assessment: Assessment, nowMs: number): ImpactLine {
   const readiness = assessment.overlapsClusterCrash ? undefined : service.readiness;
   const subject = servicesText([service.service]);
   const isUp = isKnownUp(service, assessment, nowMs);

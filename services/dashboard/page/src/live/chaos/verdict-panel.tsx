@@ -48,7 +48,7 @@ export function VerdictPanel() {
           Services.
         </p>
       ) : (
-        <Lines report={report} />
+        <CheckResults report={report} />
       )}
       {report?.store.counterexample === undefined ? null : (
         <CounterexampleView example={report.store.counterexample} />
@@ -57,7 +57,7 @@ export function VerdictPanel() {
   );
 }
 
-function Lines({ report }: { readonly report: VerdictReport }) {
+function CheckResults({ report }: { readonly report: VerdictReport }) {
   const { store, watch, controllers, services } = report;
   const watchViolations = watch.gaps + watch.duplicates + watch.backwards;
   const waiting = controllers.waitingFor.slice(0, 3).join(', ');
@@ -67,17 +67,17 @@ function Lines({ report }: { readonly report: VerdictReport }) {
   const responses = failure === undefined ? countsText : `${countsText}: ${failure}`;
   return (
     <ul class="verdict-lines">
-      <Line
+      <CheckResult
         good={store.linearizable}
         title="etcd is linearizable"
         text={`${countText(store.operations)} operations, checked up to ${clockText(store.checkedTo).slice(0, 8)}, ${countText(store.unknown)} with unknown outcome`}
       />
-      <Line
+      <CheckResult
         good={watch.watches === 0 ? null : watchViolations === 0}
         title="Watches miss no events"
         text={`${countText(watch.events)} events on ${watch.watches} watches: ${counted(watch.gaps, 'gap')}, ${counted(watch.duplicates, 'duplicate')}, ${watch.backwards} in the wrong order`}
       />
-      <Line
+      <CheckResult
         good={controllers.converged ? true : null}
         title="Controllers converge"
         text={
@@ -86,7 +86,7 @@ function Lines({ report }: { readonly report: VerdictReport }) {
             : `waiting for ${waiting}`
         }
       />
-      <Line
+      <CheckResult
         good={services.requests === 0 ? null : outageMs === undefined}
         title="Services respond"
         text={skipped === undefined ? responses : `not checked: ${skipped}`}
@@ -96,7 +96,7 @@ function Lines({ report }: { readonly report: VerdictReport }) {
 }
 
 /** Shows the result of one check. `good` is null while the check has no result. */
-function Line({
+function CheckResult({
   good,
   title,
   text,

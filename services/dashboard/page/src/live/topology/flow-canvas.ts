@@ -157,7 +157,7 @@ export class FlowCanvas {
     for (const { from, to, kind, messages } of flows) {
       const group = groupOf(kind);
       const key = linkKey(from, to);
-      const line = this.#line(key);
+      const line = this.#getLine(key);
       if (line === undefined || !this.#linkKeys.has(key) || this.#hidden.has(group)) continue;
       const back = !key.startsWith(`${from}|`);
       const sparkCount = Math.min(messages, sparksPerFlow, sparksMax - this.#sparks.length);
@@ -177,7 +177,7 @@ export class FlowCanvas {
     let best: string | undefined;
     let nearest = 9 / this.#scale;
     for (const { key } of this.#links)
-      for (const point of this.#line(key)?.track.points ?? []) {
+      for (const point of this.#getLine(key)?.track.points ?? []) {
         const distance = Math.hypot(point.x - px, point.y - py);
         if (distance < nearest) [best, nearest] = [key, distance];
       }
@@ -188,7 +188,7 @@ export class FlowCanvas {
     if (this.#frame !== undefined) cancelAnimationFrame(this.#frame);
   }
 
-  #line(key: string): Line | undefined {
+  #getLine(key: string): Line | undefined {
     const cachedLine = this.#lines.get(key);
     if (cachedLine !== undefined || this.#layout === undefined) return cachedLine;
     const [a = '', b = ''] = key.split('|');
@@ -234,7 +234,7 @@ export class FlowCanvas {
   #drawLinks(): void {
     const context = this.#context;
     const stroke = (key: string) => {
-      const path = this.#line(key)?.path;
+      const path = this.#getLine(key)?.path;
       if (path !== undefined) context.stroke(path);
     };
     context.lineWidth = lineWidth;
@@ -246,7 +246,7 @@ export class FlowCanvas {
     // Colour each link like the message that travels on it, so that the sender and receiver are easy to find.
     const faulty = this.#links
       .filter(({ look }) => look === 'faulty')
-      .map(({ key }) => this.#line(key)?.path);
+      .map(({ key }) => this.#getLine(key)?.path);
     for (const [path, group] of new Map(this.#sparks.map((spark) => [spark.path, spark.group]))) {
       context.strokeStyle = this.#colours.groups[group];
       if (!faulty.includes(path)) context.stroke(path);

@@ -3,7 +3,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { clusterNowMs } from '../../cluster-clock.js';
 import { FreshnessBanner } from '../../incidents/freshness-banner.js';
-import { eventLines } from '../../model/folding.js';
+import { mergeActivity } from '../../model/folding.js';
 import { clockText } from '../../model/format.js';
 import type { ActivityEntry } from '../../model/happening.js';
 import { incidentOf } from '../../model/happenings.js';
@@ -28,7 +28,7 @@ const incidentLink = ({ id }: IncidentSummary) => link('/incidents', String(id))
  */
 export function ActivityStrip() {
   const recent = useIncidents();
-  const lines = useLines();
+  const lines = useActivityEntries();
   const isHealthy = emptyServices.value.length === 0 && recent.incidents.length === 0;
   return (
     <>
@@ -45,7 +45,7 @@ export function ActivityStrip() {
         ) : (
           <ol aria-live="polite">
             {lines.map((happening) => (
-              <Line
+              <ActivityLine
                 key={`${happening.name} ${happening.text}`}
                 happening={happening}
                 incident={incidentOf(happening, recent.incidents)}
@@ -61,16 +61,16 @@ export function ActivityStrip() {
 }
 
 /** Returns the events that the dashboard has seen, and the changes that users have made. */
-function useLines(): ActivityEntry[] {
+function useActivityEntries(): ActivityEntry[] {
   const podFeed = usePods('');
   useEffect(() => {
     const cells = podFeed?.items.items() ?? [];
     if (cells.length > 0) updateActivity((seen) => seen.recordPods(cells, clusterNowMs()));
   }, [podFeed?.version.value]);
-  return eventLines({ events: activityEntries.value, changes: useUserChanges() }, clusterNowMs());
+  return mergeActivity({ events: activityEntries.value, changes: useUserChanges() }, clusterNowMs());
 }
 
-function Line(props: { readonly happening: ActivityEntry; readonly incident: IncidentSummary | undefined }) {
+function ActivityLine(props: { readonly happening: ActivityEntry; readonly incident: IncidentSummary | undefined }) {
   const { atMs, name, text, tone, scheduler, count } = props.happening;
   // Link to the incident report only if the entry has no link of its own.
   const incident = props.happening.target === undefined ? props.incident : undefined;

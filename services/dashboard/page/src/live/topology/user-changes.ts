@@ -13,7 +13,7 @@ import { session } from '../../session.js';
 const pollMs = 1_000;
 const recentMs = 3_600_000;
 const changesPerPollMax = 200;
-const linesMax = 30;
+const entriesMax = 30;
 
 /**
  * Polls the history service for the API writes that users made in the last hour. Returns activity feed
@@ -38,8 +38,8 @@ export function useUserChanges(): readonly ActivityEntry[] {
         seenRevisions = [...seenRevisions, ...fresh.map(({ revision }) => revision)].slice(
           -changesPerPollMax,
         );
-        const lines = fresh.map((change) => activityEntryOf(change, session.peek()?.user)).reverse();
-        changes.value = foldRepeats([...lines, ...changes.peek()]).slice(0, linesMax);
+        const newEntries = fresh.map((change) => activityEntryOf(change, session.peek()?.user)).reverse();
+        changes.value = foldRepeats([...newEntries, ...changes.peek()]).slice(0, entriesMax);
       } catch (error) {
         // Ignore request errors: the adjacent incident list already reports when the history service is
         // unavailable.

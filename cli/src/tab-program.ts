@@ -50,14 +50,14 @@ export async function kubelabInTab(host: TabHost, args: readonly string[]): Prom
     exitCode = await work;
   });
   const commandNames = program.commands.map((command) => command.name());
-  const [commandName = 'help', ...rest] = args;
+  const [commandName = 'help', ...commandArgs] = args;
   try {
     if (commandName !== 'help' && !commandName.startsWith('-') && !commandNames.includes(commandName))
       throw new UsageError(
         `'${commandName}' is not available in a browser tab. Available commands: ${commandNames.join(', ')}.\nThe other commands need a real cluster.`,
         2,
       );
-    await program.parseAsync(commandName === 'help' ? [...rest, '--help'] : args, { from: 'user' });
+    await program.parseAsync(commandName === 'help' ? [...commandArgs, '--help'] : args, { from: 'user' });
     return exitCode;
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 2;

@@ -76,10 +76,10 @@ export function makePod(name: string, history = '0 ready', fields: Partial<PodRe
     };
   });
   const identity = { key: `default/${name}`, uid: name, node: `node-${suffix}`, address: undefined };
-  const rest = { isClient: false, sockets: [], logs: [], removedMs: undefined };
+  const defaultFields = { isClient: false, sockets: [], logs: [], removedMs: undefined };
   return {
     ...identity,
-    ...rest,
+    ...defaultFields,
     owner: { kind: 'Deployment', namespace: 'default', name: owner },
     changes,
     ...fields,

@@ -131,8 +131,8 @@ t.test('the exit code is 2 for invalid input or an operator that cannot start', 
     [`${quotedPath('fault.yaml')} -- true`]: /fault\.yaml, line 2: shake cannot run/,
     [`${quotedPath('typo.yaml')} -- ${nodePath} dist/shop.js`]: /fails without faults: line 2, .* no kind 'shoop'/,
   };
-  for (const [rest, stderr] of Object.entries(rows))
-    t.match(await runShell(`${shake} ${rest}`), { code: 2, stderr }, rest);
+  for (const [args, stderr] of Object.entries(rows))
+    t.match(await runShell(`${shake} ${args}`), { code: 2, stderr }, args);
 });
 
 t.test('Ctrl-C leaves no process and no folder', { timeout }, async (t) => {

@@ -16,8 +16,8 @@ export function change(
   return { is: 'change', step, type, target, object, revision: 1 };
 }
 
-export function runOf(entries: readonly Entry[], rest: Partial<Run> = {}): Run {
-  return { entries, lastStep: 0, differences: [], hasFired: true, pausesMs: new Map(), output: [], ...rest };
+export function runOf(entries: readonly Entry[], overrides: Partial<Run> = {}): Run {
+  return { entries, lastStep: 0, differences: [], hasFired: true, pausesMs: new Map(), output: [], ...overrides };
 }
 
 export const stages: readonly Stage[] = [0, 1, 2, 3].map((step) => ({ step, text: '', steps: [] }));

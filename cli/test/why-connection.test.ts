@@ -167,9 +167,9 @@ const problemCases: readonly (readonly [title: string, to: string, Partial<Conne
 ];
 t.test('the result also reports problems other than NetworkPolicies', async (t) => {
   for (const [title, to, changed, expected] of problemCases) {
-    const [headline = '', ...rest] = explain(to, { policies: [], ...changed });
+    const [headline = '', ...detailLines] = explain(to, { policies: [], ...changed });
     t.match(headline, /^default\/web-0 cannot connect to /, title);
-    t.match(rest.join('\n'), expected, title);
+    t.match(detailLines.join('\n'), expected, title);
   }
 });
 

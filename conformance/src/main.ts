@@ -132,9 +132,9 @@ function wantsContainers({ area, needs }: Behaviour): boolean {
  */
 async function runOnTemporaryClusters(): Promise<Result> {
   const containerOutcomes = await runInContainers(chosen.filter(wantsContainers));
-  const rest = chosen.filter((behaviour) => findOutcome(containerOutcomes, behaviour) === undefined);
+  const remainingChecks = chosen.filter((behaviour) => findOutcome(containerOutcomes, behaviour) === undefined);
   const cluster = await startCluster({ nodes: 2, kubernetesVersion: versionText(newestVersion) });
-  const { version, outcomes } = await check(cluster.kubeconfig.path, rest).finally(() => cluster.stop());
+  const { version, outcomes } = await check(cluster.kubeconfig.path, remainingChecks).finally(() => cluster.stop());
   const allOutcomes = [...containerOutcomes, ...outcomes];
   return { version, outcomes: chosen.flatMap((behaviour) => findOutcome(allOutcomes, behaviour) ?? []) };
 }

@@ -19,11 +19,11 @@ export class Watch {
 
   constructor(response: IncomingMessage) {
     this.#response = response;
-    let rest = '';
+    let partialLine = '';
     response.setEncoding('utf8');
     response.on('data', (chunk: string) => {
-      const lines = (rest + chunk).split('\n');
-      rest = lines.pop() ?? '';
+      const lines = (partialLine + chunk).split('\n');
+      partialLine = lines.pop() ?? '';
       for (const line of lines) if (line !== '') this.events.push(JSON.parse(line));
     });
     // An error is expected when the check's teardown closes the connection.

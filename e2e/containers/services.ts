@@ -94,8 +94,8 @@ export const serviceRows: readonly ClusterTest[] = [
             'load-balancer',
           );
           const pathPrefix = 'client > load-balancer-0 > kube-proxy-\\d > ';
-          return ['echo-', `ingress/${namespace}/web > echo-`].every((rest) =>
-            new RegExp(`${pathPrefix}${rest}.* ok `).test(traceOutput),
+          return ['echo-', `ingress/${namespace}/web > echo-`].every((lastHops) =>
+            new RegExp(`${pathPrefix}${lastHops}.* ok `).test(traceOutput),
           );
         },
         { timeoutMs: waitTimeoutMs },

@@ -32,8 +32,8 @@ export function sendRequest(
   url: string,
   options: Pick<RequestOptions, 'method' | 'servername'> & { readonly json?: object } = {},
 ): Promise<HttpResponse> {
-  const { json, ...rest } = options;
+  const { json, ...requestOptions } = options;
   const headers = { 'content-type': 'application/json' };
-  const clientRequest = request(url, { ca, cert, key, agent: false, timeout: 5_000, headers, ...rest });
+  const clientRequest = request(url, { ca, cert, key, agent: false, timeout: 5_000, headers, ...requestOptions });
   return responseTo(clientRequest.end(json === undefined ? undefined : JSON.stringify(json)), url);
 }

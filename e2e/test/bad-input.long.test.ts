@@ -55,8 +55,8 @@ t.test('invalid manifests get the same errors as in Kubernetes, and are not stor
   await cluster.up();
   const kubectl = cluster.kubectl();
   const create = (text: string) => kubectl.result(['create', '-f', '-'], text);
-  const configMap = (rest: string) =>
-    `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"bad"},${rest}}`;
+  const configMap = (extraFields: string) =>
+    `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"bad"},${extraFields}}`;
   const cases: readonly (readonly [string, RegExp])[] = [
     ['{"apiVersion": "v1", "kind": ', /error (parsing|converting)|unexpected/],
     ['apiVersion: v1\nkind: ConfigMap\n  metadata: [', /error (parsing|converting)/],

@@ -104,9 +104,9 @@ t.test('create, read, list, replace, delete', async (t) => {
   });
   t.strictSame(replaced.data, { a: '2' });
   const firstPage = await core().listNamespacedConfigMap({ namespace, limit: 1 });
-  const rest = await core().listNamespacedConfigMap({ namespace, _continue: firstPage.metadata?._continue });
+  const secondPage = await core().listNamespacedConfigMap({ namespace, _continue: firstPage.metadata?._continue });
   t.equal(firstPage.items.length, 1);
-  t.equal(firstPage.metadata?.remainingItemCount, rest.items.length);
+  t.equal(firstPage.metadata?.remainingItemCount, secondPage.items.length);
   const gone = await core().deleteNamespacedConfigMap({ namespace, name: 'cm' });
   t.match(gone, { status: 'Success', details: { name: 'cm', kind: 'configmaps' } });
 });

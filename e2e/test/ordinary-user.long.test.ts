@@ -72,7 +72,7 @@ if (isRoot) chownSync(directory, testUser.id, testUser.id);
 function kubelab(...args: readonly string[]): Promise<Result> {
   const command = [process.execPath, join(directory, 'package/dist/kubelab.mjs'), '--data', data, ...args];
   const options = { timeoutMs, env: { HOME: directory, roots: cgroupRoots.join(' '), group }, cwd: '/' };
-  const [program = '', ...rest] = isRoot
+  const [program = '', ...programArgs] = isRoot
     ? [
         'unshare',
         '--mount',
@@ -85,7 +85,7 @@ function kubelab(...args: readonly string[]): Promise<Result> {
         ...command,
       ]
     : command;
-  return run(program, rest, options);
+  return run(program, programArgs, options);
 }
 
 /**

@@ -25,10 +25,10 @@ export class Arguments {
       const [, short, name = '', value = ''] = /^(?:-(\w), )?--([\w-]+)(.*)/.exec(flag) ?? [];
       return { short, name, value, takesValue: value.startsWith('=') };
     });
-    const rest = [...raw];
-    for (let arg = rest.shift(); arg !== undefined; arg = rest.shift()) {
+    const remainingArgs = [...raw];
+    for (let arg = remainingArgs.shift(); arg !== undefined; arg = remainingArgs.shift()) {
       const [, long, assigned] = /^--([^=]+)(?:=(.*))?$/s.exec(arg) ?? [];
-      if (arg === '--') this.command.push(...rest.splice(0));
+      if (arg === '--') this.command.push(...remainingArgs.splice(0));
       else if (arg === '-' || !arg.startsWith('-')) this.positionals.push(arg);
       else {
         const flag = knownFlags.find(({ name, short }) =>
@@ -41,9 +41,9 @@ export class Arguments {
           );
         const tail = long === undefined ? arg.slice(2) : '';
         const hasMoreSwitches = tail !== '' && !flag.takesValue && !tail.startsWith('=');
-        if (hasMoreSwitches) rest.unshift(`-${tail}`);
+        if (hasMoreSwitches) remainingArgs.unshift(`-${tail}`);
         const attached = tail === '' || hasMoreSwitches ? assigned : tail.replace(/^=/, '');
-        const value = attached ?? (flag.takesValue ? rest.shift() : 'true');
+        const value = attached ?? (flag.takesValue ? remainingArgs.shift() : 'true');
         if (value === undefined) throw new KubectlError(`flag needs an argument: ${shown}`);
         this.add(flag.name, value);
         this.givenFlags.push(`--${flag.name}=${value}`);

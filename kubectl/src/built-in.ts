@@ -38,7 +38,7 @@ type ContextWithVerbs = KubectlContext & { readonly verbs: readonly Verb[] };
 
 async function runCommand(context: ContextWithVerbs, raw: readonly string[], errors: KubectlError[]): Promise<void> {
   const { verbs } = context;
-  const { words, rest } = leadingWords(raw);
+  const { words, remainingArgs } = leadingWords(raw);
   const wantsHelp = words[0] === 'help';
   if (wantsHelp) words.shift();
   const verb = verbs.findLast(({ name }) =>
@@ -54,7 +54,7 @@ async function runCommand(context: ContextWithVerbs, raw: readonly string[], err
   }
   const advice = `'${programName(context)} ${titleOf(verb)} --help' lists the flags of the built-in kubectl.\n${stockKubectlHint(context)}`;
   const verbArgs = words.slice(verb.name.split(' ').length);
-  const args = new Arguments([...verbArgs, ...rest], [...verb.flags, ...commonFlags], advice);
+  const args = new Arguments([...verbArgs, ...remainingArgs], [...verb.flags, ...commonFlags], advice);
   if (wantsHelp || args.has('help')) return context.terminal.print(helpFor(context, verb));
   // For a verb that runs no command, `--` only ends the flags.
   if (!/-- [A-Z]/.test(verb.usage)) args.positionals.push(...args.command.splice(0));
@@ -64,7 +64,7 @@ async function runCommand(context: ContextWithVerbs, raw: readonly string[], err
 }
 
 /** Returns the words before the first flag of a verb. The common flags may come between them. */
-function leadingWords(raw: readonly string[]): { words: string[]; rest: string[] } {
+function leadingWords(raw: readonly string[]): { words: string[]; remainingArgs: string[] } {
   const [words, globalFlags, rest]: [string[], string[], string[]] = [[], [], [...raw]];
   for (let word = rest[0]; word !== undefined; word = rest[0]) {
     if (/^(-[nsv]|--v|--request-timeout|--namespace|--server|--as|--as-group)$/.test(word))
@@ -75,7 +75,7 @@ function leadingWords(raw: readonly string[]): { words: string[]; rest: string[]
       words.push(...rest.splice(0, 1));
     else break;
   }
-  return { words, rest: [...globalFlags, ...rest] };
+  return { words, remainingArgs: [...globalFlags, ...rest] };
 }
 
 function programName({ command }: KubectlContext): string {

@@ -97,9 +97,9 @@ export async function resolveKinds(session: Session, typeName: string): Promise<
  * and a group prefix, as in `roles.rbac`.
  */
 function matchesName(kind: KindInfo, typeName: string): boolean {
-  const [name = '', ...rest] = typeName.toLowerCase().split('.');
-  const group = rest.join('.');
-  const isAbbreviation = rest.length < 2 && kind.group.startsWith(group);
+  const [name = '', ...groupParts] = typeName.toLowerCase().split('.');
+  const group = groupParts.join('.');
+  const isAbbreviation = groupParts.length < 2 && kind.group.startsWith(group);
   return (
     isKindNamed(kind, name) &&
     (isAbbreviation || [kind.group, `${kind.version}.${kind.group}`].includes(group))

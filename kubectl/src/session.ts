@@ -151,13 +151,13 @@ export class Session {
   /** Yields a response as it arrives, in whole lines with their line breaks. */
   async *streamLines(request: ApiRequest): AsyncGenerator<string> {
     const streamDecoder = new TextDecoder();
-    let rest = '';
+    let partialLine = '';
     for await (const bytes of this.chunks(request)) {
-      const lines = `${rest}${streamDecoder.decode(bytes, { stream: true })}`.split('\n');
-      rest = lines.pop() ?? '';
+      const lines = `${partialLine}${streamDecoder.decode(bytes, { stream: true })}`.split('\n');
+      partialLine = lines.pop() ?? '';
       yield* lines.map((line) => `${line}\n`);
     }
-    if (rest !== '') yield rest;
+    if (partialLine !== '') yield partialLine;
   }
 
   /**

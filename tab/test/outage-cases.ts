@@ -16,8 +16,8 @@ export interface OutageCase {
   readonly needsClient?: true;
 }
 
-export const apply = (apiVersion: string, kind: string, name: string, rest: object) =>
-  `echo '${JSON.stringify({ apiVersion, kind, metadata: { name }, ...rest })}' | K apply -f -`;
+export const apply = (apiVersion: string, kind: string, name: string, fields: object) =>
+  `echo '${JSON.stringify({ apiVersion, kind, metadata: { name }, ...fields })}' | K apply -f -`;
 export const patch = (object: string, spec: object) => `K patch ${object} -p '${JSON.stringify({ spec })}'`;
 const patchPodSpec = (spec: object) => patch('deployment web', { template: { spec } });
 const patchContainer = (fields: object) => patchPodSpec({ containers: [{ name: 'web', ...fields }] });

@@ -76,9 +76,9 @@ async function measureSideBySide() {
 
 const { cluster, ms: coldMs } = await timeToFirstResponse();
 await cluster.stop();
-const rest =
+const warmMetrics =
   process.argv[2] === 'all'
     ? { ...(await measureWarmStarts()), ...(await measureSideBySide()) }
     : { warmMs: [], stopMs: [], sideBySideMs: 0, memoryBytes: 0, idleCpuPercent: 0 };
-const metrics: LibraryMetrics = { importMs, coldMs, ...rest };
+const metrics: LibraryMetrics = { importMs, coldMs, ...warmMetrics };
 process.stdout.write(JSON.stringify(metrics));

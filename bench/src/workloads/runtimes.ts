@@ -32,8 +32,8 @@ export async function benchStarts({ root, only = '', json }: StartsOptions): Pro
   for (const runtime of runtimes)
     if (nameOf(runtime).includes(only)) outcomes.push(await measure(root, runtime));
   if (!json) return report(outcomes);
-  return outcomes.map(({ runtime, ...rest }) =>
-    JSON.stringify({ name: nameOf(runtime), ...machine(root), ...rest }),
+  return outcomes.map(({ runtime, ...metrics }) =>
+    JSON.stringify({ name: nameOf(runtime), ...machine(root), ...metrics }),
   );
 }
 

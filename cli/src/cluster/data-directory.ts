@@ -95,20 +95,20 @@ export function withWrapper(line: string, wrapper: string | undefined): string {
  */
 export function hoistClusterOptions(args: readonly string[]): string[] {
   const clusterArgs: string[] = [];
-  const rest: string[] = [];
+  const otherArgs: string[] = [];
   for (let index = 0; index < args.length; index += 1) {
     const argument = args[index] ?? '';
-    const isKubectl = argument === 'kubectl' && rest.length === 0;
-    if (argument === '--' || isKubectl) return [...clusterArgs, ...rest, ...args.slice(index)];
+    const isKubectl = argument === 'kubectl' && otherArgs.length === 0;
+    if (argument === '--' || isKubectl) return [...clusterArgs, ...otherArgs, ...args.slice(index)];
     const name = argument === '--name' ? args[index + 1] : /^--name=(.*)/.exec(argument)?.[1];
     const namesImage =
-      rest[0] === 'image' && rest[1] === 'load' && name !== undefined && !isClusterName(name);
-    if (namesImage || !/^--(data|name)(=|$)/.test(argument)) rest.push(argument);
+      otherArgs[0] === 'image' && otherArgs[1] === 'load' && name !== undefined && !isClusterName(name);
+    if (namesImage || !/^--(data|name)(=|$)/.test(argument)) otherArgs.push(argument);
     else if (argument.includes('=') || index + 1 >= args.length) clusterArgs.push(argument);
     else {
       index += 1;
       clusterArgs.push(argument, args[index] ?? '');
     }
   }
-  return [...clusterArgs, ...rest];
+  return [...clusterArgs, ...otherArgs];
 }

@@ -40,12 +40,12 @@ export function differences(expected: unknown, actual: unknown, path: readonly s
 }
 
 function without(items: readonly unknown[], itemsToRemove: readonly unknown[]): unknown[] {
-  const rest = [...items];
+  const remainingItems = [...items];
   for (const other of itemsToRemove) {
-    const index = rest.findIndex((item) => deepEqual(item, other));
-    if (index >= 0) rest.splice(index, 1);
+    const index = remainingItems.findIndex((item) => deepEqual(item, other));
+    if (index >= 0) remainingItems.splice(index, 1);
   }
-  return rest;
+  return remainingItems;
 }
 
 /**

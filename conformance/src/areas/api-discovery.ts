@@ -159,9 +159,9 @@ export const discovery: readonly Behaviour[] = [
         'the token',
         900_000,
       );
-      const rest = await lab.list('podtemplates', { continue: String(newToken) });
+      const remainingList = await lab.list('podtemplates', { continue: String(newToken) });
       expect(
-        rest.items.map(({ metadata }) => metadata.name),
+        remainingList.items.map(({ metadata }) => metadata.name),
         ['b', 'c', 'd'],
       );
     },

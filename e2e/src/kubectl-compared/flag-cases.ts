@@ -206,10 +206,10 @@ function lineOf(title: string, flags: readonly string[]): string {
     if (title === 'expose') return targets;
     return has(/^--(.*selector=|all$)/) ? targets.replace(/ \S+$/, '') : targets;
   };
-  const rest = subject
+  const defaultArguments = subject
     .replace(/<(.*)>/, (_all, targets: string) => objects(targets))
     .replace(/(--[\w-]+)\S*/g, (whole, name: string) => (has(new RegExp(`^${name}(=|$)`)) ? '' : whole));
-  return [title, ...flags, rest].join(' ').replace(/ +/g, ' ').trim();
+  return [title, ...flags, defaultArguments].join(' ').replace(/ +/g, ' ').trim();
 }
 
 /** Throws if a verb or a flag has no entry above. */

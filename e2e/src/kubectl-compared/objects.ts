@@ -2,8 +2,8 @@
 
 const meta = (name: string, extraMetadata = '') =>
   `metadata: { name: ${name}, labels: { app: ${name.split('-')[0]} }, ${extraMetadata} }`;
-export const object = (type: string, name: string, rest = '', extraMetadata = '') =>
-  `{ apiVersion: ${type.split(' ')[0]}, kind: ${type.split(' ')[1]}, ${meta(name, extraMetadata)}, ${rest} }`;
+export const object = (type: string, name: string, fields = '', extraMetadata = '') =>
+  `{ apiVersion: ${type.split(' ')[0]}, kind: ${type.split(' ')[1]}, ${meta(name, extraMetadata)}, ${fields} }`;
 /** `ResettableCluster` replaces the placeholder uid with the owner's real uid. */
 const owner = (kind: string, name: string) =>
   `ownerReferences: [{ apiVersion: apps/v1, kind: ${kind}, name: ${name}, uid: none, controller: true }]`;

@@ -60,9 +60,9 @@ function termLines(
 }
 
 export function describeVolume({ metadata, spec = {}, status }: PersistentVolume, session: Session): Lines {
-  const { accessModes, capacity, claimRef, nodeAffinity, ...rest } = spec;
+  const { accessModes, capacity, claimRef, nodeAffinity, ...otherFields } = spec;
   const terms = nodeAffinity?.required?.nodeSelectorTerms.map(({ matchExpressions }) => matchExpressions);
-  const source = Object.fromEntries(Object.entries(rest).filter(([, value]) => isObject(value)));
+  const source = Object.fromEntries(Object.entries(otherFields).filter(([, value]) => isObject(value)));
   return [
     nameLines(metadata),
     labelLines(metadata),

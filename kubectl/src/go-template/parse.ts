@@ -62,8 +62,8 @@ export function parseTemplate(text: string): TemplateNode[] {
 
 function applyTrimMarkers(text: string, previousAction = '', after = ''): string {
   if (text.includes('{{')) throw badTemplate('an action is not closed');
-  const rest = /\s-$/.test(previousAction) ? text.trimStart() : text;
-  return /^-\s/.test(after) ? rest.trimEnd() : rest;
+  const trimmedText = /\s-$/.test(previousAction) ? text.trimStart() : text;
+  return /^-\s/.test(after) ? trimmedText.trimEnd() : trimmedText;
 }
 
 function parseAction(tokens: string[]): Action {

@@ -234,6 +234,6 @@ export function objectPath(kind: KindInfo, namespace?: string, name?: string): s
   const root = kind.group === '' ? `/api/${kind.version}` : `/apis/${kind.group}/${kind.version}`;
   const scope =
     kind.namespaced && namespace !== undefined ? `/namespaces/${encodeURIComponent(namespace)}` : '';
-  const rest = name === undefined ? '' : `/${encodeURIComponent(name)}`;
-  return `${root}${scope}/${kind.resource}${rest}`;
+  const nameSegment = name === undefined ? '' : `/${encodeURIComponent(name)}`;
+  return `${root}${scope}/${kind.resource}${nameSegment}`;
 }

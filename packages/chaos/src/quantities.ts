@@ -16,13 +16,13 @@ export function formatDuration(ms: number): string {
     ['s', 1_000],
     ['ms', 1],
   ];
-  let rest = ms;
+  let remainingMs = ms;
   let text = '';
   for (const [unit, size] of units) {
-    const whole = unit === 'ms' ? Number(rest.toFixed(3)) : Math.floor(rest / size);
+    const whole = unit === 'ms' ? Number(remainingMs.toFixed(3)) : Math.floor(remainingMs / size);
     if (whole === 0) continue;
     text += `${whole}${unit}`;
-    rest -= whole * size;
+    remainingMs -= whole * size;
   }
   return text;
 }

@@ -110,7 +110,7 @@ export class KindClient<T extends KubeObject> {
     patch: unknown,
     context?: CallContext & { readonly fieldManager?: string; readonly force?: boolean },
   ): Promise<T> {
-    const { fieldManager, force, ...rest } = context ?? {};
+    const { fieldManager, force, ...callContext } = context ?? {};
     const subresource = target.subresource === undefined ? '' : `/${target.subresource}`;
     return this.#requestObject({
       method: 'PATCH',
@@ -118,7 +118,7 @@ export class KindClient<T extends KubeObject> {
       query: { fieldManager, force: force === undefined ? undefined : String(force) },
       headers: { 'content-type': patchTypes[type] },
       body: encode(patch),
-      ...rest,
+      ...callContext,
     });
   }
 
@@ -204,15 +204,15 @@ export class KindClient<T extends KubeObject> {
     });
     // A chunk may end inside a character, so each watch has a decoder of its own.
     const streamDecoder = new TextDecoder();
-    let rest = '';
+    let bufferedText = '';
     for await (const { bytes, trace } of stream) {
-      rest += streamDecoder.decode(bytes, { stream: true });
+      bufferedText += streamDecoder.decode(bytes, { stream: true });
       if (stream.code >= 400) continue;
-      const lines = rest.split('\n');
-      rest = lines.pop() ?? '';
+      const lines = bufferedText.split('\n');
+      bufferedText = lines.pop() ?? '';
       for (const line of lines) if (line !== '') yield this.#parseEvent(line, trace);
     }
-    if (stream.code >= 400) throw toApiError(stream, rest);
+    if (stream.code >= 400) throw toApiError(stream, bufferedText);
   }
 
   #parseEvent(line: string, trace: Traceparent | undefined): TracedEvent<T> {

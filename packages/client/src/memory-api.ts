@@ -235,11 +235,11 @@ function parsePath(path: string): Target | undefined {
     .split('/')
     .filter((part) => part !== '')
     .map(decodeURIComponent);
-  const [root, ...rest] = parts;
-  const group = root === 'api' ? '' : (rest.shift() ?? '');
-  const version = rest.shift() ?? '';
-  const namespace = rest[0] === 'namespaces' && rest.length > 2 ? rest.splice(0, 2)[1] : undefined;
-  const [resource = '', name, subresource = ''] = rest;
+  const [root, ...segments] = parts;
+  const group = root === 'api' ? '' : (segments.shift() ?? '');
+  const version = segments.shift() ?? '';
+  const namespace = segments[0] === 'namespaces' && segments.length > 2 ? segments.splice(0, 2)[1] : undefined;
+  const [resource = '', name, subresource = ''] = segments;
   const kind = findResource(group, version, resource);
   if (kind === undefined) return undefined;
   const key = name === undefined ? undefined : namespace === undefined ? name : `${namespace}/${name}`;

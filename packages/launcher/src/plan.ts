@@ -179,21 +179,21 @@ export class Plan {
 
   /** Formats a number of at most seven digits. `text` is an address. */
   decimal(number: Variable): { readonly text: number; readonly length: Variable } {
-    const [rest, digits, length] = [this.variable(), this.variable(), this.variable()];
-    this.set(rest, number);
+    const [remainder, digits, length] = [this.variable(), this.variable(), this.variable()];
+    this.set(remainder, number);
     this.set(digits, 0);
     this.set(length, 0);
     this.loop((leave) => {
-      const tens = this.compute('divide', rest, 10);
-      const digit = this.compute('add', rest, this.compute('multiply', tens, -10));
+      const tens = this.compute('divide', remainder, 10);
+      const digit = this.compute('add', remainder, this.compute('multiply', tens, -10));
       // Memory is little endian, so the digit that is added last comes first.
       this.set(
         digits,
         this.compute('add', this.compute('multiply', digits, 256), this.compute('add', digit, 48)),
       );
       this.set(length, this.compute('add', length, 1));
-      this.set(rest, tens);
-      this.when(rest, 'zero', leave);
+      this.set(remainder, tens);
+      this.when(remainder, 'zero', leave);
     });
     return { text: digits.address, length };
   }

@@ -18,10 +18,10 @@ export function parseChallenges(header: string): Challenge[] {
     ...header.matchAll(
       /(?:^|,)\s*([A-Za-z]+)(?=\s+[\w-]+\s*=|\s*(?:,|$))((?:"[^"]*"|[^"])*?)(?=,\s*[A-Za-z]+\s+[\w-]+\s*=|$)/g,
     ),
-  ].map(([, scheme = '', rest = '']) => ({
+  ].map(([, scheme = '', parametersText = '']) => ({
     scheme: scheme.toLowerCase(),
     parameters: Object.fromEntries(
-      [...rest.matchAll(parameter)].map(([, name = '', quoted, plain = '']) => [
+      [...parametersText.matchAll(parameter)].map(([, name = '', quoted, plain = '']) => [
         name.toLowerCase(),
         quoted?.replace(/\\(.)/g, '$1') ?? plain,
       ]),

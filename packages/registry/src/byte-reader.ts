@@ -1,7 +1,7 @@
 /** Reads exact numbers of bytes from a stream whose chunks have arbitrary sizes. */
 export class ByteReader {
   readonly #chunks: AsyncIterator<Uint8Array>;
-  #rest: Buffer = Buffer.alloc(0);
+  #buffer: Buffer = Buffer.alloc(0);
 
   constructor(chunks: AsyncIterable<Uint8Array>) {
     this.#chunks = chunks[Symbol.asyncIterator]();
@@ -9,21 +9,21 @@ export class ByteReader {
 
   /** Returns the next bytes without consuming them. Returns fewer only at the end of the stream. */
   async peek(bytes: number): Promise<Buffer> {
-    const parts = [this.#rest];
-    for (let have = this.#rest.length; have < bytes; ) {
+    const parts = [this.#buffer];
+    for (let have = this.#buffer.length; have < bytes; ) {
       const chunk = await this.#nextChunk();
       if (chunk === undefined) break;
       parts.push(chunk);
       have += chunk.length;
     }
-    if (parts.length > 1) this.#rest = Buffer.concat(parts);
-    return this.#rest.subarray(0, bytes);
+    if (parts.length > 1) this.#buffer = Buffer.concat(parts);
+    return this.#buffer.subarray(0, bytes);
   }
 
   /** Returns the next bytes. Returns fewer only at the end of the stream. */
   async take(bytes: number): Promise<Buffer> {
-    const taken = this.#rest.length < bytes ? await this.peek(bytes) : this.#rest.subarray(0, bytes);
-    this.#rest = this.#rest.subarray(taken.length);
+    const taken = this.#buffer.length < bytes ? await this.peek(bytes) : this.#buffer.subarray(0, bytes);
+    this.#buffer = this.#buffer.subarray(taken.length);
     return taken;
   }
 
@@ -31,10 +31,10 @@ export class ByteReader {
   async *pieces(bytes = Number.POSITIVE_INFINITY): AsyncGenerator<Buffer, number> {
     let left = bytes;
     while (left > 0) {
-      const chunk = this.#rest.length > 0 ? this.#rest : await this.#nextChunk();
+      const chunk = this.#buffer.length > 0 ? this.#buffer : await this.#nextChunk();
       if (chunk === undefined) break;
       const piece = chunk.subarray(0, left);
-      this.#rest = chunk.subarray(piece.length);
+      this.#buffer = chunk.subarray(piece.length);
       left -= piece.length;
       yield piece;
     }

@@ -38,10 +38,10 @@ function entriesOf(data: PullSecretData): Entry[] {
   const entries = json === undefined ? JSON.parse(old) : propertiesOf(JSON.parse(json)).auths;
   return Object.entries(propertiesOf(entries)).flatMap(([key, value]) => {
     const credentials = credentialsOf(propertiesOf(value));
-    const [, address = '', rest = ''] = /^(?:https?:\/\/)?([^/]*)(\/.*)?$/.exec(key) ?? [];
+    const [, address = '', rawPath = ''] = /^(?:https?:\/\/)?([^/]*)(\/.*)?$/.exec(key) ?? [];
     const [, host = '', port = ''] = /^(.*?)(?::(\d+))?$/.exec(address) ?? [];
     // Drops the API version: in Docker's config, `https://index.docker.io/v1/` means the whole registry.
-    const path = rest.replace(/^\/v[12]\//, '/');
+    const path = rawPath.replace(/^\/v[12]\//, '/');
     return credentials === undefined ? [] : [{ host, port, path: path === '/' ? '' : path, credentials }];
   });
 }

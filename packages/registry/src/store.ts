@@ -158,12 +158,12 @@ export class ImageStore {
 
   /** Adds a small blob that is already in memory. */
   addBytes(descriptor: Descriptor, bytes: Uint8Array): Promise<void> {
-    async function* rest(offset: number) {
+    async function* chunksFrom(offset: number) {
       yield bytes.subarray(offset);
     }
     const open: OpenBlob = async (offset) => ({
       start: offset,
-      chunks: rest(offset),
+      chunks: chunksFrom(offset),
       close: () => undefined,
     });
     return this.#addIfMissing(descriptor, () => this.#fetch({ descriptor, open }));

@@ -48,8 +48,8 @@ async function* readFrame(source: ByteReader): AsyncGenerator<Buffer> {
     isLast = (fields & 1) === 1;
     const contentBytes = ((fields >> 1) & 3) === runLengthBlock ? 1 : fields >> 3;
     const hasChecksum = isLast && (descriptor & 0x04) !== 0;
-    const rest = await readExactly(source, contentBytes + (hasChecksum ? checksumBytes : 0));
-    yield Buffer.concat([frameHeader, header, rest]);
+    const blockBody = await readExactly(source, contentBytes + (hasChecksum ? checksumBytes : 0));
+    yield Buffer.concat([frameHeader, header, blockBody]);
   }
 }
 

@@ -73,8 +73,8 @@ export function storeError(
   options: { detail?: string; compactRevision?: number; mayHaveExecuted?: boolean; cause?: unknown } = {},
 ): StoreError {
   const { text, retryable } = table[code];
-  const { detail, ...rest } = options;
-  return new StoreError(code, detail === undefined ? text : `${text}: ${detail}`, { retryable, ...rest });
+  const { detail, ...errorOptions } = options;
+  return new StoreError(code, detail === undefined ? text : `${text}: ${detail}`, { retryable, ...errorOptions });
 }
 
 /**

@@ -21,7 +21,7 @@ export function formatLogLine(line: string, options: { readonly colour: boolean 
     options.colour ? `\u001b[${colour}m${text}\u001b[0m` : text;
   const { mark, colour } = marks[String(fields.level)] ?? { mark: '?', colour: 0 };
   const time = String(fields.time).slice(11, 23);
-  const rest = Object.entries(fields)
+  const extraFields = Object.entries(fields)
     .filter(([name]) => !standardFields.has(name))
     .map(([name, value]) => `${paint(90, `${printable(name)}=`)}${formatValue(value)}`);
   const trace =
@@ -32,7 +32,7 @@ export function formatLogLine(line: string, options: { readonly colour: boolean 
     paint(colour, mark),
     paint(36, instance),
     printable(String(fields.msg ?? '')),
-    ...rest,
+    ...extraFields,
     ...trace,
   ];
   return [parts.join(' '), ...errorLines(fields.error)].join('\n');

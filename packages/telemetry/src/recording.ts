@@ -222,7 +222,7 @@ function lineOf(value: object): string {
 
 /** Reads a recording in pieces of any size. Throws RecordingError. `header` is set after the first line. */
 export class RecordingReader {
-  #rest = '';
+  #partialLine = '';
   #lineNumber = 0;
   #bytes = 0;
   #header: RecordingHeader | undefined;
@@ -235,18 +235,18 @@ export class RecordingReader {
     this.#bytes += text.length;
     if (this.#bytes > recordingBytesMax)
       throw new RecordingError(this.#lineNumber + 1, `a recording has at most ${recordingBytesMax} bytes`);
-    const lines = (this.#rest + text).split('\n');
-    this.#rest = lines.pop() ?? '';
+    const lines = (this.#partialLine + text).split('\n');
+    this.#partialLine = lines.pop() ?? '';
     const entries = lines.flatMap((line) => this.#parseLine(line));
-    if (this.#rest.length > lineBytesMax)
+    if (this.#partialLine.length > lineBytesMax)
       throw new RecordingError(this.#lineNumber + 1, `a line has at most ${lineBytesMax} bytes`);
     return entries;
   }
 
   /** Call this after the last piece. A last line without a line feed is used if it is complete. */
   end(): { readonly entries: readonly RecordingEntry[]; readonly truncated: boolean } {
-    const lastLine = this.#rest;
-    this.#rest = '';
+    const lastLine = this.#partialLine;
+    this.#partialLine = '';
     const isTruncated = lastLine.trim() !== '' && this.#header !== undefined && tryParseJson(lastLine) === undefined;
     const entries = isTruncated ? [] : this.#parseLine(lastLine);
     if (this.#header === undefined) throw new RecordingError(1, 'the file is empty, not a recording');

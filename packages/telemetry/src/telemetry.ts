@@ -96,10 +96,10 @@ function wrap(logger: PinoLogger): Logger {
 }
 
 function serializeFields(fields: LogFields): Record<string, unknown> {
-  const { trace, error, ...rest } = fields;
+  const { trace, error, ...otherFields } = fields;
   const traceId = traceIdOf(trace);
   return {
-    ...rest,
+    ...otherFields,
     ...(traceId === undefined ? {} : { traceId }),
     ...(error === undefined ? {} : { error: describeError(error) }),
   };

@@ -45,8 +45,8 @@ function combineFaults(linkFaults: readonly LinkFault[], kind: string): LinkFaul
   const matching = linkFaults.filter(
     ({ kinds }) => kinds === undefined || kinds.some((kindPrefix) => matchesKind(kind, kindPrefix)),
   );
-  const [firstFault, ...rest] = matching;
-  if (firstFault === undefined || rest.length === 0) return firstFault;
+  const [firstFault, ...otherFaults] = matching;
+  if (firstFault === undefined || otherFaults.length === 0) return firstFault;
   const sum = (field: 'delayMs' | 'jitterMs') => matching.reduce((ms, fault) => ms + (fault[field] ?? 0), 0);
   const combinedRate = (field: 'lossRate' | 'duplicateRate' | 'reorderRate') =>
     1 - matching.reduce((unaffected, fault) => unaffected * (1 - (fault[field] ?? 0)), 1);

@@ -11,17 +11,17 @@ export function varintBytes(value: number): number {
 /** Writes a whole number from 0 to 2^53 at a position, and returns the next position. */
 export function writeVarint(target: Uint8Array, start: number, value: number): number {
   let offset = start;
-  let rest = value;
+  let remainingBits = value;
   // Divides until the rest fits into 32 bits. From there on, the faster shifts work.
-  for (; rest > 0xffff_ffff; offset += 1) {
-    target[offset] = (rest % 0x80) | 0x80;
-    rest = Math.floor(rest / 0x80);
+  for (; remainingBits > 0xffff_ffff; offset += 1) {
+    target[offset] = (remainingBits % 0x80) | 0x80;
+    remainingBits = Math.floor(remainingBits / 0x80);
   }
-  for (; rest >= 0x80; offset += 1) {
-    target[offset] = (rest & 0x7f) | 0x80;
-    rest >>>= 7;
+  for (; remainingBits >= 0x80; offset += 1) {
+    target[offset] = (remainingBits & 0x7f) | 0x80;
+    remainingBits >>>= 7;
   }
-  target[offset] = rest;
+  target[offset] = remainingBits;
   return offset + 1;
 }
 
@@ -36,11 +36,11 @@ export function bigVarintBytes(value: bigint): number {
 export function writeBigVarint(target: Uint8Array, start: number, value: bigint): number {
   if (value <= maxSafe) return writeVarint(target, start, Number(value));
   let offset = start;
-  let rest = value;
-  for (; rest >= 0x80n; offset += 1) {
-    target[offset] = Number(rest & 0x7fn) | 0x80;
-    rest >>= 7n;
+  let remainingBits = value;
+  for (; remainingBits >= 0x80n; offset += 1) {
+    target[offset] = Number(remainingBits & 0x7fn) | 0x80;
+    remainingBits >>= 7n;
   }
-  target[offset] = Number(rest);
+  target[offset] = Number(remainingBits);
   return offset + 1;
 }

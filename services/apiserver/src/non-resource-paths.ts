@@ -41,7 +41,7 @@ export async function nonResource(
   // of steps, and on a busy server, yielding after each step would add up to a minute.
   const pace = new Pace(pacingContext(dependencies.apiObjects.storage));
   const turn = async () => {
-    if (pace.due) await pace.rest();
+    if (pace.due) await pace.pause();
   };
   // An installed metrics-server replaces all built-in versions of metrics.k8s.io, even if it serves only one
   // version.

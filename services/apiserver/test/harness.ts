@@ -125,10 +125,10 @@ export async function startServer(
   };
   const keys = serviceAccountKeys(readPem('sa.key'), readPem('sa.pub'));
   const tokens = sharedTokens ?? { ...defaultTokenConfig(), keys };
-  const rest = { telemetry, links: createLinks(), debug: {}, serviceCidr: '127.96.0.0/16', tokens };
+  const defaultSettings = { telemetry, links: createLinks(), debug: {}, serviceCidr: '127.96.0.0/16', tokens };
   const apiserver = await serveApiserver(
     world,
-    { ...config, ...rest, ...settings, defaultTolerationSeconds: 5 },
+    { ...config, ...defaultSettings, ...settings, defaultTolerationSeconds: 5 },
     store,
   );
   return {

@@ -444,8 +444,8 @@ export class ChaosEngine {
     if (entry === undefined) return;
     const warnings = this.#warningsOf(entry);
     const hasWarnings = warnings.length > 0 || entry.record.warnings !== undefined;
-    const { error, ...rest } = { ...entry.record, ...change, ...(hasWarnings ? { warnings } : {}) };
-    const record = error === undefined ? rest : { ...rest, error };
+    const { error, ...recordWithoutError } = { ...entry.record, ...change, ...(hasWarnings ? { warnings } : {}) };
+    const record = error === undefined ? recordWithoutError : { ...recordWithoutError, error };
     this.#store.update(id, { record });
     if (!(await this.#store.trySave())) this.#checkSoon();
     this.#notifyListeners(record);

@@ -278,9 +278,9 @@ export class FaultController {
       await this.#writeStatus(object, { phase: 'Injected', message: `not healed yet: ${unhealed.why}` });
       return { requeueAfterMs: retryMs };
     }
-    const rest = finalizers.filter((finalizer) => finalizer !== faultFinalizer);
+    const otherFinalizers = finalizers.filter((finalizer) => finalizer !== faultFinalizer);
     await this.#faults
-      .patch({ name }, 'merge', { metadata: { finalizers: rest, resourceVersion } })
+      .patch({ name }, 'merge', { metadata: { finalizers: otherFinalizers, resourceVersion } })
       .catch(ignoreNotFound);
     return undefined;
   }

@@ -71,7 +71,7 @@ export class FaultStore {
   }
 
   /** Assigns an ID and stores the fault. If this rejects, the fault does not exist. */
-  add(record: Omit<FaultRecord, 'id'>, rest: Pick<FaultEntry, 'effects' | 'warnings'>): Promise<FaultEntry> {
+  add(record: Omit<FaultRecord, 'id'>, entryFields: Pick<FaultEntry, 'effects' | 'warnings'>): Promise<FaultEntry> {
     return this.#runSerially(async () => {
       if (this.active.length >= activeMax)
         throw new WireError(
@@ -80,7 +80,7 @@ export class FaultStore {
         );
       const finished = this.allEntries.filter((entry) => !isUnfinished(entry));
       for (const old of finished.slice(0, -finishedMax)) this.#entries.delete(old.record.id);
-      const entry: FaultEntry = { record: { id: `f${this.#nextId}`, ...record }, ending: false, ...rest };
+      const entry: FaultEntry = { record: { id: `f${this.#nextId}`, ...record }, ending: false, ...entryFields };
       await this.#write([entry]);
       this.#nextId += 1;
       this.#entries.set(entry.record.id, entry);

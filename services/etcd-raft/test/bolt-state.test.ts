@@ -192,8 +192,8 @@ t.test('writes and compactions do not affect a snapshot that is being read', asy
   await nextTurn();
   const { versions } = state.store.counts;
   t.equal(versions, 3_001, 'nothing is freed while the snapshot is read');
-  const rest = await concatChunks(chunks);
-  t.ok(Buffer.concat([firstChunk, rest]).equals(whole));
+  const remainingBytes = await concatChunks(chunks);
+  t.ok(Buffer.concat([firstChunk, remainingBytes]).equals(whole));
   await compacted;
   t.equal(state.store.counts.versions, 501);
 });

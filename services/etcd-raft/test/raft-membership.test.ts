@@ -150,9 +150,9 @@ t.test('a new leader completes a joint configuration change that its predecessor
   // The leader stops responding as soon as another member has applied the joint configuration.
   for (let tick = 0; tick < 6 && memberById(rafts, 'b').configuration.votersOutgoing.length === 0; tick += 1)
     live(rafts, 1);
-  const rest = rafts.filter((raft) => raft.id !== 'a');
-  live(rest, 40);
-  const leader = rest.find((raft) => raft.role === 'leader');
+  const otherMembers = rafts.filter((raft) => raft.id !== 'a');
+  live(otherMembers, 40);
+  const leader = otherMembers.find((raft) => raft.role === 'leader');
   t.ok(leader !== undefined);
   t.strictSame(configurationOf(memberById(rafts, 'b')).outgoing, '');
   t.strictSame(configurationOf(memberById(rafts, 'b')).voters, 'abd');
@@ -164,12 +164,12 @@ t.test('a removed leader steps down when its removal is committed, and another i
   change(a, { type: 'remove', id: 'a' });
   live(rafts, 25);
   t.not(a.role, 'leader');
-  const rest = rafts.slice(1);
-  t.equal(rest.filter((raft) => raft.role === 'leader').length, 1);
+  const otherMembers = rafts.slice(1);
+  t.equal(otherMembers.filter((raft) => raft.role === 'leader').length, 1);
   t.strictSame(configurationOf(memberById(rafts, 'b')), { voters: 'bc', outgoing: '', learners: '' });
   live(rafts, 40);
   t.ok(
-    rest.every((raft) => raft.term <= 3),
+    otherMembers.every((raft) => raft.term <= 3),
     'the removed member does not disrupt the others',
   );
 });

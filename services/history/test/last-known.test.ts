@@ -22,9 +22,9 @@ function apiWith(listed: readonly KubeObject[], paths: unknown[]): WireService {
         const path = valueAt(head, 'path');
         paths.push(path);
         const offset = Number(valueAt(head, 'query', 'continue') ?? 0);
-        const rest = path === '/api/v1/pods' ? listed.slice(offset) : [];
-        const metadata = { resourceVersion: '10', continue: rest.length > 1 ? `${offset + 1}` : undefined };
-        const page = { apiVersion: 'v1', metadata, items: rest.slice(0, 1) };
+        const remainingPods = path === '/api/v1/pods' ? listed.slice(offset) : [];
+        const metadata = { resourceVersion: '10', continue: remainingPods.length > 1 ? `${offset + 1}` : undefined };
+        const page = { apiVersion: 'v1', metadata, items: remainingPods.slice(0, 1) };
         return { head: { code: 200 }, payload: Buffer.from(JSON.stringify(page)) };
       },
     },

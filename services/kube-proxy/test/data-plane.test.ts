@@ -61,10 +61,10 @@ function dial(port: number): Client {
     lines.push(line);
     wake();
   };
-  let rest = '';
+  let partialLine = '';
   socket.on('data', (data) => {
-    const parts = `${rest}${data.toString()}`.split('\n');
-    rest = parts.pop() ?? '';
+    const parts = `${partialLine}${data.toString()}`.split('\n');
+    partialLine = parts.pop() ?? '';
     for (const part of parts) push(part);
   });
   socket.on('error', (error: NodeJS.ErrnoException) => push(error.code ?? 'error'));

@@ -8,8 +8,8 @@ import { WireError } from '@kubelab/wire';
 export type Replier = (reply: Reply) => void;
 
 export function splitUrl(url: string): { path: string; query: Record<string, string> } {
-  const [path = '', ...rest] = url.split('?');
-  return { path, query: Object.fromEntries(new URLSearchParams(rest.join('?'))) };
+  const [path = '', ...queryParts] = url.split('?');
+  return { path, query: Object.fromEntries(new URLSearchParams(queryParts.join('?'))) };
 }
 
 function apiRequestOf({ method, url, headers, body = '' }: PageRequest): ApiRequest {

@@ -23,10 +23,10 @@ export function pino(options: Options, sink: { write(line: string): void }): Log
   const writer =
     (level: string): Write =>
     (fields, msg) => {
-      const rest = JSON.stringify({ ...options.base, ...fields, msg }, (_, value) =>
+      const fieldsJson = JSON.stringify({ ...options.base, ...fields, msg }, (_, value) =>
         typeof value === 'bigint' ? String(value) : value,
       );
-      sink.write(`{"level":"${level}"${options.timestamp()},${rest.slice(1)}\n`);
+      sink.write(`{"level":"${level}"${options.timestamp()},${fieldsJson.slice(1)}\n`);
     };
   return {
     debug: writer('debug'),

@@ -8,17 +8,17 @@ import { runBuiltInKubectl } from '../access/kubectl.js';
  * passes, or else with KUBECONFIG.
  */
 export async function suiteKubectl(host: CommandHost, args: readonly string[]): Promise<number> {
-  const rest = [...args];
+  const remainingArgs = [...args];
   // Also matches "--", so that arguments after that separator are left alone.
-  const flagIndex = rest.findIndex((word) => /^--(kubeconfig(=.*)?)?$/s.test(word));
+  const flagIndex = remainingArgs.findIndex((word) => /^--(kubeconfig(=.*)?)?$/s.test(word));
   let path = host.env.KUBECONFIG;
-  if (rest[flagIndex] === '--kubeconfig') path = rest.splice(flagIndex, 2)[1];
-  else if (rest[flagIndex]?.includes('=')) path = rest.splice(flagIndex, 1)[0]?.slice('--kubeconfig='.length);
+  if (remainingArgs[flagIndex] === '--kubeconfig') path = remainingArgs.splice(flagIndex, 2)[1];
+  else if (remainingArgs[flagIndex]?.includes('=')) path = remainingArgs.splice(flagIndex, 1)[0]?.slice('--kubeconfig='.length);
   if (path === undefined || path === '') throw new UsageError('kubectl needs --kubeconfig or KUBECONFIG', 2);
   const { server, tls, contexts } = await readKubeconfig(host, path);
   if (contexts > 1)
     throw new UsageError(
       `${path} has several contexts, which the built-in kubectl does not support; install kubectl`,
     );
-  return runBuiltInKubectl(host, { url: server.origin, tls, isNamedByUrl: true }, rest);
+  return runBuiltInKubectl(host, { url: server.origin, tls, isNamedByUrl: true }, remainingArgs);
 }

@@ -51,10 +51,10 @@ export async function chaosReport(
         continue;
       }
       const { injectedAtMs } = record;
-      const [headline, ...rest] = report.text;
+      const [headline, ...detailLines] = report.text;
       return print({ ...report, injectedAtMs }, [
         `${headline} (fault ${id}, ${dateText(injectedAtMs)})`,
-        ...rest,
+        ...detailLines,
       ]);
     }
   });

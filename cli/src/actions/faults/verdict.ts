@@ -164,8 +164,8 @@ export function formatVerdict(terminal: Terminal, report: VerdictReport): string
 
 /** Formats the report of a fault as text. */
 export function formatFaultReport(text: readonly string[]): string[] {
-  const [headline = '', ...rest] = text;
-  return [headline, ...rest.map((line) => `  ${line}`)];
+  const [headline = '', ...detailLines] = text;
+  return [headline, ...detailLines.map((line) => `  ${line}`)];
 }
 
 export function reportOf(head: unknown): VerdictReport {

@@ -143,7 +143,7 @@ export function stepLines(
   }
   const waited = wait && `${waitText(wait)} ${wait.setting} ${settingText(wait)}`;
   const foldedNote = folded.length === 0 ? undefined : `and ${foldedText(folded, startMs)}`;
-  const [firstLine, ...rest] = [
+  const [firstLine, ...otherLines] = [
     ...painted,
     ...wrapText(width, waited).map((text) => styled(terminal, 'yellow', text)),
     ...wrapText(width, foldedNote).map((text) => styled(terminal, 'dim', text)),
@@ -151,7 +151,7 @@ export function stepLines(
   const who = componentName(terminal, step.instance, widths.who);
   return [
     `${styled(terminal, step.isMain ? 'bold' : 'dim', prefix)}  ${who}  ${firstLine}`,
-    ...rest.map((text) => `${' '.repeat(widths.indent)}${text}`),
+    ...otherLines.map((text) => `${' '.repeat(widths.indent)}${text}`),
   ];
 }
 

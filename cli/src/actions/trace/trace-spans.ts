@@ -20,8 +20,8 @@ class TraceCondenser {
       if (/^(raft|admission) |^(POST|PATCH) events$/.test(span.name)) return [];
       const noteBefore = this.#lastNote;
       const short = this.#withRaft(span, children);
-      const rest = this.shorten(children);
-      if (rest.length > 0 || !/^(watch|reconcile) /.test(span.name)) return [{ span: short, children: rest }];
+      const condensedChildren = this.shorten(children);
+      if (condensedChildren.length > 0 || !/^(watch|reconcile) /.test(span.name)) return [{ span: short, children: condensedChildren }];
       this.#lastNote = noteBefore;
       return [];
     });

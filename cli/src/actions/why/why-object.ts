@@ -28,12 +28,12 @@ const styles = {
 export function formatDiagnosis(terminal: Terminal, diagnosis: Diagnosis): string[] {
   const { works, findings, lastChange, failures, notes, lastKnown, configurationChanges } = diagnosis;
   const lines = findings.flatMap((finding, index) => {
-    const [symptom = '', ...rest] = formatFinding(finding, lastKnown === undefined).map(printable);
+    const [symptom = '', ...detailLines] = formatFinding(finding, lastKnown === undefined).map(printable);
     if (failures && index === 0 && !works)
-      rest.unshift(
+      detailLines.unshift(
         `  failed connections: at least ${failures.count}, most recently at ${formatTime(failures.toMs)}`,
       );
-    return [...(index > 0 ? [''] : []), styled(terminal, styles[finding.state], symptom), ...rest];
+    return [...(index > 0 ? [''] : []), styled(terminal, styles[finding.state], symptom), ...detailLines];
   });
   const isIrrelevant = findings.some(({ isFault }) => isFault) || (!works && lastChange?.type === 'created');
   for (const change of configurationChanges)

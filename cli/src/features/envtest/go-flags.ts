@@ -11,15 +11,15 @@ export class GoFlags<Name extends string> {
 
   constructor(knownFlags: Readonly<Record<Name, Flag>>, args: readonly string[], warn: Warn) {
     const flags = new Map<string, Flag>(Object.entries(knownFlags));
-    const rest = [...args];
-    for (let arg = rest.shift(); arg !== undefined; arg = rest.shift()) {
+    const remainingArgs = [...args];
+    for (let arg = remainingArgs.shift(); arg !== undefined; arg = remainingArgs.shift()) {
       // envtest's flag templates may expand to empty arguments.
       if (arg === '') continue;
       const [, spelled, attached] = /^--?([^=]+)(?:=(.*))?$/s.exec(arg) ?? [];
       if (spelled === undefined) throw new UsageError(`'${arg}' is not a flag`, 2);
       const name = spelled.replaceAll('_', '-');
       const flag = flags.get(name);
-      const takeNextValue = () => (rest[0]?.startsWith('-') === false ? rest.shift() : undefined);
+      const takeNextValue = () => (remainingArgs[0]?.startsWith('-') === false ? remainingArgs.shift() : undefined);
       const value = attached ?? (flag?.isBoolean === true ? 'true' : takeNextValue());
       if (flag === undefined) warn(`--${name} has no effect in kubelab`);
       else if (value === undefined) throw new UsageError(`--${name} needs a value`, 2);

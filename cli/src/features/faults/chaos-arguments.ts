@@ -19,12 +19,12 @@ import { UsageError } from '@kubelab/terminal';
  * with their options, to a fault. Throws UsageError.
  */
 export function parseFaultArguments(words: readonly string[], options: FaultOptions): Fault {
-  const [faultName = '', ...rest] = words;
+  const [faultName = '', ...faultArgs] = words;
   const kind = canonicalName(faultKinds, faultName);
   if (kind !== 'api') refuseApiOptions(options);
   try {
     const type = typeNamed(faultName);
-    const fields = { kind: type.kind, ...type.command.fields(rest, options), duration: options.duration };
+    const fields = { kind: type.kind, ...type.command.fields(faultArgs, options), duration: options.duration };
     const definedFields = Object.entries(fields).filter(([, value]) => value !== undefined);
     return parseFault(Object.fromEntries(definedFields), type.kind === kind ? kind : 'fault');
   } catch (error) {
@@ -38,12 +38,12 @@ export function parseFaultArguments(words: readonly string[], options: FaultOpti
  * may pass them. In all other cases, throws UsageError.
  */
 export function ignoredFlags(words: readonly string[], options: FaultOptions): string[] {
-  const [faultName = '', ...rest] = words;
+  const [faultName = '', ...faultArgs] = words;
   const fault = parseFaultArguments(words, options);
   const { command } = typeNamed(faultName);
   const isolatesNodes = fault.kind === 'isolate' && parsePlacementTarget(fault.target)?.is !== 'pods';
   const implied = ['duration', ...(isolatesNodes || fault.kind === 'powerOff' ? ['wholeNode'] : [])];
-  const fieldsWith = (given: FaultOptions) => JSON.stringify(command.fields(rest, given));
+  const fieldsWith = (given: FaultOptions) => JSON.stringify(command.fields(faultArgs, given));
   const flags = Object.entries(options)
     .filter(([name, value]) => value !== undefined && !implied.includes(name))
     .filter(([name, value]) => fieldsWith({ [name]: value }) === fieldsWith({}))

@@ -31,11 +31,11 @@ const nonCanonicalObjects = [
     'ingress: [{ports: [{port: 80}]}]',
     'egress: [{to: []}]',
   ].map((spec) => ['networking.k8s.io/v1', 'NetworkPolicy', 'networkpolicies', `spec: {${spec}}`]),
-  ...['1Gi}}', '1024Mi}}', '0.5Gi}}', '1Gi}}, selector: {}, volumeName: ""'].map((rest) => [
+  ...['1Gi}}', '1024Mi}}', '0.5Gi}}', '1Gi}}, selector: {}, volumeName: ""'].map((specSuffix) => [
     'v1',
     'PersistentVolumeClaim',
     'persistentvolumeclaims',
-    `spec: {${claim}: ${rest}}`,
+    `spec: {${claim}: ${specSuffix}}`,
   ]),
   ['v1', 'Secret', 'secrets', 'stringData: {a: b}'],
   ['v1', 'Secret', 'secrets', 'data: {a: YR==}'],

@@ -16,14 +16,14 @@ const apis = [
  * test missing metrics.
  */
 async function respond(session: Session, { pathname, searchParams }: URL): Promise<object | undefined> {
-  const [, , group, version, ...rest] = pathname.split('/');
+  const [, , group, version, ...resourceSegments] = pathname.split('/');
   const kind = apis.find((api) => api.group === group)?.kind;
   if (kind === undefined) return undefined;
   const apiVersion = `${group}/${version}`;
   const resources = [{ name: 'pods', kind: kind.replace('List', ''), namespaced: true, verbs: ['get'] }];
-  if (rest.length === 0)
+  if (resourceSegments.length === 0)
     return { apiVersion: 'v1', kind: 'APIResourceList', groupVersion: apiVersion, resources };
-  if (rest[2] !== 'pods') return { apiVersion, kind, items: [{ value: '10' }] };
+  if (resourceSegments[2] !== 'pods') return { apiVersion, kind, items: [{ value: '10' }] };
   const pods = await session.list('pods', searchParams.get('labelSelector') ?? '');
   const containers = [{ name: 'main', usage: { cpu: '155400000n', memory: '100Mi' } }];
   const items = pods

@@ -99,13 +99,13 @@ function splitArguments(
   const variable2 = hasTwoVariables ? variableOf(args[1], position) : undefined;
   if (variable === variable2)
     throw new SyntaxProblem(args[1]?.at ?? position, `duplicate variable name: ${variable}`);
-  const rest = args.slice(hasTwoVariables ? 2 : 1);
+  const bodyArgs = args.slice(hasTwoVariables ? 2 : 1);
   const make = nodeFactory(position);
   return {
     make,
     loopHeader: { range: target, variable, variable2 },
-    body: rest.at(-1) ?? make.constant(null),
-    filter: rest.length > 1 ? rest[0] : undefined,
+    body: bodyArgs.at(-1) ?? make.constant(null),
+    filter: bodyArgs.length > 1 ? bodyArgs[0] : undefined,
   };
 }
 

@@ -89,16 +89,16 @@ const layoutParts = ['2006', '-', '01', '-', '02', 'T', '15', ':', '04', ':', '0
 /** Returns Go's error for a malformed time, which names the first layout element that does not match. */
 export function timeError(text: string, type: 'time' | 'microTime'): string {
   const parts = layoutParts.filter((part) => part !== '.000000' || type === 'microTime');
-  let rest = text;
+  let remainingText = text;
   for (const part of parts) {
     const form =
       part === 'Z07:00' ? '(\\.\\d+)?(Z|[+-]\\d\\d:\\d\\d)' : part.replace('.', '\\.').replace(/\d/g, '\\d');
-    const [matchedText] = new RegExp(`^${form}`).exec(rest) ?? [];
+    const [matchedText] = new RegExp(`^${form}`).exec(remainingText) ?? [];
     if (matchedText === undefined)
-      return `parsing time "${text}" as "${parts.join('')}": cannot parse "${rest}" as "${part}"`;
-    rest = rest.slice(matchedText.length);
+      return `parsing time "${text}" as "${parts.join('')}": cannot parse "${remainingText}" as "${part}"`;
+    remainingText = remainingText.slice(matchedText.length);
   }
-  return `parsing time "${text}": ${rest === '' ? 'out of range' : `extra text: "${rest}"`}`;
+  return `parsing time "${text}": ${remainingText === '' ? 'out of range' : `extra text: "${remainingText}"`}`;
 }
 
 /** Returns the kind of a Go type for error messages: `slice`, `map`, `struct`, or the name of a scalar. */

@@ -88,7 +88,7 @@ export function jsonText(value: unknown, indent?: number): string {
   return marked.replace(tokens, (token, at: number) => {
     const isKey = marked.charAt(at + token.length) === ':';
     if (isKey || !token.startsWith(escapedMark)) return token;
-    const rest = token.slice(escapedMark.length);
-    return rest.startsWith('\\u0001') ? `"${rest}` : rest.slice(0, -1);
+    const afterMarker = token.slice(escapedMark.length);
+    return afterMarker.startsWith('\\u0001') ? `"${afterMarker}` : afterMarker.slice(0, -1);
   });
 }

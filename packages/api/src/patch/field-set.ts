@@ -207,8 +207,8 @@ export function difference(a: FieldSet, b: FieldSet): FieldSet {
     if (otherSet === undefined) result[key] = set;
     else if (!isEmpty(set)) {
       // A leaf stands for the node itself, not for its content.
-      const rest = difference(set, isEmpty(otherSet) ? { [self]: emptySet } : otherSet);
-      if (!isEmpty(rest)) result[key] = hasChildren(rest) ? rest : emptySet;
+      const remainingFields = difference(set, isEmpty(otherSet) ? { [self]: emptySet } : otherSet);
+      if (!isEmpty(remainingFields)) result[key] = hasChildren(remainingFields) ? remainingFields : emptySet;
     } else if (!isMember(otherSet)) result[key] = set;
   }
   return result;
@@ -257,9 +257,9 @@ export function pathText(path: readonly string[]): string {
 }
 
 export function without(object: JsonObject, omittedNames: ReadonlySet<string>): JsonObject {
-  const rest: JsonObject = {};
-  for (const name in object) if (!omittedNames.has(name)) setField(rest, name, object[name]);
-  return rest;
+  const remainingFields: JsonObject = {};
+  for (const name in object) if (!omittedNames.has(name)) setField(remainingFields, name, object[name]);
+  return remainingFields;
 }
 
 /** For each list, an index from path element to item. */

@@ -102,11 +102,11 @@ export function abandonedFields(
   otherVersions.delete(kind);
   for (const to of [...otherVersions, kind]) {
     const [whole = merged] = convertObjects(context, [merged], { from: kind, to });
-    const [rest = remaining] = convertObjects(context, [remaining], { from, to });
+    const [prunedObject = remaining] = convertObjects(context, [remaining], { from, to });
     const owned = owners
       .filter((owner) => kindOf(owner) === to)
       .reduce((all, { set }) => union(all, set), emptySet);
-    const retained = union(fieldsOf(to.schema, rest), owned);
+    const retained = union(fieldsOf(to.schema, prunedObject), owned);
     if (to === kind)
       return removableIn(kindOf(previousApply), context, merged, difference(fieldsOf(to.schema, whole), retained));
     remaining = reducedTo(to, whole, retained);
@@ -128,11 +128,11 @@ function removableIn(
   const { kind } = context;
   if (previous === kind || isEmpty(candidates)) return candidates;
   const pruned = reducedTo(kind, merged, difference(fieldsOf(kind.schema, merged), candidates));
-  const [whole = merged, rest = pruned] = convertObjects(context, [merged, pruned], {
+  const [whole = merged, prunedObject = pruned] = convertObjects(context, [merged, pruned], {
     from: kind,
     to: previous,
   });
-  const remaining = reducedTo(previous, whole, fieldsOf(previous.schema, rest));
+  const remaining = reducedTo(previous, whole, fieldsOf(previous.schema, prunedObject));
   const [result = remaining] = convertObjects(context, [remaining], { from: previous, to: kind });
   return difference(candidates, fieldsOf(kind.schema, result));
 }

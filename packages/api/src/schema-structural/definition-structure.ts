@@ -105,10 +105,10 @@ function resourceFieldErrors(schema: Schema, level: Level, path: string): FieldE
       example: _example,
       externalDocs: _docs,
       properties = {},
-      ...rest
+      ...otherKeywords
     } = metadata;
     const otherProperties = Object.keys(properties).filter((name) => name !== 'name' && name !== 'generateName');
-    if (otherProperties.length > 0 || Object.keys(rest).length > 0)
+    if (otherProperties.length > 0 || Object.keys(otherKeywords).length > 0)
       errors.push(
         fieldErrors.forbidden(
           field,
@@ -128,8 +128,8 @@ function valueRuleErrors(schema: Schema, path: string): FieldError[] {
     for (const [at, branch] of (schema.anyOf ?? []).entries())
       errors.push(...nestedErrors(branch, `${path}.anyOf[${at}]`));
   for (const [at, branch] of (schema.allOf ?? []).entries()) {
-    const { anyOf: _known, ...rest } = branch;
-    errors.push(...nestedErrors(skipAllOf && at === 0 ? rest : branch, `${path}.allOf[${at}]`));
+    const { anyOf: _known, ...otherKeywords } = branch;
+    errors.push(...nestedErrors(skipAllOf && at === 0 ? otherKeywords : branch, `${path}.allOf[${at}]`));
   }
   for (const [at, branch] of (schema.oneOf ?? []).entries())
     errors.push(...nestedErrors(branch, `${path}.oneOf[${at}]`));

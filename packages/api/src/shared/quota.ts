@@ -30,9 +30,9 @@ export function addResources(a: Resources, b: Resources): Resources {
 }
 
 export function subtractResources(a: Resources, b: Resources): Resources {
-  const rest: Record<string, string> = { ...a };
-  for (const [name, value] of Object.entries(b)) rest[name] = subtractQuantities(rest[name] ?? '0', value);
-  return rest;
+  const remainder: Record<string, string> = { ...a };
+  for (const [name, value] of Object.entries(b)) remainder[name] = subtractQuantities(remainder[name] ?? '0', value);
+  return remainder;
 }
 
 /** The resource that counts objects of a kind: `count/deployments.apps`. */

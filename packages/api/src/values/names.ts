@@ -33,8 +33,8 @@ export function formatAge(ms: number): string {
   const hours = Math.floor(minutes / 60);
   const days = Math.floor(hours / 24);
   const years = Math.floor(days / 365);
-  const twoUnits = (large: number, unit: string, rest: number, restUnit: string) =>
-    rest === 0 ? `${large}${unit}` : `${large}${unit}${rest}${restUnit}`;
+  const twoUnits = (large: number, unit: string, remainder: number, remainderUnit: string) =>
+    remainder === 0 ? `${large}${unit}` : `${large}${unit}${remainder}${remainderUnit}`;
   if (seconds < 120) return `${seconds}s`;
   if (minutes < 10) return twoUnits(minutes, 'm', seconds % 60, 's');
   if (hours < 3) return `${minutes}m`;

@@ -14,10 +14,10 @@ const schemaOf = (name: string): string => {
  * Nests a value, for example in `spec.template`. A path element `0` creates a list with one item named `c`.
  */
 const nestAt = (path: string, value: unknown): object => {
-  const [fieldName = '', ...rest] = path.split('.');
-  if (rest.length === 0) return { [fieldName]: value };
-  const inner = nestAt(rest[0] === '0' ? rest.slice(1).join('.') : rest.join('.'), value);
-  return { [fieldName]: rest[0] === '0' ? [{ name: 'c', ...inner }] : inner };
+  const [fieldName = '', ...remainingPath] = path.split('.');
+  if (remainingPath.length === 0) return { [fieldName]: value };
+  const inner = nestAt(remainingPath[0] === '0' ? remainingPath.slice(1).join('.') : remainingPath.join('.'), value);
+  return { [fieldName]: remainingPath[0] === '0' ? [{ name: 'c', ...inner }] : inner };
 };
 
 /**

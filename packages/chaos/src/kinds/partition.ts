@@ -171,6 +171,6 @@ function resolveGroups({ groups, wholeNode = false }: PartitionFault, cluster: R
     takeUnassigned(nodes.flatMap((node) => componentsOn(cluster, node)));
     return [...members, ...nodeComponents];
   });
-  const rest = takeUnassigned(cluster.instanceNames.filter((name) => !isObserver(name)));
-  return named.map((memberNames, index) => (groups[index]?.includes('*') ? [...memberNames, ...rest] : memberNames));
+  const unassignedInstances = takeUnassigned(cluster.instanceNames.filter((name) => !isObserver(name)));
+  return named.map((memberNames, index) => (groups[index]?.includes('*') ? [...memberNames, ...unassignedInstances] : memberNames));
 }

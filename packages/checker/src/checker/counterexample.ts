@@ -61,8 +61,8 @@ function shrink<State, Operation>(
   };
   for (const { omitted } of omissions(() => entries)) {
     if (searches >= searchesMax) break;
-    const rest = removeWithObservers(model, entries, new Set(omitted));
-    if (rest.length > 0 && violates(rest)) entries = rest;
+    const remainingEntries = removeWithObservers(model, entries, new Set(omitted));
+    if (remainingEntries.length > 0 && violates(remainingEntries)) entries = remainingEntries;
   }
   // In the smaller history the failure may come earlier. Operations called after the failure are not needed.
   const { failsAtMs } = searchOrder(model, entries);

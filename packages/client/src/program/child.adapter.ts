@@ -102,16 +102,16 @@ function notStarted(error: NodeJS.ErrnoException): Child {
 }
 
 function readLines(stream: Readable, output: (line: string) => void): void {
-  let rest = '';
+  let partialLine = '';
   const emit = (line: string) => {
     for (let offset = 0; offset < line.length; offset += lineLengthMax) output(line.slice(offset, offset + lineLengthMax));
   };
   stream.setEncoding('utf8').on('data', (text: string) => {
-    const lines = `${rest}${text}`.split(/\r?\n/);
-    rest = (lines.at(-1)?.length ?? 0) < lineLengthMax ? (lines.pop() ?? '') : '';
+    const lines = `${partialLine}${text}`.split(/\r?\n/);
+    partialLine = (lines.at(-1)?.length ?? 0) < lineLengthMax ? (lines.pop() ?? '') : '';
     for (const line of lines) emit(line);
   });
-  stream.on('end', () => emit(rest));
+  stream.on('end', () => emit(partialLine));
 }
 
 function residentBytes(pid: number): number {

@@ -98,13 +98,13 @@ export class SocketTable {
   }
 
   #parse(chunk: Buffer): void {
-    let rest = this.#unparsed.length === 0 ? chunk : Buffer.concat([this.#unparsed, chunk]);
-    while (rest.length >= netlinkHeaderBytes && rest.length >= rest.readUInt32LE(0)) {
-      const length = rest.readUInt32LE(0);
-      this.#handleMessage(rest.readUInt16LE(4), rest.subarray(netlinkHeaderBytes, length));
-      rest = rest.subarray(length);
+    let remainingBytes = this.#unparsed.length === 0 ? chunk : Buffer.concat([this.#unparsed, chunk]);
+    while (remainingBytes.length >= netlinkHeaderBytes && remainingBytes.length >= remainingBytes.readUInt32LE(0)) {
+      const length = remainingBytes.readUInt32LE(0);
+      this.#handleMessage(remainingBytes.readUInt16LE(4), remainingBytes.subarray(netlinkHeaderBytes, length));
+      remainingBytes = remainingBytes.subarray(length);
     }
-    this.#unparsed = rest;
+    this.#unparsed = remainingBytes;
   }
 
   #handleMessage(type: number, body: Buffer): void {

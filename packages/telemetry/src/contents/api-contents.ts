@@ -80,13 +80,13 @@ export function watchContent(path: string, bytes: Uint8Array): MessageContent | 
     if (type !== 'BOOKMARK') revisions.push(Number(valueAt(object, 'metadata', 'resourceVersion')));
     return { type, object: redactBody(resource, object) };
   };
-  let rest = bytes;
-  while (rest.byteLength > 0 && events.length < eventsMax) {
-    const lineEnd = rest.indexOf(lineFeed) + 1 || rest.byteLength;
-    events.push(decodeForDisplay(rest.subarray(0, lineEnd), filter));
-    rest = rest.subarray(lineEnd);
+  let remainingBytes = bytes;
+  while (remainingBytes.byteLength > 0 && events.length < eventsMax) {
+    const lineEnd = remainingBytes.indexOf(lineFeed) + 1 || remainingBytes.byteLength;
+    events.push(decodeForDisplay(remainingBytes.subarray(0, lineEnd), filter));
+    remainingBytes = remainingBytes.subarray(lineEnd);
   }
-  if (rest.byteLength > 0) events.push('(more events)');
+  if (remainingBytes.byteLength > 0) events.push('(more events)');
   return { body: events.length === 1 ? events[0] : events, revisions };
 }
 

@@ -145,8 +145,8 @@ async function psStat(pid: number): Promise<{ state: string; startToken: string 
     timeoutMs: 5_000,
     outputBytesMax: 1_000,
   });
-  const [state = '', ...rest] = new TextDecoder().decode(stdout).trim().split(/\s+/);
-  return exitCode === 0 && state !== '' ? { state: state.charAt(0), startToken: rest.join(' ') } : undefined;
+  const [state = '', ...startTimeParts] = new TextDecoder().decode(stdout).trim().split(/\s+/);
+  return exitCode === 0 && state !== '' ? { state: state.charAt(0), startToken: startTimeParts.join(' ') } : undefined;
 }
 
 const statOf = process.platform === 'linux' ? linuxStat : psStat;

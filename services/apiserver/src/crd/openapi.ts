@@ -93,10 +93,10 @@ function toV2Schema(schema: Schema): Record<string, unknown> {
   if (schema.nullable === true) return described;
   if (isIntOrString(schema)) return { ...described, 'x-kubernetes-int-or-string': true };
   if (preservesUnknown(schema)) return { ...described, 'x-kubernetes-preserve-unknown-fields': true };
-  const rest = Object.fromEntries(Object.entries(schema).filter(([name]) => !alternatives.includes(name)));
+  const v2Keywords = Object.fromEntries(Object.entries(schema).filter(([name]) => !alternatives.includes(name)));
   const [items, additional, properties] = [itemsOf(schema), additionalOf(schema), propertiesOf(schema)];
   return {
-    ...rest,
+    ...v2Keywords,
     ...(items === undefined ? {} : { items: toV2Schema(items) }),
     ...(additional === undefined ? {} : { additionalProperties: toV2Schema(additional) }),
     ...(schema.properties === undefined

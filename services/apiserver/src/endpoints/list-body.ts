@@ -69,7 +69,7 @@ async function* encodeChunks(
   // Forms that take long to encode (YAML, tables) are sent in smaller pieces.
   const pace = new Pace(context);
   // Yield before the first piece too, because many lists may arrive at the same time.
-  await pace.rest();
+  await pace.pause();
   for (const [at, stored] of page.entries()) {
     for (const bytes of writer.item(stored, at === 0)) {
       waiting.push(bytes);
@@ -79,7 +79,7 @@ async function* encodeChunks(
     yield { bytes: Buffer.concat(waiting), trace: undefined };
     waiting = [];
     size = 0;
-    await pace.rest();
+    await pace.pause();
   }
   waiting.push(encoder.encode(writer.tail));
   yield { bytes: Buffer.concat(waiting), trace: undefined };

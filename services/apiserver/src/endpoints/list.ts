@@ -86,14 +86,14 @@ export async function listPage(request: ListRequest) {
   const { kind, namespace, call, warn } = request;
   const { selects, filtered } = selection(kind, namespace, '', call);
   const options = readListOptions(call.query, 'list');
-  const { objects, undecodable, revision, rest } = await readListing(request, options, selects);
+  const { objects, undecodable, revision, remaining } = await readListing(request, options, selects);
   if (undecodable.length > 0) warn(undecodableWarning(undecodable));
   const metadata = {
     resourceVersion: String(revision),
-    ...(rest === undefined
+    ...(remaining === undefined
       ? {}
-      : { continue: encodeContinue(kind, namespace, { revision, after: rest.after }) }),
-    ...(rest === undefined || filtered ? {} : { remainingItemCount: rest.count }),
+      : { continue: encodeContinue(kind, namespace, { revision, after: remaining.after }) }),
+    ...(remaining === undefined || filtered ? {} : { remainingItemCount: remaining.count }),
   };
   return { objects, metadata };
 }
@@ -166,13 +166,13 @@ async function cachedPage(
   const selectedObjects: StoredObject[] = [];
   for (const stored of cache.page(namespace, after)) {
     if (selects(stored)) selectedObjects.push(stored);
-    if (pace.due) await pace.rest();
+    if (pace.due) await pace.pause();
   }
   const lastOnPage = selectedObjects[limit - 1];
   if (limit === 0 || lastOnPage === undefined || selectedObjects.length <= limit)
     return { objects: selectedObjects, undecodable, revision };
-  const rest = { after: lastOnPage.key, count: selectedObjects.length - limit };
-  return { objects: selectedObjects.slice(0, limit), undecodable, revision, rest };
+  const remaining = { after: lastOnPage.key, count: selectedObjects.length - limit };
+  return { objects: selectedObjects.slice(0, limit), undecodable, revision, remaining };
 }
 
 async function pageAtRevision(
@@ -205,12 +205,12 @@ async function storePage(
     for (const [at, stored] of part.objects.entries()) {
       if (!selects(stored)) continue;
       objects.push(stored);
-      const left = part.objects.length - at - 1 + (part.rest?.count ?? 0);
+      const left = part.objects.length - at - 1 + (part.remaining?.count ?? 0);
       if (objects.length < limit || left === 0) continue;
-      return { objects, undecodable, revision, rest: { after: stored.key, count: left } };
+      return { objects, undecodable, revision, remaining: { after: stored.key, count: left } };
     }
-    if (part.rest === undefined) return { objects, undecodable, revision };
-    after = part.rest.after;
+    if (part.remaining === undefined) return { objects, undecodable, revision };
+    after = part.remaining.after;
     size = Math.min(storePageMax, size * 2);
     await turn();
   }

@@ -28,7 +28,7 @@ export async function protobufList(context: ListContext, page: readonly StoredOb
     const prefix = itemPrefix(list.apiVersion, message.byteLength);
     items.push(prefix, message);
     itemsBytes += prefix.byteLength + message.byteLength;
-    if (pace.due) await pace.rest();
+    if (pace.due) await pace.pause();
   }
   const { head, tail } = listFrame(list, itemsBytes);
   const headers = { 'content-type': form.type };

@@ -26,7 +26,7 @@ export class Pace {
   }
 
   /** Yields to the event loop, then starts a new time slice. */
-  async rest(): Promise<void> {
+  async pause(): Promise<void> {
     await this.#eventLoop.turn();
     this.#turnStartMs = this.#eventLoop.monotonicMs();
   }

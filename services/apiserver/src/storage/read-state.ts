@@ -39,13 +39,13 @@ export async function readState(
     if (revision === 0) revision = header.revision;
     for (const kv of await convertValues(kind, kvs)) {
       objects.push(tryDecode(kind, kv));
-      if (pace.due) await pace.rest();
+      if (pace.due) await pace.pause();
     }
     if (isCancelled()) return undefined;
     const lastEntry = kvs.at(-1);
     if (!more || lastEntry === undefined) return { objects, revision };
     key = keyAfter(lastEntry.key);
-    await pace.rest();
+    await pace.pause();
   }
 }
 

@@ -64,7 +64,7 @@ export interface Listing {
   readonly undecodable: readonly string[];
   readonly revision: number;
   /** The objects beyond the limit. */
-  readonly rest?: { readonly after: string; readonly count: number };
+  readonly remaining?: { readonly after: string; readonly count: number };
 }
 
 export interface WriteOptions {
@@ -322,7 +322,7 @@ export class Storage {
       objects,
       undecodable: undecodable.map((error) => error.key),
       revision,
-      ...(more && last !== undefined ? { rest: { after: textOf(last.key), count: count - kvs.length } } : {}),
+      ...(more && last !== undefined ? { remaining: { after: textOf(last.key), count: count - kvs.length } } : {}),
     };
   }
 

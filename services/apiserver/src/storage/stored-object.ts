@@ -243,7 +243,7 @@ export async function decodeAll(
     const decoded = tryDecode(kind, kv);
     if (decoded instanceof UndecodableError) undecodable.push(decoded);
     else objects.push(decoded);
-    if (pace.due) await pace.rest();
+    if (pace.due) await pace.pause();
   }
   return { objects, undecodable };
 }

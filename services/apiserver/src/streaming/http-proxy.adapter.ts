@@ -81,10 +81,10 @@ export async function proxyHttp(world: World, call: ApiCall, target: ProxyTarget
   if (links === undefined || decoder === undefined)
     return { code: response.statusCode ?? 502, headers, repeated, body: chunks(response, target) };
   // The length of the rewritten page is not known.
-  const { 'content-length': _length, 'content-encoding': _encoding, ...rest } = headers;
+  const { 'content-length': _length, 'content-encoding': _encoding, ...pageHeaders } = headers;
   const page = new HtmlLinkRewriter((link) => proxiedLink(link, links));
   const body = rewriteLinks(chunks(decoder(response), target), page);
-  return { code: response.statusCode ?? 502, headers: rest, repeated, body };
+  return { code: response.statusCode ?? 502, headers: pageHeaders, repeated, body };
 }
 
 function linkContextOf(call: ApiCall, { prefix, host, port }: ProxyTarget): LinkContext | undefined {

@@ -65,7 +65,7 @@ const tagLengthMax = 64 * 1024;
 /** Rewrites the links of a page that arrives in pieces. Everything else stays as it is. */
 export class HtmlLinkRewriter {
   readonly #rewrite: (link: string) => string;
-  #rest = '';
+  #unparsedText = '';
   /** The text that ends the current comment or text element, in lower case. */
   #terminator = '';
 
@@ -75,7 +75,7 @@ export class HtmlLinkRewriter {
 
   /** Returns the part of the page that is complete. */
   push(text: string): string {
-    const page = this.#rest + text;
+    const page = this.#unparsedText + text;
     const lower = page.toLowerCase();
     const done: string[] = [];
     let offset = 0;
@@ -87,13 +87,13 @@ export class HtmlLinkRewriter {
       done.push(token.text);
       offset = token.end;
     }
-    this.#rest = page.slice(offset);
+    this.#unparsedText = page.slice(offset);
     return done.join('');
   }
 
   /** Returns the last part, which is an unfinished tag or comment. */
   end(): string {
-    return this.#rest;
+    return this.#unparsedText;
   }
 
   /** Returns undefined if more of the page is needed. */

@@ -165,13 +165,13 @@ t.test('the sample of every kind keeps all fields', async (t) => {
 
 /** Yields the events of a stream of frames, even if frames are split between chunks. */
 async function* frames(stream: AsyncIterable<{ readonly bytes: Uint8Array }>) {
-  let rest = Buffer.alloc(0);
+  let unreadBytes = Buffer.alloc(0);
   for await (const { bytes } of stream) {
-    rest = Buffer.concat([rest, bytes]);
-    while (rest.length >= 4 && rest.length >= 4 + rest.readUInt32BE(0)) {
-      const size = rest.readUInt32BE(0);
+    unreadBytes = Buffer.concat([unreadBytes, bytes]);
+    while (unreadBytes.length >= 4 && unreadBytes.length >= 4 + unreadBytes.readUInt32BE(0)) {
+      const size = unreadBytes.readUInt32BE(0);
       const fields = new Map(
-        [...rawFields(rest.subarray(4, 4 + size))].map((field) => [field.number, field.value]),
+        [...rawFields(unreadBytes.subarray(4, 4 + size))].map((field) => [field.number, field.value]),
       );
       const object = new Map(
         [...rawFields(asBytes(fields.get(2)))].map((field) => [field.number, field.value]),
@@ -180,7 +180,7 @@ async function* frames(stream: AsyncIterable<{ readonly bytes: Uint8Array }>) {
         type: Buffer.from(asBytes(fields.get(1))).toString(),
         object: decodeProtobuf(asBytes(object.get(1))),
       };
-      rest = rest.subarray(4 + size);
+      unreadBytes = unreadBytes.subarray(4 + size);
     }
   }
 }

@@ -33,10 +33,10 @@ t.test('lists and watches', async (t) => {
       message: /^The provided continue parameter is too old/,
     });
     const fresh = String(late.at('metadata.continue'));
-    const rest = await call('GET', configMaps, { query: { limit: '2', continue: fresh } });
-    t.equal(rest.code, 200, 'the new token continues at the latest revision');
-    t.equal(rest.at('items.0.metadata.name'), 'd');
-    t.ok(Number(rest.at('metadata.resourceVersion')) > Number(firstPage.at('metadata.resourceVersion')));
+    const remainingPage = await call('GET', configMaps, { query: { limit: '2', continue: fresh } });
+    t.equal(remainingPage.code, 200, 'the new token continues at the latest revision');
+    t.equal(remainingPage.at('items.0.metadata.name'), 'd');
+    t.ok(Number(remainingPage.at('metadata.resourceVersion')) > Number(firstPage.at('metadata.resourceVersion')));
   });
 
   t.test('a list honours exact and minimum resourceVersions, and rejects invalid values', async (t) => {

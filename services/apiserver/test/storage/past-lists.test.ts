@@ -44,10 +44,10 @@ t.test('a list at a past revision has the objects of that time, without reading 
     t.strictSame(summarizeItems(await server.call('GET', path, { query: exact })), items, `at ${revision}`);
     const firstPage = await server.call('GET', path, { query: { ...exact, limit: '1' } });
     const token = firstPage.at('metadata.continue');
-    const rest =
+    const remainingPage =
       token === undefined ? [] : await server.call('GET', path, { query: { continue: `${token}` } });
     t.strictSame(
-      [...summarizeItems(firstPage), ...(Array.isArray(rest) ? rest : summarizeItems(rest))],
+      [...summarizeItems(firstPage), ...(Array.isArray(remainingPage) ? remainingPage : summarizeItems(remainingPage))],
       items,
       `pages at ${revision}`,
     );

@@ -53,12 +53,12 @@ t.test('two apiservers that share a store', async (t) => {
       await firstServer.call('POST', configMaps, { body: { metadata: { name } } });
     const page = await firstServer.call('GET', configMaps, { query: { limit: '1' } });
     await firstServer.call('POST', configMaps, { body: { metadata: { name: 'p0' } } });
-    const rest = await second.call('GET', configMaps, {
+    const remainingPage = await second.call('GET', configMaps, {
       query: { continue: String(page.at('metadata.continue')) },
     });
-    t.equal(rest.at('metadata.resourceVersion'), page.at('metadata.resourceVersion'));
-    t.notOk(items(rest).some((item) => pick(item, 'metadata.name') === 'p0'));
-    t.ok(items(rest).some((item) => pick(item, 'metadata.name') === 'p3'));
+    t.equal(remainingPage.at('metadata.resourceVersion'), page.at('metadata.resourceVersion'));
+    t.notOk(items(remainingPage).some((item) => pick(item, 'metadata.name') === 'p0'));
+    t.ok(items(remainingPage).some((item) => pick(item, 'metadata.name') === 'p3'));
   });
 
   t.test('generated names are unique', async (t) => {

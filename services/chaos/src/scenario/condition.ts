@@ -224,14 +224,14 @@ export interface ParsedCondition {
  * Returns undefined if no form matches.
  */
 export function parseCondition(text: string, defaultNamespace = 'default'): ParsedCondition | undefined {
-  const [, rest = '', within, during] =
+  const [, conditionText = '', within, during] =
     /^(.*?)(?:\s+within\s+(\S+))?(?:\s+for\s+(\S+))?$/.exec(text.trim().replaceAll(/\s+/g, ' ')) ?? [];
   const withinMs = within === undefined ? undefined : parseDuration(within);
   const forMs = during === undefined ? undefined : parseDuration(during);
   if ((within !== undefined && withinMs === undefined) || (during !== undefined && forMs === undefined))
     return undefined;
   for (const [form, parse] of forms) {
-    const match = form.exec(rest);
+    const match = form.exec(conditionText);
     const condition = match === null ? undefined : parse(match, defaultNamespace);
     if (condition !== undefined) return { condition, withinMs, forMs };
   }

@@ -89,8 +89,8 @@ export async function syncRevisions(
   if (equal !== undefined) {
     if (equal.revision === highest) return { all: existingRevisions, update: equal, collisionCount };
     const update = await client.update({ ...equal, revision: highest + 1 }, callContext);
-    const rest = existingRevisions.filter((revision) => revision.metadata.uid !== update.metadata.uid);
-    return { all: [...rest, update], update, collisionCount };
+    const otherRevisions = existingRevisions.filter((revision) => revision.metadata.uid !== update.metadata.uid);
+    return { all: [...otherRevisions, update], update, collisionCount };
   }
   for (;;) {
     const created = await createRevision(

@@ -280,8 +280,8 @@ function dropOwners(
   uids: readonly string[],
   callContext: CallContext,
 ): Promise<void> {
-  const rest = ownersOf(node.object).filter((owner) => !uids.includes(owner.uid));
-  return patchOwners(context, node, rest, callContext);
+  const remainingOwners = ownersOf(node.object).filter((owner) => !uids.includes(owner.uid));
+  return patchOwners(context, node, remainingOwners, callContext);
 }
 
 async function patchOwners(

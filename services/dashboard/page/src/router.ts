@@ -22,8 +22,8 @@ export const route = computed<Route>(() => {
 
 /** Returns the decoded parts of the path below `prefix`. */
 export function segments(path: string, prefix: string): string[] {
-  const rest = path.slice(prefix.length).split('/');
-  return rest.filter((part) => part !== '').map(decodeURIComponent);
+  const rawSegments = path.slice(prefix.length).split('/');
+  return rawSegments.filter((part) => part !== '').map(decodeURIComponent);
 }
 
 /** Returns the target of a link: link('/objects', 'pods', 'kube-system') -> '#/objects/pods/kube-system' */

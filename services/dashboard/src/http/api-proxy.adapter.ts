@@ -315,12 +315,12 @@ function headersFor(request: IncomingMessage, visitor: OutgoingHttpHeaders): Out
 function pipeBothWays(first: Duplex, second: Duplex): void {
   first.pipe(second);
   second.pipe(first);
-  for (const [socket, rest] of [
+  for (const [socket, peer] of [
     [first, second],
     [second, first],
   ] as const) {
-    socket.on('error', () => rest.destroy());
-    socket.on('close', () => rest.destroy());
+    socket.on('error', () => peer.destroy());
+    socket.on('close', () => peer.destroy());
   }
 }
 

@@ -76,7 +76,7 @@ export function shortKind(kind: string): string {
       .split('?')[0]
       ?.split('/')
       .filter((part) => part !== '') ?? [];
-  const rest = parts.slice(parts[0] === 'apis' ? 3 : 2);
-  const [firstSegment = parts[0] ?? '/', , third] = rest;
+  const resourcePath = parts.slice(parts[0] === 'apis' ? 3 : 2);
+  const [firstSegment = parts[0] ?? '/', , third] = resourcePath;
   return `${method} ${firstSegment === 'namespaces' && third !== undefined ? third : firstSegment}`;
 }

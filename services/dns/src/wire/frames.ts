@@ -8,7 +8,7 @@ export function framed(message: Uint8Array): Buffer {
 /** Splits a TCP byte stream into length-prefixed DNS messages. */
 export class FrameDecoder {
   readonly #onMessage: (message: Buffer) => void;
-  #rest: Buffer = Buffer.alloc(0);
+  #buffered: Buffer = Buffer.alloc(0);
 
   constructor(onMessage: (message: Buffer) => void) {
     this.#onMessage = onMessage;
@@ -16,15 +16,15 @@ export class FrameDecoder {
 
   /** The length of the message whose first bytes have arrived; 0 if there is none. */
   get pendingBytes(): number {
-    return this.#rest.length < 2 ? 0 : this.#rest.readUInt16BE(0);
+    return this.#buffered.length < 2 ? 0 : this.#buffered.readUInt16BE(0);
   }
 
   add(data: Buffer): void {
-    this.#rest = this.#rest.length === 0 ? data : Buffer.concat([this.#rest, data]);
-    while (this.#rest.length >= 2 && this.#rest.length >= 2 + this.pendingBytes) {
+    this.#buffered = this.#buffered.length === 0 ? data : Buffer.concat([this.#buffered, data]);
+    while (this.#buffered.length >= 2 && this.#buffered.length >= 2 + this.pendingBytes) {
       const end = 2 + this.pendingBytes;
-      const message = this.#rest.subarray(2, end);
-      this.#rest = this.#rest.subarray(end);
+      const message = this.#buffered.subarray(2, end);
+      this.#buffered = this.#buffered.subarray(end);
       this.#onMessage(message);
     }
   }

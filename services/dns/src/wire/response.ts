@@ -124,13 +124,13 @@ class Writer {
 
   #record(record: ResourceRecord): boolean {
     const owner = this.#owner(record.name);
-    const rest = recordBytes(record).subarray(1);
-    if (this.#bytes + owner.length + rest.length > this.#bytesMax) return false;
+    const recordBody = recordBytes(record).subarray(1);
+    if (this.#bytes + owner.length + recordBody.length > this.#bytesMax) return false;
     this.#remember(owner, this.#bytes);
     // The type, class, TTL and length take 10 bytes. In SRV records, three numbers precede the name.
-    if (record.type === 'CNAME') this.#remember(rest.subarray(10), this.#bytes + owner.length + 10);
-    if (record.type === 'SRV') this.#remember(rest.subarray(16), this.#bytes + owner.length + 16);
-    this.#add([owner, rest]);
+    if (record.type === 'CNAME') this.#remember(recordBody.subarray(10), this.#bytes + owner.length + 10);
+    if (record.type === 'SRV') this.#remember(recordBody.subarray(16), this.#bytes + owner.length + 16);
+    this.#add([owner, recordBody]);
     return true;
   }
 

@@ -61,15 +61,15 @@ function resolve(objects: ClusterObjects, zone: string, question: Question, alia
   const below = labelsBelow(labels, zone);
   if (below === undefined) return type === 'PTR' ? answerPtr(objects, zone, labels) : { kind: 'outside' };
   // The remaining labels are read from right to left: `svc`, the namespace, the Service.
-  const [kind, ...rest] = below.toReversed();
+  const [kind, ...remainingLabels] = below.toReversed();
   const name = labels.join('.');
   if (kind === undefined) return answerZone(objects, zone, type);
-  if (kind === 'dns-version' && rest.length === 0) return type === 'TXT' ? answerVersion(name) : noData;
-  if (kind === 'dns') return answerNameServer(objects, rest, question);
-  if (kind === 'pod') return answerPod(objects, rest, question);
+  if (kind === 'dns-version' && remainingLabels.length === 0) return type === 'TXT' ? answerVersion(name) : noData;
+  if (kind === 'dns') return answerNameServer(objects, remainingLabels, question);
+  if (kind === 'pod') return answerPod(objects, remainingLabels, question);
   if (kind !== 'svc') return noName;
-  if (rest.length === 0) return noData;
-  const lookup = findTargets(objects, rest);
+  if (remainingLabels.length === 0) return noData;
+  const lookup = findTargets(objects, remainingLabels);
   if (lookup === 'noName') return noName;
   const targetRecords = answerTargets(lookup.targets, { name, type, zone });
   // A name can have only one CNAME, and no other records beside it.
@@ -164,8 +164,8 @@ function answerPtr(objects: ClusterObjects, zone: string, labels: readonly strin
 /**
  * `1-2-3-4.default.pod.ZONE`. No pod needs to have the address, as in kubeadm's CoreDNS (`pods insecure`).
  */
-function answerPod(objects: ClusterObjects, rest: readonly string[], { labels, type }: Question): Answer {
-  const [namespace, host, ...extraLabels] = rest;
+function answerPod(objects: ClusterObjects, remainingLabels: readonly string[], { labels, type }: Question): Answer {
+  const [namespace, host, ...extraLabels] = remainingLabels;
   if (namespace === undefined) return noData;
   if (!objects.hasNamespace(namespace) || extraLabels.length > 0) return noName;
   if (host === undefined) return noData;
@@ -190,11 +190,11 @@ function answerZone(objects: ClusterObjects, zone: string, type: string): Answer
 /** `ns.dns.ZONE`, the server that SOA and NS records name. */
 function answerNameServer(
   objects: ClusterObjects,
-  rest: readonly string[],
+  remainingLabels: readonly string[],
   { labels, type }: Question,
 ): Answer {
-  if (rest.length === 0) return noData;
-  if (rest.length > 1 || rest[0] !== 'ns') return noName;
+  if (remainingLabels.length === 0) return noData;
+  if (remainingLabels.length > 1 || remainingLabels[0] !== 'ns') return noName;
   const name = labels.join('.');
   return records(serverAddresses(objects).flatMap((address) => addressRecord(name, address, type)));
 }

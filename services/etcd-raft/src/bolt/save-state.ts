@@ -133,9 +133,9 @@ function roles({ auth }: StoreState): readonly Entry[] {
 function memberEntries(state: StoreState): readonly Entry[] {
   return state.members.list.map(({ id, name, peerUrls, clientUrls, isLearner }) => {
     const decimal = BigInt(`0x${id}`);
-    const rest = { peerURLs: peerUrls, ...(isLearner ? { isLearner } : {}), name, clientURLs: clientUrls };
+    const otherFields = { peerURLs: peerUrls, ...(isLearner ? { isLearner } : {}), name, clientURLs: clientUrls };
     // Write the id by hand, because it is too large for JSON.stringify() to write exactly.
-    return [decimal.toString(16), Buffer.from(`{"id":${decimal},${JSON.stringify(rest).slice(1)}`)];
+    return [decimal.toString(16), Buffer.from(`{"id":${decimal},${JSON.stringify(otherFields).slice(1)}`)];
   });
 }
 

@@ -153,8 +153,8 @@ function* bucketPages(bucket: PlannedBucket): Generator<Uint8Array, void, undefi
     }
     nodes = parentLevel;
   }
-  const rest = out.take();
-  if (rest !== undefined) yield rest;
+  const finalChunk = out.take();
+  if (finalChunk !== undefined) yield finalChunk;
   if (page !== bucket.firstPage + bucket.pages)
     throw new Error(`bucket ${bucket.name} ends before page ${page}, not ${bucket.firstPage + bucket.pages}`);
 }

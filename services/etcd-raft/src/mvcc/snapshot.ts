@@ -121,13 +121,13 @@ export async function readSnapshot(
   target: SnapshotTarget,
 ): Promise<BackendState> {
   const reader = new SnapshotReader(target);
-  let rest: Buffer = Buffer.alloc(0);
+  let unreadBytes: Buffer = Buffer.alloc(0);
   for await (const chunk of chunks) {
     const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength);
-    const joined: Buffer = rest.byteLength === 0 ? bytes : Buffer.concat([rest, bytes]);
-    rest = joined.subarray(await reader.read(joined));
+    const joined: Buffer = unreadBytes.byteLength === 0 ? bytes : Buffer.concat([unreadBytes, bytes]);
+    unreadBytes = joined.subarray(await reader.read(joined));
   }
-  if (rest.byteLength > 0) throw new SnapshotError('the snapshot ends within a frame');
+  if (unreadBytes.byteLength > 0) throw new SnapshotError('the snapshot ends within a frame');
   return reader.finish();
 }
 

@@ -32,14 +32,14 @@ export const range: fc.Arbitrary<RangeRequest> = fc
       { requiredKeys: [] },
     ),
   )
-  .map(([keys, rest]): RangeRequest => ({ ...keys, ...rest }));
+  .map(([keys, fields]): RangeRequest => ({ ...keys, ...fields }));
 
 const plainPut = fc
   .record({ key, value, lease: fc.bigInt(0n, 10n), prevKv: fc.boolean() })
-  .map((rest): Operation => ({ type: 'put', ...rest }));
+  .map((fields): Operation => ({ type: 'put', ...fields }));
 const putWithIgnoreFlags = fc
   .record({ key, prevKv: fc.boolean(), ignoreValue: fc.boolean(), ignoreLease: fc.boolean() })
-  .map((rest): Operation => ({ type: 'put', value: new Uint8Array(0), ...rest }));
+  .map((fields): Operation => ({ type: 'put', value: new Uint8Array(0), ...fields }));
 const deletionOf = (keys: fc.Arbitrary<KeyRange>) =>
   fc
     .tuple(keys, fc.boolean())
@@ -54,7 +54,7 @@ const deletion = deletionOf(
     fc.record({ key, rangeEnd: fc.constantFrom('b', 'c', 'f', '\xff').map(bytes) }),
   ),
 );
-const rangeOperation = range.map((rest): Operation => ({ type: 'range', ...rest }));
+const rangeOperation = range.map((fields): Operation => ({ type: 'range', ...fields }));
 
 const compare: fc.Arbitrary<Compare> = fc
   .tuple(

@@ -47,14 +47,14 @@ export async function search(
   const endOffsets = store.endOffsets();
   const newest = after === undefined ? new NewestLines(limits, before) : undefined;
   await scan(store, scanner, endOffsets, { newest, histogram });
-  const rest = { histogram, gaps: await gapsOf(gaps, selection) };
+  const commonFields = { histogram, gaps: await gapsOf(gaps, selection) };
   if (newest !== undefined) {
     const { lines, older } = newest.result();
-    return { lines, older: older?.join('-'), position: formatPosition(endOffsets), ...rest };
+    return { lines, older: older?.join('-'), position: formatPosition(endOffsets), ...commonFields };
   }
   const followed = await follow(store, scanner, after ?? endOffsets, limits);
   const lines = followed.lines.map(({ line }) => line).sort((a, b) => a.timeMs - b.timeMs);
-  return { lines, position: formatPosition(followed.places), ...rest };
+  return { lines, position: formatPosition(followed.places), ...commonFields };
 }
 
 /**

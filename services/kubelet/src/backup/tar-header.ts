@@ -72,8 +72,8 @@ export function sparseHeader(
 
 /** A record begins with its length, which includes the digits of that length. */
 function paxRecord(text: string): string {
-  const rest = ` ${text}\n`;
-  return `${rest.length + String(rest.length + String(rest.length).length).length}${rest}`;
+  const recordBody = ` ${text}\n`;
+  return `${recordBody.length + String(recordBody.length + String(recordBody.length).length).length}${recordBody}`;
 }
 
 function blockOf(
@@ -116,9 +116,9 @@ export type Attributes = Pick<Header, 'mode' | 'uid' | 'gid' | 'mtimeSeconds'>;
 export function attributesOf(header: Buffer): Attributes {
   const block = header.subarray(-blockBytes);
   const readNumber = ([start, length]: readonly [number, number]) => {
-    const rest = block.subarray(start + 1, start + length);
+    const valueBytes = block.subarray(start + 1, start + length);
     if (block[start] === 0xff) return Number(block.readBigInt64BE(start + length - 8));
-    if (block[start] === 0x80) return rest.reduce((value, byte) => value * 256 + byte, 0);
+    if (block[start] === 0x80) return valueBytes.reduce((value, byte) => value * 256 + byte, 0);
     return Number.parseInt(block.toString('latin1', start, start + length), 8) || 0;
   };
   const [uid, gid] = [readNumber(fields.uid), readNumber(fields.gid)];

@@ -83,16 +83,16 @@ class Unpacker {
   async write(piece: Buffer): Promise<void> {
     const file = this.#currentFile;
     if (file === undefined) return;
-    for (let rest = piece; rest.length > 0; ) {
+    for (let remainingData = piece; remainingData.length > 0; ) {
       const extent = file.left.pop();
       if (extent === undefined) return; // The rest is padding.
-      const data = rest.subarray(0, extent.bytes);
+      const data = remainingData.subarray(0, extent.bytes);
       if (!data.equals(Buffer.alloc(data.length)))
         for (let at = 0; at < data.length; )
           at += (await file.handle.write(data, at, data.length - at, extent.at + at)).bytesWritten;
       if (data.length < extent.bytes)
         file.left.push({ at: extent.at + data.length, bytes: extent.bytes - data.length });
-      rest = rest.subarray(data.length);
+      remainingData = remainingData.subarray(data.length);
     }
   }
 

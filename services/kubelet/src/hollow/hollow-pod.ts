@@ -34,13 +34,13 @@ export function hollowPod(pod: Pod, rules: readonly ParsedRule[]): Pod {
   );
   if (failingPulls.length > 0)
     annotations[missingImagesAnnotation] = failingPulls.map(({ image }) => image).join(' ');
-  const { volumes: _volumes, runtimeClassName: _runtimeClass, ...rest } = spec;
+  const { volumes: _volumes, runtimeClassName: _runtimeClass, ...remainingSpec } = spec;
   const strip = (container: Container) => strippedContainer(container, annotations);
   return {
     ...pod,
     metadata: { ...pod.metadata, annotations },
     spec: {
-      ...rest,
+      ...remainingSpec,
       containers: spec.containers.map(strip),
       ...(spec.initContainers === undefined ? {} : { initContainers: spec.initContainers.map(strip) }),
     },

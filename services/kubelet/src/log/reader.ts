@@ -25,8 +25,8 @@ export class LogReader {
       const later = (await partsOf(this.#world, this.#logPath)).find((part) => part > this.#part);
       if (later === undefined) return [];
       // Read the current file once more: it may have grown just before the log was rotated.
-      const rest = await this.#readEntries();
-      if (rest.length > 0) return rest;
+      const lateEntries = await this.#readEntries();
+      if (lateEntries.length > 0) return lateEntries;
       await this.#open(later, 0);
     }
   }

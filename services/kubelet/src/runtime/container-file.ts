@@ -40,8 +40,8 @@ export const interruptedFile = 'interrupted';
 
 /** A container's id is `UID_NAME_ATTEMPT`. */
 export function containerDirectory(podsDirectory: string, containerId: string): string {
-  const [uid = '', ...rest] = containerId.split('_');
-  return `${podsDirectory}/${uid}/containers/${rest.join('_')}`;
+  const [uid = '', ...nameAndAttempt] = containerId.split('_');
+  return `${podsDirectory}/${uid}/containers/${nameAndAttempt.join('_')}`;
 }
 
 export function statusOf(id: string, file: ContainerFile, directory: string): ContainerStatus {

@@ -58,8 +58,8 @@ function encodeMember({ name, type = '0', text = '', target = '', mode = 0o755, 
  * `. The length includes its own digits.
  */
 export function paxRecord([key, value]: readonly [string, string]): string {
-  const rest = ` ${key}=${value}\n`;
-  let length = rest.length;
-  while (String(length).length + rest.length !== length) length = String(length).length + rest.length;
-  return `${length}${rest}`;
+  const recordBody = ` ${key}=${value}\n`;
+  let length = recordBody.length;
+  while (String(length).length + recordBody.length !== length) length = String(length).length + recordBody.length;
+  return `${length}${recordBody}`;
 }

@@ -12,9 +12,9 @@ export function requiredNodeNames(pod: Pod): ReadonlySet<string> | undefined {
     const byName = (term.matchFields ?? []).filter(
       ({ key, operator }) => key === 'metadata.name' && operator === 'In',
     );
-    const [firstNameList, ...rest] = byName.map(({ values }) => values ?? []);
+    const [firstNameList, ...otherNameLists] = byName.map(({ values }) => values ?? []);
     if (firstNameList === undefined) return undefined;
-    for (const name of firstNameList) if (rest.every((values) => values.includes(name))) nodeNames.add(name);
+    for (const name of firstNameList) if (otherNameLists.every((values) => values.includes(name))) nodeNames.add(name);
   }
   return nodeNames;
 }

@@ -131,12 +131,12 @@ function accessLog({ system: { files }, stdout }: Task, path = '/var/log/nginx/a
   };
 }
 
-/** `rest` is the path after the location's prefix. */
+/** `pathSuffix` is the path after the location's prefix. */
 async function buildResponse(
   task: Task,
   scope: readonly Directive[],
   request: HttpRequest,
-  rest: string,
+  pathSuffix: string,
 ): Promise<HttpResponse> {
   const setting = (name: string) => named(scope, name)[0]?.args ?? [];
   const [code, text = ''] = setting('return');
@@ -145,7 +145,7 @@ async function buildResponse(
   const [, host, prefix] = /^\w+:\/\/([^/]+)(.+)?/.exec(setting('proxy_pass').join()) ?? [];
   if (host !== undefined) {
     const upstream = named(scope, 'upstream').find(({ args }) => args[0] === host);
-    const url = `${named(upstream?.block ?? [], 'server')[0]?.args[0] ?? host}${prefix ? prefix + rest : request.path}`;
+    const url = `${named(upstream?.block ?? [], 'server')[0]?.args[0] ?? host}${prefix ? prefix + pathSuffix : request.path}`;
     const { method, body, headers } = request;
     const response = await fetchUrl(task, {
       url,
@@ -159,7 +159,7 @@ async function buildResponse(
       : response;
   }
   const [[alias], [root = '/usr/share/nginx/html']] = [setting('alias'), setting('root')];
-  const body = [alias ? `/${rest}` : withoutQuery(request), ...setting('try_files')]
+  const body = [alias ? `/${pathSuffix}` : withoutQuery(request), ...setting('try_files')]
     .flatMap((path) => [...setting('index').map((index) => `${path}/${index}`), path])
     .map((path) => requestedFile(task, alias ?? root, { ...request, path }))
     .find((file) => file !== undefined);

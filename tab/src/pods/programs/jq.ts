@@ -54,10 +54,10 @@ async function evaluate(task: Task, filter: string, { input, flags }: { input: s
 }
 
 export async function jq(task: Task, args: readonly string[]): Promise<number> {
-  const [rest, otherArgs, flags]: [string[], string[], string[]] = [[...args], [], []];
-  while (rest.length > 0)
-    if (/^--arg(json)?$/.test(rest[0] ?? '')) flags.push(...rest.splice(0, 3));
-    else otherArgs.push(...rest.splice(0, 1));
+  const [remainingArgs, otherArgs, flags]: [string[], string[], string[]] = [[...args], [], []];
+  while (remainingArgs.length > 0)
+    if (/^--arg(json)?$/.test(remainingArgs[0] ?? '')) flags.push(...remainingArgs.splice(0, 3));
+    else otherArgs.push(...remainingArgs.splice(0, 1));
   const options = new Options(otherArgs, jqOptions);
   const [filter = '.', ...fileNames] = options.positionals;
   flags.push(...passedSwitches.filter((name) => options.has(name)).map((name) => `-${name}`));

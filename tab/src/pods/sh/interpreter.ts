@@ -373,11 +373,11 @@ export class Interpreter implements RunningShell {
       } finally {
         this.state.loopDepth -= 1;
       }
-      const restMs = startedMs + iterationMinMs - world.clock.monotonicMs();
-      if (restMs <= 0) continue;
+      const remainingMs = startedMs + iterationMinMs - world.clock.monotonicMs();
+      if (remainingMs <= 0) continue;
       // Counts the delay as CPU time, because a real shell would have kept looping.
-      container?.work(restMs);
-      await sleep(task, restMs);
+      container?.work(remainingMs);
+      await sleep(task, remainingMs);
     }
   }
 

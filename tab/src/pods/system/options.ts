@@ -16,11 +16,11 @@ export class Options {
       .split(' ')
       .filter((text) => text !== '')
       .map((text) => ({ names: text.replace('=', '').split('|'), hasValue: text.endsWith('=') }));
-    const rest = [...args];
-    for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
-      if (word === '--') this.positionals.push(...rest.splice(0));
+    const remainingArgs = [...args];
+    for (let word = remainingArgs.shift(); word !== undefined; word = remainingArgs.shift()) {
+      if (word === '--') this.positionals.push(...remainingArgs.splice(0));
       else if (word === '-' || !word.startsWith('-'))
-        this.positionals.push(word, ...rest.splice(endAtWord ? 0 : rest.length));
+        this.positionals.push(word, ...remainingArgs.splice(endAtWord ? 0 : remainingArgs.length));
       else {
         const [, name = '', attached] =
           /^--([^=]*)(?:=(.*))?$/s.exec(word) ?? /^-(.)(.+)?$/s.exec(word) ?? [];
@@ -30,8 +30,8 @@ export class Options {
           throw new UnsupportedError(`the option ${dashed(name)} (supported: ${supportedOptions || 'none'})`);
         }
         // Splits combined flags: after `-a` in `-ab`, parsing continues with `-b`.
-        if (!option.hasValue && attached !== undefined) rest.unshift(`-${attached}`);
-        const value = option.hasValue ? (attached ?? rest.shift()) : '';
+        if (!option.hasValue && attached !== undefined) remainingArgs.unshift(`-${attached}`);
+        const value = option.hasValue ? (attached ?? remainingArgs.shift()) : '';
         if (value === undefined) throw new ProgramError(`${dashed(name)} requires an argument`, 2);
         const [key = ''] = option.names;
         this.#values.set(key, [...this.all(key), value]);

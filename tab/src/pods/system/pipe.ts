@@ -48,11 +48,11 @@ export async function readAllText(input: AsyncIterable<string>): Promise<string>
 
 /** Yields lines without their line breaks. */
 export async function* linesOf(input: AsyncIterable<string>): AsyncGenerator<string> {
-  let rest = '';
+  let partialLine = '';
   for await (const piece of input) {
-    const lines = checkLength(rest + piece).split('\n');
-    rest = lines.pop() ?? '';
+    const lines = checkLength(partialLine + piece).split('\n');
+    partialLine = lines.pop() ?? '';
     yield* lines;
   }
-  if (rest !== '') yield rest;
+  if (partialLine !== '') yield partialLine;
 }

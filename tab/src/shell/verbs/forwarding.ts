@@ -143,7 +143,7 @@ async function proxyToPod(
   session: Session,
   request: HttpRequest,
 ): Promise<HttpResponse> {
-  const [, namespace, resource, name, port = '', rest] = proxyPath.exec(request.path) ?? [];
+  const [, namespace, resource, name, port = '', podPath] = proxyPath.exec(request.path) ?? [];
   await requireAccess(kubectl, {
     verb: request.method === 'GET' ? 'get' : 'create',
     resource,
@@ -152,7 +152,7 @@ async function proxyToPod(
     name,
   });
   const { pod, service } = await resolveTarget(kubectl, `${resource}/${name}`, namespace);
-  return sendRequest(session, pod, resolvePort(pod, service, port), { ...request, path: `/${rest}` });
+  return sendRequest(session, pod, resolvePort(pod, service, port), { ...request, path: `/${podPath}` });
 }
 
 async function proxyToApi({ link }: KubectlSession, request: HttpRequest): Promise<HttpResponse> {

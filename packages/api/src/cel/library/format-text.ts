@@ -80,8 +80,8 @@ const digitsMax = 100;
 function fixed(value: number, precision: number): string {
   const places = Math.min(precision, digitsMax);
   const rounded = value.toFixed(places);
-  const [, rest = ''] = new RegExp(`\\.\\d{${places}}(.*)$`).exec(value.toFixed(digitsMax)) ?? [];
-  const isHalf = /^50*$/.test(rest) && Math.abs(value) < 1e21;
+  const [, droppedDigits = ''] = new RegExp(`\\.\\d{${places}}(.*)$`).exec(value.toFixed(digitsMax)) ?? [];
+  const isHalf = /^50*$/.test(droppedDigits) && Math.abs(value) < 1e21;
   if (!isHalf || Number(rounded.at(-1)) % 2 === 0) return rounded;
   const exact = value.toFixed(digitsMax).slice(0, places === 0 ? -digitsMax - 1 : places - digitsMax);
   return exact;

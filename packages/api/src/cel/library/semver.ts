@@ -28,10 +28,10 @@ export class Semver extends Opaque {
 
 /** Accepts `v1.2` and `01.2.3`: removes a leading `v` and zeros, and adds missing numbers. */
 function normalized(text: string): string {
-  const [, core = '', rest = ''] = /^v?([\d.]*)(.*)$/.exec(text) ?? [];
+  const [, core = '', suffix = ''] = /^v?([\d.]*)(.*)$/.exec(text) ?? [];
   const numbers = core.split('.').map((part) => part.replace(/^0+(?=\d)/, ''));
-  while (numbers.length < 3 && rest === '') numbers.push('0');
-  return `${numbers.join('.')}${rest}`;
+  while (numbers.length < 3 && suffix === '') numbers.push('0');
+  return `${numbers.join('.')}${suffix}`;
 }
 
 const parse = (text: string, normalize = false) => new Semver(normalize ? normalized(text) : text);

@@ -171,11 +171,11 @@ function fromText(text: string, type: string, pattern: RegExp): bigint {
 
 function doubleOf(text: string): number {
   const special: Readonly<Record<string, number>> = { nan: Number.NaN, inf: Infinity, infinity: Infinity };
-  const [, sign = '', rest = ''] = /^([+-]?)(.*)$/s.exec(text) ?? [];
+  const [, sign = '', unsignedText = ''] = /^([+-]?)(.*)$/s.exec(text) ?? [];
   const value =
-    getField(special, rest.toLowerCase()) ??
-    (/^[\d.]+(?:[eE][+-]?\d+)?$/.test(rest) ? Number(rest) : undefined);
-  if (value !== undefined && (!Number.isNaN(value) || rest.toLowerCase() === 'nan'))
+    getField(special, unsignedText.toLowerCase()) ??
+    (/^[\d.]+(?:[eE][+-]?\d+)?$/.test(unsignedText) ? Number(unsignedText) : undefined);
+  if (value !== undefined && (!Number.isNaN(value) || unsignedText.toLowerCase() === 'nan'))
     return sign === '-' ? -value : value;
   throw new EvaluationError("type conversion error from 'string' to 'double'");
 }

@@ -108,8 +108,8 @@ export const sharedSources = {
     source.need('diskURI');
     source.ifSet('cachingMode')?.oneOf();
     source.ifSet('kind')?.oneOf();
-    const [prefix, rest] = azureDisks[source.fields.kind === 'Managed' ? 'managed' : 'blob'];
-    if (!source.fields.diskURI?.startsWith(prefix)) source.at('diskURI').unsupported([prefix + rest]);
+    const [prefix, uriTemplate] = azureDisks[source.fields.kind === 'Managed' ? 'managed' : 'blob'];
+    if (!source.fields.diskURI?.startsWith(prefix)) source.at('diskURI').unsupported([prefix + uriTemplate]);
   },
   storageos: (source) => {
     source.need('volumeName')?.format(dnsLabel);

@@ -54,10 +54,10 @@ export function health(checks: HealthChecks, call: ApiCall, path: string): ApiRe
     return textReply(200, checks.results.text(), {
       'content-type': 'text/plain; version=0.0.4; charset=utf-8',
     });
-  const [endpoint = '', ...rest] = path.split('/').filter((part) => part !== '');
+  const [endpoint = '', ...checkPath] = path.split('/').filter((part) => part !== '');
   if (!['healthz', 'livez', 'readyz'].includes(endpoint)) return undefined;
   const endpointChecks = endpoint === 'readyz' ? checks.ready : checks.live;
-  if (rest.length > 0) return singleCheckReply(endpointChecks.find((check) => check.name === rest.join('/')));
+  if (checkPath.length > 0) return singleCheckReply(endpointChecks.find((check) => check.name === checkPath.join('/')));
   const excluded = call.query.exclude ?? [];
   const failed: HealthCheck[] = [];
   const lines = endpointChecks.map((check) => {

@@ -112,15 +112,15 @@ async function createVolume(disks: DiskStore, request: RequestOf<'createVolume'>
 async function listVolumes(disks: DiskStore, { maxEntries, startingToken }: RequestOf<'listVolumes'>) {
   if (startingToken !== '' && !startingToken.startsWith('after:'))
     throw new GrpcError(grpcCode.aborted, 'the starting token is not valid');
-  const rest = (await disks.list()).filter((id) => `after:${id}` > startingToken);
-  const ids = maxEntries > 0 ? rest.slice(0, maxEntries) : rest;
+  const remainingIds = (await disks.list()).filter((id) => `after:${id}` > startingToken);
+  const ids = maxEntries > 0 ? remainingIds.slice(0, maxEntries) : remainingIds;
   const entries = [];
   for (const volumeId of ids) {
     const holder = await disks.holderOf(volumeId);
     const volume = { volumeId, capacityBytes: (await disks.find(volumeId))?.capacityBytes };
     entries.push({ volume, status: { publishedNodeIds: holder === undefined ? [] : [holder] } });
   }
-  return { entries, nextToken: ids.length < rest.length ? `after:${ids.at(-1)}` : '' };
+  return { entries, nextToken: ids.length < remainingIds.length ? `after:${ids.at(-1)}` : '' };
 }
 
 async function requireDisk(disks: DiskStore, id: string): Promise<DiskRecord> {

@@ -175,9 +175,9 @@ function computeStatus(
   for (const reference of oldStatus.active ?? [])
     if (!jobs.some((job) => job.metadata.uid === reference.uid))
       ended.push(['MissingJob', `Active job went missing: ${reference.name}`]);
-  const { active: _active, lastSuccessfulTime: _last, ...rest } = oldStatus;
+  const { active: _active, lastSuccessfulTime: _last, ...otherFields } = oldStatus;
   const status = {
-    ...rest,
+    ...otherFields,
     ...(active.length === 0 ? {} : { active }),
     ...(successMs === 0 ? {} : { lastSuccessfulTime: timestamp(successMs) }),
   };

@@ -57,13 +57,13 @@ export function planPods(
 /** Returns the pods beyond the wanted number, those with an invalid index, and duplicates of an index. */
 function surplus(job: Job, active: readonly Pod[], desiredCount: number): Pod[] {
   const retained = new Set<Pod | number | undefined>();
-  const rest: Pod[] = [];
+  const excessPods: Pod[] = [];
   for (const pod of deletionOrder(active).reverse()) {
     const slot = isIndexed(job.spec) ? indexOf(pod) : pod;
     if (retained.size < desiredCount && !retained.has(slot) && hasValidIndex(job, pod)) retained.add(slot);
-    else rest.push(pod);
+    else excessPods.push(pod);
   }
-  return rest;
+  return excessPods;
 }
 
 /** Returns the first `count` indexes that have neither a result nor a pod. */

@@ -150,8 +150,8 @@ function groupsOf(
     const { endpoints, obstacle } = withHints(service, plain, nodes);
     reports.update(service, addressType, obstacle);
     if (groups.length === 0) return [{ addressType, ports: [], endpoints: [] }];
-    const rest = [...endpoints];
-    return groups.map(({ ports, pods }) => ({ addressType, ports, endpoints: rest.splice(0, pods.length) }));
+    const remainingEndpoints = [...endpoints];
+    return groups.map(({ ports, pods }) => ({ addressType, ports, endpoints: remainingEndpoints.splice(0, pods.length) }));
   });
 }
 

@@ -59,17 +59,17 @@ export function planSlices(
         });
         return { slice, endpoints, changed: !isLabelled(slice) || !deepEqual(oldEndpoints, endpoints) };
       });
-    const rest = [...missing.values()];
+    const unplacedEndpoints = [...missing.values()];
     for (const state of states.filter(({ changed }) => changed))
-      state.endpoints.push(...rest.splice(0, Math.max(0, endpointsMax - state.endpoints.length)));
+      state.endpoints.push(...unplacedEndpoints.splice(0, Math.max(0, endpointsMax - state.endpoints.length)));
     const sliceWithRoom = states
-      .filter(({ endpoints, changed }) => !changed && endpoints.length + rest.length <= endpointsMax)
+      .filter(({ endpoints, changed }) => !changed && endpoints.length + unplacedEndpoints.length <= endpointsMax)
       .sort((a, b) => b.endpoints.length - a.endpoints.length)[0];
-    if (rest.length > 0 && sliceWithRoom !== undefined) {
-      sliceWithRoom.endpoints.push(...rest.splice(0));
+    if (unplacedEndpoints.length > 0 && sliceWithRoom !== undefined) {
+      sliceWithRoom.endpoints.push(...unplacedEndpoints.splice(0));
       sliceWithRoom.changed = true;
     }
-    while (rest.length > 0) create.push({ ...group, endpoints: rest.splice(0, endpointsMax) });
+    while (unplacedEndpoints.length > 0) create.push({ ...group, endpoints: unplacedEndpoints.splice(0, endpointsMax) });
     const nonEmpty = states.filter(({ endpoints }) => endpoints.length > 0);
     // A Service without endpoints keeps one empty slice, from which clients learn that it has no endpoints.
     const retained = group.endpoints.length === 0 ? states.slice(0, 1) : nonEmpty;

@@ -59,10 +59,10 @@ export async function ensureClaims(
     if (existingClaim?.metadata.deletionTimestamp !== undefined)
       throw apiError('Conflict', `pvc ${name} is being deleted`);
     if (existingClaim !== undefined) continue;
-    const { status: _status, ...rest } = template;
+    const { status: _status, ...templateFields } = template;
     const owners = retentionOwners(set, undefined, false);
     const claim: PersistentVolumeClaim = {
-      ...rest,
+      ...templateFields,
       apiVersion: 'v1',
       kind: 'PersistentVolumeClaim',
       metadata: {

@@ -9,8 +9,8 @@ import { availability, isActive, isFinished, isTerminating } from '../../pods.js
  */
 export function ordinalOf(set: StatefulSet, podName: string): number | undefined {
   const prefix = `${set.metadata.name}-`;
-  const rest = podName.startsWith(prefix) ? podName.slice(prefix.length) : '';
-  return /^(0|[1-9]\d*)$/.test(rest) ? Number(rest) : undefined;
+  const suffix = podName.startsWith(prefix) ? podName.slice(prefix.length) : '';
+  return /^(0|[1-9]\d*)$/.test(suffix) ? Number(suffix) : undefined;
 }
 
 /** One ordinal of a StatefulSet, and its pod if the pod exists. */

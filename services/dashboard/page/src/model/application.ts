@@ -172,11 +172,11 @@ function looseRows(pods: readonly PodCell[]): Row[] {
     workloadPods.push(pod);
   }
   const rows: Row[] = [];
-  const rest: PodCell[] = [];
+  const remainingPods: PodCell[] = [];
   for (const [key, workloadPods] of byWorkload)
-    if (pods.length <= loosePodsMax || workloadPods.length === 1) rest.push(...workloadPods);
+    if (pods.length <= loosePodsMax || workloadPods.length === 1) remainingPods.push(...workloadPods);
     else rows.push({ headers: [{ kind: 'workload', key, pods: workloadPods }], pods: workloadPods });
-  return rest.length === 0 ? rows : [...rows, { headers: [], pods: rest }];
+  return remainingPods.length === 0 ? rows : [...rows, { headers: [], pods: remainingPods }];
 }
 
 /**

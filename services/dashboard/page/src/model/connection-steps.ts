@@ -47,8 +47,8 @@ export function stepsOf({ questions, hops }: Connection): ConnectionStep[] {
         });
       if (result === 'denied' && policy !== undefined) continue;
       const text = describeAttempt(attempt);
-      const [subject, rest] = text.startsWith(name) ? [name, text.slice(name.length + 1)] : ['Fault:', text];
-      steps.push({ afterMs, actor: subject, text: rest, isFailed: result !== 'connected' });
+      const [subject, description] = text.startsWith(name) ? [name, text.slice(name.length + 1)] : ['Fault:', text];
+      steps.push({ afterMs, actor: subject, text: description, isFailed: result !== 'connected' });
     }
   }
   const zeroMs = Math.min(...steps.map(({ afterMs }) => afterMs));

@@ -46,9 +46,9 @@ export function formatRow(message: ListedMessage): { readonly title: string; rea
   const path = subjectOf(message);
   const [, namespace, resource, name, subresource = ''] = apiPath.exec(path) ?? [];
   if (resource === undefined) return { title: message.kind, subject: message.key };
-  const [method, ...rest] = message.kind.split(' ').filter((word) => word !== path);
+  const [method, ...otherWords] = message.kind.split(' ').filter((word) => word !== path);
   return {
-    title: [method, resource + subresource, ...rest].join(' '),
+    title: [method, resource + subresource, ...otherWords].join(' '),
     subject: [namespace, name].filter(Boolean).join('/'),
   };
 }

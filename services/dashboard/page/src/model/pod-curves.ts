@@ -29,11 +29,11 @@ export function drawCurve(ends: { readonly from: Box; readonly to: Box }, taken:
     labelPlaces.map((place) => pointOn(curve, place)).find((point) => isFree(labelAt(point))) ??
     pointOn(curve, 0.5);
   taken.push(labelAt(label));
-  const [start, ...rest] = curve.map(({ x, y }) => `${x.toFixed(1)} ${y.toFixed(1)}`);
+  const [start, ...otherPoints] = curve.map(({ x, y }) => `${x.toFixed(1)} ${y.toFixed(1)}`);
   const upper = arrowheadOf([pointOn(curve, 0.15), curve[0]]);
   const lower = arrowheadOf([pointOn(curve, 0.85), curve[3]]);
   const arrowheads = ends.from.y <= ends.to.y ? { from: upper, to: lower } : { from: lower, to: upper };
-  return { path: `M${start}C${rest.join(' ')}`, arrowheads, label };
+  return { path: `M${start}C${otherPoints.join(' ')}`, arrowheads, label };
 }
 
 /** Boxes in one line or column are joined by an arc, which bends around the boxes between them. */
@@ -55,10 +55,10 @@ function curveBetween(a: Box, b: Box): Curve {
 }
 
 function pointOn([start, firstControl, second, end]: Curve, place: number): Point {
-  const rest = 1 - place;
+  const complement = 1 - place;
   const along = (axis: 'x' | 'y') =>
-    rest ** 3 * start[axis] +
-    3 * rest * place * (rest * firstControl[axis] + place * second[axis]) +
+    complement ** 3 * start[axis] +
+    3 * complement * place * (complement * firstControl[axis] + place * second[axis]) +
     place ** 3 * end[axis];
   return { x: along('x'), y: along('y') };
 }

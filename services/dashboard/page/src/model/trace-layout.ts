@@ -29,12 +29,12 @@ export interface TimelineNode extends TraceNode {
 export function essentialSpans(nodes: readonly TraceNode[]): TimelineNode[] {
   return nodes.flatMap(({ span, children }) => {
     if (span.name.startsWith('raft ') || span.name.startsWith('admission ')) return [];
-    const rest = essentialSpans(children);
+    const essentialChildren = essentialSpans(children);
     const isEvent = /^(POST|PATCH) events$/.test(span.name);
     const isWatchOrReconcile = span.name.startsWith('watch ') || span.name.startsWith('reconcile ');
-    if (isEvent || (isWatchOrReconcile && rest.length === 0)) return [];
+    if (isEvent || (isWatchOrReconcile && essentialChildren.length === 0)) return [];
     const member = children.find((child) => child.span.name === 'raft propose')?.span.instance;
-    return [{ span, children: rest, ...(member === undefined ? {} : { member }) }];
+    return [{ span, children: essentialChildren, ...(member === undefined ? {} : { member }) }];
   });
 }
 

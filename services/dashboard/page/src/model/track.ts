@@ -49,8 +49,8 @@ export function moveAlong(
   if (from === undefined || to === undefined) return;
   const [dx, dy] = [to.x - from.x, to.y - from.y];
   const segmentLength = Math.hypot(dx, dy) || 1;
-  const rest = Math.min(segmentLength, distance - index * spacing);
+  const remainder = Math.min(segmentLength, distance - index * spacing);
   const aside = position.back ? -position.aside : position.aside;
-  out.x = from.x + (dx * rest - dy * aside) / segmentLength;
-  out.y = from.y + (dy * rest + dx * aside) / segmentLength;
+  out.x = from.x + (dx * remainder - dy * aside) / segmentLength;
+  out.y = from.y + (dy * remainder + dx * aside) / segmentLength;
 }

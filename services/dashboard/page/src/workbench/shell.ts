@@ -62,14 +62,14 @@ export function runCommand(line: string): void {
 }
 
 async function startNext(): Promise<void> {
-  const [line, ...rest] = queued.value;
+  const [line, ...remainingCommands] = queued.value;
   if (line === undefined || isStarting) return;
   if (runningCommand.value !== undefined) {
     if (isAtPrompt(runningCommand.value)) endInput();
     else if (isEndless(runningCommand.value.line)) await cluster().interrupt(runningCommand.value.id);
     return;
   }
-  queued.value = rest;
+  queued.value = remainingCommands;
   isStarting = true;
   try {
     await cluster().run(line);

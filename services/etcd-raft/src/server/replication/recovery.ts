@@ -122,9 +122,9 @@ function recoverWholeLog(
   { hardState, entries }: WalContents,
   { index, configuration }: SnapshotMetadata,
 ): Recovered {
-  const [firstEntry, ...rest] = entries;
+  const [firstEntry, ...laterEntries] = entries;
   const base = firstEntry === undefined ? { index: 0, term: 0 } : { index: firstEntry.index, term: firstEntry.term };
-  return { hardState, log: new RaftLog(base, rest, hardState.commit, index), configuration };
+  return { hardState, log: new RaftLog(base, laterEntries, hardState.commit, index), configuration };
 }
 
 function logFrom({ hardState, entries }: WalContents, { index, term }: SnapshotMetadata): RaftLog {

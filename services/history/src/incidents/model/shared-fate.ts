@@ -26,7 +26,7 @@ function withClusterCrash(events: readonly Event[], crash: Event): Event[] {
   const isPart = (event: Event) =>
     (isExit(event) || is(event, 'component.stopping') || isMissing(event)) &&
     covers(period, event.earliestMs);
-  const rest = events
+  const otherEvents = events
     .filter((event) => event !== crash && !(is(event, 'history.stopped') && covers(period, event.timeMs)))
     .map((event) => {
       if (!isPart(event)) return event;
@@ -34,7 +34,7 @@ function withClusterCrash(events: readonly Event[], crash: Event): Event[] {
     });
   return byTime([
     withExactTime(crash, Math.min(crash.timeMs, (events.find(isPart) ?? crash).timeMs)),
-    ...rest,
+    ...otherEvents,
   ]);
 }
 

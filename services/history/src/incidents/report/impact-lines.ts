@@ -1,14 +1,14 @@
 import { Multimap } from '../model/multimap.js';
 import { listText } from './phrases.js';
 
-/** Worst first. Lines beyond `linesMax` are replaced by one line that begins with `rest`. */
+/** Worst first. Lines beyond `linesMax` are replaced by one line that begins with `overflowPrefix`. */
 const severities = [
-  { name: 'down', linesMax: 10, rest: 'Also down' },
-  { name: 'degraded', linesMax: 10, rest: 'Also affected' },
-  { name: 'atRisk', linesMax: 5, rest: 'Also at risk' },
-  { name: 'unattributed', linesMax: 5, rest: 'Also failing, but not attributed to this incident' },
-  { name: 'unknown', linesMax: 5, rest: 'Also with an unknown impact' },
-  { name: 'up', linesMax: 5, rest: 'Also reachable' },
+  { name: 'down', linesMax: 10, overflowPrefix: 'Also down' },
+  { name: 'degraded', linesMax: 10, overflowPrefix: 'Also affected' },
+  { name: 'atRisk', linesMax: 5, overflowPrefix: 'Also at risk' },
+  { name: 'unattributed', linesMax: 5, overflowPrefix: 'Also failing, but not attributed to this incident' },
+  { name: 'unknown', linesMax: 5, overflowPrefix: 'Also with an unknown impact' },
+  { name: 'up', linesMax: 5, overflowPrefix: 'Also reachable' },
 ] as const;
 
 /**
@@ -29,11 +29,11 @@ export const unattributed = (outage: string): string => `${outage} (not attribut
 
 export function worstFirst(lines: readonly ImpactLine[]): string[] {
   const bySeverity = Multimap.of(lines, ({ severity }) => [severity]);
-  return severities.flatMap(({ name, linesMax, rest }) => {
+  return severities.flatMap(({ name, linesMax, overflowPrefix }) => {
     const sorted = bySeverity.list(name).toSorted((a, b) => (b.lengthMs ?? 0) - (a.lengthMs ?? 0));
     const texts = sorted.map(({ text }) => text);
     if (sorted.length <= linesMax + 1) return texts;
     const overflowSubjects = sorted.slice(linesMax).map(({ subject }) => subject);
-    return [...texts.slice(0, linesMax), `${rest}: ${listText(overflowSubjects)}`];
+    return [...texts.slice(0, linesMax), `${overflowPrefix}: ${listText(overflowSubjects)}`];
   });
 }

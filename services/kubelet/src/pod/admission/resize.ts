@@ -207,9 +207,9 @@ function reportedAmounts(pod: Pod): ReadonlyMap<string, Resources> {
       if (name === wholePod) return [name, pod.status?.resources ?? resources];
       const { allocatedResources, resources: actuated } = reported.get(name) ?? {};
       if (allocatedResources === undefined || actuated === undefined) return [name, resources];
-      const { limits: _desired, ...rest } = resources;
+      const { limits: _desired, ...otherFields } = resources;
       const limits = actuated.limits === undefined ? {} : { limits: actuated.limits };
-      return [name, { ...rest, ...limits, requests: allocatedResources }];
+      return [name, { ...otherFields, ...limits, requests: allocatedResources }];
     }),
   );
 }

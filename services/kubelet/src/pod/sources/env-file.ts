@@ -10,11 +10,11 @@ export function findInEnvFile(
   key: string,
 ): { readonly value?: string; readonly invalidLine?: number } {
   const text = fileContent.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n');
-  for (let rest = text.trimStart(); rest !== ''; ) {
-    const [whole, name, value = ''] = /^#[^\n]*/.exec(rest) ?? assignment.exec(rest) ?? [];
-    if (whole === undefined) return { invalidLine: text.slice(0, -rest.length).split('\n').length };
+  for (let remainingText = text.trimStart(); remainingText !== ''; ) {
+    const [whole, name, value = ''] = /^#[^\n]*/.exec(remainingText) ?? assignment.exec(remainingText) ?? [];
+    if (whole === undefined) return { invalidLine: text.slice(0, -remainingText.length).split('\n').length };
     if (name === key) return { value };
-    rest = rest.slice(whole.length).trimStart();
+    remainingText = remainingText.slice(whole.length).trimStart();
   }
   return {};
 }

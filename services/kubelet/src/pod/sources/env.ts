@@ -203,8 +203,8 @@ export function resourceValue(
   const allContainers = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
   const container = containerName === '' ? currentContainer : allContainers.find(({ name }) => name === containerName);
   if (container === undefined) throw new ConfigError(`container "${containerName}" not found`);
-  const [kind = '', ...rest] = resource.split('.');
-  const name = rest.join('.');
+  const [kind = '', ...nameParts] = resource.split('.');
+  const name = nameParts.join('.');
   const { limits, requests } = withPodLimits(pod, container).resources ?? {};
   const amount =
     kind === 'limits'

@@ -55,10 +55,10 @@ export async function execSync(
 ): Promise<ExecResult> {
   const {
     argv: [command = '', ...args],
-    ...rest
+    ...runOptions
   } = options;
   const outputBytesMax = execOutputBytesMax;
-  const result = await world.processes.run({ ...rest, command, args, outputBytesMax });
+  const result = await world.processes.run({ ...runOptions, command, args, outputBytesMax });
   const decoder = new TextDecoder();
   return {
     exitCode: result.exitCode ?? 137,

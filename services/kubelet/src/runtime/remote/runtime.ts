@@ -441,8 +441,8 @@ export class RemoteRuntime implements ContainerRuntime {
   }
 
   #directory(containerId: string): string {
-    const [uid = '', ...rest] = containerId.split('_');
-    return `${this.#options.dataDirectory}/pods/${uid}/containers/${rest.join('_')}`;
+    const [uid = '', ...nameAndAttempt] = containerId.split('_');
+    return `${this.#options.dataDirectory}/pods/${uid}/containers/${nameAndAttempt.join('_')}`;
   }
 
   /**

@@ -49,12 +49,12 @@ export async function sed(task: Task, args: readonly string[]): Promise<number> 
 
 async function* readLines(task: Task, fileNames: readonly string[]): AsyncGenerator<Line> {
   for (const name of fileNames) {
-    let rest = '';
+    let partialLine = '';
     for await (const piece of inputOf(task, [name])) {
-      const texts = checkLength(rest + piece).split('\n');
-      rest = texts.pop() ?? '';
+      const texts = checkLength(partialLine + piece).split('\n');
+      partialLine = texts.pop() ?? '';
       for (const text of texts) yield { text, hasNewline: true };
     }
-    if (rest !== '') yield { text: rest, hasNewline: false };
+    if (partialLine !== '') yield { text: partialLine, hasNewline: false };
   }
 }

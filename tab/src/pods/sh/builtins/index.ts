@@ -84,9 +84,9 @@ const type: Builtin = (task, args, { state }) => {
 
 const command: Builtin = (task, args, shell) => {
   const options = new Options(args, 'v', { endAtWord: true });
-  const [name, ...rest] = options.positionals;
+  const [name, ...commandArgs] = options.positionals;
   if (name === undefined) return 0;
-  if (!options.has('v')) return builtins.get(name)?.(task, rest, shell) ?? runProgram(task, options.positionals);
+  if (!options.has('v')) return builtins.get(name)?.(task, commandArgs, shell) ?? runProgram(task, options.positionals);
   const lines = options.positionals.flatMap((word) => describe(task, shell.state, word)?.short ?? []);
   return lines.length > 0 ? printLines(task, lines) : 1;
 };

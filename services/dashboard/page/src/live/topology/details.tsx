@@ -30,8 +30,8 @@ export function Details(props: {
   // Selecting the current selection again deselects it.
   const close = () => select(selected);
   if (selected.includes('|')) return <LinkPanel link={selected} close={close} />;
-  const [kind, ...rest] = selected.split('/');
-  const [namespace = '', name = ''] = rest;
+  const [kind, ...keyParts] = selected.split('/');
+  const [namespace = '', name = ''] = keyParts;
   switch (kind) {
     case 'links':
       return <LinksList links={links} select={select} close={close} />;
@@ -46,7 +46,7 @@ export function Details(props: {
     case 'connection':
       return (
         <>
-          <SidePanelHeader close={close}>Connection {rest[0]}</SidePanelHeader>
+          <SidePanelHeader close={close}>Connection {keyParts[0]}</SidePanelHeader>
           <ConnectionPanel selected={selected} select={select} />
         </>
       );
@@ -56,7 +56,7 @@ export function Details(props: {
         <>
           <SidePanelHeader close={close}>
             {objectKinds[kind].title}{' '}
-            <a href={objectLink(objectKinds[kind], namespace, name)}>{shortKey(rest.join('/'))}</a>
+            <a href={objectLink(objectKinds[kind], namespace, name)}>{shortKey(keyParts.join('/'))}</a>
           </SidePanelHeader>
           {kind === 'service' ? (
             <div class="side-text">

@@ -210,8 +210,8 @@ export class FlowCanvas {
       if (this.#lastMs !== undefined)
         this.#frameMs = 0.9 * this.#frameMs + 0.1 * Math.min(nowMs - this.#lastMs, 200);
       this.#lastMs = isMoving ? nowMs : undefined;
-      const restMs = isMoving && this.#frameMs > slowFrameMs ? slowDrawMs : 0;
-      if (nowMs - this.#drawnMs >= restMs) {
+      const drawIntervalMs = isMoving && this.#frameMs > slowFrameMs ? slowDrawMs : 0;
+      if (nowMs - this.#drawnMs >= drawIntervalMs) {
         this.#drawnMs = nowMs;
         this.#draw(this.#clock.nowMs());
         this.#frames += 1;

@@ -93,11 +93,11 @@ export function formatLogLine(line: LogLine): ReadableLine {
     component: _kind,
     instance: _name,
     traceId: _id,
-    ...rest
+    ...extraFields
   } = fields;
   const shown = (value: unknown) =>
     typeof value === 'string' && /^[^\s"]+$/.test(value) ? value : JSON.stringify(value);
-  const words = [String(msg), ...Object.entries(rest).map(([name, value]) => `${name}=${shown(value)}`)];
+  const words = [String(msg), ...Object.entries(extraFields).map(([name, value]) => `${name}=${shown(value)}`)];
   const stack = error === undefined ? '' : `\n${propertiesOf(error).stack ?? shown(error)}`;
   return { level: String(level), text: `${words.join(' ')}${stack}` };
 }

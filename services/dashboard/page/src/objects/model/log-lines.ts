@@ -23,7 +23,7 @@ export class LogLines {
   readonly #max: number;
   readonly #showTimes: boolean;
   #lines: LogLine[] = [];
-  #rest = '';
+  #partialLine = '';
   #totalCount = 0;
   #latestTimestamp = { time: '', lines: 0 };
   /** The number of lines with the latest timestamp that the new stream will repeat. */
@@ -56,16 +56,16 @@ export class LogLines {
    * Call when a new stream opens. Discards any partial line, because the new stream sends that line again.
    */
   begin(): void {
-    this.#rest = '';
+    this.#partialLine = '';
     this.#repeated = this.#latestTimestamp.lines;
   }
 
   push(chunk: string): void {
     const newLines: LogLine[] = [];
-    const parts = `${this.#rest}${chunk}`.split('\n');
-    const rest = parts.pop() ?? '';
+    const parts = `${this.#partialLine}${chunk}`.split('\n');
+    const remainder = parts.pop() ?? '';
     for (const part of parts) this.#add(newLines, this.#splitLongLine(newLines, part));
-    this.#rest = this.#splitLongLine(newLines, rest);
+    this.#partialLine = this.#splitLongLine(newLines, remainder);
     if (newLines.length === 0) return;
     const allLines = this.#lines.concat(newLines);
     this.#lines = allLines.length > this.#max ? allLines.slice(allLines.length - this.#max) : allLines;
@@ -73,7 +73,7 @@ export class LogLines {
 
   /** Ends the stream. An unfinished last line counts as a line. */
   endStream(): void {
-    if (this.#rest !== '') this.push('\n');
+    if (this.#partialLine !== '') this.push('\n');
   }
 
   /**
@@ -82,14 +82,14 @@ export class LogLines {
    */
   #splitLongLine(to: LogLine[], line: string): string {
     const pieceLength = textOffset(line) + lineCharactersMax;
-    let rest = line;
-    while (rest.length > pieceLength) {
+    let remainder = line;
+    while (remainder.length > pieceLength) {
       // A character beyond U+FFFF is a surrogate pair, which must not be split.
-      const end = (rest.codePointAt(pieceLength - 1) ?? 0) > 0xffff ? pieceLength - 1 : pieceLength;
-      this.#add(to, rest.slice(0, end));
-      rest = `${line.slice(0, textOffset(line))}${rest.slice(end)}`;
+      const end = (remainder.codePointAt(pieceLength - 1) ?? 0) > 0xffff ? pieceLength - 1 : pieceLength;
+      this.#add(to, remainder.slice(0, end));
+      remainder = `${line.slice(0, textOffset(line))}${remainder.slice(end)}`;
     }
-    return rest;
+    return remainder;
   }
 
   #add(to: LogLine[], line: string): void {

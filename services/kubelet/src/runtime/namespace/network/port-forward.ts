@@ -34,9 +34,9 @@ export async function forwardTo(
     child.release();
     throw new RuntimeError(`failed to connect to localhost:${port} inside the pod: connection refused`);
   }
-  const rest = firstChunk.value.subarray(1);
+  const initialData = firstChunk.value.subarray(1);
   const data = async function* (): AsyncGenerator<Uint8Array> {
-    if (rest.length > 0) yield rest;
+    if (initialData.length > 0) yield initialData;
     for (;;) {
       const nextChunk = await chunks.next();
       if (nextChunk.done === true) break;

@@ -43,8 +43,8 @@ function fileOf(bytes: Buffer): OpenFile {
 }
 
 t.test('a backup is a tar archive whose parts can be read back', async (t) => {
-  const second = [entry('volumes/b', 'directory'), entry(`volumes/b/${'n'.repeat(200)}`, 'file')];
-  const bytes = await archiveOf(entry('volumes/a', 'directory'), ...second);
+  const secondVolume = [entry('volumes/b', 'directory'), entry(`volumes/b/${'n'.repeat(200)}`, 'file')];
+  const bytes = await archiveOf(entry('volumes/a', 'directory'), ...secondVolume);
   t.equal(execFileSync('tar', ['-xOf', '-', 'snapshot.db'], { input: bytes, encoding: 'utf8' }), 'snapshot');
   const archive = await readArchive(fileOf(bytes));
   t.strictSame([archive.manifest, archive.gaps], [manifest, ['a gap']]);
@@ -52,7 +52,7 @@ t.test('a backup is a tar archive whose parts can be read back', async (t) => {
   t.strictSame([...archive.volumes.keys()], ['volumes/a', 'volumes/b']);
   t.strictSame(
     await buffer(archive.volumes.get('volumes/b')?.() ?? Readable.from([])),
-    Buffer.concat(second),
+    Buffer.concat(secondVolume),
   );
 });
 

@@ -91,10 +91,10 @@ t.test('the topology file adds services, and keeps removed ones for Docker to de
   t.hasProps(volumes, ['node-3', 'pki-node-3', 'etcd-raft-3']);
 
   const shrunk = applyChanges(grown, remove('node-1'), remove('etcd-raft-3'), add('kubelet', { cpu: '2' }));
-  const second = parseCompose(topologyFile(baseTopology, shrunk, parseTopologyServices(baseTopology, grownFileText))).services;
-  t.match(second['etcd-raft-3'], { profiles: ['removed'], image: String });
-  t.strictSame(second.supervisor, services.supervisor, 'the supervisor service is unchanged');
-  t.ok(second['node-1'].command.includes('--node-cpu=2'), 'a re-added node has its new size');
+  const shrunkServices = parseCompose(topologyFile(baseTopology, shrunk, parseTopologyServices(baseTopology, grownFileText))).services;
+  t.match(shrunkServices['etcd-raft-3'], { profiles: ['removed'], image: String });
+  t.strictSame(shrunkServices.supervisor, services.supervisor, 'the supervisor service is unchanged');
+  t.ok(shrunkServices['node-1'].command.includes('--node-cpu=2'), 'a re-added node has its new size');
 });
 
 t.test('a custom program is mounted, even if its service is in the compose file', async (t) => {

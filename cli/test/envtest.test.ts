@@ -93,9 +93,9 @@ t.test('the etcd and kube-apiserver replacements behave as envtest expects', asy
   ]);
   t.strictSame(await json(`GET ${core}/pods/first`), created, 'objects survive a restart');
   t.equal((await callApi('GET /api', undefined, token)).code, 200, 'tokens survive a restart');
-  const second = await json(`POST ${core}/pods`, makePod('second'));
-  t.ok(Number(second.metadata.resourceVersion) > Number(created.metadata.resourceVersion));
-  t.match(second.spec.tolerations, [{ tolerationSeconds: 300 }, { tolerationSeconds: 7 }]);
+  const secondPod = await json(`POST ${core}/pods`, makePod('second'));
+  t.ok(Number(secondPod.metadata.resourceVersion) > Number(created.metadata.resourceVersion));
+  t.match(secondPod.spec.tolerations, [{ tolerationSeconds: 300 }, { tolerationSeconds: 7 }]);
   t.match(await callApi(`POST ${core}/pods`, makePod('third', true)), {
     code: 422,
     text: 'spec.containers[0].securityContext.privileged: Forbidden: disallowed by cluster policy',

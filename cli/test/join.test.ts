@@ -103,7 +103,7 @@ t.test('a new node never sends packets for pod or Service IPs to its default rou
 
 t.test("a starting Compose node never forwards a new node's pod traffic out of the cluster", async (t) => {
   if (!canFilter) return void t.pass(t.name, { skip: 'needs root, iptables and nftables' });
-  const { router, firstMachine: joined, second: machine, leaving } = await twoMachines(t);
+  const { router, firstMachine: joined, secondMachine: machine, leaving } = await twoMachines(t);
   countIcmpErrors(router);
   machine.run(sysctlsOf('docker-compose.yml'));
   const nodes = [makeNode('10.244.2.0/24', '192.0.2.2', 'v1.34.0+kubelab')];

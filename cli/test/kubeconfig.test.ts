@@ -134,7 +134,7 @@ t.test(
         ...[...text.matchAll(/- name: (kubelab\S*)\n +context:/g)].map(([, name]) => name),
       ];
     };
-    const [firstCheckout, second, third] = [
+    const [firstCheckout, secondCheckout, third] = [
       checkout('one', 21_100),
       checkout('two', 21_110),
       checkout('three', 21_100),
@@ -147,7 +147,7 @@ t.test(
     warnings.length = 0;
     t.equal(await firstCheckout.merge(), 'kubelab', 'a killed cluster reuses its context');
     t.strictSame(warnings, []);
-    t.equal(await second.merge(), 'kubelab-2');
+    t.equal(await secondCheckout.merge(), 'kubelab-2');
     t.match(warnings, [/has a context kubelab for another cluster, so this one is named kubelab-2/]);
     t.strictSame(contexts(), ['kubelab-2', 'kubelab', 'kubelab-2']);
     t.equal(await third.merge(), 'kubelab', 'a new cluster on the same port takes over the context');
@@ -158,7 +158,7 @@ t.test(
       'the first cluster has no context to remove',
     );
     await third.unmerge();
-    await second.unmerge();
+    await secondCheckout.unmerge();
     t.strictSame(parseYaml(readFileSync(path, 'utf8')), {
       ...propertiesOf(parseYaml(userKubeconfig)),
       'current-context': '',

@@ -128,9 +128,9 @@ t.test('cluster.json keeps the topology, and has format 1 if the topology is unc
   const { cluster } = beginChange(nodeAddition.cluster, addition('scheduler', { program: 'mine' }, ['--v=2']));
   const results = stored(baseCluster).then(async (baseResult) => [baseResult, await stored(cluster)]);
   await simulation.run({ untilMs: 10_000 });
-  const [first, second] = await results;
-  t.strictSame([first?.format, second?.format], [1, 2]);
-  t.strictSame([second?.read?.numbers, second?.read?.own], [cluster.numbers, cluster.own]);
+  const [first, changedResult] = await results;
+  t.strictSame([first?.format, changedResult?.format], [1, 2]);
+  t.strictSame([changedResult?.read?.numbers, changedResult?.read?.own], [cluster.numbers, cluster.own]);
 });
 
 const configOf = (text: string) => parseClusterConfig(text, '/home');

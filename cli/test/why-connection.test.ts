@@ -97,8 +97,8 @@ t.test('for a blocked connection, the policy is named', async (t) => {
 
 t.test('an endpoint with both IP families is listed once', async (t) => {
   const [endpoint] = slice.endpoints ?? [];
-  const second = { ...slice, addressType: 'IPv6', endpoints: [{ ...endpoint, addresses: ['fd00::7'] }] };
-  t.strictSame(explain('service/db:80', { slices: [slice, second] }), explain('service/db:80'));
+  const ipv6Slice = { ...slice, addressType: 'IPv6', endpoints: [{ ...endpoint, addresses: ['fd00::7'] }] };
+  t.strictSame(explain('service/db:80', { slices: [slice, ipv6Slice] }), explain('service/db:80'));
 });
 
 t.test('an open connection names the rule that allows it', async (t) => {

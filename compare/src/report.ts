@@ -54,12 +54,12 @@ function withoutRepetitions(differences: readonly Difference[]): Difference[] {
 
 /** Shortens both values to the part around their first difference. */
 function excerpts({ expected, actual }: Difference): string[] {
-  const [expectedText, second] = [textOf(expected), textOf(actual)];
+  const [expectedText, actualText] = [textOf(expected), textOf(actual)];
   let common = 0;
-  while (common < expectedText.length && expectedText[common] === second[common]) common += 1;
+  while (common < expectedText.length && expectedText[common] === actualText[common]) common += 1;
   const start = Math.max(0, common - valueLengthMax / 2);
   const end = start + valueLengthMax;
-  return [expectedText, second].map(
+  return [expectedText, actualText].map(
     (text) => `${start > 0 ? '...' : ''}${text.slice(start, end)}${text.length > end ? '...' : ''}`,
   );
 }

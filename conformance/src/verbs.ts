@@ -70,8 +70,8 @@ export async function checkEveryVerb(lab: Lab, sample: Sample): Promise<void> {
   expect(await lab.read(plural, name), { metadata: { uid: firstObject.metadata.uid } });
   const { resourceVersion } = (await lab.list(plural, { labelSelector })).metadata;
   const watch = await lab.watch(plural, { labelSelector, resourceVersion });
-  const second = await createSample(lab, sample, 1);
-  await watch.until({ type: 'ADDED', object: { metadata: { name: second.metadata.name } } });
+  const secondObject = await createSample(lab, sample, 1);
+  await watch.until({ type: 'ADDED', object: { metadata: { name: secondObject.metadata.name } } });
   expect((await lab.listAll(plural, { labelSelector })).items.length, 2, 'the list over all namespaces');
 
   const change = sample.change ?? { metadata: { annotations: { patched: 'yes' } } };

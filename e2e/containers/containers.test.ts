@@ -212,21 +212,21 @@ t.test('a second cluster of another size runs alongside the first, with docker-c
   const write = ['compose-file', '--nodes=3', '--members=5', 'large.yml'];
   t.match(await run('./kubelab', write, { ...onlyDocker, env }), { code: 0 });
   await mustRun('docker', ['compose', '--profile=tools', 'down', '--volumes'], { ...onlyDocker, env });
-  const second = await composeCluster({
+  const secondCluster = await composeCluster({
     project: 'kubelab-e2e-large',
     checkout: checkout.path,
     version: '1.29',
     prefix: '2',
     env: { ...image, COMPOSE_FILE: 'large.yml', KUBELAB_AUDIT_POLICY: auditPolicy },
   });
-  t.teardown(second.remove);
-  await second.compose('up', '--detach');
-  const status = await second.untilReady();
+  t.teardown(secondCluster.remove);
+  await secondCluster.compose('up', '--detach');
+  const status = await secondCluster.untilReady();
   t.strictSame([status.match(/^etcd-raft-/gm)?.length, status.match(/^node-/gm)?.length], [5, 3]);
   t.match(await cluster.untilReady(), '6443 is ready', 'the first cluster keeps running');
   await cluster.compose('stop');
   const auditLog = (service: string) =>
-    second.compose('exec', '-T', service, 'head', '-1', '/data/audit.log');
+    secondCluster.compose('exec', '-T', service, 'head', '-1', '/data/audit.log');
   t.match(
     `${await auditLog('apiserver-0')}${await auditLog('apiserver-1')}`,
     '"verb":"create"',
@@ -244,11 +244,11 @@ t.test('a second cluster of another size runs alongside the first, with docker-c
         .replace('npx --no kubelab', 'node "$MAIN" --data "$DATA"')
         .replace('30080', '20080'),
     }));
-    const env = { MAIN: `${root}/dist/kubelab.mjs`, DATA: second.data, KUBECONFIG: second.kubeconfig };
+    const env = { MAIN: `${root}/dist/kubelab.mjs`, DATA: secondCluster.data, KUBECONFIG: secondCluster.kubeconfig };
     await takeSteps(t, fromCheckout, { cwd: checkout.path, env });
   });
 
-  await t.test(replacesDamagedMember.title, (t) => replacesDamagedMember.run(t, second));
+  await t.test(replacesDamagedMember.title, (t) => replacesDamagedMember.run(t, secondCluster));
 
   // A brief run skips the next test, because earlier tests already kill and restart a node on the first
   // cluster.
@@ -257,16 +257,16 @@ t.test('a second cluster of another size runs alongside the first, with docker-c
     const untilNode = (state: string) =>
       until(
         `node-3 is ${state}`,
-        async () => (await second.kubectl('get', 'node', 'node-3')).includes(` ${state} `),
+        async () => (await secondCluster.kubectl('get', 'node', 'node-3')).includes(` ${state} `),
         {
           timeoutMs: waitTimeoutMs,
         },
       );
-    await second.compose('kill', 'machine-3');
+    await secondCluster.compose('kill', 'machine-3');
     await untilNode('NotReady');
-    await second.compose('start', 'machine-3');
+    await secondCluster.compose('start', 'machine-3');
     await untilNode('Ready');
-    await t.resolves(second.untilReady());
+    await t.resolves(secondCluster.untilReady());
   });
 });
 

@@ -61,13 +61,13 @@ t.test('deployment, statefulset, daemonset, job and cronjob', async (t) => {
   await t.test('the StatefulSet created its pods in order', async (t) => {
     const format = '-o=jsonpath={range .items[*]}{.metadata.name} {.metadata.creationTimestamp}{"\\n"}{end}';
     const stdout = await kubectl('get', 'pods', '-l', 'app=db', format);
-    const [firstPodFields, second] = stdout
+    const [firstPodFields, secondPodFields] = stdout
       .trim()
       .split('\n')
       .map((line) => line.split(' '));
     t.equal(firstPodFields?.[0], 'db-0');
-    t.equal(second?.[0], 'db-1');
-    t.ok((firstPodFields?.[1] ?? '') <= (second?.[1] ?? ''));
+    t.equal(secondPodFields?.[0], 'db-1');
+    t.ok((firstPodFields?.[1] ?? '') <= (secondPodFields?.[1] ?? ''));
   });
 
   await t.test(

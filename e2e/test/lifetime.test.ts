@@ -12,10 +12,10 @@ import { until } from '../src/run.js';
  */
 const port = 16_643;
 const firstCluster = testCluster({ port, nodes: 1, config: minimal });
-const second = testCluster({ port, nodes: 1, config: minimal });
+const secondCluster = testCluster({ port, nodes: 1, config: minimal });
 t.teardown(async () => {
   await firstCluster.remove();
-  await second.remove();
+  await secondCluster.remove();
 });
 
 const isAlive = (pid: number): boolean => {
@@ -46,16 +46,16 @@ t.test('the cluster stops with the process that it is bound to, and frees its po
 
   owner.kill('SIGKILL');
   // Start again immediately, like the second attempt of a killed test.
-  await second.up();
+  await secondCluster.up();
   t.strictSame(pids.filter(isAlive), [], 'no component and no pod of the first cluster is left');
   t.notOk(existsSync(join(firstCluster.dataDirectory, 'supervisor.pid')), 'the supervisor shut down cleanly');
   await until(
     'the new cluster is ready',
-    async () => (await second.components()).every(({ ready }) => ready),
+    async () => (await secondCluster.components()).every(({ ready }) => ready),
     {
       timeoutMs: 60_000,
     },
   );
-  const pods = await second.kubectl()('get', 'pods', '-o', 'name');
+  const pods = await secondCluster.kubectl()('get', 'pods', '-o', 'name');
   t.equal(pods, '', 'the new cluster has no pods');
 });

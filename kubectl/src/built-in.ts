@@ -87,11 +87,11 @@ function stockKubectlHint({ command }: KubectlContext): string {
   return `For everything else, install kubectl (https://kubernetes.io/docs/tasks/tools/); '${command} env' prints the KUBECONFIG that it needs.`;
 }
 
-function unknownCommand(context: ContextWithVerbs, [commandName, second]: readonly string[]): KubectlError {
+function unknownCommand(context: ContextWithVerbs, [commandName, subcommandName]: readonly string[]): KubectlError {
   const { verbs } = context;
   const related = verbs.map(titleOf).filter((title) => title.startsWith(`${commandName} `));
   const supportedCommands = related.length > 0 ? related : new Set(verbs.map((verb) => titleOf(verb).split(' ')[0]));
-  const typedCommand = related.length > 0 ? `${commandName} ${second}` : commandName;
+  const typedCommand = related.length > 0 ? `${commandName} ${subcommandName}` : commandName;
   return new KubectlError(
     `unknown command "${typedCommand}" for the built-in kubectl, which supports: ${[...supportedCommands].join(', ')}.\n${stockKubectlHint(context)}`,
   );

@@ -11,9 +11,9 @@ function lastSeenMs({ series, lastTimestamp, eventTime }: EventFields): number {
  * resourceVersion.
  */
 export function oldestFirst<T extends EventFields>(events: readonly T[]): T[] {
-  const second = (event: T) => Math.floor(lastSeenMs(event) / 1000) || 0;
+  const lastSeenSecond = (event: T) => Math.floor(lastSeenMs(event) / 1000) || 0;
   const revision = ({ metadata }: T) => Number(metadata?.resourceVersion) || 0;
-  return events.toSorted((a, b) => second(a) - second(b) || revision(a) - revision(b));
+  return events.toSorted((a, b) => lastSeenSecond(a) - lastSeenSecond(b) || revision(a) - revision(b));
 }
 
 /** Formats an Event's age as `5s`, or as `5s (x3 over 2m)` for an Event that recurs. */

@@ -154,9 +154,9 @@ t.test('many embedded clusters are independent', async (t) => {
       5,
       'the four default namespaces and the one created above',
     );
-  const [firstCluster, second] = clusters;
-  if (firstCluster === undefined || second === undefined) throw new Error('not started');
-  const otherKubeconfig: Kubeconfig = second.kubeconfig;
+  const [firstCluster, secondCluster] = clusters;
+  if (firstCluster === undefined || secondCluster === undefined) throw new Error('not started');
+  const otherKubeconfig: Kubeconfig = secondCluster.kubeconfig;
   t.equal(
     (await callApi(firstCluster, 'GET', '/api/v1/namespaces', undefined, otherKubeconfig)).code,
     401,

@@ -32,16 +32,16 @@ for (const file of files) {
   const leaked = test.passing() ? await leakedResources() : [];
   if (leaked.length > 0)
     process.stdout.write(`\nnot ok - the file left handles open: ${leaked.join(', ')}\n`);
-  const seconds = secondsOfProcess(process.pid);
+  const totalCpuSeconds = secondsOfProcess(process.pid);
   const { pass: passed, fail: failed } = test.counts;
   const result = {
     ok: test.passing() && leaked.length === 0,
     passed,
     failed,
-    cpuSeconds: seconds - usedSeconds,
+    cpuSeconds: totalCpuSeconds - usedSeconds,
   };
   process.stdout.write(`\n# end of file ${JSON.stringify(result)}\n`);
-  usedSeconds = seconds;
+  usedSeconds = totalCpuSeconds;
   // The timers and servers of a failed file could disturb later files, so the remaining files run in a new
   // process.
   if (!result.ok) {

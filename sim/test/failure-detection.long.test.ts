@@ -158,16 +158,16 @@ t.test('a crashed leader is replaced immediately, a paused leader within 20 s', 
   t.ok(killed < 1, `killed: after ${killed} s`);
   scene.cluster.restart(firstLeader);
   await scene.pass(20);
-  const second = scene.active;
-  scene.simulation.pause(second);
+  const secondLeader = scene.active;
+  scene.simulation.pause(secondLeader);
   const pausedSeconds = await scene.secondsUntil(
     'the standby leads',
     () => scene.cluster.role(firstLeader) === 'active',
   );
   t.ok(pausedSeconds > 10 && pausedSeconds <= 20, `paused: after ${pausedSeconds} s`);
-  scene.simulation.resume(second);
+  scene.simulation.resume(secondLeader);
   await scene.pass(5);
-  t.not(scene.cluster.role(second), 'active', 'the resumed leader steps down');
+  t.not(scene.cluster.role(secondLeader), 'active', 'the resumed leader steps down');
 });
 
 t.test("with Kubernetes' timings, an exited process is detected as late as a hung one", async (t) => {

@@ -16,12 +16,12 @@ await t.test('a lost quorum is reported, and waiting for a restart is not counte
     { action: 'kill', role: 'follower', gapMs: 3_000, durationMs: 14_000 },
   ]);
   t.strictSame(disagreements(truth, incidents), []);
-  const [firstIncident, second] = incidents;
+  const [firstIncident, secondIncident] = incidents;
   t.ok(
     (firstIncident?.recoveredMs ?? Number.NaN) - (firstIncident?.startMs ?? 0) < 1_000,
     'the first incident keeps its recovery time',
   );
-  t.match(second, {
+  t.match(secondIncident, {
     effect: {
       failure: /so etcd lost its quorum\.$/,
       noticed: /^API reads and writes stalled for 1\d\.\d s/,

@@ -19,7 +19,7 @@ import {
 } from './two-machines.js';
 
 async function testContainerCluster(t: Test) {
-  const { firstMachine, second, leaving } = await twoMachines(t);
+  const { firstMachine, secondMachine, leaving } = await twoMachines(t);
   const { clusterCidr, serviceCidr, loadBalancerCidr } = containerRanges;
   const addresses = [clusterCidr, serviceCidr, loadBalancerCidr].map((range) =>
     range.replace('0.0/16', '2.7'),
@@ -32,48 +32,48 @@ async function testContainerCluster(t: Test) {
   t.equal(leaving('198.51.100.1'), 1, 'other networks are still reached');
   firstMachine.run('ip route add 10.244.2.0/24 via 192.0.2.2');
   t.equal(leaving('10.244.2.7'), 0, 'nothing leaves through a node that has just started');
-  second.run(`'${closeScript}'; ip route add 10.244.2.7 via 192.0.2.254`);
+  secondMachine.run(`'${closeScript}'; ip route add 10.244.2.7 via 192.0.2.254`);
   t.equal(leaving('10.244.2.7', '10.244.2.8'), 1, 'a pod that has a route can forward its packets');
 }
 
 async function testIcmpErrors(t: Test) {
-  const { router, firstMachine, second, leaving } = await twoMachines(t);
+  const { router, firstMachine, secondMachine, leaving } = await twoMachines(t);
   countIcmpErrors(router);
   firstMachine.run(
     `'${closeScript}'; ip addr add 10.244.1.5 dev lo; ip route add 10.244.2.0/24 via 192.0.2.2 src 10.244.1.5`,
   );
   t.ok(leaving('10.244.2.7') > 0, 'the counter works');
-  for (const { run } of [firstMachine, second]) run(sysctlsOf('docker-compose.yml'));
+  for (const { run } of [firstMachine, secondMachine]) run(sysctlsOf('docker-compose.yml'));
   firstMachine.run(`ip route flush type unreachable; '${closeScript}'`);
   t.equal(leaving('10.244.2.8', '10.244.2.9'), 0);
-  second.run(`'${closeScript}'; ip route add 10.244.2.7 via 192.0.2.254`);
+  secondMachine.run(`'${closeScript}'; ip route add 10.244.2.7 via 192.0.2.254`);
   t.equal(leaving('10.244.2.7'), 1, 'a node that has started forwards the packets');
 }
 
 async function testInterruptedScript(t: Test) {
-  const { firstMachine, second, leaving } = await twoMachines(t);
+  const { firstMachine, secondMachine, leaving } = await twoMachines(t);
   firstMachine.run(`'${closeScript}'; ip route add 10.244.2.0/24 via 192.0.2.2`);
   // Stops the script right after it has installed its rules.
-  second.run(`sysctl -w net.ipv4.ip_forward=1
+  secondMachine.run(`sysctl -w net.ipv4.ip_forward=1
     sh -c 'nft() { command nft "$@"; kill -KILL $$; }; . "$0"' '${closeScript}' || nft list table ip kubelab-hops`);
   t.equal(leaving('10.244.2.7'), 0);
 }
 
 async function testResponsePackets(t: Test) {
-  const { router, firstMachine, second, leaving } = await twoMachines(t);
+  const { router, firstMachine, secondMachine, leaving } = await twoMachines(t);
   countIcmpErrors(router);
   firstMachine.run(`${sysctlsOf('docker-compose.yml')}; '${closeScript}'
     ip addr add 10.244.1.5 dev lo; ip route add 192.0.2.2 dev eth0 src 10.244.1.5`);
   t.equal(leaving('192.0.2.2'), 1, 'the counter works');
-  second.run(sysctlsOf('docker-compose.yml'));
+  secondMachine.run(sysctlsOf('docker-compose.yml'));
   t.equal(leaving('192.0.2.2'), 0);
 }
 
 async function testOtherNetworks(t: Test) {
-  const { firstMachine, second, leavingFrom } = await twoMachines(t);
+  const { firstMachine, secondMachine, leavingFrom } = await twoMachines(t);
   for (const [machine, script] of [
     [firstMachine, closeScript],
-    [second, join(closeScript, '../compose/raise-ttl.sh')],
+    [secondMachine, join(closeScript, '../compose/raise-ttl.sh')],
   ] as const) {
     machine.run(sysctlsOf('docker-compose.yml'));
     t.equal(leavingFrom(machine, ['198.51.100.1']), 0);
@@ -83,15 +83,15 @@ async function testOtherNetworks(t: Test) {
 }
 
 async function testSwarm(t: Test) {
-  const { router, firstMachine, second, leaving } = await twoMachines(t);
+  const { router, firstMachine, secondMachine, leaving } = await twoMachines(t);
   countIcmpErrors(router);
-  for (const { run } of [firstMachine, second]) run(sysctlsOf('deploy/swarm/stack.yml'));
+  for (const { run } of [firstMachine, secondMachine]) run(sysctlsOf('deploy/swarm/stack.yml'));
   firstMachine.run(`'${closeScript}'; ip addr add 10.244.1.5 dev lo
     ip route add 10.244.2.0/24 via 192.0.2.2 src 10.244.1.5`);
   t.equal(leaving('10.244.2.7'), 0, 'nothing leaks through a container that has not run the script');
-  second.run(sysctlsOf('deploy/swarm/namespace.yml'));
+  secondMachine.run(sysctlsOf('deploy/swarm/namespace.yml'));
   t.ok(leaving('10.244.2.8') > 0, 'packets leak with namespace.yml, as docs/reference/ports.md documents');
-  second.run(`${sysctlsOf('deploy/swarm/stack.yml')}; '${closeScript}'; ip addr add 10.244.2.7 dev lo
+  secondMachine.run(`${sysctlsOf('deploy/swarm/stack.yml')}; '${closeScript}'; ip addr add 10.244.2.7 dev lo
     ip route add 10.244.1.0/24 via 192.0.2.1`);
   t.throws(() => firstMachine.run('echo >/dev/tcp/10.244.2.7/9'), /refused/, 'pods that are processes are reached');
 }

@@ -27,11 +27,11 @@ export async function namespace(t: Test) {
  * drops every outbound packet.
  */
 export async function twoMachines(t: Test) {
-  const [router, firstMachine, second] = await Promise.all([namespace(t), namespace(t), namespace(t)]);
+  const [router, firstMachine, secondMachine] = await Promise.all([namespace(t), namespace(t), namespace(t)]);
   router.run(`ip link add lan up type bridge; ip addr add 192.0.2.254/24 dev lan
     ip link add out up type bridge; ip route add default dev out
     nft 'table ip test { chain out { type filter hook forward priority 0; oifname "out" counter drop; }; }'`);
-  for (const [at, { pid, run }] of [firstMachine, second].entries()) {
+  for (const [at, { pid, run }] of [firstMachine, secondMachine].entries()) {
     router.run(`ip link add port${at} up master lan type veth peer name eth0 netns ${pid}`);
     run(`ip link set lo up; ip link set eth0 up; ip addr add 192.0.2.${at + 1}/24 dev eth0
       ip route add default via 192.0.2.254`);
@@ -48,11 +48,11 @@ export async function twoMachines(t: Test) {
   for (const [{ run }, to] of [
     [firstMachine, 2],
     [firstMachine, 254],
-    [second, 254],
+    [secondMachine, 254],
   ] as const)
     run(`echo >/dev/tcp/192.0.2.${to}/9 || :`);
   const leaving = (...addresses: readonly string[]) => leavingFrom(firstMachine, addresses);
-  return { router, firstMachine, second, leaving, leavingFrom };
+  return { router, firstMachine, secondMachine, leaving, leavingFrom };
 }
 
 /**

@@ -76,9 +76,9 @@ export const bundles: readonly Bundle[] = [
 
 /** The objects of a bundle, CRDs first. A different `group` gives another copy of the bundle. */
 export function bundleObjects(bundle: Bundle, group: string): object[] {
-  const [firstLabel, second] = group.split('.');
+  const [firstLabel, secondLabel] = group.split('.');
   const otherObjects = Array.from({ length: bundle.otherObjectCount }, (_, index) =>
-    generateNonCrdObject(`${firstLabel}-${second}-${index}`, index, bundle.configMapBytes),
+    generateNonCrdObject(`${firstLabel}-${secondLabel}-${index}`, index, bundle.configMapBytes),
   );
   return [...bundle.definitions.map((size) => generateCrd(size, group)), ...otherObjects];
 }

@@ -77,13 +77,13 @@ function report(json: boolean, metrics: Metrics): void {
     process.stdout.write(`${JSON.stringify(metrics)}\n`);
     return;
   }
-  const seconds = (value: number) => `${value.toFixed(0)} s`;
+  const formatSeconds = (value: number) => `${value.toFixed(0)} s`;
   const percent = (value: number) => `${value.toFixed(1)} %`;
   const each = (values: readonly number[]) => values.map((value) => `${value.toFixed(1)} s`).join(', ');
   const { processSeconds, composeSeconds } = metrics;
   const rows: readonly (readonly [string, string])[] = [
     ['image', `${(metrics.imageBytes / 1e6).toFixed(0)} MB`],
-    ['build, nothing cached but the base image', seconds(metrics.buildSeconds)],
+    ['build, nothing cached but the base image', formatSeconds(metrics.buildSeconds)],
     ['kubelab up, a new cluster of processes', each(processSeconds)],
     ['docker compose up, a new cluster with a built image', each(composeSeconds)],
     ['ratio of the medians', (median(composeSeconds) / median(processSeconds)).toFixed(1)],

@@ -17,11 +17,11 @@ export function secondsUntilDashboardLink({ program, args, cwd, env }: Command):
   const startedMs = performance.now();
   const child = spawn(program, args, { cwd, env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
   let output = '';
-  let seconds: number | undefined;
+  let elapsedSeconds: number | undefined;
   const onOutput = (chunk: Buffer) => {
     output += chunk;
-    if (seconds !== undefined || !output.includes('/login?token=')) return;
-    seconds = (performance.now() - startedMs) / 1000;
+    if (elapsedSeconds !== undefined || !output.includes('/login?token=')) return;
+    elapsedSeconds = (performance.now() - startedMs) / 1000;
     killGroup();
   };
   // Kills the whole process group, because `docker` runs Compose as a child.
@@ -35,7 +35,7 @@ export function secondsUntilDashboardLink({ program, args, cwd, env }: Command):
     child.once('error', reject);
     child.once('close', () => {
       clearTimeout(timeout);
-      if (seconds !== undefined) resolve(seconds);
+      if (elapsedSeconds !== undefined) resolve(elapsedSeconds);
       else reject(new Error(`'${program} ${args.join(' ')}' printed no link:\n${output.slice(-2_000)}`));
     });
   });

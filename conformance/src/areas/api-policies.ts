@@ -87,11 +87,11 @@ const conditionChecks = kinds.flatMap((kind) => [
   check(`${kind} webhooks keep their matchConditions`, async (lab) => {
     const plural = `${kind}webhookconfigurations`;
     const initialConditions = [{ name: 'first', expression: "object.metadata.name != 'a'" }];
-    const second = [...initialConditions, { name: 'second', expression: "request.operation == 'CREATE'" }];
+    const updatedConditions = [...initialConditions, { name: 'second', expression: "request.operation == 'CREATE'" }];
     await lab.create(plural, webhook(lab, initialConditions));
     expect(await lab.read(plural), { webhooks: [{ matchConditions: initialConditions }] });
-    await lab.replace(plural, lab.id, (current) => ({ ...current, ...webhook(lab, second) }));
-    expect(await lab.read(plural), { webhooks: [{ matchConditions: second }] });
+    await lab.replace(plural, lab.id, (current) => ({ ...current, ...webhook(lab, updatedConditions) }));
+    expect(await lab.read(plural), { webhooks: [{ matchConditions: updatedConditions }] });
   }),
   check(`${kind} webhooks with a matchCondition that does not compile are refused`, async (lab) => {
     const bad = [{ name: 'bad', expression: '... [] bad expression' }];

@@ -50,11 +50,11 @@ async function checkCounted(lab: Lab, resource: string, plural: string, hard = '
 /** Checks that a pod is charged to only one of two quotas with opposite scopes. */
 async function checkScopes(
   lab: Lab,
-  [firstScope, second]: [string, string],
+  [firstScope, secondScope]: [string, string],
   pods: [Manifest, Manifest],
 ): Promise<void> {
   await createQuota(lab, { pods: '5' }, { name: 'first', scopes: [firstScope] });
-  await createQuota(lab, { pods: '5' }, { name: 'second', scopes: [second] });
+  await createQuota(lab, { pods: '5' }, { name: 'second', scopes: [secondScope] });
   await Promise.all([untilUsed(lab, { pods: '0' }, 'first'), untilUsed(lab, { pods: '0' }, 'second')]);
   const quotaNames = ['first', 'second'];
   for (const [index, pod] of pods.entries()) {

@@ -26,9 +26,9 @@ export const watches: readonly Behaviour[] = [
     await setStep(lab, 'one', 2);
     await lab.remove('configmaps', 'one');
     const { resourceVersion } = object.metadata;
-    const second = await lab.watch('configmaps', { labelSelector, resourceVersion });
-    await second.until({ type: 'DELETED' });
-    expect(second.summary, ['MODIFIED one', 'DELETED one']);
+    const resumedWatch = await lab.watch('configmaps', { labelSelector, resourceVersion });
+    await resumedWatch.until({ type: 'DELETED' });
+    expect(resumedWatch.summary, ['MODIFIED one', 'DELETED one']);
   }),
   check('a watch from an older version tells what came after it', async (lab) => {
     await createConfigMap(lab, 'one');

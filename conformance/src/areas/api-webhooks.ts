@@ -226,11 +226,11 @@ const string = { type: 'string' };
 
 const mutationChecks: readonly Behaviour[] = [
   check('a second webhook sees the changes of the first', async (lab) => {
-    const second = ({ object: sent }: AdmissionRequest): Verdict =>
+    const respondSecond = ({ object: sent }: AdmissionRequest): Verdict =>
       propertiesOf(sent?.data).first === 'yes' ? add('/data/second', 'yes') : {};
     await install(lab, 'mutating', [
       { name: 'first', answer: () => add('/data/first', 'yes') },
-      { name: 'second', answer: second },
+      { name: 'second', answer: respondSecond },
     ]);
     await untilAdmittedWith(lab, { first: 'yes', second: 'yes' });
   }),
@@ -310,9 +310,9 @@ function conversion(lab: Lab): object {
   return { strategy: 'Webhook', webhook: { clientConfig, conversionReviewVersions: ['v1'] } };
 }
 
-function twoVersions(more: object = {}, secondFields: object = {}) {
+function twoVersions(more: object = {}, v2Fields: object = {}) {
   const v1Version = { name: 'v1', schema: object({ size: string }), ...more };
-  return [v1Version, { name: 'v2', schema: object({ spec: object({ size: string }) }), ...secondFields }];
+  return [v1Version, { name: 'v2', schema: object({ spec: object({ size: string }) }), ...v2Fields }];
 }
 
 const conversions: readonly Behaviour[] = [

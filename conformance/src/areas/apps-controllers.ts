@@ -359,8 +359,8 @@ export const daemonSets: readonly Behaviour[] = [
     const ownerReferences = [
       { apiVersion: 'apps/v1', kind: 'DaemonSet', name: 'web', uid: metadata.uid, controller: true },
     ];
-    const second = { name: 'second', labels: { app: 'web' }, ownerReferences };
-    await lab.create('controllerrevisions', { metadata: second, revision: 2, data: firstRevision?.data });
+    const secondMetadata = { name: 'second', labels: { app: 'web' }, ownerReferences };
+    await lab.create('controllerrevisions', { metadata: secondMetadata, revision: 2, data: firstRevision?.data });
     await setTemplate(lab, 'daemonsets', stepEnvPatch('two'));
     await lab.untilList('controllerrevisions', 'app=web', including({ revision: 3 }));
     await lab.remove('controllerrevisions', 'second').catch(() => undefined);

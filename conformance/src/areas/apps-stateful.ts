@@ -146,8 +146,8 @@ const sets: readonly Behaviour[] = [
     const firstRevision = fieldAt(status, 'currentRevision');
     await setStep(lab, 'two');
     await untilSteps(lab, ['two', 'two', 'two']);
-    const second = await untilReady(3, { currentRevision: (revision: unknown) => revision !== firstRevision })(lab);
-    expect(fieldAt(second, 'status.updateRevision'), fieldAt(second, 'status.currentRevision'));
+    const updatedSet = await untilReady(3, { currentRevision: (revision: unknown) => revision !== firstRevision })(lab);
+    expect(fieldAt(updatedSet, 'status.updateRevision'), fieldAt(updatedSet, 'status.currentRevision'));
     await setStep(lab, null);
     await untilSteps(lab, [undefined, undefined, undefined]);
     await untilReady(3, { currentRevision: firstRevision, updateRevision: firstRevision })(lab);

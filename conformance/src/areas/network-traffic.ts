@@ -138,11 +138,11 @@ async function checkNamedPorts(lab: Lab): Promise<void> {
   const startWithPort = (name: string, port: string, containerPort: number) =>
     startServer(lab, name, { side: 'server' }, {}, { name: port, containerPort });
   const pods = await Promise.all([startWithPort('first', 'one', 8_080), startWithPort('second', 'two', 8_081)]);
-  const [firstPodIp, second] = pods.map((pod) => fieldAt(pod, 'status.podIP'));
+  const [firstPodIp, secondPodIp] = pods.map((pod) => fieldAt(pod, 'status.podIP'));
   const subset = (ip: unknown, name: string, port: number) =>
     including({ addresses: [{ ip }], ports: [{ name, port }] });
   await untilEndpoints(lab, subset(firstPodIp, 'one', 8_080));
-  await untilEndpoints(lab, subset(second, 'two', 8_081));
+  await untilEndpoints(lab, subset(secondPodIp, 'two', 8_081));
   const ip = fieldAt(created, 'spec.clusterIP');
   await Promise.all([
     untilResponds(lab, `http://${ip}:80/`, /^first 8080/, 'first-client'),

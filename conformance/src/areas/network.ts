@@ -193,9 +193,9 @@ async function checkManualSlices(lab: Lab, podNames: readonly [string, string]):
     { name: 'two', port: 81, targetPort: 8_081 },
   ];
   const created = await service(lab, { ports: servicePorts });
-  const [firstIp, second = firstIp] = addresses;
+  const [firstIp, secondIp = firstIp] = addresses;
   await lab.create('endpointslices', manualSlice('one', firstIp, 8_080));
-  await lab.create('endpointslices', manualSlice('two', second, 8_081));
+  await lab.create('endpointslices', manualSlice('two', secondIp, 8_081));
   const ip = fieldAt(created, 'spec.clusterIP');
   await Promise.all([
     untilResponds(lab, `http://${ip}:80/`, new RegExp(`^${podNames[0]} 8080`), 'first-client'),

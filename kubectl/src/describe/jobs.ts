@@ -14,7 +14,7 @@ import {
 import { templateLines } from './pod.js';
 
 const unset = '<unset>';
-const seconds = (count: number | undefined) => (count === undefined ? undefined : `${count}s`);
+const formatSeconds = (count: number | undefined) => (count === undefined ? undefined : `${count}s`);
 
 export function describeJob({ metadata, spec, status = {} }: Job): Lines {
   const { startTime, completionTime, active = 0, ready, succeeded = 0, failed = 0 } = status;
@@ -34,7 +34,7 @@ export function describeJob({ metadata, spec, status = {} }: Job): Lines {
     startTime &&
       completionTime &&
       `Duration:\t${formatAge(Date.parse(completionTime) - Date.parse(startTime))}`,
-    optional('Active Deadline Seconds', seconds(spec?.activeDeadlineSeconds)),
+    optional('Active Deadline Seconds', formatSeconds(spec?.activeDeadlineSeconds)),
     `Pods Statuses:\t${active} Active${ready === undefined ? '' : ` (${ready} Ready)`} / ${succeeded} Succeeded / ${failed} Failed`,
     spec?.completionMode === 'Indexed' && `Completed Indexes:\t${status.completedIndexes || none}`,
     templateLines(spec?.template),
@@ -51,11 +51,11 @@ export function describeCronJob({ metadata, spec, status }: CronJob): Lines {
     `Suspend:\t${spec?.suspend ? 'True' : 'False'}`,
     `Successful Job History Limit:\t${spec?.successfulJobsHistoryLimit ?? unset}`,
     `Failed Job History Limit:\t${spec?.failedJobsHistoryLimit ?? unset}`,
-    `Starting Deadline Seconds:\t${seconds(spec?.startingDeadlineSeconds) ?? unset}`,
+    `Starting Deadline Seconds:\t${formatSeconds(spec?.startingDeadlineSeconds) ?? unset}`,
     `Selector:\t${job?.selector ? selectorText(job.selector) : unset}`,
     `Parallelism:\t${job?.parallelism ?? unset}`,
     `Completions:\t${job?.completions ?? unset}`,
-    optional('Active Deadline Seconds', seconds(job?.activeDeadlineSeconds)),
+    optional('Active Deadline Seconds', formatSeconds(job?.activeDeadlineSeconds)),
     templateLines(job?.template),
     `Last Schedule Time:\t${timeText(status?.lastScheduleTime) ?? unset}`,
     `Active Jobs:\t${status?.active?.map(({ name }) => name).join(', ') || none}`,

@@ -47,7 +47,7 @@ export const drain: Verb = {
   ],
   fieldManager: 'kubectl',
   async run(session) {
-    const seconds = session.args.integer('grace-period') ?? -1;
+    const graceSeconds = session.args.integer('grace-period') ?? -1;
     const pending: string[] = [];
     for (const node of await setSchedulable(session, false)) {
       const { name } = node.object.metadata;
@@ -55,7 +55,7 @@ export const drain: Verb = {
       const { pods, failures } = await podsToEvict(session, name);
       await Promise.all(
         pods.map((pod) =>
-          evict(session, pod, { deadlineMs, seconds }).catch((error: unknown) =>
+          evict(session, pod, { deadlineMs, graceSeconds }).catch((error: unknown) =>
             failures.push(toKubectlError(error).message),
           ),
         ),
@@ -104,13 +104,13 @@ async function podsToEvict(session: Session, node: string): Promise<{ pods: Pod[
 async function evict(
   session: Session,
   pod: Pod,
-  { deadlineMs, seconds }: { deadlineMs: number; seconds: number },
+  { deadlineMs, graceSeconds }: { deadlineMs: number; graceSeconds: number },
 ) {
   const { clock, timers } = session.context;
   const { namespace, name } = pod.metadata;
   const isReal = session.dryRun === 'none';
   const deleteOptions = {
-    gracePeriodSeconds: seconds < 0 ? undefined : seconds,
+    gracePeriodSeconds: graceSeconds < 0 ? undefined : graceSeconds,
     dryRun: isReal ? undefined : ['All'],
   };
   const eviction = {

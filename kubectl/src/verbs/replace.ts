@@ -48,8 +48,8 @@ async function recreate(session: Session): Promise<void> {
   const targets = await resolveTargets(session, { trustsFiles: true });
   if (session.errors.length > 0) return;
   if (targets.length === 0) throw new KubectlError('no objects passed to replace');
-  const seconds = session.args.integer('grace-period') ?? -1;
-  const gracePeriodSeconds = seconds < 0 ? undefined : Math.max(1, seconds);
+  const flagSeconds = session.args.integer('grace-period') ?? -1;
+  const gracePeriodSeconds = flagSeconds < 0 ? undefined : Math.max(1, flagSeconds);
   await deleteAll(session, targets, {
     gracePeriodSeconds,
     propagationPolicy: 'Background',

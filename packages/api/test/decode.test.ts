@@ -319,21 +319,21 @@ t.test('the default apiGroup of a RoleBinding subject depends on its kind', asyn
 });
 
 t.test('the AGE column is formatted as in kubectl', async (t) => {
-  const second = 1000;
-  const hour = 3600 * second;
+  const secondMs = 1000;
+  const hour = 3600 * secondMs;
   const rows: [number, string][] = [
     [Number.NaN, '<unknown>'],
-    [-2 * second, '<invalid>'],
+    [-2 * secondMs, '<invalid>'],
     [-500, '0s'],
     [0, '0s'],
-    [119 * second, '119s'],
-    [120 * second, '2m'],
-    [303 * second, '5m3s'],
-    [10 * 60 * second, '10m'],
-    [179 * 60 * second, '179m'],
+    [119 * secondMs, '119s'],
+    [120 * secondMs, '2m'],
+    [303 * secondMs, '5m3s'],
+    [10 * 60 * secondMs, '10m'],
+    [179 * 60 * secondMs, '179m'],
     [3 * hour, '3h'],
-    [3 * hour + 60 * second, '3h1m'],
-    [8 * hour + 60 * second, '8h'],
+    [3 * hour + 60 * secondMs, '3h1m'],
+    [8 * hour + 60 * secondMs, '8h'],
     [48 * hour, '2d'],
     [51 * hour, '2d3h'],
     [192 * hour, '8d'],

@@ -69,7 +69,7 @@ export class QueueMetrics {
     this.#waiting.set(name, waiting);
     this.#working.set(name, working);
     const labels = { name };
-    const seconds = (sinceMs: number) => (this.#world.clock.monotonicMs() - sinceMs) / 1000;
+    const secondsSince = (sinceMs: number) => (this.#world.clock.monotonicMs() - sinceMs) / 1000;
     this.#retries.add(labels, 0);
     return {
       added: (key) => {
@@ -79,13 +79,13 @@ export class QueueMetrics {
       begun: (key) => {
         const sinceMs = waiting.get(key);
         waiting.delete(key);
-        if (sinceMs !== undefined) this.#queueDuration.observe(labels, seconds(sinceMs));
+        if (sinceMs !== undefined) this.#queueDuration.observe(labels, secondsSince(sinceMs));
         working.set(key, this.#world.clock.monotonicMs());
       },
       done: (key) => {
         const sinceMs = working.get(key);
         working.delete(key);
-        if (sinceMs !== undefined) this.#workDuration.observe(labels, seconds(sinceMs));
+        if (sinceMs !== undefined) this.#workDuration.observe(labels, secondsSince(sinceMs));
       },
       retried: () => this.#retries.add(labels),
     };

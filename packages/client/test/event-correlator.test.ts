@@ -15,8 +15,8 @@ t.test('a repeated event increases its count', async (t) => {
   const generateName = nameGenerator();
   const firstResult = correlator.correlate(event('no'), 0, generateName);
   t.strictSame([firstResult.message, firstResult.record.count, firstResult.record.name], ['no', 1, 'event-1']);
-  const second = correlator.correlate(event('no'), 1_000, generateName);
-  t.strictSame([second.record.count, second.record.name], [2, 'event-1']);
+  const secondResult = correlator.correlate(event('no'), 1_000, generateName);
+  t.strictSame([secondResult.record.count, secondResult.record.name], [2, 'event-1']);
   const otherReasonResult = correlator.correlate(event('no', 'web', 'Pulled'), 1_000, generateName);
   t.strictSame(
     [otherReasonResult.record.count, otherReasonResult.record.name],

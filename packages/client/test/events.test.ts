@@ -89,7 +89,7 @@ t.test('an Event names its object and its source, and has the time in its name',
   recorder.record({ ...pod, metadata }, { fieldPath: 'spec', ...pulled });
   recorder.record({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'system:node' } }, pulled);
   await pass(1);
-  const [podEvent, second] = api.list('events');
+  const [podEvent, nodeEvent] = api.list('events');
   t.hasStrict(podEvent, {
     ...pulled,
     involvedObject: { kind: 'Pod', fieldPath: 'spec', ...metadata },
@@ -98,7 +98,7 @@ t.test('an Event names its object and its source, and has the time in its name',
     count: 1,
   });
   t.equal(BigInt(podEvent?.metadata.name.replace('web.', '0x') ?? 0) / 1_000_000n, BigInt(nowMs));
-  t.match(second?.metadata, { namespace: 'default', name: /^[0-9a-f-]{36}$/ });
+  t.match(nodeEvent?.metadata, { namespace: 'default', name: /^[0-9a-f-]{36}$/ });
   t.equal(api.writes.length, 2);
 });
 

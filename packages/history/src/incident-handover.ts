@@ -61,10 +61,10 @@ export function isSuccession({ kind }: IncidentStep): boolean {
 
 /** Returns `etcd-raft-1 leads after 0.09 s` or `scheduler-0 is active after 2.1 s`. */
 export function successionText({ instance, kind, timeMs }: IncidentStep, fromMs: number): string {
-  return `${instance} ${kind === 'raft.elected' ? 'leads' : 'is active'} after ${seconds(timeMs - fromMs)}`;
+  return `${instance} ${kind === 'raft.elected' ? 'leads' : 'is active'} after ${formatSeconds(timeMs - fromMs)}`;
 }
 
-export function seconds(ms: number): string {
+export function formatSeconds(ms: number): string {
   return `${(ms / 1_000).toFixed(ms < 100 ? 2 : 1)} s`;
 }
 

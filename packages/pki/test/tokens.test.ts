@@ -71,13 +71,13 @@ t.test('after a key rotation, tokens of the previous key are still accepted', as
     );
     await world.disk.remove('/pki/sa.key');
     await ensurePki(world, '/pki', []);
-    const second = await keys();
-    t.not(second.signingKey.kid, originalKeys.signingKey.kid);
+    const rotatedKeys = await keys();
+    t.not(rotatedKeys.signingKey.kid, originalKeys.signingKey.kid);
     t.strictSame(
-      second.publicKeys.map(({ kid }) => kid),
-      [second.signingKey.kid, originalKeys.signingKey.kid],
+      rotatedKeys.publicKeys.map(({ kid }) => kid),
+      [rotatedKeys.signingKey.kid, originalKeys.signingKey.kid],
     );
-    t.ok(verifyJwt(second.publicKeys, token), 'a token of the previous key still verifies');
+    t.ok(verifyJwt(rotatedKeys.publicKeys, token), 'a token of the previous key still verifies');
     t.match(await readPkiFile('sa.pub'), /^-----BEGIN PUBLIC KEY-----/);
   });
 });

@@ -77,9 +77,9 @@ t.test('the least recently used entries are evicted, and a failed save is a warn
   const { root, open } = await setUpCache(t);
   const cache = await open(250);
   const entries = cacheEntries(cache.binding);
-  for (const [seconds, name] of ['a', 'b', 'c'].entries()) {
+  for (const [lastUsedSeconds, name] of ['a', 'b', 'c'].entries()) {
     await entries.save(`unpacked/${name}`, 100, async () => {});
-    utimesSync(`${root}/unpacked/${name}`, seconds, seconds);
+    utimesSync(`${root}/unpacked/${name}`, lastUsedSeconds, lastUsedSeconds);
   }
   await entries.restore('unpacked/a', async () => {});
   await entries.save('unpacked/d', 251, async () => void t.fail('larger than the cache'));

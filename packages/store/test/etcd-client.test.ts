@@ -50,9 +50,9 @@ const describeEvents = ({ events }: WatchResponse) =>
 
 t.test('written values can be read at any revision, with their versions', async (t) => {
   const firstPut = await put('/a/1', 'one');
-  const second = await put('/a/1', 'two');
+  const secondPut = await put('/a/1', 'two');
   await put('/a/2', 'other');
-  t.equal(second.header.revision, firstPut.header.revision + 1);
+  t.equal(secondPut.header.revision, firstPut.header.revision + 1);
   t.match(firstPut.header.clusterId, /^[0-9a-f]{16}$/);
   const range = { key: bytes('/a/'), rangeEnd: prefixEnd(bytes('/a/')) };
   const now = await store.range({ ...range, limit: 1 });

@@ -34,11 +34,11 @@ export class EventLoopLag {
       return undefined;
     }
     // Subtracts the sampling interval, which the histogram's values include.
-    const seconds = (nanoseconds: number) => Math.max(0, nanoseconds / 1e9 - resolutionMs / 1e3);
+    const toLagSeconds = (nanoseconds: number) => Math.max(0, nanoseconds / 1e9 - resolutionMs / 1e3);
     const lag = {
-      p50: seconds(histogram.percentile(50)),
-      p99: seconds(histogram.percentile(99)),
-      max: seconds(histogram.max),
+      p50: toLagSeconds(histogram.percentile(50)),
+      p99: toLagSeconds(histogram.percentile(99)),
+      max: toLagSeconds(histogram.max),
     };
     histogram.reset();
     return lag;

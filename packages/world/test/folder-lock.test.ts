@@ -61,20 +61,20 @@ t.test('the former holder of a deleted folder does not release the lock of its s
   const firstLock = await disk.lock(directory, noWait);
   await disk.remove(directory);
   mkdirSync(directory);
-  const second = await disk.lock(directory, noWait);
+  const secondLock = await disk.lock(directory, noWait);
   await firstLock.release();
   await t.rejects(disk.lock(directory, noWait), { code: 'inUse' });
-  await second.release();
+  await secondLock.release();
   await (await disk.lock(directory, noWait)).release();
 });
 
 t.test('a waiting process gets the folder when its holder exits', async (t) => {
   const directory = t.testdir();
   const firstLock = await disk.lock(directory, noWait);
-  const second = disk.lock(directory, { ...noWait, waitMs: 60_000 });
+  const secondLock = disk.lock(directory, { ...noWait, waitMs: 60_000 });
   await firstLock.release();
-  t.equal((await second).unsupported, undefined);
-  await (await second).release();
+  t.equal((await secondLock).unsupported, undefined);
+  await (await secondLock).release();
 });
 
 t.test('if many processes find a dead holder at the same time, one gets the folder', async (t) => {

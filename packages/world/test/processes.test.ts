@@ -5,15 +5,15 @@ const { processes, timers, random } = createRealWorld({ host: 'processes-test' }
 
 t.test('a process group can be signalled after its leader exits, but not after a reboot', async (t) => {
   // A unique sleep duration lets the test find this process by its command line.
-  const seconds = `${1_000 + random.int(8_000)}.25`;
+  const sleepSeconds = `${1_000 + random.int(8_000)}.25`;
   const isSleepRunning = async () => {
     const options = { env: {}, workingDirectory: '/', timeoutMs: 5_000, outputBytesMax: 1_000 };
-    const args = ['-c', `grep -qszxFe${seconds} /proc/[0-9]*/cmdline`];
+    const args = ['-c', `grep -qszxFe${sleepSeconds} /proc/[0-9]*/cmdline`];
     return (await processes.run({ ...options, command: '/bin/sh', args })).exitCode === 0;
   };
   const leader = await processes.spawn({
     command: '/bin/sh',
-    args: ['-c', `sleep ${seconds} & sleep 0.3`],
+    args: ['-c', `sleep ${sleepSeconds} & sleep 0.3`],
     env: { PATH: '/usr/bin:/bin' },
     workingDirectory: '/',
     detached: true,

@@ -15,16 +15,16 @@ t.test('a timer of more than 24 days does not fire immediately', async (t) => {
 
 t.test('one-second intervals fire together, even if they were started at different times', async (t) => {
   const firstTickTimes: number[] = [];
-  const second: number[] = [];
+  const secondTickTimes: number[] = [];
   const firstTimer = realTimers.setInterval(() => firstTickTimes.push(performance.now()), 1_000);
   await realTimers.sleep(300);
-  const secondTimer = realTimers.setInterval(() => second.push(performance.now()), 1_000);
-  while (firstTickTimes.length < 3 || second.length < 2) await realTimers.sleep(20);
+  const secondTimer = realTimers.setInterval(() => secondTickTimes.push(performance.now()), 1_000);
+  while (firstTickTimes.length < 3 || secondTickTimes.length < 2) await realTimers.sleep(20);
   firstTimer.cancel();
   secondTimer.cancel();
-  const apartMs = Math.abs((firstTickTimes.at(-1) ?? 0) - (second.at(-1) ?? 0)) % 1_000;
+  const apartMs = Math.abs((firstTickTimes.at(-1) ?? 0) - (secondTickTimes.at(-1) ?? 0)) % 1_000;
   t.ok(Math.min(apartMs, 1_000 - apartMs) < 200, `${apartMs} ms apart`);
-  const countsAtCancel = [firstTickTimes.length, second.length];
+  const countsAtCancel = [firstTickTimes.length, secondTickTimes.length];
   await realTimers.sleep(1_600);
-  t.strictSame([firstTickTimes.length, second.length], countsAtCancel, 'cancelled');
+  t.strictSame([firstTickTimes.length, secondTickTimes.length], countsAtCancel, 'cancelled');
 });

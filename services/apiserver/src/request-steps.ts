@@ -156,13 +156,13 @@ export function failure(dependencies: HandlerDependencies, call: ApiCall, thrown
     );
     return failure(dependencies, call, statusErrors.internal(messageOf(error)));
   }
-  const seconds = error.status.details?.retryAfterSeconds;
+  const retryAfterSeconds = error.status.details?.retryAfterSeconds;
   return reply(
     call,
     error.code,
     error.status,
     errorForm(call.headers.accept),
-    seconds === undefined || seconds === 0 ? {} : { 'retry-after': String(seconds) },
+    retryAfterSeconds === undefined || retryAfterSeconds === 0 ? {} : { 'retry-after': String(retryAfterSeconds) },
   );
 }
 

@@ -154,24 +154,24 @@ async function testTransports(t: Test): Promise<void> {
   });
 
   await t.test('two apiservers share the match count of a fault', async (t) => {
-    const second = await readyServer(server.store, 'apiserver-1');
-    t.teardown(() => second.stop());
+    const secondServer = await readyServer(server.store, 'apiserver-1');
+    t.teardown(() => secondServer.stop());
     const faults = [
       { id: 'f1', fault: { kind: 'api', effect: 'fail', code: 500, name: 'nth-*', skip: 1, count: 2 } },
       { id: 'f2', fault: { kind: 'api', effect: 'holdWatch', resource: 'configmaps', count: 1, delayMs: 1 } },
     ];
-    for (const instance of [server, second]) await setFaults(instance, faults);
+    for (const instance of [server, secondServer]) await setFaults(instance, faults);
     // Loads the second cache, so that it keeps the following events.
-    await second.call('GET', configMaps);
+    await secondServer.call('GET', configMaps);
     const query = { resourceVersion: await revision() };
     const codes: number[] = [];
-    for (const instance of [server, second, server, second, server])
+    for (const instance of [server, secondServer, server, secondServer, server])
       codes.push((await create(`nth-${codes.length}`, instance)).code);
     t.strictSame(codes, [201, 500, 500, 201, 201]);
     const held = await startWatch(server, query);
     await held.ended;
     t.strictSame(held.summaries(), ['ERROR undefined']);
-    const unaffected = await startWatch(second, query);
+    const unaffected = await startWatch(secondServer, query);
     await eventually('the events', () => unaffected.events.length === 3);
     unaffected.stop();
     t.match(await setFaults(server, faults), { faults: [{ hits: 1 }, { hits: 1 }] });

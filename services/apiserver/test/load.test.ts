@@ -58,14 +58,14 @@ t.test('concurrent reads share a revision request, unless it is already in fligh
   const responses: ((revision: number) => void)[] = [];
   const check = new RevisionCheck(() => new Promise((resolve) => responses.push(resolve)));
   const firstRead = check.current();
-  const [second, third] = [check.current(), check.current()];
+  const [secondRead, third] = [check.current(), check.current()];
   t.equal(responses.length, 1);
   responses[0]?.(5);
   t.equal(await firstRead, 5);
   await new Promise((resolve) => setImmediate(resolve));
   t.equal(responses.length, 2, 'later callers wait for a second request');
   responses[1]?.(7);
-  t.strictSame(await Promise.all([second, third]), [7, 7]);
+  t.strictSame(await Promise.all([secondRead, third]), [7, 7]);
   const failing = new RevisionCheck(() => Promise.reject(new Error('away')));
   await t.rejects(failing.current(), /away/);
   await t.rejects(failing.current(), /away/);
@@ -73,8 +73,8 @@ t.test('concurrent reads share a revision request, unless it is already in fligh
 
 t.test('metrics: cumulative buckets, escaped labels, a bound on series', async (t) => {
   const metrics = new Metrics();
-  const seconds = metrics.histogram('s', 'Seconds.', ['v'], [1, 2]);
-  for (const value of [0.5, 1.5, 3]) seconds.observe({ v: 'a"b\n\\' }, value);
+  const histogram = metrics.histogram('s', 'Seconds.', ['v'], [1, 2]);
+  for (const value of [0.5, 1.5, 3]) histogram.observe({ v: 'a"b\n\\' }, value);
   const label = 'v="a\\"b\\n\\\\"';
   t.equal(
     metrics.text(),

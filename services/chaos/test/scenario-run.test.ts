@@ -114,8 +114,8 @@ t.test('in stepwise mode, a step with a lesson shows the lesson and waits for th
   t.match(waiting, { step: 2, lesson: { explain: 'next we sleep', ask: 'how long', answer: '2 s' } });
   const passed = events.filter((event) => 'state' in event && event.state === 'passed');
   t.match(passed, [{ step: 1 }, { step: 2 }]);
-  const [firstPassedAtMs, second] = passed.map((event) => ('atMs' in event ? event.atMs : 0));
-  t.ok((second ?? 0) - (firstPassedAtMs ?? 0) >= 12_000, 'the second step waited for the learner');
+  const [firstPassedAtMs, secondPassedAtMs] = passed.map((event) => ('atMs' in event ? event.atMs : 0));
+  t.ok((secondPassedAtMs ?? 0) - (firstPassedAtMs ?? 0) >= 12_000, 'the second step waited for the learner');
   t.equal(proceeds, false, 'no step waits for the learner');
   const withoutPauses = await runScenario(scenarioYaml, 'clean', 'clean');
   t.notOk(withoutPauses.events.some((event) => 'state' in event && event.state === 'waiting'));

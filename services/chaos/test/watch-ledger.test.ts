@@ -14,20 +14,20 @@ const event = (resourceVersion: number, content = `v${resourceVersion}`): SeenEv
  */
 const cases: readonly {
   readonly name: string;
-  readonly second: (ledger: WatchLedger) => void;
+  readonly feedWatchB: (ledger: WatchLedger) => void;
   readonly counts: readonly [gaps: number, duplicates: number, backwards: number];
   readonly example?: RegExp;
 }[] = [
   {
     name: 'all in order',
-    second: (ledger) => {
+    feedWatchB: (ledger) => {
       for (const version of [11, 12, 13, 14, 15]) ledger.event('b', event(version));
     },
     counts: [0, 0, 0],
   },
   {
     name: 'an event is missing',
-    second: (ledger) => {
+    feedWatchB: (ledger) => {
       for (const version of [11, 12, 14, 15]) ledger.event('b', event(version));
     },
     counts: [1, 0, 0],
@@ -35,7 +35,7 @@ const cases: readonly {
   },
   {
     name: 'the last events are missing, and a bookmark passes them',
-    second: (ledger) => {
+    feedWatchB: (ledger) => {
       for (const version of [11, 12, 13]) ledger.event('b', event(version));
       ledger.bookmark('b', 20);
     },
@@ -43,14 +43,14 @@ const cases: readonly {
   },
   {
     name: 'a watch that lags has no gap',
-    second: (ledger) => {
+    feedWatchB: (ledger) => {
       for (const version of [11, 12]) ledger.event('b', event(version));
     },
     counts: [0, 0, 0],
   },
   {
     name: 'an event arrives twice',
-    second: (ledger) => {
+    feedWatchB: (ledger) => {
       for (const version of [11, 12, 12, 13, 14, 15]) ledger.event('b', event(version));
     },
     counts: [0, 1, 0],
@@ -58,7 +58,7 @@ const cases: readonly {
   },
   {
     name: 'an event arrives out of order',
-    second: (ledger) => {
+    feedWatchB: (ledger) => {
       for (const version of [11, 13, 12, 14, 15]) ledger.event('b', event(version));
     },
     counts: [0, 0, 1],
@@ -66,7 +66,7 @@ const cases: readonly {
   },
   {
     name: 'an event has different content',
-    second: (ledger) => {
+    feedWatchB: (ledger) => {
       for (const version of [11, 12, 13, 14, 15]) ledger.event('b', event(version, version === 13 ? 'old' : undefined));
     },
     counts: [1, 0, 0],
@@ -74,7 +74,7 @@ const cases: readonly {
   },
   {
     name: 'a bookmark that goes back',
-    second: (ledger) => {
+    feedWatchB: (ledger) => {
       for (const version of [11, 12, 13, 14, 15]) ledger.event('b', event(version));
       ledger.bookmark('b', 12);
     },
@@ -82,13 +82,13 @@ const cases: readonly {
   },
 ];
 
-for (const { name, second, counts, example } of cases)
+for (const { name, feedWatchB, counts, example } of cases)
   t.test(`a watch is checked against another watch: ${name}`, (t) => {
     const ledger = new WatchLedger();
     ledger.begin('a', 10);
     ledger.begin('b', 10);
     for (const version of [11, 12, 13, 14, 15]) ledger.event('a', event(version));
-    second(ledger);
+    feedWatchB(ledger);
     ledger.finish();
     const actualCounts = ledger.counts();
     t.strictSame([actualCounts.gaps, actualCounts.duplicates, actualCounts.backwards], counts);

@@ -79,18 +79,18 @@ t.test('while Ingresses are served, an unresponsive leader is replaced within fi
       isUrgent: () => isUrgent,
       lead: aborted,
     });
-  const [firstElector, second] = [elector('first', () => isCutOff), elector('second', () => false)];
+  const [firstElector, secondElector] = [elector('first', () => isCutOff), elector('second', () => false)];
   firstElector.start();
   await cluster.waitUntil('the first leads', () => firstElector.isLeader);
-  second.start();
+  secondElector.start();
   isUrgent = true;
   firstElector.hurry();
   await cluster.advance(electionTimes.leaseDurationMs);
-  t.notOk(second.isLeader);
+  t.notOk(secondElector.isLeader);
   isCutOff = true;
   await cluster.advance(5_000);
-  t.ok(second.isLeader);
-  await cluster.act(() => second.stop());
+  t.ok(secondElector.isLeader);
+  await cluster.act(() => secondElector.stop());
 });
 
 t.test('requests avoid the pods of an unresponsive node, unless there are no other pods', async (t) => {

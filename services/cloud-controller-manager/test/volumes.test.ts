@@ -169,8 +169,8 @@ t.test('a disk whose real attachment differs from its VolumeAttachment is reatta
   await cluster.advance(16_000);
   t.equal(disks.holders.get(id), 'node-1');
   await cluster.addNode('node-2');
-  const second = await cluster.get<VolumeAttachment>(volumeAttachmentKind, await attach(id, 'node-2'));
-  t.match(second.status, {
+  const secondAttachment = await cluster.get<VolumeAttachment>(volumeAttachmentKind, await attach(id, 'node-2'));
+  t.match(secondAttachment.status, {
     attached: false,
     attachError: { message: /FailedPrecondition.*attached to node-1/ },
   });

@@ -264,10 +264,10 @@ const range = (from: number, to: number) =>
   Array.from({ length: to - from }, (_, index) => endpoint(String(from + index)));
 t.test('as few slices as possible are written', async (t) => {
   const sliceA = slice('a', range(0, 3));
-  const second = slice('b', range(3, 5));
+  const sliceB = slice('b', range(3, 5));
   const plan = (desiredEndpoints: Endpoint[]) => {
     const { create, update, remove } = planSlices(
-      [sliceA, second],
+      [sliceA, sliceB],
       [{ addressType: 'IPv4', ports: [], endpoints: desiredEndpoints }],
       3,
       () => true,

@@ -142,8 +142,8 @@ const ownedConfigMap = (name: string, owners: readonly ConfigMap[], blocks = tru
 t.test('foreground: dependents with another owner stay, and do not block the deletion', async (t) => {
   const cluster = await startCluster(t);
   const firstOwner = await cluster.create<ConfigMap>(configMapKind, ownedConfigMap('first', []));
-  const second = await cluster.create<ConfigMap>(configMapKind, ownedConfigMap('second', []));
-  await cluster.create(configMapKind, ownedConfigMap('both', [firstOwner, second]));
+  const secondOwner = await cluster.create<ConfigMap>(configMapKind, ownedConfigMap('second', []));
+  await cluster.create(configMapKind, ownedConfigMap('both', [firstOwner, secondOwner]));
   const only = await cluster.create<ConfigMap>(configMapKind, ownedConfigMap('only', [firstOwner]));
   await cluster.create(configMapKind, ownedConfigMap('below', [only]));
   await cluster.advance(1_000);
@@ -166,8 +166,8 @@ t.test('foreground: dependents with another owner stay, and do not block the del
 t.test('foreground: objects in an ownership cycle are eventually deleted', async (t) => {
   const cluster = await startCluster(t);
   const firstOwner = await cluster.create<ConfigMap>(configMapKind, ownedConfigMap('one', []));
-  const second = await cluster.create<ConfigMap>(configMapKind, ownedConfigMap('two', [firstOwner]));
-  const { ownerReferences } = ownedConfigMap('one', [second]).metadata;
+  const secondOwner = await cluster.create<ConfigMap>(configMapKind, ownedConfigMap('two', [firstOwner]));
+  const { ownerReferences } = ownedConfigMap('one', [secondOwner]).metadata;
   await cluster.patch(configMapKind, 'one', { metadata: { ownerReferences } });
   await cluster.advance(1_000);
   await cluster.delete(configMapKind, 'one', { propagationPolicy: 'Foreground' });

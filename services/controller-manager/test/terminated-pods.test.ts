@@ -3,10 +3,10 @@ import t from 'tap';
 import { surplusPods } from '../src/controllers/nodes/terminated-pods.js';
 import { TestCluster } from './harness.js';
 
-const makePod = (name: string, second: number, phase: string, reason?: string): Pod => ({
+const makePod = (name: string, createdAtSecond: number, phase: string, reason?: string): Pod => ({
   apiVersion: 'v1',
   kind: 'Pod',
-  metadata: { name, namespace: 'default', creationTimestamp: `2026-01-01T00:00:0${second}Z` },
+  metadata: { name, namespace: 'default', creationTimestamp: `2026-01-01T00:00:0${createdAtSecond}Z` },
   spec: { containers: [] },
   status: { phase, ...(reason === undefined ? {} : { reason }) },
 });

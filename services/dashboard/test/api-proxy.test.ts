@@ -55,8 +55,8 @@ async function startApiserver(t: Test, name: string, { certPem: cert, keyPem: ke
 async function startProxy(t: Test) {
   const tls = await certificate();
   const firstServer = await startApiserver(t, 'first', tls);
-  const second = await startApiserver(t, 'second', tls);
-  const apiservers = new Changing<readonly Address[]>([firstServer.address, second.address]);
+  const secondServer = await startApiserver(t, 'second', tls);
+  const apiservers = new Changing<readonly Address[]>([firstServer.address, secondServer.address]);
   const proxy = createApiProxy({
     apiservers,
     tls,
@@ -78,7 +78,7 @@ async function startProxy(t: Test) {
   t.equal(await sendRequest(), 'first');
   /** Resolves when the first apiserver holds a request that it will never complete. */
   const pauseFirst = () => new Promise<void>((resolve) => (firstServer.state.held = resolve));
-  return { proxy, port, get, sendRequest, pauseFirst, apiservers, firstServer, second };
+  return { proxy, port, get, sendRequest, pauseFirst, apiservers, firstServer, secondServer };
 }
 
 t.test('open requests to an unresponsive apiserver are aborted, and sent to another one', async (t) => {
@@ -105,8 +105,8 @@ t.test('open requests to an unresponsive apiserver are aborted, and sent to anot
 });
 
 t.test('the proxy picks up changes to the list of apiservers', async (t) => {
-  const { get, sendRequest, apiservers, second } = await startProxy(t);
-  apiservers.set([second.address]);
+  const { get, sendRequest, apiservers, secondServer } = await startProxy(t);
+  apiservers.set([secondServer.address]);
   t.equal(await sendRequest(), 'second');
   apiservers.set([]);
   t.equal((await get('/')).status, 503);

@@ -167,9 +167,9 @@ t.test('forwarding handles upstream servers that send forged, refused or damaged
   const { address } = await startServer(t, [forged.address]);
   t.strictSame(dataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7'], 'a wrong id is ignored');
   const refusing = await startUpstream(t, {}, { rcode: 5 });
-  const second = await startServer(t, [refusing.address, forged.address]);
+  const serverWithFallback = await startServer(t, [refusing.address, forged.address]);
   t.strictSame(
-    dataOf(await queryUdp(second.address, query('example.com'))),
+    dataOf(await queryUdp(serverWithFallback.address, query('example.com'))),
     ['192.0.2.7'],
     'the next upstream server is asked',
   );

@@ -102,11 +102,11 @@ t.test('a Service that waits for pods is an incident as soon as its clients are 
   const stuck = await findingOf('Service', [service, statefulSet, podOf('a', 100)]);
   const isReported = (
     finding: Finding,
-    seconds: number,
+    secondsSinceLoss: number,
     traffic: (lostMs: number) => Traffic,
     overrides: Partial<OutageContext> = {},
   ) => {
-    const lostMs = nowMs - seconds * 1_000;
+    const lostMs = nowMs - secondsSinceLoss * 1_000;
     const target = { ...metadata, kind: 'Service' };
     const context = {
       target,

@@ -344,12 +344,12 @@ t.test('a single write between two failures ends the first outage', async (t) =>
 });
 
 t.test('a failure just after writes have resumed has its own incident', async (t) => {
-  const recoveries = (second: StepRecord) =>
+  const recoveries = (secondFailure: StepRecord) =>
     reports([
       createStep(0, 'etcd-raft-0', 'component.ended'),
       createStep(0.1, 'etcd-raft-1', 'raft.followed', { subject: 'term/2' }),
       ...stall(0, 0.125),
-      second,
+      secondFailure,
       ...stall(0.375, 6).map((record) => ({ ...record, earliestMs: atSecond(0.2) })),
     ]).map(({ recoveredMs }) => recoveredMs);
   t.strictSame(recoveries(createStep(0.3, 'etcd-raft-1', 'component.ended')), [atSecond(0.125), atSecond(6)]);

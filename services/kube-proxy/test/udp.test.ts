@@ -102,9 +102,9 @@ t.test('each UDP client keeps its backend, and gets its own responses', async (t
   const backends = await Promise.all(['a', 'b'].map((name) => startBackend(t, name)));
   const { port, serve, proxy } = await startProxy(t);
   await serve(backends);
-  const [sendFromFirst, second] = [await connectClient(t, port), await connectClient(t, port)];
-  t.strictSame(await Promise.all([sendFromFirst('1'), second('2')]), ['a:1', 'b:2']);
-  t.strictSame(await Promise.all([sendFromFirst('3'), second('4')]), ['a:3', 'b:4']);
+  const [sendFromFirst, sendFromSecond] = [await connectClient(t, port), await connectClient(t, port)];
+  t.strictSame(await Promise.all([sendFromFirst('1'), sendFromSecond('2')]), ['a:1', 'b:2']);
+  t.strictSame(await Promise.all([sendFromFirst('3'), sendFromSecond('4')]), ['a:3', 'b:4']);
   t.equal(proxy.flows(), 2);
   const large = 'x'.repeat(60_000);
   t.equal(await sendFromFirst(large), `a:${large}`, 'a datagram may be as long as UDP allows');

@@ -82,7 +82,7 @@ t.test('pods stopped with their node always restart immediately; failing pods st
 });
 
 t.test('after a node restart, a pod runs its init containers again, even in a moved folder', async (t) => {
-  const [oldDirectory, second] = [freshDirectory(), freshDirectory()];
+  const [oldDirectory, newDirectory] = [freshDirectory(), freshDirectory()];
   const api = new PodApi();
   let kubelet = await startKubelet(oldDirectory, api);
   t.teardown(() => kubelet.destroy());
@@ -110,14 +110,14 @@ t.test('after a node restart, a pod runs its init containers again, even in a mo
   await kubelet.stop();
   await stopAllPods(world, { dataDirectory: `${oldDirectory}/node` });
   t.notOk(await world.disk.exists(`/dev/shm/kubelab-uid-${name}`), 'the in-memory volume is removed');
-  await world.disk.rename(oldDirectory, second);
-  kubelet = await startKubelet(second, api);
+  await world.disk.rename(oldDirectory, newDirectory);
+  kubelet = await startKubelet(newDirectory, api);
   t.equal(await listVolumeAfterRestarts(2), 'filled\n');
   t.equal(status()?.initContainerStatuses?.[0]?.restartCount, 1);
   t.notOk(await world.disk.exists(oldDirectory), 'the old data directory is not recreated');
   await kubelet.stop();
   api.remove('pods', `default/${name}`);
-  kubelet = await startKubelet(second, api);
+  kubelet = await startKubelet(newDirectory, api);
   await eventually('the next kubelet releases its memory', () => !existsSync(`/dev/shm/kubelab-uid-${name}`));
 });
 

@@ -383,16 +383,16 @@ t.test('a restarted hollow kubelet keeps the addresses, runs and restarts of its
   const statusBefore = originalCluster.pod('web')?.status;
   originalCluster.stop();
   await originalCluster.pass(10_000);
-  const second = startFleet(2, { on: originalCluster });
-  second.add('new');
-  await second.pass(5_000);
-  t.strictSame(second.pod('web')?.status, statusBefore);
-  t.not(second.pod('new')?.status?.podIP, statusBefore?.podIP, 'an IP that is in use is not assigned again');
-  await second.pass(35_000);
-  t.equal(mainStatus(second.pod('ends'))?.restartCount, 0);
-  await second.pass(10_000);
-  t.equal(mainStatus(second.pod('ends'))?.restartCount, 1, 'the 60 s count from the original start');
-  second.stop();
+  const restartedCluster = startFleet(2, { on: originalCluster });
+  restartedCluster.add('new');
+  await restartedCluster.pass(5_000);
+  t.strictSame(restartedCluster.pod('web')?.status, statusBefore);
+  t.not(restartedCluster.pod('new')?.status?.podIP, statusBefore?.podIP, 'an IP that is in use is not assigned again');
+  await restartedCluster.pass(35_000);
+  t.equal(mainStatus(restartedCluster.pod('ends'))?.restartCount, 0);
+  await restartedCluster.pass(10_000);
+  t.equal(mainStatus(restartedCluster.pod('ends'))?.restartCount, 1, 'the 60 s count from the original start');
+  restartedCluster.stop();
 });
 
 t.test('500 nodes and 2,000 pods: every pod runs after one status write', async (t) => {

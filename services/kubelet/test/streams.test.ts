@@ -217,12 +217,12 @@ t.test('a restarted kubelet kills the exec commands of the previous process', as
   );
   const reference = await world.processes.reference(pid);
   await firstKubelet.stop();
-  const second = await startKubelet(directory, api);
-  t.teardown(() => second.destroy());
+  const restartedKubelet = await startKubelet(directory, api);
+  t.teardown(() => restartedKubelet.destroy());
   if (reference === undefined) throw new Error('the command did not run');
   for (let n = 0; n < 100 && (await world.processes.isAlive(reference)); n += 1) await world.timers.sleep(20);
   t.notOk(await world.processes.isAlive(reference));
-  t.match(await second.runtime.ListContainers(), [{ state: 'CONTAINER_RUNNING' }], 'the pod keeps running');
+  t.match(await restartedKubelet.runtime.ListContainers(), [{ state: 'CONTAINER_RUNNING' }], 'the pod keeps running');
 });
 
 t.test('a command returns although a background process keeps its output open', async (t) => {

@@ -39,10 +39,10 @@ t.test('a binding that fails late does not affect a later pod of the same name',
   cache.putNode(node('a'));
   const oldPod = info('db-0', withRequests('1'));
   const { metadata, ...rest } = makePod('db-0', withRequests('2'));
-  const second = createPodInfo({ ...rest, metadata: { ...metadata, uid: 'another' } });
+  const recreatedPod = createPodInfo({ ...rest, metadata: { ...metadata, uid: 'another' } });
   cache.assume(oldPod, 'a');
   cache.removePod('default/db-0');
-  cache.assume(second, 'a');
+  cache.assume(recreatedPod, 'a');
   cache.forget(oldPod);
   cache.finishBinding(oldPod, 0);
   t.equal(cache.node('a')?.milliCpu, 2_000);
@@ -133,11 +133,11 @@ t.test('counts by topology domain follow changes of nodes and pods', async (t) =
 t.test('a snapshot caches the counts of the 256 most recently used queries', async (t) => {
   const snapshot = new Snapshot();
   const count = (index: number) => snapshot.countByDomain({ ...byZone, key: `query-${index}` });
-  const [oldPod, second] = Array.from({ length: 256 }, (_, index) => count(index));
+  const [oldPod, recreatedPod] = Array.from({ length: 256 }, (_, index) => count(index));
   t.equal(count(0), oldPod);
   count(256);
   t.equal(count(0), oldPod);
-  t.not(count(1), second);
+  t.not(count(1), recreatedPod);
 });
 
 t.test('domain counts are recomputed correctly after the change log overflows', async (t) => {

@@ -136,11 +136,11 @@ t.test('finishing the attempt for a deleted pod does not affect a later pod of t
   queue.remove('default/db-0');
   const { metadata, ...rest } = makePod('db-0');
   add({ ...rest, metadata: { ...metadata, uid: 'another' } });
-  const second = queue.tryTake();
-  if (oldPod === undefined || second === undefined) throw new Error('nothing to take');
+  const recreatedPod = queue.tryTake();
+  if (oldPod === undefined || recreatedPod === undefined) throw new Error('nothing to take');
   queue.done(oldPod.info);
   queue.unschedulable(oldPod, oldPod.info, new Set());
-  queue.unschedulable(second, second.info, new Set(['NodeResourcesFit']));
+  queue.unschedulable(recreatedPod, recreatedPod.info, new Set(['NodeResourcesFit']));
   t.strictSame(queue.sizes, { active: 0, backoff: 0, unschedulable: 1, gated: 0 });
 });
 
@@ -170,9 +170,9 @@ t.test('take() waits for a pod, and returns undefined once the queue is closed',
   const firstTake = queue.take();
   add(makePod('p'));
   t.equal((await firstTake)?.info.key, 'default/p');
-  const second = queue.take();
+  const secondTake = queue.take();
   queue.close();
-  t.equal(await second, undefined);
+  t.equal(await secondTake, undefined);
 });
 
 const nodeUpdated = (

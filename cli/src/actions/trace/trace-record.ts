@@ -44,10 +44,10 @@ export async function traceRecord(
   const recorder = new Recorder({ host, specs, clients, supervisor, startedAtMs, writer, stop });
   terminal.progress(`recording to ${options.path}; ${stopHint(options)}`);
   if (options.durationMs !== undefined) world.timers.setTimeout(() => stop.abort(), options.durationMs);
-  let seconds = 0;
+  let elapsedSeconds = 0;
   try {
     await Promise.all([...recorder.readers(), flushPeriodically(host, recorder, file, stop.signal)]);
-    seconds = (world.clock.nowMs() - startedAtMs) / 1_000;
+    elapsedSeconds = (world.clock.nowMs() - startedAtMs) / 1_000;
     for (const entry of await incidentsSince(host, dataDirectory, startedAtMs)) recorder.add(entry);
     recorder.flush(true);
   } finally {
@@ -55,7 +55,7 @@ export async function traceRecord(
     await supervisor.close();
     await Promise.all([...clients.values()].map((client) => client.close()));
   }
-  terminal.print(`${options.path}: ${recorder.summary()} in ${seconds.toFixed(1)} s`);
+  terminal.print(`${options.path}: ${recorder.summary()} in ${elapsedSeconds.toFixed(1)} s`);
   if (writer.leftOut > 0)
     terminal.progress(`${writer.leftOut} entries were dropped because the file is full`);
   return 0;

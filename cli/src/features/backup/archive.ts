@@ -76,9 +76,9 @@ export async function* writeArchive(content: ArchiveContent): AsyncGenerator<Uin
 
 async function* entriesOf({ manifest, snapshot, volumes, gaps }: ArchiveContent): AsyncGenerator<Uint8Array> {
   const manifestBytes = Buffer.from(encodeDocument(format, manifest, 2));
-  const seconds = Date.parse(manifest.created) / 1_000;
-  yield Buffer.concat([headerOf(entryNames.manifest, manifestBytes.length, seconds), manifestBytes, padding(manifestBytes.length)]);
-  yield headerOf(entryNames.snapshot, snapshot.bytes, seconds);
+  const mtimeSeconds = Date.parse(manifest.created) / 1_000;
+  yield Buffer.concat([headerOf(entryNames.manifest, manifestBytes.length, mtimeSeconds), manifestBytes, padding(manifestBytes.length)]);
+  yield headerOf(entryNames.snapshot, snapshot.bytes, mtimeSeconds);
   yield* snapshot.chunks;
   yield padding(snapshot.bytes);
   yield* volumes;
@@ -88,7 +88,7 @@ async function* entriesOf({ manifest, snapshot, volumes, gaps }: ArchiveContent)
       .join(''),
   );
   if (gapsContent.length > 0)
-    yield Buffer.concat([headerOf(entryNames.gaps, gapsContent.length, seconds), gapsContent, padding(gapsContent.length)]);
+    yield Buffer.concat([headerOf(entryNames.gaps, gapsContent.length, mtimeSeconds), gapsContent, padding(gapsContent.length)]);
 }
 
 /** Reads and checks the whole file, except for the content of its snapshot. Rejects with UsageError. */

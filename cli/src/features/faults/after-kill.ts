@@ -1,4 +1,4 @@
-import { findLatestIncident, referenceText, seconds } from '@kubelab/history/incident-handover';
+import { findLatestIncident, referenceText, formatSeconds } from '@kubelab/history/incident-handover';
 import { connectStore } from '@kubelab/store';
 import { type ComponentSpec, components, type KnownCluster } from '@kubelab/supervisor/cluster';
 import type { ComponentStatus, SupervisorClient } from '@kubelab/supervisor/control';
@@ -121,7 +121,7 @@ export function describeWrites({ count, failed, repeated, longestMs, lost }: Pro
   const losses = { true: 'an acknowledged write is LOST', false: 'none was lost' };
   const loss = lost === undefined ? 'etcd is not responding now' : losses[`${lost}`];
   const retryNote = repeated === 0 ? '' : ` (${repeated} got no response and was retried)`;
-  return `${count} ${count === 1 ? 'write' : 'writes'} during the recovery: ${failures}, ${loss}, the slowest took ${seconds(longestMs)}${retryNote}`;
+  return `${count} ${count === 1 ? 'write' : 'writes'} during the recovery: ${failures}, ${loss}, the slowest took ${formatSeconds(longestMs)}${retryNote}`;
 }
 
 async function startProbe(

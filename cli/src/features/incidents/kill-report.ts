@@ -4,7 +4,7 @@ import {
   handoverAfter,
   type QueryHistory,
   referenceText,
-  seconds,
+  formatSeconds,
   successionText,
 } from '@kubelab/history/incident-handover';
 import { dateText, spanText } from '@kubelab/history/incident-words';
@@ -69,7 +69,7 @@ function reportOf(incident: Incident, kill: IncidentStep): KillReport {
       ...(leaderlessMs === null ? [] : [`without a leader for ${spanText(leaderlessMs)}`]),
       ...takeovers.map((step) => successionText(step, kill.timeMs)),
       ...handovers.flatMap(({ victim, back }) =>
-        back ? [restartText(victim, seconds(back.timeMs - kill.timeMs))] : [],
+        back ? [restartText(victim, formatSeconds(back.timeMs - kill.timeMs))] : [],
       ),
       ...incident.open.map((text) => `still open: ${text}`),
       "writes, watches and requests are only measured for faults from 'kubelab chaos inject'",

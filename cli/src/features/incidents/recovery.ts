@@ -4,7 +4,7 @@ import {
   handoverAfter,
   type QueryHistory,
   referenceText,
-  seconds,
+  formatSeconds,
   successionText,
 } from '@kubelab/history/incident-handover';
 import type { ComponentStatus } from '@kubelab/supervisor/control';
@@ -55,7 +55,7 @@ export function recoveryFromIncident(
     const { fromMs, succession, back } = handoverAfter(incident, exit);
     return {
       succession: succession && successionText(succession, fromMs),
-      back: back && restartText(victim, seconds(back.timeMs - fromMs)),
+      back: back && restartText(victim, formatSeconds(back.timeMs - fromMs)),
       source: referenceText(incident),
     };
   };
@@ -77,7 +77,7 @@ export function recoveryFromStatus(
       ? "history-0 could not report the exact times; 'kubelab status' shows its state"
       : 'these times come from polling the components';
     const otherProcesses = components.filter(isNew);
-    const after = `at most ${seconds(elapsedMs())}`;
+    const after = `at most ${formatSeconds(elapsedMs())}`;
     const successor = otherProcesses.find(({ kind, role }) => kind === victim.kind && role === victim.role);
     const verb = victim.role === 'leader' ? 'leads' : 'is active';
     if (successor !== undefined) succession ??= `${successor.name} ${verb} after ${after}`;

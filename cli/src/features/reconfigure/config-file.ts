@@ -44,9 +44,9 @@ export async function readClusterConfig(disk: Pick<Disk, 'readFile'>, path: stri
 }
 
 export function parseClusterConfig(text: string, folder: string): ClusterConfig {
-  const [root, second] = yamlNodes(text);
+  const [root, secondDocument] = yamlNodes(text);
   if (root === undefined) throw new UserFileError({}, "the file is empty; add a setting such as 'nodes: 3'");
-  if (second !== undefined) throw errorAt(second, 'the file must contain a single YAML document');
+  if (secondDocument !== undefined) throw errorAt(secondDocument, 'the file must contain a single YAML document');
   return parseClusterNode(root, folder);
 }
 

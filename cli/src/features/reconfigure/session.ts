@@ -76,9 +76,9 @@ export async function withChangeSession(
 }
 
 export function parseChangeState(text = ''): ChangeState | undefined {
-  const [actionText, second, ...names] = text.split('.');
+  const [actionText, stageText, ...names] = text.split('.');
   const action = (['add', 'remove', 'replace', 'finish'] as const).find((known) => known === actionText);
-  const stage = (['follow', 'leave', 'followed'] as const).find((known) => known === second);
+  const stage = (['follow', 'leave', 'followed'] as const).find((known) => known === stageText);
   return action && stage && { action, stage, names };
 }
 

@@ -71,10 +71,10 @@ function countText(
 }
 
 function compareFields(expected: readonly State[], actual: State, object: string): Difference[] {
-  const [firstPaths = new Set<string>(), second = firstPaths] = expected.map(
+  const [firstPaths = new Set<string>(), secondPaths = firstPaths] = expected.map(
     (state) => new Set(state.fields(object).keys()),
   );
-  const randomKeys = randomPrefixes(firstPaths, second);
+  const randomKeys = randomPrefixes(firstPaths, secondPaths);
   return pathsOf([...expected, actual], object).flatMap((path): Difference[] => {
     const values = expected.map((state) => state.fields(object).get(path));
     const actualValue = actual.fields(object).get(path);

@@ -34,10 +34,10 @@ export class StableNames {
   readonly #prefixes: readonly string[];
 
   /** Compares two fault-free runs to find out which names are random. */
-  constructor(firstRun: readonly Entry[] = [], second: readonly Entry[] = firstRun) {
+  constructor(firstRun: readonly Entry[] = [], secondRun: readonly Entry[] = firstRun) {
     const keysOf = (entries: readonly Entry[]) =>
       new Set(entries.flatMap((entry) => (entry.is === 'change' ? [withoutSuffix(entry.target)] : [])));
-    const [firstKeys, secondKeys] = [keysOf(firstRun), keysOf(second)];
+    const [firstKeys, secondKeys] = [keysOf(firstRun), keysOf(secondRun)];
     this.#stable = new Set([...firstKeys].filter((key) => secondKeys.has(key)));
     this.#prefixes = randomPrefixes(firstKeys, secondKeys).filter((prefix) => prefix.includes('/'));
   }

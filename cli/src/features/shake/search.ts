@@ -186,15 +186,15 @@ class Search {
       if (failedRun(extended) === undefined) this.#baseline = extended;
     });
     await this.#thirdRun;
-    const second = await this.#tools.run({
+    const confirmationRun = await this.#tools.run({
       baseline: this.#baseline,
       plan,
       timeoutFactor: confirmationFactor,
     });
-    if (!firstRun.hasFired && second.differences.length === 0) return withoutDifference(second);
+    if (!firstRun.hasFired && confirmationRun.differences.length === 0) return withoutDifference(confirmationRun);
     if (!firstRun.hasFired) return ['inconclusive', `the state differed before the fault: ${difference.text}`];
-    const differences = second.hasFired ? commonDifferences(firstRun.differences, second.differences) : [];
-    if (differences.length > 0) return this.#recordFailure(plan, { ...second, differences });
+    const differences = confirmationRun.hasFired ? commonDifferences(firstRun.differences, confirmationRun.differences) : [];
+    if (differences.length > 0) return this.#recordFailure(plan, { ...confirmationRun, differences });
     return [
       'inconclusive',
       `the state differed once, but not when retried with a longer wait: ${difference.text}`,

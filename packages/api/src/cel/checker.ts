@@ -266,9 +266,9 @@ class Checker {
     const range = this.mapping.resolve(this.typeOf(fold.range));
     const accumulator = this.typeOf(fold.init);
     this.#locals.push([fold.accumulator, accumulator]);
-    const [firstType, second] = this.#elements(fold.range.at, range, fold.variable2 !== undefined);
+    const [firstType, secondType] = this.#elements(fold.range.at, range, fold.variable2 !== undefined);
     this.#locals.push([fold.variable, firstType]);
-    if (fold.variable2 !== undefined) this.#locals.push([fold.variable2, second]);
+    if (fold.variable2 !== undefined) this.#locals.push([fold.variable2, secondType]);
     this.#require(fold.condition, types.bool);
     this.#require(fold.step, accumulator);
     this.#locals.length -= fold.variable2 === undefined ? 1 : 2;
@@ -284,12 +284,12 @@ class Checker {
 
   /** The types of the variables of a comprehension. */
   #elements(at: number, range: Type, hasTwoVariables: boolean): readonly [Type, Type] {
-    const [firstType = types.dyn, second = types.dyn] = range.params;
+    const [firstType = types.dyn, secondType = types.dyn] = range.params;
     switch (range.kind) {
       case 'list':
         return hasTwoVariables ? [types.int, firstType] : [firstType, firstType];
       case 'map':
-        return [firstType, second];
+        return [firstType, secondType];
       case 'dyn':
       case 'error':
       case 'param':

@@ -320,10 +320,10 @@ function logical(left: Evaluator, right: Evaluator, deciding: boolean): Evaluato
   return (evaluation) => {
     const leftValue = valueOrFailure(() => left(evaluation));
     if (leftValue === deciding) return deciding;
-    const second = right(evaluation);
-    if (second === deciding) return deciding;
+    const rightValue = right(evaluation);
+    if (rightValue === deciding) return deciding;
     if (leftValue instanceof Failure) throw leftValue.error;
-    if (typeof leftValue !== 'boolean' || typeof second !== 'boolean') throw noOverload();
+    if (typeof leftValue !== 'boolean' || typeof rightValue !== 'boolean') throw noOverload();
     return !deciding;
   };
 }

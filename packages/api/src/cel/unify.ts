@@ -116,12 +116,12 @@ export function instantiate(type: Type, replacements: Map<string, Type>, mapping
     return boundType;
   }
   const params = type.params.map((param) => instantiate(param, replacements, mapping));
-  const [firstParam = types.dyn, second = types.dyn] = params;
+  const [firstParam = types.dyn, secondParam = types.dyn] = params;
   switch (type.kind) {
     case 'list':
       return listOf(firstParam);
     case 'map':
-      return mapOf(firstParam, second);
+      return mapOf(firstParam, secondParam);
     case 'type':
       return typeOf(firstParam);
     case 'opaque':

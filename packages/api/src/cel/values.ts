@@ -353,7 +353,7 @@ export function lengthOf(text: string): number {
   return text.length - (pairs?.length ?? 0);
 }
 
-const second = 1_000_000_000n;
+const nanosPerSecond = 1_000_000_000n;
 /** Go's durations have 64 bits. */
 const durationNanosMax = 2n ** 63n - 1n;
 
@@ -368,11 +368,11 @@ const longUnits: readonly (readonly [pattern: RegExp, nanos: bigint])[] = [
   [/^(ns|nano.*)$/, 1n],
   [/^(us|\u00b5s|micro.*)$/, 1_000n],
   [/^(ms|milli.*)$/, 1_000_000n],
-  [/^(s|sec.*)$/, second],
-  [/^(m|min.*)$/, 60n * second],
-  [/^(h|hr|hour.*)$/, 3600n * second],
-  [/^(d|day.*)$/, 86_400n * second],
-  [/^(w|wk|week.*)$/, 604_800n * second],
+  [/^(s|sec.*)$/, nanosPerSecond],
+  [/^(m|min.*)$/, 60n * nanosPerSecond],
+  [/^(h|hr|hour.*)$/, 3600n * nanosPerSecond],
+  [/^(d|day.*)$/, 86_400n * nanosPerSecond],
+  [/^(w|wk|week.*)$/, 604_800n * nanosPerSecond],
 ];
 
 /** Strings with the OpenAPI format `duration` may also be written like `3 days`. */
@@ -394,12 +394,12 @@ export function durationOf(nanos: bigint): Duration {
 /** Formats a duration in seconds, as `string(duration)` does. */
 export function formatDuration({ nanos }: Duration): string {
   const size = nanos < 0n ? -nanos : nanos;
-  const fraction = (size % second).toString().padStart(9, '0').replace(/0+$/, '');
-  return `${nanos < 0n ? '-' : ''}${size / second}${fraction === '' ? '' : `.${fraction}`}s`;
+  const fraction = (size % nanosPerSecond).toString().padStart(9, '0').replace(/0+$/, '');
+  return `${nanos < 0n ? '-' : ''}${size / nanosPerSecond}${fraction === '' ? '' : `.${fraction}`}s`;
 }
 
-const timestampMin = -62_135_596_800n * second;
-const timestampMax = 253_402_300_800n * second;
+const timestampMin = -62_135_596_800n * nanosPerSecond;
+const timestampMax = 253_402_300_800n * nanosPerSecond;
 
 export function timestampOf(nanos: bigint): Timestamp {
   if (nanos < timestampMin || nanos >= timestampMax) throw new EvaluationError('timestamp overflow');
@@ -418,8 +418,8 @@ export function parseTimestamp(text: string): Timestamp {
 }
 
 export function formatTimestamp({ nanos }: Timestamp): string {
-  const fraction = (((nanos % second) + second) % second).toString().padStart(9, '0').replace(/0+$/, '');
-  const whole = (nanos - (((nanos % second) + second) % second)) / 1_000_000n;
+  const fraction = (((nanos % nanosPerSecond) + nanosPerSecond) % nanosPerSecond).toString().padStart(9, '0').replace(/0+$/, '');
+  const whole = (nanos - (((nanos % nanosPerSecond) + nanosPerSecond) % nanosPerSecond)) / 1_000_000n;
   const text = new Date(Number(whole)).toISOString().replace('.000Z', '');
   return `${text}${fraction === '' ? '' : `.${fraction}`}Z`;
 }

@@ -53,8 +53,8 @@ export function labelSelectorText({ matchLabels = {}, matchExpressions = [] }: S
 }
 
 function byKey(a: string, b: string): number {
-  const [keyA = '', second = ''] = [a, b].map((term) => /[^!= ]+/.exec(term)?.[0]);
-  return Number(keyA > second) - Number(keyA < second);
+  const [keyA = '', keyB = ''] = [a, b].map((term) => /[^!= ]+/.exec(term)?.[0]);
+  return Number(keyA > keyB) - Number(keyA < keyB);
 }
 
 function parseOperator(text: string): Requirement['operator'] {

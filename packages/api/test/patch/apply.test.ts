@@ -56,19 +56,19 @@ t.test('a managedFields entry lists the applied fields in the FieldsV1 format', 
 
 t.test('two managers that apply the same value share the field without a conflict', async (t) => {
   const afterFirst = apply(configMapKind, 'one', undefined, config({ a: '1', b: '2' }));
-  const second = apply(configMapKind, 'two', afterFirst, config({ a: '1' }));
-  t.strictSame(second.data, { a: '1', b: '2' });
-  t.strictSame(fieldsOf(second, 'one'), { 'f:data': { 'f:a': {}, 'f:b': {} } });
-  t.strictSame(fieldsOf(second, 'two'), { 'f:data': { 'f:a': {} } });
-  const third = apply(configMapKind, 'one', second, config({ b: '2' }));
+  const afterSecond = apply(configMapKind, 'two', afterFirst, config({ a: '1' }));
+  t.strictSame(afterSecond.data, { a: '1', b: '2' });
+  t.strictSame(fieldsOf(afterSecond, 'one'), { 'f:data': { 'f:a': {}, 'f:b': {} } });
+  t.strictSame(fieldsOf(afterSecond, 'two'), { 'f:data': { 'f:a': {} } });
+  const third = apply(configMapKind, 'one', afterSecond, config({ b: '2' }));
   t.strictSame(third.data, { a: '1', b: '2' }, 'a field that another manager still owns stays');
 });
 
 t.test('a field that its only manager leaves out is removed', async (t) => {
   const afterFirst = apply(configMapKind, 'one', undefined, config({ a: '1', b: '2' }, { labels: { x: 'y' } }));
-  const second = apply(configMapKind, 'one', afterFirst, config({ a: '1' }));
-  t.strictSame(second.data, { a: '1' });
-  t.notOk('x' in (second.metadata.labels ?? {}));
+  const afterSecond = apply(configMapKind, 'one', afterFirst, config({ a: '1' }));
+  t.strictSame(afterSecond.data, { a: '1' });
+  t.notOk('x' in (afterSecond.metadata.labels ?? {}));
 });
 
 t.test('a struct that its only manager omits is removed with its defaults', async (t) => {
@@ -149,18 +149,18 @@ t.test('a change by another manager since the last client-side apply is a confli
 
 t.test('force takes over fields, and other managers lose them', async (t) => {
   const afterFirst = apply(configMapKind, 'one', undefined, config({ a: '1', b: '2' }));
-  const second = apply(configMapKind, 'two', afterFirst, config({ a: '9' }), { force: true });
-  t.strictSame(second.data, { a: '9', b: '2' });
-  t.strictSame(fieldsOf(second, 'one'), { 'f:data': { 'f:b': {} } });
-  t.strictSame(fieldsOf(second, 'two'), { 'f:data': { 'f:a': {} } });
+  const afterSecond = apply(configMapKind, 'two', afterFirst, config({ a: '9' }), { force: true });
+  t.strictSame(afterSecond.data, { a: '9', b: '2' });
+  t.strictSame(fieldsOf(afterSecond, 'one'), { 'f:data': { 'f:b': {} } });
+  t.strictSame(fieldsOf(afterSecond, 'two'), { 'f:data': { 'f:a': {} } });
 });
 
 t.test('an update owns the fields that it changes, and removed fields lose their owner', async (t) => {
   const afterFirst = apply(configMapKind, 'one', undefined, config({ a: '1', b: '2', c: '3' }));
-  const second = update(configMapKind, 'kubectl-edit', afterFirst, config({ a: '9', b: '2' }), 1);
-  t.strictSame(fieldsOf(second, 'one'), { 'f:data': { 'f:b': {} } });
-  t.strictSame(fieldsOf(second, 'kubectl-edit'), { 'f:data': { 'f:a': {} } });
-  t.strictSame(managers(second), ['one Apply', 'kubectl-edit Update']);
+  const afterSecond = update(configMapKind, 'kubectl-edit', afterFirst, config({ a: '9', b: '2' }), 1);
+  t.strictSame(fieldsOf(afterSecond, 'one'), { 'f:data': { 'f:b': {} } });
+  t.strictSame(fieldsOf(afterSecond, 'kubectl-edit'), { 'f:data': { 'f:a': {} } });
+  t.strictSame(managers(afterSecond), ['one Apply', 'kubectl-edit Update']);
 });
 
 t.test('each item of a map list belongs to the manager that applied it', async (t) => {
@@ -179,8 +179,8 @@ t.test('an item that its first owner abandons keeps only the fields of its other
     undefined,
     deployment(containers({ name: 'a', image: 'a', tty: true })),
   );
-  const second = apply(deploymentKind, 'two', afterFirst, deployment(containers({ name: 'a', stdin: true })));
-  const third = apply(deploymentKind, 'one', second, deployment({ template: { spec: {} } }));
+  const afterSecond = apply(deploymentKind, 'two', afterFirst, deployment(containers({ name: 'a', stdin: true })));
+  const third = apply(deploymentKind, 'one', afterSecond, deployment({ template: { spec: {} } }));
   t.match(third.spec, { template: { spec: { containers: [{ name: 'a', stdin: true }] } } });
   t.notMatch(JSON.stringify(third.spec), /tty|image/);
 });
@@ -188,9 +188,9 @@ t.test('an item that its first owner abandons keeps only the fields of its other
 t.test('a port without a protocol matches the live port with the default protocol', async (t) => {
   const ports = (...list: object[]) => ({ metadata: { name: 's' }, spec: { ports: list } });
   const afterFirst = apply(serviceKind, 'one', undefined, ports({ port: 80, protocol: 'TCP', targetPort: 1 }));
-  const second = apply(serviceKind, 'one', afterFirst, ports({ port: 80, targetPort: 2 }));
-  t.match(second.spec, { ports: [{ port: 80, targetPort: 2 }] });
-  t.equal(JSON.stringify(second.spec).match(/"port":80/g)?.length, 1);
+  const afterSecond = apply(serviceKind, 'one', afterFirst, ports({ port: 80, targetPort: 2 }));
+  t.match(afterSecond.spec, { ports: [{ port: 80, targetPort: 2 }] });
+  t.equal(JSON.stringify(afterSecond.spec).match(/"port":80/g)?.length, 1);
 });
 
 t.test('an atomic list has one owner and is replaced whole', async (t) => {
@@ -208,9 +208,9 @@ t.test('an atomic list has one owner and is replaced whole', async (t) => {
 t.test('each value of a set belongs to the manager that applied it', async (t) => {
   const body = (...finalizers: string[]) => config({}, { finalizers });
   const afterFirst = apply(configMapKind, 'one', undefined, body('a/a'));
-  const second = apply(configMapKind, 'two', afterFirst, body('b/b'));
-  t.strictSame(second.metadata.finalizers, ['a/a', 'b/b']);
-  t.strictSame(apply(configMapKind, 'one', second, body()).metadata.finalizers, ['b/b']);
+  const afterSecond = apply(configMapKind, 'two', afterFirst, body('b/b'));
+  t.strictSame(afterSecond.metadata.finalizers, ['a/a', 'b/b']);
+  t.strictSame(apply(configMapKind, 'one', afterSecond, body()).metadata.finalizers, ['b/b']);
 });
 
 t.test('a duplicate key in an applied list is refused', async (t) => {

@@ -130,10 +130,10 @@ t.test('long lists with several managers take linear time', async (t) => {
   };
   const cpuAtStart = process.cpuUsage();
   const afterFirst = applyIntent({ ...contextOf(podKind, 'a'), force: false }, undefined, podWith('x', 4_000));
-  const second = applyIntent({ ...contextOf(podKind, 'b'), force: true }, afterFirst, podWith('y', 4_000, true));
+  const afterSecond = applyIntent({ ...contextOf(podKind, 'b'), force: true }, afterFirst, podWith('y', 4_000, true));
   const changed = podWith('z', 4_000);
-  trackUpdate(contextOf(podKind, 'c'), second, { ...changed, metadata: structuredClone(second.metadata) });
-  const finalPod = applyIntent({ ...contextOf(podKind, 'b'), force: true }, second, podWith('y', 1));
+  trackUpdate(contextOf(podKind, 'c'), afterSecond, { ...changed, metadata: structuredClone(afterSecond.metadata) });
+  const finalPod = applyIntent({ ...contextOf(podKind, 'b'), force: true }, afterSecond, podWith('y', 1));
   const { user, system } = process.cpuUsage(cpuAtStart);
   t.equal(JSON.stringify(finalPod.spec).match(/"value":"y"/g)?.length, 1);
   t.ok(user + system < 4_000_000, `${user + system} µs`);

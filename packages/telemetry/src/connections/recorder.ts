@@ -54,7 +54,7 @@ export function socketText({ address, port }: { readonly address: string; readon
 export class HopRecorder {
   readonly #options: HopRecorderOptions;
   readonly #skipped = new Map<string, number>();
-  #second = 0;
+  #currentSecond = 0;
   #seen = 0;
   #failures = { second: 0, denied: 0, failed: 0 };
   #loadUntilSecond = 0;
@@ -70,8 +70,8 @@ export class HopRecorder {
    */
   start(service: string, nowMs: number, describe: () => Omit<HopStart, 'service'>): HopTrace | undefined {
     const second = Math.floor(nowMs / 1_000);
-    if (second !== this.#second) this.#seen = 0;
-    this.#second = second;
+    if (second !== this.#currentSecond) this.#seen = 0;
+    this.#currentSecond = second;
     this.#seen += 1;
     if (this.#seen === load.connections) this.#loadUntilSecond = second + load.seconds;
     const unwatchedMax = second < this.#loadUntilSecond ? perSecondMax.underLoad : perSecondMax.unwatched;

@@ -139,14 +139,14 @@ function startStream(
     const bookmark = encode.bookmark(latestRevision());
     gate.bookmark(() => queue.push(bookmark, undefined));
   };
-  const seconds =
+  const timeoutSeconds =
     (options.timeoutSeconds ?? 0) === 0
       ? timeoutSecondsDefault * (1 + world.random.next())
       : Math.max(0, options.timeoutSeconds ?? 0);
   const timers: Timer[] = [
     world.timers.setTimeout(
       () => gate.end(bookmarks ? encode.bookmark(latestRevision()) : undefined),
-      seconds * 1000,
+      timeoutSeconds * 1000,
     ),
     world.timers.setInterval(() => bookmarks && sendBookmark(), bookmarkEveryMs),
   ];

@@ -132,10 +132,10 @@ t.test('a quota with scopes applies only to matching pods', async (t) => {
 
 t.test('two apiservers and many writers never exceed a quota', async (t) => {
   const firstServer = await readyServer();
-  const second = await readyServer(firstServer.store, 'apiserver-1');
-  t.teardown(() => second.stop());
+  const secondServer = await readyServer(firstServer.store, 'apiserver-1');
+  t.teardown(() => secondServer.stop());
   t.teardown(() => firstServer.stop());
-  const servers = [firstServer, second];
+  const servers = [firstServer, secondServer];
   await createQuota(servers, 'q', { hard: { pods: '20' } }, { pods: '0' });
   let counting = true;
   const podsPath = `${base}/pods`;
@@ -143,14 +143,14 @@ t.test('two apiservers and many writers never exceed a quota', async (t) => {
   // resourceVersion that it read.
   const runController = async () => {
     while (counting) {
-      const quotaResponse = await second.call('GET', `${base}/resourcequotas/q`);
-      const items = (await second.call('GET', podsPath)).at('items');
+      const quotaResponse = await secondServer.call('GET', `${base}/resourcequotas/q`);
+      const items = (await secondServer.call('GET', podsPath)).at('items');
       const status = {
         hard: { pods: '20' },
         used: { pods: String(Array.isArray(items) ? items.length : -1) },
       };
       const body = { ...(quotaResponse.json as object), status };
-      await second.call('PUT', `${base}/resourcequotas/q/status`, { body });
+      await secondServer.call('PUT', `${base}/resourcequotas/q/status`, { body });
       await new Promise((resolve) => setTimeout(resolve, 5));
     }
   };

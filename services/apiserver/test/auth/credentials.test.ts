@@ -22,12 +22,12 @@ t.test('after a key rotation, an apiserver still accepts tokens signed with the 
     oldKeyServer.tokens.keys.signingKey.publicKey.export({ type: 'spki', format: 'pem' }),
   );
   const rotated = { ...oldKeyServer.tokens, keys: serviceAccountKeys(keyPem, previousPublicKey) };
-  const second = await readyServer(store, 'apiserver-1', rotated);
-  t.teardown(() => second.stop());
+  const newKeyServer = await readyServer(store, 'apiserver-1', rotated);
+  t.teardown(() => newKeyServer.stop());
   await createServiceAccount(oldKeyServer, 'robot');
-  const [firstToken, secondToken] = [await requestToken(oldKeyServer, 'robot'), await requestToken(second, 'robot')];
-  t.equal((await whoami(second, firstToken)).code, 201, 'a token of the previous key is accepted');
-  t.equal((await whoami(second, secondToken)).code, 201);
+  const [firstToken, secondToken] = [await requestToken(oldKeyServer, 'robot'), await requestToken(newKeyServer, 'robot')];
+  t.equal((await whoami(newKeyServer, firstToken)).code, 201, 'a token of the previous key is accepted');
+  t.equal((await whoami(newKeyServer, secondToken)).code, 201);
   t.equal((await whoami(oldKeyServer, secondToken)).code, 401, 'an apiserver without the new key rejects it');
 });
 

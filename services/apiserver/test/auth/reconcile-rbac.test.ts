@@ -90,15 +90,15 @@ t.test('permissions that an earlier release granted are revoked, and no others',
     firstServer.call('POST', `${rbac}/clusterrolebindings`, { body: { ...binding('admin', []), ...body } });
   const labels = { 'kubernetes.io/bootstrapping': 'rbac-defaults' };
   t.equal((await bind({ metadata: { name: 'admin', labels }, subjects: [chaos] })).code, 201);
-  const second = await readyServer(store, 'apiserver-1');
-  const get = async (name: string) => second.call('GET', `${rbac}/clusterrolebindings/${name}`);
+  const secondServer = await readyServer(store, 'apiserver-1');
+  const get = async (name: string) => secondServer.call('GET', `${rbac}/clusterrolebindings/${name}`);
   t.equal((await get('admin')).code, 404, 'the default binding for chaos-0 is deleted');
   t.equal((await get('kubelab:scenarios')).code, 200);
   const ann = { ...chaos, name: 'ann' };
   t.equal((await bind({ metadata: { name: 'admin', labels }, subjects: [chaos, ann] })).code, 201);
   const third = await readyServer(store, 'apiserver-2');
   t.strictSame((await get('admin')).at('subjects'), [ann]);
-  for (const server of [third, second, firstServer]) await server.stop();
+  for (const server of [third, secondServer, firstServer]) await server.stop();
 });
 
 t.test('a starting apiserver repairs the roles of its cluster', async (t) => {
@@ -120,12 +120,12 @@ t.test('a starting apiserver repairs the roles of its cluster', async (t) => {
     headers: merge,
     body: { subjects: [{ kind: 'User', name: 'ann', apiGroup: 'rbac.authorization.k8s.io' }] },
   });
-  const second = await readyServer(store, 'apiserver-1');
+  const secondServer = await readyServer(store, 'apiserver-1');
   t.teardown(async () => {
-    await second.stop();
+    await secondServer.stop();
     await firstServer.stop();
   });
-  const get = async (path: string) => second.call('GET', `${rbac}/${path}`);
+  const get = async (path: string) => secondServer.call('GET', `${rbac}/${path}`);
   const defaultRules =
     bootstrapRoles({}).find(({ metadata }) => metadata.name === 'system:node-proxier')?.rules ?? [];
   t.strictSame((await get('clusterroles/system:node-proxier')).at('rules'), [extra, ...defaultRules]);

@@ -140,16 +140,16 @@ t.test('in a dual-stack cluster', async (t) => {
     const dual = await patch('one', { ipFamilyPolicy: 'PreferDualStack' });
     t.strictSame(familiesOf(dual), ['PreferDualStack', ['IPv4', 'IPv6'], 2], dual.text);
     t.equal(dual.at('spec.clusterIP'), primaryIp);
-    const second = dual.at('spec.clusterIPs.1');
-    t.match(second, /^fd00:96::/);
-    const taken = await create('two', { clusterIP: second });
+    const secondaryIp = dual.at('spec.clusterIPs.1');
+    t.match(secondaryIp, /^fd00:96::/);
+    const taken = await create('two', { clusterIP: secondaryIp });
     t.match(messageOf(taken), /provided IP is already allocated$/);
 
     const shorter = await patch('one', { clusterIPs: [primaryIp] });
     t.match(messageOf(shorter), /must be 'SingleStack' to release the secondary cluster IP$/);
     const swapped = await patch('one', {
-      clusterIP: second,
-      clusterIPs: [second, primaryIp],
+      clusterIP: secondaryIp,
+      clusterIPs: [secondaryIp, primaryIp],
       ipFamilies: ['IPv6', 'IPv4'],
     });
     t.equal(swapped.code, 422);
@@ -160,7 +160,7 @@ t.test('in a dual-stack cluster', async (t) => {
       [...familiesOf(single), single.at('spec.clusterIPs.0')],
       ['SingleStack', ['IPv4'], 1, primaryIp],
     );
-    t.equal((await create('two', { clusterIP: second })).code, 201, 'the second address is free again');
+    t.equal((await create('two', { clusterIP: secondaryIp })).code, 201, 'the second address is free again');
   });
 
   await t.test('ExternalName releases the cluster IPs, and ClusterIP allocates a new IP', async (t) => {

@@ -303,8 +303,8 @@ t.test('objects', async (t) => {
       const firstApply = await apply();
       t.equal(firstApply.code, 201, firstApply.text);
       await server.world.timers.sleep(1_050); // Times in managedFields have a resolution of one second.
-      const second = await apply();
-      t.equal(second.at('metadata.resourceVersion'), firstApply.at('metadata.resourceVersion'), path);
+      const secondApply = await apply();
+      t.equal(secondApply.at('metadata.resourceVersion'), firstApply.at('metadata.resourceVersion'), path);
     }
   });
 
@@ -366,12 +366,12 @@ t.test('objects', async (t) => {
 
 t.test('two apiservers with the same store never assign an address twice', async (t) => {
   const firstServer = await readyServer();
-  const second = await readyServer(firstServer.store, 'apiserver-1');
-  t.teardown(() => Promise.all([firstServer.stop(), second.stop()]));
+  const secondServer = await readyServer(firstServer.store, 'apiserver-1');
+  t.teardown(() => Promise.all([firstServer.stop(), secondServer.stop()]));
   const body = (name: string) => service(name, { clusterIP: '127.96.0.77' });
   const responses = await Promise.all([
     firstServer.call('POST', services, { body: body('a') }),
-    second.call('POST', services, { body: body('b') }),
+    secondServer.call('POST', services, { body: body('b') }),
   ]);
   t.strictSame(responses.map((response) => response.code).sort(), [201, 422]);
 });

@@ -344,9 +344,9 @@ t.test('reading', async (t) => {
     const selected = await call('GET', path, { query: { limit: '1', labelSelector: 'odd' } });
     t.equal(selected.at('metadata.remainingItemCount'), undefined);
     t.type(selected.at('metadata.continue'), 'string');
-    const second = await call('GET', path, { query: { limit: '1', continue: revisions.continue } });
-    t.equal(second.at('metadata.remainingItemCount'), 1);
-    t.equal(second.at('metadata.resourceVersion'), now);
+    const secondPage = await call('GET', path, { query: { limit: '1', continue: revisions.continue } });
+    t.equal(secondPage.at('metadata.remainingItemCount'), 1);
+    t.equal(secondPage.at('metadata.resourceVersion'), now);
   });
 
   t.test('a forged continue token cannot reach another collection', async (t) => {

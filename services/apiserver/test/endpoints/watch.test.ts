@@ -21,10 +21,10 @@ t.test('lists and watches', async (t) => {
     await create('d');
     await call('DELETE', `${configMaps}/c`);
     const token = String(firstPage.at('metadata.continue'));
-    const second = await call('GET', configMaps, { query: { limit: '2', continue: token } });
-    t.equal(second.at('items.0.metadata.name'), 'c');
-    t.equal(second.at('items.1'), undefined);
-    t.equal(second.at('metadata.resourceVersion'), firstPage.at('metadata.resourceVersion'));
+    const secondPage = await call('GET', configMaps, { query: { limit: '2', continue: token } });
+    t.equal(secondPage.at('items.0.metadata.name'), 'c');
+    t.equal(secondPage.at('items.1'), undefined);
+    t.equal(secondPage.at('metadata.resourceVersion'), firstPage.at('metadata.resourceVersion'));
     await store.compact(await store.revision());
     const late = await call('GET', configMaps, { query: { limit: '2', continue: token } });
     t.match(late.json, {
@@ -53,10 +53,10 @@ t.test('lists and watches', async (t) => {
   });
 
   t.test('a list includes an object that was just created through another apiserver', async (t) => {
-    const second = await readyServer(store, 'apiserver-1');
-    t.teardown(() => second.stop());
+    const secondServer = await readyServer(store, 'apiserver-1');
+    t.teardown(() => secondServer.stop());
     await create('fresh');
-    const listed = await second.call('GET', configMaps);
+    const listed = await secondServer.call('GET', configMaps);
     t.match(listed.text, '"name":"fresh"');
   });
 

@@ -41,9 +41,9 @@ const versions = (stored: 'v1' | 'v1beta1') => [
 
 function convertObject(object: Item, apiVersion: string): Item {
   const { hostPort = '', host = '', port = '', ...otherFields } = object.spec;
-  const [hostPart = '', second = ''] = hostPort.split(':');
+  const [hostPart = '', portPart = ''] = hostPort.split(':');
   const spec: Record<string, string> = apiVersion.endsWith('/v1')
-    ? { host: hostPart, port: second }
+    ? { host: hostPart, port: portPart }
     : { hostPort: `${host}:${port}` };
   return { ...object, apiVersion, spec: { ...otherFields, ...spec, extra: 'x' } };
 }

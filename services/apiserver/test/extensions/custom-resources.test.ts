@@ -22,22 +22,22 @@ async function twoServers(test: {
   teardown(work: () => Promise<void>): void;
 }): Promise<readonly [TestServer, TestServer]> {
   const firstServer = await readyServer();
-  const second = await readyServer(firstServer.store, 'apiserver-1');
+  const secondServer = await readyServer(firstServer.store, 'apiserver-1');
   test.teardown(async () => {
-    await second.stop();
+    await secondServer.stop();
     await firstServer.stop();
   });
-  return [firstServer, second];
+  return [firstServer, secondServer];
 }
 
 const outcome = (response: ApiResult) => `${response.code} ${String(response.at('message') ?? '')}`;
 
 t.test('every apiserver serves the objects of a new CRD immediately', async (t) => {
-  const [firstServer, second] = await twoServers(t);
+  const [firstServer, secondServer] = await twoServers(t);
   t.equal((await firstServer.call('GET', collection)).code, 404);
   await createCrd(firstServer, crdOf(cronTabs));
 
-  const made = await second.call('POST', collection, {
+  const made = await secondServer.call('POST', collection, {
     body: cronTab('a', { cronSpec: '* * * * */5', unknown: 1, extra: { any: { thing: [1] } } }),
   });
   t.match(made, { code: 201, json: { metadata: { generation: 1 } } });
@@ -61,7 +61,7 @@ t.test('every apiserver serves the objects of a new CRD immediately', async (t) 
   });
   t.match(ignored, { code: 201, headers: { warning: undefined } });
 
-  for (const server of [firstServer, second]) {
+  for (const server of [firstServer, secondServer]) {
     const plain = await server.call('GET', '/apis/stable.example.com/v1');
     t.match(plain.at('resources'), [
       {
@@ -291,8 +291,8 @@ t.test('after a schema change, stored objects are pruned and defaulted by the ne
     apiVersion: 'stable.example.com/v1',
     spec: { a: 'a', b: undefined, c: 'd' },
   });
-  const second = await otherServer.call('GET', `${collection.replace('/v1/', '/v2/')}/x`);
-  t.match(second.json, { apiVersion: 'stable.example.com/v2', spec: { a: 'a', c: undefined } });
+  const v2Response = await otherServer.call('GET', `${collection.replace('/v1/', '/v2/')}/x`);
+  t.match(v2Response.json, { apiVersion: 'stable.example.com/v2', spec: { a: 'a', c: undefined } });
   const beta = await otherServer.call('GET', `${collection.replace('/v1/', '/v1beta1/')}/x`);
   t.equal(
     beta.headers.warning,

@@ -43,7 +43,7 @@ t.test('writes through an apiserver with a stale cache apply to the latest store
   stale.store.watchDelayMs = 4_000;
   const change = (server: TestServer, data: object) =>
     server.call('PATCH', `${path}/shared`, { body: { data }, headers: merge });
-  const second = (await change(otherServer, { b: '2' })).at('metadata.resourceVersion');
+  const secondVersion = (await change(otherServer, { b: '2' })).at('metadata.resourceVersion');
   t.strictSame(
     (await change(stale, { a: '1' })).at('data'),
     { a: '1', b: '2' },
@@ -59,7 +59,7 @@ t.test('writes through an apiserver with a stale cache apply to the latest store
     409,
     'a PUT conflicts even if its resourceVersion matches the stale cache',
   );
-  t.equal((await put(second)).code, 409);
+  t.equal((await put(secondVersion)).code, 409);
   const now = (await otherServer.call('GET', `${path}/shared`)).at('metadata.resourceVersion');
   t.equal(
     (await put(now)).code,

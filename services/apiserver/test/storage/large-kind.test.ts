@@ -25,14 +25,14 @@ t.test("the watch cache loads a kind whose objects exceed the store's response s
       throw new StoreError('answerTooLarge', 'done, but the answer is too large');
     return response;
   };
-  const second = await readyServer(store, 'apiserver-1');
-  t.teardown(() => second.stop());
+  const secondServer = await readyServer(store, 'apiserver-1');
+  t.teardown(() => secondServer.stop());
   const items = configMapNames.map((name) => ({ metadata: { name } }));
-  const list = await second.call('GET', path);
+  const list = await secondServer.call('GET', path);
   t.match(list.at('items'), items);
   const revision = Number(list.at('metadata.resourceVersion')) - 1;
   const query = { resourceVersion: String(revision), resourceVersionMatch: 'Exact' };
-  const past = await second.call('GET', path, { query });
+  const past = await secondServer.call('GET', path, { query });
   t.match(past.at('items'), items.slice(0, 4), 'a list at a past revision also works');
 });
 

@@ -14,9 +14,9 @@ function items(response: ApiResult): readonly unknown[] {
 t.test('two apiservers that share a store', async (t) => {
   const firstServer = await readyServer();
   t.teardown(() => firstServer.stop());
-  const second = await readyServer(firstServer.store, 'apiserver-1');
-  t.teardown(() => second.stop());
-  const both = [firstServer, second];
+  const secondServer = await readyServer(firstServer.store, 'apiserver-1');
+  t.teardown(() => secondServer.stop());
+  const both = [firstServer, secondServer];
   const otherServerFor = (index: number) => both[(index + 1) % 2] ?? firstServer;
   const instance = (index: number) => both[index % 2] ?? firstServer;
 
@@ -53,7 +53,7 @@ t.test('two apiservers that share a store', async (t) => {
       await firstServer.call('POST', configMaps, { body: { metadata: { name } } });
     const page = await firstServer.call('GET', configMaps, { query: { limit: '1' } });
     await firstServer.call('POST', configMaps, { body: { metadata: { name: 'p0' } } });
-    const remainingPage = await second.call('GET', configMaps, {
+    const remainingPage = await secondServer.call('GET', configMaps, {
       query: { continue: String(page.at('metadata.continue')) },
     });
     t.equal(remainingPage.at('metadata.resourceVersion'), page.at('metadata.resourceVersion'));
@@ -103,7 +103,7 @@ t.test('two apiservers that share a store', async (t) => {
     const abandoned = Array.from({ length: 8 }, (_, index) => patch(`old-${index}`, AbortSignal.abort()));
     t.equal((await patch('new', new AbortController().signal)).code, 200);
     t.ok((await Promise.all(abandoned)).filter(({ code }) => code === 504).length >= 7);
-    t.equal((await second.call('GET', `${configMaps}/contended`)).at('data.value'), 'new');
+    t.equal((await secondServer.call('GET', `${configMaps}/contended`)).at('data.value'), 'new');
   });
 
   t.test('concurrent writes through both apiservers lose no acknowledged change', async (t) => {
@@ -120,7 +120,7 @@ t.test('two apiservers that share a store', async (t) => {
     const acknowledged = writes.flatMap(({ code }, index) => (code === 200 ? [`k${index}`] : []));
     // A write gets 409 only after it has lost several attempts, each to another write that succeeded.
     t.ok(acknowledged.length > 1, `${acknowledged.length} writes succeeded`);
-    const { json } = await second.call('GET', `${configMaps}/counter`);
+    const { json } = await secondServer.call('GET', `${configMaps}/counter`);
     t.strictSame(Object.keys(propertiesOf(pick(json, 'data'))).sort(), acknowledged.sort());
   });
 });

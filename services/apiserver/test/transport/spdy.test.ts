@@ -201,9 +201,9 @@ t.test('forwarded connections are separate pairs of streams', async (t) => {
   await client.open(3, { streamtype: 'data', port: '80', requestid: '0' });
   await client.open(5, { streamtype: 'error', port: '81', requestid: '1' }, true);
   await client.open(7, { streamtype: 'data', port: '81', requestid: '1' });
-  const [workingStream, second] = [wires.get(80), wires.get(81)];
-  if (workingStream === undefined || second === undefined) throw new Error('not dialled');
-  second.incoming.end(new WireError('failedPrecondition', 'connection refused'));
+  const [workingStream, refusedStream] = [wires.get(80), wires.get(81)];
+  if (workingStream === undefined || refusedStream === undefined) throw new Error('not dialled');
+  refusedStream.incoming.end(new WireError('failedPrecondition', 'connection refused'));
   await client.ended(7);
   t.match(client.received(5), /error forwarding port 81: connection refused/);
   client.sendFrames(dataFrames(3, bytes('ask')), finFrame(3));

@@ -36,8 +36,8 @@ export function lessonOf(step: YamlMap): Pick<Step, 'lesson'> {
 }
 
 export function incidentOf(step: YamlMap): Pick<Step, 'incident'> {
-  const [role, second] = incidentRoles.filter((name) => step.fields.has(name));
-  if (second !== undefined)
-    throw errorAt(step, `a step cannot have both of the fields ${role} and ${second}`);
+  const [role, secondRole] = incidentRoles.filter((name) => step.fields.has(name));
+  if (secondRole !== undefined)
+    throw errorAt(step, `a step cannot have both of the fields ${role} and ${secondRole}`);
   return role === undefined ? {} : { incident: { role, text: requiredText(step, role) } };
 }

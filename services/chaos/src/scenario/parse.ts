@@ -141,9 +141,9 @@ function isFileName(value: unknown): value is `${string}.${string}` {
 }
 
 export function parseRootMap(text: string): YamlMap {
-  const [root, second] = documentsOf(text);
-  if (second !== undefined)
-    throw new ScenarioError(second.line, 'a scenario must be one YAML document, but a second begins here');
+  const [root, secondDocument] = documentsOf(text);
+  if (secondDocument !== undefined)
+    throw new ScenarioError(secondDocument.line, 'a scenario must be one YAML document, but a second begins here');
   if (root?.is !== 'map')
     throw new ScenarioError(
       root?.line ?? 1,

@@ -25,15 +25,15 @@ const labelLengthMax = 63;
  * `['default', 'web', '_tcp', '_http']`.
  */
 export function findTargets(objects: ClusterObjects, labels: readonly string[]): LookupResult {
-  const [namespace = '', name, hostOrProtocol, second, ...extraLabels] = labels;
+  const [namespace = '', name, hostOrProtocol, portLabel, ...extraLabels] = labels;
   if (!objects.hasNamespace(namespace)) return 'noName';
   if (name === undefined) return { targets: [] };
   const service = objects.service(namespace, name);
   if (service === undefined || extraLabels.length > 0) return 'noName';
   if (service.spec?.type === 'ExternalName') return hostOrProtocol === undefined ? lookUpExternalName(service) : 'noName';
-  const host = second === undefined ? hostOrProtocol : undefined;
+  const host = portLabel === undefined ? hostOrProtocol : undefined;
   const port =
-    second === undefined ? undefined : { name: stripUnderscore(second), protocol: stripUnderscore(hostOrProtocol) };
+    portLabel === undefined ? undefined : { name: stripUnderscore(portLabel), protocol: stripUnderscore(hostOrProtocol) };
   const isHeadless = service.spec?.clusterIP === 'None';
   const targets =
     isHeadless || host !== undefined

@@ -44,9 +44,9 @@ export async function openBolt(file: Pick<DiskFile, 'path' | 'read'>, bytes: num
   if (firstMeta === undefined) for (let size = pageBytesMin; size <= pageBytesMax; size *= 2) sizes.push(size);
   let newest = firstMeta;
   for (const size of sizes) {
-    const second = await metaAt(file, size, bytes);
-    if (second?.pageBytes !== size) continue;
-    if (newest === undefined || second.transaction > newest.transaction) newest = second;
+    const secondMeta = await metaAt(file, size, bytes);
+    if (secondMeta?.pageBytes !== size) continue;
+    if (newest === undefined || secondMeta.transaction > newest.transaction) newest = secondMeta;
   }
   if (newest === undefined)
     throw new BoltError(`${file.path} is no bbolt database, or its beginning is damaged`);

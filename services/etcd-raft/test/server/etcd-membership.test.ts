@@ -123,11 +123,11 @@ t.test('changes that are invalid, or could lose the quorum, are refused', async 
       await refused(server.memberAdd({ peerUrls: urlOf('e'), isLearner: false }, caller())),
       'etcdserver: unhealthy cluster',
     );
-    const [firstName = '', second = ''] = memberNames.filter((name) => group.of(name) !== server);
+    const [firstName = '', secondName = ''] = memberNames.filter((name) => group.of(name) !== server);
     await server.memberRemove(await idOf(group, firstName), caller());
     await group.waitUntil(() => group.leaderName() !== undefined);
     t.equal(
-      await refused(server.memberRemove(await idOf(group, second), caller())),
+      await refused(server.memberRemove(await idOf(group, secondName), caller())),
       'etcdserver: re-configuration failed due to not enough started members',
     );
     await server.memberRemove(await idOf(group, 'd'), caller());

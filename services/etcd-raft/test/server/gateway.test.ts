@@ -36,9 +36,9 @@ t.test('a lock has one holder, and passes to the next client on unlock or loss o
     events.push(`${who} has it`);
     return key;
   };
-  const [leaseOfA, second] = [await grantLease(), await grantLease()];
+  const [leaseOfA, leaseOfB] = [await grantLease(), await grantLease()];
   const key = await lock('a', leaseOfA);
-  const b = lock('b', second);
+  const b = lock('b', leaseOfB);
   await waitForCandidates('mutex', 2);
   const c = lock('c', 0n);
   await waitForCandidates('mutex', 3);
@@ -47,7 +47,7 @@ t.test('a lock has one holder, and passes to the next client on unlock or loss o
   await b;
   await waitForCandidates('mutex', 2);
   events.push("b's lease ends");
-  await member.request(leaseMethods.revoke, { id: second });
+  await member.request(leaseMethods.revoke, { id: leaseOfB });
   await c;
   t.strictSame(events, ['a has it', 'a unlocks', 'b has it', "b's lease ends", 'c has it']);
 });

@@ -102,9 +102,9 @@ t.test('leases are granted, renewed and revoked with their keys', async (t) => {
 });
 
 t.test('two stores are independent; closing a store fails its watches and later calls', async (t) => {
-  const [firstStore, second] = [openStore(t), openStore(t)];
+  const [firstStore, secondStore] = [openStore(t), openStore(t)];
   await write(firstStore, put('b'));
-  t.strictSame((await second.range(lettersRange)).kvs, []);
+  t.strictSame((await secondStore.range(lettersRange)).kvs, []);
   const responses = firstStore.watch(lettersRange)[Symbol.asyncIterator]();
   await responses.next();
   const finished = errorCodeOf(responses.next());
@@ -112,5 +112,5 @@ t.test('two stores are independent; closing a store fails its watches and later 
   await firstStore.close();
   t.equal(await finished, 'unavailable');
   t.not(await errorCodeOf(write(firstStore, put('c'))), 'none');
-  t.equal((await write(second, put('c'))).header.revision, 2);
+  t.equal((await write(secondStore, put('c'))).header.revision, 2);
 });

@@ -30,9 +30,9 @@ export class Budgets {
    */
   charge(pod: string, bytes: number, timeMs: number): number {
     const previousBudget = this.#budgetsByPod.get(pod);
-    const seconds = Math.max(0, timeMs - (previousBudget?.timeMs ?? timeMs)) / 1000;
+    const elapsedSeconds = Math.max(0, timeMs - (previousBudget?.timeMs ?? timeMs)) / 1000;
     const balances = this.#allowances.map(({ bytesPerSecond, burstBytes }, index) => {
-      const refilled = (previousBudget?.balances[index] ?? burstBytes) + seconds * bytesPerSecond;
+      const refilled = (previousBudget?.balances[index] ?? burstBytes) + elapsedSeconds * bytesPerSecond;
       return Math.max(-burstBytes, Math.min(burstBytes, refilled) - bytes);
     });
     this.#budgetsByPod.delete(pod);

@@ -49,7 +49,7 @@ type Search = Generator<[keyof typeof readers, ...string[]], string | undefined,
 export class SocketOwners {
   readonly #clock: Clock;
   #recentPids: string[] = [];
-  #second = 0;
+  #currentSecond = 0;
   #searches = 0;
 
   constructor(clock: Clock) {
@@ -84,8 +84,8 @@ export class SocketOwners {
 
   *#search(connection: SocketEnds): Search {
     const second = Math.floor(this.#clock.monotonicMs() / 1_000);
-    if (second !== this.#second) this.#searches = 0;
-    this.#second = second;
+    if (second !== this.#currentSecond) this.#searches = 0;
+    this.#currentSecond = second;
     this.#searches += 1;
     if (this.#searches > searchesPerSecondMax) return undefined;
     const inode = yield* inodeOf(connection);

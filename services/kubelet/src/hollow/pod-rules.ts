@@ -97,8 +97,8 @@ const ruleFields: Readonly<Record<string, FieldType>> = {
 /** Parses a list of rules in YAML or JSON. An empty text has no rules. Throws UserFileError. */
 export function parsePodRules(text: string): ParsedRule[] {
   const rules = parseFirstDocument(text) ?? [];
-  const [rootNode, second] = yamlNodes(text);
-  if (!Array.isArray(rules) || rules.length > rulesMax || second !== undefined)
+  const [rootNode, secondDocument] = yamlNodes(text);
+  if (!Array.isArray(rules) || rules.length > rulesMax || secondDocument !== undefined)
     throw new UserFileError({}, `the rules must be a single list with at most ${rulesMax} entries`);
   return rules.map((rule: unknown, index) => {
     const ruleError = (path: string, reason: string) =>

@@ -54,7 +54,7 @@ export function statsSummary(snapshot: StatsSnapshot): object {
   };
 }
 
-const seconds = (nanos: number) => nanos / 1e9;
+const toSeconds = (nanos: number) => nanos / 1e9;
 
 /** Returns the response of `/metrics/resource`, which autoscaling uses (KEP-1916). */
 export function resourceMetrics(snapshot: StatsSnapshot): string {
@@ -67,7 +67,7 @@ export function resourceMetrics(snapshot: StatsSnapshot): string {
   }));
   const node = [{ labels: {}, use: nodeUsage(snapshot) }];
   const cpu = (labeledUsages: readonly { labels: Sample['labels']; use: Usage }[]) =>
-    labeledUsages.map(({ labels, use }) => ({ labels, value: seconds(use.cpuNanoSeconds) }));
+    labeledUsages.map(({ labels, use }) => ({ labels, value: toSeconds(use.cpuNanoSeconds) }));
   const memory = (labeledUsages: readonly { labels: Sample['labels']; use: Usage }[]) =>
     labeledUsages.map(({ labels, use }) => ({ labels, value: use.memoryBytes }));
   const startTimeSamples = containers.map(({ labels, use }) => ({ labels, value: use.startedAtMs / 1000 }));
@@ -104,7 +104,7 @@ export function kubeletMetrics({ nodeName, kubelet, pods }: StatsSnapshot): stri
       'process_cpu_seconds_total',
       'counter',
       'CPU time of the kubelet.',
-      single(seconds(kubelet.cpuNanoSeconds)),
+      single(toSeconds(kubelet.cpuNanoSeconds)),
     ),
     ...family(
       'process_resident_memory_bytes',

@@ -59,8 +59,8 @@ export function workloadOf({ metadata: { ownerReferences, labels } }: Pod): stri
 /** Returns the metrics of the pods and of the node between two times. */
 export function ratesOf(input: RatesInput): { readonly pods: Measurement[]; readonly node: Measurement } {
   const { previousCounters, now, initialSamples } = input;
-  const seconds = previousCounters === undefined ? undefined : (now.atMs - previousCounters.atMs) / 1_000;
-  const cores = (nanoSeconds: number) => (seconds === undefined ? undefined : nanoSeconds / 1e9 / seconds);
+  const elapsedSeconds = previousCounters === undefined ? undefined : (now.atMs - previousCounters.atMs) / 1_000;
+  const cores = (nanoSeconds: number) => (elapsedSeconds === undefined ? undefined : nanoSeconds / 1e9 / elapsedSeconds);
   const earlier = new Map(
     previousCounters?.snapshot.pods.flatMap(({ containers }) =>
       containers.map(({ id, cpuNanoSeconds }) => [id, cpuNanoSeconds]),
@@ -100,7 +100,7 @@ export function ratesOf(input: RatesInput): { readonly pods: Measurement[]; read
           : (shortLived.at(-1)?.memoryBytes ?? 0),
       restarts: restarted,
       pods: used.length > 0 ? 1 : 0,
-      ...trafficOf(earlierInterfaces, interfacesOf(now), seconds),
+      ...trafficOf(earlierInterfaces, interfacesOf(now), elapsedSeconds),
     };
     return [{ values, ...podIdentity }];
   });
@@ -111,7 +111,7 @@ export function ratesOf(input: RatesInput): { readonly pods: Measurement[]; read
     counters?.nodeInterface && [counters.nodeInterface];
   const values = {
     ...nodeValues(input, pods, kubeletCpu),
-    ...trafficOf(nodeCounters(previousCounters), nodeCounters(now), seconds),
+    ...trafficOf(nodeCounters(previousCounters), nodeCounters(now), elapsedSeconds),
   };
   return { pods, node: { name: now.snapshot.nodeName, values } };
 }
@@ -156,13 +156,13 @@ function nodeValues(
 function trafficOf(
   previousCounters: readonly InterfaceUse[] | undefined,
   now: readonly InterfaceUse[] | undefined,
-  seconds: number | undefined,
+  elapsedSeconds: number | undefined,
 ): UsageValues {
-  if (previousCounters === undefined || now === undefined || seconds === undefined) return {};
+  if (previousCounters === undefined || now === undefined || elapsedSeconds === undefined) return {};
   const rate = (side: 'received' | 'sent') => {
     const [from = 0, to = 0] = [previousCounters, now].map((interfaces) => sum(interfaces.map((use) => use[side].bytes)));
     // The counters of a new sandbox begin at zero.
-    return (to < from ? to : to - from) / seconds;
+    return (to < from ? to : to - from) / elapsedSeconds;
   };
   return { received: rate('received'), sent: rate('sent') };
 }

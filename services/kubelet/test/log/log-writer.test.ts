@@ -95,14 +95,14 @@ t.test('when a log writer is killed, another one continues without losing lines'
   const readLog = () => logTail(world, `${directory}/log`, 10);
   while ((await readLog()) !== 'before\n') await world.timers.sleep(10);
   await killWriter(dataDirectory);
-  const second = runContainer('echo said while nobody wrote');
+  const secondContainer = runContainer('echo said while nobody wrote');
   appendFileSync(triggerFile, '');
   await world.timers.sleep(200);
   await writer.ensure();
-  await Promise.all([ended, second.ended]);
-  await Promise.all([directory, second.directory].map(waitUntilDrained));
+  await Promise.all([ended, secondContainer.ended]);
+  await Promise.all([directory, secondContainer.directory].map(waitUntilDrained));
   t.equal(await readLog(), 'before\nafter\n');
-  t.equal(await logTail(world, `${second.directory}/log`, 10), 'said while nobody wrote\n');
+  t.equal(await logTail(world, `${secondContainer.directory}/log`, 10), 'said while nobody wrote\n');
 });
 
 t.test('a new log writer removes the pipes of a container that exited as the old writer died', async (t) => {

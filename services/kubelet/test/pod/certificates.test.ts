@@ -82,12 +82,12 @@ t.test('a certificate is awaited, renewed with a new key, and kept if its renewa
   t.strictSame([await readCredentials(), api.list(resource)], [initialFiles, []]);
   nowMs += 60_000;
   t.strictSame(await readCredentials(), initialFiles);
-  const second = await completeRequest('Issued');
-  t.not(second.key, initialFiles.key);
+  const renewedFiles = await completeRequest('Issued');
+  t.not(renewedFiles.key, initialFiles.key);
   nowMs += 60_000;
   await readCredentials();
-  t.strictSame(await completeRequest('Denied'), second);
+  t.strictSame(await completeRequest('Denied'), renewedFiles);
   nowMs += 60_000;
-  t.strictSame([await readCredentials(), api.list(resource)], [second, []]);
+  t.strictSame([await readCredentials(), api.list(resource)], [renewedFiles, []]);
   t.strictSame(reasons, ['CertificateOverdueForRefresh', 'CertificateExpired']);
 });

@@ -38,13 +38,13 @@ t.test('a restarted kubelet finds running containers, and reports exits that it 
   const exit = `${sandbox?.directory}/containers/main_0/exit`;
   while (!(await world.disk.exists(exit))) await world.timers.sleep(25);
 
-  const second = await startKubelet(directory, api);
-  t.teardown(() => second.destroy());
+  const restartedKubelet = await startKubelet(directory, api);
+  t.teardown(() => restartedKubelet.destroy());
   const finished = await eventually('told', () => main(api.pod('ends'))?.state?.terminated);
   t.match(finished, { exitCode: 3, reason: 'Error' });
   t.equal(api.pod('ends')?.status?.phase, 'Failed');
   t.equal(main(api.pod('ends'))?.restartCount, 0);
-  const after = await second.runtime.ListContainers('uid-lives');
+  const after = await restartedKubelet.runtime.ListContainers('uid-lives');
   t.strictSame(after, containersBefore, 'the container was not restarted');
   t.equal(main(api.pod('lives'))?.restartCount, 0);
   t.strictSame(main(api.pod('lives'))?.state?.running, started);
@@ -82,11 +82,11 @@ t.test('a restarted kubelet keeps the back-offs of the previous process', async 
   const backsOff = () => main(api.pod('crashes'))?.state?.waiting?.reason === 'CrashLoopBackOff';
   await eventually('it backs off', backsOff);
   await firstKubelet.stop();
-  const second = await startKubelet(directory, api);
-  t.teardown(() => second.destroy());
+  const restartedKubelet = await startKubelet(directory, api);
+  t.teardown(() => restartedKubelet.destroy());
   await world.timers.sleep(1_500);
   t.match(main(api.pod('crashes')), { restartCount: 1, state: { waiting: { reason: 'CrashLoopBackOff' } } });
-  t.equal((await second.runtime.ListContainers()).length, 2, 'the container restarted only once');
+  t.equal((await restartedKubelet.runtime.ListContainers()).length, 2, 'the container restarted only once');
 });
 
 t.test('hooks, deadlines and pull policies', async (t) => {

@@ -124,15 +124,15 @@ t.test('editing a manifest replaces the pod, and removing it deletes the mirror 
   const firstUid = statics.get(key)?.metadata.uid;
   await write('web.yaml', manifest('two'));
   await advance(5_000);
-  const second = statics.get(key);
-  t.not(second?.metadata.uid, firstUid);
+  const secondPod = statics.get(key);
+  t.not(secondPod?.metadata.uid, firstUid);
   t.equal(api.pod(mirrorPodName)?.spec?.containers[0]?.image, 'two');
   await write('web.yaml', 'kind: [broken');
   await advance(5_000);
   t.equal(statics.get(key), undefined, 'an invalid file defines no pod');
   await write('web.yaml', manifest('two'));
   await advance(5_000);
-  t.equal(statics.get(key)?.metadata.uid, second?.metadata.uid, 'identical contents give the same UID');
+  t.equal(statics.get(key)?.metadata.uid, secondPod?.metadata.uid, 'identical contents give the same UID');
   await remove('web.yaml');
   await advance(2_000);
   t.equal(statics.get(key), undefined);

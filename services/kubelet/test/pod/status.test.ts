@@ -6,7 +6,7 @@ import type { ContainerStatus } from '../../src/runtime/cri.js';
 import { podIpv6Address } from '../../src/runtime/second-family.js';
 
 /** Golden statuses: the output of `kubectl get pod -o yaml` for each state of a pod. */
-const second = 1_000;
+const secondMs = 1_000;
 const timestampAt = (seconds: number) => `2026-01-02T03:04:${String(seconds).padStart(2, '0')}Z`;
 const msAt = (seconds: number) => Date.parse(timestampAt(seconds));
 
@@ -121,8 +121,8 @@ t.test('in a cluster with both IP families, the status has both addresses', asyn
     [podIP, podIPs, hostIPs],
     ['10.0.0.2', [{ ip: '10.0.0.2' }, { ip: 'fd00:1::2' }], [{ ip: '10.0.0.1' }, { ip: 'fd00:1::1' }]],
   );
-  const second = { nodeIp: 'fd00:1::1', podCidr: 'fd00:1::/64' };
-  t.equal(podIpv6Address('10.64.1.17', '10.64.1.0/24', second), 'fd00:1::11');
+  const ipv6Network = { nodeIp: 'fd00:1::1', podCidr: 'fd00:1::/64' };
+  t.equal(podIpv6Address('10.64.1.17', '10.64.1.0/24', ipv6Network), 'fd00:1::11');
 });
 
 t.test('the status of a running pod', async (t) => {
@@ -304,7 +304,7 @@ t.test(
 
 t.test('durations are written in Go format', async (t) => {
   const table = { 10: '10s', 80: '1m20s', 160: '2m40s', 300: '5m0s', 3601: '1h0m1s' };
-  for (const [seconds, text] of Object.entries(table)) t.equal(goDuration(Number(seconds) * second), text);
+  for (const [seconds, text] of Object.entries(table)) t.equal(goDuration(Number(seconds) * secondMs), text);
 });
 
 t.test('a status and its conditions report observedGeneration', async (t) => {

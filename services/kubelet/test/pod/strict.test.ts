@@ -21,8 +21,8 @@ t.test("probes follow Kubernetes' schedule in a strict cluster", async (t) => {
   const timesMs = (text: string) =>
     kubelet.runtime.calls.filter((call) => call.endsWith(text)).map((call) => Number.parseFloat(call));
   const [startMs = 0] = timesMs('start a_0');
-  const seconds = (name: string) => timesMs(name).map((atMs) => Math.round((atMs - startMs) / 500) / 2);
-  t.strictSame(['ready', 'live', 'delayed'].map(seconds), [[0.5, 1.5, 11.5, 21.5], [10, 20], [20]]);
+  const secondsAfterStart = (name: string) => timesMs(name).map((atMs) => Math.round((atMs - startMs) / 500) / 2);
+  t.strictSame(['ready', 'live', 'delayed'].map(secondsAfterStart), [[0.5, 1.5, 11.5, 21.5], [10, 20], [20]]);
   kubelet.stop();
 });
 
@@ -38,8 +38,8 @@ t.test('a liveness probe keeps its schedule when the container restarts', async 
   kubelet.add('web', { containers: [{ name: 'a', image: 'web', livenessProbe, lifecycle }] });
   await kubelet.pass(62_000);
   t.equal(kubelet.pod('web')?.status?.containerStatuses?.[0]?.restartCount, 1);
-  const seconds = probedMs.map((atMs) => Math.round((atMs - (probedMs[0] ?? 0)) / 1_000));
-  t.strictSame(seconds, [0, 10, 20, 30, 40, 50]);
+  const probeOffsetsSeconds = probedMs.map((atMs) => Math.round((atMs - (probedMs[0] ?? 0)) / 1_000));
+  t.strictSame(probeOffsetsSeconds, [0, 10, 20, 30, 40, 50]);
   const status = () => kubelet.pod('web')?.status?.containerStatuses?.[0];
   await kubelet.pass(66_000);
   t.equal(status()?.restartCount, 4, 'no restart delay if the container ran longer than its back-off');

@@ -60,8 +60,8 @@ t.test('all nodes of a machine share images', async (t) => {
     readdirSync(join(imageStore, 'unpacked')).filter((name) => !name.includes('.')).length;
 
   await t.test('two nodes that need an image at the same time fetch and unpack it once', async (t) => {
-    const [imageOnA, second] = await Promise.all([nodeA.pull(app, undefined), nodeB.pull(app, undefined)]);
-    t.equal(imageOnA.rootfs, second.rootfs);
+    const [imageOnA, imageOnB] = await Promise.all([nodeA.pull(app, undefined), nodeB.pull(app, undefined)]);
+    t.equal(imageOnA.rootfs, imageOnB.rootfs);
     t.equal(registry.countRequests(/GET .*blobs/), 3);
     t.equal(readFileSync(`${imageOnA.rootfs}/etc/name`, 'utf8'), 'app');
     t.strictSame(await nodeB.present(app), imageOnA);
@@ -74,10 +74,10 @@ t.test('all nodes of a machine share images', async (t) => {
   });
 
   await t.test('images with the same base share its files, and do not change each other', async (t) => {
-    const [imageOnA, second] = [await nodeA.present(app), await nodeB.pull(otherImage, undefined)];
+    const [imageOnA, imageOnB] = [await nodeA.present(app), await nodeB.pull(otherImage, undefined)];
     const inode = (root = '') => lstatSync(`${root}/data`).ino;
-    t.equal(inode(imageOnA?.rootfs), inode(second.rootfs));
-    t.strictSame(readdirSync(`${second.rootfs}/etc`), []);
+    t.equal(inode(imageOnA?.rootfs), inode(imageOnB.rootfs));
+    t.strictSame(readdirSync(`${imageOnB.rootfs}/etc`), []);
     t.equal(readFileSync(`${imageOnA?.rootfs}/etc/name`, 'utf8'), 'app');
     t.equal(countUnpacked(), 3, 'the base, and two images');
   });

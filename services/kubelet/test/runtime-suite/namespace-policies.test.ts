@@ -243,13 +243,13 @@ t.test('nftables rules enforce NetworkPolicies between pods', async (t) => {
   });
 
   await t.test('traffic to a new pod is blocked until its policies are known', async (t) => {
-    const [clientPod, second] = [pods[3], pods[6]];
+    const [clientPod, newPod] = [pods[3], pods[6]];
     const child = children[3];
-    assert.ok(clientPod && second && child);
+    assert.ok(clientPod && newPod && child);
     const index = new PolicyIndex({ policies: [denyIngress], pods, namespaces });
     const request = (waitMs: number) =>
-      probe(child, [{ address: addressOf(second), port: 80, protocol: 'TCP', waitMs }]);
-    await apply(index, (pod) => pod !== second);
+      probe(child, [{ address: addressOf(newPod), port: 80, protocol: 'TCP', waitMs }]);
+    await apply(index, (pod) => pod !== newPod);
     t.strictSame(await request(blockedTimeoutMs), [false]);
     await apply(index);
     t.strictSame(await request(allowedTimeoutMs), [true]);

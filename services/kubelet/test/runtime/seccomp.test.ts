@@ -79,8 +79,8 @@ t.test('each operator compares all 64 bits of an argument', async () => {
     SCMP_CMP_MASKED_EQ: (value) => (value & big) === 4n,
   };
   for (const [op, isTrue] of Object.entries(holds)) {
-    const second = { index: 1, op, value: Number(big), valueTwo: 4 };
-    const args = [{ index: 0, op: 'SCMP_CMP_EQ', value: 7 }, second];
+    const conditionUnderTest = { index: 1, op, value: Number(big), valueTwo: 4 };
+    const args = [{ index: 0, op: 'SCMP_CMP_EQ', value: 7 }, conditionUnderTest];
     const syscalls = [{ names: ['read', 'of_a_later_kernel'], action: 'SCMP_ACT_ALLOW', args }];
     const program = compileProfile({ defaultAction: 'SCMP_ACT_KILL_PROCESS', syscalls }, syscallTables);
     for (const value of [0n, 4n, 5n, 6n, 2n ** 32n, big - 1n, big, big + 1n, 2n ** 34n, 2n ** 34n + 5n]) {

@@ -66,10 +66,10 @@ export function parseConfiguration(text: string): Configuration {
     'profiles',
   ];
   root.allow('apiVersion', 'kind', ...supportedFields, ...ignoredFields);
-  const seconds = (name: string, fallback: number) =>
+  const readSecondsAsMs = (name: string, fallback: number) =>
     (root.field(name).optional((field) => field.int(1, 3_600)) ?? fallback) * 1_000;
-  const backoffInitialMs = seconds('podInitialBackoffSeconds', 1);
-  const backoffMaxMs = seconds('podMaxBackoffSeconds', 10);
+  const backoffInitialMs = readSecondsAsMs('podInitialBackoffSeconds', 1);
+  const backoffMaxMs = readSecondsAsMs('podMaxBackoffSeconds', 10);
   if (backoffMaxMs < backoffInitialMs)
     root.field('podMaxBackoffSeconds').fail('must not be less than podInitialBackoffSeconds');
   const percentage = parsePercentage(root);

@@ -14,9 +14,9 @@ const watch: Program = async (task, args) => {
   const options = new Options(args, 'n|interval= t|no-title d', { endAtWord: true });
   const command = options.positionals.join(' ');
   if (command === '') throw new ProgramError('usage: watch [-n SECONDS] COMMAND');
-  const seconds = Math.max(watchSecondsMin, options.number('n', 2));
+  const intervalSeconds = Math.max(watchSecondsMin, options.number('n', 2));
   for (;;) {
-    let text = options.has('t') ? '' : `Every ${seconds.toFixed(1)}s: ${command}\n\n`;
+    let text = options.has('t') ? '' : `Every ${intervalSeconds.toFixed(1)}s: ${command}\n\n`;
     const collect = (piece: string) => {
       text = checkLength(text + piece);
     };
@@ -27,7 +27,7 @@ const watch: Program = async (task, args) => {
     ]);
     clear(task, []);
     task.stdout(text);
-    await sleep(task, seconds * 1000);
+    await sleep(task, intervalSeconds * 1000);
   }
 };
 

@@ -35,18 +35,18 @@ export function replaceHandler(old: object | undefined, fields: object): object 
 export function delayShutdown(row: Row, workload: WorkloadRecord, hasHookFailed: boolean): Remedy {
   const { container } = serverOf(row, workload);
   const current = preStopSeconds(container);
-  const seconds = Math.ceil(Math.max(current ?? 0, shutdownDelaySeconds + requestSeconds(row)));
+  const sleepSeconds = Math.ceil(Math.max(current ?? 0, shutdownDelaySeconds + requestSeconds(row)));
   const advice: string[] = [];
   const changes: Change[] = [];
   if (current === undefined) {
-    advice.push(`Make the preStop hook wait ${seconds} s before it does anything else.`);
-  } else if (hasHookFailed || current < seconds) {
-    const preStop = replaceHandler(container.lifecycle?.preStop, { sleep: { seconds } });
-    advice.push(`${current === 0 ? 'Add' : 'Use'} a preStop sleep of ${seconds} s.`);
+    advice.push(`Make the preStop hook wait ${sleepSeconds} s before it does anything else.`);
+  } else if (hasHookFailed || current < sleepSeconds) {
+    const preStop = replaceHandler(container.lifecycle?.preStop, { sleep: { seconds: sleepSeconds } });
+    advice.push(`${current === 0 ? 'Add' : 'Use'} a preStop sleep of ${sleepSeconds} s.`);
     changes.push(containerChange(workload, container, { lifecycle: { preStop } }));
   }
-  if (graceSeconds(workload) < seconds + exitSeconds) {
-    const grace = Math.max(30, seconds + exitSeconds);
+  if (graceSeconds(workload) < sleepSeconds + exitSeconds) {
+    const grace = Math.max(30, sleepSeconds + exitSeconds);
     advice.push(`Raise terminationGracePeriodSeconds, which includes the hook, to ${grace}.`);
     changes.push(podChange(workload, { terminationGracePeriodSeconds: grace }));
   }

@@ -25,8 +25,8 @@ export async function readClient(
   map: YamlMap,
   objects: readonly KubeObject[] = [],
 ): Promise<ClientSpec> {
-  const [kind, second] = clientKinds.filter((name) => map.fields.has(name));
-  if (kind === undefined || second !== undefined)
+  const [kind, secondKind] = clientKinds.filter((name) => map.fields.has(name));
+  if (kind === undefined || secondKind !== undefined)
     throw errorAt(map, `client needs exactly one of ${clientKinds.join(', ')}`);
   rejectUnknownFields(map, Object.keys(clientFields[kind]), `a client with '${kind}'`);
   const common = {

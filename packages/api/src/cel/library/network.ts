@@ -73,19 +73,19 @@ export function succeeds(attempt: () => unknown): boolean {
   }
 }
 
-const matchesIpv4 = (ip: Ip, test: (firstOctet: bigint, second: bigint) => boolean) =>
+const matchesIpv4 = (ip: Ip, test: (firstOctet: bigint, secondOctet: bigint) => boolean) =>
   ip.version === 4 && test(ip.bits >> 24n, (ip.bits >> 16n) & 255n);
 
 const isGlobal = (ip: Ip) =>
   ip.version === 4
     ? matchesIpv4(
         ip,
-        (firstOctet, second) =>
+        (firstOctet, secondOctet) =>
           firstOctet !== 127n &&
           firstOctet >> 4n !== 0xen &&
           ip.bits !== 0n &&
           ip.bits !== 0xffffffffn &&
-          !(firstOctet === 169n && second === 254n),
+          !(firstOctet === 169n && secondOctet === 254n),
       )
     : ip.bits > 1n && ip.bits >> 120n !== 255n && ip.bits >> 118n !== 0x3fan;
 

@@ -201,8 +201,8 @@ function decodeUtf8(bytes: Uint8Array): string {
   return text;
 }
 
-const second = 1_000_000_000n;
-const floorSeconds = (nanos: bigint) => (nanos - (((nanos % second) + second) % second)) / second;
+const nanosPerSecond = 1_000_000_000n;
+const floorSeconds = (nanos: bigint) => (nanos - (((nanos % nanosPerSecond) + nanosPerSecond) % nanosPerSecond)) / nanosPerSecond;
 const identity = (value: Value) => value;
 
 const conversions: Library = [
@@ -237,7 +237,7 @@ const conversions: Library = [
   declare('bytes(string): bytes', (text: string) => new Uint8Array(Buffer.from(text)), encodingCost(1, 4)),
   declare('timestamp(timestamp): timestamp', identity),
   declare('timestamp(string): timestamp', withConversionError('Timestamp', parseTimestamp)),
-  declare('timestamp(int): timestamp', (seconds: bigint) => timestampOf(seconds * second)),
+  declare('timestamp(int): timestamp', (seconds: bigint) => timestampOf(seconds * nanosPerSecond)),
   declare('duration(duration): duration', identity),
   declare('duration(string): duration', withConversionError('Duration', parseDuration)),
   declare('duration(int): duration', durationOf),

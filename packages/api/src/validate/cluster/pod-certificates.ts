@@ -66,9 +66,9 @@ export function checkCertificateSource(source: Cursor<PodCertificateProjection>)
   source.need('signerName')?.check(checkSigner);
   source.ifSet('userAnnotations')?.check(checkUserAnnotations);
   source.at('keyType').oneOf(keyTypes);
-  const [seconds, max] = [source.ifSet('maxExpirationSeconds'), lifetimeSecondsMax(source.fields.signerName)];
-  seconds?.atLeast(lifetimeSecondsMin, `if provided, maxExpirationSeconds must be >= ${lifetimeSecondsMin}`);
-  seconds?.atMost(max, `if provided, maxExpirationSeconds must be <= ${max}`);
+  const [expirationSeconds, max] = [source.ifSet('maxExpirationSeconds'), lifetimeSecondsMax(source.fields.signerName)];
+  expirationSeconds?.atLeast(lifetimeSecondsMin, `if provided, maxExpirationSeconds must be >= ${lifetimeSecondsMin}`);
+  expirationSeconds?.atMost(max, `if provided, maxExpirationSeconds must be <= ${max}`);
 }
 
 function checkUserAnnotations(annotations: Cursor<StringMap>): void {

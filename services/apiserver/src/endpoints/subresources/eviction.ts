@@ -210,8 +210,8 @@ function notProcessed({ metadata }: PodDisruptionBudget): Error {
   );
 }
 
-function budgetError(message: string, seconds: number): Error {
+function budgetError(message: string, retrySeconds: number): Error {
   const text = "Cannot evict pod as it would violate the pod's disruption budget.";
-  const wait = seconds === 0 ? {} : { retryAfterSeconds: seconds };
+  const wait = retrySeconds === 0 ? {} : { retryAfterSeconds: retrySeconds };
   return apiError('TooManyRequests', text, { details: { causes: [{ reason: cause, message }], ...wait } });
 }

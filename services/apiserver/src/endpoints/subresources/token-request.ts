@@ -37,7 +37,7 @@ interface Spec {
   readonly audiences: readonly string[];
   /** The audiences in the request. If there are none, the token is for the apiserver. */
   readonly asked: readonly string[];
-  readonly seconds: number;
+  readonly lifetimeSeconds: number;
   readonly bound: { apiVersion: string; kind: string; name: string; uid: string } | undefined;
 }
 
@@ -69,7 +69,7 @@ export async function createToken(
   const nowSeconds = Math.floor(world.clock.nowMs() / 1000);
   const isExtended =
     bound.pod !== undefined &&
-    spec.seconds === projectedTokenSeconds &&
+    spec.lifetimeSeconds === projectedTokenSeconds &&
     spec.audiences.every((audience) => tokens.config.audiences.includes(audience));
   const claims: TokenClaims = {
     namespace,
@@ -77,13 +77,13 @@ export async function createToken(
     ...bound,
     audiences: spec.audiences,
     issuedAt: nowSeconds,
-    expires: nowSeconds + (isExtended ? extendedSeconds : spec.seconds),
-    warnAfter: isExtended ? nowSeconds + spec.seconds : undefined,
+    expires: nowSeconds + (isExtended ? extendedSeconds : spec.lifetimeSeconds),
+    warnAfter: isExtended ? nowSeconds + spec.lifetimeSeconds : undefined,
     id: world.random.uuid(),
   };
   const sent: KubeObject = {
     ...body,
-    spec: { ...(isObject(body.spec) ? body.spec : {}), expirationSeconds: spec.seconds },
+    spec: { ...(isObject(body.spec) ? body.spec : {}), expirationSeconds: spec.lifetimeSeconds },
   };
   const write = { manager: scope.fieldManager, subresource: 'token', nowMs: nowSeconds * 1000 };
   trackUpdate({ kind: tokenRequestKind, ...write }, undefined, sent);
@@ -97,14 +97,14 @@ export async function createToken(
     },
     spec: {
       audiences: spec.audiences,
-      expirationSeconds: spec.seconds,
+      expirationSeconds: spec.lifetimeSeconds,
       boundObjectRef: boundRef === undefined ? null : { ...boundRef, uid: boundRef.uid || undefined },
     },
     status: {
       token: scope.dryRun
         ? ''
         : signToken(tokens.config.signer ?? tokens.config.keys.signingKey, tokens.config.issuer, claims),
-      expirationTimestamp: timestamp((nowSeconds + spec.seconds) * 1000),
+      expirationTimestamp: timestamp((nowSeconds + spec.lifetimeSeconds) * 1000),
     },
   };
   return reply(call, 201, response, form);
@@ -141,13 +141,13 @@ function checkMetadata(
 
 function readSpec(value: unknown, defaultAudiences: readonly string[]): Spec {
   const spec = isObject(value) ? value : {};
-  const seconds = typeof spec.expirationSeconds === 'number' ? spec.expirationSeconds : defaultSeconds;
+  const lifetimeSeconds = typeof spec.expirationSeconds === 'number' ? spec.expirationSeconds : defaultSeconds;
   const errors: FieldError[] = [];
   const field = 'spec.expirationSeconds';
-  if (seconds < secondsMin)
-    errors.push(fieldErrors.invalid(field, seconds, 'may not specify a duration less than 10 minutes'));
-  if (seconds > secondsMax)
-    errors.push(fieldErrors.invalid(field, seconds, 'may not specify a duration larger than 2^32 seconds'));
+  if (lifetimeSeconds < secondsMin)
+    errors.push(fieldErrors.invalid(field, lifetimeSeconds, 'may not specify a duration less than 10 minutes'));
+  if (lifetimeSeconds > secondsMax)
+    errors.push(fieldErrors.invalid(field, lifetimeSeconds, 'may not specify a duration larger than 2^32 seconds'));
   if (errors.length > 0) throw statusErrors.invalid({ group, kind: 'TokenRequest' }, '', errors);
   const audiences = Array.isArray(spec.audiences) ? spec.audiences.map(String) : [];
   const bound = isObject(spec.boundObjectRef) ? spec.boundObjectRef : undefined;
@@ -155,7 +155,7 @@ function readSpec(value: unknown, defaultAudiences: readonly string[]): Spec {
   return {
     audiences: audiences.length === 0 ? defaultAudiences : audiences,
     asked: audiences,
-    seconds,
+    lifetimeSeconds,
     bound:
       bound === undefined
         ? undefined

@@ -93,10 +93,10 @@ function publishedTaints(slices: readonly ResourceSlice[]): Map<string, DeviceTa
 
 function toleratedUntilMs({ tolerations = [] }: DeviceRequestAllocationResult, taint: DeviceTaint): number {
   if (taint.effect !== 'NoExecute') return never;
-  const seconds = tolerations
+  const toleratedSeconds = tolerations
     .filter((toleration) => tolerates(toleration, taint))
     .map(({ tolerationSeconds = never }) => Number(tolerationSeconds));
-  return (Date.parse(taint.timeAdded ?? '') || 0) + Math.max(0, ...seconds) * 1000;
+  return (Date.parse(taint.timeAdded ?? '') || 0) + Math.max(0, ...toleratedSeconds) * 1000;
 }
 
 /**

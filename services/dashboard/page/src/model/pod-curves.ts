@@ -54,11 +54,11 @@ function curveBetween(a: Box, b: Box): Curve {
   return [start, { x: start.x, y }, { x: end.x, y }, end];
 }
 
-function pointOn([start, firstControl, second, end]: Curve, place: number): Point {
+function pointOn([start, firstControl, secondControl, end]: Curve, place: number): Point {
   const complement = 1 - place;
   const along = (axis: 'x' | 'y') =>
     complement ** 3 * start[axis] +
-    3 * complement * place * (complement * firstControl[axis] + place * second[axis]) +
+    3 * complement * place * (complement * firstControl[axis] + place * secondControl[axis]) +
     place ** 3 * end[axis];
   return { x: along('x'), y: along('y') };
 }

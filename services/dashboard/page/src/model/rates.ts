@@ -24,13 +24,13 @@ export function linkKey(end: string, otherEnd: string): string {
  */
 export class Rates {
   readonly #links = new Map<string, Slot[]>();
-  #second = 0;
+  #currentSecond = 0;
 
   add(from: string, to: string, messages: number, bytes: number, nowMs: number): void {
     this.#advance(nowMs);
     const key = linkKey(from, to);
     const slots = this.#links.get(key) ?? emptySlots();
-    const slot = slots[this.#second % slots.length];
+    const slot = slots[this.#currentSecond % slots.length];
     if (slot === undefined) return;
     slot.messages += messages;
     slot.bytes += bytes;
@@ -44,7 +44,7 @@ export class Rates {
       .map(([key, slots]) => {
         const [a = '', b = ''] = key.split('|');
         // Leave out the current second, because it is not complete.
-        const done = slots.filter((_slot, index) => index !== this.#second % slots.length);
+        const done = slots.filter((_slot, index) => index !== this.#currentSecond % slots.length);
         const sum = (pick: (slot: Slot) => number) =>
           done.reduce((total, slot) => total + pick(slot), 0) / windowSeconds;
         return {
@@ -60,11 +60,11 @@ export class Rates {
 
   #advance(nowMs: number): void {
     const second = Math.floor(nowMs / 1_000);
-    const slotsToClear = Math.min(second - this.#second, windowSeconds + 1);
+    const slotsToClear = Math.min(second - this.#currentSecond, windowSeconds + 1);
     for (let step = 1; step <= slotsToClear; step += 1)
       for (const slots of this.#links.values())
         slots[(second - slotsToClear + step) % slots.length] = { messages: 0, bytes: 0 };
-    this.#second = second;
+    this.#currentSecond = second;
   }
 }
 

@@ -57,13 +57,13 @@ export function routeOf(a: Placed, b: Placed, layout: Layout): Route {
   }
   const isOnOneRail = a.zone === b.zone && (a.zone === 'machine' || a.x === b.x);
   const routeFromA = toBus(a, isOnOneRail ? lane : { ...laneOf(a, layout), y: lane.y }, layout);
-  const second = toBus(b, lane, layout);
+  const routeFromB = toBus(b, lane, layout);
   // Drop the segments that both routes share, so that the link does not detour to the bus and back.
-  while (routeFromA.length > 2 && second.length > 2 && isSame(routeFromA.at(-1), second.at(-1))) {
+  while (routeFromA.length > 2 && routeFromB.length > 2 && isSame(routeFromA.at(-1), routeFromB.at(-1))) {
     routeFromA.pop();
-    second.pop();
+    routeFromB.pop();
   }
-  return rounded([...routeFromA, ...second.reverse()]);
+  return rounded([...routeFromA, ...routeFromB.reverse()]);
 }
 
 function inZone({ places }: Layout, zone: Placed['zone']): Placed[] {
@@ -218,13 +218,13 @@ export function rounded(corners: Route): Route {
 }
 
 /** Returns the points of a cubic Bézier curve. */
-function curve(start: Point, firstControl: Point, second: Point, end: Point, steps = curveSegments): Route {
+function curve(start: Point, firstControl: Point, secondControl: Point, end: Point, steps = curveSegments): Route {
   return Array.from({ length: steps + 1 }, (_, index) => {
     const t = index / steps;
     const [a, b, c, d] = [(1 - t) ** 3, 3 * (1 - t) ** 2 * t, 3 * (1 - t) * t ** 2, t ** 3];
     return {
-      x: a * start.x + b * firstControl.x + c * second.x + d * end.x,
-      y: a * start.y + b * firstControl.y + c * second.y + d * end.y,
+      x: a * start.x + b * firstControl.x + c * secondControl.x + d * end.x,
+      y: a * start.y + b * firstControl.y + c * secondControl.y + d * end.y,
     };
   });
 }

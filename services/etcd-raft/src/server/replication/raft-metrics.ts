@@ -53,7 +53,7 @@ export interface CommitTimer {
 }
 
 export function commitMetric(clock: Pick<Clock, 'monotonicMs'>, metrics: Metrics): CommitTimer {
-  const seconds = metrics.histogram(
+  const histogram = metrics.histogram(
     'kubelab_raft_commit_duration_seconds',
     'On the leader: time from the append of a proposal until it is committed and applied.',
     [],
@@ -61,17 +61,17 @@ export function commitMetric(clock: Pick<Clock, 'monotonicMs'>, metrics: Metrics
   );
   return {
     nowMs: () => clock.monotonicMs(),
-    applied: (appendedMs) => seconds.observe({}, (clock.monotonicMs() - appendedMs) / 1_000),
+    applied: (appendedMs) => histogram.observe({}, (clock.monotonicMs() - appendedMs) / 1_000),
   };
 }
 
 /** Records the duration of each append to the log with its fsync, in milliseconds. */
 export function fsyncMetric(metrics: Metrics): (tookMs: number) => void {
-  const seconds = metrics.histogram(
+  const histogram = metrics.histogram(
     'etcd_disk_wal_fsync_duration_seconds',
     'Time to write and sync entries to the log.',
     [],
     fsyncBuckets,
   );
-  return (tookMs) => seconds.observe({}, tookMs / 1_000);
+  return (tookMs) => histogram.observe({}, tookMs / 1_000);
 }

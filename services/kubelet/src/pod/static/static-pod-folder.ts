@@ -131,8 +131,8 @@ function parseStaticPod(text: string, context: ParseContext): Pod {
     const [root] = yamlNodes(text);
     return new UserFileError({ line: root && lineOfField(root, field) }, reason);
   };
-  const [object, second] = parseManifests(text);
-  if (object === undefined || second !== undefined) throw fileError('', 'the file must hold exactly one Pod');
+  const [object, secondObject] = parseManifests(text);
+  if (object === undefined || secondObject !== undefined) throw fileError('', 'the file must hold exactly one Pod');
   let decoded: KubeObject;
   try {
     decoded = decodeObject(podKind, object, world).object;

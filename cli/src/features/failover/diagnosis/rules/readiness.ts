@@ -106,16 +106,16 @@ function probeDefect(
     return { id: 'no-readiness-probe', evidence, ...addReadinessProbe(row, workload) };
   }
   const { periodSeconds = 10, timeoutSeconds = 1, failureThreshold = 3 } = probe;
-  const seconds = Math.max(periodSeconds, timeoutSeconds) * failureThreshold;
+  const detectionSeconds = Math.max(periodSeconds, timeoutSeconds) * failureThreshold;
   const hasFailed = eventsOf(row, pod, /Readiness probe/).some(({ timeMs }) => timeMs > row.startMs);
-  if (probe.tcpSocket || (probe.exec && !hasFailed && frozenMs > seconds * 1_000))
+  if (probe.tcpSocket || (probe.exec && !hasFailed && frozenMs > detectionSeconds * 1_000))
     return {
       id: 'probe-misses-hang',
       evidence: `Its readiness probe (${describeProbe(probe)}) needs no response from the server.`,
       advice: 'Use a readiness probe that sends a request and waits for the response.',
       changes: setReadinessProbe(row, workload, knownRequest(row, workload, 'probe')),
     };
-  if (seconds <= fastProbeSeconds) return undefined;
+  if (detectionSeconds <= fastProbeSeconds) return undefined;
   const readinessProbe = {
     periodSeconds: 3,
     timeoutSeconds: Math.min(timeoutSeconds, 3),
@@ -123,7 +123,7 @@ function probeDefect(
   };
   return {
     id: 'probe-too-slow',
-    evidence: `Its readiness probe needs about ${seconds} s to fail.`,
+    evidence: `Its readiness probe needs about ${detectionSeconds} s to fail.`,
     advice: 'Lower periodSeconds and failureThreshold of the readiness probe.',
     changes: [containerChange(workload, container, { readinessProbe })],
   };

@@ -136,14 +136,14 @@ const watchEvents = new Map([
  * ok`, `PUT leases 200`.
  */
 function describeOther({ from, to, kind }: PendingMessage): string {
-  const [method = '', second, third] = kind.split(' ');
+  const [method = '', secondWord, third] = kind.split(' ');
   const event = watchEvents.get(third ?? '');
   if (method === 'watch' && event !== undefined)
-    return `${from} tells ${to} that one of the ${second} ${event}.`;
+    return `${from} tells ${to} that one of the ${secondWord} ${event}.`;
   if (method === 'store.watch' && from.startsWith('etcd')) return `${from} sends watch events to ${to}.`;
-  const isOfApi = apiVerbs.has(method) && second !== undefined;
-  const action = isOfApi ? `to ${apiVerbs.get(method)} ${second}` : storeRequests.get(method);
+  const isOfApi = apiVerbs.has(method) && secondWord !== undefined;
+  const action = isOfApi ? `to ${apiVerbs.get(method)} ${secondWord}` : storeRequests.get(method);
   if (action === undefined) return `${from} sends ${kind} to ${to}.`;
-  const outcome = isOfApi ? third : second;
+  const outcome = isOfApi ? third : secondWord;
   return outcome === undefined ? `${from} asks ${to} ${action}.` : `${from} responds to ${to}: ${outcome}.`;
 }

@@ -149,8 +149,8 @@ export async function inSession<T>(
       return [200, object('Pod/kubelab-client', { spec, status: { containerStatuses: [{ state }] } })];
     }
     const [resource, name] = path.replace(/^.*v1\/(namespaces\/\w+\/)?/, '').split('/');
-    const current = setup.objectsAt?.((world.clock.nowMs() - startMs) / 100) ?? objects;
-    const items = current.filter(({ kind }) => `${kind.toLowerCase()}s` === resource);
+    const currentObjects = setup.objectsAt?.((world.clock.nowMs() - startMs) / 100) ?? objects;
+    const items = currentObjects.filter(({ kind }) => `${kind.toLowerCase()}s` === resource);
     if (name === undefined) return [200, { metadata: {}, items }];
     const found = items.find(({ metadata }) => metadata.name === name);
     return found ? [200, found] : [404, statusErrors.notFound(podKind, name).status];

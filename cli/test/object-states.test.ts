@@ -38,8 +38,8 @@ async function readStates(records: ChangeRecord[], retained?: readonly (readonly
     problem: 'compacted',
     read: async (revision = 0) => kvs.findLast(({ modRevision }) => modRevision <= revision),
   };
-  const current = retained === null ? null : kvs.at(-1);
-  return statesOf({ kept: { records, hasOlder: false }, current, store });
+  const currentEntry = retained === null ? null : kvs.at(-1);
+  return statesOf({ kept: { records, hasOlder: false }, currentEntry, store });
 }
 
 const linesOf = ({ states }: Awaited<ReturnType<typeof readStates>>, spans: SpanRecord[] = []) =>

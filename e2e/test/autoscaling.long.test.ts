@@ -97,7 +97,7 @@ t.test('pods scale up under load and down after it, and no request fails', async
     await kubectl('describe', 'hpa', 'web'),
     /SuccessfulRescale.*New size: \d; reason: cpu resource utilization/,
   );
-  const current = Number(
+  const cpuUtilization = Number(
     await kubectl(
       'get',
       'hpa',
@@ -105,7 +105,7 @@ t.test('pods scale up under load and down after it, and no request fails', async
       '-o=jsonpath={.status.currentMetrics[0].resource.current.averageUtilization}',
     ),
   );
-  t.ok(current > 0, `${current} % of the CPU request`);
+  t.ok(cpuUtilization > 0, `${cpuUtilization} % of the CPU request`);
   t.match(await kubectl('top', 'pods'), /web-\S+\s+\d+m\s+\d+Mi/);
 
   await load.stop();

@@ -304,7 +304,7 @@ t.test('a watch resumes from the last seen resourceVersion, or from a new list',
   let from = (await list()).metadata?.resourceVersion ?? '';
   const seen: string[] = [];
   let stopped = false;
-  let current: AbortController | undefined;
+  let watchController: AbortController | undefined;
   let disconnects = 0;
   const relist = async () => {
     const { items, metadata } = await list();
@@ -322,7 +322,7 @@ t.test('a watch resumes from the last seen resourceVersion, or from a new list',
           if (phase !== 'BOOKMARK') seen.push(metadata?.name ?? '');
         },
         (controller) => {
-          current = controller;
+          watchController = controller;
           if (stopped) controller.abort();
         },
       );
@@ -337,7 +337,7 @@ t.test('a watch resumes from the last seen resourceVersion, or from a new list',
   await until('all events are seen', async () => seen.length >= 30, { timeoutMs: waitTimeoutMs }).finally(
     () => {
       stopped = true;
-      current?.abort();
+      watchController?.abort();
     },
   );
   await following;

@@ -32,9 +32,9 @@ function compareTypes({ released, current }: { readonly released: string; readon
 }
 
 t.test('released commands, flags, defaults, names and scenario syntax still exist', async (t) => {
-  const current = await declaredFacts(root);
+  const currentFacts = await declaredFacts(root);
   for (const [subject, facts] of Object.entries(recordedFacts('declared.json'))) {
-    t.strictSame(lostFacts(facts, current[subject]), [], subject);
+    t.strictSame(lostFacts(facts, currentFacts[subject]), [], subject);
   }
 });
 
@@ -56,16 +56,16 @@ t.test('compatibility.long.test.ts still makes every recorded call', async (t) =
 });
 
 t.test('a renamed or narrowed option is detected, and a new one passes', async (t) => {
-  const current = join(scratch, 'types');
-  cpSync(currentTypes, current, { recursive: true });
-  const original = readFileSync(join(current, 'options.d.ts'), 'utf8');
+  const modifiedTypes = join(scratch, 'types');
+  cpSync(currentTypes, modifiedTypes, { recursive: true });
+  const original = readFileSync(join(modifiedTypes, 'options.d.ts'), 'utf8');
   for (const [replacement, passes] of [
     ['ports?: number', false],
     ['port?: 1', false],
     ['more?: 1; port?: number', true],
   ] as const) {
-    writeFileSync(join(current, 'options.d.ts'), original.replace('port?: number', replacement));
-    t.equal((await compareTypes({ released: currentTypes, current })).code === 0, passes, replacement);
+    writeFileSync(join(modifiedTypes, 'options.d.ts'), original.replace('port?: number', replacement));
+    t.equal((await compareTypes({ released: currentTypes, current: modifiedTypes })).code === 0, passes, replacement);
   }
 });
 

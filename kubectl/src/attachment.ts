@@ -19,9 +19,9 @@ export async function waitForContainer(
 ): Promise<ContainerStatus | undefined> {
   let status: ContainerStatus | undefined;
   const deadlineMs = session.context.clock.monotonicMs() + timeoutMs;
-  const reached = await watchUntil(session, { kind: podKind, object: pod }, deadlineMs, (current) => {
-    if (current === undefined) throw new KubectlError(`pods "${pod.metadata.name}" not found`);
-    const { containerStatuses = [], ephemeralContainerStatuses = [] } = current.status ?? {};
+  const reached = await watchUntil(session, { kind: podKind, object: pod }, deadlineMs, (currentPod) => {
+    if (currentPod === undefined) throw new KubectlError(`pods "${pod.metadata.name}" not found`);
+    const { containerStatuses = [], ephemeralContainerStatuses = [] } = currentPod.status ?? {};
     status = [...containerStatuses, ...ephemeralContainerStatuses].find(
       (candidate) => candidate.name === name,
     );
@@ -47,7 +47,7 @@ export async function followContainer(session: Session, pod: Pod, name: string):
     session,
     pod,
     { name, timeoutMs },
-    (current) => current?.state?.running ?? terminationOf(current),
+    (containerStatus) => containerStatus?.state?.running ?? terminationOf(containerStatus),
   );
   const printLog = async () => {
     const query = { follow: 'true', container: name };

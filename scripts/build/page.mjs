@@ -22,7 +22,7 @@ function filesIn(folder) {
     .map((file) => join(file.parentPath ?? file.path, file.name));
 }
 
-function isCurrent() {
+function isUpToDate() {
   if (!existsSync(join(site, 'index.html')) || !inputsAreUnchanged(record)) return false;
   const recorded = new Set(recordedInputs(record));
   return sourceFiles.every((path) => recorded.has(path));
@@ -48,4 +48,4 @@ async function buildDashboard() {
   recordInputs(record, inputs);
 }
 
-if (!isCurrent()) await buildDashboard();
+if (!isUpToDate()) await buildDashboard();

@@ -206,7 +206,7 @@ function modulesFile(name) {
   return join(output, `${name}.modules`);
 }
 
-function isCurrent(bundle) {
+function isUpToDate(bundle) {
   const exists = programsIn(bundle).every((name) => existsSync(join(output, `${name}.mjs`)));
   return exists && inputsAreUnchanged(modulesFile(bundle));
 }
@@ -230,7 +230,7 @@ const expectedNames = new Set([...Object.keys(programs), loader.split('.')[0]]);
 for (const file of readdirSync(output))
   if (!expectedNames.has(file.split('.')[0])) rmSync(join(output, file), { recursive: true, force: true });
 copyFileSync(join(root, 'scripts/build', loader), join(output, loader));
-const stale = bundles.filter((name) => !isCurrent(name));
+const stale = bundles.filter((name) => !isUpToDate(name));
 for (const name of stale.flatMap(programsIn)) {
   for (const file of [`${name}.modules`, name, `${name}.mjs.lines`, `${name}.mjs.map`])
     rmSync(join(output, file), { recursive: true, force: true });

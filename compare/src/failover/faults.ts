@@ -36,8 +36,8 @@ export const faults: Readonly<Record<FaultName, (testBed: TestBed) => Promise<Ro
   crash: (testBed) =>
     staggered(testBed, async (application, pod) => {
       const fromMs = await testBed.side.crash(pod);
-      const hasRestarted = (current: Pod) =>
-        current.metadata.uid === pod.metadata.uid && restartsOf(current) > restartsOf(pod);
+      const hasRestarted = (currentPod: Pod) =>
+        currentPod.metadata.uid === pod.metadata.uid && restartsOf(currentPod) > restartsOf(pod);
       await until(
         `${application.name} restarts`,
         async () => (await application.listPods()).some(hasRestarted),

@@ -39,8 +39,8 @@ export function recordedFacts(file: 'declared.json' | 'observed.json'): Facts {
   return mergedFacts;
 }
 
-export function lostFacts(recorded: readonly string[] = [], current: readonly string[] = []): string[] {
-  return recorded.filter((fact) => !current.includes(fact));
+export function lostFacts(recorded: readonly string[] = [], currentFacts: readonly string[] = []): string[] {
+  return recorded.filter((fact) => !currentFacts.includes(fact));
 }
 
 export interface JsonSelection {

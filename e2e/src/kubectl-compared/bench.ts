@@ -104,13 +104,13 @@ export class ResettableCluster {
     for (const kind of this.#kinds) {
       // Each write increases the revision, so there cannot be more changed objects than writes.
       if (changes.size >= writes) break;
-      const current = new Map((await this.#list(kind)).map((object) => [keyOf(object), object]));
-      for (const key of [...current.keys(), ...this.#baselineObjects.keys()].filter((other) =>
+      const currentObjects = new Map((await this.#list(kind)).map((object) => [keyOf(object), object]));
+      for (const key of [...currentObjects.keys(), ...this.#baselineObjects.keys()].filter((other) =>
         other.startsWith(`${kind} `),
       )) {
-        if (current.get(key)?.metadata.resourceVersion === this.#baselineObjects.get(key)?.metadata.resourceVersion)
+        if (currentObjects.get(key)?.metadata.resourceVersion === this.#baselineObjects.get(key)?.metadata.resourceVersion)
           continue;
-        changes.set(key, current.get(key) ?? null);
+        changes.set(key, currentObjects.get(key) ?? null);
         this.#kinds = [...new Set([kind, ...this.#kinds])];
       }
     }

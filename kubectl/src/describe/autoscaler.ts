@@ -33,7 +33,7 @@ function metricLine(
   status: MetricStatus | undefined,
 ): string {
   const target = (resource ?? containerResource ?? pods ?? object ?? external)?.target;
-  const current = (
+  const currentValue = (
     status?.resource ??
     status?.containerResource ??
     status?.pods ??
@@ -41,7 +41,7 @@ function metricLine(
     status?.external
   )?.current;
   const field = target?.averageValue === undefined ? 'value' : 'averageValue';
-  const amounts = `${current?.[field] ?? '<unknown>'} / ${target?.[field]}`;
+  const amounts = `${currentValue?.[field] ?? '<unknown>'} / ${target?.[field]}`;
   const goal = `(target ${field === 'value' ? '' : 'average '}value):\t${amounts}`;
   if (external) return `"${external.metric.name}" ${goal}`;
   if (object)
@@ -50,9 +50,9 @@ function metricLine(
   const subject = `resource ${resource?.name ?? `${containerResource?.name} of container "${containerResource?.container}"`} on pods`;
   if (field === 'averageValue') return `${subject}:\t${amounts}`;
   const utilization =
-    current?.averageUtilization === undefined
+    currentValue?.averageUtilization === undefined
       ? '<unknown>'
-      : `${current.averageUtilization}% (${current.averageValue})`;
+      : `${currentValue.averageUtilization}% (${currentValue.averageValue})`;
   return `${subject}  (as a percentage of request):\t${utilization} / ${target?.averageUtilization}%`;
 }
 

@@ -48,13 +48,13 @@ async function setReplicas(session: Session, workload: ObjectWithKind, replicas:
       body: encoder.encode(jsonText({ spec: { replicas } })),
     });
   } else {
-    const current = await session.object({ method: 'GET', path });
-    const actual = (isObject(current.spec) && current.spec.replicas) || 0;
+    const currentScale = await session.object({ method: 'GET', path });
+    const actual = (isObject(currentScale.spec) && currentScale.spec.replicas) || 0;
     if (actual !== expected) throw new KubectlError(`Expected replicas to be ${expected}, was ${actual}`);
     await session.send({
       method: 'PUT',
       path,
-      body: encoder.encode(jsonText({ ...current, spec: { replicas } })),
+      body: encoder.encode(jsonText({ ...currentScale, spec: { replicas } })),
     });
   }
   const cause = 'kubernetes.io/change-cause';

@@ -150,9 +150,9 @@ export function autoscalerFromV1(object: KubeObject): KubeObject {
       ),
     ]),
   );
-  const current = decodeAnnotation('MetricStatus', () => metricsOf('current-metrics', 'current'));
-  if (current.length === 0 && currentCpu !== undefined)
-    current.push({
+  const metricStatuses = decodeAnnotation('MetricStatus', () => metricsOf('current-metrics', 'current'));
+  if (metricStatuses.length === 0 && currentCpu !== undefined)
+    metricStatuses.push({
       type: 'Resource',
       resource: { name: 'cpu', current: { averageUtilization: currentCpu } },
     });
@@ -160,7 +160,7 @@ export function autoscalerFromV1(object: KubeObject): KubeObject {
     listOf(JSON.parse(textOf('conditions'))),
   );
   if (behavior !== undefined) spec.behavior = behavior;
-  if (current.length > 0) status.currentMetrics = current;
+  if (metricStatuses.length > 0) status.currentMetrics = metricStatuses;
   if (conditions.length > 0) status.conditions = conditions;
   const metadata = withAnnotations(object, {
     metrics: [],

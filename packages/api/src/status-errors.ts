@@ -134,8 +134,8 @@ export const statusErrors = {
       `Timeout: ${message}`,
       retryAfterSeconds === undefined ? {} : { details: { retryAfterSeconds } },
     ),
-  tooLargeResourceVersion: (requestedVersion: number, current: number) =>
-    apiError('Timeout', `Timeout: Too large resource version: ${requestedVersion}, current: ${current}`, {
+  tooLargeResourceVersion: (requestedVersion: number, currentVersion: number) =>
+    apiError('Timeout', `Timeout: Too large resource version: ${requestedVersion}, current: ${currentVersion}`, {
       details: {
         causes: [{ reason: 'ResourceVersionTooLarge', message: 'Too large resource version' }],
         retryAfterSeconds: 1,

@@ -156,8 +156,8 @@ function versionOf(text: string): KubernetesVersion {
  * Stops the process if the peers file names another Kubernetes version. This is how upgrades work under
  * Docker Compose, which then restarts the component.
  */
-function stopForUpgrade({ log }: Telemetry, current: KubernetesVersion, desiredVersion: KubernetesVersion): void {
-  if (versionText(current) === versionText(desiredVersion)) return;
+function stopForUpgrade({ log }: Telemetry, currentVersion: KubernetesVersion, desiredVersion: KubernetesVersion): void {
+  if (versionText(currentVersion) === versionText(desiredVersion)) return;
   log.info({ version: versionText(desiredVersion) }, 'the version of Kubernetes has changed');
   process.kill(process.pid, 'SIGTERM');
 }

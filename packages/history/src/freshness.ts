@@ -2,7 +2,7 @@ import { dateText, spanText } from './incident-words.js';
 import type { Freshness } from './incidents.js';
 
 /** Data up to this age counts as current. */
-const currentMaxMs = 3_000;
+const freshAgeMaxMs = 3_000;
 
 /** Returns warnings for the user if a response of the history service (history-0) is stale or incomplete. */
 export function freshnessWarnings(freshness: Freshness | undefined): string[] {
@@ -13,7 +13,7 @@ export function freshnessWarnings(freshness: Freshness | undefined): string[] {
       ? `Incomplete: history-0 has been unable to write to its disk since ${dateText(timeMs)}. Later failures and repairs may be missing.`
       : `Incomplete: history-0 started with an empty data directory at ${dateText(timeMs)}. Earlier incidents are missing or only partly rebuilt.`,
   );
-  if (ageMs > currentMaxMs && !incomplete.some(({ reason }) => reason === 'disk-full')) {
+  if (ageMs > freshAgeMaxMs && !incomplete.some(({ reason }) => reason === 'disk-full')) {
     warnings.unshift(
       `This data is ${spanText(ageMs)} old: history-0 is still processing the events since ${dateText(asOfMs)}.`,
     );

@@ -228,9 +228,9 @@ function track(label: Markup, shapes: readonly Markup[], family?: string): Marku
 function bars(rows: readonly TimelineRow[], scale: TimeScale, links: TimelineLinks): Markup[] {
   const drawn: Wait[] = [];
   // The label of a narrow bar is drawn beside it, and must not cover another bar.
-  const isCrowded = (current: Wait) =>
+  const isCrowded = (currentWait: Wait) =>
     rows.some(
-      ({ wait }) => wait !== undefined && (wait.fromMs >= current.toMs || wait.toMs <= current.fromMs),
+      ({ wait }) => wait !== undefined && (wait.fromMs >= currentWait.toMs || wait.toMs <= currentWait.fromMs),
     );
   return rows
     .toSorted((a, b) => Number(b.step.isMain) - Number(a.step.isMain))

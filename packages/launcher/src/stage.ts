@@ -170,7 +170,7 @@ function bindFromNamespace(
   step: StageStep & { readonly type: 'borrow' },
   directory: string,
 ): void {
-  const [current, sourceNamespace] = [open(plan, '/proc/self/ns/mnt', O.RDONLY), open(plan, step.namespace, O.RDONLY)];
+  const [ownNamespace, sourceNamespace] = [open(plan, '/proc/self/ns/mnt', O.RDONLY), open(plan, step.namespace, O.RDONLY)];
   plan.call(`enter ${step.namespace}`, 'setns', sourceNamespace, NEW.mount);
   const tree = plan.call(
     `clone ${step.source}`,
@@ -179,9 +179,9 @@ function bindFromNamespace(
     step.source,
     openTreeClone | O.CLOEXEC,
   );
-  plan.call('return to the own mounts', 'setns', current, NEW.mount);
+  plan.call('return to the own mounts', 'setns', ownNamespace, NEW.mount);
   plan.call(`chdir ${directory}`, 'chdir', directory);
-  for (const namespace of [current, sourceNamespace]) plan.attempt('close', namespace);
+  for (const namespace of [ownNamespace, sourceNamespace]) plan.attempt('close', namespace);
   create(plan, step.at, 'folder');
   attach(plan, tree, step.at);
 }

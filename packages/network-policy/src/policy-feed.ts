@@ -105,7 +105,7 @@ export class PolicyFeed {
   }
 
   /** Returns the policies with their pods. Undefined if there is no policy, or while `synced` is false. */
-  current(): PolicyIndex | undefined {
+  currentIndex(): PolicyIndex | undefined {
     if (!this.#hasPolicies || !this.synced) return undefined;
     this.#index ??= new PolicyIndex({
       policies: this.#policies.list(),

@@ -57,8 +57,8 @@ t.test('events bypass the queue only while its reader waits, so they keep their 
 t.test('concurrent reads share a revision request, unless it is already in flight', async (t) => {
   const responses: ((revision: number) => void)[] = [];
   const check = new RevisionCheck(() => new Promise((resolve) => responses.push(resolve)));
-  const firstRead = check.current();
-  const [secondRead, third] = [check.current(), check.current()];
+  const firstRead = check.getCurrent();
+  const [secondRead, third] = [check.getCurrent(), check.getCurrent()];
   t.equal(responses.length, 1);
   responses[0]?.(5);
   t.equal(await firstRead, 5);
@@ -67,8 +67,8 @@ t.test('concurrent reads share a revision request, unless it is already in fligh
   responses[1]?.(7);
   t.strictSame(await Promise.all([secondRead, third]), [7, 7]);
   const failing = new RevisionCheck(() => Promise.reject(new Error('away')));
-  await t.rejects(failing.current(), /away/);
-  await t.rejects(failing.current(), /away/);
+  await t.rejects(failing.getCurrent(), /away/);
+  await t.rejects(failing.getCurrent(), /away/);
 });
 
 t.test('metrics: cumulative buckets, escaped labels, a bound on series', async (t) => {

@@ -107,14 +107,14 @@ async function findPods(client: Client, set: PodSet): Promise<FaultPod[]> {
   );
   // Selectors skip terminating pods. For example, a database's former primary on a failed node still has its
   // "primary" label.
-  const current = scheduled.filter(
+  const eligiblePods = scheduled.filter(
     ({ metadata }) => name !== undefined || metadata.deletionTimestamp === undefined,
   );
-  if (current.length === 0) {
+  if (eligiblePods.length === 0) {
     const exclusionText = items.length === 0 ? '' : ', except unscheduled, finished or terminating ones';
     throw new WireError('invalidArgument', `no pod matches ${describePodSet(set)}${exclusionText}`);
   }
-  return current.map(({ metadata, spec }) => ({
+  return eligiblePods.map(({ metadata, spec }) => ({
     namespace,
     name: metadata.name,
     uid: metadata.uid ?? '',

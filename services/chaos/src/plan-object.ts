@@ -44,9 +44,9 @@ export function planObject({ uid, createdAtMs, schedule, status, records, nowMs 
   // The engine drops old records, so the injection count in the object's status can be higher.
   const injections = Math.max(status.injections ?? 0, ...numbers.map((number) => number + 1));
   const record = records.find(({ object }) => object === injectionKey(uid, injections - 1));
-  const current = phaseOf(record, status);
+  const currentPhase = phaseOf(record, status);
   const active = record?.state === 'active' || record?.state === 'injecting';
-  const wait = { inject: undefined, afterMs: undefined, status: { ...current, record } };
+  const wait = { inject: undefined, afterMs: undefined, status: { ...currentPhase, record } };
   if (active || injections >= schedule.times) return wait;
   const lastAtMs = record?.injectedAtMs ?? Date.parse(status.injectedAt ?? '');
   const dueAtMs =

@@ -10,10 +10,10 @@ export function reconfigured(entry: FaultEntry, componentNames: readonly string[
   const { record, effects, ending } = entry;
   if (isTrafficFault(record.fault) && !ending) {
     const trafficEndpoints = effects.find((effect) => effect.kind === 'traffic')?.ends;
-    const current = trafficEffects(record.fault, componentNames, trafficEndpoints);
-    const targets = current.map(({ at }) => at);
+    const updatedEffects = trafficEffects(record.fault, componentNames, trafficEndpoints);
+    const targets = updatedEffects.map(({ at }) => at);
     if (targets.join() === record.targets.join()) return undefined;
-    return { ...entry, effects: current, record: { ...record, targets } };
+    return { ...entry, effects: updatedEffects, record: { ...record, targets } };
   }
   const remains = (effect: Effect) =>
     effect.kind === 'pods' ||

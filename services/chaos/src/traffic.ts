@@ -85,11 +85,11 @@ export function withActivity(
 ): FaultEntry | undefined {
   const { record } = entry;
   const { [name]: previousActivity, ...otherActivities } = entry.activities ?? {};
-  const current = activityOf(record.id, reported);
-  if (JSON.stringify(current) === JSON.stringify(previousActivity)) return undefined;
-  if (current === undefined) return { ...entry, activities: otherActivities };
-  const activities = { ...entry.activities, [name]: current };
-  const hits = (record.hits ?? 0) + Math.max(0, current.hits - (previousActivity?.hits ?? 0));
+  const currentActivity = activityOf(record.id, reported);
+  if (JSON.stringify(currentActivity) === JSON.stringify(previousActivity)) return undefined;
+  if (currentActivity === undefined) return { ...entry, activities: otherActivities };
+  const activities = { ...entry.activities, [name]: currentActivity };
+  const hits = (record.hits ?? 0) + Math.max(0, currentActivity.hits - (previousActivity?.hits ?? 0));
   // Hits are not counted for node faults. These also block the kubelet's messages, so dropped packets alone
   // do not show whether the fault had an effect.
   const countsHits = isTrafficFault(record.fault) || (record.fault.kind === 'isolate' && 'pods' in record);

@@ -119,29 +119,29 @@ t.test('each container needs a request for the measured resource, including side
 
 t.test('scaling is limited by stabilization windows, policies and maxReplicas', async (t) => {
   const plain = { maxReplicas: 20, minReplicas: 1, scaleTargetRef: { kind: 'Deployment', name: 'd' } };
-  t.equal(decideReplicas(plain, newHistory(), { current: 1, desired: 18, nowMs: 0 }).replicas, 4);
+  t.equal(decideReplicas(plain, newHistory(), { currentReplicas: 1, desired: 18, nowMs: 0 }).replicas, 4);
   const spec = { ...plain, behavior: {} };
   const atSecond = (seconds: number) => startMs + seconds * 1000;
   const history = newHistory();
   t.match(
-    decideReplicas(spec, history, { current: 2, desired: 18, nowMs: atSecond(0) }),
+    decideReplicas(spec, history, { currentReplicas: 2, desired: 18, nowMs: atSecond(0) }),
     { replicas: 6, limited: ['ScaleUpLimit'] },
     'at most four more pods, or twice as many, in 15 s',
   );
   recordScaleEvent(history, 2, 6, atSecond(0));
   t.match(
-    decideReplicas(spec, history, { current: 6, desired: 18, nowMs: atSecond(5) }),
+    decideReplicas(spec, history, { currentReplicas: 6, desired: 18, nowMs: atSecond(5) }),
     { replicas: 6 },
     'the limit of this period is reached',
   );
-  t.match(decideReplicas(spec, history, { current: 6, desired: 18, nowMs: atSecond(16) }), { replicas: 12 });
+  t.match(decideReplicas(spec, history, { currentReplicas: 6, desired: 18, nowMs: atSecond(16) }), { replicas: 12 });
   t.match(
-    decideReplicas(spec, history, { current: 12, desired: 3, nowMs: atSecond(60) }),
+    decideReplicas(spec, history, { currentReplicas: 12, desired: 3, nowMs: atSecond(60) }),
     { replicas: 12, stabilized: ['ScaleDownStabilized'] },
     'the highest recommendation of the last five minutes applies',
   );
-  t.match(decideReplicas(spec, history, { current: 12, desired: 3, nowMs: atSecond(400) }), { replicas: 3 });
-  t.match(decideReplicas(spec, newHistory(), { current: 19, desired: 50, nowMs: atSecond(0) }), {
+  t.match(decideReplicas(spec, history, { currentReplicas: 12, desired: 3, nowMs: atSecond(400) }), { replicas: 3 });
+  t.match(decideReplicas(spec, newHistory(), { currentReplicas: 19, desired: 50, nowMs: atSecond(0) }), {
     replicas: 20,
     limited: ['TooManyReplicas'],
   });
@@ -151,7 +151,7 @@ t.test('scaling is limited by stabilization windows, policies and maxReplicas', 
       scaleDown: { stabilizationWindowSeconds: 0, policies: [{ type: 'Pods', value: 1, periodSeconds: 60 }] },
     },
   };
-  t.match(decideReplicas(slow, newHistory(), { current: 5, desired: 1, nowMs: atSecond(0) }), {
+  t.match(decideReplicas(slow, newHistory(), { currentReplicas: 5, desired: 1, nowMs: atSecond(0) }), {
     replicas: 4,
     limited: ['ScaleDownLimit'],
   });
@@ -159,7 +159,7 @@ t.test('scaling is limited by stabilization windows, policies and maxReplicas', 
     ...spec,
     behavior: { scaleDown: { stabilizationWindowSeconds: 0, selectPolicy: 'Disabled' } },
   };
-  t.match(decideReplicas(never, newHistory(), { current: 5, desired: 1, nowMs: atSecond(0) }), { replicas: 5 });
+  t.match(decideReplicas(never, newHistory(), { currentReplicas: 5, desired: 1, nowMs: atSecond(0) }), { replicas: 5 });
 });
 
 const deployment = (): Deployment => ({

@@ -107,7 +107,7 @@ t.test('scaling favours the larger ReplicaSet; in a tie, the newer grows, the ol
 });
 
 t.test('Progressing is renewed by any progress, and fails only after the deadline', async (t) => {
-  const sets = { current: setOf('new', 2, 1), old: [setOf('old', 1, 2)] };
+  const sets = { currentSet: setOf('new', 2, 1), old: [setOf('old', 1, 2)] };
   const updated = {
     type: 'Progressing',
     status: 'True',
@@ -152,12 +152,12 @@ t.test('a complete rollout stays complete when pods fail, and reports ReplicaFai
     [3, 'True'],
     [2, 'False'],
   ] as const) {
-    const current = {
+    const currentSet = {
       ...setOf('new', 1, 4),
       status: { replicas: 3, availableReplicas, conditions: [failure] },
     };
     t.hasStrict(
-      rolloutStatus(deployment({ replicas: 4 }, { conditions: [complete] }), { current, old: [] }, sceneStartMs),
+      rolloutStatus(deployment({ replicas: 4 }, { conditions: [complete] }), { currentSet, old: [] }, sceneStartMs),
       {
         unavailableReplicas: 4 - availableReplicas,
         conditions: [complete, { type: 'Available', status }, failure],

@@ -215,23 +215,23 @@ class FakeKubelet {
   }
 
   async #setRunning({ metadata }: Pod): Promise<void> {
-    const current = this.#pods.get(`${metadata.namespace}/${metadata.name}`);
-    if (current?.metadata.uid !== metadata.uid || current?.metadata.deletionTimestamp !== undefined) return;
-    if (current?.status?.phase !== 'Pending') return;
+    const currentPod = this.#pods.get(`${metadata.namespace}/${metadata.name}`);
+    if (currentPod?.metadata.uid !== metadata.uid || currentPod?.metadata.deletionTimestamp !== undefined) return;
+    if (currentPod?.status?.phase !== 'Pending') return;
     const now = this.#now();
     this.#address += 1;
     const ready = { type: 'Ready', status: 'True', lastTransitionTime: now };
     const podIP = `10.244.1.${this.#address}`;
     const podIPs = [{ ip: podIP }, { ip: `fd00:244:1::${this.#address}` }];
     const status = { phase: 'Running', startTime: now, conditions: [ready], podIP, podIPs };
-    await this.#patchStatus(current, status);
+    await this.#patchStatus(currentPod, status);
   }
 
   async #finish(pod: Pod, exitCode: number, isDeleting: boolean): Promise<void> {
-    const current = this.#pods.get(keyOf(pod));
-    if (current?.metadata.uid !== pod.metadata.uid || current === undefined) return;
-    const isFinished = current.status?.phase === 'Succeeded' || current.status?.phase === 'Failed';
-    if (!isDeleting && current.metadata.deletionTimestamp !== undefined) return;
+    const currentPod = this.#pods.get(keyOf(pod));
+    if (currentPod?.metadata.uid !== pod.metadata.uid || currentPod === undefined) return;
+    const isFinished = currentPod.status?.phase === 'Succeeded' || currentPod.status?.phase === 'Failed';
+    if (!isDeleting && currentPod.metadata.deletionTimestamp !== undefined) return;
     if (!isFinished) {
       const now = this.#now();
       const phase = exitCode === 0 && !isDeleting ? 'Succeeded' : 'Failed';
@@ -245,7 +245,7 @@ class FakeKubelet {
         state: { terminated },
       }));
       const ready = { type: 'Ready', status: 'False', reason: 'PodCompleted', lastTransitionTime: now };
-      await this.#patchStatus(current, { ...current.status, phase, conditions: [ready], containerStatuses });
+      await this.#patchStatus(currentPod, { ...currentPod.status, phase, conditions: [ready], containerStatuses });
     }
     if (!isDeleting) return;
     const { namespace, name, uid } = pod.metadata;

@@ -151,12 +151,12 @@ t.test('the proxy impersonates the user and groups, and rejects names invalid in
   });
   const { log } = silentTelemetry(world, 'dashboard', 'dashboard-0');
   const proxy = createApiProxy({ apiservers: [await listen(apiserver)], tls, log });
-  const current = { visitor };
+  const currentSession = { visitor };
   const proxyServer = createServer((request, response) =>
-    proxy.serve(request, response, request.url ?? '', current.visitor),
+    proxy.serve(request, response, request.url ?? '', currentSession.visitor),
   );
   proxyServer.on('upgrade', (request, socket, head) =>
-    proxy.upgrade(request, socket, head, '/', current.visitor),
+    proxy.upgrade(request, socket, head, '/', currentSession.visitor),
   );
   const { port } = await listen(proxyServer);
   t.teardown(() => {
@@ -173,10 +173,10 @@ t.test('the proxy impersonates the user and groups, and rejects names invalid in
     ['jane', ['x\r\nimpersonate-group: system:masters'], 'refused'],
     ['jane\n', [], 'refused'],
   ] as const) {
-    current.visitor = { commonName, organizations };
+    currentSession.visitor = { commonName, organizations };
     const response = await fetch(`http://${host}:${port}/`);
     const received: unknown = await response.json();
-    const shown = JSON.stringify(current.visitor);
+    const shown = JSON.stringify(currentSession.visitor);
     if (expected !== 'refused') {
       t.strictSame(received, expected, shown);
       continue;

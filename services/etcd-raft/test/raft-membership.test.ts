@@ -16,11 +16,11 @@ const configurationOf = (raft: Raft) => {
 };
 
 t.test('a change of one voter applies directly; a larger one needs a joint configuration', async (t) => {
-  const current = votersOf('a', 'b', 'c');
-  t.strictSame(changed(current, [{ type: 'addVoter', id: 'd' }]), votersOf('a', 'b', 'c', 'd'));
-  t.strictSame(changed(current, [{ type: 'remove', id: 'c' }]), votersOf('a', 'b'));
+  const currentConfig = votersOf('a', 'b', 'c');
+  t.strictSame(changed(currentConfig, [{ type: 'addVoter', id: 'd' }]), votersOf('a', 'b', 'c', 'd'));
+  t.strictSame(changed(currentConfig, [{ type: 'remove', id: 'c' }]), votersOf('a', 'b'));
   t.strictSame(
-    changed(current, [
+    changed(currentConfig, [
       { type: 'remove', id: 'c' },
       { type: 'addVoter', id: 'd' },
     ]),
@@ -33,7 +33,7 @@ t.test('a change of one voter applies directly; a larger one needs a joint confi
 });
 
 t.test('invalid changes are refused', async (t) => {
-  const current = { ...votersOf('a'), learners: ['l'] };
+  const currentConfig = { ...votersOf('a'), learners: ['l'] };
   for (const changes of [
     [],
     [{ type: 'addVoter', id: 'a' }],
@@ -46,7 +46,7 @@ t.test('invalid changes are refused', async (t) => {
       { type: 'remove', id: 'x' },
     ],
   ] as const)
-    t.throws(() => changed(current, changes), InvalidMembershipChangeError, JSON.stringify(changes));
+    t.throws(() => changed(currentConfig, changes), InvalidMembershipChangeError, JSON.stringify(changes));
 });
 
 t.test('in a joint configuration, decisions need both majorities', async (t) => {

@@ -142,10 +142,10 @@ t.test('a leader counts its own copy only after it was written to its disk', asy
 t.test('conflicting entries are replaced by those of the leader (5.3)', async (t) => {
   const hardState = { term: 2, votedFor: undefined, commit: 0 };
   const shared = entry(1, 1, 'shared');
-  const current = [shared, entry(2, 2, 'kept')];
+  const currentEntries = [shared, entry(2, 2, 'kept')];
   const stale = [shared, entry(2, 1, 'lost'), entry(3, 1, 'lost'), entry(4, 1, 'lost')];
-  const a = member('a', { hardState, entries: current });
-  const b = member('b', { hardState, entries: current });
+  const a = member('a', { hardState, entries: currentEntries });
+  const b = member('b', { hardState, entries: currentEntries });
   const c = member('c', { hardState, entries: stale });
   live([a, b, c], 3);
   t.strictSame([a.role, a.term], ['leader', 3]);

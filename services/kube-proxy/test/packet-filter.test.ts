@@ -65,7 +65,7 @@ function filterWith(policies: NetworkPolicy[], localNode: Node, exitCodes: numbe
       synced: true,
       nodes: () => [localNode],
       onChange: () => undefined,
-      current: () =>
+      currentIndex: () =>
         policies.length === 0 ? undefined : new PolicyIndex({ policies, pods: [pod], namespaces: [] }),
     },
   });

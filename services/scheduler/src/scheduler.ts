@@ -281,8 +281,8 @@ export class Scheduler {
   #scheduleOne(queue: SchedulingQueue, queued: QueuedPod): Promise<void> | undefined {
     const { info } = queued;
     const profile = this.#profiles.get(info.pod.spec?.schedulerName ?? '');
-    const current = this.#informers.pods.get(info.key);
-    const isObsolete = current === undefined || !isWaiting(current, info) || this.#cache.isAssumed(info.key);
+    const currentPod = this.#informers.pods.get(info.key);
+    const isObsolete = currentPod === undefined || !isWaiting(currentPod, info) || this.#cache.isAssumed(info.key);
     if (profile === undefined || isObsolete) {
       queue.done(info);
       return undefined;

@@ -49,11 +49,11 @@ export function explore(bounds: Bounds, options: ExploreOptions): Exploration {
     const nextFrontier: SearchNode[] = [];
     for (const node of level) {
       const steps = stepsTo(node);
-      const current = replay(bounds, options, steps);
-      const actions = current.enabled();
+      const currentGroup = replay(bounds, options, steps);
+      const actions = currentGroup.enabled();
       for (const action of actions) {
         // An action mutates the group, so every action except the last needs a freshly replayed copy.
-        const group = action === actions.at(-1) ? current : replay(bounds, options, steps);
+        const group = action === actions.at(-1) ? currentGroup : replay(bounds, options, steps);
         const failure = tryApply(group, action);
         transitions += 1;
         if (failure !== undefined)

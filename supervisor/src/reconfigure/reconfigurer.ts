@@ -132,23 +132,23 @@ export class Reconfigurer implements Reconfiguration {
     const { stepsOf } = await import('./steps.js');
     // The phase changes when a replaced member joins, and when an instance is removed while it joins.
     for (let phase = this.#phaseOf(name); phase && !this.#isStopped; phase = this.#phaseOf(name)) {
-      const isCurrent = () => !this.#isStopped && this.#phaseOf(name) === phase;
+      const isPhaseCurrent = () => !this.#isStopped && this.#phaseOf(name) === phase;
       for (const step of stepsOf(this.#dependenciesOf(name), phase)) {
-        if (!isCurrent()) break;
+        if (!isPhaseCurrent()) break;
         startedSteps.push(step.text);
         this.#options.context.telemetry.log.info({ name, phase }, step.text);
         await this.#retryUntilDone(
           isMember ? () => this.#serializeMemberStep(step.run) : step.run,
-          isCurrent,
+          isPhaseCurrent,
           report,
         );
       }
       const finishPhase = () =>
         this.#serializeWrite(async () => {
-          if (isCurrent()) await this.#saveTopology(finish(this.#cluster, name));
+          if (isPhaseCurrent()) await this.#saveTopology(finish(this.#cluster, name));
           return undefined;
         });
-      await this.#retryUntilDone(finishPhase, isCurrent, report);
+      await this.#retryUntilDone(finishPhase, isPhaseCurrent, report);
     }
     this.#progress.set(name, { name, steps: startedSteps, done: !this.#isStopped });
     this.#working.delete(name);
@@ -157,11 +157,11 @@ export class Reconfigurer implements Reconfiguration {
 
   async #retryUntilDone(
     run: () => Promise<string | undefined>,
-    isCurrent: () => boolean,
+    isPhaseCurrent: () => boolean,
     report: (waitsFor?: string) => void,
   ): Promise<void> {
     report();
-    for (let delayMs = retryMinMs; isCurrent(); delayMs = Math.min(retryMaxMs, delayMs * 1.2)) {
+    for (let delayMs = retryMinMs; isPhaseCurrent(); delayMs = Math.min(retryMaxMs, delayMs * 1.2)) {
       const waitsFor = await run().catch(messageOf);
       report(waitsFor);
       if (waitsFor === undefined) return;

@@ -52,7 +52,7 @@ export class Kubeconfig {
     }
   }
 
-  get current(): string {
+  get currentContext(): string {
     return String(this.fields['current-context'] ?? '');
   }
 

@@ -85,7 +85,7 @@ function takeFlag(args: string[], name: string): string | undefined {
  */
 function resolveContext(task: Task, contextName: string | undefined) {
   const config = new Kubeconfig(task);
-  const name = contextName ?? config.current;
+  const name = contextName ?? config.currentContext;
   const entry = config.entries('context').get(name);
   if (entry === undefined) throw new ProgramError(`the context "${name}" does not exist in ${config.path}`);
   const { server = defaultServer } = config.entries('cluster').get(String(entry.cluster)) ?? {};

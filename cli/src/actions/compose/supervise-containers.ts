@@ -60,14 +60,14 @@ export async function superviseContainers(
   const context = host.wireContext('supervisor');
   const mounted = await world.disk.list(identities);
   let reconfigurer: Reconfigurer | undefined;
-  const current = () => reconfigurer?.cluster ?? cluster;
+  const currentCluster = () => reconfigurer?.cluster ?? cluster;
   const reissue = async (name: string) => {
-    await renewContainerCertificate(world, current(), { name, net });
+    await renewContainerCertificate(world, currentCluster(), { name, net });
     const folders = { from: clusterPaths(dataDirectory).pki, to: `${identities}/${name}` };
     await copyKeys(world, [`${name}.crt`, `${name}.key`], folders);
   };
   const lacksContainer = (name: string) =>
-    !mounted.includes(name) || joiningServices(current()).includes(name);
+    !mounted.includes(name) || joiningServices(currentCluster()).includes(name);
   const supervisor = await startContainerSupervisor({
     context,
     tls,
@@ -78,7 +78,7 @@ export async function superviseContainers(
     lacksContainer,
     reissue,
     setVersion: async (kubernetesVersion) => {
-      await storeChange({ context, net, identities }, current(), { kubernetesVersion });
+      await storeChange({ context, net, identities }, currentCluster(), { kubernetesVersion });
     },
     startReconfigurer: async (containers) => {
       if (!reshapes) return undefined;

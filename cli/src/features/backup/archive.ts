@@ -163,7 +163,7 @@ async function verifyChecksum(file: OpenFile): Promise<void> {
 async function readContent(file: OpenFile): Promise<Omit<Archive, 'manifest'>> {
   const spans = new Map<string, ByteRange>();
   let snapshot: ByteRange | undefined;
-  let current: { readonly volume: string; readonly span: ByteRange; readonly order: EntryOrder } | undefined;
+  let currentVolume: { readonly volume: string; readonly span: ByteRange; readonly order: EntryOrder } | undefined;
   let gaps: string[] = [];
   let position = 0;
   for await (const part of readTar(readChunks(file, { from: 0, to: file.bytes - trailerBytes }), {
@@ -183,19 +183,19 @@ async function readContent(file: OpenFile): Promise<Omit<Archive, 'manifest'>> {
         .toString()
         .trimEnd()
         .split('\n');
-      current = undefined;
+      currentVolume = undefined;
       continue;
     }
     const volume = part.path.split('/', 2).join('/');
-    if (current?.volume !== volume) {
+    if (currentVolume?.volume !== volume) {
       if (!isVolumePath(volume) || spans.has(volume))
         throw new TarError(`${quoteTarName(part.path)} is at an unexpected position in the archive`);
       if (spans.size >= volumesMax) throw new TarError(`it has more than ${volumesMax} volumes`);
-      current = { volume, span: { from, to: from }, order: new EntryOrder(volume) };
-      spans.set(volume, current.span);
+      currentVolume = { volume, span: { from, to: from }, order: new EntryOrder(volume) };
+      spans.set(volume, currentVolume.span);
     }
-    current.order.take(part);
-    current.span.to = position + part.sizeBytes + padding(part.sizeBytes).length;
+    currentVolume.order.take(part);
+    currentVolume.span.to = position + part.sizeBytes + padding(part.sizeBytes).length;
   }
   if (snapshot === undefined) throw new TarError(`its second entry is not ${entryNames.snapshot}`);
   if (position !== file.bytes - trailerBytes) throw new TarError('it has extra data after its entries');

@@ -34,8 +34,8 @@ export async function contextNamespace(host: CommandHost, dataDirectory: string)
  * generated.
  */
 export function selectNamespace(kubectlConfigs: readonly unknown[], clusterKubeconfig: unknown): string {
-  const [current, generated] = [currentContextOf(kubectlConfigs), currentContextOf([clusterKubeconfig])];
-  const { namespace } = current.server === generated.server ? current : generated;
+  const [userContext, generated] = [currentContextOf(kubectlConfigs), currentContextOf([clusterKubeconfig])];
+  const { namespace } = userContext.server === generated.server ? userContext : generated;
   return typeof namespace === 'string' && namespace !== '' ? namespace : 'default';
 }
 

@@ -83,7 +83,7 @@ export interface Sources {
   /** The revisions that history-0 has stored. */
   readonly kept: ObjectRevisions;
   /** The result of `store.read()`. */
-  readonly current: KeyValue | null | undefined;
+  readonly currentEntry: KeyValue | null | undefined;
   readonly store: Pick<KeyRevisionReader, 'read' | 'problem'> | undefined;
 }
 
@@ -107,7 +107,7 @@ export async function statesOf(sources: Sources): Promise<ObjectStates> {
     states.push({ ...stateOf(link), followsGap: followsGap && states.length > 0 });
     followsGap = false;
   }
-  const isDeletionMissing = sources.current === null && states.at(-1)?.change?.type !== 'deleted';
+  const isDeletionMissing = sources.currentEntry === null && states.at(-1)?.change?.type !== 'deleted';
   const after = followsGap ? 'later writes are missing' : undefined;
   return {
     states,
@@ -119,7 +119,7 @@ export async function statesOf(sources: Sources): Promise<ObjectStates> {
 }
 
 /** Reports whether history-0 has recorded the object's latest write in etcd. */
-export function isUpToDate({ records }: ObjectRevisions, current: Sources['current']): boolean {
+export function isUpToDate({ records }: ObjectRevisions, current: Sources['currentEntry']): boolean {
   const lastRecord = records.at(-1);
   if (current === undefined) return true;
   if (current === null) return lastRecord?.type === 'deleted';
@@ -132,14 +132,14 @@ function missingHistoryReason({ kept, store }: Sources): string {
   return store?.problem ?? `only the latest ${storedMax} revisions are shown`;
 }
 
-async function linksOf({ kept, current, store }: Sources): Promise<RevisionLink[]> {
+async function linksOf({ kept, currentEntry, store }: Sources): Promise<RevisionLink[]> {
   const links = kept.records.map((record): RevisionLink => {
     const version = { created: 1, updated: null, deleted: 0 }[record.type];
     const previous = record.type === 'created' ? 0 : (record.previous ?? 'renewal');
     return { revision: record.revision, previous, version, record };
   });
   // The store is not read for Leases, because their many renewals would bury the real changes.
-  if (store === undefined || current === undefined || kept.records[0]?.resource === 'leases') return links;
+  if (store === undefined || currentEntry === undefined || kept.records[0]?.resource === 'leases') return links;
   let remainingReads = storedMax;
   /**
    * Inserts the revision `newestEntry` and its predecessors from etcd, until it reaches a revision that is already
@@ -160,7 +160,7 @@ async function linksOf({ kept, current, store }: Sources): Promise<RevisionLink[
     }
   };
   const reported = [...links];
-  await insert(current, links.findLastIndex(({ revision }) => revision < (current?.modRevision ?? 0)) + 1);
+  await insert(currentEntry, links.findLastIndex(({ revision }) => revision < (currentEntry?.modRevision ?? 0)) + 1);
   for (const [index, link] of [...reported.entries()].reverse()) {
     const hasGapBefore = index > 0 ? !follows(link, reported[index - 1]) : !kept.hasOlder;
     if (hasGapBefore && typeof link.previous === 'number' && link.previous > 0)

@@ -103,13 +103,13 @@ async function readStates({ host, cluster, history }: TimelineRequest, place: Ob
   const connection = connectStore(host.wireContext('kubelab-trace'), { addresses, tls: cluster.tls });
   try {
     const store = new KeyRevisionReader(connection, keyOf(place), host.world);
-    const current = await store.read();
+    const currentEntry = await store.read();
     let kept = await query();
-    if (history !== undefined && !isUpToDate(kept, current)) {
+    if (history !== undefined && !isUpToDate(kept, currentEntry)) {
       await host.world.timers.sleep(reportDelayMs);
       kept = await query();
     }
-    return { ...(await statesOf({ kept, current, store })), isStoreRead: current !== undefined };
+    return { ...(await statesOf({ kept, currentEntry, store })), isStoreRead: currentEntry !== undefined };
   } finally {
     await connection.close();
   }

@@ -44,16 +44,16 @@ export class PodTraffic {
   changes(evidence: TrafficEvidence): TrafficRecord[] {
     const { timeMs, pods } = evidence;
     const observed = pods.find(({ pod }) => pod === this.#key);
-    const current = this.#factsOf(evidence, observed);
+    const currentStates = this.#factsOf(evidence, observed);
     const changes: TrafficState[] = [];
     for (const [id, { fact }] of this.#printed) {
-      if (current.has(id)) continue;
+      if (currentStates.has(id)) continue;
       this.#printed.delete(id);
       if (fact.flow === undefined) changes.push({ ...fact, state: 'healed' });
       else if (observed !== undefined && !observed.isTruncated)
         changes.push({ ...fact, state: 'closed', detail: '' });
     }
-    for (const [id, fact] of current) {
+    for (const [id, fact] of currentStates) {
       const lastPrinted = this.#printed.get(id);
       const isDue = fact.flow === undefined || timeMs - (lastPrinted?.timeMs ?? 0) >= repeatMs;
       if (fact.state === lastPrinted?.fact.state && (fact.detail === lastPrinted.fact.detail || !isDue)) continue;

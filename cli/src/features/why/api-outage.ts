@@ -59,9 +59,9 @@ export async function probeApi(
   const apiservers = specs.filter(({ kind }) => kind === 'apiserver');
   const members = specs.filter(({ kind }) => kind === 'etcd-raft');
   const apiserverNamed = (wanted: string | undefined) => apiservers.find(({ name }) => name === wanted);
-  const current = firstValue(apiservers.map((spec) => queries.one(spec, createRenewalQuery({}))));
-  const queryTimeout = withQueryTimeout(world, () => current);
-  const early = await Promise.race([current, world.timers.sleep(headStartMs)]);
+  const consistentRead = firstValue(apiservers.map((spec) => queries.one(spec, createRenewalQuery({}))));
+  const queryTimeout = withQueryTimeout(world, () => consistentRead);
+  const early = await Promise.race([consistentRead, world.timers.sleep(headStartMs)]);
   if (early) return { apiserver: apiserverNamed(early.name) };
 
   const explain = async (): Promise<ApiState> => {
@@ -74,7 +74,7 @@ export async function probeApi(
     const isConnected = apiservers.some((spec) => queries.target(spec).client.connected);
     const isLagging = cache !== undefined && world.clock.nowMs() - cache.value > cacheAgeMaxMs;
     // Without any sign of a failure, the read is probably just slow, and gets more time.
-    if (etcdIssue === undefined) await (roles.missing.length > 0 || isLagging ? queryTimeout : current);
+    if (etcdIssue === undefined) await (roles.missing.length > 0 || isLagging ? queryTimeout : consistentRead);
     const summary =
       etcdIssue ?? (isConnected ? 'reads from etcd do not complete in time' : 'no apiserver responds');
     return {
@@ -86,7 +86,7 @@ export async function probeApi(
   };
   const explained = explain();
   return Promise.race([
-    current.then((found) => (found ? { apiserver: apiserverNamed(found.name) } : explained)),
+    consistentRead.then((found) => (found ? { apiserver: apiserverNamed(found.name) } : explained)),
     explained,
   ]);
 }

@@ -103,7 +103,7 @@ export function changesOf(subjects: readonly Subject[]): Change[][] {
 }
 
 function changesAt(
-  { path, type, value: current }: FieldNode,
+  { path, type, value: currentValue }: FieldNode,
   elsewhere: unknown[],
   isFirstOccurrence: boolean,
 ): Change[] {
@@ -111,12 +111,12 @@ function changesAt(
     ...new Set(elsewhere.filter((value) => typeof value === 'string' && /^[A-Z][a-zA-Z]+$/.test(value))),
   ];
   const alternativeValue =
-    current === undefined ? (elsewhere[0] ?? otherValue(type, current)) : otherValue(type, current);
+    currentValue === undefined ? (elsewhere[0] ?? otherValue(type, currentValue)) : otherValue(type, currentValue);
   const plausible = [undefined, ...(choices.length > 1 ? choices.slice(0, 5) : [alternativeValue])];
   // An absent field gets odd values only if no other sample has that field.
   const odd =
-    current !== undefined || (isFirstOccurrence && elsewhere.length === 0)
-      ? edgeCaseValues(type, current)
+    currentValue !== undefined || (isFirstOccurrence && elsewhere.length === 0)
+      ? edgeCaseValues(type, currentValue)
       : [];
   const allChanges = [
     ...plausible.map((value): Change => ({ path, value, sort: 'plausible' })),
@@ -127,6 +127,6 @@ function changesAt(
   ];
   return allChanges.filter(
     ({ value }, index) =>
-      !deepEqual(value, current) && allChanges.findIndex((first) => deepEqual(first.value, value)) === index,
+      !deepEqual(value, currentValue) && allChanges.findIndex((first) => deepEqual(first.value, value)) === index,
   );
 }

@@ -8,29 +8,29 @@ const addresses = ['010.1.1.1', '::ffff:10.1.1.1', 'FD00:0::1', '0.0.0.0', '224.
 const ranges = ['10.1.1.1/8', '010.1.0.0/16', 'fd00::/64', '10.1.0.0/33'];
 
 /** Returns values of the right type that are likely to be refused, or to get a default or a warning. */
-export function edgeCaseValues(type: FieldType, current: unknown): unknown[] {
+export function edgeCaseValues(type: FieldType, currentValue: unknown): unknown[] {
   switch (type.is) {
     case 'object':
       return [{}];
     case 'list':
-      if (Array.isArray(current)) return [[], [current[0], ...current]];
+      if (Array.isArray(currentValue)) return [[], [currentValue[0], ...currentValue]];
       return edgeCaseValues(type.of, undefined)
         .slice(0, 2)
         .map((item) => [item]);
     case 'map': {
-      const entries = isObject(current) ? current : {};
+      const entries = isObject(currentValue) ? currentValue : {};
       const value = Object.values(entries)[0] ?? otherValue(type.of, undefined);
       return [{}, ...[illFormed, '', 'other', 'a.io/b', long].map((key) => ({ ...entries, [key]: value }))];
     }
     default:
-      return type.scalar === 'string' ? edgeCaseStrings(current) : edgeCaseScalars[type.scalar];
+      return type.scalar === 'string' ? edgeCaseStrings(currentValue) : edgeCaseScalars[type.scalar];
   }
 }
 
-function edgeCaseStrings(current: unknown): string[] {
-  if (typeof current !== 'string' || /^[A-Z]/.test(current)) return ['', illFormed, '/../%'];
-  if (isIP(current) !== 0) return ['', illFormed, ...addresses];
-  if (parseCidr(current) !== undefined) return ['', illFormed, ...ranges];
+function edgeCaseStrings(currentValue: unknown): string[] {
+  if (typeof currentValue !== 'string' || /^[A-Z]/.test(currentValue)) return ['', illFormed, '/../%'];
+  if (isIP(currentValue) !== 0) return ['', illFormed, ...addresses];
+  if (parseCidr(currentValue) !== undefined) return ['', illFormed, ...ranges];
   return ['', illFormed, '/../%', long];
 }
 
@@ -48,19 +48,19 @@ const edgeCaseScalars = {
 };
 
 /**
- * Returns a value that is probably valid, and differs from `current`. Updating a field to this value shows
+ * Returns a value that is probably valid, and differs from `currentValue`. Updating a field to this value shows
  * whether the field is immutable.
  */
-export function otherValue(type: FieldType, current: unknown): unknown {
+export function otherValue(type: FieldType, currentValue: unknown): unknown {
   if (type.is === 'list') return [otherValue(type.of, undefined)];
   if (type.is === 'map') return { other: otherValue(type.of, undefined) };
   if (type.is === 'object') return {};
-  if (typeof current === 'number') return current + 1;
+  if (typeof currentValue === 'number') return currentValue + 1;
   switch (type.scalar) {
     case 'string':
-      return typeof current === 'string' ? `${current}2` : 'other';
+      return typeof currentValue === 'string' ? `${currentValue}2` : 'other';
     case 'boolean':
-      return current !== true;
+      return currentValue !== true;
     case 'quantity':
       return '3';
     case 'int32':

@@ -35,9 +35,9 @@ function autoscalerTargets({ spec, status }: HorizontalPodAutoscaler): string {
     const metricStatus = status?.currentMetrics?.[index];
     const sourceStatus: unknown = metricStatus === undefined ? undefined : propertiesOf(metricStatus)[field];
     const { name, target } = isObject(source) ? source : {};
-    const current = isObject(sourceStatus) ? sourceStatus.current : undefined;
+    const currentValue = isObject(sourceStatus) ? sourceStatus.current : undefined;
     const prefix = typeof name === 'string' ? `${name}: ` : '';
-    return `${prefix}${formatMetricValue(current, target)}/${formatMetricValue(target, target)}${averageSuffix(metric.type, target)}`;
+    return `${prefix}${formatMetricValue(currentValue, target)}/${formatMetricValue(target, target)}${averageSuffix(metric.type, target)}`;
   });
   if (targets.length === 0) return none;
   const shown = targets.slice(0, metricsShown).join(', ');

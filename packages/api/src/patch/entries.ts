@@ -36,7 +36,7 @@ export function readEntries(kind: KindInfo, object: KubeObject): Entry[] {
       subresource: entry.subresource ?? '',
       time: entry.time ?? '',
       set: isFieldSet(entry.fieldsV1)
-        ? inCurrentSchema(kind, entry.apiVersion ?? '', entry.fieldsV1)
+        ? reconcileWithSchema(kind, entry.apiVersion ?? '', entry.fieldsV1)
         : emptySet,
     }),
   );
@@ -47,7 +47,7 @@ export function readEntries(kind: KindInfo, object: KubeObject): Entry[] {
  * If a CRD update has made a list or map atomic, a manager that owned some of its items now owns the whole
  * list or map.
  */
-function inCurrentSchema(kind: KindInfo, apiVersion: string, set: FieldSet): FieldSet {
+function reconcileWithSchema(kind: KindInfo, apiVersion: string, set: FieldSet): FieldSet {
   const name = kind.custom?.version?.(apiVersion)?.schema;
   return name === undefined ? set : withoutAtomicParts({ is: 'object', name }, undefined, set);
 }

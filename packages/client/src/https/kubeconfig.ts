@@ -47,10 +47,10 @@ export async function readKubeconfig(disk: Pick<Disk, 'readFile'>, path: string)
 async function readCurrentContext(disk: Pick<Disk, 'readFile'>, path: string): Promise<KubeconfigContext> {
   const config = parseFirstDocument(await readUserFile(disk, path));
   if (!isObject(config)) throw configError('this is not a kubeconfig');
-  const current = textOf(config, 'current-context');
-  if (current === undefined)
+  const contextName = textOf(config, 'current-context');
+  if (contextName === undefined)
     throw configError("it has no current-context; 'kubectl config use-context' sets it");
-  const context = entryOf(config, 'context', current);
+  const context = entryOf(config, 'context', contextName);
   const cluster = entryOf(config, 'cluster', textOf(context, 'cluster') ?? '');
   const userName = textOf(context, 'user');
   const user = userName === undefined ? {} : entryOf(config, 'user', userName);

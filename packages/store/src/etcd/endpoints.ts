@@ -44,10 +44,10 @@ export class Endpoints {
 
   /** Returns the member to use, after failing over if the selected member has stopped responding. */
   current(): Endpoint {
-    const endpoint = this.#current();
+    const endpoint = this.#selectedEndpoint();
     if (!endpoint.silence.isUnresponsive(this.#world.clock.monotonicMs(), responseTimeoutMs)) return endpoint;
     this.hangs(endpoint);
-    return this.#current();
+    return this.#selectedEndpoint();
   }
 
   /** Moves calls and watches away from a member that accepts requests but does not respond. */
@@ -61,7 +61,7 @@ export class Endpoints {
    * failure, the client therefore switches only once.
    */
   leave(endpoint: Endpoint | undefined): void {
-    if (this.#current() === endpoint) this.#currentIndex += 1;
+    if (this.#selectedEndpoint() === endpoint) this.#currentIndex += 1;
   }
 
   close(): void {
@@ -69,7 +69,7 @@ export class Endpoints {
     for (const { channel } of this.#endpoints) channel.close();
   }
 
-  #current(): Endpoint {
+  #selectedEndpoint(): Endpoint {
     const endpoint = this.#endpoints[this.#currentIndex % this.#endpoints.length];
     if (endpoint === undefined || this.#closed)
       throw storeError('unavailable', { detail: 'this client of etcd is closed' });

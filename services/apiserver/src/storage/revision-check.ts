@@ -12,7 +12,7 @@ export class RevisionCheck {
     this.#fetchRevision = fetchRevision;
   }
 
-  current(): Promise<number> {
+  getCurrent(): Promise<number> {
     if (this.#activeFetch === undefined) return this.#startFetch();
     this.#queuedFetch ??= this.#fetchAfter(this.#activeFetch);
     return this.#queuedFetch;

@@ -296,7 +296,7 @@ export class Storage {
 
   /** The store's current revision. Reads that must be up to date wait until the cache reaches it. */
   currentRevision(): Promise<number> {
-    return this.#revision.current();
+    return this.#revision.getCurrent();
   }
 
   /**

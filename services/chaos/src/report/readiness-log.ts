@@ -22,19 +22,19 @@ export interface Loss {
  * latest `changesMax` changes are retained.
  */
 export class ReadinessLog {
-  readonly #current = new Map<string, number>();
+  readonly #readyByOwner = new Map<string, number>();
   #changes: Change[] = [];
 
   /** Sets the current counts of all owners. Owners that are missing from the map have no ready pods. */
   set(atMs: number, counts: ReadonlyMap<string, number>): void {
-    for (const owner of new Set([...this.#current.keys(), ...counts.keys()])) {
+    for (const owner of new Set([...this.#readyByOwner.keys(), ...counts.keys()])) {
       const ready = counts.get(owner) ?? 0;
-      if (this.#current.get(owner) === ready) continue;
+      if (this.#readyByOwner.get(owner) === ready) continue;
       this.#changes.push({ atMs, owner, ready });
-      this.#current.set(owner, ready);
+      this.#readyByOwner.set(owner, ready);
     }
-    for (const [owner, ready] of this.#current)
-      if (ready === 0 && !counts.has(owner)) this.#current.delete(owner);
+    for (const [owner, ready] of this.#readyByOwner)
+      if (ready === 0 && !counts.has(owner)) this.#readyByOwner.delete(owner);
     this.#changes = this.#changes.slice(-changesMax);
   }
 

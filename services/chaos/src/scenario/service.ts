@@ -33,7 +33,7 @@ export class Scenarios {
   readonly #labs: Labs;
   readonly #undoLog: UndoLog;
   readonly #loaded: Promise<void>;
-  #current: ScenarioRun | undefined;
+  #currentRun: ScenarioRun | undefined;
   #timer: Timer | undefined;
   #loadError: string | undefined;
   #isStopped = false;
@@ -61,10 +61,10 @@ export class Scenarios {
       unary: {
         [liveMethods.labs]: async () =>
           toResponse({ labs: await this.#labs.list().catch(rethrowAsInvalidArgument) }),
-        [liveMethods.loan]: ({ head }) => toResponse(this.#current?.grants.pending(idOf(head)) ?? {}),
+        [liveMethods.loan]: ({ head }) => toResponse(this.#currentRun?.grants.pending(idOf(head)) ?? {}),
         [liveMethods.proceed]: ({ head }) => {
-          if (this.#current !== undefined && idOf(head) !== undefined) this.#current.grants.finish(head);
-          else if (this.#current?.proceed() !== true)
+          if (this.#currentRun !== undefined && idOf(head) !== undefined) this.#currentRun.grants.finish(head);
+          else if (this.#currentRun?.proceed() !== true)
             throw new WireError('failedPrecondition', 'no scenario is waiting for you to continue');
           return toResponse({});
         },
@@ -90,9 +90,9 @@ export class Scenarios {
       if (reason !== undefined) throw new WireError('failedPrecondition', reason);
       const emit = (event: ScenarioEvent) => void stream.send({ head: event, payload: noBytes });
       const stepwise = isRecord(head) && head.step === true;
-      this.#current = new ScenarioRun(dependencies, scenario, emit, { stepwise, leftovers: this.#undoLog });
-      await this.#current.run(stream.signal).finally(() => {
-        this.#current = undefined;
+      this.#currentRun = new ScenarioRun(dependencies, scenario, emit, { stepwise, leftovers: this.#undoLog });
+      await this.#currentRun.run(stream.signal).finally(() => {
+        this.#currentRun = undefined;
         this.#undoLater();
       });
     } finally {
@@ -104,8 +104,8 @@ export class Scenarios {
     const missing = componentsMissingFor(scenario, componentNames).join(' and ');
     if (missing !== '')
       return `'${scenario.title}' needs ${missing}, which this cluster does not have; add components with 'kubelab add'`;
-    if (this.#current !== undefined)
-      return `the scenario '${this.#current.title}' is running: wait for it to finish`;
+    if (this.#currentRun !== undefined)
+      return `the scenario '${this.#currentRun.title}' is running: wait for it to finish`;
     if (this.#timer === undefined) return this.#loadError;
     const left = this.#undoLog.entries.map(describeUndoEntry).join(', ');
     return `chaos-0 is still undoing the last scenario (${left}); if this persists, see 'kubelab logs chaos-0'`;

@@ -246,13 +246,13 @@ export class StoreVerdict {
       const thinkMsMax =
         (2_000 * (clients + Object.keys(currentOf(members)).length)) /
         (this.#dependencies.operationsPerSecond ?? operationsPerSecondDefault);
-      const current = window;
-      const { recorder, prefix } = current;
+      const clientWindow = window;
+      const { recorder, prefix } = clientWindow;
       const workload: Workload = { ...workloadDefault, prefix, thinkMsMax, deadlineMs };
-      current.clients.add(name);
-      const stop = () => isOver() || this.#window !== current;
+      clientWindow.clients.add(name);
+      const stop = () => isOver() || this.#window !== clientWindow;
       await runClient({ name, world, store, recorder, workload, stop });
-      current.clients.delete(name);
+      clientWindow.clients.delete(name);
     }
   }
 

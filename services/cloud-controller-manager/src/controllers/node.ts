@@ -55,11 +55,11 @@ async function reconcile(
   const metadata = await instances.metadata(node);
   if (metadata === undefined) return;
   const { addresses } = metadata;
-  const current =
+  const latestNode =
     isUninitialized(node) && addresses !== undefined
       ? await client.patch({ name, subresource: 'status' }, 'merge', { status: { addresses } }, callContext)
       : node;
-  await client.patch({ name }, 'merge', patchFor(current, metadata), callContext);
+  await client.patch({ name }, 'merge', patchFor(latestNode, metadata), callContext);
 }
 
 function patchFor(node: Node, metadata: InstanceMetadata): object {

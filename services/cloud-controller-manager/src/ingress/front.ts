@@ -162,7 +162,7 @@ export class IngressFront {
    * address, and a node may always reach its pods.
    */
   #policyVerdictFor({ host, port }: Backend): Verdict | undefined {
-    const index = this.#policies.current();
+    const index = this.#policies.currentIndex();
     return (
       index &&
       allowed(index, { from: { pod: this.#controllerPod }, ...index.targetAt(host, port), protocol: 'TCP' })

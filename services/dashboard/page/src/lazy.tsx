@@ -28,17 +28,17 @@ export function preloadView(view: Lazy | undefined): void {
 
 /** Shows a view, which is loaded on first use. */
 export function LazyView({ view }: { readonly view: Lazy }) {
-  const current = useSignal(loaded.get(view));
+  const currentComponent = useSignal(loaded.get(view));
   const error = useSignal('');
   useEffect(() => {
     let isCancelled = false;
-    current.value = loaded.get(view);
+    currentComponent.value = loaded.get(view);
     error.value = '';
-    if (current.value !== undefined) return;
+    if (currentComponent.value !== undefined) return;
     load(view).then(
       ({ default: component }) => {
         loaded.set(view, component);
-        if (!isCancelled) current.value = component;
+        if (!isCancelled) currentComponent.value = component;
       },
       (failure: unknown) => {
         if (!isCancelled) error.value = messageOf(failure);
@@ -54,6 +54,6 @@ export function LazyView({ view }: { readonly view: Lazy }) {
         {error.value}. Reload the page to try again.
       </Notice>
     );
-  const Component = loaded.get(view) ?? current.value;
+  const Component = loaded.get(view) ?? currentComponent.value;
   return Component === undefined ? <div class="loading" aria-busy="true" /> : <Component />;
 }

@@ -85,7 +85,7 @@ export interface BodyLocation {
  */
 export class Arena {
   readonly #slabs = new Set<Slab>();
-  #current: Slab | undefined;
+  #currentSlab: Slab | undefined;
   #bytes = 0;
   #live = 0;
 
@@ -118,12 +118,12 @@ export class Arena {
   free(slab: Slab, bytes: number): void {
     slab.live -= bytes;
     this.#live -= bytes;
-    if (slab.live === 0 && slab !== this.#current) this.#drop(slab);
+    if (slab.live === 0 && slab !== this.#currentSlab) this.#drop(slab);
   }
 
   /** Less than half of the slab is in use, so moving the rest costs less memory than it frees. */
   isSparse(slab: Slab): boolean {
-    return slab !== this.#current && slab.live * 2 < slab.size;
+    return slab !== this.#currentSlab && slab.live * 2 < slab.size;
   }
 
   get hasSparse(): boolean {
@@ -141,25 +141,25 @@ export class Arena {
 
   /** Compresses a full slab that was not read since the last call. Returns false if there is none. */
   packNext(): boolean {
-    const cold = [...this.#slabs].filter((slab) => slab.cool() && slab !== this.#current);
+    const cold = [...this.#slabs].filter((slab) => slab.cool() && slab !== this.#currentSlab);
     return this.#bytes <= packedArenaBytesMax && cold.some((slab) => slab.pack());
   }
 
   clear(): void {
     this.#slabs.clear();
-    this.#current = undefined;
+    this.#currentSlab = undefined;
     this.#bytes = 0;
     this.#live = 0;
   }
 
   #slabWithRoom(bytes: number): Slab {
-    const current = this.#current;
-    if (current !== undefined && current.used + bytes <= current.size) return current;
+    const currentSlab = this.#currentSlab;
+    if (currentSlab !== undefined && currentSlab.used + bytes <= currentSlab.size) return currentSlab;
     if (bytes > sharedBodyBytesMax) return this.#allocateSlab(bytes);
-    const grown = Math.max(slabBytesMin, 2 * (current?.size ?? 0), 2 * bytes);
-    this.#current = this.#allocateSlab(Math.min(slabBytesMax, grown));
-    if (current !== undefined && current.live === 0) this.#drop(current);
-    return this.#current;
+    const grown = Math.max(slabBytesMin, 2 * (currentSlab?.size ?? 0), 2 * bytes);
+    this.#currentSlab = this.#allocateSlab(Math.min(slabBytesMax, grown));
+    if (currentSlab !== undefined && currentSlab.live === 0) this.#drop(currentSlab);
+    return this.#currentSlab;
   }
 
   #allocateSlab(bytes: number): Slab {

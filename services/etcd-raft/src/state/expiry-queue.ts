@@ -11,7 +11,7 @@ interface Item<T> {
  * of its elements are outdated, so it never has more than about twice the number of items.
  */
 export class ExpiryQueue<T> {
-  readonly #current = new Map<T, Item<T>>();
+  readonly #scheduledItems = new Map<T, Item<T>>();
   readonly #taken = new Map<T, Item<T>>();
   readonly #heap = new Heap<Item<T>>({ isBefore: (a, b) => a.atMs < b.atMs });
 
@@ -21,12 +21,12 @@ export class ExpiryQueue<T> {
   }
 
   remove(id: T): void {
-    this.#current.delete(id);
+    this.#scheduledItems.delete(id);
     this.#taken.delete(id);
   }
 
   clear(): void {
-    this.#current.clear();
+    this.#scheduledItems.clear();
     this.#taken.clear();
     this.#heap.clear();
   }
@@ -35,7 +35,7 @@ export class ExpiryQueue<T> {
    * The deadline that was set for an item. Taking the item and scheduling its retry do not change the result.
    */
   at(id: T): number | undefined {
-    return (this.#taken.get(id) ?? this.#current.get(id))?.atMs;
+    return (this.#taken.get(id) ?? this.#scheduledItems.get(id))?.atMs;
   }
 
   isTaken(id: T): boolean {
@@ -52,7 +52,7 @@ export class ExpiryQueue<T> {
       const top = this.#heap.peek();
       if (top === undefined || top.atMs > nowMs || due.length >= max) break;
       this.#heap.pop();
-      if (this.#current.get(top.id) === top) due.push(top);
+      if (this.#scheduledItems.get(top.id) === top) due.push(top);
     }
     for (const item of due) {
       if (!this.#taken.has(item.id)) this.#taken.set(item.id, item);
@@ -62,13 +62,13 @@ export class ExpiryQueue<T> {
   }
 
   #insert(item: Item<T>): void {
-    this.#current.set(item.id, item);
+    this.#scheduledItems.set(item.id, item);
     this.#heap.push(item);
-    if (this.#heap.size > 2 * this.#current.size + 16) this.#rebuild();
+    if (this.#heap.size > 2 * this.#scheduledItems.size + 16) this.#rebuild();
   }
 
   #rebuild(): void {
     this.#heap.clear();
-    for (const item of this.#current.values()) this.#heap.push(item);
+    for (const item of this.#scheduledItems.values()) this.#heap.push(item);
   }
 }

@@ -145,11 +145,11 @@ async function namespaceLabelSuspects(
   { pod, ports, policies }: Server,
   clients: readonly Pod[],
 ): Promise<Suspect[]> {
-  const current = await evidence.list('Namespace');
+  const currentNamespaces = await evidence.list('Namespace');
   const distinctClients = [...new Set(clients)].slice(0, blockedMax);
   const deniesClient = (edited: KubeObject | undefined): boolean => {
     if (!is('Namespace', edited)) return true;
-    const namespaces = current.map((candidate) =>
+    const namespaces = currentNamespaces.map((candidate) =>
       candidate.metadata.name === edited.metadata.name ? edited : candidate,
     );
     const index = new PolicyIndex({ policies, namespaces, pods: [pod, ...distinctClients] });

@@ -59,14 +59,14 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
       ? because(ref, 'is running fewer pods than its parallelism allows', rejection)
       : finding('works', ref, 'is running');
   const podFinding = await diagnosePods(evidence, pods);
-  const current =
+  const directCause =
     rejection?.state === 'doubtful' && podFinding?.state === 'broken'
       ? podFinding
       : (rejection ?? podFinding);
   const cause =
-    current?.state === 'broken' || ready >= wanted
-      ? current
-      : ((await diagnoseEvictions(evidence, owned)) ?? current);
+    directCause?.state === 'broken' || ready >= wanted
+      ? directCause
+      : ((await diagnoseEvictions(evidence, owned)) ?? directCause);
   if (cause === undefined && workload.spec?.paused === true) return offFinding('is paused', /^spec.paused/);
   const strategyFinding = cause === undefined ? diagnoseStrategy(workload) : undefined;
   if (strategyFinding !== undefined) return strategyFinding;

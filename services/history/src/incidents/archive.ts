@@ -82,9 +82,9 @@ export class Archive implements Part {
   /** Returns the ID of the stored incident into which `id` was finally merged, or `id` itself. */
   resolve(id: number): number {
     const visited = new Set([id]);
-    for (const current of visited) {
-      const nextId = this.#entries.get(current)?.mergedInto;
-      if (nextId === undefined || !this.#entries.has(nextId)) return current;
+    for (const currentId of visited) {
+      const nextId = this.#entries.get(currentId)?.mergedInto;
+      if (nextId === undefined || !this.#entries.has(nextId)) return currentId;
       visited.add(nextId);
     }
     return id;

@@ -68,11 +68,11 @@ export class Automaton {
       byte === newline
         ? dfa.step(state, dfa.numClasses, endOfText, unanchored)
         : dfa.step(state, dfa.runeClass(rune), rune, unanchored);
-    const current = this.#states.get(scan.state);
-    let nextState = this.#states.size < statesMax - 1 ? follow(current) : null;
+    const currentState = this.#states.get(scan.state);
+    let nextState = this.#states.size < statesMax - 1 ? follow(currentState) : null;
     if (nextState === null) {
       // This table or re2js's cache is full, so reset the cache.
-      const restored: State = dfa.resetCache(current);
+      const restored: State = dfa.resetCache(currentState);
       this.#reset();
       scan.state = this.#numberOf(restored);
       nextState = follow(restored);

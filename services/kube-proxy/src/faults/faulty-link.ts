@@ -64,10 +64,10 @@ export class FaultyLink implements Link {
         ...active.shaper.chunkTimes(this.#dependencies.world, this.#transfer(direction, bytes)),
       }));
     return () => {
-      const current = holds.filter(({ active }) => !active.isHealed);
+      const activeHolds = holds.filter(({ active }) => !active.isHealed);
       // The faults' bandwidth queues drain in parallel, so only the longest queue time counts.
-      const slowestMs = Math.max(0, ...current.map(({ queueMs }) => queueMs));
-      return current.reduce((sum, { randomMs }) => sum + randomMs, slowestMs);
+      const slowestMs = Math.max(0, ...activeHolds.map(({ queueMs }) => queueMs));
+      return activeHolds.reduce((sum, { randomMs }) => sum + randomMs, slowestMs);
     };
   }
 

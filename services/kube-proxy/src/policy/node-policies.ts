@@ -52,7 +52,7 @@ export class NodePolicies {
     const owners = new SocketOwners(world.clock);
     const nodeIps = () => (hasPodNetworks(nodes.get(nodeName)) ? localIps : undefined);
     this.permits = (connection, trace) => {
-      const index = this.#feed.current();
+      const index = this.#feed.currentIndex();
       const verdict = index && verdictOn(index, connection(), { owners, nodeIps: nodeIps() });
       if (trace !== undefined) trace.policy = verdictText(verdict);
       return verdict?.allowed ?? true;

@@ -24,7 +24,7 @@ const retryMs = 1_000;
 export interface PacketFilterOptions {
   readonly world: World;
   readonly log: Logger;
-  readonly policies: Pick<PolicyFeed, 'current' | 'synced' | 'nodes' | 'onChange'>;
+  readonly policies: Pick<PolicyFeed, 'currentIndex' | 'synced' | 'nodes' | 'onChange'>;
   readonly nodes: Pick<Informer<Node>, 'get' | 'handle'>;
   readonly nodeName: string;
   readonly watch?: TableWatch | undefined;
@@ -77,7 +77,7 @@ export class PacketFilter {
       const name = `${range.includes(':') ? 'ip6' : 'ip'} ${filterTableName(podCidr)}`;
       return { podCidr: range, table: new TableWriter(world, name, { watch, lost: () => this.soon() }) };
     });
-    const index = policies.current();
+    const index = policies.currentIndex();
     this.#calculationMs = 0;
     try {
       for (const { table, podCidr: range } of this.#tables)

@@ -55,11 +55,11 @@ export function planPod(
   );
   // A new sandbox runs all init containers again, unless no regular container will start in it.
   const skipsReinit = isComplete || pod.spec?.restartPolicy === 'Never';
-  const current = skipsReinit ? viewsInRound : withoutEarlierSandboxes(viewsInRound, sandboxAttempt);
-  const nextInitContainer = unfinishedInitContainer(pod, current);
+  const initViews = skipsReinit ? viewsInRound : withoutEarlierSandboxes(viewsInRound, sandboxAttempt);
+  const nextInitContainer = unfinishedInitContainer(pod, initViews);
   if (nextInitContainer !== undefined) {
     const earlier = initContainers.slice(0, initContainers.indexOf(nextInitContainer));
-    return [...ephemeral, ...plan(earlier.filter(isSidecar)), ...plan([nextInitContainer], current)];
+    return [...ephemeral, ...plan(earlier.filter(isSidecar)), ...plan([nextInitContainer], initViews)];
   }
   // A completed pod stops its sidecars before it reports its completion.
   if (isComplete) return [...ephemeral, ...plan(containers), { do: 'complete' }];

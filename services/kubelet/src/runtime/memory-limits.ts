@@ -35,10 +35,10 @@ export async function killOverMemoryLimit<Sandbox extends PodSandbox>(
     if (largest === undefined || group.reduce((sum, { bytes }) => sum + bytes, 0) <= limitBytes) return false;
     // The sum counts shared pages once per process, so confirm it with the proportional set size.
     if ((await proportionalAnonymousBytes(group.flatMap(({ pids }) => pids))) <= limitBytes) return false;
-    const current = inventory.findContainer(largest.id);
-    if (current === undefined || current.exitCode !== undefined) return true;
-    await inventory.save(largest.id, { ...current, oomKilled: true });
-    await kill(largest.id, current);
+    const currentFile = inventory.findContainer(largest.id);
+    if (currentFile === undefined || currentFile.exitCode !== undefined) return true;
+    await inventory.save(largest.id, { ...currentFile, oomKilled: true });
+    await kill(largest.id, currentFile);
     return true;
   };
   const usageByPod = new Map<string, { readonly limitBytes: number; readonly group: readonly MemoryUsage[] }>();

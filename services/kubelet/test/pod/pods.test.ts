@@ -105,11 +105,11 @@ t.test('hooks, deadlines and pull policies', async (t) => {
     const [container] = await kubelet.runtime.ListContainers('uid-hooked');
     t.ok(sandbox && container);
     t.equal(new TextDecoder().decode(await world.disk.readFile(`${sandbox?.directory}/post`)), 'started\n');
-    const current = api.pod('hooked') ?? pod;
+    const currentPod = api.pod('hooked') ?? pod;
     api.putPod({
-      ...current,
+      ...currentPod,
       metadata: {
-        ...current.metadata,
+        ...currentPod.metadata,
         deletionTimestamp: '2026-01-01T00:00:00Z',
         deletionGracePeriodSeconds: 3,
       },

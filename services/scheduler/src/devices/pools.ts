@@ -61,8 +61,8 @@ function groupBy(slices: readonly ResourceSlice[], keyOf: (slice: ResourceSlice)
 function poolOf(id: string, slices: readonly ResourceSlice[], rules: readonly DeviceTaintRule[]): Pool {
   const generationOf = ({ spec }: ResourceSlice) => Number(spec.pool.generation ?? 0);
   const latest = Math.max(...slices.map(generationOf));
-  const current = slices.filter((slice) => generationOf(slice) === latest).map(({ spec }) => spec);
-  const devices = current.flatMap((slice) =>
+  const currentSlices = slices.filter((slice) => generationOf(slice) === latest).map(({ spec }) => spec);
+  const devices = currentSlices.flatMap((slice) =>
     (slice.devices ?? []).map((device) => {
       const deviceIdentity = { driver: slice.driver, pool: slice.pool.name, device: device.name };
       const ruleTaints = rules.filter((rule) => taintsDevice(rule, deviceIdentity)).map(({ spec }) => spec.taint);
@@ -71,5 +71,5 @@ function poolOf(id: string, slices: readonly ResourceSlice[], rules: readonly De
   );
   const lastByName = new Map(devices.map(({ device }) => [device.name, device]));
   const duplicate = devices.find(({ device }) => lastByName.get(device.name) !== device)?.device.name;
-  return { id, devices, duplicate, isComplete: current.length === current[0]?.pool.resourceSliceCount };
+  return { id, devices, duplicate, isComplete: currentSlices.length === currentSlices[0]?.pool.resourceSliceCount };
 }

@@ -88,9 +88,9 @@ function containerRequests(pod: Pod, container: Container, withDefaults: boolean
   const statuses = [...(pod.status?.containerStatuses ?? []), ...(pod.status?.initContainerStatuses ?? [])];
   const status = statuses.find(({ name }) => name === container.name);
   if (status?.allocatedResources === undefined || !isInfeasible(pod)) add(sum, container.resources?.requests);
-  for (const current of [status?.allocatedResources, status?.resources?.requests]) {
+  for (const statusRequests of [status?.allocatedResources, status?.resources?.requests]) {
     const statusTotals: ResourceTotals = new Map();
-    add(statusTotals, current);
+    add(statusTotals, statusRequests);
     raiseToMax(sum, statusTotals);
   }
   if (withDefaults) {
@@ -129,9 +129,9 @@ export function podRequests(pod: Pod, options: { readonly withDefaults: boolean 
   }
   raiseToMax(total, peak);
   for (const name in podLevel) {
-    const current = pod.status?.resources?.requests?.[name];
-    const desired = current !== undefined && isInfeasible(pod) ? current : podLevel[name];
-    total.set(name, Math.max(quantityOf(name, desired ?? '0'), quantityOf(name, current ?? '0')));
+    const currentQuantity = pod.status?.resources?.requests?.[name];
+    const desired = currentQuantity !== undefined && isInfeasible(pod) ? currentQuantity : podLevel[name];
+    total.set(name, Math.max(quantityOf(name, desired ?? '0'), quantityOf(name, currentQuantity ?? '0')));
   }
   add(total, spec?.overhead);
   return toAmounts(total);

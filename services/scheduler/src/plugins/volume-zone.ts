@@ -12,7 +12,7 @@ const zoneLabels = [
   'failure-domain.beta.kubernetes.io/region',
 ];
 
-const currentLabel = (key: string) => key.replace('failure-domain.beta.', 'topology.');
+const toStableLabel = (key: string) => key.replace('failure-domain.beta.', 'topology.');
 
 function zonesOf({ metadata }: PersistentVolume): { key: string; values: ReadonlySet<string> }[] {
   return zoneLabels.flatMap((key) => {
@@ -48,7 +48,7 @@ export function volumeZone({ listers }: Pick<Handle, 'listers'>): Plugin {
             if (labels === undefined || zoneLabels.every((key) => labels[key] === undefined))
               return undefined;
             return zones.every(({ key, values }) =>
-              values.has(labels[key] ?? labels[currentLabel(key)] ?? ''),
+              values.has(labels[key] ?? labels[toStableLabel(key)] ?? ''),
             )
               ? undefined
               : conflict;

@@ -15,9 +15,9 @@ export class CpuMeter {
   }
 
   add(cpuMs: number): void {
-    const current = this.#window();
-    this.#usedMs.set(current, (this.#usedMs.get(current) ?? 0) + cpuMs);
-    for (const window of this.#usedMs.keys()) if (window < current - 1) this.#usedMs.delete(window);
+    const currentWindow = this.#window();
+    this.#usedMs.set(currentWindow, (this.#usedMs.get(currentWindow) ?? 0) + cpuMs);
+    for (const window of this.#usedMs.keys()) if (window < currentWindow - 1) this.#usedMs.delete(window);
   }
 
   /** The usage in the last complete window. */

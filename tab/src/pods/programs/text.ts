@@ -37,17 +37,17 @@ const head: Program = async (task, args) => {
 const tail: Program = async (task, args) => {
   const options = new Options(withCount(args), 'n= f F');
   const [name] = options.positionals;
-  const current = () => task.system.files.read(pathOf(task, name ?? ''));
-  const lines = options.has('F') && current() === undefined ? [] : await allLines(task, options.positionals);
+  const readContent = () => task.system.files.read(pathOf(task, name ?? ''));
+  const lines = options.has('F') && readContent() === undefined ? [] : await allLines(task, options.positionals);
   const count = options.number('n', 10);
   printLines(
     task,
     lines.slice(Math.max(0, options.text('n')?.startsWith('+') ? count - 1 : lines.length - count)),
   );
   while (name !== undefined && (options.has('f') || options.has('F'))) {
-    const previousText = current() ?? '';
+    const previousText = readContent() ?? '';
     await sleep(task, followMs);
-    const text = current() ?? '';
+    const text = readContent() ?? '';
     task.stdout(text.startsWith(previousText) ? text.slice(previousText.length) : text);
   }
   return 0;

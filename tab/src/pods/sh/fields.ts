@@ -32,27 +32,27 @@ export function piecesToPattern(pieces: readonly Piece[]): string {
  */
 export function splitFields(pieces: readonly Piece[], separators: string): Field[] {
   const fields: Field[] = [];
-  let current: Field | undefined;
+  let currentField: Field | undefined;
   let endedAtWhiteSpace = false;
   let position = 0;
   for (const piece of pieces) {
     const { kind } = piece;
     for (const text of kind === 'expanded' ? isolateSeparators(piece.text, separators) : [piece.text]) {
       if (kind === 'boundary') {
-        current = undefined;
+        currentField = undefined;
         endedAtWhiteSpace = false;
       } else if (kind !== 'expanded' || !separators.includes(text)) {
-        if (current === undefined) {
-          current = { pieces: [], start: position };
-          fields.push(current);
+        if (currentField === undefined) {
+          currentField = { pieces: [], start: position };
+          fields.push(currentField);
         }
-        current.pieces.push({ kind, text });
+        currentField.pieces.push({ kind, text });
       } else if (defaultSeparators.includes(text)) {
-        endedAtWhiteSpace ||= current !== undefined;
-        current = undefined;
+        endedAtWhiteSpace ||= currentField !== undefined;
+        currentField = undefined;
       } else {
-        if (current === undefined && !endedAtWhiteSpace) fields.push({ pieces: [], start: position });
-        current = undefined;
+        if (currentField === undefined && !endedAtWhiteSpace) fields.push({ pieces: [], start: position });
+        currentField = undefined;
         endedAtWhiteSpace = false;
       }
       position += text.length;

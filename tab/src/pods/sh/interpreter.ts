@@ -281,17 +281,17 @@ export class Interpreter implements RunningShell {
 
   /** Returns the task with the new streams, or undefined after reporting a file that cannot be opened. */
   async #redirect(task: Task, redirects: readonly Redirect[]): Promise<Task | undefined> {
-    let current = task;
+    let currentTask = task;
     for (const redirect of redirects) {
-      const target = await expandTarget(redirect, this.#expansions(current));
+      const target = await expandTarget(redirect, this.#expansions(currentTask));
       try {
-        current = redirected(current, redirect.operator, target);
+        currentTask = redirected(currentTask, redirect.operator, target);
       } catch (error) {
-        reportFailure(current, error);
+        reportFailure(currentTask, error);
         return undefined;
       }
     }
-    return current;
+    return currentTask;
   }
 
   /** Applies `set -e`. */

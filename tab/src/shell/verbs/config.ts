@@ -22,7 +22,7 @@ const readVerb = (
     const text = work(new Kubeconfig(task), kubectl);
     if (text !== undefined) kubectl.print(text);
     const saved = new Kubeconfig(task);
-    settings.namespace = String(saved.entries('context').get(saved.current)?.namespace || 'default');
+    settings.namespace = String(saved.entries('context').get(saved.currentContext)?.namespace || 'default');
   },
 });
 
@@ -53,8 +53,8 @@ const view = readVerb(
   ['--minify', '--raw', '--flatten', outputFlag],
   (config, { args, printer }) => {
     if (args.has('minify')) {
-      const { cluster, user } = requireEntry(config, 'context', config.current);
-      const retained = { cluster, user, context: config.current };
+      const { cluster, user } = requireEntry(config, 'context', config.currentContext);
+      const retained = { cluster, user, context: config.currentContext };
       for (const section of sections)
         for (const name of config.entries(section).keys())
           if (name !== retained[section]) config.set(section, name, undefined);
@@ -78,7 +78,7 @@ const getContexts = readVerb(
     const names = args.positionals.length > 0 ? args.positionals : [...config.entries('context').keys()];
     const rows = names.map((name) => {
       const { cluster, user, namespace } = requireEntry(config, 'context', name);
-      return [name === config.current ? '*' : '', name, cluster, user, namespace].map((cell) =>
+      return [name === config.currentContext ? '*' : '', name, cluster, user, namespace].map((cell) =>
         String(cell ?? ''),
       );
     });
@@ -89,9 +89,9 @@ const getContexts = readVerb(
 
 export const configVerbs: readonly TabVerb[] = [
   view,
-  readVerb('current-context', '', [], ({ current }) => {
-    if (current === '') throw new KubectlError('current-context is not set');
-    return current;
+  readVerb('current-context', '', [], ({ currentContext }) => {
+    if (currentContext === '') throw new KubectlError('current-context is not set');
+    return currentContext;
   }),
   getContexts,
   ...(['cluster', 'user'] as const).map((section) =>
@@ -100,14 +100,14 @@ export const configVerbs: readonly TabVerb[] = [
   writeVerb('use-context|use', 'NAME', [], (config, kubectl) => {
     requireEntry(config, 'context', kubectl.newName());
     config.fields['current-context'] = kubectl.newName();
-    return `Switched to context "${config.current}".`;
+    return `Switched to context "${config.currentContext}".`;
   }),
   writeVerb(
     'set-context',
     '(NAME | --current) [--namespace=NAME]',
     ['--current', '--cluster=NAME', '--user=NAME'],
     (config, kubectl) => {
-      const name = kubectl.args.has('current') ? config.current : kubectl.newName();
+      const name = kubectl.args.has('current') ? config.currentContext : kubectl.newName();
       const outcome = config.entries('context').has(name) ? 'modified' : 'created';
       merge(config, 'context', name, kubectl);
       return `Context "${name}" ${outcome}.`;
@@ -132,7 +132,7 @@ export const configVerbs: readonly TabVerb[] = [
       throw kubectl.usageError('NEW_NAME is required, and must not be an existing context');
     config.set('context', name, requireEntry(config, 'context', old));
     config.set('context', old, undefined);
-    if (config.current === old) config.fields['current-context'] = name;
+    if (config.currentContext === old) config.fields['current-context'] = name;
     return `Context "${old}" renamed to "${name}".`;
   }),
   writeVerb('unset', 'users.NAME | contexts.NAME[.FIELD] | current-context', [], (config, kubectl) => {

@@ -8,8 +8,8 @@ import type { TabVerb } from '../session.js';
 /**
  * Returns the path of `[[NAMESPACE/]POD:]PATH`, and a function that runs a command in that pod, or locally.
  */
-function parseLocation({ args, namespace: current }: KubectlSession, task: Task, word: string) {
-  const [, namespace = current, pod, path = word] = /^(?:([\w-]+)\/)?([\w.-]+):(.*)$/.exec(word) ?? [];
+function parseLocation({ args, namespace: currentNamespace }: KubectlSession, task: Task, word: string) {
+  const [, namespace = currentNamespace, pod, path = word] = /^(?:([\w-]+)\/)?([\w.-]+):(.*)$/.exec(word) ?? [];
   const prefix =
     pod === undefined ? [] : ['kubectl', 'exec', '-i', pod, ...args.givenFlags, `--namespace=${namespace}`, '--'];
   const run = async (command: readonly string[], input = '') => {

@@ -34,15 +34,15 @@ export function replaceHandler(old: object | undefined, fields: object): object 
 /** Delays SIGTERM until the endpoint is removed and the last requests are complete. */
 export function delayShutdown(row: Row, workload: WorkloadRecord, hasHookFailed: boolean): Remedy {
   const { container } = serverOf(row, workload);
-  const current = preStopSeconds(container);
-  const sleepSeconds = Math.ceil(Math.max(current ?? 0, shutdownDelaySeconds + requestSeconds(row)));
+  const currentSleepSeconds = preStopSeconds(container);
+  const sleepSeconds = Math.ceil(Math.max(currentSleepSeconds ?? 0, shutdownDelaySeconds + requestSeconds(row)));
   const advice: string[] = [];
   const changes: Change[] = [];
-  if (current === undefined) {
+  if (currentSleepSeconds === undefined) {
     advice.push(`Make the preStop hook wait ${sleepSeconds} s before it does anything else.`);
-  } else if (hasHookFailed || current < sleepSeconds) {
+  } else if (hasHookFailed || currentSleepSeconds < sleepSeconds) {
     const preStop = replaceHandler(container.lifecycle?.preStop, { sleep: { seconds: sleepSeconds } });
-    advice.push(`${current === 0 ? 'Add' : 'Use'} a preStop sleep of ${sleepSeconds} s.`);
+    advice.push(`${currentSleepSeconds === 0 ? 'Add' : 'Use'} a preStop sleep of ${sleepSeconds} s.`);
     changes.push(containerChange(workload, container, { lifecycle: { preStop } }));
   }
   if (graceSeconds(workload) < sleepSeconds + exitSeconds) {

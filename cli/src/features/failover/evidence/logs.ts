@@ -24,8 +24,8 @@ export async function readLogs(
   const redact = await redactorFor(session.api, recorded.pod);
   const sources = (recorded.changes.at(-1)?.containers ?? []).flatMap(({ name, restarts }): Source[] => {
     if (recorded.removedMs !== undefined) return [{ container: name, run: 'deleted' }];
-    const current = { container: name, run: 'current' } as const;
-    return restarts === 0 ? [current] : [{ container: name, run: 'previous' }, current];
+    const currentRun = { container: name, run: 'current' } as const;
+    return restarts === 0 ? [currentRun] : [{ container: name, run: 'previous' }, currentRun];
   });
   const logs: ContainerLog[] = [];
   for (const source of sources) {

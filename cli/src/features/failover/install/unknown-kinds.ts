@@ -35,9 +35,9 @@ export function requireSkippable({ skipsUnknownKinds }: FailoverTest, object: Ku
   const group = groupOf(object);
   const problem = `${titleOf(object)}: no matches for kind "${object.kind}" in version "${object.apiVersion}"`;
   if (!group.includes('.') || builtInKinds.some((info) => info.group === group)) {
-    const current = builtInKinds.find(({ kind }) => kind === object.kind);
-    const apiVersion = [current?.group, current?.version].filter(Boolean).join('/');
-    throw new UsageError(`${problem}; ${current ? `use ${apiVersion}` : 'correct or remove the object'}`);
+    const servedKind = builtInKinds.find(({ kind }) => kind === object.kind);
+    const apiVersion = [servedKind?.group, servedKind?.version].filter(Boolean).join('/');
+    throw new UsageError(`${problem}; ${servedKind ? `use ${apiVersion}` : 'correct or remove the object'}`);
   }
   if (!skipsUnknownKinds)
     throw new UsageError(

@@ -22,7 +22,7 @@ interface Coverage {
    * remains.
    */
   readonly initial: Selection;
-  current: Selection;
+  currentSelection: Selection;
   readonly tested: Set<string>;
   /** How many more candidates to hit. */
   remaining: number;
@@ -60,14 +60,14 @@ export class Targets {
    * with the most untested candidates.
    */
   async chooseNext(sparedNode?: string): Promise<Pod | undefined> {
-    for (const current of await this.#select()) {
-      const remaining = Math.min(this.#case.replicasMax, current.candidates.length);
-      const previousCoverage = this.#coverage.get(current.workload) ?? {
-        initial: current,
+    for (const currentSelection of await this.#select()) {
+      const remaining = Math.min(this.#case.replicasMax, currentSelection.candidates.length);
+      const previousCoverage = this.#coverage.get(currentSelection.workload) ?? {
+        initial: currentSelection,
         tested: new Set(),
         remaining,
       };
-      this.#coverage.set(current.workload, { ...previousCoverage, current });
+      this.#coverage.set(currentSelection.workload, { ...previousCoverage, currentSelection });
     }
     const open = [...this.#coverage.values()].filter(({ remaining }) => remaining > 0);
     const untested = open.flatMap(untestedPods);
@@ -98,7 +98,7 @@ export class Targets {
       const hitCount = untestedPods(coverage).filter(isHit).length;
       coverage.remaining -= hitCount;
       if (hitCount > 0 && isRepresentative && !isStateful(coverage)) coverage.remaining = 0;
-      for (const { metadata } of coverage.current.pods.filter(isHit)) coverage.tested.add(metadata.name);
+      for (const { metadata } of coverage.currentSelection.pods.filter(isHit)) coverage.tested.add(metadata.name);
     }
   }
 
@@ -171,12 +171,12 @@ function isStateful({ initial }: Coverage): boolean {
   return initial.workload.kind.kind === 'StatefulSet';
 }
 
-function untestedPods({ initial, current, tested }: Coverage): Pod[] {
-  const untested = current.candidates.filter(({ metadata }) => !tested.has(metadata.name));
+function untestedPods({ initial, currentSelection, tested }: Coverage): Pod[] {
+  const untested = currentSelection.candidates.filter(({ metadata }) => !tested.has(metadata.name));
   const original = untested.filter(({ metadata }) =>
     initial.pods.some((pod) => pod.metadata.name === metadata.name),
   );
   if (original.length > 0) return original;
   // If the role has moved to a pod that was already tested, test that pod again in its new role.
-  return untested.length > 0 ? untested : [...current.candidates];
+  return untested.length > 0 ? untested : [...currentSelection.candidates];
 }

@@ -32,8 +32,8 @@ export const certificateValidator: Validator<CertificateSigningRequest> = {
     if (error) certificate.invalid(error, '<certificate data>');
     const conditions = request.at('status').at('conditions');
     for (const type of decisions) {
-      const [current, oldConditions] = [conditionsOfType(request.value, type), conditionsOfType(old, type)];
-      if (current.length > oldConditions.length)
+      const [newConditions, oldConditions] = [conditionsOfType(request.value, type), conditionsOfType(old, type)];
+      if (newConditions.length > oldConditions.length)
         conditions.forbidden(`updates may not add a condition of type "${type}"`);
     }
     if (old.status?.certificate && certificate.value !== old.status.certificate)

@@ -22,11 +22,11 @@ export const migrationValidator: Validator<StorageVersionMigration> = {
     if (/\D/.test(version.text)) version.invalid('must be a non-negative integer');
     checkConditions(conditions);
     if (old.status?.resourceVersion) version.immutable(old.status.resourceVersion);
-    const [current, oldStates] = [migrationStates(migration.fields), migrationStates(old)];
-    if (['Running', 'Succeeded', 'Failed'].filter((type) => current.includes(type)).length > 1)
+    const [newStates, oldStates] = [migrationStates(migration.fields), migrationStates(old)];
+    if (['Running', 'Succeeded', 'Failed'].filter((type) => newStates.includes(type)).length > 1)
       conditions.invalid('only one of Running, Succeeded and Failed may be true');
     for (const type of ['Succeeded', 'Failed'])
-      if (oldStates.includes(type) && !current.includes(type))
+      if (oldStates.includes(type) && !newStates.includes(type))
         conditions.invalid(`${type} condition cannot be set to false once it is true`);
   },
 };

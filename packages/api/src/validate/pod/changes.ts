@@ -106,11 +106,11 @@ function checkNarrowed(spec: Cursor<PodSpec>, old: Cursor<PodSpec>): void {
 export function checkEphemeralChanges(list: Cursor<EphemeralContainer[]>, old: Pod): void {
   const byName = new Map(list.items().map((container) => [container.fields.name, container]));
   for (const oldContainer of list.holding(old.spec?.ephemeralContainers).items()) {
-    const current = byName.get(oldContainer.fields.name);
+    const newContainer = byName.get(oldContainer.fields.name);
     const text = `existing ephemeral containers "${oldContainer.fields.name}" may not be`;
-    if (current === undefined) list.forbidden(`${text} removed\n`);
-    else if (!deepEqual(current.value, oldContainer.value))
-      list.forbidden(`${text} changed\n${goDifference(oldContainer.shown, current.shown)}`);
+    if (newContainer === undefined) list.forbidden(`${text} removed\n`);
+    else if (!deepEqual(newContainer.value, oldContainer.value))
+      list.forbidden(`${text} changed\n${goDifference(oldContainer.shown, newContainer.shown)}`);
   }
 }
 

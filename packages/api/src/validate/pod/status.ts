@@ -43,8 +43,8 @@ function checkRestarts(status: Cursor<PodStatus>, old: Pod): void {
   if (rules.some(({ action }) => action === 'RestartAllContainers')) return;
   const containers = new Map(old.spec?.containers.map((container) => [container.name, container]));
   const exitCodes = new Map(terminated.map(({ name, state }) => [name, state?.terminated?.exitCode]));
-  for (const current of status.each('containerStatuses')) {
-    const { name = '', state } = current.fields;
+  for (const containerStatus of status.each('containerStatuses')) {
+    const { name = '', state } = containerStatus.fields;
     if (!exitCodes.has(name) || state?.terminated !== undefined) continue;
     const {
       restartPolicy = old.spec?.restartPolicy,
@@ -55,7 +55,7 @@ function checkRestarts(status: Cursor<PodStatus>, old: Pod): void {
     const mayHaveFailed = exitCodes.get(name) !== 0 || (livenessProbe ?? startupProbe) !== undefined;
     const restarts = restartPolicy === 'Always' || (restartPolicy === 'OnFailure' && mayHaveFailed);
     if (!restarts && restartPolicyRules === undefined)
-      current.at('state').forbidden('may not be transitioned to non-terminated state');
+      containerStatus.at('state').forbidden('may not be transitioned to non-terminated state');
   }
 }
 

@@ -94,28 +94,28 @@ function checkDataSource(source: Cursor<TypedObjectReference>): void {
  */
 function checkClaimChanges(claim: Cursor<PersistentVolumeClaim>, old: PersistentVolumeClaim): void {
   const spec = claim.at('spec');
-  const [current, oldSpec] = [deepClone(spec.fields), { ...old.spec }];
-  oldSpec.volumeName ??= current.volumeName;
+  const [newSpec, oldSpec] = [deepClone(spec.fields), { ...old.spec }];
+  oldSpec.volumeName ??= newSpec.volumeName;
   const annotation = claim.at('metadata').at('annotations').at(classAnnotation);
   const annotated = old.metadata.annotations?.[classAnnotation];
   const setsClass =
     oldSpec.storageClassName === undefined &&
-    current.storageClassName === (annotated ?? current.storageClassName);
-  if (setsClass) oldSpec.storageClassName = current.storageClassName;
+    newSpec.storageClassName === (annotated ?? newSpec.storageClassName);
+  if (setsClass) oldSpec.storageClassName = newSpec.storageClassName;
   if (!setsClass || annotation.value !== undefined)
     annotation
       .holding(annotation.text)
       .reportedAt(`metadata.annotations.${classAnnotation}`)
       .immutable(annotated ?? '');
-  const [size = '0', oldSize = '0'] = [current, oldSpec].map(({ resources }) => resources?.requests?.storage);
+  const [size = '0', oldSize = '0'] = [newSpec, oldSpec].map(({ resources }) => resources?.requests?.storage);
   const isBound = old.status?.phase === 'Bound';
-  if (isBound) current.volumeAttributesClassName = oldSpec.volumeAttributesClassName;
-  if (current.resources?.requests !== undefined && (isBound || compareQuantities(size, oldSize) === 0))
-    current.resources.requests.storage = oldSize;
-  if (!deepEqual(current, oldSpec)) {
+  if (isBound) newSpec.volumeAttributesClassName = oldSpec.volumeAttributesClassName;
+  if (newSpec.resources?.requests !== undefined && (isBound || compareQuantities(size, oldSize) === 0))
+    newSpec.resources.requests.storage = oldSize;
+  if (!deepEqual(newSpec, oldSpec)) {
     const text =
       'spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims';
-    spec.forbidden(`${text}\n${goDifference(spec.holding(oldSpec).shown, spec.holding(current).shown)}`);
+    spec.forbidden(`${text}\n${goDifference(spec.holding(oldSpec).shown, spec.holding(newSpec).shown)}`);
   }
   if (
     compareQuantities(size, oldSize) < 0 &&

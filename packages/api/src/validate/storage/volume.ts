@@ -170,10 +170,10 @@ function withStableLabels(
 ): VolumeNodeAffinity {
   const requirementsOf = (affinity?: VolumeNodeAffinity) =>
     affinity?.required?.nodeSelectorTerms.flatMap(({ matchExpressions = [] }) => matchExpressions) ?? [];
-  const [copy, current] = [deepClone(old), requirementsOf(updated)];
+  const [copy, newRequirements] = [deepClone(old), requirementsOf(updated)];
   for (const [at, requirement] of requirementsOf(copy).entries()) {
     const stable = betaLabels.get(requirement.key)?.stable ?? '';
-    if (current[at]?.key === stable) requirement.key = stable;
+    if (newRequirements[at]?.key === stable) requirement.key = stable;
   }
   return copy;
 }

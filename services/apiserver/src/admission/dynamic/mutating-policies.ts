@@ -131,11 +131,11 @@ async function invoke(
   const [kind, as] = [bodyKind ?? attributes.kind, bodyKind ?? invocation.as];
   const { matchConditions = [], variables = [], mutations = [] } = policy.spec ?? {};
   const shown = await objectsOf(attributes, as);
-  let current = decodeObject(as, deepClone(shown.object)).object;
-  const variablesFor = (current: KubeObject): VariablesFactory => {
+  let currentObject = decodeObject(as, deepClone(shown.object)).object;
+  const variablesFor = (currentObject: KubeObject): VariablesFactory => {
     const celVariables = {
       ...values,
-      object: fromJson(current),
+      object: fromJson(currentObject),
       oldObject: fromJson(shown.oldObject),
       params: fromJson(params),
     };
@@ -150,15 +150,15 @@ async function invoke(
       return false;
     }
   };
-  if (!attempt(() => meetsConditions(matchConditions, variablesFor(current)))) return false;
-  const jsonBefore = jsonText(current);
+  if (!attempt(() => meetsConditions(matchConditions, variablesFor(currentObject)))) return false;
+  const jsonBefore = jsonText(currentObject);
   for (const mutation of mutations)
     attempt(() => {
-      current = applyMutation(mutation, as, current, variablesFor(current));
-      applyDefaults(as, current);
+      currentObject = applyMutation(mutation, as, currentObject, variablesFor(currentObject));
+      applyDefaults(as, currentObject);
       return true;
     });
-  if (jsonText(current) !== jsonBefore) replaceContent(kind, object, await convertObject(current, as, kind));
+  if (jsonText(currentObject) !== jsonBefore) replaceContent(kind, object, await convertObject(currentObject, as, kind));
   return true;
 }
 

@@ -74,7 +74,7 @@ async function reconcile(
   const reported = left.kinds.has('pods.')
     ? whilePodsRemain(name, hasOverduePods(context, name, left, waitedMs))
     : left;
-  const current = await writeConditions(
+  const latestNamespace = await writeConditions(
     context,
     namespace,
     { ...reported, undiscovered: aggregated.failed },
@@ -88,7 +88,7 @@ async function reconcile(
     return { requeueAfterMs: Math.min(requeueMaxMs, Math.max(requeueMinMs, waitedMs / 10)) };
   }
   const finalizers = (namespace.spec?.finalizers ?? []).filter((entry) => entry !== finalizer);
-  const body = { ...current, spec: { ...namespace.spec, finalizers } };
+  const body = { ...latestNamespace, spec: { ...namespace.spec, finalizers } };
   await ignoringNotFound(context.client.for<Namespace>(namespaceKind).put({ name }, 'finalize', body, callContext));
   return undefined;
 }

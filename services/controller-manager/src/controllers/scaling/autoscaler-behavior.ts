@@ -43,9 +43,9 @@ export interface Decision {
 export function decideReplicas(
   spec: HorizontalPodAutoscalerSpec,
   history: History,
-  state: { readonly current: number; readonly desired: number; readonly nowMs: number },
+  state: { readonly currentReplicas: number; readonly desired: number; readonly nowMs: number },
 ): Decision {
-  const { current, desired, nowMs } = state;
+  const { currentReplicas, desired, nowMs } = state;
   const up = spec.behavior?.scaleUp;
   const down = spec.behavior?.scaleDown;
   const upWindowMs = (up?.stabilizationWindowSeconds ?? 0) * 1000;
@@ -61,7 +61,7 @@ export function decideReplicas(
   const highest = Math.max(desired, ...within(downWindowMs));
   history.recommendations.push({ atMs: nowMs, replicas: desired });
   const hasNoBehavior = spec.behavior === undefined;
-  const stable = hasNoBehavior ? highest : Math.min(Math.max(current, lowest), highest);
+  const stable = hasNoBehavior ? highest : Math.min(Math.max(currentReplicas, lowest), highest);
   const stabilized =
     stable === desired
       ? undefined
@@ -75,8 +75,8 @@ export function decideReplicas(
             'recent recommendations were lower than current one, applying the lowest recent recommendation',
           ] as const);
   const min = spec.minReplicas ?? 1;
-  if (stable > current) {
-    const most = hasNoBehavior ? Math.max(2 * current, 4) : upLimit(up, history, current, nowMs);
+  if (stable > currentReplicas) {
+    const most = hasNoBehavior ? Math.max(2 * currentReplicas, 4) : upLimit(up, history, currentReplicas, nowMs);
     const limit = Math.min(most, spec.maxReplicas);
     if (stable <= limit) return { replicas: Math.max(stable, min), stabilized, limited: undefined };
     const limited =
@@ -88,8 +88,8 @@ export function decideReplicas(
         : (['TooManyReplicas', 'the desired replica count is more than the maximum replica count'] as const);
     return { replicas: Math.max(limit, Math.min(min, spec.maxReplicas)), stabilized, limited };
   }
-  if (stable < current) {
-    const least = downLimit(down, history, current, nowMs);
+  if (stable < currentReplicas) {
+    const least = downLimit(down, history, currentReplicas, nowMs);
     const limit = Math.max(least, min);
     if (stable >= limit)
       return { replicas: Math.min(stable, spec.maxReplicas), stabilized, limited: undefined };
@@ -114,33 +114,33 @@ function changeIn(changes: readonly TimedReplicas[], periodSeconds: number, nowM
 function upLimit(
   rules: HPAScalingRules | undefined,
   history: History,
-  current: number,
+  currentReplicas: number,
   nowMs: number,
 ): number {
   const select = rules?.selectPolicy ?? 'Max';
-  if (select === 'Disabled') return current;
+  if (select === 'Disabled') return currentReplicas;
   const limits = (rules?.policies ?? upDefault).map(({ type, value, periodSeconds }) => {
     const startOfPeriod =
-      current - changeIn(history.ups, periodSeconds, nowMs) + changeIn(history.downs, periodSeconds, nowMs);
+      currentReplicas - changeIn(history.ups, periodSeconds, nowMs) + changeIn(history.downs, periodSeconds, nowMs);
     return type === 'Pods' ? startOfPeriod + value : Math.ceil(startOfPeriod * (1 + value / 100));
   });
-  return Math.max(current, select === 'Min' ? Math.min(...limits) : Math.max(...limits));
+  return Math.max(currentReplicas, select === 'Min' ? Math.min(...limits) : Math.max(...limits));
 }
 
 function downLimit(
   rules: HPAScalingRules | undefined,
   history: History,
-  current: number,
+  currentReplicas: number,
   nowMs: number,
 ): number {
   const select = rules?.selectPolicy ?? 'Max';
-  if (select === 'Disabled') return current;
+  if (select === 'Disabled') return currentReplicas;
   const limits = (rules?.policies ?? downDefault).map(({ type, value, periodSeconds }) => {
     const startOfPeriod =
-      current + changeIn(history.downs, periodSeconds, nowMs) - changeIn(history.ups, periodSeconds, nowMs);
+      currentReplicas + changeIn(history.downs, periodSeconds, nowMs) - changeIn(history.ups, periodSeconds, nowMs);
     return type === 'Pods' ? startOfPeriod - value : Math.floor(startOfPeriod * (1 - value / 100));
   });
-  return Math.min(current, select === 'Min' ? Math.max(...limits) : Math.min(...limits));
+  return Math.min(currentReplicas, select === 'Min' ? Math.max(...limits) : Math.min(...limits));
 }
 
 /** Records a change of size. Policies consider at most the last half hour. */

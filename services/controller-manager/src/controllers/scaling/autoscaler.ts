@@ -166,9 +166,9 @@ class Reconciliation {
       'ValidMetricFound',
       `the HPA was able to successfully calculate a replica count from ${best.what}`,
     );
-    const current = target.replicas;
+    const currentReplicas = target.replicas;
     const { replicas, stabilized, limited } = decideReplicas(spec, this.#history, {
-      current,
+      currentReplicas,
       desired: best.replicas,
       nowMs: this.#nowMs,
     });
@@ -180,7 +180,7 @@ class Reconciliation {
     );
     return {
       replicas,
-      reason: best.replicas > current ? `${best.what} above target` : 'All metrics below target',
+      reason: best.replicas > currentReplicas ? `${best.what} above target` : 'All metrics below target',
     };
   }
 

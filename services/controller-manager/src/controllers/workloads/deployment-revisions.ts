@@ -67,16 +67,16 @@ export function byRevision(a: ReplicaSet, b: ReplicaSet): number {
  */
 export function missingAnnotations(
   deployment: Deployment,
-  current: ReplicaSet | undefined,
+  currentSet: ReplicaSet | undefined,
   old: readonly ReplicaSet[],
 ): Record<string, string> {
-  const currentAnnotations = current?.metadata.annotations ?? {};
+  const currentAnnotations = currentSet?.metadata.annotations ?? {};
   const missing = Object.fromEntries(
     Object.entries(deployment.metadata.annotations ?? {}).filter(
       ([key, value]) => !notCopied.has(key) && (getField(currentAnnotations, key) ?? '') !== value,
     ),
   );
-  const currentRevision = current === undefined ? 0n : revisionOf(current);
+  const currentRevision = currentSet === undefined ? 0n : revisionOf(currentSet);
   const nextRevision = highestRevision(old) + 1n;
   if (currentRevision >= nextRevision || currentAnnotations[revisionAnnotation] === String(nextRevision)) return missing;
   missing[revisionAnnotation] = String(nextRevision);
@@ -93,9 +93,9 @@ export function missingAnnotations(
  */
 export function revisedMetadata(
   { metadata }: Deployment,
-  current: ReplicaSet | undefined,
+  currentSet: ReplicaSet | undefined,
 ): Deployment['metadata'] {
-  const revision = current?.metadata.annotations?.[revisionAnnotation];
+  const revision = currentSet?.metadata.annotations?.[revisionAnnotation];
   if (revision === undefined || metadata.annotations?.[revisionAnnotation] === revision) return metadata;
   return { ...metadata, annotations: { ...metadata.annotations, [revisionAnnotation]: revision } };
 }

@@ -10,7 +10,7 @@ import type { Sets } from './deployment-status.js';
  */
 export function planRollback(
   deployment: Deployment,
-  { current, old }: Sets,
+  { currentSet, old }: Sets,
 ): { readonly next: Deployment; readonly event: EventInput } | undefined {
   const { metadata } = deployment;
   const { [rollbackAnnotation]: revisionText = '', ...annotations } = metadata.annotations ?? {};
@@ -24,13 +24,13 @@ export function planRollback(
   const set =
     targetRevision === 0n
       ? old.toSorted(byRevision).at(-1)
-      : [...old, current].find((candidate) => candidate && revisionOf(candidate) === targetRevision);
+      : [...old, currentSet].find((candidate) => candidate && revisionOf(candidate) === targetRevision);
   if (set === undefined)
     return refused(
       'DeploymentRollbackRevisionNotFound',
       `Unable to find ${targetRevision === 0n ? 'last revision' : 'the revision to rollback to'}.`,
     );
-  if (set === current)
+  if (set === currentSet)
     return refused(
       'DeploymentRollbackTemplateUnchanged',
       `The rollback revision contains the same template as current deployment "${metadata.name}"`,

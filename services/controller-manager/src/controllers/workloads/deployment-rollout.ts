@@ -18,16 +18,16 @@ const available = (set: ReplicaSet): number => Math.min(sizeOf(set), set.status?
 /** Returns the sizes that the ReplicaSets should have now, which are the next steps of a rollout. Pure. */
 export function planRollout(
   deployment: Deployment,
-  current: ReplicaSet | undefined,
+  currentSet: ReplicaSet | undefined,
   old: readonly ReplicaSet[],
   oldPodsExist: boolean,
 ): ScaleStep[] {
   const used = old.filter((set) => sizeOf(set) > 0).sort(byAge);
   if (deployment.spec?.strategy?.type === 'Recreate' && (oldPodsExist || used.length > 0))
     return used.map((set) => ({ set, replicas: 0 }));
-  if (current === undefined) return [];
-  const replicas = nextSize(deployment, sizeOf(current), old);
-  return replicas === sizeOf(current) ? scaleDown(deployment, current, used) : [{ set: current, replicas }];
+  if (currentSet === undefined) return [];
+  const replicas = nextSize(deployment, sizeOf(currentSet), old);
+  return replicas === sizeOf(currentSet) ? scaleDown(deployment, currentSet, used) : [{ set: currentSet, replicas }];
 }
 
 /** Returns the size to which the current set may grow. */
@@ -37,7 +37,7 @@ export function nextSize(deployment: Deployment, size: number, old: readonly Rep
 }
 
 /** Shrinks old sets as far as availability allows, starting with pods that are not available anyway. */
-function scaleDown(deployment: Deployment, current: ReplicaSet, old: readonly ReplicaSet[]): ScaleStep[] {
+function scaleDown(deployment: Deployment, currentSet: ReplicaSet, old: readonly ReplicaSet[]): ScaleStep[] {
   const minAvailable = (deployment.spec?.replicas ?? 1) - maxUnavailableOf(deployment);
   const steps: ScaleStep[] = [];
   const shrink = (sets: readonly ReplicaSet[], budget: number, removable: (set: ReplicaSet) => number) => {
@@ -53,10 +53,10 @@ function scaleDown(deployment: Deployment, current: ReplicaSet, old: readonly Re
   };
   const cleaned = shrink(
     old,
-    total(old) + available(current) - minAvailable,
+    total(old) + available(currentSet) - minAvailable,
     (set) => sizeOf(set) - available(set),
   );
-  shrink(cleaned, old.reduce((sum, set) => sum + available(set), available(current)) - minAvailable, sizeOf);
+  shrink(cleaned, old.reduce((sum, set) => sum + available(set), available(currentSet)) - minAvailable, sizeOf);
   return steps;
 }
 
@@ -76,18 +76,18 @@ export function isScaling(deployment: Deployment, sets: readonly ReplicaSet[]): 
 export function scaleProportionally(
   deployment: Deployment,
   sets: readonly ReplicaSet[],
-  current: ReplicaSet | undefined,
+  currentSet: ReplicaSet | undefined,
 ): ScaleStep[] {
   const desired = deployment.spec?.replicas ?? 1;
   const used = sets.filter((set) => sizeOf(set) > 0);
   if (used.length <= 1) {
-    const set = used[0] ?? current ?? [...sets].sort(byAge).at(-1);
+    const set = used[0] ?? currentSet ?? [...sets].sort(byAge).at(-1);
     if (set === undefined || (sizeOf(set) === desired && !isScaling(deployment, used))) return [];
     return [{ set, replicas: desired }];
   }
-  if (current !== undefined && isSaturated(deployment, current))
+  if (currentSet !== undefined && isSaturated(deployment, currentSet))
     return used
-      .filter((set) => set.metadata.uid !== current.metadata.uid)
+      .filter((set) => set.metadata.uid !== currentSet.metadata.uid)
       .map((set) => ({ set, replicas: 0 }));
   if (deployment.spec?.strategy?.type === 'Recreate') return [];
   const allowed = desired > 0 ? desired + surgeOf(deployment) : 0;
@@ -108,10 +108,10 @@ export function scaleProportionally(
 }
 
 /** Returns whether the new set was last sized for the desired replicas, and has that many available pods. */
-function isSaturated(deployment: Deployment, current: ReplicaSet): boolean {
+function isSaturated(deployment: Deployment, currentSet: ReplicaSet): boolean {
   const desired = deployment.spec?.replicas ?? 1;
-  const annotatedReplicas = Number(current.metadata.annotations?.[desiredAnnotation] ?? Number.NaN);
-  return sizeOf(current) === desired && annotatedReplicas === desired && available(current) === desired;
+  const annotatedReplicas = Number(currentSet.metadata.annotations?.[desiredAnnotation] ?? Number.NaN);
+  return sizeOf(currentSet) === desired && annotatedReplicas === desired && available(currentSet) === desired;
 }
 
 /**

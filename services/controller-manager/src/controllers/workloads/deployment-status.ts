@@ -8,7 +8,7 @@ import {
 import { maxUnavailableOf } from './deployment-limits.js';
 
 export interface Sets {
-  readonly current: ReplicaSet | undefined;
+  readonly currentSet: ReplicaSet | undefined;
   readonly old: readonly ReplicaSet[];
 }
 
@@ -34,8 +34,8 @@ const unavailable = {
 
 /** A progressDeadlineSeconds of MaxInt32 disables the deadline and the Progressing condition. */
 const hasDeadline = ({ spec }: Deployment): boolean => spec?.progressDeadlineSeconds !== 2 ** 31 - 1;
-const allOf = ({ current, old }: Sets): readonly ReplicaSet[] =>
-  current === undefined ? old : [current, ...old];
+const allOf = ({ currentSet, old }: Sets): readonly ReplicaSet[] =>
+  currentSet === undefined ? old : [currentSet, ...old];
 
 function findCondition(status: DeploymentStatus | undefined, type: string): DeploymentCondition | undefined {
   return status?.conditions?.find((condition) => condition.type === type);
@@ -111,7 +111,7 @@ export function countedStatus(deployment: Deployment, sets: Sets, nowMs: number)
     ...deployment.status,
     observedGeneration: deployment.metadata.generation ?? 0,
     replicas: sum(({ status }) => status?.replicas),
-    updatedReplicas: sets.current?.status?.replicas ?? 0,
+    updatedReplicas: sets.currentSet?.status?.replicas ?? 0,
     readyReplicas: sum(({ status }) => status?.readyReplicas),
     availableReplicas,
     ...(countsTerminating && { terminatingReplicas: sum(({ status }) => status?.terminatingReplicas) }),
@@ -126,7 +126,7 @@ export function countedStatus(deployment: Deployment, sets: Sets, nowMs: number)
  * reads.
  */
 export function rolloutStatus(deployment: Deployment, sets: Sets, nowMs: number): DeploymentStatus {
-  const status = updateProgressing(deployment, sets.current, countedStatus(deployment, sets, nowMs), nowMs);
+  const status = updateProgressing(deployment, sets.currentSet, countedStatus(deployment, sets, nowMs), nowMs);
   const failure = allOf(sets)
     .flatMap((set) => set.status?.conditions ?? [])
     .find(({ type }) => type === 'ReplicaFailure');

@@ -65,7 +65,7 @@ async function reconcile(
   if (stored?.spec === undefined) return undefined;
   const sets = await claimSets(context, stored, callContext);
   const nowMs = context.world.clock.nowMs();
-  const deployment = withPauseAndStart(stored, sets.current, nowMs);
+  const deployment = withPauseAndStart(stored, sets.currentSet, nowMs);
   const mayRoll =
     stored.metadata.deletionTimestamp === undefined && (await syncReplicas(context, deployment, sets, callContext));
   const rollback = mayRoll ? planRollback(stored, sets) : undefined;
@@ -78,7 +78,7 @@ async function reconcile(
     ? await advanceRollout(context, deployment, sets, callContext)
     : {
         ...deployment,
-        metadata: revisedMetadata(deployment, sets.current),
+        metadata: revisedMetadata(deployment, sets.currentSet),
         status: countedStatus(deployment, sets, nowMs),
       };
   // The revision is written with the status, because changing the annotation through the status subresource
@@ -104,7 +104,7 @@ async function claimSets(
   const sets = await claimObjects(context, claim, callContext);
   const current = currentSetOf(deployment, sets);
   const old = sets.filter((set) => set !== current);
-  return { old, current: current && (await syncCurrentSet(context, deployment, { current, old }, callContext)) };
+  return { old, currentSet: current && (await syncCurrentSet(context, deployment, { current, old }, callContext)) };
 }
 
 /**
@@ -114,12 +114,12 @@ async function claimSets(
 async function syncReplicas(
   context: ControllerContext,
   deployment: Deployment,
-  { current, old }: Sets,
+  { currentSet, old }: Sets,
   callContext: CallContext,
 ): Promise<boolean> {
-  const all = current === undefined ? old : [...old, current];
+  const all = currentSet === undefined ? old : [...old, currentSet];
   const paused = deployment.spec?.paused === true;
-  const steps = paused || isScaling(deployment, all) ? scaleProportionally(deployment, all, current) : [];
+  const steps = paused || isScaling(deployment, all) ? scaleProportionally(deployment, all, currentSet) : [];
   for (const step of steps) await scale(context, deployment, step, callContext);
   if (paused) await cleanUp(context, deployment, old, callContext);
   return !paused && steps.length === 0;
@@ -133,21 +133,21 @@ async function advanceRollout(
   callContext: CallContext,
 ): Promise<Deployment> {
   const { old } = sets;
-  let { current } = sets;
+  let { currentSet } = sets;
   let deployment = before;
   const nowMs = context.world.clock.nowMs();
   const isDraining = deployment.spec?.strategy?.type === 'Recreate' && mayHavePods(context, deployment, old);
-  if (current === undefined && !isDraining) {
-    current = await createSet(context, deployment, old, callContext);
-    const message = `Created new replica set "${current.metadata.name}"`;
+  if (currentSet === undefined && !isDraining) {
+    currentSet = await createSet(context, deployment, old, callContext);
+    const message = `Created new replica set "${currentSet.metadata.name}"`;
     deployment = withProgress(deployment, { status: 'True', reason: 'NewReplicaSetCreated', message }, nowMs);
   }
-  for (const step of planRollout(deployment, current, old, isDraining))
+  for (const step of planRollout(deployment, currentSet, old, isDraining))
     await scale(context, deployment, step, callContext);
   // Delete old sets only after the rollout, because an undo may need the previous set.
   if (isComplete(deployment, deployment.status)) await cleanUp(context, deployment, old, callContext);
-  const status = rolloutStatus(deployment, { current, old }, nowMs);
-  return { ...deployment, metadata: revisedMetadata(deployment, current), status };
+  const status = rolloutStatus(deployment, { currentSet, old }, nowMs);
+  return { ...deployment, metadata: revisedMetadata(deployment, currentSet), status };
 }
 
 /**

@@ -103,8 +103,8 @@ function planUpdate(set: StatefulSet, layout: Layout, update: string, nowMs: num
   const steps: Step[] = [];
   for (const { ordinal, pod } of [...layout.slots].reverse()) {
     if (ordinal < partition || pod === undefined || unavailable >= maxUnavailable) break;
-    const current = pod.metadata.labels?.[revisionHashLabel] === update;
-    if (!current && isActive(pod)) {
+    const isUpdated = pod.metadata.labels?.[revisionHashLabel] === update;
+    if (!isUpdated && isActive(pod)) {
       steps.push({ do: 'delete', pod });
       unavailable += 1;
     } else if (!isAvailable(set, pod, nowMs)) unavailable += 1;

@@ -8,7 +8,7 @@ import { apiVersionOf, type Kind, kindKey, searchKinds } from './model/kinds.js'
  */
 export function KindPicker(props: {
   readonly kinds: readonly Kind[];
-  readonly current: Kind | undefined;
+  readonly currentKind: Kind | undefined;
   readonly onPick: (kind: Kind) => void;
 }) {
   const id = useId();
@@ -37,7 +37,7 @@ export function KindPicker(props: {
     event.preventDefault();
     document.getElementById(`${id}-${activeIndex}`)?.scrollIntoView({ block: 'nearest' });
   };
-  const title = props.current === undefined ? '' : kindKey(props.current);
+  const title = props.currentKind === undefined ? '' : kindKey(props.currentKind);
   return (
     <div class="o-picker">
       <input

@@ -55,7 +55,7 @@ export function ListView({ kind }: { readonly kind: Kind }) {
         <h1>{kind.kind}</h1>
         <KindPicker
           kinds={kinds.value ?? []}
-          current={kind}
+          currentKind={kind}
           onPick={(picked) => {
             location.hash = listLink(picked, { ns: namespace }).slice(1);
           }}
@@ -94,7 +94,7 @@ export function ListView({ kind }: { readonly kind: Kind }) {
           </label>
         </CollapsibleFilters>
       </header>
-      <KindLinks current={kind} namespace={query.get('ns') ?? ''} />
+      <KindLinks currentKind={kind} namespace={query.get('ns') ?? ''} />
       {feed === undefined ? (
         <Spinner what={kind.resource} />
       ) : (
@@ -111,7 +111,7 @@ export function ListView({ kind }: { readonly kind: Kind }) {
 }
 
 /** Links to the most used kinds. The picker lists all kinds. */
-function KindLinks({ current, namespace }: { readonly current: Kind; readonly namespace: string }) {
+function KindLinks({ currentKind, namespace }: { readonly currentKind: Kind; readonly namespace: string }) {
   return (
     <nav class="o-kinds" aria-label="Common kinds">
       {commonKinds(kinds.value ?? []).map((kind) => (
@@ -119,7 +119,7 @@ function KindLinks({ current, namespace }: { readonly current: Kind; readonly na
           key={kindKey(kind)}
           class="badge"
           href={listLink(kind, { ns: namespace })}
-          aria-current={kindKey(kind) === kindKey(current) ? 'page' : undefined}
+          aria-current={kindKey(kind) === kindKey(currentKind) ? 'page' : undefined}
         >
           {kind.kind}
         </a>
@@ -209,7 +209,7 @@ export function NoKind({ kindName }: { readonly kindName: string }) {
         <h1>Objects</h1>
         <KindPicker
           kinds={kinds.value}
-          current={undefined}
+          currentKind={undefined}
           onPick={(picked) => {
             location.hash = listLink(picked).slice(1);
           }}

@@ -4,7 +4,7 @@ import { apiHealth, lastKnownLists } from './api-health.js';
 import { nowMs } from './clock.js';
 
 /** The banner appears only for data older than this, so that a normal etcd election does not trigger it. */
-const currentMs = 3_000;
+const gracePeriodMs = 3_000;
 const titles = {
   current: 'The API has not responded yet.',
   cached: 'The API cannot read from etcd.',
@@ -21,7 +21,7 @@ export function ObjectsBanner() {
   const isUnknown = health.state === 'cached' && health.asOfMs === undefined;
   const times = isUnknown ? [] : [health, ...lists].flatMap(({ asOfMs }) => asOfMs ?? []);
   const ageMs = times.length === 0 ? undefined : nowMs.value - Math.min(...times);
-  if (ageMs !== undefined && ageMs < currentMs) return null;
+  if (ageMs !== undefined && ageMs < gracePeriodMs) return null;
   return (
     <Banner tone="warn" title={titles[health.state]}>
       Objects show their last known state,{' '}

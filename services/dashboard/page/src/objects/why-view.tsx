@@ -87,11 +87,11 @@ function Decisions({ pod }: { readonly pod: string }) {
     const podList = await list(`/api/v1/namespaces/${namespace}/pods`, {
       fieldSelector: `metadata.name=${name}`,
     });
-    const [current] = podList.items;
-    if (current === undefined) throw new Error(`the pod ${pod} no longer exists`);
-    const spec = { ...propertiesOf(current.spec), nodeName: undefined };
+    const [currentPod] = podList.items;
+    if (currentPod === undefined) throw new Error(`the pod ${pod} no longer exists`);
+    const spec = { ...propertiesOf(currentPod.spec), nodeName: undefined };
     const response = await callLeader(schedulers, 'debug.whatIf', {
-      pod: { ...current, spec, status: undefined },
+      pod: { ...currentPod, spec, status: undefined },
     });
     if (isDecision(response)) setWhatIf(response);
   };

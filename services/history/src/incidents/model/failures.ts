@@ -50,14 +50,14 @@ export function failuresIn(events: readonly Event[]): Failure[] {
   for (const event of events) {
     if (!isAbout(event, 'component')) continue;
     const { name: component, timeMs } = event;
-    const current = open.get(component);
-    const nextState = transitions[current?.mode ?? 'serving'][event.kind];
-    if (current !== undefined && is(event, 'component.started')) {
-      open.set(component, { ...current, restart: event });
-    } else if (current !== undefined && nextState === current.mode) {
-      open.set(component, { ...current, sightings: [...current.sightings, event], restart: undefined });
+    const currentFailure = open.get(component);
+    const nextState = transitions[currentFailure?.mode ?? 'serving'][event.kind];
+    if (currentFailure !== undefined && is(event, 'component.started')) {
+      open.set(component, { ...currentFailure, restart: event });
+    } else if (currentFailure !== undefined && nextState === currentFailure.mode) {
+      open.set(component, { ...currentFailure, sightings: [...currentFailure.sightings, event], restart: undefined });
     } else if (nextState !== undefined) {
-      if (current !== undefined) finished.push({ ...current, toMs: timeMs, end: event });
+      if (currentFailure !== undefined) finished.push({ ...currentFailure, toMs: timeMs, end: event });
       const begun = { component, onset: event, sightings: [event], fromMs: timeMs, toMs: forever };
       if (nextState === 'serving') open.delete(component);
       else open.set(component, { ...begun, mode: nextState });

@@ -26,12 +26,12 @@ interface Context {
  */
 export function withShorterCrashLoops(evidence: Evidence, context: Context): Evidence {
   const { tracked, analyze } = context;
-  const current = tracked.map(({ assessment }) => assessment.graph.omission);
-  const unchanged = { ...evidence, omissions: current.flatMap((omission) => omission ?? []) };
+  const currentOmissions = tracked.map(({ assessment }) => assessment.graph.omission);
+  const unchanged = { ...evidence, omissions: currentOmissions.flatMap((omission) => omission ?? []) };
   const middles = tracked.map((incident) => middleOf(incident, context));
   if (middles.every((middle) => middle === undefined)) return unchanged;
   const reduced = withoutItems(evidence, new Set(middles.flatMap((middle) => middle?.items ?? [])));
-  const planned = middles.flatMap((middle, index) => middle?.omission ?? current[index] ?? []);
+  const planned = middles.flatMap((middle, index) => middle?.omission ?? currentOmissions[index] ?? []);
   const trial = analyze({ ...reduced, omissions: planned }).incidents;
   if (trial.length !== tracked.length) return unchanged;
   const omissions: Omission[] = [];

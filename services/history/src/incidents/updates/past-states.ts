@@ -63,12 +63,12 @@ export function shortened(past: PastStates): PastStates {
 export function withPastStates(past: PastStates, measured: Measurements): Measurements {
   const later = { fromMs: past.untilMs, toMs: forever };
   const unobserved: StateSpan[] = [{ ...later, state: 'not-observed', evidence: [] }];
-  const continued = (earlier: TargetStates, current: TargetStates | undefined): TargetStates => ({
+  const continued = (earlier: TargetStates, currentStates: TargetStates | undefined): TargetStates => ({
     ...earlier,
-    spans: concatenated(earlier.spans, clipped(current?.spans ?? unobserved, later)),
+    spans: concatenated(earlier.spans, clipped(currentStates?.spans ?? unobserved, later)),
   });
-  const merged = (earlier: readonly TargetStates[], current: readonly TargetStates[]): TargetStates[] => {
-    const allTargets = [...earlier, ...current];
+  const merged = (earlier: readonly TargetStates[], currentStates: readonly TargetStates[]): TargetStates[] => {
+    const allTargets = [...earlier, ...currentStates];
     // A Service has one unnamed port until a sample names its ports.
     const named = allTargets.some(({ port }) => port !== undefined)
       ? allTargets.filter(({ port }) => port !== undefined)
@@ -80,7 +80,7 @@ export function withPastStates(past: PastStates, measured: Measurements): Measur
         const pastMatch = earlier.find(matches);
         return pastMatch === undefined
           ? states
-          : continued({ ...states, spans: pastMatch.spans }, current.find(matches));
+          : continued({ ...states, spans: pastMatch.spans }, currentStates.find(matches));
       },
     );
   };

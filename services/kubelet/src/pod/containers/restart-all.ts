@@ -33,10 +33,10 @@ export function roundOf(pod: Pod, memory: PodMemory, runs: Runs | undefined): Ro
   const { initContainers = [], containers = [] } = pod.spec ?? {};
   const allContainers = [...initContainers, ...containers];
   const latest = allContainers.flatMap(({ name }) => runs?.get(name)?.[0] ?? []);
-  const currentRound = Math.max(memory.round ?? 0, ...latest.map(roundNumberOf));
+  const latestRoundNumber = Math.max(memory.round ?? 0, ...latest.map(roundNumberOf));
   const exitOf = ({ name }: Container) =>
     latest.find(
-      (run) => run.name === name && run.state === 'CONTAINER_EXITED' && roundNumberOf(run) === currentRound,
+      (run) => run.name === name && run.state === 'CONTAINER_EXITED' && roundNumberOf(run) === latestRoundNumber,
     );
   // When a pod completes, the kubelet stops its sidecars. Those exits must not trigger a new round.
   const wasCompleteAt = (timeMs: number) =>
@@ -48,7 +48,7 @@ export function roundOf(pod: Pod, memory: PodMemory, runs: Runs | undefined): Ro
     const run = exitOf(container);
     return run !== undefined && restartsAll(container, run) && !wasCompleteAt(run.finishedAtMs);
   });
-  const number = needsNewRound ? currentRound + 1 : currentRound;
+  const number = needsNewRound ? latestRoundNumber + 1 : latestRoundNumber;
   const outdated = latest.filter((run) => roundNumberOf(run) < number);
   return { number, outdated, isNew: number > 0 && outdated.length === latest.length };
 }

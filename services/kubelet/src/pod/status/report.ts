@@ -12,7 +12,7 @@ import type { PodMemory, StatusWrite } from '../memory.js';
 import { containersOf, isStaticPod } from '../spec.js';
 import { listRunsWithMessages, type Runs } from './runs.js';
 import { type ContainerView, type PodView, podStatus, statusPatch } from './status.js';
-import { isCurrent } from './written-status.js';
+import { matchesApiStatus } from './written-status.js';
 
 /**
  * The timeout for a static pod's status write. The write can block restarts of the pod, and the API itself
@@ -113,7 +113,7 @@ export class StatusReporter {
     }
     // The mirror Pod of a static pod was recreated and has no status yet.
     const isNewMirror = pod.status?.podIP === undefined && memory.written !== undefined && isStaticPod(pod);
-    if (memory.written === statusJson && !isNewMirror && isCurrent(pod, status)) return undefined;
+    if (memory.written === statusJson && !isNewMirror && matchesApiStatus(pod, status)) return undefined;
     const write = { statusJson, startedMs: nowMs, cancel: new AbortController() };
     return { ...write, done: this.#write(pod, memory, status, write) };
   }

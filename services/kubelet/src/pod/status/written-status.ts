@@ -5,7 +5,7 @@ import { deepEqual, type Pod, type PodStatus } from '@kubelab/api';
  * controller writes Ready: False to its pods. The pods themselves have not changed, so without this check the
  * kubelet would never set Ready back to True. A stale cache only causes a redundant write.
  */
-export function isCurrent(pod: Pod, { conditions = [] }: PodStatus): boolean {
+export function matchesApiStatus(pod: Pod, { conditions = [] }: PodStatus): boolean {
   const storedConditions = pod.status?.conditions ?? [];
   return conditions.every(({ type, status }) => {
     const storedCondition = storedConditions.find((condition) => condition.type === type);

@@ -89,12 +89,12 @@ export async function observeExit(
     exitCode !== 0 &&
     hasSingleId() &&
     idErrorPattern.test(await logTail(world, `${directory}/log`, logLinesMax));
-  const current = inventory.findContainer(id) ?? file;
-  if (current.exitCode !== undefined) return current; // A concurrent check has already recorded the exit.
+  const currentFile = inventory.findContainer(id) ?? file;
+  if (currentFile.exitCode !== undefined) return currentFile; // A concurrent check has already recorded the exit.
   const exited: ContainerFile = {
-    ...current,
+    ...currentFile,
     exitCode,
-    oomKilled: exitCode !== 0 && (current.oomKilled === true || kills > 0),
+    oomKilled: exitCode !== 0 && (currentFile.oomKilled === true || kills > 0),
     finishedAtMs: world.clock.nowMs(),
     interrupted,
     ...(lacksIds ? { endMessage: singleIdMessage(config) } : {}),

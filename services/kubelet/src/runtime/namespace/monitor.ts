@@ -193,8 +193,8 @@ async function cgroupsOfCommand(world: World, { cgroups }: Bundle, pid: number):
   const [firstCgroup] = cgroups;
   if (firstCgroup === undefined || cgroups.length > 1) return cgroups;
   const [, path] = /^0::(.*)$/m.exec((await readText(world, `/proc/${pid}/cgroup`)) ?? '') ?? [];
-  const current = `${cgroupMountPoint}${path}`;
-  return isWithin(current, firstCgroup) ? [current] : cgroups;
+  const currentCgroup = `${cgroupMountPoint}${path}`;
+  return isWithin(currentCgroup, firstCgroup) ? [currentCgroup] : cgroups;
 }
 
 async function withRuntimeErrors<T>({ linux }: Spec, work: () => Promise<T>): Promise<T> {

@@ -398,10 +398,10 @@ export class ProcessRuntime implements ContainerRuntime {
     await killExecs(world, this.#inventory.directory(id));
     await waitForLogDrain(world, this.#inventory.directory(id));
     const interrupted = await world.disk.exists(`${this.#inventory.directory(id)}/${interruptedFile}`);
-    const current = this.#inventory.findContainer(id) ?? file;
-    if (current.exitCode !== undefined) return current; // A concurrent check has already recorded the exit.
+    const currentFile = this.#inventory.findContainer(id) ?? file;
+    if (currentFile.exitCode !== undefined) return currentFile; // A concurrent check has already recorded the exit.
     const exitCode = text === undefined || text === '' ? 137 : Number(text);
-    const exited: ContainerFile = { ...current, exitCode, finishedAtMs: world.clock.nowMs(), interrupted };
+    const exited: ContainerFile = { ...currentFile, exitCode, finishedAtMs: world.clock.nowMs(), interrupted };
     await this.#inventory.save(id, exited);
     return exited;
   }

@@ -19,19 +19,19 @@ export async function bindSubPath(
   { volume, path }: NonNullable<Mount['subPath']>,
   target: string,
 ): Promise<void> {
-  let current = await open(volume, constants.O_DIRECTORY);
+  let currentHandle = await open(volume, constants.O_DIRECTORY);
   try {
     for (const name of path.split('/').filter((part) => part !== '')) {
-      const outer = current;
+      const outer = currentHandle;
       const childPath = join(`/proc/self/fd/${outer.fd}`, name);
-      current = await open(childPath, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+      currentHandle = await open(childPath, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
       await outer.close();
     }
-    const source = `/proc/${process.pid}/fd/${current.fd}`;
+    const source = `/proc/${process.pid}/fd/${currentHandle.fd}`;
     if ((await stat(source)).isDirectory()) await mkdir(target, { recursive: true });
     else await writeFile(target, '');
     await runMountTool(world, 'mount', ['--bind', source, target]);
   } finally {
-    await current.close();
+    await currentHandle.close();
   }
 }

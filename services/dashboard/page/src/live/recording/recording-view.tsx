@@ -52,7 +52,7 @@ export default function RecordingView() {
     }
     busy.value = false;
   };
-  const current = opened.value;
+  const recording = opened.value;
   return (
     // biome-ignore lint/a11y/noStaticElementInteractions: dropping is a second way; the button is the first
     <div
@@ -70,10 +70,10 @@ export default function RecordingView() {
     >
       <header class="view-head">
         <h1>Recording</h1>
-        {current === undefined ? null : <Facts name={current.name} playback={current.playback} />}
+        {recording === undefined ? null : <Facts name={recording.name} playback={recording.playback} />}
         <span class="spacer" />
         <label class="button">
-          {current === undefined ? 'Open a file' : 'Open another'}
+          {recording === undefined ? 'Open a file' : 'Open another'}
           <input
             class="visually-hidden"
             type="file"
@@ -87,13 +87,13 @@ export default function RecordingView() {
           {error.value}
         </Notice>
       )}
-      {current === undefined ? (
+      {recording === undefined ? (
         <Notice title={busy.value ? 'Reading …' : 'Drop a recording here'}>
           <code>kubelab trace record FILE</code> records a running cluster. A failed run of{' '}
           <code>npm run sim</code> writes a recording, too. The file stays in your browser.
         </Notice>
       ) : (
-        <Player key={current.name} playback={current.playback} />
+        <Player key={recording.name} playback={recording.playback} />
       )}
     </div>
   );

@@ -180,8 +180,8 @@ export function RevisionComparison(props: {
   }, [firstRevision, lastRevision]);
   if (error !== undefined) return <ErrorNotice error={error} what="The difference" />;
   if (changedObjects === undefined) return <Spinner what="two states of the cluster" />;
-  const current = changedObjects.find((difference) => changeKey(difference) === chosen) ?? changedObjects[0];
-  if (current === undefined)
+  const selectedDifference = changedObjects.find((difference) => changeKey(difference) === chosen) ?? changedObjects[0];
+  if (selectedDifference === undefined)
     return (
       <Notice title={`There is no difference between revisions ${firstRevision} and ${lastRevision}`}>
         Move the slider.
@@ -198,7 +198,7 @@ export function RevisionComparison(props: {
           <span>Object</span>
           <select
             class="input"
-            value={changeKey(current)}
+            value={changeKey(selectedDifference)}
             onChange={(event) => setChosen(event.currentTarget.value)}
           >
             {changedObjects.map(({ type, ...place }) => (
@@ -209,7 +209,7 @@ export function RevisionComparison(props: {
           </select>
         </label>
       </header>
-      <ObjectComparison key={changeKey(current)} difference={current} firstRevision={firstRevision} lastRevision={lastRevision} />
+      <ObjectComparison key={changeKey(selectedDifference)} difference={selectedDifference} firstRevision={firstRevision} lastRevision={lastRevision} />
     </section>
   );
 }

@@ -86,7 +86,7 @@ export function LogsTab({ pod }: { readonly pod: JsonObject }) {
           log={log}
           search={search}
           hits={hits}
-          current={search === '' ? undefined : hits[matchIndex]}
+          currentMatchLine={search === '' ? undefined : hits[matchIndex]}
           follow={follow}
         />
       )}
@@ -181,10 +181,10 @@ function Lines(props: {
   readonly log: LogLines;
   readonly search: string;
   readonly hits: readonly number[];
-  readonly current: number | undefined;
+  readonly currentMatchLine: number | undefined;
   readonly follow: boolean;
 }) {
-  const { log, search, current } = props;
+  const { log, search, currentMatchLine } = props;
   const box = useRef<HTMLDivElement>(null);
   const atEnd = useRef(true);
   const [view, setView] = useState({ top: 0, height: 500 });
@@ -192,9 +192,9 @@ function Lines(props: {
   useLayoutEffect(() => {
     const element = box.current;
     if (element === null) return;
-    if (current !== undefined) element.scrollTop = current * linePixels - element.clientHeight / 2;
+    if (currentMatchLine !== undefined) element.scrollTop = currentMatchLine * linePixels - element.clientHeight / 2;
     else if (atEnd.current) element.scrollTop = element.scrollHeight;
-  }, [lines, current]);
+  }, [lines, currentMatchLine]);
   const firstIndex = Math.max(0, Math.floor(view.top / linePixels) - overscan);
   const endIndex = Math.min(lines.length, Math.ceil((view.top + view.height) / linePixels) + overscan);
   return (
@@ -213,7 +213,7 @@ function Lines(props: {
       <div class="o-log-all" style={{ height: `${lines.length * linePixels}px` }}>
         <div style={{ transform: `translateY(${firstIndex * linePixels}px)` }}>
           {lines.slice(firstIndex, endIndex).map((line, index) => (
-            <div key={line.number} class={`o-log-line${firstIndex + index === current ? ' o-log-current' : ''}`}>
+            <div key={line.number} class={`o-log-line${firstIndex + index === currentMatchLine ? ' o-log-current' : ''}`}>
               <span class="o-number" aria-hidden="true">
                 {line.number}
               </span>

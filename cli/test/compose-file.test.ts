@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { instanceNamed } from '@kubelab/topology';
+import { parseInstanceName } from '@kubelab/topology';
 import { propertiesOf } from '@kubelab/world/helpers';
 import t from 'tap';
 import { parse } from 'yaml';
@@ -31,7 +31,7 @@ t.test('no service depends on a component, so starting a service starts no other
   );
   t.ok(needed.includes('set-up'));
   t.strictSame(
-    needed.filter((name) => instanceNamed(name) || name === 'supervisor'),
+    needed.filter((name) => parseInstanceName(name) || name === 'supervisor'),
     [],
   );
   t.equal(services['node-3'].network_mode, 'service:machine-3');

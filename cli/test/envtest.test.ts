@@ -21,9 +21,9 @@ const assets = envtest({}).stdout.trimEnd();
 
 const core = '/api/v1/namespaces/default';
 const rbac = '/apis/rbac.authorization.k8s.io/v1/namespaces/default';
-const named = (name: string, extraMetadata: object = {}) => ({ metadata: { name, ...extraMetadata } });
+const objectNamed = (name: string, extraMetadata: object = {}) => ({ metadata: { name, ...extraMetadata } });
 const makePod = (name: string, privileged = false) => ({
-  ...named(name),
+  ...objectNamed(name),
   spec: { containers: [{ name: 'main', image: 'none', securityContext: { privileged } }] },
 });
 const ownerReferences = [{ apiVersion: 'v1', kind: 'Secret', name: 'gone', uid: 'gone' }];
@@ -48,9 +48,9 @@ t.test('the etcd and kube-apiserver replacements behave as envtest expects', asy
   const created = await json(`POST ${core}/pods`, makePod('first', true));
   t.match(created.spec.tolerations, [{ tolerationSeconds: 300 }, { tolerationSeconds: 300 }]);
   t.equal(created.spec.serviceAccountName, undefined);
-  const node = await json('POST /api/v1/nodes', named('bare'));
+  const node = await json('POST /api/v1/nodes', objectNamed('bare'));
   t.has(node.status, { nodeInfo: { bootID: '' }, daemonEndpoints: { kubeletEndpoint: { Port: 0 } } });
-  await callApi(`POST ${core}/serviceaccounts`, named('operator'));
+  await callApi(`POST ${core}/serviceaccounts`, objectNamed('operator'));
   const { token } = (await json(`POST ${core}/serviceaccounts/operator/token`, { spec: {} })).status;
   t.match(await callApi(`GET ${core}/pods`, undefined, token), { code: 403, text: 'default:operator' });
   t.equal((await callApi(`GET ${core}/pods`, undefined, 'wrong')).code, 401);
@@ -62,11 +62,11 @@ t.test('the etcd and kube-apiserver replacements behave as envtest expects', asy
   t.match(kubectl.stdout, /first +0\/1 +Pending/, 'the built-in kubectl reads the kubeconfig');
   const apiGroup = 'rbac.authorization.k8s.io';
   await callApi(`POST ${rbac}/roles`, {
-    ...named('writer'),
+    ...objectNamed('writer'),
     rules: [{ apiGroups: [''], resources: ['configmaps'], verbs: ['create', 'patch'] }],
   });
   await callApi(`POST ${rbac}/rolebindings`, {
-    ...named('writer'),
+    ...objectNamed('writer'),
     roleRef: { apiGroup, kind: 'Role', name: 'writer' },
     subjects: [{ apiGroup, kind: 'User', name: 'ada' }],
   });
@@ -101,16 +101,16 @@ t.test('the etcd and kube-apiserver replacements behave as envtest expects', asy
     text: 'spec.containers[0].securityContext.privileged: Forbidden: disallowed by cluster policy',
   });
   const service = await json(`POST ${core}/services`, {
-    ...named('web'),
+    ...objectNamed('web'),
     spec: { type: 'NodePort', ports: [{ port: 80 }] },
   });
   t.match(service.spec, { clusterIP: /^10\.0\.0\./, ports: [{ nodePort: 20_000 }] });
-  t.equal((await callApi(`POST ${core}/configmaps`, named('owned', { ownerReferences }), 'secret')).code, 201);
-  t.match(await callApi(`PATCH ${core}/configmaps/owned`, named('owned', { ownerReferences: null }), 'secret'), {
+  t.equal((await callApi(`POST ${core}/configmaps`, objectNamed('owned', { ownerReferences }), 'secret')).code, 201);
+  t.match(await callApi(`PATCH ${core}/configmaps/owned`, objectNamed('owned', { ownerReferences: null }), 'secret'), {
     code: 403,
     text: "cannot set an ownerRef on a resource you can't delete",
   });
-  const blocking = named('blocking', {
+  const blocking = objectNamed('blocking', {
     ownerReferences: [{ ...ownerReferences[0], blockOwnerDeletion: true }],
   });
   t.match(await callApi(`POST ${core}/configmaps`, blocking, 'secret'), {
@@ -137,9 +137,9 @@ t.test('environment variables add controllers and nodes', async (t) => {
   const firstApiserver = await startApiserver(['--feature-gates=Foo=true', '--authorization-mode=AlwaysAllow'], {
     KUBELAB_ENVTEST_CONTROLLERS: 'garbage-collector,namespace',
   });
-  t.equal((await callApi(`POST ${core}/configmaps`, named('orphan', { ownerReferences }), '')).code, 201);
+  t.equal((await callApi(`POST ${core}/configmaps`, objectNamed('orphan', { ownerReferences }), '')).code, 201);
   await waitUntilGone(`${core}/configmaps/orphan`);
-  await callApi('POST /api/v1/namespaces', named('shop'));
+  await callApi('POST /api/v1/namespaces', objectNamed('shop'));
   t.equal((await callApi('DELETE /api/v1/namespaces/shop')).code, 200);
   await waitUntilGone('/api/v1/namespaces/shop');
   await t.rejects(startApiserver(), /serves one apiserver at a time/);

@@ -1,7 +1,7 @@
 // Tests the repair advice and the health summary that `kubelab status` prints for failed components.
 
 import { type ComponentStatus, dockerAdvice, unfinishedChange } from '@kubelab/supervisor/control';
-import { instanceNamed } from '@kubelab/topology';
+import { parseInstanceName } from '@kubelab/topology';
 import t from 'tap';
 import { healthOf } from '../src/features/lifecycle/health.js';
 import { remediesOf } from '../src/features/lifecycle/remedies.js';
@@ -20,7 +20,7 @@ const lost = { state: 'starting', role: 'lost' } as const;
 function statuses(changes: Changes): ComponentStatus[] {
   return componentNames.map((name) => ({
     name,
-    kind: instanceNamed(name)?.description.kind ?? 'etcd-raft',
+    kind: parseInstanceName(name)?.description.kind ?? 'etcd-raft',
     pid: null,
     address: '',
     state: name in changes ? 'stopped' : 'running',

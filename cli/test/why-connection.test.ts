@@ -53,7 +53,7 @@ const shop: Ingress = {
     ],
   },
 };
-const classNamed = (name: string, controller: string): IngressClass => ({
+const makeIngressClass = (name: string, controller: string): IngressClass => ({
   apiVersion: 'networking.k8s.io/v1',
   kind: 'IngressClass',
   metadata: { name },
@@ -62,7 +62,7 @@ const classNamed = (name: string, controller: string): IngressClass => ({
 /** The default cluster state: a NetworkPolicy lets only pods with the label app=api connect to db-0. */
 const objects: ConnectionObjects = {
   ingresses: [shop],
-  ingressClasses: [classNamed('kubelab', 'kubelab.dev/ingress'), classNamed('nginx', 'k8s.io/ingress-nginx')],
+  ingressClasses: [makeIngressClass('kubelab', 'kubelab.dev/ingress'), makeIngressClass('nginx', 'k8s.io/ingress-nginx')],
   pods: [makePod('web-0', 1), makePod('db-0', 2), makePod('old-0', 3, 'Succeeded')],
   namespaces: [],
   services: [service],

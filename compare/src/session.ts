@@ -189,6 +189,6 @@ export class RecordingSession implements Session {
 
   async #pathOf(target: string): Promise<string> {
     const [resource = '', ...rest] = target.split('/');
-    return [pathOf(await this.#context.api.named(resource), this.namespace), ...rest].join('/');
+    return [pathOf(await this.#context.api.findResource(resource), this.namespace), ...rest].join('/');
   }
 }

@@ -60,9 +60,9 @@ async function runRow(t: Test, row: MatrixRow): Promise<void> {
   const period = { fromMs, toMs: Date.now() };
   await sleep(settleMs);
   const incidents = await incidentsSince(fromMs);
-  const named = incidents.flatMap((incident) => incident.subjects);
+  const reportedSubjects = incidents.flatMap((incident) => incident.subjects);
   t.strictSame(
-    subjects.filter((subject) => !named.includes(subject)),
+    subjects.filter((subject) => !reportedSubjects.includes(subject)),
     [],
     `the cause is named: ${incidents.map(({ title }) => title).join('; ')}`,
   );

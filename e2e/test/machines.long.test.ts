@@ -117,9 +117,9 @@ privilegedTest('a runtime that fails is skipped, and doctor prints the reason', 
   mkdirSync(bin);
   writeFileSync(join(bin, 'crun'), '#!/bin/sh\necho "this crun is broken" >&2\nexit 1\n', { mode: 0o755 });
   await inside('mount', '--bind', bin, '/usr/local/sbin');
-  const named = await kubelab('up', ...flags, '--oci-runtime', 'crun');
-  t.match(named.stderr, /^kubelab: --runtime namespace needs .* crun failed \(.*this crun is broken.*\n$/);
-  t.equal(named.code, 1);
+  const crunStart = await kubelab('up', ...flags, '--oci-runtime', 'crun');
+  t.match(crunStart.stderr, /^kubelab: --runtime namespace needs .* crun failed \(.*this crun is broken.*\n$/);
+  t.equal(crunStart.code, 1);
   const started = await kubelab('up', ...flags);
   t.match(started.stderr, /^note: not available here: .*the crun runtime/m);
   t.match((await kubelab('doctor')).stdout, /crun failed \(.*this crun is broken/);

@@ -41,10 +41,10 @@ function factsOf(object: KubeObject): string[] {
     Partial<Pick<ClusterRoleBinding, 'subjects' | 'roleRef'>>;
   const permissions = (aggregationRule === undefined ? (rules ?? []) : []).flatMap((rule) => {
     const { verbs, apiGroups = [], resources = [], resourceNames = [''], nonResourceURLs = [] } = rule;
-    const named = apiGroups.flatMap((group) =>
+    const resourceTargets = apiGroups.flatMap((group) =>
       resources.flatMap((resource) => resourceNames.map((name) => `${group}/${resource}/${name}`)),
     );
-    return verbs.flatMap((verb) => [...named, ...nonResourceURLs].map((target) => `${verb} ${target}`));
+    return verbs.flatMap((verb) => [...resourceTargets, ...nonResourceURLs].map((target) => `${verb} ${target}`));
   });
   return [
     `exists ${roleRef?.name ?? ''} ${JSON.stringify(aggregationRule)}`,

@@ -95,11 +95,11 @@ t.test('exec: output, errors, input, exit code', async (t) => {
     t.match(hashed.stdout, sum, `${name}: all input and its EOF arrive`);
     const echoed = await kubectl.result(['exec', '-i', ...mainContainer, '--', 'cat'], megabyte);
     t.equal(echoed.stdout, megabyte, `${name}: all of the output`);
-    const named = await kubectl.result(
+    const devFileResult = await kubectl.result(
       ['exec', '-i', ...mainContainer, '--', 'sh', '-c', 'cat /dev/stdin >/dev/stderr'],
       'x',
     );
-    t.equal(named.stderr, 'x', `${name}: /dev/stdin and /dev/stderr work`);
+    t.equal(devFileResult.stderr, 'x', `${name}: /dev/stdin and /dev/stderr work`);
     const unknownContainer = await kubectl.result(['exec', 'box', '-c', 'nobody', '--', 'true']);
     t.equal(unknownContainer.code, 1);
     t.match(unknownContainer.stderr, /container nobody is not valid for pod box/, name);

@@ -82,11 +82,11 @@ export async function resolveKinds(session: Session, typeName: string): Promise<
   const builtIn = findResourceByName(typeName);
   if (builtIn !== undefined) return [builtIn];
   const served = await servedKinds(session);
-  const named = served.find((kind) => matchesName(kind, typeName));
+  const namedKind = served.find((kind) => matchesName(kind, typeName));
   const matchingKinds =
-    named === undefined
+    namedKind === undefined
       ? preferredVersions(served).filter(({ categories }) => categories.includes(typeName))
-      : [named];
+      : [namedKind];
   if (matchingKinds.length === 0)
     throw new KubectlError(`the server doesn't have a resource type "${typeName.split('.')[0]}"`);
   return matchingKinds.map((kind) => findKind(kind) ?? kind);

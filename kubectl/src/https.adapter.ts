@@ -14,7 +14,7 @@ export interface Server {
   readonly url: string;
   readonly tls: Pick<TlsMaterial, 'caPem' | 'certPem' | 'keyPem'>;
   /** Verifies the server certificate against the URL's host instead of the name `kubernetes`. */
-  readonly isNamedByUrl?: true;
+  readonly verifiesUrlHost?: true;
 }
 
 export interface Stdio {
@@ -40,12 +40,12 @@ export function createHttpsLink(server: Server, stdio: Stdio = process): ServerL
 }
 
 /** The apiservers' certificates have the name `kubernetes`, at whatever address they are reached. */
-function tlsOptions({ tls, isNamedByUrl }: Server): RequestOptions {
+function tlsOptions({ tls, verifiesUrlHost }: Server): RequestOptions {
   return {
     ca: tls.caPem,
     cert: tls.certPem,
     key: tls.keyPem,
-    servername: isNamedByUrl ? undefined : 'kubernetes',
+    servername: verifiesUrlHost ? undefined : 'kubernetes',
   };
 }
 

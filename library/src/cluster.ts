@@ -173,7 +173,7 @@ async function startControlPlane(startup: StartupState): Promise<Internals & { r
         ...componentOf(
           'controller-manager',
           'controller-manager-0',
-          credentials.named('system:kube-controller-manager'),
+          credentials.inProcessIdentity('system:kube-controller-manager'),
         ),
         ...common,
         controllers: options.controllers,
@@ -186,7 +186,7 @@ async function startControlPlane(startup: StartupState): Promise<Internals & { r
   if (options.scheduler)
     runningComponents.push(
       await startScheduler(world, {
-        ...componentOf('scheduler', 'scheduler-0', credentials.named('system:kube-scheduler')),
+        ...componentOf('scheduler', 'scheduler-0', credentials.inProcessIdentity('system:kube-scheduler')),
         ...common,
       }),
     );
@@ -245,7 +245,7 @@ async function prepare(
     const { telemetry } = componentConfigFactory(startup)(
       'chaos',
       'chaos-0',
-      startup.credentials.named('kubelab:chaos-0'),
+      startup.credentials.inProcessIdentity('kubelab:chaos-0'),
     );
     startup.faultObjects = startFaultObjects(startup.world, telemetry, tools, faults);
     await startup.faultObjects.untilHandled();
@@ -307,7 +307,7 @@ async function addDashboard(startup: StartupState, server: string): Promise<{ li
   const { startPage } = await import('./dashboard.js');
   const components: Record<string, Address> = {};
   for (const name of startup.hosts.keys()) {
-    const component = componentNamed(startup, name);
+    const component = findComponent(startup, name);
     if (component !== undefined) components[name] = component.address;
   }
   const dashboard = await startPage({
@@ -359,13 +359,13 @@ function componentConfigFactory(startup: StartupState): ComponentConfigFactory {
       level: options.logLevel,
       destination,
     });
-    const running = () => componentNamed(startup, name);
+    const running = () => findComponent(startup, name);
     const debug = debugService({ world, name, component, telemetry, links, running, processInfo });
     return { name, tls, links, debug, telemetry, listen: { host: listenHost, port: 0 } };
   };
 }
 
-function componentNamed({ runningComponents, hosts }: StartupState, name: string): RunningComponent | undefined {
+function findComponent({ runningComponents, hosts }: StartupState, name: string): RunningComponent | undefined {
   return runningComponents.find(({ address }) => address.host === hosts.get(name));
 }
 

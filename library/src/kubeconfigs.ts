@@ -45,7 +45,7 @@ export class Credentials {
    * Returns an identity without a certificate, for a component on the in-process network,
    * which does not check certificates.
    */
-  named(commonName: string, organizations: readonly string[] = []): TlsMaterial {
+  inProcessIdentity(commonName: string, organizations: readonly string[] = []): TlsMaterial {
     return { caPem: this.caPem, certPem: '', keyPem: '', identity: { commonName, organizations } };
   }
 

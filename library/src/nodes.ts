@@ -44,7 +44,7 @@ export function startDnsServer({
   subnet,
 }: NodeOptions): Promise<RunningDns> {
   return startDns(world, {
-    ...componentOf('dns', 'dns-0', credentials.named('kubelab:dns')),
+    ...componentOf('dns', 'dns-0', credentials.inProcessIdentity('kubelab:dns')),
     apiservers: [apiserver],
     clusterDomain,
     clusterIp: subnet.dnsService,
@@ -65,7 +65,7 @@ export async function startNode(
   const dataDirectory = `${options.directory}/${nodeName}`;
   const common = { apiservers: [options.apiserver], nodeName, nodeIp, network: 'loopback' as const };
   const kubelet = await startKubelet(world, {
-    ...componentOf('kubelet', nodeName, credentials.named(`system:node:${nodeName}`, [groups.nodes]), nodeIp),
+    ...componentOf('kubelet', nodeName, credentials.inProcessIdentity(`system:node:${nodeName}`, [groups.nodes]), nodeIp),
     ...common,
     podCidr: subnet.podCidr(index),
     dataDirectory,
@@ -81,7 +81,7 @@ export async function startNode(
   });
   const proxyName = `kube-proxy-${index}`;
   const proxy = await startKubeProxy(world, {
-    ...componentOf('kube-proxy', proxyName, credentials.named('system:kube-proxy')),
+    ...componentOf('kube-proxy', proxyName, credentials.inProcessIdentity('system:kube-proxy')),
     ...common,
     meetingAddress: subnet.proxyMeeting,
   });
@@ -105,7 +105,7 @@ export function startCloudControllers(options: NodeOptions): Promise<RunningComp
   const { world, credentials, componentOf, subnet, apiserver } = options;
   const name = 'cloud-controller-manager-0';
   return startCloudControllerManager(world, {
-    ...componentOf('cloud-controller-manager', name, credentials.named('system:cloud-controller-manager')),
+    ...componentOf('cloud-controller-manager', name, credentials.inProcessIdentity('system:cloud-controller-manager')),
     apiservers: [apiserver],
     loadBalancers: { range: subnet.loadBalancerCidr, tryPort },
     disks: { world, directory: `${options.directory}/volumes/disks`, instance: name },

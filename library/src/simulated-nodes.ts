@@ -27,7 +27,7 @@ export function startSimulatedNodes(
     ...componentOf(
       'hollow-kubelet',
       kubeletName,
-      credentials.named(`kubelab:${kubeletName}`, [groups.hollowNodes]),
+      credentials.inProcessIdentity(`kubelab:${kubeletName}`, [groups.hollowNodes]),
       nodeIp,
     ),
     apiservers: [apiserver],

@@ -55,18 +55,18 @@ function* brokenReferences(root, path, text) {
  */
 function* unknownNames({ root, files }, page, text) {
   if (!page.endsWith('.md') || page === 'CHANGELOG.md') return;
-  const filesNamed = (path) => files.filter((file) => `/${file}`.endsWith(`/${path}`));
+  const filesEndingWith = (path) => files.filter((file) => `/${file}`.endsWith(`/${path}`));
   for (const { 1: path, index } of text.matchAll(/`(?:\.\.\/)*([\w-]+\/[\w./-]+\.tsx?)`/g))
-    if (filesNamed(path).length === 0) yield [index, `names ${path}, which does not exist`];
-  for (const { member, path, index } of namedMembers(text)) {
-    const candidates = filesNamed(path).map((file) => join(root, file));
+    if (filesEndingWith(path).length === 0) yield [index, `names ${path}, which does not exist`];
+  for (const { member, path, index } of findMentionedMembers(text)) {
+    const candidates = filesEndingWith(path).map((file) => join(root, file));
     if (candidates.length > 0 && !candidates.some((file) => isDefined(member.split('.').at(-1), file)))
       yield [index, `names ${member}, which ${path} does not define`];
   }
 }
 
 /** Finds `member` in `file.ts`, and `file.ts` `member`, `member` in tables. */
-function namedMembers(text) {
+function findMentionedMembers(text) {
   const proseMentions = [...text.matchAll(/`([\w.#]+)`\s+in\s+`([\w./-]+\.tsx?)`/g)].map(
     ({ 1: member, 2: path, index }) => ({ member, path, index }),
   );

@@ -88,8 +88,8 @@ export function testsForChange(graph, changed) {
 function affectedPaths(graph, path) {
   if (globalFiles.test(path)) return [...graph.files];
   if (/\.(tsx?|md|mjs)$/.test(path)) return [path];
-  const isNamed = [...graph.usersOf([path])].some((user) => user.endsWith('.ts'));
-  if (isNamed && !/\/(package|tsconfig)\.json$/.test(path)) return [path];
+  const isReferenced = [...graph.usersOf([path])].some((user) => user.endsWith('.ts'));
+  if (isReferenced && !/\/(package|tsconfig)\.json$/.test(path)) return [path];
   return [
     path,
     ...[...graph.files].filter((file) => workspaceOf(file) === workspaceOf(path) && file.endsWith('.ts')),

@@ -44,7 +44,7 @@ export class FileGraph {
       if (bundledEntry.test(file) || bundledData.test(file)) this.#add(file, bundles);
       if (!isCode(file)) continue;
       const text = read(file);
-      for (const path of [...importedPaths(file, text, exported), ...namedPaths(file, text)])
+      for (const path of [...importedPaths(file, text, exported), ...pathsInStrings(file, text)])
         this.#add(sourcesOf(path).find((source) => knownFiles.has(source)) ?? path, file);
     }
   }
@@ -133,7 +133,7 @@ function importedPaths(file, text, exported) {
  * variable counts as the folder before the variable.
  * @type {(file: string, text: string) => string[]}
  */
-function namedPaths(file, text) {
+function pathsInStrings(file, text) {
   const folder = dirname(file.endsWith('.ts') ? compiledOf(file) : file);
   const [strings, bases] = isTestCode(file)
     ? [/(?<!from )(?:['`]|\}\/| )([\w.-]*[./][\w./-]*)(?=['` $])/g, [folder, workspaceOf(file), '']]

@@ -1,11 +1,11 @@
 import { lostRole } from '@kubelab/etcd-raft/roles';
 import type { ComponentStatus } from '@kubelab/supervisor/control';
 import { columns, type Style, styled, type Terminal } from '@kubelab/terminal';
-import { instanceNamed } from '@kubelab/topology';
+import { parseInstanceName } from '@kubelab/topology';
 
 /** Returns a component's name in its dashboard colour, padded to `width`. */
 export function componentName(terminal: Terminal, name: string, width = 0): string {
-  const style = instanceNamed(name)?.description.page.colour;
+  const style = parseInstanceName(name)?.description.page.colour;
   return `${style === undefined ? name : styled(terminal, style, name)}${' '.repeat(Math.max(0, width - name.length))}`;
 }
 

@@ -69,12 +69,12 @@ export const addTrace: AddCommand<ActionHost> = (program, host, getDataDirectory
     .action(
       async (object: string | undefined, flags: Omit<TraceOptions, 'namespace'> & { namespace?: string }) => {
         // When following, the object may not exist yet, so it is not looked up to determine the namespace.
-        const named = object ?? (flags.follow || flags.bodies ? undefined : flags.about);
+        const lookupObject = object ?? (flags.follow || flags.bodies ? undefined : flags.about);
         const namespace = await namespaceOfObject(
           host,
           getDataDirectory(),
           flags.namespace,
-          named ? [named] : [],
+          lookupObject ? [lookupObject] : [],
         );
         const options = { ...flags, namespace };
         if (object === undefined) {

@@ -9,7 +9,7 @@ import type { CommandHost } from './command-host.js';
 const npxCommand = 'npx --no -- kubelab';
 
 /** Returns the command by which the user started kubelab, or undefined if the user typed a path. */
-export function commandName({ env, cliEntry = '' }: NamedHost): string | undefined {
+export function commandName({ env, cliEntry = '' }: InvocationHost): string | undefined {
   if (env.KUBELAB_COMMAND !== undefined) return env.KUBELAB_COMMAND;
   if (env.npm_package_name === 'kubelab' && env.npm_lifecycle_event === 'start') return npxCommand;
   const folder = dirname(cliEntry);
@@ -20,7 +20,7 @@ export function commandName({ env, cliEntry = '' }: NamedHost): string | undefin
   return folder.endsWith('/node_modules/.bin') ? npxCommand : shellQuote(basename(cliEntry));
 }
 
-type NamedHost = Pick<CommandHost, 'env'> & { readonly cliEntry?: string };
+type InvocationHost = Pick<CommandHost, 'env'> & { readonly cliEntry?: string };
 
 /** Returns the start of a command line that runs this kubelab again from the user's directory. */
 export function invokedCommand(host: Pick<CommandHost, 'env' | 'cliEntry' | 'resolvePath'>): string {

@@ -66,7 +66,7 @@ export class Api {
   }
 
   /** Finds a resource by a name such as `pods` or `events.events.k8s.io`. */
-  named(name: string): Promise<ServedResource> {
+  findResource(name: string): Promise<ServedResource> {
     return this.#find(name, ({ plural, group }) => name === plural || name === `${plural}.${group}`);
   }
 

@@ -236,11 +236,11 @@ const traffic: readonly Behaviour[] = [
   checkOnNodes('the proxy relays every method to a path', (lab) => checkProxy(lab, '/some/path')),
   checkOnNodes('the proxy finds ports and rewrites links', async (lab) => {
     await startServer(lab);
-    const named = [
+    const namedPorts = [
       { name: 'first', port: 80, targetPort: 'http' },
       { name: 'second', port: 81, targetPort: 'other' },
     ];
-    await service(lab, { selector: { app: 'web' }, ports: named });
+    await service(lab, { selector: { app: 'web' }, ports: namedPorts });
     await untilEndpoints(lab, (list: unknown) => Array.isArray(list) && list.length > 0);
     const request = async (plural: string, name: string, path = '/') =>
       (await lab.call('GET', `${lab.path(plural, name, { sub: 'proxy' }).replaceAll('%3A', ':')}${path}`))

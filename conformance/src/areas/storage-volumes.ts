@@ -220,7 +220,7 @@ const downwardApiChecks: readonly Behaviour[] = [false, true].flatMap((isProject
       const volume = amount(resource, divisor === undefined ? {} : { divisor });
       expect(await runWithVolume(lab, volume, ['cat', '/lab/amount'], limited ? { resources } : {}), expectedContent);
     });
-  const named = [{ path: 'name', fieldRef: { fieldPath: 'metadata.name' } }];
+  const podNameItems = [{ path: 'name', fieldRef: { fieldPath: 'metadata.name' } }];
   const updateCheck = (part: 'labels' | 'annotations') =>
     area(
       `${title} follows the pod's ${part}`,
@@ -242,14 +242,14 @@ const downwardApiChecks: readonly Behaviour[] = [false, true].flatMap((isProject
     resourceCheck("node's CPUs in place of a limit", 'limits.cpu', /^[1-9]\d*$/, { limited: false }),
     resourceCheck("node's memory in place of a limit", 'limits.memory', /^[1-9]\d{6,}$/, { limited: false }),
     check(`${title} has the pod's name`, async (lab) => {
-      expect(await runWithVolume(lab, downward(named, isProjected), ['cat', '/lab/name']), 'pod');
+      expect(await runWithVolume(lab, downward(podNameItems, isProjected), ['cat', '/lab/name']), 'pod');
     }),
     check(`${title} takes a default mode`, async (lab) => {
-      expect(await modeOf(lab, downward(named, isProjected, { defaultMode: 0o400 }), '/lab/name'), '400\n');
+      expect(await modeOf(lab, downward(podNameItems, isProjected, { defaultMode: 0o400 }), '/lab/name'), '400\n');
     }),
     check(`${title} takes a mode of its own`, async (lab) => {
       const volume = downward(
-        named.map((file) => ({ ...file, mode: 0o400 })),
+        podNameItems.map((file) => ({ ...file, mode: 0o400 })),
         isProjected,
       );
       expect(await modeOf(lab, volume, '/lab/name'), '400\n');

@@ -118,7 +118,7 @@ function subjectsOf(args: Arguments) {
       throw new KubectlError('serviceaccount must be <namespace>:<name>');
     return { kind: 'ServiceAccount', namespace, name };
   });
-  const named = (kind: string) => args.allValues(kind.toLowerCase()).map((name) => ({ apiGroup, kind, name }));
-  const subjects = [...named('User'), ...named('Group'), ...accounts];
+  const subjectsOfKind = (kind: string) => args.allValues(kind.toLowerCase()).map((name) => ({ apiGroup, kind, name }));
+  const subjects = [...subjectsOfKind('User'), ...subjectsOfKind('Group'), ...accounts];
   return subjects.length > 0 ? subjects : undefined;
 }

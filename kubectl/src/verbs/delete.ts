@@ -49,17 +49,17 @@ export const remove: Verb = {
       session.warn(
         'Warning: Immediate deletion does not wait for confirmation that the running resource has been terminated. The resource may continue to run on the cluster indefinitely.',
       );
-    const named = targets.every(({ name }) => name !== undefined)
+    const namedTargets = targets.every(({ name }) => name !== undefined)
       ? targets
       : (await readObjects(session, targets)).map(({ kind, object: { metadata } }) => ({
           kind,
           namespace: metadata.namespace,
           name: metadata.name,
         }));
-    if (named.length === 0 && session.errors.length === 0) session.print('No resources found');
-    if (args.text('namespace') && !args.has('all-namespaces') && named.some(({ kind }) => !kind.namespaced))
+    if (namedTargets.length === 0 && session.errors.length === 0) session.print('No resources found');
+    if (args.text('namespace') && !args.has('all-namespaces') && namedTargets.some(({ kind }) => !kind.namespaced))
       session.warn('Warning: deleting cluster-scoped resources, not scoped to the provided namespace');
-    await deleteAll(session, named, {
+    await deleteAll(session, namedTargets, {
       propagationPolicy,
       gracePeriodSeconds,
       ignoresMissing: args.has('ignore-not-found', hasSelector || args.has('all')),

@@ -98,7 +98,7 @@ async function fetchSchemas(session: Session, { group, version }: KindInfo): Pro
 
 function fieldAt(schemas: Schemas, { group, kind }: KindInfo, path: readonly string[]): Schema {
   const root = [...schemas.values()].find((schema) =>
-    schema['x-kubernetes-group-version-kind']?.some((named) => named.group === group && named.kind === kind),
+    schema['x-kubernetes-group-version-kind']?.some((gvk) => gvk.group === group && gvk.kind === kind),
   );
   if (root === undefined) throw new KubectlError(`the server has no schema of ${kind}`);
   return path.reduce((parent, name) => {

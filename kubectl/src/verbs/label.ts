@@ -81,8 +81,8 @@ export const annotate: Verb = {
 
 async function listLabels(session: Session): Promise<void> {
   const [words, changes] = splitObjectsAndChanges(session.args.positionals, 'label');
-  const isNamed = words.join('/').split('/').length === 2;
-  if (changes.length > 0 || session.printer || !isNamed)
+  const isSingleObject = words.join('/').split('/').length === 2;
+  if (changes.length > 0 || session.printer || !isSingleObject)
     throw new RefusedError('--list, except alone for one named object');
   for (const { object } of await readSelectedObjects(session))
     for (const line of sortedPairs(object.metadata.labels)) session.print(line);

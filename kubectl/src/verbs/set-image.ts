@@ -19,10 +19,10 @@ export const setImage: Verb = {
       );
     const change = (containers: Container[]) => {
       for (const [name, image] of images) {
-        const named = containers.filter((container) => name === '*' || container.name === name);
-        if (named.length === 0)
+        const matchingContainers = containers.filter((container) => name === '*' || container.name === name);
+        if (matchingContainers.length === 0)
           session.errors.push(new KubectlError(`error: unable to find container named "${name}"`));
-        for (const container of named) container.image = image;
+        for (const container of matchingContainers) container.image = image;
       }
     };
     await changeContainers(session, {

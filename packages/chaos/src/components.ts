@@ -1,7 +1,7 @@
 // Recognizes the names by which a fault targets cluster components: an instance (`etcd-raft-1`), a component
 // kind (`apiserver`), or a role (`leader`, `active scheduler`).
 
-import { type ComponentKind, componentKinds, descriptions, instanceNamed } from '@kubelab/topology';
+import { type ComponentKind, componentKinds, descriptions, parseInstanceName } from '@kubelab/topology';
 
 export type TargetKind = ComponentKind;
 
@@ -13,7 +13,7 @@ export const electedKinds: readonly TargetKind[] = descriptions.flatMap(({ kind,
 
 /** Returns the kind of an instance by its name, or undefined if no component of a cluster has such a name. */
 export function kindOf(name: string): TargetKind | undefined {
-  return instanceNamed(name)?.description.kind;
+  return parseInstanceName(name)?.description.kind;
 }
 
 /**
@@ -21,7 +21,7 @@ export function kindOf(name: string): TargetKind | undefined {
  * excludes observers, because the engine must stay reachable to heal faults.
  */
 export function isObserver(name: string): boolean {
-  return instanceNamed(name)?.description.observer === true;
+  return parseInstanceName(name)?.description.observer === true;
 }
 
 /**

@@ -44,8 +44,8 @@ export function holderAnnotations(
   { host, port }: Address,
   name = identity,
 ): Record<string, string> {
-  const named: Record<string, string> = name === identity ? {} : { [holderNameKey]: name };
-  return { [holderAddressKey]: `${host}:${port}`, [addressOwnerKey]: identity, ...named };
+  const nameAnnotation: Record<string, string> = name === identity ? {} : { [holderNameKey]: name };
+  return { [holderAddressKey]: `${host}:${port}`, [addressOwnerKey]: identity, ...nameAnnotation };
 }
 
 /**

@@ -85,7 +85,7 @@ function tracksOf(steps: readonly IncidentStep[], xOf: (instance: string) => num
   steps.forEach((cause, fromRow) => {
     const effects = steps.flatMap((step, row) =>
       step.causes
-        .filter((named) => named.step === cause.number && row > fromRow)
+        .filter((link) => link.step === cause.number && row > fromRow)
         .map(({ inferred }) => ({ row, inferred, isMain: cause.isMain && step.isMain })),
     );
     const toRow = effects.at(-1)?.row;

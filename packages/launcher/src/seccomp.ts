@@ -196,8 +196,8 @@ function compileArchitecture({ syscalls }: SyscallTable, profile: SeccompProfile
  * UnsupportedFeatureError.
  */
 export function compileProfile(profile: SeccompProfile, tables: readonly SyscallTable[]): Uint8Array {
-  const { architectures: named = [] } = profile;
-  const used = tables.filter(({ name }, index) => index === 0 || named.length === 0 || named.includes(name));
+  const { architectures: profileArchitectures = [] } = profile;
+  const used = tables.filter(({ name }, index) => index === 0 || profileArchitectures.length === 0 || profileArchitectures.includes(name));
   const program: Instruction[] = [[code.load, 0, 0, offsets.architecture]];
   for (const architecture of used) {
     const compiled = compileArchitecture(architecture, profile);

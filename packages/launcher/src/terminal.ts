@@ -61,7 +61,7 @@ export function openTerminal(plan: Plan, socket: Variable, owner: number): void 
  * changes and output. The returned function waits until the remaining output is drained.
  */
 export function relayTerminal(plan: Plan, listener: Variable): () => void {
-  const [setFlags, namedPipe, readable] = [4, 0o10600, 2 ** 32];
+  const [setFlags, fifoMode, readable] = [4, 0o10600, 2 ** 32];
   const message = descriptorMessage(plan);
   // Do not block: the runtime has exited, so it has either connected already or never will.
   plan.attempt('fcntl', listener, setFlags, O.NONBLOCK);
@@ -74,7 +74,7 @@ export function relayTerminal(plan: Plan, listener: Variable): () => void {
   plan.attempt('fcntl', master, setFlags, 0);
   // Holds the slave side open. Otherwise reads would fail while the process has its terminal closed.
   plan.attempt('ioctl', master, TIOC.GPTPEER, O.RDWR | O.NOCTTY);
-  plan.call('mkfifo', 'mknodat', AT.FDCWD, monitorFiles.resize, namedPipe);
+  plan.call('mkfifo', 'mknodat', AT.FDCWD, monitorFiles.resize, fifoMode);
   const sizes = open(plan, monitorFiles.resize, O.RDWR);
 
   const buffer = plan.memory(new Uint8Array(copyBytes));

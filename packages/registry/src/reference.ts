@@ -37,10 +37,10 @@ export const isDigest = (text: string): boolean => typeof text === 'string' && d
 export function parseReference(text: string): ImageReference {
   const atIndex = text.indexOf('@');
   const digest = atIndex < 0 ? undefined : text.slice(atIndex + 1);
-  const named = atIndex < 0 ? text : text.slice(0, atIndex);
-  const colon = named.indexOf(':', named.lastIndexOf('/') + 1);
-  const path = colon < 0 ? named : named.slice(0, colon);
-  const tag = colon < 0 ? undefined : named.slice(colon + 1);
+  const nameAndTag = atIndex < 0 ? text : text.slice(0, atIndex);
+  const colon = nameAndTag.indexOf(':', nameAndTag.lastIndexOf('/') + 1);
+  const path = colon < 0 ? nameAndTag : nameAndTag.slice(0, colon);
+  const tag = colon < 0 ? undefined : nameAndTag.slice(colon + 1);
   const { registry, repository } = splitRegistry(path);
   if (!repositoryPattern.test(repository) && repositoryPattern.test(repository.toLowerCase()))
     throw new ImageNameError(`invalid reference format: repository name (${repository}) must be lowercase`);

@@ -71,13 +71,13 @@ class Cluster {
         },
         'store.txn': () => {
           const leader = this.cutOff === host ? undefined : this.leader;
-          const named = leader === undefined ? undefined : this.nameOf(leader);
+          const leaderName = leader === undefined ? undefined : this.nameOf(leader);
           if (leader !== host && !(this.forwards && leader !== undefined))
-            throw toWireError(storeError('noLeader'), named);
+            throw toWireError(storeError('noLeader'), leaderName);
           this.answered.push(host);
           this.revision += 1;
           const response = { header: this.header(), succeeded: true, responses: [] };
-          return { head: leader === host ? null : { leader: named }, payload: encodeTxnResponse(response) };
+          return { head: leader === host ? null : { leader: leaderName }, payload: encodeTxnResponse(response) };
         },
       },
       stream: {

@@ -3,7 +3,7 @@ export { formatLogLine } from './format.js';
 export { type Journal, type Lane, lanes } from './journal.js';
 export { logFileMiB } from './log-file.adapter.js';
 export { createMessageCollector } from './message-collector.js';
-export { isNamed, isOfKind } from './message-selection.js';
+export { matchesComponent, isOfKind } from './message-selection.js';
 export { type Counter, type Distribution, type Histogram, Metrics, type MetricValues } from './metrics.js';
 export { type OtlpPost, otlpClient } from './otlp-client.adapter.js';
 export { exportSpans } from './otlp-exporter.adapter.js';

@@ -9,6 +9,6 @@ export function isOfKind(kind: string, filter: string): boolean {
  * Reports whether a component matches the filter, which is an instance name (`etcd-raft-0`) or a component
  * type (`etcd-raft`). Without a filter, every component matches.
  */
-export function isNamed(name: string, filter: string | undefined): boolean {
+export function matchesComponent(name: string, filter: string | undefined): boolean {
   return filter === undefined || name === filter || name.replace(/-\d+$/, '') === filter;
 }

@@ -44,7 +44,7 @@ export function instancesOf(topology: Topology): Instance[] {
 }
 
 /** Returns the instance with this name, or undefined if no cluster has a component with such a name. */
-export function instanceNamed(name: string): Instance | undefined {
+export function parseInstanceName(name: string): Instance | undefined {
   const [, prefix, index] = /^(.+)-(\d+)$/.exec(name) ?? [];
   const description = descriptions.find((candidate) => prefixOf(candidate) === prefix);
   return description && { name, index: Number(index), description };

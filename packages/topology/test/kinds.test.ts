@@ -2,7 +2,7 @@ import t from 'tap';
 import {
   dependenciesOf,
   descriptions,
-  instanceNamed,
+  parseInstanceName,
   instancesOf,
   localPort,
   machineOf,
@@ -69,11 +69,11 @@ t.test('the components of a node are listed together', async (t) => {
 
 t.test('an instance is found by its name', async (t) => {
   t.strictSame(
-    instances.map(({ name }) => instanceNamed(name)),
+    instances.map(({ name }) => parseInstanceName(name)),
     instances,
   );
   for (const name of ['kubelet-1', 'node', 'node-', 'manager-0', 'node-1x', ''])
-    t.equal(instanceNamed(name), undefined, name);
+    t.equal(parseInstanceName(name), undefined, name);
 });
 
 t.test('a port that a component does not have is an error', async (t) => {

@@ -216,7 +216,7 @@ t.test('a stopping server refuses new requests and finishes accepted ones', asyn
   const hosts = new Hosts();
   const [a, b, c] = [hosts.host('a'), hosts.host('b'), hosts.host('c')];
   await hosts.run(async () => {
-    const named = (host: typeof a): WireService => ({
+    const hostNameService = (host: typeof a): WireService => ({
       unary: {
         who: async () => {
           await host.world.timers.sleep(200);
@@ -228,8 +228,8 @@ t.test('a stopping server refuses new requests and finishes accepted ones', asyn
       },
     });
     const servers = new Map([
-      ['a', await hosts.serve(a, [named(a)])],
-      ['b', await hosts.serve(b, [named(b)])],
+      ['a', await hosts.serve(a, [hostNameService(a)])],
+      ['b', await hosts.serve(b, [hostNameService(b)])],
     ]);
     const client = hosts.dial(c, ['a', 'b']);
     const firstServer = String((await client.request('who', message(null))).head);

@@ -1,5 +1,5 @@
 import { isObserver, kindOf } from '@kubelab/chaos';
-import { instanceNamed } from '@kubelab/topology';
+import { parseInstanceName } from '@kubelab/topology';
 
 /**
  * Returns whether two components communicate over kubelab's RPC protocol (packages/wire), so that a link
@@ -11,7 +11,7 @@ export function areLinked(from: string, to: string): boolean {
 }
 
 function isClientOf(client: string, server: string): boolean {
-  return instanceNamed(client)?.description.calledKinds.includes(kindOf(server) ?? '') === true;
+  return parseInstanceName(client)?.description.calledKinds.includes(kindOf(server) ?? '') === true;
 }
 
 /** Explains why a link fault cannot be set between two components, and suggests an alternative. */

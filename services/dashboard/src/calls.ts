@@ -1,4 +1,4 @@
-import { instanceNamed } from '@kubelab/topology';
+import { parseInstanceName } from '@kubelab/topology';
 import {
   describeMissing,
   dialWire,
@@ -180,8 +180,8 @@ async function readFrom(
 }
 
 function unknownError(name: string, names: readonly string[]): WireError {
-  const kind = instanceNamed(name)?.description.kind;
-  if (kind !== undefined && !names.some((other) => instanceNamed(other)?.description.kind === kind))
+  const kind = parseInstanceName(name)?.description.kind;
+  if (kind !== undefined && !names.some((other) => parseInstanceName(other)?.description.kind === kind))
     return new WireError('unavailable', `this cluster has no ${name}; 'kubelab add ${kind}' adds it`);
   return new WireError('notFound', `no component is called '${name}'; there are: ${names.join(', ')}`);
 }

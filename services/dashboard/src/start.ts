@@ -1,6 +1,6 @@
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import { connectStore } from '@kubelab/store';
-import { instanceNamed, portOf } from '@kubelab/topology';
+import { parseInstanceName, portOf } from '@kubelab/topology';
 import { currentOf, derived, type MayChange, serveWire } from '@kubelab/wire';
 import type { Address, Identity, World } from '@kubelab/world';
 import { createComponentClients } from './calls.js';
@@ -113,7 +113,7 @@ function etcdAddresses(components: Readonly<Record<string, Address>>): Address[]
  */
 function secureAddressOf(name: string, { components, apiservers }: DashboardConfig): Address | undefined {
   const wire = currentOf(components)[name];
-  const description = instanceNamed(name)?.description;
+  const description = parseInstanceName(name)?.description;
   if (wire === undefined || description?.kind !== 'apiserver') return undefined;
   const secure = portOf(description, 'secure');
   const ports = [wire.port + secure.offset - description.ports.wire.offset, secure.container];

@@ -2,10 +2,10 @@
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { hasExpectedResult } from '@kubelab/chaos';
-import { instanceNamed } from '@kubelab/topology';
+import { parseInstanceName } from '@kubelab/topology';
 import t from 'tap';
 import { directivesOf, parseChapter } from '../page/src/learn/model/chapter.js';
-import { partNamed, withPartNames } from '../page/src/learn/model/part-names.js';
+import { findDiagramPart, withPartNames } from '../page/src/learn/model/part-names.js';
 import { spareTimes } from '../page/src/model/spare-times.js';
 
 const folder = new URL('../../../../docs/course/', import.meta.url);
@@ -32,7 +32,7 @@ t.test('each chapter sets up the diagram, and names only known elements, views a
   const fixed = /^(view \/(raft|incidents)|button (election|link)|show all)$/;
   const isPart = (word: string) =>
     /^((pod|service|node)(s|\/.+)|containers|client|kubelet)$/.test(word) ||
-    instanceNamed(`${word}-1`) !== undefined;
+    parseInstanceName(`${word}-1`) !== undefined;
   for (const file of readdirSync(folder).filter((name) => /^(\d|first)/.test(name))) {
     const { sections } = parseChapter(file, textOf(file));
     t.ok(sections[0]?.stage.show, file);
@@ -60,8 +60,8 @@ t.test('a name in the text links to its diagram element, if that element is show
     pieces.flatMap(({ part }) => part ?? []),
     ['scheduler', 'node/node-2'],
   );
-  t.equal(partNamed('web', scene), 'pod/web');
-  t.equal(partNamed('store', {}), 'etcd-raft');
+  t.equal(findDiagramPart('web', scene), 'pod/web');
+  t.equal(findDiagramPart('store', {}), 'etcd-raft');
 });
 
 t.test('a step passes only if its exit code and output match its comment', async (t) => {

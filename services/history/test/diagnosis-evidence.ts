@@ -2,7 +2,7 @@ import type { KubeObject } from '@kubelab/api';
 import type { ChangeRecord, Edit } from '@kubelab/history/changes';
 import type { Evidence, Objects } from '../src/diagnosis/contract.js';
 import { toEdits } from '../src/diagnosis/edits.js';
-import { kindNamed, noRecordedEvidence } from '../src/diagnosis/evidence.js';
+import { lookUpKind, noRecordedEvidence } from '../src/diagnosis/evidence.js';
 import { refOf } from '../src/diagnosis/findings.js';
 
 /** Returns a fake `Evidence` for diagnosis tests, as if the cluster contained only these objects. */
@@ -24,7 +24,7 @@ export function editsOf(...states: readonly (readonly [timeMs: number, object: K
     ([timeMs, object], previous): ChangeRecord => ({
       ...refOf(object),
       group: '',
-      resource: kindNamed(object.kind).resource,
+      resource: lookUpKind(object.kind).resource,
       subresource: '',
       uid: '1',
       revision: previous + 1,

@@ -23,10 +23,10 @@ function reportText(incident: Incident): string {
   );
   const timeline = mainRows(incident).map(({ step: { number, timeMs, instance, text, causes } }) => {
     // `mainRows` omits the names of the inference rules, so take the causes from the original step.
-    const named = incident.steps[number - 1]?.causes.filter((cause) =>
+    const causesWithRules = incident.steps[number - 1]?.causes.filter((cause) =>
       causes.some(({ step }) => step === cause.step),
     );
-    const links = (named ?? []).map((cause) => ` <- ${cause.step}${inferenceText(cause)}`);
+    const links = (causesWithRules ?? []).map((cause) => ` <- ${cause.step}${inferenceText(cause)}`);
     return `  ${number} ${offsetText(timeMs - startMs)} ${instance} ${text}${links.join('')}`;
   });
   return [`${title} (${state})`, ...summary, ...timeline, ''].join('\n');

@@ -74,7 +74,7 @@ export async function startEndpoint(world: World, config: EndpointConfig): Promi
 
 function listenerOf({ from, to }: Forward, names: Readonly<Record<string, Address>>): DesiredListener {
   const nameOf = ({ host, port }: Address) =>
-    Object.entries(names).find(([, named]) => named.host === host && named.port === port)?.[0] ?? host;
+    Object.entries(names).find(([, address]) => address.host === host && address.port === port)?.[0] ?? host;
   return {
     key: `${from.host}:${from.port}`,
     ...from,

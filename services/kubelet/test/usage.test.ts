@@ -25,14 +25,14 @@ interface ContainerSample {
 function counters(seconds: number, samples: readonly ContainerSample[]): Counters {
   const idOf = ({ pod, attempt }: ContainerSample) => `${pod}_main_${attempt}`;
   const times = { createdAtMs: 1, startedAtMs: 1, finishedAtMs: 0 };
-  const named = { name: 'main', image: 'app', ...times };
+  const commonFields = { name: 'main', image: 'app', ...times };
   const use = (cpuSeconds: number) => ({
     cpuNanoSeconds: cpuSeconds * 1e9,
     cpuNanoCores: 0,
     memoryBytes: 100,
   });
   const statusOf = (sample: ContainerSample): ContainerStatus => ({
-    ...named,
+    ...commonFields,
     id: idOf(sample),
     podSandboxId: sample.pod,
     attempt: sample.attempt,
@@ -46,7 +46,7 @@ function counters(seconds: number, samples: readonly ContainerSample[]): Counter
     ...namesOf(sample.pod),
     startedAtMs: 0,
     containers:
-      sample.cpuSeconds === undefined ? [] : [{ ...named, ...use(sample.cpuSeconds), id: idOf(sample), processes: 1 }],
+      sample.cpuSeconds === undefined ? [] : [{ ...commonFields, ...use(sample.cpuSeconds), id: idOf(sample), processes: 1 }],
   }));
   const machine = { cpus: 4, memoryBytes: 4_000, availableMemoryBytes: 0, freeDiskBytes: 0 };
   const kubelet = { ...use(seconds / 10), startedAtMs: 5 };

@@ -1,5 +1,5 @@
 import { adminName, componentCertificates, expiryOf, kubeconfig, loadTls } from '@kubelab/pki/files';
-import { instanceNamed } from '@kubelab/topology';
+import { parseInstanceName } from '@kubelab/topology';
 import type { TlsMaterial, World } from '@kubelab/world';
 import { networkOf } from './addresses.js';
 import { clusterPaths, readCluster } from './cluster-file.js';
@@ -16,7 +16,7 @@ export function certificatesOf(cluster: ClusterOptions) {
   return componentCertificates({
     ...topologyOf(cluster),
     addressesOf: (name) => {
-      const instance = instanceNamed(name);
+      const instance = parseInstanceName(name);
       if (instance?.description.identity.servesApi) return [cluster.advertiseAddress ?? []].flat();
       return instance?.description.kind === 'kubelet' ? [addresses.node(instance.index)] : [];
     },

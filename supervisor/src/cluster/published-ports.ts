@@ -44,7 +44,7 @@ export const addressExpression = `\${KUBELAB_ADDRESS:-127.0.0.1}`;
  * shares.
  */
 export function publishedPorts(instance: Instance, topology: Topology): string[] {
-  const named = Object.keys(instance.description.ports).map((portName) => {
+  const namedPortEntries = Object.keys(instance.description.ports).map((portName) => {
     const { container, isExposed, variable } = portOf(instance.description, portName);
     const port = portExpression(localPort(instance, portName, defaultPort), variable);
     return `${isExposed ? addressExpression : '127.0.0.1'}:${port}:${container}`;
@@ -53,5 +53,5 @@ export function publishedPorts(instance: Instance, topology: Topology): string[]
   const ranges = (instance.description.container.publishes?.(topology) ?? []).map(
     (range) => `127.0.0.1:${rangeText(range, portExpression)}:${rangeText(range)}`,
   );
-  return [...named, ...ranges];
+  return [...namedPortEntries, ...ranges];
 }

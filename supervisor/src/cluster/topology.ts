@@ -2,7 +2,7 @@ import {
   type ComponentKind,
   flagsOf,
   type Instance,
-  instanceNamed,
+  parseInstanceName,
   instancesOf,
   localPort,
   programOf,
@@ -44,7 +44,7 @@ export interface ComponentSpec {
 export function components(options: ClusterOptions): ComponentSpec[] {
   if (options.simulatedAddresses !== undefined)
     return [...options.simulatedAddresses].flatMap(([name, listen]) => {
-      const kind = instanceNamed(name)?.description.kind;
+      const kind = parseInstanceName(name)?.description.kind;
       return kind === undefined ? [] : [{ name, kind, listen, entry: programOf(kind), args: [], ports: [] }];
     });
   const deployment = processDeployment(options);

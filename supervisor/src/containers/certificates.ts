@@ -1,7 +1,7 @@
 import { expiredFile } from '@kubelab/component';
 import { adminName, type CertificateRequest, componentCertificates } from '@kubelab/pki/files';
 import { UsageError } from '@kubelab/terminal';
-import { instanceNamed, instancesOf, type Topology } from '@kubelab/topology';
+import { parseInstanceName, instancesOf, type Topology } from '@kubelab/topology';
 import type { TlsMaterial, World } from '@kubelab/world';
 import { clusterPaths } from '../cluster/cluster-file.js';
 import { type ClusterOptions, topologyOf } from '../cluster/cluster-options.js';
@@ -100,7 +100,7 @@ function containerCertificates(
   const addressesOf = (name: string) => {
     // The supervisor serves with the operator's certificate, as it does in a cluster of processes.
     if (name === adminName) return [supervisorContainer.host];
-    const instance = instanceNamed(name);
+    const instance = parseInstanceName(name);
     if (instance === undefined) return [];
     const { host } = containerAddress(instance, 'wire');
     const isPublished = instance.description.identity.servesUsers && address !== wildcardAddress;

@@ -56,13 +56,13 @@ export function containerDriver(dependencies: DriverDependencies): InstanceDrive
     apply: async (cluster) =>
       containers.follow(components(await storeChange(dependencies, cluster, pickInstances(cluster)))),
     isReady: async (name) => {
-      const container = containers.named(name);
+      const container = containers.find(name);
       return container !== undefined && checkReadyOrRestart(container);
     },
     stop: async (name) => {
       if (!(await world.disk.exists(folderOf(name)))) return;
       await world.disk.writeFileAtomic(heldFile(folderOf(name)), '');
-      const container = containers.named(name);
+      const container = containers.find(name);
       if (container === undefined) return;
       const { state, needsDocker, certificateExpired } = await container.status();
       // Nothing to stop: admit.sh will keep the component from starting.
@@ -74,7 +74,7 @@ export function containerDriver(dependencies: DriverDependencies): InstanceDrive
     },
     start: async (name) => {
       await world.disk.remove(heldFile(folderOf(name)));
-      const container = containers.named(name);
+      const container = containers.find(name);
       if (container !== undefined) await checkReadyOrRestart(container);
     },
   };

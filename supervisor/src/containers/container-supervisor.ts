@@ -49,10 +49,10 @@ export async function startContainerSupervisor(
     ...(reconfigurer && { reconfigurer }),
     setVersion: options.setVersion,
     status,
-    isDown: async (name) => (await containers.named(name)?.isDown()) === true,
+    isDown: async (name) => (await containers.find(name)?.isDown()) === true,
     progress: () => timers.sleep(pollMs).then(status),
     control: (names, action, wholeNode) => {
-      const targets = names.flatMap((name) => containers.named(name) ?? []);
+      const targets = names.flatMap((name) => containers.find(name) ?? []);
       return controlContainers(options, targets, action, wholeNode);
     },
     shutdown: () => {

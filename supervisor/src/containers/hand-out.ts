@@ -7,7 +7,7 @@
  * - `erase`: its data is deleted before its next start, once per request. The file contains the time of the
  *   request.
  */
-import { instanceNamed, instancesOf, peersFileOf, type Topology } from '@kubelab/topology';
+import { parseInstanceName, instancesOf, peersFileOf, type Topology } from '@kubelab/topology';
 import type { World } from '@kubelab/world';
 import { composeDeployment } from '../cluster/container-deployment.js';
 import { writePeerFiles } from '../cluster/peer-files.js';
@@ -43,7 +43,7 @@ export async function distributeKeys(
   const syncVolume = async (name: string) => {
     const folder = folderOf(name);
     const requiredFiles = filesByIdentity.get(name);
-    if (requiredFiles === undefined) return instanceNamed(name) && emptyVolume(world, folder, name);
+    if (requiredFiles === undefined) return parseInstanceName(name) && emptyVolume(world, folder, name);
     const phase = topology.own?.[name]?.phase;
     if (phase === undefined)
       await Promise.all([disk.remove(eraseMarkerPath(folder)), disk.remove(heldFile(folder))]);
@@ -61,7 +61,7 @@ async function prepareNewInstance(world: World, folder: string, name: string): P
   // An earlier instance with this name may have left its data.
   await requestErasure(world, folder);
   // A new member must not start until it has been added to the etcd membership.
-  if (instanceNamed(name)?.description.kind === 'etcd-raft')
+  if (parseInstanceName(name)?.description.kind === 'etcd-raft')
     await world.disk.writeFileAtomic(heldFile(folder), '');
 }
 

@@ -1,6 +1,6 @@
 import dns from 'node:dns';
 import { promisify } from 'node:util';
-import { instanceNamed } from '@kubelab/topology';
+import { parseInstanceName } from '@kubelab/topology';
 import { containerAddress, fixedIp } from '../cluster/container-deployment.js';
 
 /**
@@ -8,7 +8,7 @@ import { containerAddress, fixedIp } from '../cluster/container-deployment.js';
  * after a `docker network connect` without `--ip`. Returns false if the container's name does not resolve.
  */
 export async function hasMoved(net: string, name: string): Promise<boolean> {
-  const instance = instanceNamed(name);
+  const instance = parseInstanceName(name);
   if (instance === undefined) return false;
   // dns.promises would bypass installContainerNameLookup().
   const lookup = promisify(dns.lookup);

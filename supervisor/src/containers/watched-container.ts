@@ -164,14 +164,14 @@ export class WatchedContainers {
     return this.#containers;
   }
 
-  named(name: string): WatchedContainer | undefined {
+  find(name: string): WatchedContainer | undefined {
     return this.#containers.find(({ spec }) => spec.name === name);
   }
 
   /** Watches exactly these components from now on. */
   async follow(specs: readonly ComponentSpec[]): Promise<void> {
     const previousContainers = this.#containers;
-    this.#containers = specs.map((spec) => this.named(spec.name) ?? this.#watch(spec));
+    this.#containers = specs.map((spec) => this.find(spec.name) ?? this.#watch(spec));
     await Promise.all(
       previousContainers.filter((container) => !this.#containers.includes(container)).map(({ client }) => client.close()),
     );

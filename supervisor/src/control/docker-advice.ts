@@ -1,4 +1,4 @@
-import { instanceNamed, machineOf } from '@kubelab/topology';
+import { parseInstanceName, machineOf } from '@kubelab/topology';
 import { machineName } from '../cluster/container-deployment.js';
 import type { ComponentStatus } from './contract.js';
 
@@ -114,7 +114,7 @@ const componentsOn = (machine: string, componentNames: readonly string[]): strin
   componentNames.filter((name) => machineNameOf(name) === machine);
 
 function machineNameOf(name: string): string | undefined {
-  const instance = instanceNamed(name);
+  const instance = parseInstanceName(name);
   const machine = instance && machineOf(instance);
   return machine === undefined ? undefined : machineName(machine);
 }

@@ -42,7 +42,7 @@ export class Processes implements InstanceDriver {
     return [...this.#byName.values()];
   }
 
-  named(name: string): ManagedProcess | undefined {
+  find(name: string): ManagedProcess | undefined {
     return this.#byName.get(name);
   }
 
@@ -76,16 +76,16 @@ export class Processes implements InstanceDriver {
   }
 
   async isReady(name: string): Promise<boolean> {
-    const managed = this.named(name);
+    const managed = this.find(name);
     return managed?.readyRole !== undefined && (await this.#prober.componentStatus(managed)).ready;
   }
 
   async start(name: string): Promise<void> {
-    await this.named(name)?.start();
+    await this.find(name)?.start();
   }
 
   async stop(name: string): Promise<void> {
-    const managed = this.named(name);
+    const managed = this.find(name);
     await managed?.stop(stopGraceMs);
     if (managed !== undefined) await this.killPodsOf(managed);
   }

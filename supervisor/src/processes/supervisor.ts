@@ -98,16 +98,16 @@ export async function startSupervisor(options: SupervisorOptions): Promise<Super
     },
     reconfigurer,
     status,
-    isDown: async (name) => (processes.named(name)?.state ?? 'running') !== 'running',
+    isDown: async (name) => (processes.find(name)?.state ?? 'running') !== 'running',
     progress: progress.nextStatus,
     control: async (names, action, wholeNode) => {
-      const targets = names.flatMap((name) => processes.named(name) ?? []);
+      const targets = names.flatMap((name) => processes.find(name) ?? []);
       const states = targets.map((managed) => managed.state);
       await control({ processes, host }, targets, action, wholeNode);
       return states;
     },
     resumePods: async (name) => {
-      const managed = processes.named(name);
+      const managed = processes.find(name);
       if (managed !== undefined) await processes.freezerOf(managed)?.resumeNode();
     },
     // The response is sent first, because closing the server would cut it off.

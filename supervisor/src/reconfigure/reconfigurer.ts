@@ -1,4 +1,4 @@
-import { instanceNamed } from '@kubelab/topology';
+import { parseInstanceName } from '@kubelab/topology';
 import { type WireContext, WireError } from '@kubelab/wire';
 import type { TlsMaterial } from '@kubelab/world';
 import { createSerialQueue, messageOf } from '@kubelab/world/helpers';
@@ -124,7 +124,7 @@ export class Reconfigurer implements Reconfiguration {
   }
 
   async #runChange(name: string): Promise<void> {
-    const isMember = instanceNamed(name)?.description.kind === 'etcd-raft';
+    const isMember = parseInstanceName(name)?.description.kind === 'etcd-raft';
     const startedSteps: string[] = [];
     const report = (waitsFor?: string) =>
       this.#progress.set(name, { name, steps: startedSteps, done: false, ...(waitsFor && { waitsFor }) });

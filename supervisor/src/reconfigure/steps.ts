@@ -1,4 +1,4 @@
-import { type InstanceSettings, instanceNamed, namesOnNode } from '@kubelab/topology';
+import { type InstanceSettings, parseInstanceName, namesOnNode } from '@kubelab/topology';
 import { components } from '../cluster/topology.js';
 import { recordCommand } from '../control/command-steps.js';
 import type { Change } from '../control/reconfigure-contract.js';
@@ -9,7 +9,7 @@ import type { Step, StepDependencies } from './step.js';
 /** Time for clients to reread their peers files before a member or an apiserver is stopped. */
 const peerReloadMs = 500;
 
-const kindOf = (name: string) => instanceNamed(name)?.description.kind;
+const kindOf = (name: string) => parseInstanceName(name)?.description.kind;
 
 /** Returns the reason why the running cluster cannot accept a topology change now, or undefined. */
 export async function refuseChange(
@@ -49,7 +49,7 @@ export function stepsOf(
 
 /** Returns the instance, and for a node also its kube-proxy. */
 function namesOf({ name, cluster }: StepDependencies): string[] {
-  const instance = instanceNamed(name);
+  const instance = parseInstanceName(name);
   const colocated = instance?.description.kind === 'kubelet' ? namesOnNode(instance.index) : [name];
   return components(cluster()).flatMap((spec) => (colocated.includes(spec.name) ? [spec.name] : []));
 }

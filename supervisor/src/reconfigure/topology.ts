@@ -6,7 +6,7 @@ import {
   type ComponentKind,
   descriptionOf,
   type InstanceSettings,
-  instanceNamed,
+  parseInstanceName,
   instancesOf,
   nameOf,
   numbersOf,
@@ -186,7 +186,7 @@ function remove(
  */
 export function finish(cluster: ClusterOptions, name: string): ClusterOptions {
   const phase = cluster.own?.[name]?.phase;
-  const instance = instanceNamed(name);
+  const instance = parseInstanceName(name);
   if (phase !== 'leaving' || instance === undefined)
     return withPhase(cluster, name, phase === 'replacing' ? 'joining' : undefined);
   const { kind } = instance.description;

@@ -1,7 +1,7 @@
 import { electedKinds, roleOf } from '@kubelab/chaos';
 import { journalMethod, journalStream, requireOperator } from '@kubelab/component';
 import type { Tracer } from '@kubelab/telemetry';
-import { instanceNamed, namesOnNode } from '@kubelab/topology';
+import { parseInstanceName, namesOnNode } from '@kubelab/topology';
 import { noBytes, type UnaryHandler, type WireContext, WireError, type WireService } from '@kubelab/wire';
 import { isRecord } from '@kubelab/world/helpers';
 import { recordCommand } from '../control/command-steps.js';
@@ -123,7 +123,7 @@ async function affectedInstances(
   }
   if (!wholeNode) return targets;
   return targets.flatMap((target) => {
-    const instance = instanceNamed(target);
+    const instance = parseInstanceName(target);
     if (instance?.description.kind === 'kubelet') return namesOnNode(instance.index);
     throw new WireError(
       'invalidArgument',

@@ -20,5 +20,5 @@ export async function suiteKubectl(host: CommandHost, args: readonly string[]): 
     throw new UsageError(
       `${path} has several contexts, which the built-in kubectl does not support; install kubectl`,
     );
-  return runBuiltInKubectl(host, { url: server.origin, tls, isNamedByUrl: true }, remainingArgs);
+  return runBuiltInKubectl(host, { url: server.origin, tls, verifiesUrlHost: true }, remainingArgs);
 }

@@ -1,7 +1,7 @@
 import { mergePatch, type Node, type PersistentVolume, type Pod } from '@kubelab/api';
 import { labelsAndTaintsPatch } from '@kubelab/supervisor/reconfigure';
 import { UsageError } from '@kubelab/terminal';
-import { instanceNamed } from '@kubelab/topology';
+import { parseInstanceName } from '@kubelab/topology';
 import { counted } from '../../host/words.js';
 import { archivePathOf, nodeRequirements } from './claims.js';
 import { type BackupKeys, editObjects } from './stored-objects.js';
@@ -11,7 +11,7 @@ import type { RestoreTarget } from './target.js';
  * Returns N for a kubelab node named node-N, and undefined for hollow nodes and nodes joined with kubeadm.
  */
 function nodeNumberOf(name: string): number | undefined {
-  const instance = instanceNamed(name);
+  const instance = parseInstanceName(name);
   return instance?.description.kind === 'kubelet' ? instance.index : undefined;
 }
 

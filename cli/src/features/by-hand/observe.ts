@@ -13,7 +13,7 @@ import {
   reachableAddress,
 } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
-import { type Instance, instanceNamed, localPort } from '@kubelab/topology';
+import { type Instance, parseInstanceName, localPort } from '@kubelab/topology';
 import { dialWire, noBytes, WireError } from '@kubelab/wire';
 import type { TlsMaterial } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
@@ -112,7 +112,7 @@ async function certificateDefects({ world }: CommandHost, cluster: ClusterOption
     files.set(name, new TextDecoder().decode(await world.disk.readFile(`${pki}/${name}`)));
   return new Map(
     certificatesOf(completeCluster(cluster)).map((request) => {
-      const sharedKeys = instanceNamed(request.name)?.description.identity.sharedKeys;
+      const sharedKeys = parseInstanceName(request.name)?.description.identity.sharedKeys;
       return [request.name, certificateDefect(files, { ...request, sharedKeys }, world.clock.nowMs())];
     }),
   );

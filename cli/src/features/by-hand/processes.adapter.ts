@@ -1,6 +1,6 @@
 import { readdir, readFile, readlink, realpath } from 'node:fs/promises';
 import { basename, dirname, resolve } from 'node:path';
-import { instanceNamed, programOf } from '@kubelab/topology';
+import { parseInstanceName, programOf } from '@kubelab/topology';
 
 export interface ComponentProcess {
   readonly name: string;
@@ -41,7 +41,7 @@ async function componentOf(
   const [, ...args] = (await readFile(`/proc/${pid}/cmdline`, 'utf8')).split('\0');
   const splitArgs = args.flatMap((word) => word.split(/(?<=^--cert-file)=/));
   const certificate = splitArgs.includes('--cert-file') ? splitArgs[splitArgs.indexOf('--cert-file') + 1] : undefined;
-  const instance = instanceNamed(basename(certificate ?? '', '.crt'));
+  const instance = parseInstanceName(basename(certificate ?? '', '.crt'));
   if (certificate === undefined || instance === undefined) return undefined;
   // Checks the first argument to skip a pod's shim, whose command line also contains the program.
   const program = splitArgs.find((word) => !word.startsWith('-'));

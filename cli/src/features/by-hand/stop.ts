@@ -1,5 +1,5 @@
 import { UsageError } from '@kubelab/terminal';
-import { instanceNamed, stopStageOf } from '@kubelab/topology';
+import { parseInstanceName, stopStageOf } from '@kubelab/topology';
 import type { World } from '@kubelab/world';
 import { type ComponentProcess, componentProcesses } from './processes.adapter.js';
 
@@ -20,7 +20,7 @@ export async function stopComponents(
 ): Promise<boolean> {
   const runningProcesses = await componentProcesses(directory);
   const chosen = runningProcesses.filter(({ name, isInPod }) => !isInPod && isChosen(name));
-  const stageOf = ({ name }: ComponentProcess) => stopStageOf(instanceNamed(name)?.description.kind ?? '');
+  const stageOf = ({ name }: ComponentProcess) => stopStageOf(parseInstanceName(name)?.description.kind ?? '');
   for (const stage of [...new Set(chosen.map(stageOf))].sort((a, b) => a - b))
     await Promise.all(
       chosen

@@ -2,7 +2,7 @@
 
 import { machineName, supervisorContainer } from '@kubelab/supervisor/cluster';
 import type { Instances } from '@kubelab/supervisor/containers';
-import { instanceNamed, machineOf, namesOnNode } from '@kubelab/topology';
+import { parseInstanceName, machineOf, namesOnNode } from '@kubelab/topology';
 import type { PendingDockerWork } from './docker-note.js';
 
 /**
@@ -25,7 +25,7 @@ export function withDifference(
  */
 export function joiningServices({ own = {} }: Instances): string[] {
   return Object.entries(own).flatMap(([name, { phase }]) => {
-    const instance = instanceNamed(name);
+    const instance = parseInstanceName(name);
     if (instance === undefined || phase === undefined || phase === 'leaving') return [];
     const machine = machineOf(instance);
     if (machine === undefined) return [name];
@@ -35,7 +35,7 @@ export function joiningServices({ own = {} }: Instances): string[] {
 
 /** Whether a service is being removed, by itself or with its node. */
 export function isLeaving({ own = {} }: Instances, service: string): boolean {
-  const instance = instanceNamed(service);
+  const instance = parseInstanceName(service);
   const node = instance === undefined ? Number(service.split('-').at(-1)) : machineOf(instance);
   return [service, ...(node === undefined ? [] : namesOnNode(node))].some(
     (name) => own[name]?.phase === 'leaving',
@@ -48,7 +48,7 @@ export function isLeaving({ own = {} }: Instances, service: string): boolean {
  * same name empties its volume.
  */
 export function dockerCommands({ start, remove }: PendingDockerWork, project: string | undefined): string[] {
-  const withData = remove.filter((name) => instanceNamed(name)?.description.container.keepsData);
+  const withData = remove.filter((name) => parseInstanceName(name)?.description.container.keepsData);
   const volumes = project === undefined ? [] : withData.map((name) => `${project}_${name}`);
   // Includes the supervisor, which Compose must recreate to mount a new instance's certificate volume.
   const starting = start.length === 0 ? [] : [...new Set([supervisorContainer.host, ...start])];

@@ -23,7 +23,7 @@ export function parseFaultArguments(words: readonly string[], options: FaultOpti
   const kind = canonicalName(faultKinds, faultName);
   if (kind !== 'api') refuseApiOptions(options);
   try {
-    const type = typeNamed(faultName);
+    const type = findFaultType(faultName);
     const fields = { kind: type.kind, ...type.command.fields(faultArgs, options), duration: options.duration };
     const definedFields = Object.entries(fields).filter(([, value]) => value !== undefined);
     return parseFault(Object.fromEntries(definedFields), type.kind === kind ? kind : 'fault');
@@ -40,7 +40,7 @@ export function parseFaultArguments(words: readonly string[], options: FaultOpti
 export function ignoredFlags(words: readonly string[], options: FaultOptions): string[] {
   const [faultName = '', ...faultArgs] = words;
   const fault = parseFaultArguments(words, options);
-  const { command } = typeNamed(faultName);
+  const { command } = findFaultType(faultName);
   const isolatesNodes = fault.kind === 'isolate' && parsePlacementTarget(fault.target)?.is !== 'pods';
   const implied = ['duration', ...(isolatesNodes || fault.kind === 'powerOff' ? ['wholeNode'] : [])];
   const fieldsWith = (given: FaultOptions) => JSON.stringify(command.fields(faultArgs, given));
@@ -53,7 +53,7 @@ export function ignoredFlags(words: readonly string[], options: FaultOptions): s
   return flags;
 }
 
-function typeNamed(word: string) {
+function findFaultType(word: string) {
   return (
     faultTypes.find(({ command }) => command.commandName === word) ?? faultTypeOf(canonicalName(faultKinds, word))
   );

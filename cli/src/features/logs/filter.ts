@@ -2,7 +2,7 @@ import { findResourceByName } from '@kubelab/api';
 import { parseDuration } from '@kubelab/chaos';
 import type { LogFilter } from '@kubelab/history/logs';
 import { UsageError } from '@kubelab/terminal';
-import { componentKinds, instanceNamed } from '@kubelab/topology';
+import { componentKinds, parseInstanceName } from '@kubelab/topology';
 import { parseObjectName } from '../../cluster/named-object.js';
 
 /** The arguments of `kubelab logs` that select lines. */
@@ -75,7 +75,7 @@ function sourcesOf(
 
 function isComponent(name: string): boolean {
   return (
-    name === 'supervisor' || instanceNamed(name) !== undefined || componentKinds.some((kind) => kind === name)
+    name === 'supervisor' || parseInstanceName(name) !== undefined || componentKinds.some((kind) => kind === name)
   );
 }
 

@@ -11,7 +11,7 @@ import {
 import { findScalableKind } from '@kubelab/supervisor/kinds';
 import { beginChange } from '@kubelab/supervisor/reconfigure';
 import { UsageError } from '@kubelab/terminal';
-import { instanceNamed } from '@kubelab/topology';
+import { parseInstanceName } from '@kubelab/topology';
 import { withCommandLock } from '../../cluster/command-lock.js';
 import { adaptQuotedCommands } from '../../cluster/data-directory.js';
 import type { CommandLock } from '../../cluster/lock-contract.js';
@@ -131,7 +131,7 @@ export async function follow(context: FollowContext, name: string): Promise<void
           ),
         );
       [shownReason, sinceMs] = [waitsFor, clock.monotonicMs()];
-      const isRemovable = findScalableKind(instanceNamed(name)?.description.kind ?? '') !== undefined;
+      const isRemovable = findScalableKind(parseInstanceName(name)?.description.kind ?? '') !== undefined;
       if (action === 'add' && isRemovable) await removeIfBroken(context, name);
     }
     await timers.sleep(pollMs);

@@ -112,8 +112,8 @@ export class State {
 
   #withPlaceholders(text: string): string {
     const placeholder = (match: string) => this.#placeholders.get(match) ?? match;
-    const named = this.#generatedNames === undefined ? text : text.replace(this.#generatedNames, placeholder);
-    return named
+    const textWithStableNames = this.#generatedNames === undefined ? text : text.replace(this.#generatedNames, placeholder);
+    return textWithStableNames
       .replace(uid, placeholder)
       .replace(address, placeholder)
       .replace(time, '<time>')

@@ -48,10 +48,10 @@ export async function check(client: Client, { condition }: Expectation): Promise
   }
 }
 
-async function resolveTarget(client: Client, { kind: named, namespace, name }: ObjectName) {
-  const kind = findKind(named) ?? (await findCustomKind(client, (custom) => isKindNamed(custom, named.kind)));
+async function resolveTarget(client: Client, { kind: requestedKind, namespace, name }: ObjectName) {
+  const kind = findKind(requestedKind) ?? (await findCustomKind(client, (custom) => isKindNamed(custom, requestedKind.kind)));
   if (kind === undefined)
-    throw statusErrors.badRequest(`the cluster has no kind '${named.kind}'; pass its CRD with --crds`);
+    throw statusErrors.badRequest(`the cluster has no kind '${requestedKind.kind}'; pass its CRD with --crds`);
   return { kind, target: { namespace: kind.namespaced ? namespace : undefined, name } };
 }
 

@@ -1,6 +1,6 @@
 // Decides which proxied connections `kubelab trace` shows.
 
-import { isNamed, isOfKind, type MessageRecord } from '@kubelab/telemetry';
+import { matchesComponent, isOfKind, type MessageRecord } from '@kubelab/telemetry';
 import {
   type Connection,
   type ConnectionRecord,
@@ -34,8 +34,8 @@ export function connectionMatches({ connection, kind }: ConnectionRecord, filter
   const addresses = hops.map(({ source }) => source.replace(/^\[|\]?:\d+$/g, ''));
   const backends = hops.flatMap(({ attempts }) => attempts.flatMap(({ name, address }) => [name, address]));
   return (
-    [client, ...proxies, ...addresses].some((name) => isNamed(name, filter.from)) &&
-    [...later, ...proxies, ...backends, service].some((name) => isNamed(name, filter.to)) &&
+    [client, ...proxies, ...addresses].some((name) => matchesComponent(name, filter.from)) &&
+    [...later, ...proxies, ...backends, service].some((name) => matchesComponent(name, filter.to)) &&
     (filter.kind === undefined || isOfKind(kind, filter.kind)) &&
     (filter.about === undefined || isAbout(connection, filter.about))
   );

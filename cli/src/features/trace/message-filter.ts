@@ -1,4 +1,4 @@
-import { isNamed, isOfKind, type MessageRecord } from '@kubelab/telemetry';
+import { matchesComponent, isOfKind, type MessageRecord } from '@kubelab/telemetry';
 import { subjectOf } from '@kubelab/telemetry/contents';
 import { UsageError } from '@kubelab/terminal';
 import type { NamedObject } from '../../cluster/named-object.js';
@@ -30,8 +30,8 @@ export function matches(
   { from, to, kind, about }: Pick<TraceFilter, 'from' | 'to' | 'kind' | 'about'>,
 ): boolean {
   return (
-    isNamed(record.from, from) &&
-    isNamed(record.to, to) &&
+    matchesComponent(record.from, from) &&
+    matchesComponent(record.to, to) &&
     (kind === undefined || isOfKind(record.kind, kind)) &&
     (about === undefined || isAbout(record, about))
   );

@@ -87,8 +87,8 @@ async function resolveObject({ host, cluster, options, history }: TimelineReques
     const { group, resource, namespace, kind } = change;
     return { place: { group, resource, namespace, name }, singular: kind.toLowerCase() };
   }
-  const named = { text: options.object, namespace: options.namespace };
-  const { kind, namespace } = await resolveNamedObject(host.wireContext('kubelab-trace'), cluster, named);
+  const objectArgument = { text: options.object, namespace: options.namespace };
+  const { kind, namespace } = await resolveNamedObject(host.wireContext('kubelab-trace'), cluster, objectArgument);
   const { group } = kind.storedAs ?? kind;
   return { place: { group, resource: kind.resource, namespace, name }, singular: kind.singular };
 }

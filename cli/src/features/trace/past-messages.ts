@@ -1,6 +1,6 @@
 import type { StoredMessages } from '@kubelab/history/messages';
 import type { ComponentSpec } from '@kubelab/supervisor/cluster';
-import { electionKinds, isNamed, type MessageLog, type MessageRecord } from '@kubelab/telemetry';
+import { electionKinds, matchesComponent, type MessageLog, type MessageRecord } from '@kubelab/telemetry';
 import { describeMissing, type MissingComponent, noBytes, type QueryWork } from '@kubelab/wire';
 import type { ComponentQueries } from '../../cluster/component-queries.js';
 import { mergeLogs } from './merge-logs.js';
@@ -61,7 +61,7 @@ function createLogQuery(kind: string | undefined): QueryWork<MessageLog> {
 /** Describes what the trace may lack, in the period from `shownSinceMs` on. */
 export function describeGaps(past: PastMessages, filter: TraceFilter, shownSinceMs: number): string[] {
   const { logs, stored } = past;
-  const missing = describeMissing(past.missing.filter(({ name }) => isNamed(name, filter.from)));
+  const missing = describeMissing(past.missing.filter(({ name }) => matchesComponent(name, filter.from)));
   const sources = stored === undefined ? 'peers' : 'peers and history-0';
   const notes = missing.map((text) => `${text}: showing the messages that ${sources} recorded`);
   if (stored?.isTruncated)
@@ -80,7 +80,7 @@ export function describeGaps(past: PastMessages, filter: TraceFilter, shownSince
   );
   const incomplete = [...logs].filter(
     ([name, { hasDropped }]) =>
-      (isNamed(name, filter.from) || receivers.has(name)) && (hasDropped || restarted.has(name)),
+      (matchesComponent(name, filter.from) || receivers.has(name)) && (hasDropped || restarted.has(name)),
   );
   const completeSinceMs = Math.max(0, ...incomplete.map(([, { sinceMs }]) => sinceMs));
   if (completeSinceMs > shownSinceMs) {

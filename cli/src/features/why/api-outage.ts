@@ -58,11 +58,11 @@ export async function probeApi(
 ): Promise<ApiState> {
   const apiservers = specs.filter(({ kind }) => kind === 'apiserver');
   const members = specs.filter(({ kind }) => kind === 'etcd-raft');
-  const apiserverNamed = (wanted: string | undefined) => apiservers.find(({ name }) => name === wanted);
+  const findApiserver = (wanted: string | undefined) => apiservers.find(({ name }) => name === wanted);
   const consistentRead = firstValue(apiservers.map((spec) => queries.one(spec, createRenewalQuery({}))));
   const queryTimeout = withQueryTimeout(world, () => consistentRead);
   const early = await Promise.race([consistentRead, world.timers.sleep(headStartMs)]);
-  if (early) return { apiserver: apiserverNamed(early.name) };
+  if (early) return { apiserver: findApiserver(early.name) };
 
   const explain = async (): Promise<ApiState> => {
     const [caches, roles] = await Promise.all([
@@ -78,7 +78,7 @@ export async function probeApi(
     const summary =
       etcdIssue ?? (isConnected ? 'reads from etcd do not complete in time' : 'no apiserver responds');
     return {
-      apiserver: apiserverNamed(cache?.name),
+      apiserver: findApiserver(cache?.name),
       outage: [summary, ...describeMissing([...roles.missing, ...caches.missing])].join('; '),
       isEtcdUnavailable: etcdIssue !== undefined,
       cacheAsOfMs: cache?.value || undefined,
@@ -86,7 +86,7 @@ export async function probeApi(
   };
   const explained = explain();
   return Promise.race([
-    consistentRead.then((found) => (found ? { apiserver: apiserverNamed(found.name) } : explained)),
+    consistentRead.then((found) => (found ? { apiserver: findApiserver(found.name) } : explained)),
     explained,
   ]);
 }

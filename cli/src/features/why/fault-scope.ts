@@ -81,6 +81,6 @@ function sideOf(groups: readonly (readonly string[])[], node: Node | undefined):
     'kubelet',
     `zone=${node.metadata.labels?.['topology.kubernetes.io/zone']}`,
   ];
-  const named = groups.findIndex((group) => group.some((name) => nodeAliases.includes(name)));
-  return named >= 0 ? named : groups.findIndex((group) => group.includes('*'));
+  const namedIndex = groups.findIndex((group) => group.some((name) => nodeAliases.includes(name)));
+  return namedIndex >= 0 ? namedIndex : groups.findIndex((group) => group.includes('*'));
 }

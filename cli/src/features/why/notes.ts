@@ -34,16 +34,16 @@ export function clusterNotes(
   { faults, components, gaps }: LiveEvidence,
   findings: readonly Finding[],
 ): string[] {
-  const named = new Set(
+  const mentionedNames = new Set(
     findings
       .flatMap(({ links }) => links)
       .filter(({ namespace }) => namespace === '')
       .map(({ name }) => name),
   );
-  const failed = components.filter(({ name, state }) => state !== 'up' && !named.has(name));
+  const failed = components.filter(({ name, state }) => state !== 'up' && !mentionedNames.has(name));
   return [
     ...limited(
-      faults.filter(({ id }) => !named.has(id)).map(({ id, text }) => `Fault ${id} is active: ${text}`),
+      faults.filter(({ id }) => !mentionedNames.has(id)).map(({ id, text }) => `Fault ${id} is active: ${text}`),
     ),
     ...(failed.length > 0 ? [`Down or not responding: ${failed.map(({ name }) => name).join(', ')}`] : []),
     ...new Set(gaps),

@@ -38,7 +38,7 @@ function isIngress(from: string): boolean {
 }
 
 /** Whether NAMESPACE/NAME is a pod. A namespace can be called `ingress`, too. */
-function isPodNamed(pods: readonly Pod[], text: string): boolean {
+function hasPodWithKey(pods: readonly Pod[], text: string): boolean {
   return pods.some(({ metadata }) => `${metadata.namespace}/${metadata.name}` === text);
 }
 
@@ -52,7 +52,7 @@ export function findSource(
   { from, namespace }: { readonly from: string; readonly namespace: string },
 ): Source {
   const [name = '', prefix] = from.split('/').reverse();
-  if (isIngress(from) && !isPodNamed(objects.pods, from)) {
+  if (isIngress(from) && !hasPodWithKey(objects.pods, from)) {
     const ingress = findNamed(objects.ingresses, { what: 'ingress', name, namespace });
     return {
       name: 'the ingress controller',

@@ -2,7 +2,7 @@
 // are compared. script.ts describes the step notation.
 
 import type { Scenario } from '../../contract.js';
-import { anySchema, crds, named, things } from './custom.js';
+import { anySchema, crds, crdPrefix, things } from './custom.js';
 import { script } from './script.js';
 
 const version = (versionName: string, properties: string) =>
@@ -28,7 +28,7 @@ export const customApplyScenarios: readonly Scenario[] = [
       script(
         session,
         `
-        POST ${crds} quiet {${named}, versions: [{name: v1, served: true, storage: true, schema:
+        POST ${crds} quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true, schema:
           {openAPIV3Schema: {type: object, properties: {spec: {type: object, properties: {size: {type:
           integer}}, x-kubernetes-preserve-unknown-fields: true}}}}}]}}
         settle
@@ -47,7 +47,7 @@ export const customApplyScenarios: readonly Scenario[] = [
       script(
         session,
         `
-        POST ${crds} quiet {${named}, versions: [${version('v1', ports('name'))},
+        POST ${crds} quiet {${crdPrefix}, versions: [${version('v1', ports('name'))},
           ${version('v2', ports('port'))}]}}
         settle
         ${apply('a')}, spec: {size: 1, ports: [{name: a, port: 1}, {name: b, port: 2}]}}
@@ -62,7 +62,7 @@ export const customApplyScenarios: readonly Scenario[] = [
       script(
         session,
         `
-        POST ${crds} quiet {${named}, versions: [${version('v1', tags('atomic'))},
+        POST ${crds} quiet {${crdPrefix}, versions: [${version('v1', tags('atomic'))},
           ${version('v2', tags('granular'))}]}}
         settle
         ${apply('a')}, spec: {size: 1, tags: {a: a, b: b}}}
@@ -78,7 +78,7 @@ export const customApplyScenarios: readonly Scenario[] = [
       script(
         session,
         `
-        POST ${crds} quiet {${named}, versions: [${version('v1', ports('name'))},
+        POST ${crds} quiet {${crdPrefix}, versions: [${version('v1', ports('name'))},
           ${version('v2', ports('name'))}]}}
         settle
         ${apply('a')}, spec: {size: 1, ports: [{name: a, port: 1}, {name: b, port: 2}]}}
@@ -97,7 +97,7 @@ export const customApplyScenarios: readonly Scenario[] = [
       script(
         session,
         `
-        POST ${crds} quiet {${named}, versions: [{name: v1, served: true, storage: true, ${anySchema}},
+        POST ${crds} quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true, ${anySchema}},
           {name: v2, served: true, storage: false, ${anySchema}}]}}
         settle
         ${apply('a')}, spec: {size: 1, free: {a: 1}}}
@@ -112,7 +112,7 @@ export const customApplyScenarios: readonly Scenario[] = [
       script(
         session,
         `
-        POST ${crds} quiet {${named}, versions: [{name: v1, served: true, storage: true, ${anySchema}},
+        POST ${crds} quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true, ${anySchema}},
           {name: v2, served: true, storage: false, ${anySchema}}]}}
         settle
         ${apply('a', 'v2')}, spec: {size: 1}}
@@ -130,7 +130,7 @@ export const customApplyScenarios: readonly Scenario[] = [
       script(
         session,
         `
-        POST ${crds} quiet {${named}, versions: [${version('v1', 'more: {type: integer}')},
+        POST ${crds} quiet {${crdPrefix}, versions: [${version('v1', 'more: {type: integer}')},
           ${version('v2', 'other: {type: integer}')}]}}
         settle
         ${apply('a', 'v2')}, spec: {size: 1}}

@@ -9,7 +9,7 @@ const crdNames = 'names: {plural: things, kind: Thing}';
 /**
  * The start of a CRD for the test kind Thing. The caller appends the versions and the spec's closing brace.
  */
-export const named = `metadata: {name: things.$NS.io}, spec: {group: $NS.io, scope: Namespaced, ${crdNames}`;
+export const crdPrefix = `metadata: {name: things.$NS.io}, spec: {group: $NS.io, scope: Namespaced, ${crdNames}`;
 const anyObject = '{type: object, x-kubernetes-preserve-unknown-fields: true}';
 export const anySchema = `schema: {openAPIV3Schema: ${anyObject}}`;
 export const things = '$NS.io/v1/things';
@@ -22,7 +22,7 @@ export const customScenarios: readonly Scenario[] = [
       script(
         session,
         `
-        POST ${crds} {${named}, versions: [{name: v1, served: true, storage: true, subresources:
+        POST ${crds} {${crdPrefix}, versions: [{name: v1, served: true, storage: true, subresources:
           {status: {}, scale: {specReplicasPath: .spec.size, statusReplicasPath: .status.size,
           labelSelectorPath: .status.pods}}, selectableFields: [{jsonPath: .spec.size}],
           additionalPrinterColumns: [{name: Size, type: integer, jsonPath: .spec.size}, {name: Ports,
@@ -65,7 +65,7 @@ export const customScenarios: readonly Scenario[] = [
       script(
         session,
         `
-        POST ${crds} quiet {${named}, versions: [{name: v1, served: true, storage: true, schema:
+        POST ${crds} quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true, schema:
           {openAPIV3Schema: {type: object, properties: {spec: {type: object, x-kubernetes-validations:
           [{rule: '!has(self.size) || self.size != 4', message: unlucky, fieldPath: .size}, {rule:
           '!has(self.size) || self.size != 6'}], properties: {size: {type: integer, minimum: 2, maximum:
@@ -114,10 +114,10 @@ export const customScenarios: readonly Scenario[] = [
       script(
         session,
         `
-        POST ${crds}?dryRun=All quiet {${named}, versions: [{name: v1, served: true, storage: true,
+        POST ${crds}?dryRun=All quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true,
           schema: {openAPIV3Schema: {type: object, properties: {size: {type: integer, allOf:
           [{x-kubernetes-validations: [{rule: self > 1}]}]}}}}}]}}
-        POST ${crds}?dryRun=All quiet {${named}, versions: [{name: v1, served: true, storage: true,
+        POST ${crds}?dryRun=All quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true,
           schema: {openAPIV3Schema: {type: object, properties: {size: {type: integer}}, allOf:
           [{properties: {size: {x-kubernetes-validations: [{rule: self > 1}]}}}]}}}]}}`,
       ),
@@ -128,7 +128,7 @@ export const customScenarios: readonly Scenario[] = [
       script(
         session,
         `
-        POST ${crds} quiet {${named}, versions: [{name: v1, served: true, storage: true,
+        POST ${crds} quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true,
           deprecated: true, ${anySchema}}, {name: v2, served: true, storage: false, ${anySchema}}, {name: v3, served:
           false, storage: false, ${anySchema}}]}}
         settle

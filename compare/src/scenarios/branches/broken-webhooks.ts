@@ -4,7 +4,7 @@
 import { createServer, type ServerResponse } from 'node:http';
 import { type Handler, listen, send, serve } from '@kubelab/e2e/https-server';
 import type { ApiResult, Scenario, Session } from '../../contract.js';
-import { anySchema, named } from '../api/custom.js';
+import { anySchema, crdPrefix } from '../api/custom.js';
 import { script } from '../api/script.js';
 import { certificateFor, createCa } from '../authority.js';
 
@@ -204,7 +204,7 @@ const conversions: Scenario = {
     await script(
       session,
       `
-      create {apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, ${named}, conversion: {strategy:
+      create {apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, ${crdPrefix}, conversion: {strategy:
         Webhook, webhook: {conversionReviewVersions: [v1], clientConfig: ${client}}}, versions: [{name: v1, served: true,
         storage: true, ${anySchema}}, {name: v1beta1, served: true, storage: false, ${anySchema}}]}}
       condition customresourcedefinitions/things.$NS.io Established

@@ -2,13 +2,13 @@
 // are compared. ../api/script.ts describes the step notation.
 
 import type { Scenario } from '../../contract.js';
-import { anySchema, crds, named, things } from '../api/custom.js';
+import { anySchema, crds, crdPrefix, things } from '../api/custom.js';
 import { scripted } from '../api/script.js';
 import { anyFields, crdPath, define, joinSteps, thing, version } from './parts.js';
 
 const stepPerLine = (text: string, makeStep: (line: string) => string) =>
   joinSteps(text.trim().split(/\n */).map(makeStep));
-const dryRunCrd = (spec: string) => `POST ${crds}?dryRun=All quiet {${named}, ${spec}}}`;
+const dryRunCrd = (spec: string) => `POST ${crds}?dryRun=All quiet {${crdPrefix}, ${spec}}}`;
 const v1 = 'name: v1, served: true, storage: true';
 const mapList = 'type: array, x-kubernetes-list-type: map, x-kubernetes-list-map-keys';
 const setList = 'type: array, x-kubernetes-list-type: set, items';

@@ -1,7 +1,7 @@
 // Script fragments that create and change the CRD of the test kind Thing. ../api/script.ts describes the step
 // notation.
 
-import { crds, named } from '../api/custom.js';
+import { crds, crdPrefix } from '../api/custom.js';
 
 export const crdPath = `${crds}/things.$NS.io`;
 export const anyFields = 'type: object, x-kubernetes-preserve-unknown-fields: true';
@@ -19,7 +19,7 @@ export const specPointer = (versionIndex: number) =>
 
 /** Steps that create the Thing CRD, for a script that is indented by four spaces. */
 export const define = (versions: string, extraFields = '') =>
-  `POST ${crds} quiet {${named}, versions: [${versions}], ${extraFields}}}
+  `POST ${crds} quiet {${crdPrefix}, versions: [${versions}], ${extraFields}}}
     condition customresourcedefinitions/things.$NS.io Established
     settle`;
 

@@ -1,7 +1,7 @@
 // Compares the types, labels and buckets of the apiserver metrics of Kubernetes and kubelab.
 
 import type { Scenario } from '../../contract.js';
-import { crds, named, things } from '../api/custom.js';
+import { crds, crdPrefix, things } from '../api/custom.js';
 import { header } from './parts.js';
 import { register, withWebhook } from './webhooks.js';
 
@@ -36,7 +36,7 @@ const activity = withWebhook(
   'monitoring',
   () => ({ allowed: true }),
   `
-    POST ${crds} quiet {${named}, versions: [{name: v1, served: true, storage: true,
+    POST ${crds} quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true,
       schema: {openAPIV3Schema: {type: object, x-kubernetes-validations: [{rule: 'true'}]}}}]}}
     condition customresourcedefinitions/things.$NS.io Established
     create {${header(admission, 'ValidatingAdmissionPolicy', '$NS')}, spec: {validations: [{expression: 'false'}],

@@ -1,10 +1,10 @@
 import type { Scenario } from '../../contract.js';
-import { anySchema, crds, named, things } from '../api/custom.js';
+import { anySchema, crds, crdPrefix, things } from '../api/custom.js';
 import { scripted } from '../api/script.js';
 import { header, podTemplate, selector } from './parts.js';
 
 const crd = (schema: string) =>
-  `{${named}, versions: [{name: v1, served: true, storage: true, subresources: {status: {}}, ${schema}}]}}`;
+  `{${crdPrefix}, versions: [{name: v1, served: true, storage: true, subresources: {status: {}}, ${schema}}]}}`;
 const installCrd = (schema: string) => `POST ${crds} quiet ${crd(schema)}
     condition customresourcedefinitions/things.$NS.io Established
     settle`;

@@ -1,5 +1,5 @@
 import type { Scenario } from '../../contract.js';
-import { anySchema, crds, named, things } from '../api/custom.js';
+import { anySchema, crds, crdPrefix, things } from '../api/custom.js';
 import { idleSpec, scripted } from '../api/script.js';
 import { header } from './parts.js';
 import { register, withWebhook } from './webhooks.js';
@@ -63,7 +63,7 @@ export const rareScenarios: readonly Scenario[] = [
   scripted(
     'rare-requests',
     `
-    POST ${crds} quiet {${named}, versions: [{name: v1, served: true, storage: true, ${anySchema},
+    POST ${crds} quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true, ${anySchema},
       subresources: {status: {}}}]}}
     condition customresourcedefinitions/things.$NS.io Established
     settle

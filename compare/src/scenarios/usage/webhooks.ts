@@ -4,7 +4,7 @@
 import type { KubeObject } from '@kubelab/api';
 import { send, serve } from '@kubelab/e2e/https-server';
 import type { Scenario, Session } from '../../contract.js';
-import { anySchema, crds, named, things } from '../api/custom.js';
+import { anySchema, crds, crdPrefix, things } from '../api/custom.js';
 import { script } from '../api/script.js';
 import { certificateFor, createCa } from '../authority.js';
 import { header, podTemplate, selector, web } from './parts.js';
@@ -102,7 +102,7 @@ export const webhookScenarios: readonly Scenario[] = [
       })),
     }),
     `
-    create {apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, ${named}, conversion: {strategy: Webhook,
+    create {apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, ${crdPrefix}, conversion: {strategy: Webhook,
       webhook: {conversionReviewVersions: [v1], clientConfig: $CLIENT}}, versions: [{name: v1, served: true, storage: true,
       deprecated: true, ${anySchema}}, {name: v2, served: true, storage: false, ${anySchema}}]}}
     condition customresourcedefinitions/things.$NS.io Established

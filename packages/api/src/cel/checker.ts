@@ -153,8 +153,8 @@ class Checker {
   #select(expr: Select): Type {
     const name = qualifiedName(expr);
     const isLocal = this.#locals.some(([localName]) => localName === name?.split('.')[0]);
-    const named = name === undefined || isLocal ? undefined : this.#resolveName(expr, name);
-    if (named !== undefined) return named;
+    const namedType = name === undefined || isLocal ? undefined : this.#resolveName(expr, name);
+    if (namedType !== undefined) return namedType;
     const type = this.#field(expr.at, expr.operand, expr.field);
     return expr.isTest ? types.bool : this.mapping.resolve(type);
   }

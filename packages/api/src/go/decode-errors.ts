@@ -58,10 +58,10 @@ export class MismatchError extends Error {
     const entry = namedGoTypes[shortType(typeName)]
       ?.split(' ')
       .find((text) => text.startsWith(`${field.name}=`));
-    const named = entry?.slice(field.name.length + 1);
-    if (field.type.is === this.#type.is) this.#expectedType = named ?? this.#expectedType;
+    const namedType = entry?.slice(field.name.length + 1);
+    if (field.type.is === this.#type.is) this.#expectedType = namedType ?? this.#expectedType;
     else if ('of' in field.type && field.type.of.is === this.#type.is)
-      this.#expectedType = named?.split(']')[1] || this.#expectedType;
+      this.#expectedType = namedType?.split(']')[1] || this.#expectedType;
   }
 
   get text(): string {

@@ -195,11 +195,11 @@ function sortMergedList(
 ): unknown[] {
   const [position, livePosition] = [positionsIn(order, mergeKey), positionsIn(live, mergeKey)];
   const placed = list.map((item) => ({ item, at: position(item), liveAt: livePosition(item) }));
-  const named = placed.filter(({ at }) => at >= 0).sort((a, b) => a.at - b.at);
+  const listedItems = placed.filter(({ at }) => at >= 0).sort((a, b) => a.at - b.at);
   const unlistedItems = placed.filter(({ at }) => at < 0);
   const result: unknown[] = [];
   let unlistedIndex = 0;
-  for (const { item, liveAt } of named) {
+  for (const { item, liveAt } of listedItems) {
     for (let other = unlistedItems[unlistedIndex]; other !== undefined && other.liveAt < liveAt; other = unlistedItems[unlistedIndex]) {
       result.push(other.item);
       unlistedIndex += 1;

@@ -1,5 +1,5 @@
 import { deploymentKind, podKind } from '../../src/index.js';
-import { apply, data, deployment, force, labels, named, pod, type Row, update } from './apply-steps.js';
+import { apply, data, deployment, force, labels, withContainerNames, pod, type Row, update } from './apply-steps.js';
 
 /**
  * Server-side apply test cases for scalar fields, maps and structs, run by apply-table.test.ts. The first
@@ -205,8 +205,8 @@ export const leafRows: readonly Row[] = [
   {
     name: 'a nested object is removed with its last field',
     kind: podKind,
-    steps: [apply('a', pod({ name: 'c', securityContext: { runAsUser: 1 } })), apply('a', named('c'))],
-    becomes: named('c'),
+    steps: [apply('a', pod({ name: 'c', securityContext: { runAsUser: 1 } })), apply('a', withContainerNames('c'))],
+    becomes: withContainerNames('c'),
     owners: { 'a Apply': '.spec.containers[name="c"] .spec.containers[name="c"].name' },
   },
   {
@@ -215,7 +215,7 @@ export const leafRows: readonly Row[] = [
     steps: [
       apply('a', pod({ name: 'c', securityContext: { runAsUser: 1 } })),
       apply('b', pod({ name: 'c', securityContext: { runAsGroup: 2 } })),
-      apply('a', named('c')),
+      apply('a', withContainerNames('c')),
     ],
     becomes: pod({ name: 'c', securityContext: { runAsGroup: 2 } }),
   },

@@ -1,5 +1,5 @@
 import { deploymentKind, podKind, serviceKind } from '../../src/index.js';
-import { apply, data, finalizers, named, pod, ports, type Row, template, update } from './apply-steps.js';
+import { apply, data, finalizers, withContainerNames, pod, ports, type Row, template, update } from './apply-steps.js';
 
 const pathA = '.spec.containers[name="a"]';
 const pathB = '.spec.containers[name="b"]';
@@ -12,21 +12,21 @@ export const listRows: readonly Row[] = [
   {
     name: 'an item belongs to whoever applied it',
     kind: podKind,
-    steps: [apply('one', named('a')), apply('two', named('b'))],
-    becomes: named('a', 'b'),
+    steps: [apply('one', withContainerNames('a')), apply('two', withContainerNames('b'))],
+    becomes: withContainerNames('a', 'b'),
     owners: { 'one Apply': `${pathA} ${pathA}.name`, 'two Apply': `${pathB} ${pathB}.name` },
   },
   {
     name: 'a manager removes only its own items',
     kind: podKind,
-    steps: [apply('one', named('a', 'b')), apply('two', named('c')), apply('one', named('a'))],
-    becomes: named('a', 'c'),
+    steps: [apply('one', withContainerNames('a', 'b')), apply('two', withContainerNames('c')), apply('one', withContainerNames('a'))],
+    becomes: withContainerNames('a', 'c'),
   },
   {
     name: 'an item that two managers applied stays when one of them omits it',
     kind: podKind,
-    steps: [apply('one', named('a', 'b', 'c')), apply('two', named('c', 'd')), apply('one', named('a'))],
-    becomes: named('a', 'c', 'd'),
+    steps: [apply('one', withContainerNames('a', 'b', 'c')), apply('two', withContainerNames('c', 'd')), apply('one', withContainerNames('a'))],
+    becomes: withContainerNames('a', 'c', 'd'),
   },
   {
     name: 'two managers can own different fields of one item',
@@ -52,31 +52,31 @@ export const listRows: readonly Row[] = [
     steps: [
       apply('one', pod({ name: 'a', image: 'i' }, { name: 'b' })),
       update('u', pod({ name: 'a', image: 'i', tty: true }, { name: 'b' })),
-      apply('one', named('b')),
+      apply('one', withContainerNames('b')),
     ],
-    becomes: named('b'),
+    becomes: withContainerNames('b'),
   },
   {
     name: 'an item that an update added stays',
     kind: podKind,
-    steps: [apply('one', named('a')), update('u', named('a', 'b')), apply('one', named('a'))],
-    becomes: named('a', 'b'),
+    steps: [apply('one', withContainerNames('a')), update('u', withContainerNames('a', 'b')), apply('one', withContainerNames('a'))],
+    becomes: withContainerNames('a', 'b'),
     owners: { 'one Apply': `${pathA} ${pathA}.name`, 'u Update': `${pathB} ${pathB}.name` },
   },
   {
     name: 'the next apply restores an item that an update removed',
     kind: podKind,
-    steps: [apply('one', named('a', 'b')), update('u', named('a')), apply('one', named('a', 'b'))],
-    becomes: named('a', 'b'),
+    steps: [apply('one', withContainerNames('a', 'b')), update('u', withContainerNames('a')), apply('one', withContainerNames('a', 'b'))],
+    becomes: withContainerNames('a', 'b'),
   },
   {
     name: 'a list is removed with its last item',
     kind: podKind,
     steps: [
       apply('one', pod({ name: 'a', volumeMounts: [{ mountPath: '/x', name: 'v' }] })),
-      apply('one', named('a')),
+      apply('one', withContainerNames('a')),
     ],
-    becomes: named('a'),
+    becomes: withContainerNames('a'),
   },
   {
     name: 'items of nested lists have their own owners',
@@ -84,7 +84,7 @@ export const listRows: readonly Row[] = [
     steps: [
       apply('one', pod({ name: 'a', env: [{ name: 'X', value: '1' }] })),
       apply('two', pod({ name: 'a', env: [{ name: 'Y', value: '2' }] })),
-      apply('one', named('a')),
+      apply('one', withContainerNames('a')),
     ],
     becomes: pod({ name: 'a', env: [{ name: 'Y', value: '2' }] }),
   },

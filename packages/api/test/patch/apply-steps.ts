@@ -43,7 +43,7 @@ export const data = (values: Readonly<Record<string, string>>) => ({ data: value
 export const labels = (values: Readonly<Record<string, string>>) => ({ metadata: { labels: values } });
 export const finalizers = (...values: readonly string[]) => ({ metadata: { finalizers: values } });
 export const pod = (...containers: readonly object[]) => ({ spec: { containers } });
-export const named = (...names: string[]) => pod(...names.map((name) => ({ name })));
+export const withContainerNames = (...names: string[]) => pod(...names.map((name) => ({ name })));
 export const ports = (...list: readonly object[]) => ({ spec: { ports: list } });
 export const deployment = (spec: object) => ({ spec });
 export const template = (spec: object) => ({ spec: { template: { spec } } });

@@ -15,7 +15,7 @@ import {
 import { type FieldSet, paths, pathText } from '../../src/patch/field-set.js';
 import { leafRows } from './apply-leaf-rows.js';
 import { listRows } from './apply-list-rows.js';
-import { apply, finalizers, named, type Row, type Step, update } from './apply-steps.js';
+import { apply, finalizers, withContainerNames, type Row, type Step, update } from './apply-steps.js';
 
 /** Order of list items: in the stored object, in what another manager applies, and in the result. */
 const orders: readonly (readonly [live: string, intent: string, result: string])[] = [
@@ -43,8 +43,8 @@ const orderRows: readonly Row[] = orders.flatMap(([live, intent, result]): Row[]
     {
       name: `items [${live}] with [${intent}] stand as [${result}]`,
       kind: podKind,
-      steps: [update('u', named(...list(live))), apply('m', named(...list(intent)))],
-      becomes: named(...list(result)),
+      steps: [update('u', withContainerNames(...list(live))), apply('m', withContainerNames(...list(intent)))],
+      becomes: withContainerNames(...list(result)),
     },
     {
       name: `values [${live}] with [${intent}] stand as [${result}]`,

@@ -8,7 +8,7 @@ const patchError = (
   patch: unknown,
   target: object = { metadata: { labels: {} }, spec: { containers: [] } },
 ) => apiErrorOf(() => strategicMergePatch(podKind.schema, target, patch));
-const named = (...names: string[]) => names.map((name) => ({ name }));
+const namedItems = (...names: string[]) => names.map((name) => ({ name }));
 
 t.test('objects and maps are merged, null removes, and the original stays unchanged', async (t) => {
   const target = { metadata: { labels: { a: '1', b: '2' } }, spec: { nodeName: 'n' } };
@@ -37,9 +37,9 @@ t.test('a list of objects is merged by its key', async (t) => {
 });
 
 t.test('a patch adds items at the beginning of a list by default, as in Kubernetes', async (t) => {
-  const spec = { containers: named('a', 'b') };
-  t.strictSame(patchPodSpec(spec, { containers: named('x') }), { containers: named('x', 'a', 'b') });
-  t.strictSame(patchPodSpec(spec, { containers: named('b', 'x') }), { containers: named('a', 'b', 'x') });
+  const spec = { containers: namedItems('a', 'b') };
+  t.strictSame(patchPodSpec(spec, { containers: namedItems('x') }), { containers: namedItems('x', 'a', 'b') });
+  t.strictSame(patchPodSpec(spec, { containers: namedItems('b', 'x') }), { containers: namedItems('a', 'b', 'x') });
 });
 
 t.test('container ports are merged by containerPort, and Service ports by port', async (t) => {
@@ -79,7 +79,7 @@ t.test('a list of strings with a merge strategy is merged as a set', async (t) =
 });
 
 t.test('$patch: delete removes an item or empties an object', async (t) => {
-  const spec = { containers: named('a', 'b'), securityContext: { runAsUser: 1 } };
+  const spec = { containers: namedItems('a', 'b'), securityContext: { runAsUser: 1 } };
   const patch = {
     containers: [
       { name: 'a', $patch: 'delete' },
@@ -87,16 +87,16 @@ t.test('$patch: delete removes an item or empties an object', async (t) => {
     ],
     securityContext: { $patch: 'delete' },
   };
-  t.strictSame(patchPodSpec(spec, patch), { containers: named('b'), securityContext: {} });
+  t.strictSame(patchPodSpec(spec, patch), { containers: namedItems('b'), securityContext: {} });
 });
 
 t.test('$patch: replace replaces an object or a whole list', async (t) => {
-  const spec = { containers: named('a', 'b'), securityContext: { runAsUser: 1 } };
+  const spec = { containers: namedItems('a', 'b'), securityContext: { runAsUser: 1 } };
   const patch = {
     containers: [{ $patch: 'replace' }, { name: 'c' }, { name: 'a', $patch: 'delete' }],
     securityContext: { $patch: 'replace', runAsGroup: 2 },
   };
-  t.strictSame(patchPodSpec(spec, patch), { containers: named('c'), securityContext: { runAsGroup: 2 } });
+  t.strictSame(patchPodSpec(spec, patch), { containers: namedItems('c'), securityContext: { runAsGroup: 2 } });
   t.strictSame(patchPodSpec(spec, { containers: [{ $patch: 'replace' }] }), {
     containers: [],
     securityContext: { runAsUser: 1 },
@@ -121,34 +121,34 @@ t.test('an unknown $patch is rejected at any depth', async (t) => {
 });
 
 t.test('$setElementOrder sorts the listed items; other items keep their relative position', async (t) => {
-  const spec = { containers: named('a', 'b', 'c') };
-  const order = (...names: string[]) => ({ '$setElementOrder/containers': named(...names) });
-  t.strictSame(patchPodSpec(spec, order('c', 'b', 'a')), { containers: named('c', 'b', 'a') });
-  t.strictSame(patchPodSpec(spec, order('c', 'a')), { containers: named('b', 'c', 'a') });
-  t.strictSame(patchPodSpec(spec, { ...order('a', 'x', 'c'), containers: named('x') }), {
-    containers: named('a', 'x', 'b', 'c'),
+  const spec = { containers: namedItems('a', 'b', 'c') };
+  const order = (...names: string[]) => ({ '$setElementOrder/containers': namedItems(...names) });
+  t.strictSame(patchPodSpec(spec, order('c', 'b', 'a')), { containers: namedItems('c', 'b', 'a') });
+  t.strictSame(patchPodSpec(spec, order('c', 'a')), { containers: namedItems('b', 'c', 'a') });
+  t.strictSame(patchPodSpec(spec, { ...order('a', 'x', 'c'), containers: namedItems('x') }), {
+    containers: namedItems('a', 'x', 'b', 'c'),
   });
   t.strictSame(
-    patchPodSpec(spec, { ...order('x', 'c'), containers: named('x') }),
-    { containers: named('x', 'a', 'b', 'c') },
+    patchPodSpec(spec, { ...order('x', 'c'), containers: namedItems('x') }),
+    { containers: namedItems('x', 'a', 'b', 'c') },
     'a new item comes before the items that the order does not list',
   );
   t.strictSame(
     patchPodSpec(spec, { ...order('b', 'c'), containers: [{ name: 'a', $patch: 'delete' }] }),
-    { containers: named('b', 'c') },
+    { containers: namedItems('b', 'c') },
     'the patch that kubectl apply sends to remove a container',
   );
 });
 
 t.test('a patch whose list contradicts its own $setElementOrder is refused', async (t) => {
-  const target = { spec: { containers: named('a', 'b') } };
-  const order = { '$setElementOrder/containers': named('a', 'b') };
+  const target = { spec: { containers: namedItems('a', 'b') } };
+  const order = { '$setElementOrder/containers': namedItems('a', 'b') };
   t.match(
-    patchError({ spec: { ...order, containers: named('x') } }, target),
+    patchError({ spec: { ...order, containers: namedItems('x') } }, target),
     /^500 The order in patch list:\n.*name:x.*\n doesn't match \$setElementOrder list:/,
   );
   t.match(
-    patchError({ spec: { ...order, containers: named('b', 'a') } }, target),
+    patchError({ spec: { ...order, containers: namedItems('b', 'a') } }, target),
     /^500 The order in patch list/,
   );
 });
@@ -189,7 +189,7 @@ t.test('for an invalid value, the error names the problem', async (t) => {
     [{ '$setElementOrder/containers': {} }, /invalid patch format of setElementOrder list/],
     [{ '$setElementOrder/containers': null }, /invalid patch format of setElementOrder list/],
     [
-      { '$setElementOrder/containers': 'a', containers: named('a') },
+      { '$setElementOrder/containers': 'a', containers: namedItems('a') },
       /invalid patch format of setElementOrder/,
     ],
     [{ '$deleteFromPrimitiveList/x': 'a' }, /invalid patch format of primitive list/],
@@ -199,7 +199,7 @@ t.test('for an invalid value, the error names the problem', async (t) => {
     [{ containers: [{ name: null }] }, /does not contain declared merge key: name/],
     [{ containers: [{ $patch: 'delete' }] }, /does not contain declared merge key: name/],
   ];
-  const target = { spec: { containers: named('a') } };
+  const target = { spec: { containers: namedItems('a') } };
   for (const [spec, expectedError] of rows) {
     const errorText = patchError({ spec }, target);
     t.match(errorText, /^400 |^500 .* declared merge key/, JSON.stringify(spec));
@@ -208,7 +208,7 @@ t.test('for an invalid value, the error names the problem', async (t) => {
 });
 
 t.test('an object in a patch replaces a list, and a list replaces an object', async (t) => {
-  t.strictSame(patchPodSpec({ containers: named('a') }, { containers: { name: 'a' } }), {
+  t.strictSame(patchPodSpec({ containers: namedItems('a') }, { containers: { name: 'a' } }), {
     containers: { name: 'a' },
   });
   t.strictSame(patchPodSpec({ securityContext: { runAsUser: 1 } }, { securityContext: [] }), {

@@ -344,7 +344,7 @@ t.test('defaults are set', async (t) => {
   t.strictSame(secondObject, { a: { x: [1] } }, 'objects do not share a default value');
 });
 
-const named = (name: string, overrides: object = {}) => ({ name, ...overrides });
+const namedItem = (name: string, overrides: object = {}) => ({ name, ...overrides });
 const byName: Schema = { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] };
 const byPort: Schema = {
   'x-kubernetes-list-type': 'map',
@@ -358,10 +358,10 @@ t.test('items of sets and map lists are unique', async (t) => {
     [list(stringType, { 'x-kubernetes-list-type': 'set' }), ['a', 'b', 'a'], ['x[2]: Duplicate value: "a"']],
     [list(stringType, { 'x-kubernetes-list-type': 'atomic' }), ['a', 'a'], []],
     [list(stringType), ['a', 'a'], []],
-    [list(object({ name: stringType }), byName), [named('a'), named('b')], []],
+    [list(object({ name: stringType }), byName), [namedItem('a'), namedItem('b')], []],
     [
       list(object({ name: stringType }), byName),
-      [named('a'), named('a', { v: 1 })],
+      [namedItem('a'), namedItem('a', { v: 1 })],
       ['x[1]: Duplicate value: {"name":"a"}'],
     ],
     [list(port, byPort), [{ port: 1, protocol: 'UDP' }, { port: 1 }], []],

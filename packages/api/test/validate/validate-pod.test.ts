@@ -5,7 +5,7 @@ import { findings, podWith } from '../support.js';
 /** Validates a one-container pod with the given spec and container fields, and returns the error messages. */
 const podErrors = (spec: object, container: object = {}) => findings(podKind, podWith(spec, container));
 const containerErrors = (container: object) => podErrors({}, container);
-const named = (...names: string[]) => names.map((name) => ({ name, image: 'i' }));
+const containersNamed = (...names: string[]) => names.map((name) => ({ name, image: 'i' }));
 const invalidLabelMessage =
   "a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', and must start and end with an alphanumeric character (e.g. 'my-name',  or '123-abc', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?')";
 
@@ -220,12 +220,12 @@ t.test('a pod needs containers', async (t) => {
 
 t.test('for a duplicate container name, the error has the position of the second one', async (t) => {
   const errorsForContainers = (initContainers: object[], containers: object[]) => podErrors({ initContainers, containers });
-  t.strictSame(errorsForContainers([], named('a', 'b', 'a', 'a')), [
+  t.strictSame(errorsForContainers([], containersNamed('a', 'b', 'a', 'a')), [
     'spec.containers[2].name: Duplicate value: "a"',
     'spec.containers[3].name: Duplicate value: "a"',
   ]);
-  t.strictSame(errorsForContainers(named('x', 'b'), named('a', 'b')), ['spec.initContainers[1].name: Duplicate value: "b"']);
-  t.strictSame(errorsForContainers(named('x', 'x'), named('a')), ['spec.initContainers[1].name: Duplicate value: "x"']);
+  t.strictSame(errorsForContainers(containersNamed('x', 'b'), containersNamed('a', 'b')), ['spec.initContainers[1].name: Duplicate value: "b"']);
+  t.strictSame(errorsForContainers(containersNamed('x', 'x'), containersNamed('a')), ['spec.initContainers[1].name: Duplicate value: "x"']);
 });
 
 t.test('an init container has no probes or hooks, unless it is a sidecar', async (t) => {
@@ -340,9 +340,9 @@ t.test('a pod update may add tolerations or change tolerationSeconds, but not re
 });
 
 t.test('a pod update may change images, shorten the deadline and remove scheduling gates', async (t) => {
-  t.strictSame(updateErrors({ containers: named('a') }, { containers: [{ name: 'a', image: 'j' }] }), []);
+  t.strictSame(updateErrors({ containers: containersNamed('a') }, { containers: [{ name: 'a', image: 'j' }] }), []);
   t.strictSame(
-    updateErrors({ containers: named('a') }, { containers: [{ name: 'a', image: 'i:1' }] }),
+    updateErrors({ containers: containersNamed('a') }, { containers: [{ name: 'a', image: 'i:1' }] }),
     [immutableError],
     'the new tag changes the default imagePullPolicy, which is immutable',
   );
@@ -369,7 +369,7 @@ t.test('a pod update may change images, shorten the deadline and remove scheduli
 });
 
 t.test('containers of a pod cannot be added or removed', async (t) => {
-  t.strictSame(updateErrors({}, { containers: named('c', 'd'), initContainers: named('i') }), [
+  t.strictSame(updateErrors({}, { containers: containersNamed('c', 'd'), initContainers: containersNamed('i') }), [
     'spec.containers: Forbidden: pod updates may not add or remove containers',
   ]);
 });

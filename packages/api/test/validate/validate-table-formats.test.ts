@@ -5,8 +5,8 @@
 import { podWith } from '../support.js';
 import { type Row, type Table, testTables } from '../table-support.js';
 
-const named = (part: object) => ({ metadata: { name: 'x' }, ...part });
-const withSpec = (base: object) => (part: object) => named({ spec: { ...base, ...part } });
+const namedObject = (part: object) => ({ metadata: { name: 'x' }, ...part });
+const withSpec = (base: object) => (part: object) => namedObject({ spec: { ...base, ...part } });
 const containerPath = 'spec.containers[0]';
 const variable = (valueFrom: object) => ({ env: [{ name: 'E', valueFrom }] });
 const fromField = (fieldPath: string) => variable({ fieldRef: { fieldPath } });
@@ -58,7 +58,7 @@ const containers: readonly Row[] = [
 
 const podSpec = { containers: [{ name: 'c', image: 'i' }] };
 const workload = (part: { metadata?: object; spec?: object }) =>
-  named({
+  namedObject({
     spec: {
       selector: { matchLabels: { a: 'b' } },
       template: { metadata: { labels: { a: 'b' }, ...part.metadata }, spec: { ...podSpec, ...part.spec } },
@@ -144,9 +144,9 @@ const tables: readonly Table[] = [
       ],
       [finalizers('example.com/a b'), 'metadata.finalizers: Invalid value'],
     ],
-    named,
+    namedObject,
   ],
-  ['events', [[{ metadata: { name: 'system:Node.1' }, involvedObject: {} }]], named],
+  ['events', [[{ metadata: { name: 'system:Node.1' }, involvedObject: {} }]], namedObject],
   [
     'services',
     [
@@ -191,7 +191,7 @@ const tables: readonly Table[] = [
       [{ provisioner: 'Example.com/Disk', reclaimPolicy: '' }],
       [{ provisioner: 'a b' }, 'provisioner: Invalid value'],
     ],
-    named,
+    namedObject,
   ],
   ['csidrivers', [[{ tokenRequests: [{ audience: '' }] }]], withSpec({})],
   ['ingressclasses', [[{}, 'spec.controller: Required value']], withSpec({})],
@@ -202,7 +202,7 @@ const tables: readonly Table[] = [
       [{ type: 'Pod', max: { storage: '1' } }, 'spec.limits[0].max[storage]: Invalid value'],
       [{ type: 'container' }, 'spec.limits[0].type: Invalid value'],
     ],
-    (part) => named({ spec: { limits: [part] } }),
+    (part) => namedObject({ spec: { limits: [part] } }),
   ],
   [
     'runtimeclasses',
@@ -210,7 +210,7 @@ const tables: readonly Table[] = [
       [{ handler: 'a.b' }, 'handler: Invalid value'],
       [{ handler: 'h', overhead: { podFixed: { cpu: '-1' } } }, 'overhead.limits[cpu]: Invalid value'],
     ],
-    named,
+    namedObject,
   ],
   [
     'validatingadmissionpolicybindings',

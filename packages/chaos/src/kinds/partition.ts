@@ -27,7 +27,7 @@ export const partition: FaultType<PartitionFault> = {
     const formatError = `must be 2 to ${faultLimits.groupsMax} lists of components: [[etcd-raft-0], [etcd-raft-1, etcd-raft-2]]`;
     if (!Array.isArray(groups) || groups.length < 2 || groups.length > faultLimits.groupsMax)
       throw new FaultError(path, formatError);
-    const named = groups.map((group: unknown, index) => {
+    const parsedGroups = groups.map((group: unknown, index) => {
       if (!Array.isArray(group) || group.length === 0 || group.length > faultLimits.namesMax)
         throw new FaultError(`${path}[${index}]`, `must have 1 to ${faultLimits.namesMax} components`);
       return group.map((name: unknown, position) =>
@@ -36,14 +36,14 @@ export const partition: FaultType<PartitionFault> = {
           : requireTargetOf(name, `${path}[${index}][${position}]`, ['components', 'nodes']),
       );
     });
-    const allTargets = named.flat();
+    const allTargets = parsedGroups.flat();
     const duplicate = allTargets.find((name, index) => allTargets.indexOf(name) !== index);
     if (duplicate !== undefined) throw new FaultError(path, `${duplicate} is in two groups`);
     const oneWay = fields.flag('oneWay');
     const wholeNode = fields.flag('wholeNode') || allTargets.some(isPlace);
     return {
       kind: 'partition',
-      groups: named,
+      groups: parsedGroups,
       ...(oneWay ? { oneWay } : {}),
       ...(wholeNode ? { wholeNode } : {}),
     };
@@ -161,7 +161,7 @@ function resolveGroups({ groups, wholeNode = false }: PartitionFault, cluster: R
     for (const name of members) seen.add(name);
     return members;
   };
-  const named = groups.map((group) => {
+  const namedMembers = groups.map((group) => {
     const members = takeUnassigned(
       group.flatMap((name) => (name === '*' ? [] : resolveInstances(cluster, name, 'groups'))),
     );
@@ -172,5 +172,5 @@ function resolveGroups({ groups, wholeNode = false }: PartitionFault, cluster: R
     return [...members, ...nodeComponents];
   });
   const unassignedInstances = takeUnassigned(cluster.instanceNames.filter((name) => !isObserver(name)));
-  return named.map((memberNames, index) => (groups[index]?.includes('*') ? [...memberNames, ...unassignedInstances] : memberNames));
+  return namedMembers.map((memberNames, index) => (groups[index]?.includes('*') ? [...memberNames, ...unassignedInstances] : memberNames));
 }

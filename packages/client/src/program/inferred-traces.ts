@@ -74,7 +74,7 @@ export class InferredTraces {
     const key = `${resource} ${namespace === undefined ? '' : `${namespace}/`}${name}`;
     const sinceMs = this.#clock.monotonicMs() - reactionMs;
     const [latest] = [key, ...(decoder.decode(body).match(uidPattern) ?? [])]
-      .flatMap((named) => this.#changes.get(named) ?? [])
+      .flatMap((reference) => this.#changes.get(reference) ?? [])
       .filter(({ atMs }) => atMs >= sinceMs)
       .sort((a, b) => b.atMs - a.atMs);
     const change = this.#changes.get(key);

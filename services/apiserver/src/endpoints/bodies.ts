@@ -144,10 +144,10 @@ export function readPatch(request: BodyRequest, parent = request.kind): Patch {
  */
 function decodeDeclared(kind: KindInfo, intent: unknown, cluster: Versioned): KubeObject {
   const expected = { apiVersion: groupVersionOf(kind), kind: kind.kind };
-  const { apiVersion = '', kind: named = '' } = isObject(intent) ? intent : expected;
-  if (apiVersion !== expected.apiVersion || named !== expected.kind)
+  const { apiVersion = '', kind: sentKind = '' } = isObject(intent) ? intent : expected;
+  if (apiVersion !== expected.apiVersion || sentKind !== expected.kind)
     throw statusErrors.badRequest(
-      `invalid object type: ${goText(apiVersion).includes('/') ? '' : '/'}${goText(apiVersion)}, Kind=${goText(named)}`,
+      `invalid object type: ${goText(apiVersion).includes('/') ? '' : '/'}${goText(apiVersion)}, Kind=${goText(sentKind)}`,
     );
   const { object, unknownFields } = decodeIntent(kind, intent, cluster);
   const text = undeclaredFieldsMessage(kind, intent, unknownFields, cluster);

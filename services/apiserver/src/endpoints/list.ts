@@ -38,10 +38,10 @@ export function selection(
   const labels = parseLabelSelector(call.query.labelSelector?.[0] ?? '');
   const fields = parseFieldSelector(call.query.fieldSelector?.[0] ?? '');
   assertSelectable(kind, fields);
-  const isNamed = fields.some(
+  const selectsName = fields.some(
     ({ field, equal, value }) => field === 'metadata.name' && equal && value === name,
   );
-  if (name !== '' && fields.length > 0 && !isNamed)
+  if (name !== '' && fields.length > 0 && !selectsName)
     throw statusErrors.badRequest("fieldSelector metadata.name doesn't match requested name");
   const filtered = labels.length + fields.length > 0;
   const prefix = namespace === '' ? '' : collectionPrefixText(kind, namespace);
@@ -243,7 +243,7 @@ const expiredText =
 
 /** The text is sent as a Warning header, so it contains printable ASCII only. */
 function undecodableWarning(keys: readonly string[]): string {
-  const named = keys.slice(0, undecodableNamedMax).map((key) => key.replace(/[^\x20-\x7e]/g, '?'));
-  const overflowText = keys.length > named.length ? ` and ${keys.length - named.length} more` : '';
-  return `left out, since the store holds no object there: ${named.join(', ')}${overflowText}`;
+  const listedKeys = keys.slice(0, undecodableNamedMax).map((key) => key.replace(/[^\x20-\x7e]/g, '?'));
+  const overflowText = keys.length > listedKeys.length ? ` and ${keys.length - listedKeys.length} more` : '';
+  return `left out, since the store holds no object there: ${listedKeys.join(', ')}${overflowText}`;
 }

@@ -14,7 +14,7 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import type { ApiObjects } from '../objects/api-objects.js';
 import { type Aspect, mainAspect, statusAspect } from '../objects/aspects.js';
 import type { ObjectRef } from '../objects/preconditions.js';
-import { checkNamed, checkNamespace } from '../objects/preconditions.js';
+import { checkNameMatchesUrl, checkNamespace } from '../objects/preconditions.js';
 import { continueTrace } from '../objects/trace-annotation.js';
 import { partialMetadata } from '../printers/partial.js';
 import { tableFor } from '../printers/table.js';
@@ -100,7 +100,7 @@ export async function createObject(request: ObjectCall): Promise<ApiReply> {
 export async function updateObject(request: ObjectCall): Promise<ApiReply> {
   const { scope, apiObjects } = request;
   const sent = decodeBody(request);
-  checkNamed(request, sent);
+  checkNameMatchesUrl(request, sent);
   const { object, created } = await apiObjects.update(scope, ref(request), sent, aspectOf(request));
   return objectReply(request, created ? 201 : 200, object);
 }
@@ -225,8 +225,8 @@ function legacyPropagationPolicy({ orphanDependents: shouldOrphan }: Record<stri
 
 export function deleteOptionsOf(body: Record<string, unknown>): DeleteOptions {
   const grace = body.gracePeriodSeconds ?? undefined;
-  const [named, older] = [body.propagationPolicy ?? undefined, legacyPropagationPolicy(body)];
-  const policy = named ?? older;
+  const [explicitPolicy, older] = [body.propagationPolicy ?? undefined, legacyPropagationPolicy(body)];
+  const policy = explicitPolicy ?? older;
   if (grace !== undefined && !Number.isInteger(grace))
     throw statusErrors.badRequest('gracePeriodSeconds: must be an integer');
   const propagationPolicy = (['Orphan', 'Background', 'Foreground'] as const).find(
@@ -234,11 +234,11 @@ export function deleteOptionsOf(body: Record<string, unknown>): DeleteOptions {
   );
   const refusal = (error: FieldError) =>
     statusErrors.invalid({ group: 'meta.k8s.io', kind: 'DeleteOptions' }, '', [error]);
-  if (named !== undefined && older !== undefined)
+  if (explicitPolicy !== undefined && older !== undefined)
     throw refusal(
       fieldErrors.invalid(
         'propagationPolicy',
-        named,
+        explicitPolicy,
         'orphanDependents and deletionPropagation cannot be both set',
       ),
     );

@@ -37,14 +37,14 @@ export function selectsResource(
   );
 }
 
-interface Named {
+interface ObjectIdentity {
   readonly namespace?: string | undefined;
   readonly name?: string | undefined;
   readonly generateName?: string | undefined;
 }
 
 /** Whether the fault selects the namespace and the name of a request or of an object. */
-export function selectsObject({ namespace, name }: ApiFault, object: Named): boolean {
+export function selectsObject({ namespace, name }: ApiFault, object: ObjectIdentity): boolean {
   if (namespace !== undefined && namespace !== object.namespace) return false;
   if (name === undefined) return true;
   return [object.name ?? '', object.generateName ?? ''].some((candidate) =>

@@ -25,7 +25,7 @@ import { decodePatched, type Patch, patched } from './patches.js';
 import {
   checkConditional,
   checkDeletePreconditions,
-  checkNamed,
+  checkNameMatchesUrl,
   checkNoUid,
   checkPreconditions,
   checkUid,
@@ -168,7 +168,7 @@ export class ApiObjects {
       const changed = patched(ref.kind, old, patch);
       const { object: newObject, unknownFields } = decodePatched(ref.kind, changed, patch, scope.world);
       patch.unknownFields(unknownFields, changed);
-      checkNamed(ref, newObject);
+      checkNameMatchesUrl(ref, newObject);
       checkConditional(ref, newObject);
       checkPreconditions(ref, old, { resourceVersion: newObject.metadata.resourceVersion });
       return newObject;
@@ -197,7 +197,7 @@ export class ApiObjects {
     const live = await this.storage.get(kind, ref.namespace, ref.name);
     const creates = live === undefined && aspect.subresource === '';
     if (!creates) intent.metadata.name ||= ref.name;
-    checkNamed(ref, intent);
+    checkNameMatchesUrl(ref, intent);
     if (creates) {
       checkNoUid(ref, intent);
       scope.authorizeCreate?.();

@@ -18,7 +18,7 @@ export interface ObjectRef {
 }
 
 /** Rejects an update or a patch whose object has another name than the URL. */
-export function checkNamed(ref: ObjectRef, object: KubeObject): void {
+export function checkNameMatchesUrl(ref: ObjectRef, object: KubeObject): void {
   const { name } = object.metadata;
   checkNamespace(ref, object);
   if (name === '')

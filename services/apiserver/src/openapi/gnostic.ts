@@ -34,7 +34,7 @@ export async function encodeSwaggerPart(
   ) => {
     const encodedEntries: EncodedField[] = [];
     for (const [name, value] of entries) {
-      encodedEntries.push(named(field, name, pieces(value)));
+      encodedEntries.push(namedEntry(field, name, pieces(value)));
       if (encodedEntries.length % entriesPerTurn === 0) await turn();
     }
     return encodedEntries;
@@ -46,7 +46,7 @@ export async function encodeSwaggerPart(
 }
 
 /** An entry of a map, which gnostic calls NamedX. */
-function named(field: number, name: string, value: readonly EncodedField[]): EncodedField {
+function namedEntry(field: number, name: string, value: readonly EncodedField[]): EncodedField {
   return messageField(field, [textField(1, name), messageField(2, value)]);
 }
 
@@ -83,9 +83,9 @@ function operation(item: Record<string, unknown>): EncodedField[] {
  */
 function responses(value: unknown): EncodedField[] {
   return Object.entries(isObject(value) ? value : {}).map(([code, response]) => {
-    if (!isObject(response)) return named(1, code, []);
+    if (!isObject(response)) return namedEntry(1, code, []);
     const body = messageField(2, [messageField(1, schema(response.schema))]);
-    return named(1, code, [messageField(1, [...textFields(1, response.description), body])]);
+    return namedEntry(1, code, [messageField(1, [...textFields(1, response.description), body])]);
   });
 }
 
@@ -123,7 +123,7 @@ function schema(value: unknown): EncodedField[] {
       ? [
           messageField(
             25,
-            Object.entries(properties).map(([name, property]) => named(1, name, schema(property))),
+            Object.entries(properties).map(([name, property]) => namedEntry(1, name, schema(property))),
           ),
         ]
       : []),
@@ -134,7 +134,7 @@ function schema(value: unknown): EncodedField[] {
 function extensions(field: number, value: Record<string, unknown>): EncodedField[] {
   return Object.entries(value)
     .filter(([name]) => name.startsWith('x-'))
-    .map(([name, extension]) => named(field, name, any(extension)));
+    .map(([name, extension]) => namedEntry(field, name, any(extension)));
 }
 
 /** Any { yaml = 2 }: the value is written as JSON, which is valid YAML. */

@@ -65,7 +65,7 @@ export function pathsFor(dialect: Dialect, kind: KindInfo): [string, object][] {
   const base = `${root}/${groupVersionOf(kind)}`;
   const collection = `${base}${kind.namespaced ? '/namespaces/{namespace}' : ''}/${kind.resource}`;
   const verbs = kind.verbs.filter((verb) => operations[verb] !== undefined);
-  const context = { dialect, kind, named: false, schema: kind.schema, of: gvk(kind) };
+  const context = { dialect, kind, hasName: false, schema: kind.schema, of: gvk(kind) };
   const pathEntries: [string, object][] = [
     [
       collection,
@@ -77,14 +77,14 @@ export function pathsFor(dialect: Dialect, kind: KindInfo): [string, object][] {
   ];
   const objectVerbs = verbs.filter((verb) => !collectionVerbs.includes(verb));
   if (objectVerbs.length > 0)
-    pathEntries.push([`${collection}/{name}`, operationsOf({ ...context, named: true }, objectVerbs)]);
+    pathEntries.push([`${collection}/{name}`, operationsOf({ ...context, hasName: true }, objectVerbs)]);
   if (kind.namespaced && verbs.includes('list'))
     pathEntries.push([`${base}/${kind.resource}`, operationsOf({ ...context, everywhere: true }, ['list'])]);
   for (const sub of kind.subresources)
     for (const { name: schema, of } of subresourceBody(kind, sub))
       pathEntries.push([
         `${collection}/{name}/${sub.name}`,
-        operationsOf({ ...context, named: true, schema, of }, sub.verbs),
+        operationsOf({ ...context, hasName: true, schema, of }, sub.verbs),
       ]);
   return pathEntries;
 }
@@ -114,16 +114,16 @@ function subSchema({ group, version, kind }: ReturnType<typeof gvk>): string | u
 interface PathDependencies {
   readonly dialect: Dialect;
   readonly kind: KindInfo;
-  readonly named: boolean;
+  readonly hasName: boolean;
   readonly everywhere?: boolean;
   readonly schema: string;
   readonly of: ReturnType<typeof gvk>;
 }
 
 function operationsOf(dependencies: PathDependencies, verbs: readonly string[]): object {
-  const { dialect, kind, named, everywhere } = dependencies;
+  const { dialect, kind, hasName, everywhere } = dependencies;
   const inPath = [
-    ...(named ? ['name'] : []),
+    ...(hasName ? ['name'] : []),
     ...(kind.namespaced && everywhere !== true ? ['namespace'] : []),
   ];
   return {

@@ -165,8 +165,8 @@ t.test('in a dual-stack cluster', async (t) => {
 
   await t.test('ExternalName releases the cluster IPs, and ClusterIP allocates a new IP', async (t) => {
     await create('named', { ipFamilyPolicy: 'RequireDualStack' });
-    const named = await patch('named', external);
-    t.strictSame(familiesOf(named), [undefined, undefined, 0], named.text);
+    const asExternalName = await patch('named', external);
+    t.strictSame(familiesOf(asExternalName), [undefined, undefined, 0], asExternalName.text);
     const back = await patch('named', { type: 'ClusterIP', externalName: null });
     t.strictSame(familiesOf(back), ['SingleStack', ['IPv4'], 1], back.text);
   });

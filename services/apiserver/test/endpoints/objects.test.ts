@@ -244,8 +244,8 @@ t.test('objects', async (t) => {
     t.equal(clusterPolicy.at('spec.healthCheckNodePort'), undefined);
     t.equal((await call('POST', services, { body: taken })).code, 201, 'the port is free again');
     const external = { spec: { type: 'ExternalName', externalName: 'a.b' } };
-    const named = await call('PATCH', `${services}/balanced`, { body: external, headers: merge });
-    t.equal(named.code, 200, named.text);
+    const asExternalName = await call('PATCH', `${services}/balanced`, { body: external, headers: merge });
+    t.equal(asExternalName.code, 200, asExternalName.text);
     t.match(
       statusOf(
         await call('POST', services, { body: service('dual', { ipFamilyPolicy: 'RequireDualStack' }) }),

@@ -26,8 +26,8 @@ t.test('the API surface', async (t) => {
   t.test('discovery lists all kinds, in both formats, with the preferred version first', async (t) => {
     const plain: string[] = [];
     const groups = asArray((await call('GET', '/apis')).at('groups'));
-    const named = groups.map((group) => pick(group, 'name'));
-    t.equal(new Set(named).size, named.length, 'a group is listed once');
+    const groupNames = groups.map((group) => pick(group, 'name'));
+    t.equal(new Set(groupNames).size, groupNames.length, 'a group is listed once');
     const autoscaling = groups.find((group) => pick(group, 'name') === 'autoscaling');
     t.match(autoscaling, {
       versions: [{ version: 'v2' }, { version: 'v1' }],

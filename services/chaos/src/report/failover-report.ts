@@ -71,8 +71,8 @@ export function failoverReport(
     ...seen,
     ...(incident === undefined ? [] : [referenceText(incident)]),
   ];
-  const named = incident === undefined ? {} : { incidentId: incident.id };
-  return { faultId: record.id, ...named, leaderlessMs, ...metrics, text };
+  const incidentReference = incident === undefined ? {} : { incidentId: incident.id };
+  return { faultId: record.id, ...incidentReference, leaderlessMs, ...metrics, text };
 }
 
 /**

@@ -34,7 +34,7 @@ export async function diagnoseDependencies(
   );
   const stalled = ((await socketsOf(evidence, pod))?.flows ?? []).filter((flow) => flow.stalled > 0);
   const hosts = hostsOf(client.container, output);
-  const named = (await evidence.list('Service'))
+  const mentionedServices = (await evidence.list('Service'))
     .filter((candidate) => matchesHost(candidate, pod, hosts))
     .map(keyOf);
   const keys = new Set([
@@ -42,7 +42,7 @@ export async function diagnoseDependencies(
     ...stalled.flatMap(({ peerService }) => peerService ?? []),
     // Also check DNS and the Services that the container mentions, because connections that the kernel drops
     // or refuses are not recorded.
-    ...(named.length > 0 ? [systemServices.dns, ...named] : []),
+    ...(mentionedServices.length > 0 ? [systemServices.dns, ...mentionedServices] : []),
   ]);
   for (const key of [...keys].slice(0, dependenciesMax)) {
     const service = (await evidence.list('Service')).find((candidate) => keyOf(candidate) === key);

@@ -25,7 +25,7 @@ export const noRecordedEvidence = {
   lastLogLine: async () => undefined,
 } satisfies RecordedEvidence;
 
-export function kindNamed(name: string): KindInfo {
+export function lookUpKind(name: string): KindInfo {
   const kind = findResourceByName(name.toLowerCase());
   if (kind === undefined) throw new Error(`${name} is not a built-in kind`);
   return kind;
@@ -57,7 +57,7 @@ export const listedKinds: readonly KindInfo[] = (
     'StorageClass',
     'VolumeAttachment',
   ] satisfies (keyof Objects)[]
-).map(kindNamed);
+).map(lookUpKind);
 
 /**
  * Creates the `Evidence` that a diagnosis reads. Lists, edits and traffic data are fetched on first use and
@@ -82,11 +82,11 @@ export function gatherEvidence(
           namespace: namespace || undefined,
           fieldSelector: kind === 'Event' ? 'type=Warning' : undefined,
         };
-        const { items } = await client.for<Objects[Kind]>(kindNamed(kind)).list(options, { deadlineMs });
+        const { items } = await client.for<Objects[Kind]>(lookUpKind(kind)).list(options, { deadlineMs });
         return items;
       }),
     edits: ({ kind, namespace, name }) => {
-      const { group, resource } = kindNamed(kind);
+      const { group, resource } = lookUpKind(kind);
       return cached(`edits ${kind} ${namespace} ${name}`, () =>
         recorded.edits({ group, resource, namespace, name }),
       );

@@ -3,7 +3,7 @@
 
 import { type ContainerOrigin, linePrefixBytes, timeDigits } from '@kubelab/history/container-logs';
 import type { LogLine } from '@kubelab/history/logs';
-import { instanceNamed } from '@kubelab/topology';
+import { parseInstanceName } from '@kubelab/topology';
 import type { BlockHead } from '../storage/block.js';
 
 export const newline = 10;
@@ -31,7 +31,7 @@ export interface LinesHead extends BlockHead {
 
 /** Returns the kind of a component, such as `kubelet` for `node-1`. */
 export function kindOf(instance: string): string {
-  return instanceNamed(instance)?.description.kind ?? instance;
+  return parseInstanceName(instance)?.description.kind ?? instance;
 }
 
 /** Reads the time of the line that begins at `start`. */

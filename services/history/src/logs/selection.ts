@@ -83,10 +83,10 @@ function originFilter(name: string | undefined): BlockFilter | undefined {
   return (data, bodyAt) => data.toString('utf8', bodyAt, data.indexOf(newline, bodyAt)).includes(json);
 }
 
-function subjectOf(of: string | undefined, named: Record<LogPart['of'], boolean>): Selection['of'] {
+function subjectOf(of: string | undefined, isFilteredBy: Record<LogPart['of'], boolean>): Selection['of'] {
   if (of !== undefined && of !== 'pods' && of !== 'components')
     throw new WireError('invalidArgument', `'of' must be "pods" or "components"`);
-  const subjects = (['pods', 'components'] as const).filter((subject) => subject === of || named[subject]);
+  const subjects = (['pods', 'components'] as const).filter((subject) => subject === of || isFilteredBy[subject]);
   if (subjects.length > 1)
     throw new WireError('invalidArgument', 'a filter selects either pods or components, not both');
   return subjects[0];

@@ -5,7 +5,7 @@ import { keyOf } from '@kubelab/client';
 import type { FailedConnection } from '../diagnosis/contract.js';
 import { deniedDnsClients } from '../diagnosis/denied-dns.js';
 import type { Target } from '../diagnosis/diagnose.js';
-import { kindNamed } from '../diagnosis/evidence.js';
+import { lookUpKind } from '../diagnosis/evidence.js';
 import { refOf } from '../diagnosis/findings.js';
 import { keepsFailing } from '../diagnosis/observed-traffic.js';
 import { backendsOf } from '../diagnosis/routes.js';
@@ -29,7 +29,7 @@ export const followedKinds = [
   'Ingress',
   'IngressClass',
   ...workloadKinds,
-].map(kindNamed);
+].map(lookUpKind);
 
 /** The state that the handlers update. */
 export interface Measurements {

@@ -213,11 +213,11 @@ function blockMatch(
 function listedPortMatches({ index, family, pod, rule, name, sets }: RuleInput): string[] {
   const { ports, peers } = rule;
   if (ports === undefined && peers === undefined) return [];
-  const named = (ports ?? []).flatMap((entry) => ('name' in entry ? [entry] : []));
+  const namedPorts = (ports ?? []).flatMap((entry) => ('name' in entry ? [entry] : []));
   // A rule without ports already allows DNS servers by address. The ingress controller shares a node's
   // address, so it always needs its ports listed.
   const servers = [...(ports === undefined ? [] : index.dnsServers), ...index.ingressServers];
-  if (named.length === 0 && servers.length === 0) return [];
+  if (namedPorts.length === 0 && servers.length === 0) return [];
   const set = `n${hashOf(name)}`;
   const match = `${family.ip} daddr . meta l4proto . th dport @${set} `;
   if (sets.has(set)) return [match];
@@ -228,8 +228,8 @@ function listedPortMatches({ index, family, pod, rule, name, sets }: RuleInput):
     for (const address of index.factsOf(peerPod)[family.addresses])
       elements.set(`${address} . ${protocol.toLowerCase()} . ${port}`, '');
   };
-  for (const peerPod of named.length === 0 ? [] : index.pods)
-    for (const entry of isPeer(peerPod) ? named : [])
+  for (const peerPod of namedPorts.length === 0 ? [] : index.pods)
+    for (const entry of isPeer(peerPod) ? namedPorts : [])
       for (const number of resolveNamedPort(index.factsOf(peerPod), entry)) add(peerPod, entry.protocol, number);
   for (const server of servers)
     for (const { protocol, port, policyPort } of isPeer(server.pod) ? server.ports : []) {
@@ -240,7 +240,7 @@ function listedPortMatches({ index, family, pod, rule, name, sets }: RuleInput):
       )
         add(server.pod, protocol, port);
     }
-  if (named.length === 0 && elements.size === 0) return [];
+  if (namedPorts.length === 0 && elements.size === 0) return [];
   sets.set(set, { type: `${family.type} . inet_proto . inet_service`, elements });
   return [match];
 }

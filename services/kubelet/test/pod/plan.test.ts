@@ -34,15 +34,15 @@ function parseRun(text: RunText): ContainerStatus {
   };
 }
 const sidecar = (name: string): Container => ({ name, restartPolicy: 'Always' });
-const named = (...names: string[]): Container[] => names.map((name) => ({ name }));
+const containersNamed = (...names: string[]): Container[] => names.map((name) => ({ name }));
 
 const formatAction = (action: PodAction): string => {
   if (action.do === 'complete') return 'complete';
-  const named = `${action.do} ${action.container.name}`;
-  if (action.do === 'remove') return `${named} ${action.run.attempt}`;
-  if (action.do !== 'start') return named;
+  const prefix = `${action.do} ${action.container.name}`;
+  if (action.do === 'remove') return `${prefix} ${action.run.attempt}`;
+  if (action.do !== 'start') return prefix;
   const after = action.after === undefined ? '' : ` after ${action.after.attempt}`;
-  return `${named} ${action.attempt}${after}`;
+  return `${prefix} ${action.attempt}${after}`;
 };
 
 /**
@@ -54,7 +54,7 @@ function planAsText(
   notStarted: readonly string[] = [],
 ): string[] {
   const metadata = { name: 'p', uid: 'u' };
-  const pod = { apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers: named('main'), ...spec } };
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers: containersNamed('main'), ...spec } };
   const views = new Map<string, ContainerView>();
   for (const run of runs.map(parseRun).sort((a, b) => b.attempt - a.attempt)) {
     const started = !notStarted.includes(run.name);
@@ -69,7 +69,7 @@ t.test('the plan of a pod follows from its spec and the runs of its containers',
   const init = { initContainers: [{ name: 'one' }, sidecar('side'), { name: 'two' }] };
   const rows: [name: string, spec: Partial<PodSpec>, runs: RunText[], plan: string[]][] = [
     ['a new pod', {}, [], ['start main 0']],
-    ['two containers', { containers: named('a', 'b') }, ['a 0 running'], ['check a', 'start b 0']],
+    ['two containers', { containers: containersNamed('a', 'b') }, ['a 0 running'], ['check a', 'start b 0']],
     ['created, but not started', {}, ['main 3 created'], ['start main 3']],
     ['ended: back-off', {}, ['main 0 exited'], ['start main 1 after 0']],
     ['failed, with OnFailure', onFailure, ['main 0 exited 1'], ['start main 1 after 0']],
@@ -77,7 +77,7 @@ t.test('the plan of a pod follows from its spec and the runs of its containers',
     ['failed, with Never', never, ['main 0 exited 1'], ['finish main', 'complete']],
     [
       'one of two has ended',
-      { ...never, containers: named('a', 'b') },
+      { ...never, containers: containersNamed('a', 'b') },
       ['a 0 exited', 'b 0 running'],
       ['finish a', 'check b'],
     ],
@@ -114,13 +114,13 @@ t.test('the plan of a pod follows from its spec and the runs of its containers',
     ],
     [
       'an ephemeral container does not wait for init containers',
-      { ...init, ephemeralContainers: named('debug') },
+      { ...init, ephemeralContainers: containersNamed('debug') },
       [],
       ['start debug 0', 'start one 0'],
     ],
     [
       'an ephemeral container that ended is not restarted',
-      { ephemeralContainers: named('debug') },
+      { ephemeralContainers: containersNamed('debug') },
       ['debug 0 exited 1', 'main 0 running'],
       ['finish debug', 'check main'],
     ],

@@ -18,9 +18,9 @@ export interface AffinityTerm {
 
 export function compileTerm(pod: Pod, term: PodAffinityTerm, weight = 1): AffinityTerm {
   const podNamespace = pod.metadata.namespace ?? '';
-  const named = term.namespaces ?? [];
+  const listedNamespaces = term.namespaces ?? [];
   const namespaces = new Set(
-    named.length === 0 && term.namespaceSelector === undefined ? [podNamespace] : named,
+    listedNamespaces.length === 0 && term.namespaceSelector === undefined ? [podNamespace] : listedNamespaces,
   );
   const keys = { match: term.matchLabelKeys, mismatch: term.mismatchLabelKeys };
   const selector = selectorWithKeys(term.labelSelector, pod.metadata.labels, keys);

@@ -14,8 +14,8 @@ const scoredSampleSize = 10;
  * Limit of node names per reason. If more nodes were rejected, only a few names and
  * the number of others are stored.
  */
-const namedMax = 100;
-const namedSampleSize = 10;
+const nodeNamesMax = 100;
+const nodeNamesSampleSize = 10;
 
 /**
  * The result of one scheduling cycle, as shown by `kubelab why`. The record contains only names, plugin
@@ -136,7 +136,7 @@ function describeStatus({ plugin, reasons, detail }: Status): { plugin: string; 
 
 /** Groups the rejected nodes by reason. */
 function groupRefusals(refused: readonly RejectedNode[]): Refusal[] {
-  const limit = refused.length <= namedMax ? namedMax : namedSampleSize;
+  const limit = refused.length <= nodeNamesMax ? nodeNamesMax : nodeNamesSampleSize;
   const groups = new Map<Status, { nodes: string[]; more: number }>();
   let previousStatus: Status | undefined;
   let group = { nodes: [] as string[], more: 0 };

@@ -5,7 +5,7 @@ import { type Image, imageName } from '@kubelab/kubelet/machine';
 import { kill } from '../programs/basic.js';
 import { commonPrograms } from '../programs/index.js';
 import type { Program } from '../system/contract.js';
-import { programNamed, runProgram } from '../system/task.js';
+import { findProgram, runProgram } from '../system/task.js';
 import { mysqld, openPort, pgIsReady, postgres, redisCli, redisServer } from './databases.js';
 import { appServer, echoGet, echoServer, nodeWith, webServer } from './kubelab.js';
 import { nginx } from './nginx.js';
@@ -81,7 +81,7 @@ const curl: Entry = {
   entrypoint: ['entrypoint.sh'],
   programs: {
     'entrypoint.sh': (task, args) =>
-      runProgram(task, programNamed(task, args[0] ?? '') ? args : ['curl', ...args]),
+      runProgram(task, findProgram(task, args[0] ?? '') ? args : ['curl', ...args]),
   },
 };
 const logAgent = serverImage('fluentd', openPort(24_224));

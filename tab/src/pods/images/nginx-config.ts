@@ -87,5 +87,5 @@ function resolveInclude(task: Task, name = ''): string[] {
   return task.system.files.exists(path) ? [path] : matchingPaths(task, path);
 }
 
-export const named = (block: readonly Directive[], directiveName: string): Directive[] =>
+export const directivesNamed = (block: readonly Directive[], directiveName: string): Directive[] =>
   block.filter(({ name }) => name === directiveName);

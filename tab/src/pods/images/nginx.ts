@@ -6,7 +6,7 @@ import { controlCharacters } from '../system/escapes.js';
 import { Options } from '../system/options.js';
 import { compileRe2 } from '../system/regex.js';
 import { containerOf, printLines, readFile } from '../system/task.js';
-import { type Directive, mainConfigPath, named, readConfig } from './nginx-config.js';
+import { type Directive, mainConfigPath, directivesNamed, readConfig } from './nginx-config.js';
 import { listen, requestedFile, waitForSigterm, withoutQuery } from './serve.js';
 import { errorPage, logged } from './web-servers.js';
 
@@ -42,9 +42,9 @@ export const nginx: Program = (task, args) => {
     report(`the simulated nginx ignores "${directive}"`);
   const closers: (() => void)[] = [];
   const load = () => {
-    const http = named(readConfig(task, path, []), 'http').flatMap(({ block }) => block);
+    const http = directivesNamed(readConfig(task, path, []), 'http').flatMap(({ block }) => block);
     for (const close of closers.splice(0)) close();
-    for (const port of new Set(named(http, 'server').flatMap(portsOf))) {
+    for (const port of new Set(directivesNamed(http, 'server').flatMap(portsOf))) {
       closers.push(listen(task, port, { http: (request) => respond(task, { http, port, name }, request) }));
       report(`${name} (simulated) listens on port ${port}`);
     }
@@ -55,7 +55,7 @@ export const nginx: Program = (task, args) => {
 };
 
 function portsOf({ block }: Directive): number[] {
-  const ports = named(block, 'listen').map(
+  const ports = directivesNamed(block, 'listen').map(
     ({ args: [address = ''] }) => Number(address.split(':').at(-1)) || 80,
   );
   return ports.length > 0 ? ports : [80];
@@ -66,7 +66,7 @@ function portsOf({ block }: Directive): number[] {
  * longest prefix.
  */
 function locationOf(block: readonly Directive[], path: string): Directive | undefined {
-  const locations = named(block, 'location');
+  const locations = directivesNamed(block, 'location');
   const prefixOf = ({ args }: Directive) => args.at(-1) ?? '';
   const [longest] = locations
     .filter((entry) => !/^[=~]/.test(entry.args[0] ?? '') && path.startsWith(prefixOf(entry)))
@@ -85,9 +85,9 @@ async function respond(
 ): Promise<HttpResponse> {
   const [host = ''] = (request.headers.host ?? '').split(':');
   const uri = withoutQuery(request);
-  const servers = named(http, 'server').filter((entry) => portsOf(entry).includes(port));
+  const servers = directivesNamed(http, 'server').filter((entry) => portsOf(entry).includes(port));
   const findServer = (directive: string, word: string) =>
-    servers.find(({ block }) => named(block, directive).some(({ args }) => args.includes(word)));
+    servers.find(({ block }) => directivesNamed(block, directive).some(({ args }) => args.includes(word)));
   const { block = [] } =
     findServer('server_name', host) ?? findServer('listen', 'default_server') ?? servers[0] ?? {};
   const location = locationOf(block, uri);
@@ -110,9 +110,9 @@ async function respond(
     args: entry.args.map(expand),
   }));
   const page = await buildResponse(task, scope, request, uri.slice(location?.args.at(-1)?.length));
-  const added = Object.fromEntries(named(scope, 'add_header').map(({ args }) => args));
+  const added = Object.fromEntries(directivesNamed(scope, 'add_header').map(({ args }) => args));
   const headers = { 'Content-Type': 'text/html', ...page.headers, Server: name, ...added };
-  return logged({ ...task, stdout: accessLog(task, named(scope, 'access_log')[0]?.args[0]) }, request, {
+  return logged({ ...task, stdout: accessLog(task, directivesNamed(scope, 'access_log')[0]?.args[0]) }, request, {
     ...page,
     headers,
   });
@@ -138,14 +138,14 @@ async function buildResponse(
   request: HttpRequest,
   pathSuffix: string,
 ): Promise<HttpResponse> {
-  const setting = (name: string) => named(scope, name)[0]?.args ?? [];
+  const setting = (name: string) => directivesNamed(scope, name)[0]?.args ?? [];
   const [code, text = ''] = setting('return');
   if (code?.startsWith('30')) return { ...errorPage(Number(code)), headers: { Location: text } };
   if (code !== undefined) return { status: Number(code), body: text };
   const [, host, prefix] = /^\w+:\/\/([^/]+)(.+)?/.exec(setting('proxy_pass').join()) ?? [];
   if (host !== undefined) {
-    const upstream = named(scope, 'upstream').find(({ args }) => args[0] === host);
-    const url = `${named(upstream?.block ?? [], 'server')[0]?.args[0] ?? host}${prefix ? prefix + pathSuffix : request.path}`;
+    const upstream = directivesNamed(scope, 'upstream').find(({ args }) => args[0] === host);
+    const url = `${directivesNamed(upstream?.block ?? [], 'server')[0]?.args[0] ?? host}${prefix ? prefix + pathSuffix : request.path}`;
     const { method, body, headers } = request;
     const response = await fetchUrl(task, {
       url,

@@ -12,7 +12,7 @@ import { ConnectError, type HttpRequest, type Server } from '../network/contract
 import { type ContainerControl, nodeSize, type Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Pipe } from '../system/pipe.js';
-import { interruptible, killable, programNamed, runProgram } from '../system/task.js';
+import { interruptible, killable, findProgram, runProgram } from '../system/task.js';
 import { Tty } from '../system/tty.js';
 import { commandStreams, type OutputPipes } from './command-streams.js';
 import { ContainerLog } from './container-log.js';
@@ -276,7 +276,7 @@ export class Container implements ContainerControl {
   }
 
   #notFoundMessage([name = '']: readonly string[]): string | undefined {
-    if (programNamed(this.#task, name) !== undefined) return undefined;
+    if (findProgram(this.#task, name) !== undefined) return undefined;
     return `exec: "${name}": executable file not found in $PATH of the simulated image`;
   }
 

@@ -4,7 +4,7 @@ import type { Program, Task } from '../system/contract.js';
 import { nodeSize } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
-import { containerOf, pathOf, printLines, programNamed } from '../system/task.js';
+import { containerOf, pathOf, printLines, findProgram } from '../system/task.js';
 import { formatTable } from './filters.js';
 
 const userOf = ({ system }: Task) => system.user ?? { uid: 0, gid: 0, groups: [] };
@@ -119,7 +119,7 @@ const netstat: Program = (task, args) => {
 const packageManager: Program = (task, args) => {
   const [verb = '', ...names] = args.filter((word) => !word.startsWith('-'));
   if (verb === 'update') return printLines(task, ['A simulated image has no package lists to update.']);
-  const missing = names.find((name) => !toolPackages.test(name) && programNamed(task, name) === undefined);
+  const missing = names.find((name) => !toolPackages.test(name) && findProgram(task, name) === undefined);
   if (missing !== undefined || !['install', 'add'].includes(verb))
     throw new ProgramError(
       `a simulated image cannot ${verb} ${missing ?? 'packages'}; 'help shell' lists its programs`,

@@ -4,7 +4,7 @@ import { checkLength, ProgramError } from '../system/errors.js';
 import { unescaped } from '../system/escapes.js';
 import { Options } from '../system/options.js';
 import { Pipe, readAllText } from '../system/pipe.js';
-import { printLines, programNamed, runProgram, sleep } from '../system/task.js';
+import { printLines, findProgram, runProgram, sleep } from '../system/task.js';
 import { Tty } from '../system/tty.js';
 
 const watchSecondsMin = 0.1;
@@ -76,7 +76,7 @@ const time: Program = async (task, command) => {
 };
 
 const which: Program = (task, names) => {
-  const knownNames = names.filter((name) => programNamed(task, name) !== undefined);
+  const knownNames = names.filter((name) => findProgram(task, name) !== undefined);
   printLines(
     task,
     knownNames.map((name) => `/bin/${name}`),

@@ -18,7 +18,7 @@ export const interruptedCode = 130;
 export const terminatedCode = 143;
 
 /** Finds a program by its name or by a path such as `/bin/sh`. Any other file runs as a script. */
-export function programNamed(task: Task, name: string): Program | undefined {
+export function findProgram(task: Task, name: string): Program | undefined {
   const { programs, files } = task.system;
   const sh = programs.get('sh');
   if (sh !== undefined && name.includes('/') && files.read(pathOf(task, name)) !== undefined)
@@ -29,7 +29,7 @@ export function programNamed(task: Task, name: string): Program | undefined {
 /** Runs a program with a copy of the environment. Rejects with the signal's reason when it is killed. */
 export async function runProgram(parent: Task, [name = '', ...args]: readonly string[]): Promise<number> {
   await sleep(parent, startDelayMs);
-  const program = programNamed(parent, name);
+  const program = findProgram(parent, name);
   const title = [name, ...args].join(' ');
   if (program !== undefined) return fork({ ...parent, title }, name, (task) => program(task, args));
   parent.stderr(`sh: ${name}: not found${parent.system.adviceIfMissing}\n`);

@@ -60,9 +60,9 @@ export function planStorage(
   const shared: string[] = [];
   for (const name of classNames) {
     if (name === '' || chosen.has(name) || hasStaticVolume(name, allObjects)) continue;
-    const isNamed = ({ metadata }: KubeObject) => metadata.name === name;
-    const definition = defined.find(isNamed);
-    const exists = existing.filter(isStorageClass).some(isNamed);
+    const hasThisName = ({ metadata }: KubeObject) => metadata.name === name;
+    const definition = defined.find(hasThisName);
+    const exists = existing.filter(isStorageClass).some(hasThisName);
     if (!isStrict) {
       if (definition === undefined && !exists && name !== defaultClass) missing.push(name);
       continue;

@@ -116,8 +116,8 @@ async function readServices(
 ): Promise<ServiceRecord[]> {
   const callerServerPairs = (await evidence.dependencies(namespace)).map(({ clientPod, server }) => [clientPod, server]);
   for (const { pod, sockets } of pods) {
-    const named = (await servicesNamedBy(evidence, pod)).map(keyOf);
-    const servers = new Set([...named, ...sockets.flatMap(({ connected }) => connected)]);
+    const referencedServices = (await servicesNamedBy(evidence, pod)).map(keyOf);
+    const servers = new Set([...referencedServices, ...sockets.flatMap(({ connected }) => connected)]);
     callerServerPairs.push(...[...servers].map((server) => [keyOf(pod), server]));
   }
   const settings = JSON.stringify([

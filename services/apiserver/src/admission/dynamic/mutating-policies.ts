@@ -113,8 +113,8 @@ function recordFailure(
   failures: Failure[],
 ): void {
   if (policy.spec?.failurePolicy === 'Ignore') return;
-  const named = `policy '${policy.metadata.name}' with binding '${binding.metadata.name}'`;
-  failures.push({ reason, message: `${named} denied request: ${message}` });
+  const description = `policy '${policy.metadata.name}' with binding '${binding.metadata.name}'`;
+  failures.push({ reason, message: `${description} denied request: ${message}` });
 }
 
 /**

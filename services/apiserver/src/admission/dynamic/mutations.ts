@@ -16,7 +16,7 @@ import {
 import { EvaluationError, misplacedTypes, toJson, type Value } from '@kubelab/api/cel';
 import { ExpressionError, type ResultType } from './expressions.js';
 import {
-  evaluateNamed,
+  evaluateExpression,
   mutationExpressions,
   policyBudget,
   type VariablesFactory,
@@ -47,7 +47,7 @@ export function applyMutation(
 function evaluateMutation(expression = '', resultType: ResultType, createVariables: VariablesFactory): Value {
   mutationExpressions.check(expression, resultType);
   const budget = policyBudget();
-  return evaluateNamed(mutationExpressions, expression, createVariables(budget), budget);
+  return evaluateExpression(mutationExpressions, expression, createVariables(budget), budget);
 }
 
 function decodeResult(kind: KindInfo, value: unknown): KubeObject {

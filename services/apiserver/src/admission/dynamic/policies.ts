@@ -19,7 +19,7 @@ import { checkExpressions } from './check.js';
 import { asExpressionError, type CelVariables, ExpressionError } from './expressions.js';
 import { checkParameterPermissions } from './parameter-permissions.js';
 import {
-  evaluateNamed,
+  evaluateExpression,
   meetsConditions,
   policyBudget,
   policyExpressions,
@@ -93,7 +93,7 @@ class Policies {
         if (policy.spec?.failurePolicy !== 'Ignore') denied ??= refusal(attributes, 'Invalid', text);
         continue;
       }
-      const named = `ValidatingAdmissionPolicy '${policy.metadata.name}' with binding '${binding.metadata.name}'`;
+      const description = `ValidatingAdmissionPolicy '${policy.metadata.name}' with binding '${binding.metadata.name}'`;
       const policyAndBinding = { policy: policy.metadata.name, binding: binding.metadata.name };
       const publish: PublishAnnotation = (name, value) => {
         const key = `${policyAndBinding.policy}/${name}`;
@@ -114,10 +114,10 @@ class Policies {
         if (validationActions.includes('Audit'))
           failures.push({ message, ...policyAndBinding, expressionIndex, validationActions });
         if (validationActions.includes('Warn'))
-          attributes.scope.warn(`Validation failed for ${named}: ${message}`);
+          attributes.scope.warn(`Validation failed for ${description}: ${message}`);
         // Only the first denial is reported, like in Kubernetes.
         if (validationActions.includes('Deny'))
-          denied ??= refusal(attributes, reason, `${named} denied request: ${message}`);
+          denied ??= refusal(attributes, reason, `${description} denied request: ${message}`);
       }
     }
     const { annotate } = attributes.scope;
@@ -166,7 +166,7 @@ export function evaluatePolicy(
     const celVariables = createVariables(budget);
     const denials = validations.flatMap((validation, expressionIndex) => {
       try {
-        const isValid = evaluateNamed(policyExpressions, validation.expression.trim(), celVariables, budget) === true;
+        const isValid = evaluateExpression(policyExpressions, validation.expression.trim(), celVariables, budget) === true;
         return isValid ? [] : [{ expressionIndex, ...denial(validation, celVariables, budget) }];
       } catch (error) {
         return failed(asExpressionError(error)).map((failure): Denial => ({ expressionIndex, ...failure }));
@@ -174,7 +174,7 @@ export function evaluatePolicy(
     });
     for (const { key, valueExpression } of spec?.auditAnnotations ?? []) {
       try {
-        const value = evaluateNamed(policyExpressions, valueExpression, celVariables, budget);
+        const value = evaluateExpression(policyExpressions, valueExpression, celVariables, budget);
         if (typeof value === 'string' && value.trim() !== '')
           publish?.(key, value.trim().slice(0, annotationLengthMax));
       } catch (error) {

@@ -71,7 +71,7 @@ function outcomeOf(name: string, evaluate: () => Value): Value | EvaluationError
 }
 
 /** Evaluates an expression. An error names the expression, like in Kubernetes. */
-export function evaluateNamed(
+export function evaluateExpression(
   expressions: Expressions,
   expression: string,
   values: CelVariables,
@@ -100,7 +100,7 @@ export function meetsConditions(
   const values = createVariables(budget);
   for (const { expression } of conditions)
     try {
-      if (evaluateNamed(expressions, expression, values, budget) === false) return false;
+      if (evaluateExpression(expressions, expression, values, budget) === false) return false;
     } catch (error) {
       errors.push(asExpressionError(error).message);
     }

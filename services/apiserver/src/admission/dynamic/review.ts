@@ -25,14 +25,14 @@ export function requestOf(attributes: ReviewedAttributes, as: KindInfo): Record<
   };
   const sub = subresource === '' ? {} : { subResource: subresource, requestSubResource: subresource };
   const { namespace = '' } = object.metadata;
-  const isNamed = object.metadata.name !== '' && scope.request?.verb !== 'deletecollection';
+  const includesName = object.metadata.name !== '' && scope.request?.verb !== 'deletecollection';
   return {
     kind: kindOf(as),
     resource: resourceOf(as),
     requestKind: kindOf(kind),
     requestResource: resourceOf(kind),
     ...sub,
-    ...(isNamed ? { name: object.metadata.name } : {}),
+    ...(includesName ? { name: object.metadata.name } : {}),
     // For admission, a Namespace's namespace is its own name.
     ...(kind.namespaced ? { namespace } : isNamespace(kind) ? { namespace: object.metadata.name } : {}),
     operation,

@@ -44,7 +44,7 @@ export function typeWarnings({ spec }: ValidatingAdmissionPolicy, served: Served
       object,
       oldObject: object,
       request: requestType,
-      namespaceObject: schemas.named('io.k8s.api.core.v1.Namespace'),
+      namespaceObject: schemas.schemaType('io.k8s.api.core.v1.Namespace'),
       ...(params === undefined ? {} : { params: schemas.ofKind(params) }),
     };
     return { kind, environment: new CelEnvironment({ variables: withVariables(declarations, variables) }) };
@@ -103,12 +103,12 @@ function kindsIn(rules: readonly NamedRuleWithOperations[], { groupVersions }: S
   const matchedKinds = new Set<KindInfo>();
   for (const { apiGroups = [], apiVersions = [], resources = [] } of rules) {
     if ([...apiGroups, ...apiVersions].some((name) => name.includes('*'))) continue;
-    const named = groupVersions()
+    const ruleKinds = groupVersions()
       .filter(({ group, version }) => apiGroups.includes(group) && apiVersions.includes(version))
       .flatMap(({ kinds }) => kinds.filter(({ resource }) => resources.includes(resource)))
       .slice(0, kindsMax);
-    for (const kind of named) matchedKinds.add(kind);
-    if (named.length === kindsMax) break;
+    for (const kind of ruleKinds) matchedKinds.add(kind);
+    if (ruleKinds.length === kindsMax) break;
   }
   const keyOf = ({ group, version, kind }: KindInfo) => `${group}/${version}/${kind}`;
   return [...matchedKinds].sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
@@ -135,10 +135,10 @@ class SchemaTypes {
   readonly #cache = new Map<string, Type>();
 
   ofKind({ schema }: KindInfo): Type {
-    return this.named(schema);
+    return this.schemaType(schema);
   }
 
-  named(schema: string): Type {
+  schemaType(schema: string): Type {
     const cached = this.#cache.get(schema);
     if (cached !== undefined) return cached;
     // Register a placeholder first, because a schema may contain itself.
@@ -162,7 +162,7 @@ class SchemaTypes {
       case 'map':
         return mapOf(types.string, this.#of(type.of));
       case 'object':
-        return this.named(type.name);
+        return this.schemaType(type.name);
       default:
         return type satisfies never;
     }

@@ -6,7 +6,7 @@ const expressionCostMax = 10_000_000;
 const schemaCostMax = 100_000_000;
 const saturationLimit = 2 ** 64;
 /** Number of expensive rules that an error names. */
-const namedMax = 4;
+const reportedRulesMax = 4;
 
 const advice =
   '(try simplifying the rule, or adding maxItems, maxProperties, and maxLength where arrays, maps, and strings are declared)';
@@ -74,7 +74,7 @@ export class RuleCosts {
   finish(field: string): FieldError[] {
     if (this.#total <= schemaCostMax) return this.errors;
     const why = 'contributed to estimated rule cost total exceeding cost limit for entire OpenAPIv3 schema';
-    const costly = [...this.#costly].sort((a, b) => b.cost - a.cost).slice(0, namedMax);
+    const costly = [...this.#costly].sort((a, b) => b.cost - a.cost).slice(0, reportedRulesMax);
     const what = 'x-kubernetes-validations estimated rule cost total for entire OpenAPIv3 schema';
     return [
       ...this.errors,

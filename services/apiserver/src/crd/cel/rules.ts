@@ -374,7 +374,7 @@ class RuleEvaluator {
     const { path } = position;
     const shown = path === '' ? '<nil>' : path;
     const refuse = (why: string) => void this.errors.push(fieldErrors.invalid(shown, typeName, why));
-    const named = (rule.message ?? '').trim() === '' ? rule.rule.trim() : (rule.message ?? '').trim();
+    const ruleLabel = (rule.message ?? '').trim() === '' ? rule.rule.trim() : (rule.message ?? '').trim();
     try {
       if (this.#evaluate(program, context) === true) return;
     } catch (error) {
@@ -383,14 +383,14 @@ class RuleEvaluator {
         refuse(
           this.#budget.left <= 0
             ? 'validation failed due to running out of cost budget, no further validation rules will be run'
-            : `'${error.message}': no further validation rules will be run due to call cost exceeds limit for rule: ${named}`,
+            : `'${error.message}': no further validation rules will be run due to call cost exceeds limit for rule: ${ruleLabel}`,
         );
       } else if (!(error instanceof EvaluationError)) throw error;
       else if (error.message.startsWith('no such overload'))
         refuse(
-          `'${error.message}': call arguments did not match a supported operator, function or macro signature for rule: ${named}`,
+          `'${error.message}': call arguments did not match a supported operator, function or macro signature for rule: ${ruleLabel}`,
         );
-      else refuse(`${error.message} evaluating rule: ${named}`);
+      else refuse(`${error.message} evaluating rule: ${ruleLabel}`);
       return;
     }
     const detail =

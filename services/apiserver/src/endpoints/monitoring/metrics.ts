@@ -192,7 +192,7 @@ export function meteredStore(store: Store, world: Pick<World, 'clock'>, metrics:
 }
 
 const verbs: Readonly<Record<string, string>> = { create: 'POST', update: 'PUT', deletecollection: 'DELETE' };
-const namedPaths = /^\/(healthz|livez|readyz|version)\b/;
+const labeledPathPattern = /^\/(healthz|livez|readyz|version)\b/;
 
 function verbOf({ call, info, long }: MeasuredRequest): string {
   if (long && info.verb !== 'watch') return 'CONNECT';
@@ -206,7 +206,7 @@ function labelsOf(request: MeasuredRequest) {
   const verb = verbOf(request);
   const dry = call.query.dryRun === undefined ? '' : 'All';
   if (!info.resource || kind === undefined) {
-    const [subresource = ''] = namedPaths.exec(call.path) ?? [];
+    const [subresource = ''] = labeledPathPattern.exec(call.path) ?? [];
     const component = subresource === '' ? 'apiserver' : '';
     return { verb, dry_run: dry, component, group: '', version: '', resource: '', subresource, scope: '' };
   }

@@ -42,8 +42,8 @@ export async function evictPod(request: ObjectCall): Promise<ApiReply> {
     sent,
     'Eviction in version "v1" cannot be handled as a Eviction',
   );
-  const named = isObject(eviction.metadata) ? eviction.metadata.name : undefined;
-  if (named !== name) throw statusErrors.badRequest('name in URL does not match name in Eviction object');
+  const sentName = isObject(eviction.metadata) ? eviction.metadata.name : undefined;
+  if (sentName !== name) throw statusErrors.badRequest('name in URL does not match name in Eviction object');
   const reviewed = await apiObjects.review(request.scope, request, {
     bodyKind: evictionKind,
     body: eviction,

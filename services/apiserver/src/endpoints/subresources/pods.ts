@@ -38,9 +38,9 @@ export async function createBinding(request: ObjectCall): Promise<ApiReply> {
     'Binding in version "v1" cannot be handled as a Binding',
   );
   const sent = isObject(object.metadata) ? object.metadata : {};
-  const named = typeof sent.name === 'string' ? sent.name : '';
-  const name = request.name === '' ? named : request.name;
-  if (name === '' || (named !== '' && named !== name))
+  const sentName = typeof sent.name === 'string' ? sent.name : '';
+  const name = request.name === '' ? sentName : request.name;
+  if (name === '' || (sentName !== '' && sentName !== name))
     throw statusErrors.badRequest('name in URL does not match name in Binding object');
   const span = await continuePodTrace(request, name);
   const scope = span === undefined ? request.scope : { ...request.scope, trace: span.traceparent };

@@ -73,13 +73,13 @@ async function podTarget(
   if (!pod.spec?.nodeName) throw statusErrors.badRequest('address not allowed');
   if (/^\d+$/.test(port)) return throughKubelet(request, pod, Number(port), context, tls);
   const ports = (pod.spec?.containers ?? []).flatMap((container) => container.ports ?? []);
-  const named = ports.find((declared) => (port === '' ? true : declared.name === port))?.containerPort;
+  const declaredPort = ports.find((declared) => (port === '' ? true : declared.name === port))?.containerPort;
   // Kubernetes passes the name to its dialer, and reports the dial error with this status and prefix.
-  if (port !== '' && named === undefined)
+  if (port !== '' && declaredPort === undefined)
     throw statusErrors.serviceUnavailable(
       `error trying to reach service: pod "${name}" has no port named "${port}"`,
     );
-  const number = named ?? (scheme === 'https' ? 443 : 80);
+  const number = declaredPort ?? (scheme === 'https' ? 443 : 80);
   return throughKubelet(request, pod, number, context, tls);
 }
 

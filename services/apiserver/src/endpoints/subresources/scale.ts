@@ -18,7 +18,7 @@ import {
 } from '@kubelab/api';
 import type { ScalePaths } from '../../crd/scale-paths.js';
 import { decodePatched, patched } from '../../objects/patches.js';
-import { checkNamed, checkPreconditions } from '../../objects/preconditions.js';
+import { checkNameMatchesUrl, checkPreconditions } from '../../objects/preconditions.js';
 import { scaleColumns } from '../../printers/scale-columns.js';
 import { tableOf } from '../../printers/table.js';
 import type { ApiReply } from '../../request/contract.js';
@@ -71,7 +71,7 @@ function writeScale(request: ObjectCall, paths: ScalePaths, customPaths: CustomP
     const sent = changedScale(request, old);
     if (old.spec?.replicas === noReplicas && getAt(sent, builtInPaths.spec) === noReplicas)
       throw statusErrors.badRequest(`the spec replicas field ".${paths.spec.join('.')}" cannot be empty`);
-    checkNamed(request, sent);
+    checkNameMatchesUrl(request, sent);
     checkPreconditions(request, object, sent.metadata);
     const managedFields = managedFieldsFromScale(object, pathIn, sent);
     // Webhooks see a Scale as a client does: without managedFields.

@@ -7,7 +7,7 @@ import { link } from '../router.js';
 import { tab } from '../tab/tab.js';
 import { Command } from './command.js';
 import { type Chapter, definitionAt, directivesOf, isToken, plainText, sectionAt } from './model/chapter.js';
-import { partNamed } from './model/part-names.js';
+import { findDiagramPart } from './model/part-names.js';
 import { highlightHandlers, PartName, TextWithPartNames } from './stage.js';
 import { tools } from './steps.js';
 
@@ -28,7 +28,7 @@ function elementOf(token: Token): ComponentChildren {
   if (isToken(token, 'link')) return <Link href={token.href}>{plainText(token.tokens)}</Link>;
   if (isToken(token, 'codespan'))
     return (
-      <PartName part={partNamed(token.text, scene.value)}>
+      <PartName part={findDiagramPart(token.text, scene.value)}>
         <code>{token.text}</code>
       </PartName>
     );
@@ -115,7 +115,7 @@ function Table({ table: { header, rows } }: { readonly table: Tokens.Table }) {
 }
 
 function Link({ href, children }: { readonly href: string; readonly children: string }) {
-  const chapterNamed = useContext(LinkedChapters);
+  const findChapter = useContext(LinkedChapters);
   const target = courseLink(href);
   if (target.to === 'file')
     return (
@@ -125,7 +125,7 @@ function Link({ href, children }: { readonly href: string; readonly children: st
     );
   if (target.to !== 'chapter') return <a href={link(`/${target.to}s`, target.name)}>{children}</a>;
   if (target.name === 'first-steps' && tab.value !== undefined) return <a href="#/start">{children}</a>;
-  const chapter = chapterNamed(target.name);
+  const chapter = findChapter(target.name);
   if (chapter === undefined) return <>{children}</>;
   const definition = chapter.name === 'glossary' ? definitionAt(chapter, target.heading) : undefined;
   if (definition !== undefined) return <Term definition={definition}>{children}</Term>;
@@ -142,7 +142,7 @@ function Term({ definition, children }: { readonly definition: string; readonly 
       <button
         type="button"
         class="term"
-        {...highlightHandlers(partNamed(children, scene.value))}
+        {...highlightHandlers(findDiagramPart(children, scene.value))}
         title={definition}
         aria-expanded={isOpen}
         onClick={() => setOpen(!isOpen)}

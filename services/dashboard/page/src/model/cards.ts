@@ -1,4 +1,4 @@
-import { instanceNamed } from '@kubelab/topology';
+import { parseInstanceName } from '@kubelab/topology';
 import { clientName } from './layout.js';
 import { roleText } from './raft-history.js';
 
@@ -55,7 +55,7 @@ export function cardOf(
     return { title: 'clients', statusText: 'kubectl and others', look: 'client', leads: false, restarts: 0 };
   const { statusText, look, leads = false } = cardStatusOf(name, state, members);
   // A kubelet is named after its node. The box around the card already shows that name.
-  const title = instanceNamed(name)?.description.kind === 'kubelet' ? 'kubelet' : name;
+  const title = parseInstanceName(name)?.description.kind === 'kubelet' ? 'kubelet' : name;
   return { title, statusText, look, leads, restarts: state?.restarts ?? 0 };
 }
 
@@ -69,7 +69,7 @@ function cardStatusOf(
   if (absence !== undefined) return absence;
   // A component has a role once it has started.
   if (state.role === '' && !state.ready) return { look: 'starting', statusText: 'starting' };
-  const description = instanceNamed(name)?.description;
+  const description = parseInstanceName(name)?.description;
   if (description?.page.zone === 'store') return memberCardStatus(state, members);
   if (!state.ready) return { look: 'unready', statusText: 'not ready' };
   const task = description?.page.task ?? state.role;

@@ -10,14 +10,14 @@ export function impactSummary({
   noWrites,
   services,
 }: Pick<Effect, 'noWrites' | 'services'>): string | undefined {
-  const named = (name: string, outages: readonly Interval[]) =>
+  const formatLabel = (name: string, outages: readonly Interval[]) =>
     outages.some(({ toMs }) => toMs === undefined) ? `${name} (still failing)` : name;
   const affected = [
-    ...(noWrites.length === 0 ? [] : [named('API writes', noWrites)]),
+    ...(noWrites.length === 0 ? [] : [formatLabel('API writes', noWrites)]),
     ...services
       .slice(0, servicesMax)
       .map(({ service, noPod, failing }) =>
-        named(`Service ${service.replace(/^default\//, '')}`, [...noPod, ...failing]),
+        formatLabel(`Service ${service.replace(/^default\//, '')}`, [...noPod, ...failing]),
       ),
     ...(services.length > servicesMax ? [`${services.length - servicesMax} more`] : []),
   ];

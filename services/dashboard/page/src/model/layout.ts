@@ -1,4 +1,4 @@
-import { type Appearance, instanceNamed, machineOf } from '@kubelab/topology';
+import { type Appearance, parseInstanceName, machineOf } from '@kubelab/topology';
 import { bottomOf, cardHeight, gap, margin, type Placed, type Size, sideWidth } from './boxes.js';
 import {
   channelHeight,
@@ -217,7 +217,7 @@ function partsOf({
     (name) => !below.has(name) && (name !== balancerName || shows(show, ['apiserver'])),
   );
   const zones = above.map((name) =>
-    name === clientName ? 'clients' : (instanceNamed(name)?.description.page.zone ?? 'others'),
+    name === clientName ? 'clients' : (parseInstanceName(name)?.description.page.zone ?? 'others'),
   );
   return {
     cardsOf,
@@ -238,7 +238,7 @@ export function runsInContainers(names: readonly string[]): boolean {
 
 /** Returns the name of the box in which a component is drawn, or undefined if it is not in one. */
 function machineNameOf(name: string, names: readonly string[]): string | undefined {
-  const instance = instanceNamed(name);
+  const instance = parseInstanceName(name);
   if (instance === undefined) return undefined;
   const { perNode, page } = instance.description;
   const number = perNode || runsInContainers(names) ? machineOf(instance) : undefined;

@@ -1,4 +1,4 @@
-import { instanceNamed } from '@kubelab/topology';
+import { parseInstanceName } from '@kubelab/topology';
 import { type Box, bottomOf, cardHeight, gap, margin, type Placed, type Size, sideWidth } from './boxes.js';
 
 /**
@@ -234,7 +234,7 @@ export function podBox({ pod, y }: Band, machine: Machine, index: number): Box {
 
 /** A guest is a component, such as a cloud-controller-manager, that shares a node's machine. */
 export function isGuest(name: string): boolean {
-  return instanceNamed(name)?.description.page.zone !== 'machine';
+  return parseInstanceName(name)?.description.page.zone !== 'machine';
 }
 
 /**

@@ -1,4 +1,4 @@
-import { instanceNamed } from '@kubelab/topology';
+import { parseInstanceName } from '@kubelab/topology';
 import type { Placed } from './boxes.js';
 import { clientName, type Layout, middleRoom, railRoom } from './layout.js';
 import { channelHeight } from './machine-layout.js';
@@ -32,11 +32,11 @@ const rank: Readonly<Record<Placed['zone'], number>> = { store: 0, api: 1, side:
 export function plannedLinks(names: readonly string[]): Set<string> {
   const keys = new Set<string>();
   for (const name of [clientName, ...names]) {
-    const calls = instanceNamed(name)?.description.calledKinds ?? [];
+    const calls = parseInstanceName(name)?.description.calledKinds ?? [];
     // A component that declares no calls still uses the API, so it gets links to the apiservers.
     const kinds = calls.length > 0 ? calls : ['apiserver', ...(name === clientName ? ['endpoint'] : [])];
     for (const other of names)
-      if (other !== name && kinds.includes(instanceNamed(other)?.description.kind ?? ''))
+      if (other !== name && kinds.includes(parseInstanceName(other)?.description.kind ?? ''))
         keys.add(linkKey(name, other));
   }
   return keys;

@@ -1,4 +1,4 @@
-import { instanceNamed } from '@kubelab/topology';
+import { parseInstanceName } from '@kubelab/topology';
 
 /**
  * Selects what the topology diagram shows and highlights for a page of the course or a lab. A part is one of:
@@ -20,7 +20,7 @@ export interface Scene {
 
 /** Returns the names by which a scene can refer to a component. */
 export function partsOfComponent(name: string): string[] {
-  return [name, instanceNamed(name)?.description.kind ?? name];
+  return [name, parseInstanceName(name)?.description.kind ?? name];
 }
 
 /** Whether a scene shows an element that has the names in `parts`. */

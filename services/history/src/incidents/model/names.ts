@@ -1,13 +1,13 @@
 // Classifies components by their instance names, such as `apiserver-0`.
 
-import { instanceNamed, machineOf } from '@kubelab/topology';
+import { parseInstanceName, machineOf } from '@kubelab/topology';
 
 /** Returns `default/web` for the subject `service/default/web`. */
 export const nameOf = (subject: string): string => subject.slice(subject.indexOf('/') + 1);
 
-export const componentKindOf = (name: string): string | undefined => instanceNamed(name)?.description.kind;
+export const componentKindOf = (name: string): string | undefined => parseInstanceName(name)?.description.kind;
 
-export const isObserver = (name: string): boolean => instanceNamed(name)?.description.observer === true;
+export const isObserver = (name: string): boolean => parseInstanceName(name)?.description.observer === true;
 
 export function isOneOf(name: string, ...kinds: readonly string[]): boolean {
   const kind = componentKindOf(name);
@@ -21,7 +21,7 @@ export const carriesTraffic = (name: string): boolean =>
 
 /** Returns the Docker Compose container, such as `machine-1`, whose network the component shares, if any. */
 export function machineNameOf(component: string): string | undefined {
-  const instance = instanceNamed(component);
+  const instance = parseInstanceName(component);
   const number = instance && machineOf(instance);
   return number === undefined ? undefined : `machine-${number}`;
 }

@@ -70,10 +70,10 @@ export function withPastStates(past: PastStates, measured: Measurements): Measur
   const merged = (earlier: readonly TargetStates[], currentStates: readonly TargetStates[]): TargetStates[] => {
     const allTargets = [...earlier, ...currentStates];
     // A Service has one unnamed port until a sample names its ports.
-    const named = allTargets.some(({ port }) => port !== undefined)
+    const namedTargets = allTargets.some(({ port }) => port !== undefined)
       ? allTargets.filter(({ port }) => port !== undefined)
       : allTargets;
-    return [...new Map(named.map((states) => [states.port ?? states.target, states])).values()].map(
+    return [...new Map(namedTargets.map((states) => [states.port ?? states.target, states])).values()].map(
       (states) => {
         const matches = ({ target, port = states.port }: TargetStates) =>
           target === states.target && port === states.port;

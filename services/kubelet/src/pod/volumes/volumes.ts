@@ -28,10 +28,10 @@ import {
   volumeOwnerOf,
 } from './volume-owner.adapter.js';
 
-export const claimKind = kindNamed('PersistentVolumeClaim');
-export const persistentVolumeKind = kindNamed('PersistentVolume');
+export const claimKind = requireKind('PersistentVolumeClaim');
+export const persistentVolumeKind = requireKind('PersistentVolume');
 
-function kindNamed(name: string) {
+function requireKind(name: string) {
   const found = kinds.find(({ kind }) => kind === name);
   if (found === undefined) throw new Error(`no kind is called ${name}`);
   return found;

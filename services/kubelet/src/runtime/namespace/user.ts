@@ -46,10 +46,10 @@ export async function identityOf(
   const users = parseEntries(await readRootfsFile('/etc/passwd'));
   // runAsUser replaces the image's group too.
   const [userText = '', groupText = ''] = context?.runAsUser === undefined ? imageUser.split(':') : [];
-  const userNamed = (text: string) => users.find(([name]) => name === text);
+  const findUser = (text: string) => users.find(([name]) => name === text);
   const uid =
     context?.runAsUser ??
-    (userText === '' ? 0 : (numberOf(userText) ?? numberOf(userNamed(userText)?.[2] ?? '')));
+    (userText === '' ? 0 : (numberOf(userText) ?? numberOf(findUser(userText)?.[2] ?? '')));
   if (context?.runAsNonRoot === true && /\D/.test(userText))
     throw new RuntimeError(
       `container has runAsNonRoot and image has non-numeric user (${userText}), cannot verify user is non-root (container: ${container})`,

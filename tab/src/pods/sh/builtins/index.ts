@@ -1,7 +1,7 @@
 import type { Task } from '../../system/contract.js';
 import { ProgramError, UnsupportedError } from '../../system/errors.js';
 import { Options } from '../../system/options.js';
-import { pathOf, printLines, programNamed, readFile, runProgram } from '../../system/task.js';
+import { pathOf, printLines, findProgram, readFile, runProgram } from '../../system/task.js';
 import { define, Jump, type ShellState } from '../state.js';
 import type { Builtin } from './contract.js';
 import { jobControl } from './job-control.js';
@@ -68,7 +68,7 @@ function describe(task: Task, state: ShellState, name: string): { long: string; 
   if (aliased !== undefined) return { long: `an alias for ${aliased}`, short: `alias ${name}='${aliased}'` };
   if (state.functions.has(name)) return { long: 'a shell function', short: name };
   if (builtins.has(name) || builtinPrograms.includes(name)) return { long: 'a shell builtin', short: name };
-  if (programNamed(task, name) === undefined) return undefined;
+  if (findProgram(task, name) === undefined) return undefined;
   const path = name.includes('/') ? name : `/bin/${name}`;
   return { long: path, short: path };
 }

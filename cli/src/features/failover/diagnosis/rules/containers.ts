@@ -103,8 +103,8 @@ interface ProbeKill {
  */
 function probeKillOf(row: Row, { spec }: WorkloadRecord, pod: PodRecord): ProbeKill | undefined {
   const event = eventsOf(row, pod, probeKill).find(({ timeMs }) => timeMs > row.startMs);
-  const named = spec.containers.find(({ name }) => event?.message.startsWith(`Container ${name} `));
-  if (event !== undefined && named !== undefined) return { pod, container: named, event };
+  const killedContainer = spec.containers.find(({ name }) => event?.message.startsWith(`Container ${name} `));
+  if (event !== undefined && killedContainer !== undefined) return { pod, container: killedContainer, event };
   if (row.result.faults.some((fault) => isHit(fault, pod))) return undefined;
   for (const container of spec.containers.filter(({ livenessProbe: probe }) => probe && !probe.tcpSocket)) {
     const initialStatus = stateAt(pod.changes, row.startMs)?.containers.find(({ name }) => name === container.name);

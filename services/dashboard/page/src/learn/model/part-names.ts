@@ -25,7 +25,7 @@ const instances = /(?:node|apiserver|scheduler|controller-manager|etcd-raft|kube
 const partNamePattern = new RegExp(`\\b(${instances.source}|(?:${[...partsByWord.keys()].join('|')})s?)\\b`);
 
 /** Returns the part of the diagram that a word names, if that part is currently shown. */
-export function partNamed(word: string, { show, highlight = [] }: Scene): string | undefined {
+export function findDiagramPart(word: string, { show, highlight = [] }: Scene): string | undefined {
   const object = [...highlight, ...(show ?? [])].find((part) => part.endsWith(`/${word}`));
   if (object !== undefined || partNamePattern.exec(word)?.[0] !== word) return object;
   const part = word.startsWith('node-') ? `node/${word}` : (partsByWord.get(word.replace(/s$/, '')) ?? word);
@@ -37,7 +37,7 @@ export function partNamed(word: string, { show, highlight = [] }: Scene): string
 /** Splits a text at the names of diagram parts. `part` is set only on the first mention of each part. */
 export function withPartNames(text: string, scene: Scene): { text: string; part: string | undefined }[] {
   const pieces = text.split(partNamePattern);
-  const parts = pieces.map((piece) => partNamed(piece, scene));
+  const parts = pieces.map((piece) => findDiagramPart(piece, scene));
   return pieces.map((piece, index) => ({
     text: piece,
     part: parts.indexOf(parts[index]) === index ? parts[index] : undefined,

@@ -1,5 +1,5 @@
 import type { Fault } from '@kubelab/chaos';
-import { instanceNamed } from '@kubelab/topology';
+import { parseInstanceName } from '@kubelab/topology';
 import { linkKey } from '../../model/rates.js';
 
 /**
@@ -44,7 +44,7 @@ function instancesOf(
   targets: readonly string[],
 ): readonly string[] {
   const isOf = (kind: string) => (name: string) =>
-    name.replace(/-\d+$/, '') === kind || instanceNamed(name)?.description.kind === kind;
+    name.replace(/-\d+$/, '') === kind || parseInstanceName(name)?.description.kind === kind;
   if (target === '*') return instanceNames;
   // Use the fault's targets, because the role may have passed to another instance after the injection.
   const electedKind = target === 'leader' ? 'etcd-raft' : /^active (.+)$/.exec(target)?.[1];

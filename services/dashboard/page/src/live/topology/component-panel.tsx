@@ -1,4 +1,4 @@
-import { instanceNamed } from '@kubelab/topology';
+import { parseInstanceName } from '@kubelab/topology';
 import { cardOf, type MemberMoment } from '../../model/cards.js';
 import { bytesText, durationText, rateText } from '../../model/format.js';
 import { clientName } from '../../model/layout.js';
@@ -46,7 +46,7 @@ export function ComponentPanel(props: {
         </p>
       ) : (
         <>
-          <p class="side-text">{instanceNamed(name)?.description.about}</p>
+          <p class="side-text">{parseInstanceName(name)?.description.about}</p>
           <dl class="facts">
             <dt>State</dt>
             <dd class="facts-wide" aria-live="polite">
@@ -88,7 +88,7 @@ export function ComponentPanel(props: {
 function Actions({ name }: { readonly name: string }) {
   const buttons = [
     ...actions.map(({ kind, ...labels }) => ({ ...labels, fault: { kind, target: name } })),
-    ...(instanceNamed(name)?.description.kind === 'kubelet' ? nodeButtons(name) : []),
+    ...(parseInstanceName(name)?.description.kind === 'kubelet' ? nodeButtons(name) : []),
   ];
   return (
     <div class="actions">

@@ -1,5 +1,5 @@
 import './message-arrow.css';
-import { instanceNamed } from '@kubelab/topology';
+import { parseInstanceName } from '@kubelab/topology';
 import { groupOf } from '../../model/kinds.js';
 import { clientName, type Layout } from '../../model/layout.js';
 import { routeOf } from '../../model/routes.js';
@@ -14,7 +14,7 @@ export function MessageArrow({ layout }: { readonly layout: Layout }) {
   const message = nextMessage.value;
   if (message === undefined) return null;
   const [from, to] = [message.from, message.to].map((name) =>
-    layout.places.get(instanceNamed(name) === undefined ? clientName : name),
+    layout.places.get(parseInstanceName(name) === undefined ? clientName : name),
   );
   if (from === undefined || to === undefined || from === to) return null;
   // Take the same route as the canvas, which draws each link from the end whose name sorts first.

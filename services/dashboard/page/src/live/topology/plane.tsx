@@ -1,5 +1,5 @@
 import './plane.css';
-import { instanceNamed } from '@kubelab/topology';
+import { parseInstanceName } from '@kubelab/topology';
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { animationNowMs, clockSpeed } from '../../cluster-clock.js';
 import { type ComponentReport, cardOf, type MemberMoment } from '../../model/cards.js';
@@ -44,7 +44,7 @@ const recordingClock: SparkClock = { nowMs: () => performance.now(), isPaused: (
 const Bands = onDemand(async () => (await import('./bands.js')).Bands);
 const PodLinks = onDemand(async () => (await import('./pod-links.js')).PodLinks);
 
-const isObserver = (name: string) => instanceNamed(name)?.description.observer === true;
+const isObserver = (name: string) => parseInstanceName(name)?.description.observer === true;
 
 /**
  * Matches links that the canvas omits: load balancer traffic is drawn as connections, and DNS queries are

@@ -274,7 +274,7 @@ const onNode = (name: string) => ({
 });
 const runningStatus = { phase: 'Running', podIP: '10.244.1.5', conditions: [{ type: 'Ready', status: 'True' }] };
 /** The objects in a backup of a two-node Docker Compose cluster. */
-const fromCompose = {
+const composeObjects = {
   'core/configmaps/default/kube-root-ca.crt': { data: { 'ca.crt': 'old' } },
   'core/secrets/default/token': { type: 'kubernetes.io/service-account-token', data: { token: 'b2xk' } },
   'core/services/default/web': {
@@ -298,7 +298,7 @@ const fromCompose = {
 };
 
 t.test('objects are adapted to another cluster', async (t) => {
-  const { keys, values, objectAt } = keysOf(fromCompose);
+  const { keys, values, objectAt } = keysOf(composeObjects);
   values.set('/kubelab/clusterips/10.96.3.4', 'default/web');
   t.equal(adaptToTarget(keys, targetOf(cluster, 'new')).length, 4);
   t.strictSame(objectAt('core/services/default/web').spec, {
@@ -337,7 +337,7 @@ t.test('Nodes keep the labels and taints that the cluster configures for them', 
 });
 
 t.test('the volumes of a missing node move to a node without taints', async (t) => {
-  const { keys, objectAt } = keysOf(fromCompose);
+  const { keys, objectAt } = keysOf(composeObjects);
   const own = { 'node-3': { taints: ['gpu=true:NoSchedule'] } };
   adaptToTarget(keys, targetOf({ ...cluster, nodes: 2, numbers: { kubelet: [1, 3] }, own }, 'old'));
   t.strictSame(objectAt('core/persistentvolumes/pvc-1').spec.nodeAffinity, onNode('node-1'));
@@ -346,7 +346,7 @@ t.test('the volumes of a missing node move to a node without taints', async (t) 
 t.test(
   'a restore into the same cluster leaves objects unchanged; unusable objects are refused',
   async (t) => {
-    const { keys, values } = keysOf(fromCompose);
+    const { keys, values } = keysOf(composeObjects);
     const originalValues = [...values];
     t.strictSame(adaptToTarget(keys, targetOf({ ...cluster, nodes: 2, containers: true }, 'old')), []);
     t.strictSame([...values], originalValues);
@@ -363,7 +363,7 @@ t.test(
 );
 
 t.test('only a Compose cluster that replaces a lost cluster adopts the version of the backup', async (t) => {
-  const { keys } = keysOf(fromCompose);
+  const { keys } = keysOf(composeObjects);
   const cluster = { port: 6443, nodes: 1, hollowNodes: 0, dataDirectory: t.testdir(), fromMachine: true };
   const minorAfterRestore = (version: string, caPem: string, containers = true) =>
     restoredMinorVersions(keys, { ...cluster, containers, kubernetesVersion: parseVersion(version) }, caPem)

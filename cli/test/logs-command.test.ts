@@ -78,10 +78,10 @@ function setUpCommand(texts: readonly (string | Partial<LogLine>)[]) {
       line.text.includes(query.grep ?? '');
     const matchingLines = stored.filter(matches);
     const limit = Math.min(query.limit ?? 3, 3);
-    const from = Number(query.after ?? Math.max(0, Number(query.before ?? matchingLines.length) - limit));
-    const lines = matchingLines.slice(from, Math.min(from + limit, Number(query.before ?? matchingLines.length)));
-    const position = String(query.after === undefined ? matchingLines.length : from + lines.length);
-    return { lines, position, gaps: history.gaps, older: from > 0 ? String(from) : undefined };
+    const startIndex = Number(query.after ?? Math.max(0, Number(query.before ?? matchingLines.length) - limit));
+    const lines = matchingLines.slice(startIndex, Math.min(startIndex + limit, Number(query.before ?? matchingLines.length)));
+    const position = String(query.after === undefined ? matchingLines.length : startIndex + lines.length);
+    return { lines, position, gaps: history.gaps, older: startIndex > 0 ? String(startIndex) : undefined };
   };
   const printed: string[] = [];
   const terminal = {

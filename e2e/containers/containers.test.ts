@@ -238,14 +238,14 @@ t.test('a second cluster of another size runs alongside the first, with docker-c
     const steps = tour.filter(
       ({ command }) => !isBrief || !/kubelab (kill|pause|resume|start|chaos|incidents)/.test(command),
     );
-    const fromCheckout = steps.map((step) => ({
+    const checkoutSteps = steps.map((step) => ({
       ...step,
       command: step.command
         .replace('npx --no kubelab', 'node "$MAIN" --data "$DATA"')
         .replace('30080', '20080'),
     }));
     const env = { MAIN: `${root}/dist/kubelab.mjs`, DATA: secondCluster.data, KUBECONFIG: secondCluster.kubeconfig };
-    await takeSteps(t, fromCheckout, { cwd: checkout.path, env });
+    await takeSteps(t, checkoutSteps, { cwd: checkout.path, env });
   });
 
   await t.test(replacesDamagedMember.title, (t) => replacesDamagedMember.run(t, secondCluster));

@@ -103,13 +103,13 @@ function matches(
   pattern: readonly LinePattern[],
   printed: readonly string[],
   patternIndex: number,
-  from: number,
+  lineIndex: number,
 ): boolean {
   const expected = pattern[patternIndex];
-  if (expected === undefined) return from === printed.length;
+  if (expected === undefined) return lineIndex === printed.length;
   if (expected !== '...')
-    return lineMatches(expected, printed[from]) && matches(pattern, printed, patternIndex + 1, from + 1);
-  for (let nextIndex = from; nextIndex <= printed.length; nextIndex += 1)
+    return lineMatches(expected, printed[lineIndex]) && matches(pattern, printed, patternIndex + 1, lineIndex + 1);
+  for (let nextIndex = lineIndex; nextIndex <= printed.length; nextIndex += 1)
     if (matches(pattern, printed, patternIndex + 1, nextIndex)) return true;
   return false;
 }

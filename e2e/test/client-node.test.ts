@@ -301,7 +301,7 @@ t.test('a watch resumes from the last seen resourceVersion, or from a new list',
   await cluster.untilReady();
   const labelSelector = 'set=resumed';
   const list = () => core().listNamespacedConfigMap({ namespace, labelSelector });
-  let from = (await list()).metadata?.resourceVersion ?? '';
+  let lastVersion = (await list()).metadata?.resourceVersion ?? '';
   const seen: string[] = [];
   let stopped = false;
   let watchController: AbortController | undefined;
@@ -309,16 +309,16 @@ t.test('a watch resumes from the last seen resourceVersion, or from a new list',
   const relist = async () => {
     const { items, metadata } = await list();
     const version = (item: V1ConfigMap) => Number(item.metadata?.resourceVersion);
-    const missed = items.filter((item) => version(item) > Number(from));
+    const missed = items.filter((item) => version(item) > Number(lastVersion));
     for (const item of missed.sort((a, b) => version(a) - version(b))) seen.push(item.metadata?.name ?? '');
-    from = metadata?.resourceVersion ?? '';
+    lastVersion = metadata?.resourceVersion ?? '';
   };
   const follow = async () => {
     while (!stopped) {
       const { expired } = await watchOnce(
-        { resourceVersion: from, allowWatchBookmarks: true, labelSelector },
+        { resourceVersion: lastVersion, allowWatchBookmarks: true, labelSelector },
         (phase, { metadata }) => {
-          from = metadata?.resourceVersion ?? '';
+          lastVersion = metadata?.resourceVersion ?? '';
           if (phase !== 'BOOKMARK') seen.push(metadata?.name ?? '');
         },
         (controller) => {

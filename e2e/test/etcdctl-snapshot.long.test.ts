@@ -89,10 +89,10 @@ async function writeTestData(store: StoreProcess): Promise<TestData> {
   await etcdctl('del', 'deleted');
   await etcdctl('put', 'leased', 'on a lease', `--lease=${lease}`);
   await etcdctl.withInput('x'.repeat(1_200_000), 'put', 'large');
-  const puts = (from: number) =>
-    Array.from({ length: 100 }, (_, index) => `put many/${from + index} ${'v'.repeat(40)}`);
-  for (let from = 0; from < 1_000; from += 100)
-    await etcdctl.withInput(`\n${puts(from).join('\n')}\n\n\n`, 'txn');
+  const puts = (firstIndex: number) =>
+    Array.from({ length: 100 }, (_, index) => `put many/${firstIndex + index} ${'v'.repeat(40)}`);
+  for (let firstIndex = 0; firstIndex < 1_000; firstIndex += 100)
+    await etcdctl.withInput(`\n${puts(firstIndex).join('\n')}\n\n\n`, 'txn');
   await etcdctl('put', 'gone', 'after');
   await etcdctl('compaction', `${await revisionOf(store)}`, '--physical');
   await etcdctl('put', 'changed', 'first');

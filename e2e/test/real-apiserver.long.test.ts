@@ -68,8 +68,8 @@ t.test('the default roles and bindings are those of Kubernetes, except kubelab:*
     const kubelabFacts = new Set(
       objects.filter(({ metadata }) => !metadata.name.startsWith('kubelab:')).flatMap(factsOf),
     );
-    const missingFrom = (from: Set<string>, expectedLines: Set<string>) =>
-      [...expectedLines].filter((fact) => !from.has(fact));
+    const missingFrom = (presentLines: Set<string>, expectedLines: Set<string>) =>
+      [...expectedLines].filter((fact) => !presentLines.has(fact));
     t.ok(upstreamFacts.size > 0);
     t.strictSame(
       { missing: missingFrom(kubelabFacts, upstreamFacts), extra: missingFrom(upstreamFacts, kubelabFacts) },

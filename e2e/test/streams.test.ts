@@ -164,10 +164,10 @@ t.test('cp: to and from a mounted directory', async (t) => {
   const skip = missingKubectl();
   if (skip !== undefined) return void t.pass(t.name, { skip });
   for (const { name, kubectl } of versions()) {
-    const [from, back] = [join(folder, `${name}.from`), join(folder, `${name}.back`)];
+    const [sourcePath, back] = [join(folder, `${name}.from`), join(folder, `${name}.back`)];
     const data = randomBytes(300_000);
-    writeFileSync(from, data);
-    await kubectl('cp', from, `box:/data/${name}`, '-c', 'main');
+    writeFileSync(sourcePath, data);
+    await kubectl('cp', sourcePath, `box:/data/${name}`, '-c', 'main');
     await kubectl('cp', `box:/data/${name}`, back, '-c', 'main');
     t.ok(readFileSync(back).equals(data), name);
   }

@@ -85,11 +85,11 @@ function checkConnected(t: Test, spans: readonly SpanRecord[]): void {
     /^proxy rules$/,
     /^first proxied byte$/,
   ];
-  let from = 0;
+  let searchStart = 0;
   for (const pattern of expectedSteps) {
-    const stepIndex = steps.findIndex((name, index) => index >= from && pattern.test(name));
-    t.ok(stepIndex >= from, `${pattern} is on the way from the request to the first byte`);
-    from = stepIndex + 1;
+    const stepIndex = steps.findIndex((name, index) => index >= searchStart && pattern.test(name));
+    t.ok(stepIndex >= searchStart, `${pattern} is on the way from the request to the first byte`);
+    searchStart = stepIndex + 1;
   }
   const components = new Set(spans.map(({ component }) => component));
   const expectedComponents = ['apiserver', 'controller-manager', 'etcd-raft', 'kube-proxy', 'kubelet', 'scheduler'];

@@ -213,13 +213,13 @@ function isUpToDate(bundle) {
 
 /** The texts of `kubectl explain` are plain CommonJS files, which programs load on demand. */
 function copyDescriptions() {
-  const from = join(root, 'packages/api/src/descriptions');
+  const sourceFolder = join(root, 'packages/api/src/descriptions');
   const to = join(root, 'packages/api/dist/src/descriptions');
   mkdirSync(to, { recursive: true });
-  for (const name of readdirSync(from).filter((file) => file.endsWith('.cts'))) {
+  for (const name of readdirSync(sourceFolder).filter((file) => file.endsWith('.cts'))) {
     const target = join(to, name.replace(/cts$/, 'cjs'));
     // Replace the file atomically, because tests may be reading it.
-    copyFileSync(join(from, name), `${target}.new`);
+    copyFileSync(join(sourceFolder, name), `${target}.new`);
     renameSync(`${target}.new`, target);
   }
 }

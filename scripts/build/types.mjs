@@ -3,14 +3,14 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { root } from '../prepare.mjs';
 
-const from = join(root, 'library/dist/src');
+const sourceFolder = join(root, 'library/dist/src');
 const output = join(root, 'dist/types');
 
 rmSync(output, { recursive: true, force: true });
 const waiting = ['index.d.ts'];
 const seen = new Set(waiting);
 for (let file = waiting.pop(); file !== undefined; file = waiting.pop()) {
-  const text = readFileSync(join(from, file), 'utf8').replace(/^\/\/# sourceMappingURL=.*$/m, '');
+  const text = readFileSync(join(sourceFolder, file), 'utf8').replace(/^\/\/# sourceMappingURL=.*$/m, '');
   for (const [, imported] of text.matchAll(/^(?:import|export) .*from '([^']+)';$/gm)) {
     if (!imported.startsWith('.'))
       throw new Error(`the types of the library may name no other package: ${file} imports ${imported}`);

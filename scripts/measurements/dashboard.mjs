@@ -61,10 +61,10 @@ async function firstLoad() {
     requests += 1;
   });
   const link = linkOf();
-  const fromMs = performance.now();
+  const startedAtMs = performance.now();
   await page.goto(link);
   await page.locator('[data-component=etcd-raft-0]').waitFor();
-  const shownMs = performance.now() - fromMs;
+  const shownMs = performance.now() - startedAtMs;
   console.log(
     `first load: ${(bytes / 1024).toFixed(1)} KiB in ${requests} requests; components shown after ${shownMs.toFixed(0)} ms`,
   );

@@ -78,9 +78,9 @@ class Scene {
   }
 
   async secondsUntil(what: string, holds: () => boolean | Promise<boolean>): Promise<number> {
-    const fromMs = this.simulation.nowMs;
-    while (this.simulation.nowMs < fromMs + 120_000) {
-      if (await holds()) return (this.simulation.nowMs - fromMs) / 1000;
+    const startedAtMs = this.simulation.nowMs;
+    while (this.simulation.nowMs < startedAtMs + 120_000) {
+      if (await holds()) return (this.simulation.nowMs - startedAtMs) / 1000;
       await this.pass(0.1);
     }
     throw new Error(`not within two minutes: ${what}`);

@@ -121,12 +121,12 @@ async function startTestNetwork(directory: string, children: ChildProcess[]): Pr
     '-p',
     directory,
   ];
-  const from = `${nodeIp}:${haproxyPort}`;
-  const haproxy = ['haproxy', '-f', write('haproxy.cfg', haproxyConfig(from, `${serverIp}:80`))];
+  const haproxyAddress = `${nodeIp}:${haproxyPort}`;
+  const haproxy = ['haproxy', '-f', write('haproxy.cfg', haproxyConfig(haproxyAddress, `${serverIp}:80`))];
   children.push(spawn('nsenter', [`--net=/proc/${server}/ns/net`, ...nginx], { stdio: 'ignore' }));
   children.push(spawn('nsenter', [...onNode, ...haproxy], { stdio: 'ignore' }));
   await applyRules(onNode);
-  const ready = `until wget -q -O /dev/null http://${from}/; do sleep 0.1; done`;
+  const ready = `until wget -q -O /dev/null http://${haproxyAddress}/; do sleep 0.1; done`;
   await run('nsenter', [`--net=/proc/${client}/ns/net`, 'timeout', '10', 'sh', '-c', ready]);
   return client;
 }

@@ -44,7 +44,7 @@ export async function startServers(root: string, directory: string): Promise<Ser
     ]),
     spawnServer(
       process.execPath,
-      await endpointArgs({ root, directory, debug, from: kubeProxyPort, to: nginxPort }),
+      await endpointArgs({ root, directory, debug, listenPort: kubeProxyPort, to: nginxPort }),
     ),
   ] as const;
   const stop = () => {
@@ -107,7 +107,7 @@ http {
 `;
 }
 
-export function haproxyConfig(from: string, to: string): string {
+export function haproxyConfig(listenAddress: string, to: string): string {
   return `
 global
   nbthread 1
@@ -117,7 +117,7 @@ defaults
   timeout client 60s
   timeout server 60s
 listen service
-  bind ${from} backlog 4096
+  bind ${listenAddress} backlog 4096
   server nginx ${to}
 `;
 }
@@ -127,7 +127,7 @@ interface EndpointOptions {
   readonly directory: string;
   /** The port of the endpoint component's own server (`--listen`). */
   readonly debug: number;
-  readonly from: number;
+  readonly listenPort: number;
   readonly to: number;
 }
 
@@ -140,7 +140,7 @@ const nodeFlags = [
  * Returns the command line of endpoint.mjs, a TCP forwarder. It stands in for kube-proxy here, because it has
  * the same data plane and needs no cluster.
  */
-async function endpointArgs({ root, directory, debug, from, to }: EndpointOptions): Promise<string[]> {
+async function endpointArgs({ root, directory, debug, listenPort, to }: EndpointOptions): Promise<string[]> {
   const pki = join(directory, 'pki');
   const name = 'endpoint-0';
   await ensurePki(createRealWorld({ host: 'bench' }), pki, [
@@ -156,7 +156,7 @@ async function endpointArgs({ root, directory, debug, from, to }: EndpointOption
       '--cert-file': join(pki, `${name}.crt`),
       '--key-file': join(pki, `${name}.key`),
       '--log-file': join(directory, 'endpoint.log'),
-      '--forward': `127.0.0.1:${from}=127.0.0.1:${to}`,
+      '--forward': `127.0.0.1:${listenPort}=127.0.0.1:${to}`,
     }),
   ];
 }

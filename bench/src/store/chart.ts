@@ -28,7 +28,7 @@ export function drawChart(
   );
   const bars = results.map((result, index) => {
     const y = top + index * rowHeight;
-    const [from, to] = [Math.min(x(1), x(result.ratio)), Math.max(x(1), x(result.ratio))];
+    const [barLeft, to] = [Math.min(x(1), x(result.ratio)), Math.max(x(1), x(result.ratio))];
     const fill = result.ratio >= result.goal ? 'good' : result.ratio >= 1 ? 'fair' : 'poor';
     const unit = result.unit === '/s' ? '/s' : ` ${result.unit}`;
     const metrics = [result.kubelab, result.etcd].map(({ value }) =>
@@ -36,7 +36,7 @@ export function drawChart(
     );
     return (
       `<text x="${left - 10}" y="${y + 15}" text-anchor="end">${result.name}</text>` +
-      `<rect x="${from}" y="${y + 3}" width="${Math.max(1, to - from)}" height="16" rx="3" class="${fill}"/>` +
+      `<rect x="${barLeft}" y="${y + 3}" width="${Math.max(1, to - barLeft)}" height="16" rx="3" class="${fill}"/>` +
       `<line x1="${x(result.goal)}" x2="${x(result.goal)}" y1="${y}" y2="${y + 22}" class="goal"/>` +
       `<text x="${Math.max(to, x(result.goal)) + 6}" y="${y + 15}" class="strong">${result.ratio.toFixed(result.ratio < 2 ? 2 : 1)}x</text>` +
       `<text x="${width - 8}" y="${y + 15}" text-anchor="end" class="small">${metrics.join(' | ')}${unit}</text>`

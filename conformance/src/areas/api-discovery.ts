@@ -118,10 +118,10 @@ export const discovery: readonly Behaviour[] = [
   }),
   check('a list comes in chunks of one version', async (lab) => {
     const names = Array.from({ length: 120 }, (_, index) => `one-${String(index).padStart(4, '0')}`);
-    for (let from = 0; from < names.length; from += 20)
+    for (let batchStart = 0; batchStart < names.length; batchStart += 20)
       await Promise.all(
         names
-          .slice(from, from + 20)
+          .slice(batchStart, batchStart + 20)
           .map((name) => lab.create('podtemplates', { metadata: { name }, template: template('one') })),
       );
     const pages = await listPages(lab, 'podtemplates', 17);

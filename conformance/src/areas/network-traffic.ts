@@ -63,15 +63,15 @@ function addressOf(node: ApiObject | undefined): string {
 /** Checks that a client pod on the first node reaches a pod on every node. */
 async function reachesEveryNode(lab: Lab, protocol: 'HTTP' | 'UDP', client: object): Promise<void> {
   const nodes = (await readyNodes(lab)).slice(0, 3);
-  const from = { nodeName: nodes[0]?.metadata.name, ...client };
+  const clientSpec = { nodeName: nodes[0]?.metadata.name, ...client };
   const reaches = async ({ metadata }: ApiObject, index: number) => {
     const [name, caller, spec] = [`server-${index}`, `client-${index}`, { nodeName: metadata.name }];
     if (protocol === 'UDP') {
       const ip = fieldAt(await startEcho(lab, name, spec), 'status.podIP');
-      expect(await datagramResponse(lab, caller, `${ip}:8080`, from), name);
+      expect(await datagramResponse(lab, caller, `${ip}:8080`, clientSpec), name);
     } else {
       const ip = fieldAt(await startServer(lab, name, { app: name }, spec), 'status.podIP');
-      await untilResponds(lab, `http://${ip}:8080/`, new RegExp(`^${name} `), caller, from);
+      await untilResponds(lab, `http://${ip}:8080/`, new RegExp(`^${name} `), caller, clientSpec);
     }
   };
   await Promise.all(nodes.map(reaches));
@@ -90,11 +90,11 @@ async function checkSharedHostPort(lab: Lab): Promise<void> {
     startServer(lab, 'outer', { app: 'outer' }, spec, portAt(address)),
     startEcho(lab, 'datagrams', spec, portAt(address)),
   ]);
-  const fromNode = { ...spec, ...hostNetwork };
+  const hostClientSpec = { ...spec, ...hostNetwork };
   const [, , datagram] = await Promise.all([
-    untilResponds(lab, `http://127.0.0.1:${hostPort}/`, /^local /, 'first-client', fromNode),
-    untilResponds(lab, `http://${address}:${hostPort}/`, /^outer /, 'second-client', fromNode),
-    datagramResponse(lab, 'third-client', `${address}:${hostPort}`, fromNode),
+    untilResponds(lab, `http://127.0.0.1:${hostPort}/`, /^local /, 'first-client', hostClientSpec),
+    untilResponds(lab, `http://${address}:${hostPort}/`, /^outer /, 'second-client', hostClientSpec),
+    datagramResponse(lab, 'third-client', `${address}:${hostPort}`, hostClientSpec),
   ]);
   expect(datagram, 'datagrams');
 }

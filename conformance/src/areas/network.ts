@@ -305,8 +305,8 @@ const affinity = checkOnNodes('a Service keeps a client at one pod while it is a
   expect((await respondingNames(lab, address, 'spread')).size, 2, 'pods without affinity');
 });
 
-async function checkTypeChange(lab: Lab, from: object, to: object, pattern: object): Promise<void> {
-  await service(lab, { ...from, selector: { app: 'none' } });
+async function checkTypeChange(lab: Lab, initialSpec: object, to: object, pattern: object): Promise<void> {
+  await service(lab, { ...initialSpec, selector: { app: 'none' } });
   const put = (current: ApiObject) => ({ ...current, spec: { ...propertiesOf(current.spec), ...to } });
   expect(await lab.replace('services', 'web', put), { spec: pattern });
 }

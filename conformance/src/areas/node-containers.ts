@@ -38,7 +38,7 @@ const sources = [
   { plural: 'secrets', ref: 'secretRef', keyRef: 'secretKeyRef', field: 'stringData', noun: 'a Secret' },
 ] as const;
 
-const fromObjects: readonly Behaviour[] = sources.flatMap(({ plural, ref, keyRef, field, noun }) => {
+const envSourceChecks: readonly Behaviour[] = sources.flatMap(({ plural, ref, keyRef, field, noun }) => {
   const create = (lab: Lab, data: object) =>
     lab.create(plural, { metadata: { name: 'settings' }, [field]: data });
   return [
@@ -365,7 +365,7 @@ const runningPodChecks: readonly Behaviour[] = [
 ];
 
 export const containers: readonly Behaviour[] = [
-  ...fromObjects,
+  ...envSourceChecks,
   ...downward,
   ...terminationChecks,
   ...commands,

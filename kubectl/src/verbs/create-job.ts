@@ -11,12 +11,12 @@ export const createJob: Verb = {
   usage: 'NAME (--image=IMAGE [-- COMMAND...] | --from=cronjob/NAME)',
   flags: ['--image=IMAGE', '--from=cronjob/NAME', ...writeFlags],
   async run(session) {
-    const from = session.args.text('from');
-    if ((from === undefined) === (session.args.text('image') === undefined))
+    const cronJobReference = session.args.text('from');
+    if ((cronJobReference === undefined) === (session.args.text('image') === undefined))
       throw new KubectlError('either --image or --from must be specified');
-    if (from !== undefined && session.args.command.length > 0)
+    if (cronJobReference !== undefined && session.args.command.length > 0)
       throw new KubectlError('cannot specify --from and command');
-    const job = from === undefined ? { spec: jobSpec(session, 'Never') } : await fromCronJob(session, from);
+    const job = cronJobReference === undefined ? { spec: jobSpec(session, 'Never') } : await fromCronJob(session, cronJobReference);
     await session.createNamed(jobKind, { ...job, status: {} }).catch(failedTo('create job:'));
   },
 };
@@ -43,8 +43,8 @@ function jobSpec(session: Session, restartPolicy: string) {
   return { template: { metadata: {}, spec: { containers, restartPolicy } } };
 }
 
-async function fromCronJob(session: Session, from: string) {
-  const name = /^(?:cronjobs?(?:\.batch)?|cj)\/(.+)$/.exec(from)?.[1];
+async function fromCronJob(session: Session, cronJobReference: string) {
+  const name = /^(?:cronjobs?(?:\.batch)?|cj)\/(.+)$/.exec(cronJobReference)?.[1];
   if (name === undefined) throw new KubectlError('--from must be cronjob/NAME');
   const {
     metadata: { uid },

@@ -64,8 +64,8 @@ const eventFields = [
   ['reportingComponent', 'reportingController'],
 ] as const;
 
-function renameEventFields(object: KubeObject, from: 0 | 1, apiVersion: string): KubeObject {
-  const newNames = new Map<string, string>(eventFields.map((pair) => [pair[from], pair[from === 0 ? 1 : 0]]));
+function renameEventFields(object: KubeObject, sourceColumn: 0 | 1, apiVersion: string): KubeObject {
+  const newNames = new Map<string, string>(eventFields.map((pair) => [pair[sourceColumn], pair[sourceColumn === 0 ? 1 : 0]]));
   const fields: JsonObject = {};
   for (const [name, value] of Object.entries(object)) fields[newNames.get(name) ?? name] = value;
   return { ...fields, apiVersion, kind: object.kind, metadata: object.metadata };

@@ -111,7 +111,7 @@ export class MemoryApi implements ApiTransport {
   /** Opens a watch, which first replays the changes after the requested resourceVersion. */
   stream(request: ApiRequest): Promise<ApiStream> {
     const resource = parsePath(request.path)?.kind.resource;
-    const from = Number(request.query?.resourceVersion ?? this.#revision);
+    const startRevision = Number(request.query?.resourceVersion ?? this.#revision);
     const waiting: WatchLine[] = [];
     let wake = () => {};
     const watcher = (change: Change) => {
@@ -120,7 +120,7 @@ export class MemoryApi implements ApiTransport {
       waiting.push({ bytes: encoder.encode(`${JSON.stringify({ type, object })}\n`), trace });
       wake();
     };
-    for (const change of this.#changes) if (change.revision > from) watcher(change);
+    for (const change of this.#changes) if (change.revision > startRevision) watcher(change);
     const watchers = this.#watchers;
     watchers.add(watcher);
     const { signal } = request;

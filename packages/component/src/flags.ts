@@ -57,21 +57,21 @@ export class FlagError extends Error {
 }
 
 /**
- * Parses a command line. `fromFile` has the values from --peers-file, which override the command line. Throws
+ * Parses a command line. `fileValues` has the values from --peers-file, which override the command line. Throws
  * FlagError with the name of the flag and the expected value.
  */
 export function parseFlags<S extends Readonly<Record<string, FlagSpec>>>(
   specs: S,
   args: readonly string[],
-  fromFile?: Readonly<Record<string, string>>,
+  fileValues?: Readonly<Record<string, string>>,
 ): Flags<S> {
   const commandLineValues = parseRawFlags(specs, args);
   const values: Record<string, unknown> = {};
   for (const [name, spec] of Object.entries(specs)) {
     const fallback = spec.default ?? (spec.kind === 'boolean' ? 'false' : undefined);
     // The command line may be older than the file, so a flag that the file leaves out has its default.
-    const isStale = fromFile !== undefined && spec.changes === true && fallback !== undefined;
-    const text = fromFile?.[name] ?? (isStale ? fallback : (commandLineValues[name] ?? fallback));
+    const isStale = fileValues !== undefined && spec.changes === true && fallback !== undefined;
+    const text = fileValues?.[name] ?? (isStale ? fallback : (commandLineValues[name] ?? fallback));
     if (text === undefined) throw new FlagError(`--${name} is required: ${spec.description}`);
     const value = parseValue(name, spec.kind, text);
     values[name] = spec.changes === true ? new Changing(value) : value;

@@ -127,9 +127,9 @@ export async function runComponent<S extends Readonly<Record<string, FlagSpec>>>
       readBehaviour(common).timings === 'kubernetes' ? (definition.kubernetesTimings ?? []) : [];
     const componentArgs = [...implied, ...selectArgs(args, specs, definition.flags)];
     const knownFlags = [...Object.keys(definition.flags), 'kubernetes-version'];
-    const fromFile = () => (path === '' ? undefined : readPeersFile(path, knownFlags));
-    const readVersion = () => versionOf(fromFile()?.['kubernetes-version'] ?? common['kubernetes-version']);
-    const readFlags = () => parseFlags(definition.flags, componentArgs, fromFile());
+    const readFileFlags = () => (path === '' ? undefined : readPeersFile(path, knownFlags));
+    const readVersion = () => versionOf(readFileFlags()?.['kubernetes-version'] ?? common['kubernetes-version']);
+    const readFlags = () => parseFlags(definition.flags, componentArgs, readFileFlags());
     await startAndServe(definition, common, readFlags, readVersion);
   } catch (error) {
     if (!(error instanceof FlagError)) throw error;

@@ -98,17 +98,17 @@ inEachWorld('a close follows the last message, and each side hears of it once', 
 });
 
 inEachWorld("a message above the receiver's limit closes the connection", async (t, world) => {
-  for (const [from, to, limit] of [
+  for (const [sender, to, limit] of [
     ['client', 'server', 100],
     ['server', 'client', 50],
   ] as const) {
     const pair = await connected(t, world);
-    pair[from].connection.send(bytes('x'.repeat(limit)));
+    pair[sender].connection.send(bytes('x'.repeat(limit)));
     await waitUntil(world, () => pair[to].messages.length > 0);
-    pair[from].connection.send(bytes('x'.repeat(limit), 'y'));
+    pair[sender].connection.send(bytes('x'.repeat(limit), 'y'));
     await pair.untilClosed();
     t.equal(pair[to].messages.length, 1);
-    t.match(pair[from].closes, [/^1009 /]);
+    t.match(pair[sender].closes, [/^1009 /]);
   }
 });
 

@@ -150,7 +150,7 @@ function compileSyscall(rules: readonly SyscallRule[], defaultResult: number): I
 }
 
 interface SyscallRange {
-  readonly from: number;
+  readonly firstNumber: number;
   readonly program: readonly Instruction[];
 }
 
@@ -163,7 +163,7 @@ function emitBinarySearch(ranges: readonly SyscallRange[]): Instruction[] {
   if (ranges.length <= 1) return [...(first?.program ?? [])];
   const middle = ranges.length >> 1;
   const [left, right] = [emitBinarySearch(ranges.slice(0, middle)), emitBinarySearch(ranges.slice(middle))];
-  return [[code.atLeast, 0, 1, ranges[middle]?.from ?? 0], [code.jump, 0, 0, left.length], ...left, ...right];
+  return [[code.atLeast, 0, 1, ranges[middle]?.firstNumber ?? 0], [code.jump, 0, 0, left.length], ...left, ...right];
 }
 
 function compileArchitecture({ syscalls }: SyscallTable, profile: SeccompProfile): Instruction[] {
@@ -177,8 +177,8 @@ function compileArchitecture({ syscalls }: SyscallTable, profile: SeccompProfile
   const defaultResult = resultOf(profile.defaultAction, profile.defaultErrnoRet);
   const lastNumber = Math.max(...syscalls.values());
   const ranges: SyscallRange[] = [];
-  const add = (from: number, program: readonly Instruction[]) => {
-    if (String(ranges.at(-1)?.program) !== String(program)) ranges.push({ from, program });
+  const add = (firstNumber: number, program: readonly Instruction[]) => {
+    if (String(ranges.at(-1)?.program) !== String(program)) ranges.push({ firstNumber, program });
   };
   for (let number = 0; number <= lastNumber; number += 1)
     add(number, compileSyscall(rules.get(number) ?? [], defaultResult));

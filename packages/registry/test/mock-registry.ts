@@ -113,14 +113,14 @@ export class MockRegistry {
         .end(JSON.stringify({ errors: [{ code: 'UNKNOWN', message: 'there is none' }] }));
       return;
     }
-    const [, from] = /^bytes=(\d+)-$/.exec(request.headers.range ?? '') ?? [];
+    const [, rangeStart] = /^bytes=(\d+)-$/.exec(request.headers.range ?? '') ?? [];
     const { bytes, type } = resource;
-    const part = bytes.subarray(Number(from ?? 0));
-    response.writeHead(from === undefined ? 200 : 206, {
+    const part = bytes.subarray(Number(rangeStart ?? 0));
+    response.writeHead(rangeStart === undefined ? 200 : 206, {
       'content-type': type,
       'content-length': part.length,
       'docker-content-digest': digestOf(bytes),
-      ...(from === undefined ? {} : { 'content-range': `bytes ${from}-${bytes.length - 1}/${bytes.length}` }),
+      ...(rangeStart === undefined ? {} : { 'content-range': `bytes ${rangeStart}-${bytes.length - 1}/${bytes.length}` }),
     });
     response.end(request.method === 'HEAD' ? undefined : part);
   }

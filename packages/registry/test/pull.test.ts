@@ -39,12 +39,12 @@ t.test('an interrupted download resumes, also after the process was killed', asy
   registry.instead = ({ url, headers }, response) => {
     if (!url?.endsWith(digestOf(data)) || breaks === 0) return false;
     breaks -= 1;
-    const from = Number(/\d+/.exec(headers.range ?? '0')?.[0]);
-    response.writeHead(from === 0 ? 200 : 206, {
-      'content-length': data.length - from,
-      'content-range': `bytes ${from}-${data.length - 1}/${data.length}`,
+    const rangeStart = Number(/\d+/.exec(headers.range ?? '0')?.[0]);
+    response.writeHead(rangeStart === 0 ? 200 : 206, {
+      'content-length': data.length - rangeStart,
+      'content-range': `bytes ${rangeStart}-${data.length - 1}/${data.length}`,
     });
-    response.write(data.subarray(from, from + 1_200_000), () => response.destroy());
+    response.write(data.subarray(rangeStart, rangeStart + 1_200_000), () => response.destroy());
     return true;
   };
   await pull(`${host}/app`);

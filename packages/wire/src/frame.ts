@@ -123,12 +123,12 @@ export class FrameBatch {
 
   #addRepeated(id: number): number {
     this.#reserve(repeatBytesMax);
-    const from = this.#offset;
+    const frameStart = this.#offset;
     this.#offset += 4;
     this.#u8(repeatCode);
     this.#uint(id);
-    const size = this.#offset - from;
-    this.#block.writeUInt32LE(size - 4, from);
+    const size = this.#offset - frameStart;
+    this.#block.writeUInt32LE(size - 4, frameStart);
     this.#bytes += size;
     return size;
   }
@@ -143,7 +143,7 @@ export class FrameBatch {
       throw tooLarge(payload.byteLength + head.byteLength);
     const copied = payload.byteLength < referencedBytesMin ? payload.byteLength : 0;
     this.#reserve(overheadBytes + copied);
-    const from = this.#offset;
+    const frameStart = this.#offset;
     this.#offset += 4;
     this.#u8(codeOf.get(frame.type) ?? 0);
     if ('id' in frame) this.#uint(frame.id);
@@ -158,8 +158,8 @@ export class FrameBatch {
       this.#block.set(payload, this.#offset);
       this.#offset += copied;
     }
-    const size = this.#offset - from + payload.byteLength - copied;
-    this.#block.writeUInt32LE(size - 4, from);
+    const size = this.#offset - frameStart + payload.byteLength - copied;
+    this.#block.writeUInt32LE(size - 4, frameStart);
     this.#bytes += size;
     if (copied < payload.byteLength) {
       this.#finishPart();

@@ -89,14 +89,14 @@ t.test(
       if (options.address.host === 'cut') await timers.sleep(50_000);
       return network.connect(options);
     };
-    const from = { ...caller, world: { ...caller.world, network: { ...network, connect } } };
+    const partitionedCaller = { ...caller, world: { ...caller.world, network: { ...network, connect } } };
     await hosts.run(async () => {
       await serve('a', 5);
-      const cut = { name: 'cut', client: hosts.dial(from, ['cut']) };
+      const cut = { name: 'cut', client: hosts.dial(partitionedCaller, ['cut']) };
       const downQuery = await timed(queryComponent(world, cut, sendRead, { isDown: async () => true }));
       t.strictSame([downQuery.result, downQuery.tookMs <= 250], [{ name: 'cut', reason: 'down' }, true]);
       for (let attempt = 0; attempt < 8; attempt += 1) {
-        const client = hosts.dial(from, ['cut', 'a'], { overlapsAttempts: true });
+        const client = hosts.dial(partitionedCaller, ['cut', 'a'], { overlapsAttempts: true });
         t.strictSame(await queryComponent(world, { name: 'any', client }, sendRead), { name: 'any', value: 'a' });
       }
     });

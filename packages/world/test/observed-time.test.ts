@@ -26,10 +26,10 @@ t.test('observedTimeout does not count the time during which its process was pau
   const world = simulation.world('observer');
   let expiredMs = 0;
   const startTimeout = () => {
-    const fromMs = simulation.nowMs;
+    const startedAtMs = simulation.nowMs;
     expiredMs = 0;
     return observedTimeout(world, 1_000, () => {
-      expiredMs = Math.round(simulation.nowMs - fromMs);
+      expiredMs = Math.round(simulation.nowMs - startedAtMs);
     });
   };
   startTimeout();

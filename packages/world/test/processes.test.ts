@@ -23,11 +23,11 @@ t.test('a process group can be signalled after its leader exits, but not after a
   await leader.exited;
   t.equal(await isSleepRunning(), true);
   // After a reboot the same pid belongs to another process.
-  const fromEarlierBoot = {
+  const staleReference = {
     ...reference,
     startToken: reference.startToken.replace(/^[^/]+/, 'another-boot'),
   };
-  t.equal(await processes.signal(fromEarlierBoot, 'SIGKILL', { group: true }), process.platform !== 'linux');
+  t.equal(await processes.signal(staleReference, 'SIGKILL', { group: true }), process.platform !== 'linux');
   t.equal(await isSleepRunning(), process.platform === 'linux');
   await processes.signal(reference, 'SIGKILL', { group: true });
   for (let n = 0; n < 100 && (await isSleepRunning()); n += 1) await timers.sleep(20);

@@ -16,8 +16,8 @@ interface Result {
 
 /** Finds every kubectl on this machine: on PATH, in KUBECTL_DIRS, and where packages install it. */
 function findKubectls(): string[] {
-  const fromEnvironment = `${process.env.PATH ?? ''}:${process.env.KUBECTL_DIRS ?? ''}`.split(':');
-  const folders = [...fromEnvironment, '/usr/lib/google-cloud-sdk/bin', '/usr/local/bin'];
+  const environmentFolders = `${process.env.PATH ?? ''}:${process.env.KUBECTL_DIRS ?? ''}`.split(':');
+  const folders = [...environmentFolders, '/usr/lib/google-cloud-sdk/bin', '/usr/local/bin'];
   const kubectlPaths = new Set<string>();
   for (const folder of folders.filter((path) => path !== '' && existsSync(path))) {
     for (const name of readdirSync(folder)) {

@@ -75,7 +75,7 @@ async function withEtcdMember(
   return done;
 }
 
-const faultFrom = (injectedAtMs: number, healedAtMs: number) => ({
+const makeHealedFault = (injectedAtMs: number, healedAtMs: number) => ({
   id: 'f1',
   text: 'kill leader',
   injectedAtMs,
@@ -87,7 +87,7 @@ t.test("a fault's report waits until etcd operations are checked past the end of
     const { clock, timers } = simulation.world('chaos-0');
     verdict.start();
     while (!verdict.wroteAfter(0)) await timers.sleep(100);
-    const fault = faultFrom(clock.nowMs() - 100, clock.nowMs());
+    const fault = makeHealedFault(clock.nowMs() - 100, clock.nowMs());
     const report = await verdict.report(fault);
     t.match(report, { lostWrites: 0, ambiguousWrites: 0 });
     t.ok(verdict.status().store.checkedTo >= fault.healedAtMs);
@@ -100,7 +100,7 @@ t.test("if etcd does not recover, the outage is measured until the report's dead
     verdict.start();
     while (!verdict.wroteAfter(0)) await timers.sleep(100);
     simulation.crash(memberName);
-    const report = await verdict.report(faultFrom(clock.nowMs(), clock.nowMs() + 100));
+    const report = await verdict.report(makeHealedFault(clock.nowMs(), clock.nowMs() + 100));
     const { leaderlessMs, longestSilenceMs } = report;
     t.ok(Math.min(leaderlessMs ?? 0, longestSilenceMs ?? 0) > 25_000, report.text.join('; '));
   });
@@ -119,7 +119,7 @@ t.test('with the verdict off, etcd members are polled only during and shortly af
     await timers.sleep(1_000);
     t.ok(pollCount() > 10, `asked ${pollCount()} times in a second`);
     verdict.faultChanged({ id: 'f1', state: 'healed' });
-    const report = await verdict.report(faultFrom(clock.nowMs() - 1_000, clock.nowMs()));
+    const report = await verdict.report(makeHealedFault(clock.nowMs() - 1_000, clock.nowMs()));
     t.equal(report.leaderlessMs, 0);
 
     await timers.sleep(20_000);

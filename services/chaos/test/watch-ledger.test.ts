@@ -128,6 +128,6 @@ t.test('memory is bounded: a watch that lags far behind is checked only against 
   for (let version = 1; version <= 30_000; version += 1) if (version !== 29_000) ledger.event('b', event(version));
   ledger.finish();
   t.equal(ledger.counts().gaps, 1, 'a gap among the retained events is found');
-  t.equal(ledger.resumeFrom('b'), 30_000);
+  t.equal(ledger.resumeVersionOf('b'), 30_000);
   t.end();
 });

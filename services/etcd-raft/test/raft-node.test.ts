@@ -338,10 +338,10 @@ t.test('timeouts can be changed at any time; impossible ones are refused', async
   t.throws(() => node.setTimeouts({ electionTimeoutMs: 100, heartbeatIntervalMs: 100 }), RangeError);
   for (const { node: each } of group.runningMembers.values())
     each.setTimeouts({ electionTimeoutMs: 3_000, heartbeatIntervalMs: 300 });
-  const from = group.simulation.nowMs;
+  const startedAtMs = group.simulation.nowMs;
   group.cutOff(node.status().id);
   await group.run(() => group.waitUntil(() => group.hasLeader()));
-  t.ok(group.simulation.nowMs - from >= 2_500, 'the followers waited for the new timeout');
+  t.ok(group.simulation.nowMs - startedAtMs >= 2_500, 'the followers waited for the new timeout');
 });
 
 t.test('a leader whose process has exited is replaced without an election timeout', async (t) => {
@@ -352,9 +352,9 @@ t.test('a leader whose process has exited is replaced without an election timeou
     // Let the connections age: only a long-lived connection is redialled without backoff, which is how the
     // crash is detected.
     await group.run(() => group.wait(3_000));
-    const from = group.simulation.nowMs;
+    const startedAtMs = group.simulation.nowMs;
     group.crash(group.leader().node.status().id);
     await group.run(() => group.waitUntil(() => group.hasLeader()));
-    t.ok(group.simulation.nowMs - from < 1_000, `three ticks plus the votes' round trip, seed ${seed}`);
+    t.ok(group.simulation.nowMs - startedAtMs < 1_000, `three ticks plus the votes' round trip, seed ${seed}`);
   }
 });

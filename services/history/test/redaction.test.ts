@@ -88,7 +88,7 @@ t.test('each destination shows only the fields that its policy allows', async (t
 const secret = object('Secret', { data: { short: btoa(value), long: btoa(longValue) } });
 const podWithSecret = podWith({ command: ['servr'], envFrom: [{ secretRef: { name: 'web' } }] });
 
-function evidenceFrom(objects: readonly KubeObject[], readsSecrets: boolean) {
+function createEvidence(objects: readonly KubeObject[], readsSecrets: boolean) {
   const client = new Client({
     request: async ({ path }) => {
       const items = objects.filter((item) => path.includes(resourceOf(item).resource));
@@ -134,8 +134,8 @@ t.test('no destination shows a Secret that a runtime, hook, probe or Event quote
     ] as const) {
       const outputs = {
         history: withoutCredentials(resourceOf(input), JSON.stringify(input), pod),
-        why: await evidenceFrom([pod, event, secret], true).list(kind),
-        incident: await evidenceFrom([pod, event, secret], false).list(kind),
+        why: await createEvidence([pod, event, secret], true).list(kind),
+        incident: await createEvidence([pod, event, secret], false).list(kind),
       };
       for (const [name, output] of Object.entries(outputs)) {
         t.notMatch(JSON.stringify(output), leak, `${name} hides the value in ${kind} ${reason}`);
@@ -148,7 +148,7 @@ t.test('no destination shows a Secret that a runtime, hook, probe or Event quote
 
 t.test('a log line is shown only if every credential of its pod is known', async (t) => {
   const shown = (pod: KubeObject, ...secrets: KubeObject[]) =>
-    evidenceFrom(secrets, true).redactOutput(pod as Pod, `login with ${value} failed`);
+    createEvidence(secrets, true).redactOutput(pod as Pod, `login with ${value} failed`);
   const managedFields = [{ time: '2026-01-01T00:00:11Z' }];
   const rotated = object('Secret', {
     metadata: { ...metadata, managedFields },

@@ -5,10 +5,10 @@ import { atSecond } from './evidence.js';
  * Returns one connection count per second between two times, given in seconds. Each has 5 successful
  * connections, or none if `failed` is set.
  */
-export function traffic(from: number, to: number, overrides: Partial<ConnectionCount> = {}): ConnectionCount[] {
-  return Array.from({ length: to - from }, (_, index) => ({
-    fromMs: atSecond(from + index),
-    toMs: atSecond(from + index + 1),
+export function traffic(fromSecond: number, to: number, overrides: Partial<ConnectionCount> = {}): ConnectionCount[] {
+  return Array.from({ length: to - fromSecond }, (_, index) => ({
+    fromMs: atSecond(fromSecond + index),
+    toMs: atSecond(fromSecond + index + 1),
     succeeded: overrides.failed === undefined ? 5 : 0,
     failed: 0,
     ...overrides,

@@ -25,7 +25,7 @@ const policy = (name: string, spec: NetworkPolicySpec): NetworkPolicy => ({
   spec,
 });
 const web = { matchLabels: { app: 'web' } };
-const fromWeb = policy('db', {
+const allowWebToDb = policy('db', {
   podSelector: { matchLabels: { app: 'db' } },
   ingress: [{ from: [{ podSelector: web }], ports: [{ port: 5432 }] }],
 });
@@ -45,8 +45,8 @@ function rules(
 
 t.test('a new pod changes elements of sets, but no rules', async (t) => {
   const initialPods = [createPod('db-0', 2), createPod('web-0', 3), createPod('web-1', 104)];
-  const old = rules([fromWeb], initialPods);
-  const newTable = rules([fromWeb], [...initialPods, createPod('db-1', 4), createPod('web-2', 105)]);
+  const old = rules([allowWebToDb], initialPods);
+  const newTable = rules([allowWebToDb], [...initialPods, createPod('db-1', 4), createPod('web-2', 105)]);
   const [chain = ''] = [...old.chains.keys()].filter((name) => name !== 'forward');
   const [set = ''] = [...old.sets.keys()].filter((name) => name.startsWith('p') && name !== 'pods');
   t.strictSame(old.chains.get(chain), [`ip saddr @${set} tcp dport 5432 return`, 'drop']);
@@ -64,7 +64,7 @@ t.test('a new pod changes elements of sets, but no rules', async (t) => {
 
 t.test('a changed policy gets a new chain, and the old one is deleted afterwards', async (t) => {
   const pods = [createPod('db-0', 2), createPod('web-0', 3)];
-  const old = rules([fromWeb], pods);
+  const old = rules([allowWebToDb], pods);
   const newTable = rules([policy('db', { podSelector: {}, ingress: [] })], pods);
   const { apply, cleanUp } = tableChange(table, old, newTable);
   t.match(apply, /^add chain ip kubelab_test (c\w+)\nadd rule ip kubelab_test \1 drop\n/);
@@ -79,7 +79,7 @@ t.test('connections to pods of other nodes are checked only with checksOtherNode
   const pods = [createPod('web-0', 3), createPod('db-0', 104)];
   const table = (checksOtherNodes: boolean) =>
     filterTable({
-      index: new PolicyIndex({ policies: [fromWeb], pods, namespaces: [] }),
+      index: new PolicyIndex({ policies: [allowWebToDb], pods, namespaces: [] }),
       checksOtherNodes,
       podCidr: '10.244.1.0/24',
       nodes: [],
@@ -111,7 +111,7 @@ t.test('IPv6 packets between pods get the same rules', async (t) => {
   });
   const commandsFor = (podCidr: string) => {
     const input = {
-      index: new PolicyIndex({ policies: [fromWeb, ipBlockPolicy], pods: dualStackPods, namespaces: [] }),
+      index: new PolicyIndex({ policies: [allowWebToDb, ipBlockPolicy], pods: dualStackPods, namespaces: [] }),
       nodes: ['10.244.1.1', 'fd00::1'],
       isLocal: ({ spec }: Pod) => spec?.nodeName === 'node-1',
     };
@@ -129,7 +129,7 @@ t.test('IPv6 packets between pods get the same rules', async (t) => {
 });
 
 t.test('a table whose contents are unknown is deleted and recreated in one transaction', async (t) => {
-  const { apply } = tableChange(table, undefined, rules([fromWeb], [createPod('db-0', 2)]));
+  const { apply } = tableChange(table, undefined, rules([allowWebToDb], [createPod('db-0', 2)]));
   t.match(apply, /^add table ip kubelab_test\ndelete table ip kubelab_test\nadd table ip kubelab_test\n/);
   t.match(apply, /\nadd chain ip kubelab_test forward \{ type filter hook forward /);
 });

@@ -148,9 +148,9 @@ t.test('nodes are registered, and their lease renewals are spread evenly over ti
   const writesBefore = cluster.api.writes.length;
   const perSecond: number[] = [];
   for (let second = 0; second < 20; second += 1) {
-    const from = cluster.api.writes.length;
+    const writesAtStart = cluster.api.writes.length;
     await cluster.pass(1_000);
-    perSecond.push(cluster.api.writes.length - from);
+    perSecond.push(cluster.api.writes.length - writesAtStart);
   }
   const total = cluster.api.writes.length - writesBefore;
   t.ok(total >= 390 && total <= 410, `one lease each 10 s: ${total} in 20 s`);

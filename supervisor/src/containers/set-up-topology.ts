@@ -38,19 +38,19 @@ export async function chooseInstances(
   dataDirectory: string,
   flags: Instances,
 ): Promise<Instances> {
-  const fromComposeFile = pickInstances(topologyFromEnv(env, fileTopologyVariable) ?? flags);
+  const composeInstances = pickInstances(topologyFromEnv(env, fileTopologyVariable) ?? flags);
   const stored = await readCluster(world, dataDirectory);
   if (stored === undefined) {
     // After `down --volumes`, Compose starts the containers of the last topology.
     const changed = topologyFromEnv(env, changedTopologyVariable);
     if (changed !== undefined) await markReconfigured(world, dataDirectory);
-    return pickInstances(changed ?? fromComposeFile);
+    return pickInstances(changed ?? composeInstances);
   }
-  if ((await isReconfigured(world, dataDirectory)) || differOnlyInPhases(stored, fromComposeFile))
+  if ((await isReconfigured(world, dataDirectory)) || differOnlyInPhases(stored, composeInstances))
     return pickInstances(stored);
   // Members keep the list of all members in their volumes, so a different list would split the etcd cluster.
-  const [storedMembers, now] = [membersOf(stored), membersOf(fromComposeFile)];
-  if (storedMembers.join() === now.join()) return fromComposeFile;
+  const [storedMembers, now] = [membersOf(stored), membersOf(composeInstances)];
+  if (storedMembers.join() === now.join()) return composeInstances;
   throw new UsageError(
     `the volumes of this project belong to a cluster with ${storedMembers.length} etcd members, but this Compose file has ${now.length}. Go back to the earlier file, and change the members with './kubelab add member' or './kubelab remove NAME'. Or delete the cluster's data with 'docker compose down --volumes --remove-orphans'`,
   );

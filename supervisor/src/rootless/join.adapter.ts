@@ -11,12 +11,12 @@ export function join(client: Socket, server: Socket): void {
     [client, server],
     [server, client],
   ] as const;
-  for (const [from, to] of pairs) {
-    from.setNoDelay(true);
-    from.on('error', () => resetSocket(to));
-    from.on('close', () => {
-      if (!from.readableEnded) to.destroy();
+  for (const [source, to] of pairs) {
+    source.setNoDelay(true);
+    source.on('error', () => resetSocket(to));
+    source.on('close', () => {
+      if (!source.readableEnded) to.destroy();
     });
-    from.pipe(to);
+    source.pipe(to);
   }
 }

@@ -100,8 +100,8 @@ async function publish(host: SiteHost, folder: string, { build, assets, onlyOwn 
   await write(`assets/${assetList}`, [...assets.keys()].join('\n'));
   for (const [name, data] of assets) await write(`assets/${name}`, data);
   const licenses = await Promise.all(
-    [dashboardFolder, join(host.root, workerFolder)].map((from) =>
-      readUserFile(disk, join(from, licensesFile)),
+    [dashboardFolder, join(host.root, workerFolder)].map((sourceFolder) =>
+      readUserFile(disk, join(sourceFolder, licensesFile)),
     ),
   );
   await write(licensesFile, licenses.join('\n'));

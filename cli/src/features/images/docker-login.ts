@@ -28,15 +28,15 @@ export async function readRegistryCredentials(
 ): Promise<Credentials | undefined> {
   const { DOCKER_CONFIG, HOME = '', REGISTRY_AUTH_FILE, XDG_RUNTIME_DIR } = host.env;
   const podmanFile = REGISTRY_AUTH_FILE || (XDG_RUNTIME_DIR && `${XDG_RUNTIME_DIR}/containers/auth.json`);
-  const login = await credentialsFromConfig(
+  const login = await readConfigCredentials(
     host,
     `${DOCKER_CONFIG || `${HOME}/.docker`}/config.json`,
     reference,
   );
-  return login ?? (podmanFile ? credentialsFromConfig(host, podmanFile, reference) : undefined);
+  return login ?? (podmanFile ? readConfigCredentials(host, podmanFile, reference) : undefined);
 }
 
-async function credentialsFromConfig(
+async function readConfigCredentials(
   host: CommandHost,
   path: string,
   reference: ImageReference,

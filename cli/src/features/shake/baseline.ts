@@ -57,9 +57,9 @@ export class Baseline {
       compare(this.checkpoints(earlier).map(withoutPreviousStage), withoutPreviousStage(actual));
     const endDifferences = differencesFrom(step).filter((difference) => !isCount(difference));
     if (!this.isRestored(plan.trigger.object, plan)) return endDifferences;
-    const fromBefore = differencesFrom(plan.step - 1);
+    const preFaultDifferences = differencesFrom(plan.step - 1);
     return endDifferences.filter(({ object, path }) =>
-      fromBefore.some((other) => other.object === object && other.path === path),
+      preFaultDifferences.some((other) => other.object === object && other.path === path),
     );
   }
 

@@ -215,19 +215,19 @@ export const splitCost: CostRule = {
 export const replaceCost: CostRule = {
   actual: (args) => Math.ceil(valueSizeAt(args, 0) * 2 * perCharacter),
   estimate: (args) => {
-    const [text, from, to] = [sizeAt(args, 0), sizeAt(args, 1), sizeAt(args, 2)];
+    const [text, searchSize, to] = [sizeAt(args, 0), sizeAt(args, 1), sizeAt(args, 2)];
     const max =
-      from.min === 0
+      searchSize.min === 0
         ? { count: saturate(text.max + 1), kept: text.max }
-        : to.max <= from.min
+        : to.max <= searchSize.min
           ? { count: 0, kept: text.max }
-          : { count: Math.ceil(text.max / from.min), kept: 0 };
+          : { count: Math.ceil(text.max / searchSize.min), kept: 0 };
     const min =
-      from.max === 0
+      searchSize.max === 0
         ? { count: text.min + 1, kept: text.min }
-        : from.max <= to.min
+        : searchSize.max <= to.min
           ? { count: 0, kept: text.min }
-          : { count: Math.ceil(text.min / from.max), kept: 0 };
+          : { count: Math.ceil(text.min / searchSize.max), kept: 0 };
     const size = {
       min: saturate(min.count * to.min + min.kept),
       max: saturate(max.count * to.max + max.kept),

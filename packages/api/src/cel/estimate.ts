@@ -67,14 +67,14 @@ class Estimator {
   }
 
   /**
-   * Returns the declared type of a field, key or element of `from`. This reproduces a quirk: Kubernetes looks
+   * Returns the declared type of a field, key or element of `parentType`. This reproduces a quirk: Kubernetes looks
    * up types by path, and assumes that the first path segment is `self`. An element of a computed value, such
    * as `(has(self.a) ? self.a : [])`, therefore gets the type of `self`. Some real rules, for example in
    * Istio's CRDs, only stay within the cost limit because of this quirk.
    */
-  #childType(from: Source | undefined, selectChild: (type: Type) => Type | undefined): Source {
-    if (from === undefined) return this.#self;
-    return from === 'undeclared' ? from : (selectChild(from) ?? 'undeclared');
+  #childType(parentType: Source | undefined, selectChild: (type: Type) => Type | undefined): Source {
+    if (parentType === undefined) return this.#self;
+    return parentType === 'undeclared' ? parentType : (selectChild(parentType) ?? 'undeclared');
   }
 
   #estimate(expr: Expr): Estimate {

@@ -123,17 +123,17 @@ class Planner {
   #select(expr: Select): Evaluator {
     const { operand, field, isTest } = expr;
     if (this.#checked.nameOf(expr) !== undefined) return this.#ident(expr, '');
-    const from = this.evaluatorFor(operand);
+    const evaluateOperand = this.evaluatorFor(operand);
     if (isTest)
       return (evaluation) => {
-        const value = from(evaluation);
+        const value = evaluateOperand(evaluation);
         const fieldValue = fieldOf(value, field);
         return value instanceof Optional
           ? fieldValue instanceof Optional && fieldValue.value !== undefined
           : fieldValue !== undefined;
       };
     return (evaluation) => {
-      const value = from(evaluation);
+      const value = evaluateOperand(evaluation);
       evaluation.charge(1);
       const fieldValue = fieldOf(value, field);
       if (fieldValue === undefined) throw new EvaluationError(`no such key: ${field}`);

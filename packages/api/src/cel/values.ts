@@ -225,7 +225,7 @@ export function fromJson(json: unknown, type: Type = types.dyn): Value {
   if (typeof json === 'boolean') return json;
   if (typeof json === 'bigint') return type.kind === 'double' ? Number(json) : json;
   if (typeof json === 'number') return type.kind !== 'double' && Number.isInteger(json) ? BigInt(json) : json;
-  if (typeof json === 'string') return fromText(json, type);
+  if (typeof json === 'string') return fromJsonString(json, type);
   if (Array.isArray(json)) {
     const [item = types.dyn] = type.kind === 'list' ? type.params : [];
     const list = json.map((element) => fromJson(element, item));
@@ -235,7 +235,7 @@ export function fromJson(json: unknown, type: Type = types.dyn): Value {
   return isObject(json) ? new JsonMap(json, type) : String(json);
 }
 
-function fromText(text: string, { kind }: Type): Value {
+function fromJsonString(text: string, { kind }: Type): Value {
   switch (kind) {
     case 'bytes':
       return new Uint8Array(Buffer.from(text, 'base64'));

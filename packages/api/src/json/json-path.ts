@@ -94,8 +94,8 @@ class Search {
   }
 
   #applyStep(step: Step, values: unknown[]): unknown[] {
-    const each = (take: (value: unknown) => unknown[], from = values) =>
-      from.flatMap((value) =>
+    const each = (take: (value: unknown) => unknown[], inputs = values) =>
+      inputs.flatMap((value) =>
         this.#chargeValues(this.#isForgiving ? emptyOnError(() => take(value)) : take(value)),
       );
     switch (step.is) {

@@ -251,11 +251,11 @@ export function firstDocument(text: string): string {
   const marker = /^(---|\.\.\.)(?=\s|$)/gm;
   // The pattern excludes line breaks, because `\s*` would take quadratic time on a run of empty lines.
   const content = /^[^\S\r\n\u2028\u2029]*[^\s#%]/m;
-  let from = 0;
+  let markerEnd = 0;
   for (let match = marker.exec(text); match !== null; match = marker.exec(text)) {
-    const hasDocumentStarted = from > 0 || content.test(text.slice(0, match.index));
+    const hasDocumentStarted = markerEnd > 0 || content.test(text.slice(0, match.index));
     if (hasDocumentStarted) return text.slice(0, match.index);
-    from = marker.lastIndex;
+    markerEnd = marker.lastIndex;
   }
   return text;
 }

@@ -16,7 +16,7 @@ interface Bar {
   readonly call: string;
   readonly answer: string;
   readonly row: number;
-  readonly from: number;
+  readonly startColumn: number;
   /** Column of the return, or the last column when the response was lost. */
   readonly to: number;
   /** The position in the order found, from 1. It is 0 if the operation was not placed. */
@@ -118,7 +118,7 @@ function layOut<State, Operation>(counterexample: Counterexample<State, Operatio
     entry,
     ...describeEntry(model, entry),
     row: clients.indexOf(entry.client),
-    from: times.indexOf(entry.calledAtMs),
+    startColumn: times.indexOf(entry.calledAtMs),
     to: Number.isFinite(entry.returnedAtMs) ? times.indexOf(entry.returnedAtMs) : times.length,
     place: order.placed.findIndex((placed) => placed.entry === entry) + 1,
     isStuck: entry === order.stuck,
@@ -135,12 +135,12 @@ function describeEntry<State, Operation>(model: Model<State, Operation>, entry: 
 function columnEdges(bars: readonly Bar[], left: number): number[] {
   const columnCount = Math.max(...bars.map((bar) => bar.to)) + 1;
   const widths = Array.from({ length: columnCount - 1 }, () => columnMin);
-  for (const bar of [...bars].sort((a, b) => a.to - a.from - (b.to - b.from))) {
+  for (const bar of [...bars].sort((a, b) => a.to - a.startColumn - (b.to - b.startColumn))) {
     const neededWidth = Math.max(bar.call.length, bar.answer.length + 3, 6) * characterWidth + 26;
-    const currentWidth = widths.slice(bar.from, bar.to).reduce((sum, width) => sum + width, 0);
-    const columns = bar.to - bar.from;
+    const currentWidth = widths.slice(bar.startColumn, bar.to).reduce((sum, width) => sum + width, 0);
+    const columns = bar.to - bar.startColumn;
     if (columns === 0 || currentWidth >= neededWidth) continue;
-    for (let column = bar.from; column < bar.to; column += 1)
+    for (let column = bar.startColumn; column < bar.to; column += 1)
       widths[column] = (widths[column] ?? columnMin) + (neededWidth - currentWidth) / columns;
   }
   const edges = [left + 10];
@@ -150,8 +150,8 @@ function columnEdges(bars: readonly Bar[], left: number): number[] {
 
 function ticks(bars: readonly Bar[], x: (column: number) => number, height: number, startMs: number): string {
   const timeByColumn = new Map<number, number>();
-  for (const { entry, from, to } of bars) {
-    timeByColumn.set(from, entry.calledAtMs);
+  for (const { entry, startColumn, to } of bars) {
+    timeByColumn.set(startColumn, entry.calledAtMs);
     if (Number.isFinite(entry.returnedAtMs)) timeByColumn.set(to, entry.returnedAtMs);
   }
   let nextFreeX = 0;
@@ -170,7 +170,7 @@ function ticks(bars: readonly Bar[], x: (column: number) => number, height: numb
 function barSvg(bar: Bar, x: (column: number) => number, y: (row: number) => number, width: number): string {
   const isLost = !Number.isFinite(bar.entry.returnedAtMs);
   const kind = bar.isStuck ? 'red' : bar.place > 0 ? 'done' : 'left';
-  const x1 = x(bar.from);
+  const x1 = x(bar.startColumn);
   const x2 = isLost ? width - 14 : Math.max(x(bar.to), x1 + 8);
   const row = y(bar.row);
   return (
@@ -199,7 +199,7 @@ function linearizationPoints<State, Operation>(
   return counterexample.order.placed.flatMap(({ entry, state }) => {
     const bar = bars.find((candidate) => candidate.entry === entry);
     if (bar === undefined) return [];
-    stepX = Math.max(stepX + 16, x(bar.from) + 13);
+    stepX = Math.max(stepX + 16, x(bar.startColumn) + 13);
     return [
       { x: stepX, y: y(bar.row) + barHeight / 2, place: bar.place, state: counterexample.model.describeState(state) },
     ];

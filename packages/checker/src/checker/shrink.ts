@@ -6,10 +6,10 @@
 export function* omissions<T>(getItems: () => readonly T[]): Generator<{ omitted: T[]; rest: T[] }> {
   for (let size = Math.ceil(getItems().length / 2); size >= 1; size = Math.ceil(size / 2)) {
     const { length } = getItems();
-    for (let from = 0; from < getItems().length; ) {
+    for (let chunkStart = 0; chunkStart < getItems().length; ) {
       const items = getItems();
-      yield { omitted: items.slice(from, from + size), rest: items.toSpliced(from, size) };
-      if (getItems().length === items.length) from += size;
+      yield { omitted: items.slice(chunkStart, chunkStart + size), rest: items.toSpliced(chunkStart, size) };
+      if (getItems().length === items.length) chunkStart += size;
     }
     if (size === 1 && getItems().length === length) return;
   }

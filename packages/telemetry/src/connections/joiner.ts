@@ -141,8 +141,8 @@ export class ConnectionJoiner {
 
 /** Returns `local` for a process on the node, whose source address equals its destination address. */
 function clientHostOf({ source, destination }: Hop): string {
-  const [from = '', to] = [source, destination].map((socket) => socket.replace(/:\d+$/, ''));
-  return from === to ? 'local' : from;
+  const [sourceHost = '', to] = [source, destination].map((socket) => socket.replace(/:\d+$/, ''));
+  return sourceHost === to ? 'local' : sourceHost;
 }
 
 function setBounded<T>(map: Map<string, T>, key: string, value: T): void {

@@ -22,16 +22,16 @@ export function podContainers(pod: unknown): unknown[] {
 
 /** The Secrets that a pod's containers can read from variables and volumes. */
 export function secretNames(pod: unknown): string[] {
-  const fromVariables = podContainers(pod).flatMap((container) => [
+  const envSecretNames = podContainers(pod).flatMap((container) => [
     ...listAt(container, 'env').map((variable) => valueAt(variable, 'valueFrom', 'secretKeyRef', 'name')),
     ...listAt(container, 'envFrom').map((source) => valueAt(source, 'secretRef', 'name')),
   ]);
-  const fromVolumes = listAt(pod, 'spec', 'volumes').flatMap((volume) => [
+  const volumeSecretNames = listAt(pod, 'spec', 'volumes').flatMap((volume) => [
     valueAt(volume, 'secret', 'secretName'),
     valueAt(volume, 'csi', 'nodePublishSecretRef', 'name'),
     ...listAt(volume, 'projected', 'sources').map((source) => valueAt(source, 'secret', 'name')),
   ]);
-  return [...new Set([...fromVariables, ...fromVolumes].filter((name) => typeof name === 'string'))];
+  return [...new Set([...envSecretNames, ...volumeSecretNames].filter((name) => typeof name === 'string'))];
 }
 
 /** Returns every credential that the pod was given, or undefined if some are unknown. */

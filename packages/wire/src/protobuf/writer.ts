@@ -41,7 +41,7 @@ export class ProtobufWriter {
     let offset = this.#reserve(end - start);
     const buffer = this.#buffer;
     if (end - start > shortTextMax) buffer.set(source.subarray(start, end), offset);
-    else for (let from = start; from < end; from += 1) buffer[offset++] = source[from] ?? 0;
+    else for (let sourceOffset = start; sourceOffset < end; sourceOffset += 1) buffer[offset++] = source[sourceOffset] ?? 0;
   }
 
   text(value: string): void {

@@ -37,8 +37,8 @@ export function installContainerNameLookup(): void {
   const lookup = (...args: [name: string, options?: LookupOptions, callback?: Callback]) => {
     const [name, options, callback] = args;
     const querySystem = () => Reflect.apply(systemLookup, dns, args);
-    const isFromClient = typeof options === 'object' && options?.family !== 6 && callback !== undefined;
-    if (!isFromClient || !isContainerName(name)) return querySystem();
+    const isSupportedCall = typeof options === 'object' && options?.family !== 6 && callback !== undefined;
+    if (!isSupportedCall || !isContainerName(name)) return querySystem();
     resolveInTime(name).then(
       (addresses) => {
         if (addresses.length === 0) querySystem();

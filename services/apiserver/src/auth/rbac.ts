@@ -31,8 +31,8 @@ type Index = ReadonlyMap<string, readonly BoundSubject[]>;
  */
 export class Rbac {
   readonly #storage: Storage;
-  #cluster: { readonly from: unknown; readonly index: Index } | undefined;
-  #local: { readonly from: unknown; readonly byNamespace: ReadonlyMap<string, Index> } | undefined;
+  #cluster: { readonly builtFrom: unknown; readonly index: Index } | undefined;
+  #local: { readonly builtFrom: unknown; readonly byNamespace: ReadonlyMap<string, Index> } | undefined;
 
   constructor(storage: Storage) {
     this.#storage = storage;
@@ -104,20 +104,20 @@ export class Rbac {
 
   #clusterIndex(): Index {
     const storedBindings = this.#storage.cache(clusterRoleBindingKind).all();
-    if (this.#cluster?.from !== storedBindings) this.#cluster = { from: storedBindings, index: indexBySubject(bindingsOf(storedBindings)) };
+    if (this.#cluster?.builtFrom !== storedBindings) this.#cluster = { builtFrom: storedBindings, index: indexBySubject(bindingsOf(storedBindings)) };
     return this.#cluster.index;
   }
 
   #localIndex(namespace: string): Index | undefined {
     const storedBindings = this.#storage.cache(roleBindingKind).all();
-    if (this.#local?.from !== storedBindings) {
+    if (this.#local?.builtFrom !== storedBindings) {
       const groups = new Map<string, ClusterRoleBinding[]>();
       for (const binding of bindingsOf(storedBindings)) {
         const bindingNamespace = binding.metadata.namespace ?? '';
         groups.set(bindingNamespace, [...(groups.get(bindingNamespace) ?? []), binding]);
       }
       const byNamespace = new Map([...groups].map(([name, bindings]) => [name, indexBySubject(bindings)]));
-      this.#local = { from: storedBindings, byNamespace };
+      this.#local = { builtFrom: storedBindings, byNamespace };
     }
     return this.#local.byNamespace.get(namespace);
   }

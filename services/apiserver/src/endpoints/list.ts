@@ -134,13 +134,13 @@ async function readListing(
   const { resourceVersion, limit } = options;
   const cache = storage.cache(kind);
   if (options.continue !== '') {
-    const from = decodeContinue(kind, namespace, options.continue);
+    const continuation = decodeContinue(kind, namespace, options.continue);
     if (resourceVersion !== undefined && resourceVersion !== 0)
       throw statusErrors.badRequest('specifying resource version is not allowed when using continue');
-    if (from.revision !== undefined)
-      return continuedPage(request, { ...from, revision: from.revision, limit }, selects);
+    if (continuation.revision !== undefined)
+      return continuedPage(request, { ...continuation, revision: continuation.revision, limit }, selects);
     await storage.fresh(kind, call.signal);
-    return cachedPage(request, { after: from.after, limit }, selects);
+    return cachedPage(request, { after: continuation.after, limit }, selects);
   }
   // Read from the store, so that unconvertible objects in other namespaces do not block this namespace's
   // deletion.
@@ -222,15 +222,15 @@ async function storePage(
  */
 async function continuedPage(
   request: ListRequest,
-  from: Continuation & { readonly revision: number; readonly limit: number },
+  continuation: Continuation & { readonly revision: number; readonly limit: number },
   selects: ObjectFilter,
 ): Promise<Listing> {
   try {
-    return await storePage(request, from, selects);
+    return await storePage(request, continuation, selects);
   } catch (error) {
     if (!(error instanceof ApiError) || error.reason !== 'Expired') throw error;
     const { kind, namespace } = request;
-    const token = encodeContinue(kind, namespace, { revision: undefined, after: from.after });
+    const token = encodeContinue(kind, namespace, { revision: undefined, after: continuation.after });
     throw statusErrors.expired(expiredText, token);
   }
 }

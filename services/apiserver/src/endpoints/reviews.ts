@@ -254,7 +254,7 @@ function namespaceOf({ path }: ApiCall): string {
   return decodeURIComponent(/\/namespaces\/([^/]+)\//.exec(path)?.[1] ?? '');
 }
 
-function stringField(from: Spec, field: string): string {
-  const value = from[field];
+function stringField(source: Spec, field: string): string {
+  const value = source[field];
   return typeof value === 'string' ? value : '';
 }

@@ -78,7 +78,7 @@ export async function watch(
 interface WatchStart {
   readonly cache: WatchCache;
   /** The watch reports changes after this revision. */
-  readonly from: number;
+  readonly startRevision: number;
   readonly initial: readonly StoredObject[];
 }
 
@@ -97,11 +97,11 @@ async function resolveStart(
   else await cache.waitFor(state ? resourceVersion : 0, signal);
   const earlier = stale?.staleRevision(cache);
   const past = earlier === undefined ? undefined : cache.pageAt(earlier, '', '');
-  if (earlier !== undefined && past !== undefined) return { cache, from: earlier, initial: past };
-  if (state) return { cache, from: cache.revision, initial: cache.all() };
-  const from = resourceVersion === undefined || resourceVersion === 0 ? cache.revision : resourceVersion;
-  cache.assertRetained(from);
-  return { cache, from, initial: [] };
+  if (earlier !== undefined && past !== undefined) return { cache, startRevision: earlier, initial: past };
+  if (state) return { cache, startRevision: cache.revision, initial: cache.all() };
+  const startRevision = resourceVersion === undefined || resourceVersion === 0 ? cache.revision : resourceVersion;
+  cache.assertRetained(startRevision);
+  return { cache, startRevision, initial: [] };
 }
 
 interface ActiveWatch extends WatchStart {
@@ -116,20 +116,20 @@ function startStream(
   options: ListOptions,
   activeWatch: ActiveWatch,
 ): Pick<ApiReply, 'body' | 'offerChunks'> {
-  const { cache, from, initial, selects, encode } = activeWatch;
+  const { cache, startRevision, initial, selects, encode } = activeWatch;
   const { allowWatchBookmarks: bookmarks, sendInitialEvents } = options;
   const { world, storage } = dependencies;
   const queue = new EventQueue();
-  const latestRevision = () => Math.max(from, cache.revision);
+  const latestRevision = () => Math.max(startRevision, cache.revision);
   const expired = () => encode.error(statusErrors.expired(`too old resource version: ${latestRevision()}`));
   const gate = dependencies.openGate({
     send: createSender(dependencies, call, activeWatch, queue),
     finish: (last) => queue.finish(last),
     expire: () => queue.finish(expired()),
   });
-  const unsubscribe = cache.subscribe(from, {
+  const unsubscribe = cache.subscribe(startRevision, {
     event: (event) => {
-      const change = event.revision > from ? changeOf(event, selects) : undefined;
+      const change = event.revision > startRevision ? changeOf(event, selects) : undefined;
       if (change !== undefined) gate.change(change);
     },
     ended: () => gate.end(undefined),
@@ -164,7 +164,7 @@ function startStream(
   };
   const initialEventsBookmark =
     sendInitialEvents === true && bookmarks
-      ? encode.bookmark(from, { [initialEventsEnd]: 'true' })
+      ? encode.bookmark(startRevision, { [initialEventsEnd]: 'true' })
       : undefined;
   const state = initialEvents(initial, activeWatch, storage.beginWork());
   return {

@@ -27,7 +27,7 @@ export interface CacheEvent {
 export class EventWindow {
   #events: CacheEvent[] = [];
   #bytes = 0;
-  #from = 0;
+  #startRevision = 0;
 
   /** Drops the oldest events of the largest windows until all windows fit into their common budget. */
   static fitIntoBudget(windows: readonly EventWindow[]): void {
@@ -36,8 +36,8 @@ export class EventWindow {
   }
 
   /** The window contains all events after this revision. */
-  get from(): number {
-    return this.#from;
+  get startRevision(): number {
+    return this.#startRevision;
   }
 
   get events(): readonly CacheEvent[] {
@@ -46,16 +46,16 @@ export class EventWindow {
 
   after(revision: number): readonly CacheEvent[] {
     // Search from the end, because most lists request a recent revision.
-    let from = this.#events.length;
-    while ((this.#events[from - 1]?.revision ?? 0) > revision) from -= 1;
-    return this.#events.slice(from);
+    let firstIndex = this.#events.length;
+    while ((this.#events[firstIndex - 1]?.revision ?? 0) > revision) firstIndex -= 1;
+    return this.#events.slice(firstIndex);
   }
 
   /** Drops all events. The window begins again after `revision`. */
   reset(revision: number): void {
     this.#events = [];
     this.#bytes = 0;
-    this.#from = revision;
+    this.#startRevision = revision;
   }
 
   /** A full window drops a quarter of its events at once, so that most calls drop nothing. */
@@ -90,7 +90,7 @@ export class EventWindow {
       this.#bytes -= bytesHeldBy(event);
       event.previous?.forgetEncoded();
     }
-    this.#from = lastDroppedRevision;
+    this.#startRevision = lastDroppedRevision;
   }
 }
 

@@ -57,8 +57,8 @@ export class SortedObjects {
    * Later changes do not affect it.
    */
   slice(prefix: string, after = ''): StoredObject[] {
-    const from = after === '' ? this.#position(prefix) : this.#position(`${after}\0`);
-    return this.#sorted.slice(from, this.#position(`${prefix}\uffff`));
+    const startIndex = after === '' ? this.#position(prefix) : this.#position(`${after}\0`);
+    return this.#sorted.slice(startIndex, this.#position(`${prefix}\uffff`));
   }
 
   /** Index of the first key that is greater than or equal to `key`. */

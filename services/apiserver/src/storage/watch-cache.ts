@@ -102,7 +102,7 @@ export class WatchCache implements FeedListener {
 
   /** The cache can rebuild the states from this revision on. */
   get earliestRevision(): number {
-    return Math.max(this.#window.from, this.#decodableFrom);
+    return Math.max(this.#window.startRevision, this.#decodableFrom);
   }
 
   get size(): number {
@@ -198,18 +198,18 @@ export class WatchCache implements FeedListener {
   }
 
   /** Throws Expired (410) if the window no longer contains all events after `from`. */
-  assertRetained(from: number): void {
-    if (from < this.#window.from)
-      throw statusErrors.expired(`too old resource version: ${from} (${this.#window.from})`);
+  assertRetained(afterRevision: number): void {
+    if (afterRevision < this.#window.startRevision)
+      throw statusErrors.expired(`too old resource version: ${afterRevision} (${this.#window.startRevision})`);
   }
 
   /**
    * Reports the events after `from`, then new ones. Throws Expired (410) if the
    * window no longer contains them.
    */
-  subscribe(from: number, subscriber: Subscriber): () => void {
-    this.assertRetained(from);
-    for (const event of this.#window.events) if (event.revision > from) subscriber.event(event);
+  subscribe(afterRevision: number, subscriber: Subscriber): () => void {
+    this.assertRetained(afterRevision);
+    for (const event of this.#window.events) if (event.revision > afterRevision) subscriber.event(event);
     this.#subscribers.add(subscriber);
     return () => void this.#subscribers.delete(subscriber);
   }

@@ -3,8 +3,8 @@ import type { WebSocket } from 'ws';
 import type { Upgrade } from '../request/contract.js';
 import {
   forwardToKubelet,
-  fromBinary,
-  fromText,
+  parseBinaryMessage,
+  parseBase64Message,
   isBase64Protocol,
   readMessages,
   sendOnChannel,
@@ -25,7 +25,7 @@ export async function portsOverWebSocket(
   ws.on('error', () => ws.terminate());
   ws.on('close', () => upgrade.close());
   readMessages(ws, async (raw) => {
-    const { channel, payload } = isBase64 ? fromText(raw) : fromBinary(raw);
+    const { channel, payload } = isBase64 ? parseBase64Message(raw) : parseBinaryMessage(raw);
     const stream = channel % 2 === 0 ? streams[channel / 2] : undefined;
     if (stream !== undefined) await forwardToKubelet(stream, null, payload);
   });

@@ -77,7 +77,7 @@ export async function commandOverWebSocket(
   ws.on('error', () => ws.terminate());
   ws.on('close', () => upgrade.close());
   readMessages(ws, async (raw) => {
-    const { channel, payload } = isBase64 ? fromText(raw) : fromBinary(raw);
+    const { channel, payload } = isBase64 ? parseBase64Message(raw) : parseBinaryMessage(raw);
     const closesChannel = channel === closeChannel && protocol === 'v5.channel.k8s.io';
     if (!closesChannel) return forwardToKubelet(stream, { channel }, payload);
     stream.send({ head: { channel: payload[0] ?? closeChannel, end: true }, payload: noBytes });
@@ -156,12 +156,12 @@ function bytesOf(raw: RawData): Buffer {
   return raw instanceof ArrayBuffer ? Buffer.from(raw) : raw;
 }
 
-export function fromBinary(raw: RawData): { channel: number; payload: Uint8Array } {
+export function parseBinaryMessage(raw: RawData): { channel: number; payload: Uint8Array } {
   const data = bytesOf(raw);
   return { channel: data[0] ?? closeChannel, payload: new Uint8Array(data.subarray(1)) };
 }
 
-export function fromText(raw: RawData): { channel: number; payload: Uint8Array } {
+export function parseBase64Message(raw: RawData): { channel: number; payload: Uint8Array } {
   const data = bytesOf(raw).toString();
   return { channel: Number(data.charAt(0)), payload: new Uint8Array(Buffer.from(data.slice(1), 'base64')) };
 }

@@ -49,7 +49,7 @@ export function wireService(
       'api.request': async (request, context): Promise<WireResponse> => {
         const controller = new AbortController();
         context.signal.addEventListener('abort', () => controller.abort(), { once: true });
-        const call = callFrom(options, request, context);
+        const call = toApiCall(options, request, context);
         const { code, headers, body, finite, lost, served } = await handler({
           ...call,
           signal: controller.signal,
@@ -66,7 +66,7 @@ export function wireService(
     },
     stream: {
       'api.command': async (stream, request, context) => {
-        const call = callFrom(options, request, context);
+        const call = toApiCall(options, request, context);
         requireCommand(call.path);
         await relayCommand(stream, await handler({ ...call, upgrade: 'websocket', signal: stream.signal }));
       },
@@ -74,7 +74,7 @@ export function wireService(
         const disconnect = new AbortController();
         stream.signal.addEventListener('abort', () => disconnect.abort(), { once: true });
         const { code, headers, body, lost } = await handler({
-          ...callFrom(options, request, context),
+          ...toApiCall(options, request, context),
           signal: disconnect.signal,
         });
         if (lost === true) dropResponse(disconnect);
@@ -108,7 +108,7 @@ async function pump(
   }
 }
 
-function callFrom(options: TraceDependencies, message: Message, context: RequestContext): ApiCall {
+function toApiCall(options: TraceDependencies, message: Message, context: RequestContext): ApiCall {
   const head = isRecord(message.head) ? message.head : {};
   const method = methods.find((known) => known === head.method);
   if (method === undefined || typeof head.path !== 'string')

@@ -72,10 +72,10 @@ export async function postReview(
  * Returns the target of a same-origin redirect, which web frameworks use to add or remove a trailing slash.
  * Redirects to other servers are not followed.
  */
-function redirectOf({ code, location }: WebhookReply, from: string): string | undefined {
-  if ((code !== 307 && code !== 308) || !location || !URL.canParse(location, from)) return undefined;
-  const { origin, href } = new URL(location, from);
-  return origin === new URL(from).origin ? href : undefined;
+function redirectOf({ code, location }: WebhookReply, requestUrl: string): string | undefined {
+  if ((code !== 307 && code !== 308) || !location || !URL.canParse(location, requestUrl)) return undefined;
+  const { origin, href } = new URL(location, requestUrl);
+  return origin === new URL(requestUrl).origin ? href : undefined;
 }
 
 async function resolveService(

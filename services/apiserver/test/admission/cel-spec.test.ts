@@ -50,17 +50,17 @@ const primitives: Readonly<Record<string, Type>> = {
   DURATION: types.duration,
 };
 
-function typeFrom(json: unknown): Type {
+function parseType(json: unknown): Type {
   const field = (path: string) => pick(json, path);
   const simple = primitives[String(field('primitive') ?? field('wellKnown') ?? field('wrapper'))];
   if (simple !== undefined) return field('wrapper') === undefined ? simple : { ...simple, isNullable: true };
-  if (field('listType') !== undefined) return listOf(typeFrom(field('listType.elemType')));
+  if (field('listType') !== undefined) return listOf(parseType(field('listType.elemType')));
   if (field('mapType') !== undefined)
-    return mapOf(typeFrom(field('mapType.keyType')), typeFrom(field('mapType.valueType')));
+    return mapOf(parseType(field('mapType.keyType')), parseType(field('mapType.valueType')));
   if (field('messageType') !== undefined) throw new NotApplicable();
   const params = field('abstractType.parameterTypes');
   if (field('abstractType') === undefined) return types.dyn;
-  return opaque(String(field('abstractType.name')), ...(Array.isArray(params) ? params.map(typeFrom) : []));
+  return opaque(String(field('abstractType.name')), ...(Array.isArray(params) ? params.map(parseType) : []));
 }
 
 const listAt = (json: unknown, path: string): unknown[] => {
@@ -68,7 +68,7 @@ const listAt = (json: unknown, path: string): unknown[] => {
   return Array.isArray(found) ? found : [];
 };
 
-function valueFrom(json: unknown): Value {
+function parseValue(json: unknown): Value {
   const [[kind, value] = ['', undefined]] = Object.entries(
     typeof json === 'object' && json !== null ? json : {},
   );
@@ -90,12 +90,12 @@ function valueFrom(json: unknown): Value {
     case 'typeValue':
       return new TypeValue(String(value));
     case 'listValue':
-      return listAt(value, 'values').map(valueFrom);
+      return listAt(value, 'values').map(parseValue);
     case 'mapValue':
       return new EntryMap(
         listAt(value, 'entries').map((entry) => [
-          valueFrom(pick(entry, 'key')),
-          valueFrom(pick(entry, 'value')),
+          parseValue(pick(entry, 'key')),
+          parseValue(pick(entry, 'value')),
         ]),
       );
     default: {
@@ -113,16 +113,16 @@ function problemOf(test: Json): string | undefined {
   const variables: Record<string, Type> = {};
   for (const declared of listAt(test, 'typeEnv')) {
     if (pick(declared, 'ident') === undefined) throw new NotApplicable();
-    variables[String(pick(declared, 'name'))] = typeFrom(pick(declared, 'ident.type'));
+    variables[String(pick(declared, 'name'))] = parseType(pick(declared, 'ident.type'));
   }
   const bindings = new Map<string, Value>();
   for (const [name, binding] of Object.entries(propertiesOf(test.bindings ?? {}))) {
-    bindings.set(name, valueFrom(pick(binding, 'value')));
+    bindings.set(name, parseValue(pick(binding, 'value')));
     variables[name] ??= types.dyn;
   }
   const fails = test.evalError !== undefined || test.anyEvalErrors !== undefined;
   const result = test.value ?? pick(test, 'typedResult.result');
-  const expectedValue = result === undefined ? true : valueFrom(result);
+  const expectedValue = result === undefined ? true : parseValue(result);
   try {
     const program = new CelEnvironment({ variables, allowsMixed: true }).compile(String(test.expr));
     if (test.checkOnly === true) return undefined;

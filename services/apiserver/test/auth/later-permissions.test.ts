@@ -139,8 +139,8 @@ t.test('permissions of Kubernetes 1.36 and 1.37', async (t) => {
     t.equal((await call('GET', requests, { user })).code, 403);
     t.equal((await call('GET', requests, { user, query: { fieldSelector: 'spec.nodeName=a' } })).code, 200);
 
-    const issue = async (from: string, user = signer, durationMs = 7_200_000) => {
-      const certificateChain = await signRequest(authority, from, {
+    const issue = async (csrPem: string, user = signer, durationMs = 7_200_000) => {
+      const certificateChain = await signRequest(authority, csrPem, {
         usages: [],
         nowMs: nowMs + 240_000,
         durationMs,

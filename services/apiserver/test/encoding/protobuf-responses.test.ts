@@ -291,8 +291,8 @@ t.test('a server responds in protobuf', async (t) => {
       allowWatchBookmarks: 'true',
       timeoutSeconds: '5',
     };
-    const from = await call('GET', configMaps);
-    const resourceVersion = String(from.at('metadata.resourceVersion'));
+    const initialList = await call('GET', configMaps);
+    const resourceVersion = String(initialList.at('metadata.resourceVersion'));
     const abortedWatch = await server.apiserver.handler({
       method: 'GET',
       path: configMaps,

@@ -23,7 +23,7 @@ t.test('windows that fit into the common budget keep their events', async (t) =>
   const windows = [16, 16].map(windowOf);
   EventWindow.fitIntoBudget(windows);
   t.strictSame(
-    windows.map(({ from }) => from),
+    windows.map(({ startRevision }) => startRevision),
     [0, 0],
   );
 });
@@ -34,5 +34,5 @@ t.test('many busy kinds share the budget, and a quiet kind keeps its events', as
   EventWindow.fitIntoBudget([quiet, ...busy]);
   t.equal(quiet.events.length, 1);
   t.equal(busy.flatMap(({ events }) => events).length, 31);
-  for (const { from, events } of busy) t.equal(events[0]?.revision, from + 1);
+  for (const { startRevision, events } of busy) t.equal(events[0]?.revision, startRevision + 1);
 });

@@ -92,11 +92,11 @@ export class OperationLog {
 
 function unknownWrites<Operation>(
   history: readonly HistoryEntry<Operation>[],
-  from: number,
+  startIndex: number,
   changes: (operation: Operation) => boolean,
 ): Moment[] {
   return history
-    .slice(from)
+    .slice(startIndex)
     .filter(({ operation, returnedAtMs }) => returnedAtMs === Number.POSITIVE_INFINITY && changes(operation))
     .map(({ calledAtMs }) => calledAtMs);
 }

@@ -12,7 +12,7 @@ const failuresMin = 100;
  */
 export class OutageDetector {
   /** Monotonic time of the first failed request after the last success. */
-  #fromMs: number | undefined;
+  #firstFailureAtMs: number | undefined;
   #failures = 0;
   #longestMs = 0;
 
@@ -22,7 +22,7 @@ export class OutageDetector {
   }
 
   succeeded(): void {
-    this.#fromMs = undefined;
+    this.#firstFailureAtMs = undefined;
     this.#failures = 0;
   }
 
@@ -32,9 +32,9 @@ export class OutageDetector {
       this.succeeded();
       return;
     }
-    this.#fromMs ??= request.atMs;
+    this.#firstFailureAtMs ??= request.atMs;
     this.#failures += 1;
     if (this.#failures >= failuresMin)
-      this.#longestMs = Math.max(this.#longestMs, request.nowMs - this.#fromMs);
+      this.#longestMs = Math.max(this.#longestMs, request.nowMs - this.#firstFailureAtMs);
   }
 }

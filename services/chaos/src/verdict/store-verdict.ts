@@ -218,8 +218,8 @@ export class StoreVerdict {
     if (previousWindow === undefined || this.#stopping.signal.aborted || this.#waiting >= closingMax) return;
     const seen = previousWindow.recorder.revisions.reduce((most, { revision }) => Math.max(most, revision), 0);
     // The new prefix has no history, so the watches can start at any revision that the store has reached.
-    const from = Math.max(seen, this.#latest?.revision ?? 0, 1);
-    this.#window = this.#open(previousWindow.number + 1, from);
+    const startRevision = Math.max(seen, this.#latest?.revision ?? 0, 1);
+    this.#window = this.#open(previousWindow.number + 1, startRevision);
     this.#close(previousWindow);
   }
 

@@ -91,7 +91,7 @@ export class WatchLedger {
   }
 
   /** Returns the version from which an interrupted watch continues. */
-  resumeFrom(watch: string): number | undefined {
+  resumeVersionOf(watch: string): number | undefined {
     return this.#positions.get(watch)?.completeTo;
   }
 

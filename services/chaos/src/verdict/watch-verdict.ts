@@ -157,16 +157,16 @@ export class WatchVerdict {
         gaps.begin(name, this.#lastEventMs.get(name) ?? world.clock.monotonicMs());
     };
     const maps = mapsOf(client);
-    let from: number | undefined;
+    let startVersion: number | undefined;
     while (!signal.aborted) {
       try {
-        if (from === undefined) {
-          from = Number(
+        if (startVersion === undefined) {
+          startVersion = Number(
             (await maps.list({ namespace: this.#dependencies.namespace, labelSelector }, { signal }))
               .resourceVersion,
           );
           if (signal.aborted) return;
-          this.#ledger.begin(name, from);
+          this.#ledger.begin(name, startVersion);
         }
         await this.#watchOnce(spec, maps);
         recordInterruption();
@@ -174,7 +174,7 @@ export class WatchVerdict {
         if (!(error instanceof ApiError)) throw error;
         if (signal.aborted) return;
         // The watch's history was compacted. After its restart it must report only later events.
-        if (error.code === 410) from = undefined;
+        if (error.code === 410) startVersion = undefined;
         recordInterruption();
         await pause(world, retryMs, signal);
       }
@@ -186,7 +186,7 @@ export class WatchVerdict {
     const disconnect = new AbortController();
     const stopped = () => disconnect.abort();
     signal.addEventListener('abort', stopped, { once: true });
-    const resourceVersion = `${this.#ledger.resumeFrom(name) ?? 0}`;
+    const resourceVersion = `${this.#ledger.resumeVersionOf(name) ?? 0}`;
     const timer = leaves
       ? world.timers.setTimeout(stopped, world.random.next() * leaveAfterMsMax)
       : undefined;

@@ -168,8 +168,8 @@ export class BoltReader {
 
   /** Reads through a read-ahead window. Each window is a new buffer, so callers can hold on to the result. */
   async #read(position: number, bytes: number): Promise<Buffer> {
-    const { position: from, bytes: window } = this.#window;
-    const offset = position - from;
+    const { position: windowStart, bytes: window } = this.#window;
+    const offset = position - windowStart;
     if (offset >= 0 && offset + bytes <= window.byteLength) return window.subarray(offset, offset + bytes);
     const buffer = asBuffer(await this.#file.read(position, Math.max(bytes, windowBytes)));
     if (buffer.byteLength < bytes) throw this.#damaged(`cut off at byte ${position + buffer.byteLength}`);

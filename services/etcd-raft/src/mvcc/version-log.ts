@@ -23,11 +23,11 @@ export class VersionLog {
     this.#length += 1;
   }
 
-  /** Visits versions from main revision `from` on, until `visitor` returns false. */
-  visit(from: number, visitor: (version: Version) => boolean): void {
-    for (let chunk = this.#seek(from); chunk < this.#chunks.length; chunk += 1) {
+  /** Visits versions from main revision `fromRevision` on, until `visitor` returns false. */
+  visit(fromRevision: number, visitor: (version: Version) => boolean): void {
+    for (let chunk = this.#seek(fromRevision); chunk < this.#chunks.length; chunk += 1) {
       const versions = this.#chunks[chunk] ?? [];
-      let index = (versions[0]?.main ?? 0) >= from ? 0 : lowerBound(versions, from);
+      let index = (versions[0]?.main ?? 0) >= fromRevision ? 0 : lowerBound(versions, fromRevision);
       for (; index < versions.length; index += 1) {
         const version = versions[index];
         if (version !== undefined && !visitor(version)) return;
@@ -90,16 +90,16 @@ export class VersionLog {
   }
 
   /**
-   * Finds the chunk that holds the first version at or after revision `from`. During a compaction, chunks may
+   * Finds the chunk that holds the first version at or after revision `fromRevision`. During a compaction, chunks may
    * be empty.
    */
-  #seek(from: number): number {
+  #seek(fromRevision: number): number {
     let low = 0;
     let high = this.#chunks.length;
     while (low < high) {
       const middle = (low + high) >> 1;
       const lastRevision = this.#lastMainUpTo(middle);
-      if (lastRevision < from) low = middle + 1;
+      if (lastRevision < fromRevision) low = middle + 1;
       else high = middle;
     }
     return low;

@@ -83,12 +83,12 @@ export class ElectionTimer {
    */
   draw(): void {
     const { electionTicks, config } = this.#core;
-    const [from, width] = !this.#isLeaderless
+    const [ticksMin, width] = !this.#isLeaderless
       ? [electionTicks, electionTicks]
       : this.#isVoting
         ? [electionTicks / 3, electionTicks / 3]
         : [1, electionTicks / 4];
-    this.#timeout = Math.floor(from + config.random() * width);
+    this.#timeout = Math.floor(ticksMin + config.random() * width);
   }
 
   toJSON(): unknown {

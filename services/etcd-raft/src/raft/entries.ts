@@ -53,11 +53,11 @@ export function encodedRuns(entries: readonly Entry[]): Uint8Array[] {
   };
   for (const original of entries) {
     const entry = original.headBytes > 0 ? original : reencoded(original);
-    const from = entry.data.byteOffset - entry.headBytes;
-    if (entry.data.buffer !== buffer || from !== end) {
+    const entryStart = entry.data.byteOffset - entry.headBytes;
+    if (entry.data.buffer !== buffer || entryStart !== end) {
       finishRun();
       buffer = entry.data.buffer;
-      start = from;
+      start = entryStart;
     }
     end = entry.data.byteOffset + entry.data.byteLength;
   }

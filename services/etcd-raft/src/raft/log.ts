@@ -77,10 +77,10 @@ export class RaftLog {
     return lastTerm > this.lastTerm || (lastTerm === this.lastTerm && lastIndex >= this.lastIndex);
   }
 
-  /** Entries from `from` on, up to the given limits, but at least one if there is any. */
-  slice(from: number, bounds: { readonly bytesMax: number; readonly entriesMax: number }): Entry[] {
-    const start = from - this.firstIndex;
-    assertRaft(start >= 0, `entry ${from} is compacted; the log begins at ${this.firstIndex}`);
+  /** Entries from `fromIndex` on, up to the given limits, but at least one if there is any. */
+  slice(fromIndex: number, bounds: { readonly bytesMax: number; readonly entriesMax: number }): Entry[] {
+    const start = fromIndex - this.firstIndex;
+    assertRaft(start >= 0, `entry ${fromIndex} is compacted; the log begins at ${this.firstIndex}`);
     let end = start;
     let bytes = 0;
     while (end < this.#entries.length && end - start < bounds.entriesMax) {
@@ -91,8 +91,8 @@ export class RaftLog {
     return this.#entries.slice(start, end).map(unpackEntry);
   }
 
-  between(from: number, to: number): Entry[] {
-    return this.#entries.slice(from - this.firstIndex, to - this.firstIndex + 1).map(unpackEntry);
+  between(fromIndex: number, to: number): Entry[] {
+    return this.#entries.slice(fromIndex - this.firstIndex, to - this.firstIndex + 1).map(unpackEntry);
   }
 
   /** The entries up to this index are compressed or compacted. */

@@ -19,16 +19,16 @@ function* rechunk(chunks: Iterable<Uint8Array>, bytesEach: number): Generator<Ui
   for (let index = 0; index < whole.byteLength; index += bytesEach) yield whole.subarray(index, index + bytesEach);
 }
 
-for (const from of kinds)
+for (const sourceKind of kinds)
   for (const to of kinds)
-    t.test(`${from.name} to ${to.name}: a snapshot is not affected by writes while it is read`, async (t) => {
+    t.test(`${sourceKind.name} to ${to.name}: a snapshot is not affected by writes while it is read`, async (t) => {
       const steps = fc.array(stepArbitrary, { maxLength: 40 });
       const property = fc.asyncProperty(
         steps,
         steps,
         fc.integer({ min: 1, max: 500 }),
         async (initialSteps, laterSteps, chunkBytes) => {
-          const source = from.open();
+          const source = sourceKind.open();
           let target = to.open();
           for (const action of initialSteps) applyStep(source.store, action);
           source.store.meta.put('member/1', bytes('me'));
@@ -54,7 +54,7 @@ for (const from of kinds)
           await Promise.all([source.dispose(), target.dispose()]);
         },
       );
-      const numRuns = from.isDurable || to.isDurable ? 12 : 100;
+      const numRuns = sourceKind.isDurable || to.isDurable ? 12 : 100;
       await t.resolves(fc.assert(property, { numRuns }));
     });
 

@@ -70,7 +70,7 @@ async function waitUntilSynced(store: MvccStore): Promise<void> {
 
 interface TestWatch {
   readonly request: WatchRequest;
-  readonly from: number;
+  readonly firstRevision: number;
   readonly reader: Reader;
   readonly watch: ServerWatch;
 }
@@ -105,9 +105,9 @@ const watchStep: fc.Arbitrary<WatchStep> = fc.oneof(
   { weight: 2, arbitrary: fc.record({ turns: fc.integer({ min: 1, max: 3 }) }) },
 );
 
-function shouldReceive({ request: watchRequest, from }: TestWatch, event: ModelEvent): boolean {
+function shouldReceive({ request: watchRequest, firstRevision }: TestWatch, event: ModelEvent): boolean {
   const { key, rangeEnd, filters = [] } = watchRequest;
-  if (event.revision < from || filters.includes(event.type === 'put' ? 'noPut' : 'noDelete')) return false;
+  if (event.revision < firstRevision || filters.includes(event.type === 'put' ? 'noPut' : 'noDelete')) return false;
   if (rangeEnd === undefined) return event.key === text(key);
   return event.key >= text(key) && (text(rangeEnd) === '\0' || event.key < text(rangeEnd));
 }
@@ -118,7 +118,7 @@ function startWatch(store: MvccStore, action: { readonly watch: WatchRequest; re
   const watchRequest = { ...action.watch, startRevision: from };
   try {
     const watch = store.hub.watch(watchRequest, reader);
-    return { request: watchRequest, from: from === 0 ? store.revision + 1 : from, reader, watch };
+    return { request: watchRequest, firstRevision: from === 0 ? store.revision + 1 : from, reader, watch };
   } catch (error) {
     if (error instanceof StoreError && error.message === 'mvcc: watcher range is empty') return undefined;
     throw error;

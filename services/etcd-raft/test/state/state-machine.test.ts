@@ -92,10 +92,10 @@ function bootstrap(state: StoreState): void {
   state.finishBatch(1);
 }
 
-function applyAll(state: StoreState, commands: readonly Command[], from: number, batch: number): void {
+function applyAll(state: StoreState, commands: readonly Command[], firstIndex: number, batch: number): void {
   commands.forEach((command, offset) => {
-    state.apply(from + offset, encodeEntry(command, anonymous));
-    if (offset % batch === batch - 1 || offset === commands.length - 1) state.finishBatch(from + offset);
+    state.apply(firstIndex + offset, encodeEntry(command, anonymous));
+    if (offset % batch === batch - 1 || offset === commands.length - 1) state.finishBatch(firstIndex + offset);
   });
 }
 

@@ -107,17 +107,17 @@ async function diagnoseDeniedClients(
     .flatMap((failed) => index.pods.find((candidate) => keyOf(candidate) === failed.clientPod) ?? []);
   // If kube-proxy could not identify the clients, treat every pod as a possible client.
   const deniedBy = (direction: 'ingress' | 'egress') =>
-    (clients.length > 0 ? clients : index.pods).filter((from) =>
-      ports.some((port) => !allowed(index, { from: { pod: from }, to: { pod }, ...port })[direction].allowed),
+    (clients.length > 0 ? clients : index.pods).filter((clientPod) =>
+      ports.some((port) => !allowed(index, { from: { pod: clientPod }, to: { pod }, ...port })[direction].allowed),
     );
   const blocked = deniedBy('egress').slice(0, blockedMax);
   const ingressPolicies = clients.length === 0 || deniedBy('ingress').length > 0 ? policyNamesOf(pod, 'ingress') : [];
-  const denyingPolicies = new Set([...ingressPolicies, ...blocked.flatMap((from) => policyNamesOf(from, 'egress'))]);
+  const denyingPolicies = new Set([...ingressPolicies, ...blocked.flatMap((clientPod) => policyNamesOf(clientPod, 'egress'))]);
   if (denyingPolicies.size === 0) return undefined;
   const sinceMs = succeededMs && Math.min(succeededMs, deniedMs) - cutOffMs;
   const suspects = [
     ...(ingressPolicies.length > 0 ? [policySuspect(pod, 'Ingress')] : []),
-    ...blocked.map((from) => policySuspect(from, 'Egress')),
+    ...blocked.map((clientPod) => policySuspect(clientPod, 'Egress')),
     ...(await namespaceLabelSuspects(evidence, server, clients)),
   ];
   const changes = await blame(
@@ -153,8 +153,8 @@ async function namespaceLabelSuspects(
       candidate.metadata.name === edited.metadata.name ? edited : candidate,
     );
     const index = new PolicyIndex({ policies, namespaces, pods: [pod, ...distinctClients] });
-    return distinctClients.some((from) =>
-      ports.every((port) => !allowed(index, { from: { pod: from }, to: { pod }, ...port }).allowed),
+    return distinctClients.some((clientPod) =>
+      ports.every((port) => !allowed(index, { from: { pod: clientPod }, to: { pod }, ...port }).allowed),
     );
   };
   const namespaceNames = new Set([pod, ...distinctClients].map(({ metadata }) => metadata.namespace ?? ''));

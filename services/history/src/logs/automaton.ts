@@ -49,8 +49,8 @@ export class Automaton {
   }
 
   /** Implements Matcher (matcher.ts). */
-  async search(body: Buffer, from: number, pace: Pace): Promise<number[]> {
-    const scan: Scan = { body, matchStarts: [], lineStart: from, offset: from + linePrefixBytes, state: startState };
+  async search(body: Buffer, fromOffset: number, pace: Pace): Promise<number[]> {
+    const scan: Scan = { body, matchStarts: [], lineStart: fromOffset, offset: fromOffset + linePrefixBytes, state: startState };
     for (;;) {
       scanWithTable(this.#table, scan);
       if (scan.offset >= body.length) return scan.matchStarts;

@@ -60,13 +60,13 @@ async function* blocksOf(
 ): AsyncGenerator<PlacedBlock, undefined> {
   if (after === undefined || endOffset === undefined || (selection.of ?? of) !== of) return;
   // Segment numbering starts over after a part has been emptied.
-  const from = after.segment > endOffset.segment ? { segment: 0, block: 0, line: 0 } : after;
+  const startOffset = after.segment > endOffset.segment ? { segment: 0, block: 0, line: 0 } : after;
   for (const segment of log.segments(selection)) {
     const { number } = segment;
-    if (number < from.segment || number > endOffset.segment) continue;
-    for (const block of await log.read(segment, number === from.segment ? from.block : 0)) {
+    if (number < startOffset.segment || number > endOffset.segment) continue;
+    for (const block of await log.read(segment, number === startOffset.segment ? startOffset.block : 0)) {
       if (number === endOffset.segment && block.start >= endOffset.block) return;
-      const line = number === from.segment && block.start === from.block ? from.line : 0;
+      const line = number === startOffset.segment && block.start === startOffset.block ? startOffset.line : 0;
       yield { place: { segment: number, block: block.start, line }, block };
     }
   }

@@ -43,8 +43,8 @@ export class ReadBuffer {
   }
 }
 
-function takeFromPool(from: Buffer[], length: number): Buffer {
-  return from.pop() ?? Buffer.allocUnsafeSlow(length);
+function takeFromPool(pool: Buffer[], length: number): Buffer {
+  return pool.pop() ?? Buffer.allocUnsafeSlow(length);
 }
 
 function returnToPool(bytes: Buffer): void {

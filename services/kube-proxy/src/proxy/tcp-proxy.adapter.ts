@@ -283,8 +283,8 @@ class ProxyListener {
     return backend === undefined || this.#isPermitted(client, backend, trace) ? backend : 'denied';
   }
 
-  #connected(from: string, backend: Backend): (() => void) | undefined {
-    this.#balancer.connected(this.#spec, from, backend, this.#options.world.clock.monotonicMs());
+  #connected(clientAddress: string, backend: Backend): (() => void) | undefined {
+    this.#balancer.connected(this.#spec, clientAddress, backend, this.#options.world.clock.monotonicMs());
     const onFirstByte = this.#options.spans?.connection(this.#spec.service);
     return onFirstByte === undefined ? undefined : () => onFirstByte(backend.name);
   }

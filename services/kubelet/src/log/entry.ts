@@ -47,19 +47,19 @@ export function logTime(timeMs: number): string {
 export function encodeEntries(stream: LogStream, time: string, data: Uint8Array): Uint8Array[] {
   const prefixes = { F: encoder.encode(`${time} ${stream} F `), P: encoder.encode(`${time} ${stream} P `) };
   const parts: Uint8Array[] = [];
-  for (let from = 0; from < data.length; ) {
-    const end = data.indexOf(newline, from);
-    const to = Math.min(end < 0 ? data.length : end, from + contentBytesMax);
-    parts.push(to === end ? prefixes.F : prefixes.P, data.subarray(from, to), lineEnd);
-    from = to === end ? to + 1 : to;
+  for (let startOffset = 0; startOffset < data.length; ) {
+    const end = data.indexOf(newline, startOffset);
+    const to = Math.min(end < 0 ? data.length : end, startOffset + contentBytesMax);
+    parts.push(to === end ? prefixes.F : prefixes.P, data.subarray(startOffset, to), lineEnd);
+    startOffset = to === end ? to + 1 : to;
   }
   return parts;
 }
 
 /** Returns the offset of the space after the time of an entry. */
-function timeEndOf(data: Uint8Array, from: number): number {
-  const isUtc = data[from + timeLength - 1] === utc && data[from + timeLength] === space;
-  return isUtc ? from + timeLength : data.indexOf(space, from);
+function timeEndOf(data: Uint8Array, startOffset: number): number {
+  const isUtc = data[startOffset + timeLength - 1] === utc && data[startOffset + timeLength] === space;
+  return isUtc ? startOffset + timeLength : data.indexOf(space, startOffset);
 }
 
 function normalizeTime(time: string): string {
@@ -73,20 +73,20 @@ function normalizeTime(time: string): string {
 /** Parses the complete entries at the beginning of `data`, and returns their total size. */
 export function parseEntries(data: Uint8Array): { readonly entries: LogEntry[]; readonly bytes: number } {
   const entries: LogEntry[] = [];
-  let from = 0;
+  let startOffset = 0;
   for (;;) {
-    const end = data.indexOf(newline, from);
-    if (end < 0) return { entries, bytes: from };
-    const timeEnd = timeEndOf(data, from);
+    const end = data.indexOf(newline, startOffset);
+    if (end < 0) return { entries, bytes: startOffset };
+    const timeEnd = timeEndOf(data, startOffset);
     const endsLine = data[timeEnd + tagAt] === fullLineTag;
     // `stdout` and `stderr` first differ at index 3, so that byte identifies the stream.
     entries.push({
-      time: normalizeTime(decoder.decode(data.subarray(from, timeEnd))),
+      time: normalizeTime(decoder.decode(data.subarray(startOffset, timeEnd))),
       stream: data[timeEnd + streamAt + 3] === 'o'.charCodeAt(0) ? 'stdout' : 'stderr',
       content: data.subarray(Math.min(end, timeEnd + contentAt), endsLine ? end + 1 : end),
       endsLine,
     });
-    from = end + 1;
+    startOffset = end + 1;
   }
 }
 
@@ -96,12 +96,12 @@ export function parseEntries(data: Uint8Array): { readonly entries: LogEntry[]; 
  */
 export function countLines(data: Uint8Array): { readonly lines: number; readonly bytes: number } {
   let lines = 0;
-  let from = 0;
-  for (let end = data.indexOf(newline); end >= 0; end = data.indexOf(newline, from)) {
-    if (data[timeEndOf(data, from) + tagAt] === fullLineTag) lines += 1;
-    from = end + 1;
+  let startOffset = 0;
+  for (let end = data.indexOf(newline); end >= 0; end = data.indexOf(newline, startOffset)) {
+    if (data[timeEndOf(data, startOffset) + tagAt] === fullLineTag) lines += 1;
+    startOffset = end + 1;
   }
-  return { lines, bytes: from === 0 ? data.length : from };
+  return { lines, bytes: startOffset === 0 ? data.length : startOffset };
 }
 
 /**

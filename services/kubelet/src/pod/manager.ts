@@ -251,10 +251,10 @@ export class PodManager {
       const directory = mounted?.directories.get(volume);
       return directory === undefined ? undefined : readVolumeFile(directory, path);
     };
-    const from = { ...this.#options, tokens: this.#tokens, objects: this.#objects, lastKnown, knownSinceMs };
+    const dependencies = { ...this.#options, tokens: this.#tokens, objects: this.#objects, lastKnown, knownSinceMs };
     return {
       readVolumeFile: hasFeature(world, 'EnvFiles') ? volumeText : undefined,
-      ...envSources(from, pod, sandbox),
+      ...envSources(dependencies, pod, sandbox),
     };
   }
 

@@ -6,17 +6,17 @@ import type { ProbeResult } from './probe.adapter.js';
 /** Sends the HTTP request of a probe or hook. With HTTPS, any certificate is accepted, as in Kubernetes. */
 export function httpGetOnce(
   { scheme, host, port, path = '/', httpHeaders = [] }: HTTPGetAction,
-  from: { readonly container: Container; readonly podIp: string; readonly agent: string },
+  options: { readonly container: Container; readonly podIp: string; readonly agent: string },
   timeoutMs: number,
   client: ProbeClient = socketProbes,
 ): Promise<ProbeResult> {
   const probeHeaders = Object.fromEntries(httpHeaders.map(({ name, value }) => [name, value]));
   const target = {
     isSecure: scheme === 'HTTPS',
-    host: host || from.podIp,
-    port: portOf(from.container, port),
+    host: host || options.podIp,
+    port: portOf(options.container, port),
     path: escapePath(path.startsWith('/') ? path : `/${path}`),
-    headers: { 'User-Agent': from.agent, Accept: '*/*', ...probeHeaders },
+    headers: { 'User-Agent': options.agent, Accept: '*/*', ...probeHeaders },
   };
   return client.http(target, timeoutMs);
 }

@@ -160,9 +160,9 @@ function trafficOf(
 ): UsageValues {
   if (previousCounters === undefined || now === undefined || elapsedSeconds === undefined) return {};
   const rate = (side: 'received' | 'sent') => {
-    const [from = 0, to = 0] = [previousCounters, now].map((interfaces) => sum(interfaces.map((use) => use[side].bytes)));
+    const [previousBytes = 0, to = 0] = [previousCounters, now].map((interfaces) => sum(interfaces.map((use) => use[side].bytes)));
     // The counters of a new sandbox begin at zero.
-    return (to < from ? to : to - from) / elapsedSeconds;
+    return (to < previousBytes ? to : to - previousBytes) / elapsedSeconds;
   };
   return { received: rate('received'), sent: rate('sent') };
 }

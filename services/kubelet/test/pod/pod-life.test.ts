@@ -107,7 +107,7 @@ t.test('sidecars stop after the containers in reverse order, within one grace pe
   kubelet.add('web', { initContainers }, slow);
   await kubelet.pass(2_000);
   kubelet.runtime.calls.length = 0;
-  const fromMs = kubelet.simulation.nowMs;
+  const deletedAtMs = kubelet.simulation.nowMs;
   kubelet.remove('web', 10);
   await kubelet.pass(20_000);
   t.notOk(kubelet.pod('web'));
@@ -116,7 +116,7 @@ t.test('sidecars stop after the containers in reverse order, within one grace pe
     .map((line) => line.split(' '))
     .map(([ms, , name, grace]) => [
       name,
-      Math.round((Number(ms) - fromMs) / 1000),
+      Math.round((Number(ms) - deletedAtMs) / 1000),
       Math.round(Number(grace) / 1000),
     ]);
   // Each row has the container, the seconds since the deletion, and the remaining grace period in seconds.

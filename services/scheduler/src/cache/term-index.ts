@@ -37,8 +37,8 @@ export class TermIndex {
     if (after !== undefined) this.#adjustCounts(after, retained, 1);
   }
 
-  #adjustCounts(node: NodeInfo, from: number, sign: 1 | -1): void {
-    for (let index = from; index < node.pods.length; index += 1) {
+  #adjustCounts(node: NodeInfo, startIndex: number, sign: 1 | -1): void {
+    for (let index = startIndex; index < node.pods.length; index += 1) {
       const info = node.pods[index];
       if (info === undefined) continue;
       for (const kind of termKinds) {

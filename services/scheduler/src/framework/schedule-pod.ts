@@ -232,10 +232,10 @@ class NodeSearch {
         ? 1
         : feasibleNodesToFind(nodes.length, profile.percentageOfNodesToScore);
     const feasible: NodeInfo[] = [];
-    const from = nodes.length === 0 ? 0 : start.index % nodes.length;
+    const startIndex = nodes.length === 0 ? 0 : start.index % nodes.length;
     let checked = 0;
     while (checked < nodes.length && feasible.length < targetCount) {
-      const node = nodes[(from + checked) % nodes.length];
+      const node = nodes[(startIndex + checked) % nodes.length];
       checked += 1;
       if (node === undefined) continue;
       const status = this.filter(node);
@@ -245,7 +245,7 @@ class NodeSearch {
         return [];
       } else this.refusals.push({ node: node.name, status });
     }
-    if (only === undefined && nodes.length > 0) start.index = (from + checked) % nodes.length;
+    if (only === undefined && nodes.length > 0) start.index = (startIndex + checked) % nodes.length;
     return feasible;
   }
 

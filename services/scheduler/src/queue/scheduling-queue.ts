@@ -53,7 +53,7 @@ interface InFlight {
    * The sequence number of the first cluster event after the attempt started. -1 forces a retry if the
    * attempt fails.
    */
-  readonly from: number;
+  readonly firstEventIndex: number;
 }
 
 /**
@@ -129,7 +129,7 @@ export class SchedulingQueue {
     if (backoff !== undefined) this.#backOff({ ...backoff, info });
     const inFlight = this.#inFlight.get(key);
     // The current attempt uses the old version of the pod, so if it fails the pod is tried again.
-    if (inFlight !== undefined && events.length > 0) this.#inFlight.set(key, { ...inFlight, from: -1 });
+    if (inFlight !== undefined && events.length > 0) this.#inFlight.set(key, { ...inFlight, firstEventIndex: -1 });
     const waiting = this.#unschedulable.get(key);
     if (waiting === undefined) return;
     const changed = { ...waiting, info };
@@ -188,7 +188,7 @@ export class SchedulingQueue {
     const nextPod = this.#closed ? undefined : this.#active.take();
     if (nextPod === undefined) return undefined;
     const queued = { info: nextPod.info, addedMs: nextPod.addedMs, attempts: nextPod.attempts + 1 };
-    this.#inFlight.set(nextPod.info.key, { queued, from: this.#firstEventIndex + this.#events.length });
+    this.#inFlight.set(nextPod.info.key, { queued, firstEventIndex: this.#firstEventIndex + this.#events.length });
     return queued;
   }
 
@@ -220,8 +220,8 @@ export class SchedulingQueue {
     // The pod was removed during the attempt. A newer pod with the same name may be in flight.
     if (inFlight === undefined || inFlight.queued.info.uid !== info.uid) return;
     const waiting: WaitingPod = { ...queued, info, triedMs: this.#nowMs, plugins };
-    const missed = inFlight.from < this.#firstEventIndex;
-    const eventsDuringAttempt = this.#events.slice(Math.max(0, inFlight.from - this.#firstEventIndex));
+    const missed = inFlight.firstEventIndex < this.#firstEventIndex;
+    const eventsDuringAttempt = this.#events.slice(Math.max(0, inFlight.firstEventIndex - this.#firstEventIndex));
     this.done(info);
     this.#addUnschedulable(waiting);
     if (plugins.size === 0 || missed || eventsDuringAttempt.some((event) => this.#helps(waiting, event)))
@@ -335,7 +335,7 @@ export class SchedulingQueue {
     // Trim the buffer only once every 1,000 events.
     if (this.#events.length % 1_000 !== 0) return;
     let oldest = this.#firstEventIndex + this.#events.length;
-    for (const { from } of this.#inFlight.values()) if (from >= 0) oldest = Math.min(oldest, from);
+    for (const { firstEventIndex } of this.#inFlight.values()) if (firstEventIndex >= 0) oldest = Math.min(oldest, firstEventIndex);
     const excess = this.#events.length - eventsMax;
     this.#dropEvents(Math.max(oldest - this.#firstEventIndex, excess));
   }

@@ -54,20 +54,20 @@ export class PodNetwork {
   };
 
   /** Rejects with ConnectError. Never resolves if a policy or a fault drops the connection. */
-  async connect(world: World, from: Source, requested: Target): Promise<Server> {
+  async connect(world: World, source: Source, requested: Target): Promise<Server> {
     await world.timers.sleep(connectMs);
     const target = requested.host.startsWith('127.')
-      ? { ...requested, host: this.#localhostOf(from) }
+      ? { ...requested, host: this.#localhostOf(source) }
       : requested;
-    if (this.#filters.some((drops) => drops(from.ip, target))) return dropped();
+    if (this.#filters.some((drops) => drops(source.ip, target))) return dropped();
     const nodeIp = this.#nodeIps.get(target.host);
-    const proxy = this.#availableDataPlanes(nodeIp ?? from.nodeIp).find((plane) => plane.serves(target));
-    if (proxy !== undefined) return proxy.forward(from.ip, target, this.serverAt);
-    const policyPlane = this.#dataPlanes.get(nodeIp ?? from.nodeIp ?? '');
+    const proxy = this.#availableDataPlanes(nodeIp ?? source.nodeIp).find((plane) => plane.serves(target));
+    if (proxy !== undefined) return proxy.forward(source.ip, target, this.serverAt);
+    const policyPlane = this.#dataPlanes.get(nodeIp ?? source.nodeIp ?? '');
     // Policies and link faults do not apply to connections from the pod itself or from its node.
-    if (policyPlane !== undefined && from.ip !== target.host && from.ip !== nodeIp) {
-      if (!policyPlane.permits(from.ip, target)) return dropped();
-      if (this.#isUp(policyPlane.host)) await policyPlane.pass(from.ip, target);
+    if (policyPlane !== undefined && source.ip !== target.host && source.ip !== nodeIp) {
+      if (!policyPlane.permits(source.ip, target)) return dropped();
+      if (this.#isUp(policyPlane.host)) await policyPlane.pass(source.ip, target);
     }
     const server = this.serverAt(target);
     if (server !== undefined) return server;

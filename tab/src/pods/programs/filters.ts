@@ -37,17 +37,17 @@ function expandCharacterSet(set = ''): string[] {
 
 const tr: Program = async (task, args) => {
   const options = new Options(args, 'd s c');
-  const [from, to] = [expandCharacterSet(options.positionals[0]), expandCharacterSet(options.positionals[1])];
+  const [sourceSet, to] = [expandCharacterSet(options.positionals[0]), expandCharacterSet(options.positionals[1])];
   const setsMin = options.has('d') === options.has('s') ? 2 : 1;
   const setsMax = options.has('d') ? setsMin : 2;
-  if (from.length === 0 || options.positionals.length < setsMin || options.positionals.length > setsMax)
+  if (sourceSet.length === 0 || options.positionals.length < setsMin || options.positionals.length > setsMax)
     throw new ProgramError(
       'usage: tr [-cs] SET1 SET2, tr [-c] -d SET, tr [-c] -s SET, or tr [-c] -ds SET1 SET2',
     );
-  const squeezed = new Set(to.length > 0 ? to : from);
+  const squeezed = new Set(to.length > 0 ? to : sourceSet);
   let lastOutput = '';
   const translated = (character: string) => {
-    const at = from.indexOf(character);
+    const at = sourceSet.indexOf(character);
     // With -c, the characters outside of the set are selected.
     const isChosen = at < 0 === options.has('c');
     const result = isChosen ? (to[at] ?? to.at(-1) ?? character) : character;

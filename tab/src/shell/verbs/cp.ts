@@ -33,20 +33,20 @@ export const cp: TabVerb = {
   usage: '(PATH [NAMESPACE/]POD:PATH | [NAMESPACE/]POD:PATH PATH)',
   flags: ['-c, --container=NAME'],
   async run(kubectl, task) {
-    const [from, to, extraLocation] = kubectl.args.positionals.map((word) => parseLocation(kubectl, task, word));
-    if (!from?.path || !to?.path || extraLocation) throw new KubectlError('source and destination are required');
-    if (from.isLocal === to.isLocal)
+    const [source, to, extraLocation] = kubectl.args.positionals.map((word) => parseLocation(kubectl, task, word));
+    if (!source?.path || !to?.path || extraLocation) throw new KubectlError('source and destination are required');
+    if (source.isLocal === to.isLocal)
       throw new KubectlError(
-        `one of src or dest must be a ${from.isLocal ? 'remote' : 'local'} file specification`,
+        `one of src or dest must be a ${source.isLocal ? 'remote' : 'local'} file specification`,
       );
-    const files = (await from.run(['find', from.path, '-type', 'f'])).split('\n').filter(Boolean);
+    const files = (await source.run(['find', source.path, '-type', 'f'])).split('\n').filter(Boolean);
     const isFolder = (await to.run(['sh', '-c', 'test ! -d "$0" || echo yes', to.path])) !== '';
-    const keepsName = isFolder && (from.isLocal || files[0] === from.path);
-    const destination = keepsName ? `${to.path}/${from.path.split('/').at(-1)}` : to.path;
+    const keepsName = isFolder && (source.isLocal || files[0] === source.path);
+    const destination = keepsName ? `${to.path}/${source.path.split('/').at(-1)}` : to.path;
     for (const file of files)
       await to.run(
-        ['sh', '-c', 'cat > "$0"', `${destination}/${file.slice(from.path.length)}`],
-        await from.run(['cat', file]),
+        ['sh', '-c', 'cat > "$0"', `${destination}/${file.slice(source.path.length)}`],
+        await source.run(['cat', file]),
       );
   },
 };

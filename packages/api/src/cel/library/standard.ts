@@ -158,13 +158,13 @@ const stringFunctions: Library = [
   declare('matches(string, string): bool', matches, patternCost()),
 ];
 
-function fromDouble(value: number): bigint {
+function doubleToInt(value: number): bigint {
   // The upper bound is exclusive: the largest int rounds to the double 2^63, which overflows an int.
   if (!(value > -(2 ** 63) && value < 2 ** 63)) throw new EvaluationError('integer overflow');
   return BigInt(Math.trunc(value));
 }
 
-function fromText(text: string, type: string, pattern: RegExp): bigint {
+function parseInteger(text: string, type: string, pattern: RegExp): bigint {
   if (pattern.test(text)) return BigInt(text.replace(/^\+/, ''));
   throw new EvaluationError(`type conversion error from 'string' to '${type}'`);
 }
@@ -208,8 +208,8 @@ const identity = (value: Value) => value;
 const conversions: Library = [
   declare('int(int): int', identity),
   declare('int(uint): int', ({ value }: Uint) => int(value)),
-  declare('int(double): int', fromDouble),
-  declare('int(string): int', (text: string) => int(fromText(text, 'int', /^[+-]?\d+$/))),
+  declare('int(double): int', doubleToInt),
+  declare('int(string): int', (text: string) => int(parseInteger(text, 'int', /^[+-]?\d+$/))),
   declare('int(timestamp): int', ({ nanos }: Timestamp) => floorSeconds(nanos)),
   declare('int(duration): int', ({ nanos }: Duration) => nanos),
   declare('uint(uint): uint', identity),
@@ -218,7 +218,7 @@ const conversions: Library = [
     if (!(value >= 0 && value < 2 ** 64)) throw new EvaluationError('unsigned integer overflow');
     return uint(BigInt(Math.trunc(value)));
   }),
-  declare('uint(string): uint', (text: string) => uint(fromText(text, 'uint', /^\d+$/))),
+  declare('uint(string): uint', (text: string) => uint(parseInteger(text, 'uint', /^\d+$/))),
   declare('double(double): double', identity),
   declare('double(int): double', (value: bigint) => Number(value)),
   declare('double(uint): double', ({ value }: Uint) => Number(value)),

@@ -47,18 +47,18 @@ function timeErrors(
   leaf: X509Certificate,
   nowMs: number,
 ): FieldError[] {
-  const [fromMs, toMs] = [Date.parse(leaf.validFrom), Date.parse(leaf.validTo)];
+  const [validFromMs, toMs] = [Date.parse(leaf.validFrom), Date.parse(leaf.validTo)];
   const { notBefore = '', notAfter = '', beginRefreshAt = '' } = status;
   const { maxExpirationSeconds: secondsMax = 0 } = spec;
   const rules = [
     [
       'notBefore',
-      Date.parse(notBefore) === fromMs,
+      Date.parse(notBefore) === validFromMs,
       'must be set to the NotBefore time encoded in the leaf certificate',
     ],
     [
       'notBefore',
-      Math.abs(fromMs - nowMs) < 5 * minuteMs,
+      Math.abs(validFromMs - nowMs) < 5 * minuteMs,
       "must be set to within 5 minutes of kube-apiserver's current time",
     ],
     [
@@ -66,15 +66,15 @@ function timeErrors(
       Date.parse(notAfter) === toMs,
       'must be set to the NotAfter time encoded in the leaf certificate',
     ],
-    ['notAfter', toMs - fromMs >= 60 * minuteMs, 'leaf certificate lifetime must be >= 1 hour'],
+    ['notAfter', toMs - validFromMs >= 60 * minuteMs, 'leaf certificate lifetime must be >= 1 hour'],
     [
       'notAfter',
-      toMs - fromMs <= secondsMax * 1000,
+      toMs - validFromMs <= secondsMax * 1000,
       `leaf certificate lifetime must be <= spec.maxExpirationSeconds (${secondsMax})`,
     ],
     [
       'beginRefreshAt',
-      Date.parse(beginRefreshAt) >= fromMs + 10 * minuteMs,
+      Date.parse(beginRefreshAt) >= validFromMs + 10 * minuteMs,
       'must be at least 10 minutes after status.notBefore',
     ],
     [

@@ -144,10 +144,10 @@ function downLimit(
 }
 
 /** Records a change of size. Policies consider at most the last half hour. */
-export function recordScaleEvent(history: History, from: number, to: number, nowMs: number): void {
+export function recordScaleEvent(history: History, oldReplicas: number, to: number, nowMs: number): void {
   const recent = (changes: TimedReplicas[]) => changes.filter(({ atMs }) => nowMs - atMs < periodMaxMs);
   history.ups = recent(history.ups);
   history.downs = recent(history.downs);
-  if (to > from) history.ups.push({ atMs: nowMs, replicas: to - from });
-  if (to < from) history.downs.push({ atMs: nowMs, replicas: from - to });
+  if (to > oldReplicas) history.ups.push({ atMs: nowMs, replicas: to - oldReplicas });
+  if (to < oldReplicas) history.downs.push({ atMs: nowMs, replicas: oldReplicas - to });
 }

@@ -13,15 +13,15 @@ export function Histogram(props: {
 }) {
   const { histogram, onSelect } = props;
   const { counts, fromMs, bucketMs } = histogram;
-  /** `cursorBucket` is the bucket under the pointer, and `from` is the bucket where a drag began. */
-  const [{ cursorBucket, from }, setMarked] = useState<{ cursorBucket?: number; from?: number | undefined }>({});
+  /** `cursorBucket` is the bucket under the pointer, and `anchorBucket` is the bucket where a drag began. */
+  const [{ cursorBucket, anchorBucket }, setMarked] = useState<{ cursorBucket?: number; anchorBucket?: number | undefined }>({});
   const clamp = (bucket: number) => Math.max(0, Math.min(counts.length - 1, bucket));
   const bucketOf = (event: { clientX: number; currentTarget: Element }) => {
     const { left, width } = event.currentTarget.getBoundingClientRect();
     return clamp(Math.floor(((event.clientX - left) / width) * counts.length));
   };
   const [firstBucket, lastBucket] =
-    cursorBucket === undefined ? [0, counts.length - 1] : [Math.min(cursorBucket, from ?? cursorBucket), Math.max(cursorBucket, from ?? cursorBucket)];
+    cursorBucket === undefined ? [0, counts.length - 1] : [Math.min(cursorBucket, anchorBucket ?? cursorBucket), Math.max(cursorBucket, anchorBucket ?? cursorBucket)];
   const period = periodOf(histogram, [firstBucket, lastBucket]);
   const sum = counts.slice(firstBucket, lastBucket + 1).reduce((total, count) => total + count, 0);
   const summary = `${countText(sum)} ${sum === 1 ? 'line' : 'lines'} from ${momentText(period.sinceMs)} to ${momentText(period.untilMs)}`;
@@ -39,14 +39,14 @@ export function Histogram(props: {
         onPointerDown={(event) => {
           if (event.button !== 0) return;
           event.currentTarget.setPointerCapture(event.pointerId);
-          setMarked({ cursorBucket: bucketOf(event), from: bucketOf(event) });
+          setMarked({ cursorBucket: bucketOf(event), anchorBucket: bucketOf(event) });
         }}
         onPointerMove={(event) => {
           const bucket = bucketOf(event);
           setMarked((marked) => ({ ...marked, cursorBucket: bucket }));
         }}
         onPointerUp={(event) => {
-          if (event.button === 0) onSelect(periodOf(histogram, [from ?? bucketOf(event), bucketOf(event)]));
+          if (event.button === 0) onSelect(periodOf(histogram, [anchorBucket ?? bucketOf(event), bucketOf(event)]));
         }}
         onPointerLeave={() => setMarked({})}
         onBlur={() => setMarked({})}
@@ -54,7 +54,7 @@ export function Histogram(props: {
           const step = arrowSteps[key];
           if (key === 'Enter') onSelect(period);
           if (step === undefined) return;
-          setMarked({ cursorBucket: clamp((cursorBucket ?? counts.length) + step), from: shiftKey ? (from ?? cursorBucket) : undefined });
+          setMarked({ cursorBucket: clamp((cursorBucket ?? counts.length) + step), anchorBucket: shiftKey ? (anchorBucket ?? cursorBucket) : undefined });
         }}
       >
         <svg viewBox={`0 0 ${counts.length} ${height}`} preserveAspectRatio="none" aria-hidden="true">

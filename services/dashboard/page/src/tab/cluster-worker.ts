@@ -36,7 +36,7 @@ export const workersOutliveReloads = ((): boolean => {
 
 export function openWorker(
   url: string,
-  receive: (message: FromWorker, from: ClusterWorker) => void,
+  receive: (message: FromWorker, sender: ClusterWorker) => void,
   name = crypto.getRandomValues(new Uint32Array(2)).join('-'),
 ): ClusterWorker {
   const options = { name, extendedLifetime: true };

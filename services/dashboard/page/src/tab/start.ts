@@ -38,8 +38,8 @@ export function startTab(build: string): Promise<void> {
   // Errors are ignored: the call fails only if the cluster has failed or is rewound, and `phase` reports
   // both.
   const reportVisibility = () => void Promise.allSettled([transport.remote('setHidden')(document.hidden)]);
-  const begin = (from: InitialState) =>
-    withSite((loaded) => workers.active.post({ type: 'begin', site: loaded, beginning: from }));
+  const begin = (initialState: InitialState) =>
+    withSite((loaded) => workers.active.post({ type: 'begin', site: loaded, beginning: initialState }));
   const rewind = async (toMs: number) => {
     const moment = await transport.remote('moment')(toMs);
     workers.rewind(toMs);

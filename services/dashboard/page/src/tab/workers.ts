@@ -27,8 +27,8 @@ export class Workers {
 
   constructor(url: string, receive: (message: FromWorker) => void, handover: Handover | undefined) {
     // A spare worker sends a message only to report its failure. A rewind then starts from the beginning.
-    const route = (message: FromWorker, from: ClusterWorker) =>
-      from === this.active ? receive(message) : this.#failed.add(from);
+    const route = (message: FromWorker, sender: ClusterWorker) =>
+      sender === this.active ? receive(message) : this.#failed.add(sender);
     this.#open = (name) => openWorker(url, route, name);
     this.active = this.#open(handover?.active);
     this.#spares = (handover?.spares ?? []).map(({ name, atMs }) => ({

@@ -64,7 +64,7 @@ export async function recover(dependencies: {
   if (contents.snapshot?.index === baseState.index)
     return {
       hardState: contents.hardState,
-      log: logFrom(contents, metadata),
+      log: logAfterSnapshot(contents, metadata),
       configuration: baseState.configuration,
     };
   // The process crashed between writing the snapshot and recording it in the log. The log ends before the
@@ -127,7 +127,7 @@ function recoverWholeLog(
   return { hardState, log: new RaftLog(base, laterEntries, hardState.commit, index), configuration };
 }
 
-function logFrom({ hardState, entries }: WalContents, { index, term }: SnapshotMetadata): RaftLog {
+function logAfterSnapshot({ hardState, entries }: WalContents, { index, term }: SnapshotMetadata): RaftLog {
   const after: Entry[] = entries.filter((entry) => entry.index > index);
   return new RaftLog({ index, term }, after, hardState.commit);
 }

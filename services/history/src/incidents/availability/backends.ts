@@ -27,16 +27,16 @@ export function isNodeContainerFailure({ component, onset }: Failure, model: Clu
 }
 
 export function podDisturbancesIn(model: ClusterModel): PodDisturbance[] {
-  const fromActions = model.actions.map((action) => {
+  const actionDisturbances = model.actions.map((action) => {
     const { pods = [], includesPods, sendsSignals } = action.onset;
     const stopsPods = is(action.onset, 'command.given') || sendsSignals === true;
     return { ...action, places: [...pods, ...(includesPods ? action.targets : [])], stopsPods };
   });
-  const fromContainers = model.failures
+  const containerDisturbances = model.failures
     .filter((failure) => isNodeContainerFailure(failure, model))
     .flatMap(outOfService)
     .map((absence) => ({ ...absence, places: [absence.onset.name], stopsPods: true }));
-  return [...fromActions, ...fromContainers].filter(({ places }) => places.length > 0);
+  return [...actionDisturbances, ...containerDisturbances].filter(({ places }) => places.length > 0);
 }
 
 /** The periods in which the pods behind a Service were missing or affected by a failure. */

@@ -27,8 +27,8 @@ export async function runHook(
     return undefined;
   }
   if (httpGet !== undefined) {
-    const from = { container, podIp, agent: `kube-lifecycle/1.${minorOf(dependencies.world)}` };
-    const result = await httpGetOnce(httpGet, from, timeoutMs, dependencies.probeClient);
+    const requestOptions = { container, podIp, agent: `kube-lifecycle/1.${minorOf(dependencies.world)}` };
+    const result = await httpGetOnce(httpGet, requestOptions, timeoutMs, dependencies.probeClient);
     // Any HTTP response counts as success, whatever its status code.
     return result.ok || result.answered === true ? undefined : result.output;
   }

@@ -97,14 +97,14 @@ export async function containerEnv(
   sources: EnvSources,
 ): Promise<Record<string, string>> {
   const env = serviceEnv(pod, sources.services);
-  for (const from of container.envFrom ?? []) {
-    const ref = from.configMapRef ?? from.secretRef;
+  for (const envSource of container.envFrom ?? []) {
+    const ref = envSource.configMapRef ?? envSource.secretRef;
     if (ref === undefined) continue;
-    const isConfigMap = from.configMapRef !== undefined;
+    const isConfigMap = envSource.configMapRef !== undefined;
     const data = await (isConfigMap ? sources.configMap(ref.name ?? '') : sources.secret(ref.name ?? ''));
     if (data === undefined && ref.optional !== true)
       throw new ConfigError(`${isConfigMap ? 'configmap' : 'secret'} "${ref.name}" not found`);
-    for (const [key, value] of Object.entries(data ?? {})) env[`${from.prefix ?? ''}${key}`] = value;
+    for (const [key, value] of Object.entries(data ?? {})) env[`${envSource.prefix ?? ''}${key}`] = value;
   }
   for (const item of container.env ?? []) {
     const { valueFrom } = item;
@@ -120,16 +120,16 @@ export async function containerEnv(
 async function resolveValueFrom(
   pod: Pod,
   container: Container,
-  from: NonNullable<NonNullable<Container['env']>[number]['valueFrom']>,
+  envSource: NonNullable<NonNullable<Container['env']>[number]['valueFrom']>,
   sources: EnvSources,
 ): Promise<string | undefined> {
-  if (from.fieldRef !== undefined) return fieldValue(pod, from.fieldRef.fieldPath, sources);
-  if (from.resourceFieldRef !== undefined)
-    return resourceValue(pod, from.resourceFieldRef, sources.allocatable, container);
-  if (from.fileKeyRef !== undefined) return fileValue(from.fileKeyRef, sources);
-  const ref = from.configMapKeyRef ?? from.secretKeyRef;
+  if (envSource.fieldRef !== undefined) return fieldValue(pod, envSource.fieldRef.fieldPath, sources);
+  if (envSource.resourceFieldRef !== undefined)
+    return resourceValue(pod, envSource.resourceFieldRef, sources.allocatable, container);
+  if (envSource.fileKeyRef !== undefined) return fileValue(envSource.fileKeyRef, sources);
+  const ref = envSource.configMapKeyRef ?? envSource.secretKeyRef;
   if (ref === undefined) return undefined;
-  const isConfigMap = from.configMapKeyRef !== undefined;
+  const isConfigMap = envSource.configMapKeyRef !== undefined;
   const data = await (isConfigMap ? sources.configMap(ref.name ?? '') : sources.secret(ref.name ?? ''));
   if (data === undefined) {
     if (ref.optional === true) return undefined;

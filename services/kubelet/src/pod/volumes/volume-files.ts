@@ -76,18 +76,18 @@ function cleanPath(path: string, fail: SourceContext['fail']): string {
 async function addObject(
   files: VolumeFiles,
   kind: 'configmap' | 'secret',
-  from: {
+  source: {
     readonly name?: string | undefined;
     readonly items?: readonly Item[] | undefined;
     readonly optional?: boolean | undefined;
   },
   { sources, fail, defaultMode }: SourceContext,
 ): Promise<void> {
-  const { name = '', optional = false } = from;
+  const { name = '', optional = false } = source;
   const data = await sources.readFiles(kind, name);
   if (data === undefined && !optional) throw fail(`${kind} "${name}" not found`);
-  const items: readonly Item[] = from.items?.length
-    ? from.items
+  const items: readonly Item[] = source.items?.length
+    ? source.items
     : Object.keys(data ?? {}).map((key) => ({ key, path: key }));
   for (const { key, path, mode } of items) {
     const bytes = data?.[key];

@@ -37,8 +37,8 @@ export function execArgv(command: readonly string[], mounts: ContainerConfig['mo
   const transforms = mounts
     .filter(({ hostPath }) => args.some((word) => word === hostPath || word.startsWith(`${hostPath}/`)))
     .map(({ hostPath, containerPath }) => {
-      const from = hostPath.replace(/^\//, '').replace(/[.[\]*^$\\|]/g, '\\$&');
-      return `--transform=flags=r;s|^/\\?${from}|${containerPath.replace(/^\//, '').replace(/[&\\|]/g, '\\$&')}|`;
+      const hostPathPattern = hostPath.replace(/^\//, '').replace(/[.[\]*^$\\|]/g, '\\$&');
+      return `--transform=flags=r;s|^/\\?${hostPathPattern}|${containerPath.replace(/^\//, '').replace(/[&\\|]/g, '\\$&')}|`;
     });
   return [program, ...args, ...transforms];
 }

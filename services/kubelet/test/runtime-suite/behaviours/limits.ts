@@ -81,13 +81,13 @@ export const limits: readonly Behaviour[] = [
         (await node.kubelet.runtime.ListContainerStats()).find(
           ({ podSandboxId }) => podSandboxId === 'uid-cpu',
         )?.cpuNanoSeconds ?? 0;
-      const [fromMs, from] = [world.clock.monotonicMs(), await cpuUsedNs()];
+      const [startedAtMs, startCpuNs] = [world.clock.monotonicMs(), await cpuUsedNs()];
       await world.timers.sleep(1_500);
-      const tookMs = world.clock.monotonicMs() - fromMs;
+      const tookMs = world.clock.monotonicMs() - startedAtMs;
       // A limit of 50m allows 5 ms of CPU time per 100 ms. The margin covers container startup.
       assert.ok(
-        ((await cpuUsedNs()) - from) / 1e6 < tookMs * 0.15 + 20,
-        `${((await cpuUsedNs()) - from) / 1e6} of ${tookMs} ms`,
+        ((await cpuUsedNs()) - startCpuNs) / 1e6 < tookMs * 0.15 + 20,
+        `${((await cpuUsedNs()) - startCpuNs) / 1e6} of ${tookMs} ms`,
       );
       if (node.runtimeName === 'namespace') {
         const value = await scrapeCadvisor(node, 'cpu');

@@ -25,8 +25,8 @@ export async function scrapeCadvisor({ kubelet: { runtime }, directory }: TestNo
     );
 }
 
-function assertWithin(value: number, from: number, to: number): void {
-  assert.ok(value >= from && value <= to, `${value} is not between ${from} and ${to}`);
+function assertWithin(value: number, min: number, to: number): void {
+  assert.ok(value >= min && value <= to, `${value} is not between ${min} and ${to}`);
 }
 
 const nodeScriptSpec = (source: string) => ({

@@ -101,16 +101,16 @@ function Links({ boxes, select }: { readonly boxes: Boxes; readonly select: (wha
 /** Draws the next message of a paused cluster as an arrow from its sender to its receiver. */
 function NextMessage({ boxes, fontPixels }: { readonly boxes: Boxes; readonly fontPixels: number }) {
   const message = nextMessage.value;
-  const from = boxes.get(message?.from ?? '');
+  const fromBox = boxes.get(message?.from ?? '');
   const to = boxes.get(message?.to ?? '');
-  if (message === undefined || from === undefined || to === undefined) return null;
-  const [start, end] = lineBetween(from, to);
+  if (message === undefined || fromBox === undefined || to === undefined) return null;
+  const [start, end] = lineBetween(fromBox, to);
   const degrees = (Math.atan2(end.y - start.y, end.x - start.x) * 180) / Math.PI;
   const isShort = Math.hypot(end.x - start.x, end.y - start.y) < labelRoom * fontPixels;
   const label = { x: (start.x + end.x) / 2, y: (start.y + end.y) / 2 };
   // Place the label above a horizontal line, or to the side of a diagonal line.
-  if (from.y === to.y) label.y = (isShort ? from.y : label.y) - 1.2 * fontPixels;
-  else label.x += Math.sign(from.y < to.y ? to.x - from.x : from.x - to.x) * 5.5 * fontPixels;
+  if (fromBox.y === to.y) label.y = (isShort ? fromBox.y : label.y) - 1.2 * fontPixels;
+  else label.x += Math.sign(fromBox.y < to.y ? to.x - fromBox.x : fromBox.x - to.x) * 5.5 * fontPixels;
   return (
     <div class="election-message" aria-hidden="true">
       <svg aria-hidden="true">
@@ -131,12 +131,12 @@ function useDots(boxes: Boxes): RefObject<HTMLDivElement | null> {
     if (matchMedia('(prefers-reduced-motion: reduce)').matches) return undefined;
     return onFlow((flows) => {
       for (const flow of flows) {
-        const from = latest.current.get(flow.from);
+        const fromBox = latest.current.get(flow.from);
         const to = latest.current.get(flow.to);
-        if (from && to && layer.current && layer.current.childElementCount < dotsMax) {
+        if (fromBox && to && layer.current && layer.current.childElementCount < dotsMax) {
           const dot = layer.current.appendChild(document.createElement('span'));
           dot.className = 'election-dot';
-          const keyframes = lineBetween(from, to).map(({ x, y }) => ({ translate: `${x}px ${y}px` }));
+          const keyframes = lineBetween(fromBox, to).map(({ x, y }) => ({ translate: `${x}px ${y}px` }));
           dot.animate(keyframes, dotMs).onfinish = () => dot.remove();
         }
       }

@@ -13,12 +13,12 @@ import { boxStyle } from './box-style.js';
 export function MessageArrow({ layout }: { readonly layout: Layout }) {
   const message = nextMessage.value;
   if (message === undefined) return null;
-  const [from, to] = [message.from, message.to].map((name) =>
+  const [senderCard, to] = [message.from, message.to].map((name) =>
     layout.places.get(parseInstanceName(name) === undefined ? clientName : name),
   );
-  if (from === undefined || to === undefined || from === to) return null;
+  if (senderCard === undefined || to === undefined || senderCard === to) return null;
   // Take the same route as the canvas, which draws each link from the end whose name sorts first.
-  const route = from.name < to.name ? routeOf(from, to, layout) : routeOf(to, from, layout).toReversed();
+  const route = senderCard.name < to.name ? routeOf(senderCard, to, layout) : routeOf(to, senderCard, layout).toReversed();
   const track = trackOf(route);
   // Two points near the middle of the route give the position and direction of the arrowhead.
   const [tail, head] = [
@@ -34,7 +34,7 @@ export function MessageArrow({ layout }: { readonly layout: Layout }) {
         <polyline points={route.map(({ x, y }) => `${x},${y}`).join(' ')} />
         <path d="M-9-10 11 0-9 10z" transform={`translate(${head.x} ${head.y}) rotate(${degrees})`} />
       </svg>
-      <div style={boxStyle(from)}>
+      <div style={boxStyle(senderCard)}>
         <span class={`swatch-${groupOf(message.kind)}`}>{message.kind}</span>
       </div>
       <div class="message-receiver" style={boxStyle(to)} />

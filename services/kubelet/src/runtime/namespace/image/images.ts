@@ -93,7 +93,7 @@ export class NamespaceImages {
     return this.#withRuntimeErrors(async () => {
       const [storeEntry, catalogueImage] = await Promise.all([
         this.#store.find(qualifiedNameOf(reference)),
-        this.#fromCatalogue(reference),
+        this.#findInCatalogue(reference),
       ]);
       // An image that was removed manually is pulled again.
       const stored = storeEntry && (await this.#store.has(storeEntry.manifest.digest)) ? storeEntry : undefined;
@@ -107,7 +107,7 @@ export class NamespaceImages {
   }
 
   /** Returns the catalogue's image. If registries are disabled, it does not count as a stand-in. */
-  async #fromCatalogue(reference: string): Promise<Image | undefined> {
+  async #findInCatalogue(reference: string): Promise<Image | undefined> {
     const entry = await this.#catalogue.entry(reference);
     if (entry?.isStandIn !== true || this.#options.registries === undefined) return entry?.image;
     return { ...entry.image, isStandIn: true };
@@ -164,7 +164,7 @@ export class NamespaceImages {
    */
   async pull(reference: string, credentials: Credentials | undefined): Promise<Image> {
     const errorPrefix = `failed to pull and unpack image "${qualifiedNameOf(reference)}"`;
-    const catalogueImage = await this.#fromCatalogue(reference);
+    const catalogueImage = await this.#findInCatalogue(reference);
     const hasStandIn = catalogueImage?.isStandIn === true;
     const isLocal =
       (catalogueImage !== undefined && !hasStandIn) ||

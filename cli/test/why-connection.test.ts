@@ -183,11 +183,11 @@ t.test('for a node that cannot filter packets, the connection works, and the res
 });
 
 t.test('a pod that does not run cannot connect', async (t) => {
-  const waiting = explain('pod/db-0:80', {
+  const lines = explain('pod/db-0:80', {
     policies: [],
     pods: [makePod('web-0', 1, 'Pending'), makePod('db-0', 2)],
   });
-  t.match(waiting.join('\n'), /cannot connect[\s\S]*the pod web-0 is not running: its phase is Pending/);
+  t.match(lines.join('\n'), /cannot connect[\s\S]*the pod web-0 is not running: its phase is Pending/);
 });
 
 t.test('an address outside the cluster is a target too', async (t) => {

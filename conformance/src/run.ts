@@ -43,10 +43,10 @@ export async function runBehaviours(
     outcomes.set(behaviour, outcome);
     return outcome;
   };
-  const waiting = [...behaviours].sort((a, b) => b.limitMs - a.limitMs);
+  const queue = [...behaviours].sort((a, b) => b.limitMs - a.limitMs);
   const toRetry: Behaviour[] = [];
   const work = async () => {
-    for (let nextCheck = waiting.shift(); nextCheck !== undefined; nextCheck = waiting.shift()) {
+    for (let nextCheck = queue.shift(); nextCheck !== undefined; nextCheck = queue.shift()) {
       const outcome = await runAttempt(nextCheck);
       if (outcome.state === 'fails' && !isKnownFailure(outcome)) {
         toRetry.push(nextCheck);

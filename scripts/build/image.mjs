@@ -89,14 +89,14 @@ function globToRegExpSource(pattern) {
  */
 function packagesOf(rootPackage) {
   const packageFolders = new Set();
-  const waiting = [rootPackage];
-  for (let name = waiting.pop(); name !== undefined; name = waiting.pop()) {
+  const pendingNames = [rootPackage];
+  for (let name = pendingNames.pop(); name !== undefined; name = pendingNames.pop()) {
     const path = `node_modules/${name}`;
     const manifestPath = join(root, path, 'package.json');
     if (packageFolders.has(path) || !existsSync(manifestPath)) continue;
     packageFolders.add(path);
     const { dependencies = {}, optionalDependencies = {} } = JSON.parse(readFileSync(manifestPath, 'utf8'));
-    waiting.push(...Object.keys({ ...dependencies, ...optionalDependencies }));
+    pendingNames.push(...Object.keys({ ...dependencies, ...optionalDependencies }));
   }
   return packageFolders;
 }

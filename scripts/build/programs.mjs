@@ -195,9 +195,9 @@ async function build(name) {
 const concurrentBundles = 3;
 
 async function buildAll(bundleNames) {
-  const waiting = bundleNames.values();
+  const queue = bundleNames.values();
   const work = async () => {
-    for (const name of waiting) await build(name);
+    for (const name of queue) await build(name);
   };
   await Promise.all(Array.from({ length: concurrentBundles }, work));
 }

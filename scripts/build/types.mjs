@@ -7,15 +7,15 @@ const sourceFolder = join(root, 'library/dist/src');
 const output = join(root, 'dist/types');
 
 rmSync(output, { recursive: true, force: true });
-const waiting = ['index.d.ts'];
-const seen = new Set(waiting);
-for (let file = waiting.pop(); file !== undefined; file = waiting.pop()) {
+const pendingFiles = ['index.d.ts'];
+const seen = new Set(pendingFiles);
+for (let file = pendingFiles.pop(); file !== undefined; file = pendingFiles.pop()) {
   const text = readFileSync(join(sourceFolder, file), 'utf8').replace(/^\/\/# sourceMappingURL=.*$/m, '');
   for (const [, imported] of text.matchAll(/^(?:import|export) .*from '([^']+)';$/gm)) {
     if (!imported.startsWith('.'))
       throw new Error(`the types of the library may name no other package: ${file} imports ${imported}`);
     const importedFile = join(dirname(file), imported.replace(/\.js$/, '.d.ts'));
-    if (!seen.has(importedFile)) waiting.push(importedFile);
+    if (!seen.has(importedFile)) pendingFiles.push(importedFile);
     seen.add(importedFile);
   }
   mkdirSync(dirname(join(output, file)), { recursive: true });

@@ -78,13 +78,13 @@ async function runGroups(groups, options, onResult) {
       }
     }
   };
-  const waiting = groups.filter((group) => group.some(waitsMuch));
+  const mostlyIdleGroups = groups.filter((group) => group.some(waitsMuch));
   const cpuBound = groups.filter((group) => !group.some(waitsMuch));
   await Promise.all([
-    ...Array.from({ length: jobs }, () => drain(waiting)),
+    ...Array.from({ length: jobs }, () => drain(mostlyIdleGroups)),
     ...Array.from({ length: jobs }, async (_, worker) => {
       await drain(cpuBound);
-      if (worker === 0 && jobs > 1) await drain(waiting);
+      if (worker === 0 && jobs > 1) await drain(mostlyIdleGroups);
     }),
   ]);
 }

@@ -56,7 +56,7 @@ export class DurableBackend implements Backend {
   #removed: string[] = [];
   #batches: Batch[] = [];
   #writing = false;
-  #waiting: (() => void)[] = [];
+  #settleWaiters: (() => void)[] = [];
 
   constructor(world: World, durable: DurableData, faults: () => DiskFaults) {
     this.#world = world;
@@ -128,7 +128,7 @@ export class DurableBackend implements Backend {
 
   settled(): Promise<void> {
     if (this.#batches.length === 0 && !this.#writing) return Promise.resolve();
-    return new Promise((resolve) => this.#waiting.push(resolve));
+    return new Promise((resolve) => this.#settleWaiters.push(resolve));
   }
 
   clear(): void {
@@ -161,7 +161,7 @@ export class DurableBackend implements Backend {
       for (const batch of batches) this.#persist(batch);
     }
     this.#writing = false;
-    for (const resolve of this.#waiting.splice(0)) resolve();
+    for (const resolve of this.#settleWaiters.splice(0)) resolve();
   }
 
   #persist({ state, cleared, removed, added, meta }: Batch): void {

@@ -87,10 +87,10 @@ t.test('a component reports that it is ready, and waiting callers get a response
       ports: [],
     },
   );
-  const waiting = progress.nextStatus(0);
+  const pendingStatus = progress.nextStatus(0);
   await component.start();
   t.match(
-    await waiting,
+    await pendingStatus,
     { ready: false, components: [{ role: 'leader', ready: false }] },
     'a component that fails its status check is not ready',
   );

@@ -80,8 +80,8 @@ export const garbage: readonly Behaviour[] = [
     await lab.patch('pods', name, { metadata: { finalizers: ['example.com/lab'] } });
     await lab.remove('replicationcontrollers', 'web', { propagationPolicy: 'Foreground' });
     await lab.untilList('pods', app, hasLength(1));
-    const waiting = { metadata: { deletionTimestamp: /./, finalizers: ['foregroundDeletion'] } };
-    expect(await lab.read('replicationcontrollers', 'web'), waiting);
+    const awaitingDependents = { metadata: { deletionTimestamp: /./, finalizers: ['foregroundDeletion'] } };
+    expect(await lab.read('replicationcontrollers', 'web'), awaitingDependents);
     await lab.patch('pods', name, { metadata: { finalizers: null } });
     await lab.gone('replicationcontrollers', 'web');
   }),

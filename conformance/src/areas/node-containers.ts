@@ -271,9 +271,9 @@ async function checkInitFailure(lab: Lab, restartPolicy: string, status: object)
   await startPod(lab, { spec: { restartPolicy, initContainers } });
   const pod = await lab.until('pods', 'pod', { status });
   expect(fieldAt(pod, 'status.conditions'), initialized('False', { reason: 'ContainersNotInitialized' }));
-  const waiting = { state: { running: absent, terminated: absent }, restartCount: 0 };
-  expect(pod, { status: { containerStatuses: [waiting] } });
-  expect(fieldAt(pod, 'status.initContainerStatuses.1'), waiting);
+  const notStartedStatus = { state: { running: absent, terminated: absent }, restartCount: 0 };
+  expect(pod, { status: { containerStatuses: [notStartedStatus] } });
+  expect(fieldAt(pod, 'status.initContainerStatuses.1'), notStartedStatus);
 }
 
 const initContainers: readonly Behaviour[] = [

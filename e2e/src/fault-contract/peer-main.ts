@@ -92,9 +92,9 @@ async function client(hosts: string[]): Promise<void> {
     busy.replies = 0;
     const fresh = new Connection(host);
     await sleep((observeMs * 3) / 4);
-    const waiting = fresh.socket.connecting ? 'silent' : 'accepted';
+    const stalledState = fresh.socket.connecting ? 'silent' : 'accepted';
     return {
-      fresh: fresh.state === 'hangs' ? waiting : fresh.state,
+      fresh: fresh.state === 'hangs' ? stalledState : fresh.state,
       busy: busy.state,
       idle: idle.closeReason ?? 'open',
     };

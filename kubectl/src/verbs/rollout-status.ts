@@ -48,14 +48,14 @@ function deploymentProgress({ metadata: { name }, spec, status }: Deployment, st
   } = status ?? {};
   if (conditions.some(({ reason }) => reason === 'ProgressDeadlineExceeded'))
     throw new KubectlError(`deployment "${name}" exceeded its progress deadline`);
-  const waiting = `Waiting for deployment "${name}" rollout to finish:`;
+  const waitingPrefix = `Waiting for deployment "${name}" rollout to finish:`;
   const desired = spec?.replicas ?? 1;
   if (stage === 'updating')
-    return `${waiting} ${updated} out of ${desired} new replicas have been updated...`;
+    return `${waitingPrefix} ${updated} out of ${desired} new replicas have been updated...`;
   if (stage === 'terminating')
-    return `${waiting} ${replicas - updated} old replicas are pending termination...`;
+    return `${waitingPrefix} ${replicas - updated} old replicas are pending termination...`;
   if (stage === 'unavailable')
-    return `${waiting} ${available} of ${updated} updated replicas are available...`;
+    return `${waitingPrefix} ${available} of ${updated} updated replicas are available...`;
   return `deployment "${name}" successfully rolled out`;
 }
 
@@ -66,9 +66,9 @@ function daemonSetProgress({ metadata: { name }, spec, status }: DaemonSet, stag
     updatedNumberScheduled: updated = 0,
     numberAvailable: available = 0,
   } = status ?? {};
-  const waiting = `Waiting for daemon set "${name}" rollout to finish:`;
-  if (stage === 'updating') return `${waiting} ${updated} out of ${desired} new pods have been updated...`;
-  if (stage === 'unavailable') return `${waiting} ${available} of ${desired} updated pods are available...`;
+  const waitingPrefix = `Waiting for daemon set "${name}" rollout to finish:`;
+  if (stage === 'updating') return `${waitingPrefix} ${updated} out of ${desired} new pods have been updated...`;
+  if (stage === 'unavailable') return `${waitingPrefix} ${available} of ${desired} updated pods are available...`;
   return `daemon set "${name}" successfully rolled out`;
 }
 

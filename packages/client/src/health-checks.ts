@@ -64,7 +64,7 @@ export class HealthChecks {
   readonly #byName = new Map<string, CheckedBackend>();
   #checkedAtMs = Number.NEGATIVE_INFINITY;
   /** Callers that wait for the running checks. The proxy's connection limit bounds this list. */
-  #waiting: (() => void)[] | undefined;
+  #waitingCallbacks: (() => void)[] | undefined;
 
   constructor(world: World, openProbe: OpenProbe) {
     this.#world = world;
@@ -95,8 +95,8 @@ export class HealthChecks {
       const checks = Promise.all([...this.#byName.values()].map((checked) => checked.check(nowMs)));
       if (ageMs > staleMs) this.#holdUntil(checks);
     }
-    if (this.#waiting === undefined) callback();
-    else this.#waiting.push(callback);
+    if (this.#waitingCallbacks === undefined) callback();
+    else this.#waitingCallbacks.push(callback);
   }
 
   /** An unknown component counts as healthy. */
@@ -109,12 +109,12 @@ export class HealthChecks {
   }
 
   #holdUntil(checks: Promise<unknown>): void {
-    const waiting = this.#waiting ?? [];
-    this.#waiting = waiting;
+    const callbacks = this.#waitingCallbacks ?? [];
+    this.#waitingCallbacks = callbacks;
     const release = () => {
       timer.cancel();
-      if (this.#waiting === waiting) this.#waiting = undefined;
-      for (const callback of waiting.splice(0)) callback();
+      if (this.#waitingCallbacks === callbacks) this.#waitingCallbacks = undefined;
+      for (const callback of callbacks.splice(0)) callback();
     };
     // Adds 10 ms, because a timer may fire early, and an unresponsive component must count as slow by then.
     const timer = this.#world.timers.setTimeout(release, slowMs + 10);

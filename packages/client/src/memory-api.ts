@@ -112,12 +112,12 @@ export class MemoryApi implements ApiTransport {
   stream(request: ApiRequest): Promise<ApiStream> {
     const resource = parsePath(request.path)?.kind.resource;
     const startRevision = Number(request.query?.resourceVersion ?? this.#revision);
-    const waiting: WatchLine[] = [];
+    const pendingLines: WatchLine[] = [];
     let wake = () => {};
     const watcher = (change: Change) => {
       if (change.resource !== resource) return;
       const { type, object, trace } = change;
-      waiting.push({ bytes: encoder.encode(`${JSON.stringify({ type, object })}\n`), trace });
+      pendingLines.push({ bytes: encoder.encode(`${JSON.stringify({ type, object })}\n`), trace });
       wake();
     };
     for (const change of this.#changes) if (change.revision > startRevision) watcher(change);
@@ -127,10 +127,10 @@ export class MemoryApi implements ApiTransport {
     signal?.addEventListener('abort', () => wake(), { once: true });
     async function* chunks(): AsyncGenerator<WatchLine> {
       while (signal?.aborted !== true) {
-        for (const line of waiting.splice(0)) yield line;
+        for (const line of pendingLines.splice(0)) yield line;
         await new Promise<void>((resolve) => {
           wake = resolve;
-          if (waiting.length > 0 || signal?.aborted === true) resolve();
+          if (pendingLines.length > 0 || signal?.aborted === true) resolve();
         });
       }
       watchers.delete(watcher);

@@ -25,7 +25,7 @@ export class QueueMetrics {
   /**
    * When each key was queued, and when its processing started, by queue name and key. Times are monotonic.
    */
-  readonly #waiting = new Map<string, Map<string, number>>();
+  readonly #queuedAtMs = new Map<string, Map<string, number>>();
   readonly #working = new Map<string, Map<string, number>>();
 
   constructor(world: Pick<World, 'clock'>, metrics: Metrics) {
@@ -64,9 +64,9 @@ export class QueueMetrics {
   }
 
   of(name: string): QueueObserver {
-    const waiting = new Map<string, number>();
+    const queuedAtMs = new Map<string, number>();
     const working = new Map<string, number>();
-    this.#waiting.set(name, waiting);
+    this.#queuedAtMs.set(name, queuedAtMs);
     this.#working.set(name, working);
     const labels = { name };
     const secondsSince = (sinceMs: number) => (this.#world.clock.monotonicMs() - sinceMs) / 1000;
@@ -74,11 +74,11 @@ export class QueueMetrics {
     return {
       added: (key) => {
         this.#adds.add(labels);
-        waiting.set(key, this.#world.clock.monotonicMs());
+        queuedAtMs.set(key, this.#world.clock.monotonicMs());
       },
       begun: (key) => {
-        const sinceMs = waiting.get(key);
-        waiting.delete(key);
+        const sinceMs = queuedAtMs.get(key);
+        queuedAtMs.delete(key);
         if (sinceMs !== undefined) this.#queueDuration.observe(labels, secondsSince(sinceMs));
         working.set(key, this.#world.clock.monotonicMs());
       },
@@ -93,9 +93,9 @@ export class QueueMetrics {
 
   #updateGauges(): void {
     const nowMs = this.#world.clock.monotonicMs();
-    for (const [name, waiting] of this.#waiting) {
+    for (const [name, queuedAtMs] of this.#queuedAtMs) {
       const times = [...(this.#working.get(name)?.values() ?? [])].map((sinceMs) => (nowMs - sinceMs) / 1000);
-      this.#depth.set({ name }, waiting.size);
+      this.#depth.set({ name }, queuedAtMs.size);
       this.#unfinished.set(
         { name },
         times.reduce((sum, time) => sum + time, 0),

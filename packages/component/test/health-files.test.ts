@@ -37,9 +37,9 @@ t.test('a component reports that it runs, and whether it is ready', async (t) =>
   const health = keepHealthFiles({ directory, name: 'tiny-0', running: { ready: () => ready }, log });
   t.teardown(() => health.stop());
   t.strictSame([has('running'), has('ready')], [true, false]);
-  const waiting = check(directory);
+  const pendingCheck = check(directory);
   ready = true;
-  t.match(await waiting, { code: 0, stdout: 'tiny-0 is ready' }, 'the check waits for readiness');
+  t.match(await pendingCheck, { code: 0, stdout: 'tiny-0 is ready' }, 'the check waits for readiness');
   ready = false;
   await waitUntil(() => !has('ready'));
   t.match(await check(directory), { code: 1, stdout: 'tiny-0 is not ready' }, 'a later check fails');

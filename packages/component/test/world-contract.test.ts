@@ -165,8 +165,8 @@ inEachWorld(
   'a lock has one holder, and the next one can wait for it',
   async (t, { disk, timers }, folder) => {
     const firstLock = await disk.lock(folder, { holder: 'member', waitMs: 0 });
-    const waiting = disk.lock(folder, { holder: 'member', waitMs: 20_000 });
-    const [secondLock] = await Promise.all([waiting, timers.sleep(10).then(() => firstLock.release())]);
+    const pendingLock = disk.lock(folder, { holder: 'member', waitMs: 20_000 });
+    const [secondLock] = await Promise.all([pendingLock, timers.sleep(10).then(() => firstLock.release())]);
     await firstLock.release();
     // Releasing the first lock a second time must not release the second lock.
     await t.rejects(disk.lock(folder, { holder: 'other', waitMs: 0 }), { code: 'inUse', message: /member/ });

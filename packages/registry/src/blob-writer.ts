@@ -53,14 +53,14 @@ export class BlobWriter {
   /** Appends the chunks. If the iteration throws, the chunks received so far are still written. */
   async append(chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<void> {
     const batch: Uint8Array[] = [];
-    let waitingBytes = 0;
+    let batchedBytes = 0;
     try {
       for await (const chunk of chunks) {
         // zlib resets the checksum if it gets an empty buffer.
         if (chunk.length > 0) batch.push(chunk);
-        waitingBytes += chunk.length;
-        if (waitingBytes < batchBytes) continue;
-        waitingBytes = 0;
+        batchedBytes += chunk.length;
+        if (batchedBytes < batchBytes) continue;
+        batchedBytes = 0;
         await this.#write(batch.splice(0));
       }
     } finally {

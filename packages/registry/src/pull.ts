@@ -197,7 +197,7 @@ async function fetchBlobs(
   client: RegistryClient,
   blobs: readonly Descriptor[],
 ) {
-  const waiting = [...blobs];
+  const queue = [...blobs];
   const failed = new AbortController();
   const arrived = new Map(blobs.map(({ digest }) => [digest, new Deferred()]));
   const [config, ...layers] = blobs;
@@ -209,7 +209,7 @@ async function fetchBlobs(
     });
   const combinedSignal = signal === undefined ? failed.signal : AbortSignal.any([signal, failed.signal]);
   const work = async () => {
-    for (let blob = waiting.shift(); blob !== undefined; blob = waiting.shift()) {
+    for (let blob = queue.shift(); blob !== undefined; blob = queue.shift()) {
       const { digest } = blob;
       const descriptor = blob;
       try {

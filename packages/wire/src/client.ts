@@ -33,7 +33,7 @@ export function dialWire(context: WireContext, options: DialOptions): WireClient
 }
 
 /**
- * Requests and streams stay in `#waiting` until a connection is available. If a connection breaks, only the
+ * Requests and streams stay in `#queuedCalls` until a connection is available. If a connection breaks, only the
  * calls already sent on it fail. If a server announces its shutdown, its requests in progress complete while
  * the client opens a new connection.
  */
@@ -59,8 +59,8 @@ class Client implements WireClient {
   /** The last connection closed without a close message. */
   #closedAbruptly = false;
   #closed = false;
-  readonly #waiting = new Set<PendingRequest | PendingStream>();
-  #waitingSweep: Timer | undefined;
+  readonly #queuedCalls = new Set<PendingRequest | PendingStream>();
+  #queueSweepTimer: Timer | undefined;
   #lastFailure = 'not connected yet';
 
   constructor(context: WireContext, options: DialOptions) {
@@ -126,7 +126,7 @@ class Client implements WireClient {
     const abort = () => end.fail(canceled());
     const end: StreamEnd = new StreamEnd(() => {
       signal?.removeEventListener('abort', abort);
-      this.#waiting.delete(pending);
+      this.#queuedCalls.delete(pending);
       pending.carrier?.session.forgetStream(pending.carrier.id);
     });
     const label = labelOf(this.#options.describe, method, message, trace);
@@ -156,11 +156,11 @@ class Client implements WireClient {
     this.#closed = true;
     this.#stopFollowing();
     this.#redialTimer?.cancel();
-    this.#waitingSweep?.cancel();
+    this.#queueSweepTimer?.cancel();
     this.#dialing?.abort();
     const closedError = new WireError('canceled', 'the client was closed');
-    for (const pending of this.#waiting) failPending(pending, closedError);
-    this.#waiting.clear();
+    for (const pending of this.#queuedCalls) failPending(pending, closedError);
+    this.#queuedCalls.clear();
     for (const session of [...this.#openSessions]) session.close(1000, 'done');
     return Promise.resolve();
   }
@@ -168,7 +168,7 @@ class Client implements WireClient {
   #refusal(signal: AbortSignal | undefined): WireError | undefined {
     if (this.#closed) return new WireError('canceled', 'the client was closed');
     if (signal?.aborted === true) return canceled();
-    const pendingCount = this.#waiting.size + (this.#session?.inFlightCount ?? 0);
+    const pendingCount = this.#queuedCalls.size + (this.#session?.inFlightCount ?? 0);
     if (pendingCount < limits.waitingMax) return undefined;
     const text = `${pendingCount} requests wait for ${this.#options.to}`;
     return new WireError('resourceExhausted', text, { retryable: true });
@@ -183,8 +183,8 @@ class Client implements WireClient {
       this.#session.send(pending);
       return;
     }
-    this.#waiting.add(pending);
-    this.#waitingSweep ??= this.#context.world.timers.setInterval(
+    this.#queuedCalls.add(pending);
+    this.#queueSweepTimer ??= this.#context.world.timers.setInterval(
       () => this.#sweepWaiting(),
       limits.sweepIntervalMs,
     );
@@ -209,7 +209,7 @@ class Client implements WireClient {
   }
 
   #cancelRequest(pending: PendingRequest): void {
-    this.#waiting.delete(pending);
+    this.#queuedCalls.delete(pending);
     pending.carrier?.session.cancel(pending.carrier.id);
     failPending(pending, canceled());
   }
@@ -300,12 +300,12 @@ class Client implements WireClient {
     }
     this.#session = session;
     this.#dialFailures = 0;
-    this.#waitingSweep?.cancel();
-    this.#waitingSweep = undefined;
+    this.#queueSweepTimer?.cancel();
+    this.#queueSweepTimer = undefined;
     this.#options.opened?.();
-    for (const pending of this.#waiting) {
+    for (const pending of this.#queuedCalls) {
       if (session.over) return; // The remaining calls wait for the next connection.
-      this.#waiting.delete(pending);
+      this.#queuedCalls.delete(pending);
       session.send(pending);
     }
   }
@@ -320,9 +320,9 @@ class Client implements WireClient {
    * checked once it is open.
    */
   #addressesChanged(): void {
-    const isWaiting = this.#redialTimer !== undefined || this.#address === undefined;
+    const isWaitingToDial = this.#redialTimer !== undefined || this.#address === undefined;
     if (this.#session !== undefined && !this.#isListed()) this.#leaveUnlisted(this.#session);
-    else if (isWaiting) this.#dialSoon(0);
+    else if (isWaitingToDial) this.#dialSoon(0);
   }
 
   /**
@@ -372,14 +372,14 @@ class Client implements WireClient {
   #sweepWaiting(): void {
     const nowMs = this.#context.world.clock.monotonicMs();
     const text = `${this.#options.to} cannot be reached: ${this.#lastFailure}`;
-    for (const pending of this.#waiting) {
+    for (const pending of this.#queuedCalls) {
       if (pending.deadlineAtMs > nowMs) continue;
-      this.#waiting.delete(pending);
+      this.#queuedCalls.delete(pending);
       failPending(pending, new WireError('unavailable', text, { retryable: true }));
     }
-    if (this.#waiting.size > 0) return;
-    this.#waitingSweep?.cancel();
-    this.#waitingSweep = undefined;
+    if (this.#queuedCalls.size > 0) return;
+    this.#queueSweepTimer?.cancel();
+    this.#queueSweepTimer = undefined;
   }
 }
 

@@ -58,10 +58,10 @@ t.test('a client fails over without losing requests when its server is unlisted'
     await t.rejects(stream[Symbol.asyncIterator]().next(), { code: 'unavailable' });
     t.strictSame(await Promise.all([inFlight, request()]), ['a', 'b']);
     addresses.set([]);
-    const waiting = request();
+    const queuedRequest = request();
     await hosts.host('client').world.timers.sleep(1_000);
     addresses.set(listOf('c'));
-    t.equal(await waiting, 'c');
+    t.equal(await queuedRequest, 'c');
   });
 });
 

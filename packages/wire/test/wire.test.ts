@@ -378,9 +378,9 @@ t.test('an abort drops a queued request, and cancels a sent request on the serve
     };
     const client = hosts.dial(b, ['a']);
     const early = new AbortController();
-    const waiting = client.request('hang', message(null), { signal: early.signal });
+    const queuedRequest = client.request('hang', message(null), { signal: early.signal });
     early.abort();
-    await t.rejects(waiting, { code: 'canceled' });
+    await t.rejects(queuedRequest, { code: 'canceled' });
     await hosts.serve(a, [{ unary }]);
     const later = new AbortController();
     const sentRequest = client.request('hang', message(null), { signal: later.signal });

@@ -216,7 +216,7 @@ function createBootstrap(
  * Delays components' requests at startup until the default RBAC roles exist. Otherwise the components would
  * get 403 and back off.
  */
-function waitingForRoles(bootstrap: Bootstrap, handler: ApiHandler): ApiHandler {
+function delayUntilRolesExist(bootstrap: Bootstrap, handler: ApiHandler): ApiHandler {
   return (call) =>
     bootstrap.pending === undefined || call.user.groups.includes(masters)
       ? handler(call)
@@ -283,7 +283,7 @@ export async function serveApiserver(
     log: telemetry.log,
     handler,
   });
-  const api = wireService(transportOptions, waitingForRoles(bootstrap, handler), identify);
+  const api = wireService(transportOptions, delayUntilRolesExist(bootstrap, handler), identify);
   const served = [api, config.debug, faults.service()];
   const wire = await serveWire(context, { address: config.listen, tls, services: served });
   storage.start();

@@ -148,7 +148,7 @@ t.test('a flow with many requests does not delay others', async (t) => {
       order.push(who);
       release();
     });
-  const waiting = [...Array(5).fill('elephant'), 'mouse'].map(wait);
+  const queuedRequests = [...Array(5).fill('elephant'), 'mouse'].map(wait);
   t.equal(level.demandedSeats, 7);
   await t.rejects(
     Promise.resolve().then(() => ask('elephant')),
@@ -156,7 +156,7 @@ t.test('a flow with many requests does not delay others', async (t) => {
   );
   t.strictSame(refusals, ['queue-full']);
   if (!(releaseRunning instanceof Promise)) releaseRunning();
-  await Promise.all(waiting);
+  await Promise.all(queuedRequests);
   t.ok(order.indexOf('mouse') <= 1, order.join());
   t.equal(level.demandedSeats, 0);
 });
@@ -181,10 +181,10 @@ t.test('a request leaves the queue when it waited too long or its client has dis
 t.test('waiting requests start when their priority level becomes exempt', async (t) => {
   const { level, ask } = levelOf('Queue', 1);
   ask('a');
-  const waiting = [ask('b'), ask('c')];
+  const queuedRequests = [ask('b'), ask('c')];
   level.config = { ...level.config, spec: { type: 'Exempt' } };
   level.dispatch();
-  await Promise.all(waiting);
+  await Promise.all(queuedRequests);
   t.equal(level.executingSeats, 3);
 });
 

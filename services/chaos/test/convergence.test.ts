@@ -1,6 +1,6 @@
 import type { Deployment, Pod, ReplicaSet } from '@kubelab/api';
 import t from 'tap';
-import { type ClusterObjects, waitingFor } from '../src/verdict/convergence.js';
+import { type ClusterObjects, describeUnconverged } from '../src/verdict/convergence.js';
 
 const commonMetadata = { namespace: 'default', generation: 2 };
 const deployment = (status: Deployment['status']): Deployment => ({
@@ -117,7 +117,7 @@ const cases: readonly (readonly [string, Partial<ClusterObjects>, readonly RegEx
 
 for (const [name, change, expectedProblems] of cases)
   t.test(`convergence: ${name}`, (t) => {
-    const problems = waitingFor({ ...converged, ...change });
+    const problems = describeUnconverged({ ...converged, ...change });
     t.equal(problems.length, expectedProblems.length, problems.join('; '));
     for (const [index, pattern] of expectedProblems.entries()) t.match(problems[index], pattern);
     t.end();

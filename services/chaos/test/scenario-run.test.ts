@@ -110,8 +110,8 @@ t.test('in stepwise mode, a step with a lesson shows the lesson and waits for th
   const scenarioYaml =
     'steps:\n  - sleep: 1s\n  - sleep: 2s\n    lesson: { explain: next we sleep, ask: how long, answer: 2 s }\n';
   const { events, proceeds } = await runScenario(scenarioYaml, 'clean', 'clean', true);
-  const waiting = events.find((event) => 'state' in event && event.state === 'waiting');
-  t.match(waiting, { step: 2, lesson: { explain: 'next we sleep', ask: 'how long', answer: '2 s' } });
+  const waitingEvent = events.find((event) => 'state' in event && event.state === 'waiting');
+  t.match(waitingEvent, { step: 2, lesson: { explain: 'next we sleep', ask: 'how long', answer: '2 s' } });
   const passed = events.filter((event) => 'state' in event && event.state === 'passed');
   t.match(passed, [{ step: 1 }, { step: 2 }]);
   const [firstPassedAtMs, secondPassedAtMs] = passed.map((event) => ('atMs' in event ? event.atMs : 0));

@@ -8,7 +8,7 @@ import { deleting, baseObject, type Metadata, ownedBy, Scene } from './scene.js'
 
 const secret = (name: string, metadata: Metadata = {}) => baseObject('Secret', name, metadata);
 const owner = secret('owner');
-const waiting = secret('owner', { finalizers: ['other', 'foregroundDeletion'], ...deleting });
+const foregroundDeletingOwner = secret('owner', { finalizers: ['other', 'foregroundDeletion'], ...deleting });
 const blocking = ownedBy(owner, { blockOwnerDeletion: true });
 
 /**
@@ -39,11 +39,11 @@ const cases: [string, dependent: Metadata, others: KubeObject[], policy?: string
   [
     'a foreground deletion continues down a chain',
     blocking,
-    [waiting, secret('leaf', ownedBy(secret('x')))],
+    [foregroundDeletingOwner, secret('leaf', ownedBy(secret('x')))],
     'Foreground',
   ],
   ['a background deletion propagates', blocking, [secret('leaf', ownedBy(secret('x')))], 'Background'],
-  ['the end of a chain is deleted at once', blocking, [waiting], 'Background'],
+  ['the end of a chain is deleted at once', blocking, [foregroundDeletingOwner], 'Background'],
 ];
 for (const [title, metadata, otherObjects, policy] of cases)
   t.test(title, async (t) => {
@@ -60,7 +60,7 @@ t.test('a foreground deletion deletes all dependents, but waits only for blockin
     secret('slow', { ...blocking, ...deleting }),
   );
   await scene.run();
-  t.strictSame(await scene.put(waiting).run(), ['DELETE secrets/loose']);
+  t.strictSame(await scene.put(foregroundDeletingOwner).run(), ['DELETE secrets/loose']);
   t.strictSame(await scene.put(secret('slow', deleting)).run(), ['PATCH secrets/owner']);
   t.strictSame(scene.written('PATCH')?.metadata.finalizers, ['other']);
 });

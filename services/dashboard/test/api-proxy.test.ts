@@ -95,12 +95,12 @@ t.test('open requests to an unresponsive apiserver are aborted, and sent to anot
   t.equal(upgraded.name, 'first');
   const watch = await get('/?watch=true');
   const held = pauseFirst();
-  const waiting = sendRequest();
+  const pendingResponse = sendRequest();
   await held;
   proxy.leave(firstServer.address);
   await upgraded.ended;
   await t.rejects(watch.text(), 'an interrupted watch fails instead of ending normally');
-  t.equal(await waiting, 'second');
+  t.equal(await pendingResponse, 'second');
   t.equal(await sendRequest(), 'second');
 });
 

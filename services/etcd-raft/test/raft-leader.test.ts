@@ -131,9 +131,9 @@ t.test('heartbeats request replies twice per election timeout, or every time if 
    */
   const roundsOf = (raft: Raft) => Array.from({ length: 7 }, () => tick(raft, 1).at(-1)?.at(-1)).join('');
   t.equal(roundsOf(leader()), '1111122');
-  const waiting = leader();
-  propose(waiting);
-  for (const raft of [waiting, leader('b'), leader('bcd', { leaseMs: 900 })])
+  const leaderWithProposal = leader();
+  propose(leaderWithProposal);
+  for (const raft of [leaderWithProposal, leader('b'), leader('bcd', { leaseMs: 900 })])
     t.equal(roundsOf(raft), '1234567');
 });
 

@@ -5,7 +5,7 @@ import { isSampled, type Traceparent, type Tracer } from '@kubelab/telemetry';
  * The maximum number of Services with a pending span, and of endpoint changes per sync. Beyond it the oldest
  * Service is dropped, and further changes of endpoints are not recorded.
  */
-const waitingMax = 256;
+const pendingEntriesMax = 256;
 
 /**
  * Extends the trace of a Service or endpoint change with two spans: one for the update of the proxy rules,
@@ -28,7 +28,7 @@ export class ProxySpans {
   }
 
   noteEndpoint(change: EndpointChange, trace: Traceparent | undefined): void {
-    if (this.#endpointChanges.length < waitingMax) this.#endpointChanges.push({ change, trace });
+    if (this.#endpointChanges.length < pendingEntriesMax) this.#endpointChanges.push({ change, trace });
   }
 
   /**
@@ -88,7 +88,7 @@ export class ProxySpans {
 function setBounded(map: Map<string, Traceparent>, key: string, trace: Traceparent): void {
   map.delete(key);
   map.set(key, trace);
-  if (map.size <= waitingMax) return;
+  if (map.size <= pendingEntriesMax) return;
   const [oldest] = map.keys();
   if (oldest !== undefined) map.delete(oldest);
 }

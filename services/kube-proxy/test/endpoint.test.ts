@@ -72,12 +72,12 @@ t.test(
       await once(backend, 'data');
       return { client, backend };
     };
-    const [abandoned, waiting, laterConnection] = [await open(), await open(), await open()];
+    const [abandoned, waitingConnection, laterConnection] = [await open(), await open(), await open()];
     abandoned.client.end();
     await once(abandoned.backend, 'end');
     for (const [{ client, backend }, afterMs] of [
       [abandoned, 2_000],
-      [waiting, 1_000],
+      [waitingConnection, 1_000],
       [laterConnection, 100],
     ] as const) {
       simulation.schedule(afterMs, () => void backend.end('hello'));

@@ -59,10 +59,10 @@ t.test('when a kube-proxy exits, another on the machine immediately takes over i
     t.ok(world.clock.monotonicMs() - startMs < 2_000, 'the takeover comes before the regular retry');
   }
   const [lastProxy] = proxies;
-  const waiting = await startProxy();
-  proxies.push(waiting);
+  const standbyProxy = await startProxy();
+  proxies.push(standbyProxy);
   lastProxy?.proxy.apply(listeners.map((listener) => ({ ...listener, backends: [] })));
-  while (waiting.proxy.bound().length < listeners.length) await world.timers.sleep(5);
+  while (standbyProxy.proxy.bound().length < listeners.length) await world.timers.sleep(5);
   t.pass('another kube-proxy also takes over an address whose current holder has no endpoints left');
 });
 

@@ -4,7 +4,7 @@
  * delay other pods. Slots are granted in the order of the requests.
  */
 export class BindingSlots {
-  readonly #waiting: (() => void)[] = [];
+  readonly #waiters: (() => void)[] = [];
   #freeSlots: number;
 
   constructor(count: number) {
@@ -21,13 +21,13 @@ export class BindingSlots {
   async take(): Promise<void> {
     if (this.tryTake()) return;
     await new Promise<void>((resolve) => {
-      this.#waiting.push(resolve);
+      this.#waiters.push(resolve);
     });
   }
 
   /** Releases a slot, which goes to the longest-waiting caller. */
   give(): void {
-    const next = this.#waiting.shift();
+    const next = this.#waiters.shift();
     if (next === undefined) this.#freeSlots += 1;
     else next();
   }

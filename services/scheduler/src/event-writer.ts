@@ -5,7 +5,7 @@ import type { Timer, World } from '@kubelab/world';
 import { seriesEventKind } from './informers.js';
 
 /** The maximum number of queued Events. Additional Events are dropped, and their number is logged. */
-const waitingMax = 10_000;
+const pendingMax = 10_000;
 /** The same concurrency limit as for bindings, so that Events keep up with bindings. */
 const writesMax = 64;
 /**
@@ -59,7 +59,7 @@ export class EventWriter {
   readonly #dependencies: WriterDependencies;
   /** Recent FailedScheduling Events, keyed by the pod's UID and resourceVersion. */
   readonly #repeatable = new Map<string, EventSeries>();
-  readonly #waiting = new Set<EventSeries>();
+  readonly #pendingWrites = new Set<EventSeries>();
   #timer: Timer | undefined;
   #lastNanos = 0n;
   #isWriting = false;
@@ -76,7 +76,7 @@ export class EventWriter {
   stop(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
-    this.#waiting.clear();
+    this.#pendingWrites.clear();
   }
 
   record(pod: Pod, input: EventInput): void {
@@ -130,15 +130,15 @@ export class EventWriter {
   #enqueue(occurrences: EventSeries): void {
     // Without a timer, the writer is not running.
     if (this.#timer === undefined) return;
-    if (this.#waiting.size < waitingMax) this.#waiting.add(occurrences);
+    if (this.#pendingWrites.size < pendingMax) this.#pendingWrites.add(occurrences);
     else this.#dropped += 1;
-    if (!this.#isWriting) void this.#writeWaiting();
+    if (!this.#isWriting) void this.#writePending();
   }
 
-  async #writeWaiting(): Promise<void> {
+  async #writePending(): Promise<void> {
     const { log, world } = this.#dependencies;
     const tryWrite = async (series: EventSeries) => {
-      this.#waiting.delete(series);
+      this.#pendingWrites.delete(series);
       try {
         await this.#write(series);
         series.writtenMs = world.clock.nowMs();
@@ -148,7 +148,7 @@ export class EventWriter {
       }
     };
     this.#isWriting = true;
-    while (this.#waiting.size > 0) await Promise.all([...this.#waiting].slice(0, writesMax).map(tryWrite));
+    while (this.#pendingWrites.size > 0) await Promise.all([...this.#pendingWrites].slice(0, writesMax).map(tryWrite));
     this.#isWriting = false;
     if (this.#dropped > 0) log.warn({ dropped: this.#dropped }, 'too many events at once; some were dropped');
     this.#dropped = 0;

@@ -282,7 +282,7 @@ export class Scheduler {
     const { info } = queued;
     const profile = this.#profiles.get(info.pod.spec?.schedulerName ?? '');
     const currentPod = this.#informers.pods.get(info.key);
-    const isObsolete = currentPod === undefined || !isWaiting(currentPod, info) || this.#cache.isAssumed(info.key);
+    const isObsolete = currentPod === undefined || !isStillPending(currentPod, info) || this.#cache.isAssumed(info.key);
     if (profile === undefined || isObsolete) {
       queue.done(info);
       return undefined;
@@ -427,7 +427,7 @@ export class Scheduler {
     const { key } = queued.info;
     const pod = this.#informers.pods.get(key);
     // The pod was deleted, replaced or bound in the meantime, so there is nothing to report.
-    if (pod === undefined || !isWaiting(pod, queued.info)) {
+    if (pod === undefined || !isStillPending(pod, queued.info)) {
       queue.done(queued.info);
       return;
     }
@@ -469,7 +469,7 @@ function resultOf({ code }: Status): 'error' | 'unschedulable' {
 }
 
 /** Returns whether the pod is still the one that was queued, and still has no node. */
-function isWaiting({ metadata, spec }: Pod, info: PodInfo): boolean {
+function isStillPending({ metadata, spec }: Pod, info: PodInfo): boolean {
   return (
     metadata.uid === info.pod.metadata.uid &&
     metadata.deletionTimestamp === undefined &&

@@ -21,7 +21,7 @@ export interface SchedulingFailure {
  */
 export class StatusWriter {
   readonly #dependencies: { readonly world: World; readonly log: Logger; readonly client: Client };
-  readonly #waiting = new Map<string, { readonly pod: Pod; readonly mark: SchedulingFailure }>();
+  readonly #pendingWrites = new Map<string, { readonly pod: Pod; readonly mark: SchedulingFailure }>();
   /** The latest write in flight for each pod. */
   readonly #inFlight = new Map<string, Promise<void>>();
   #activeWriters = 0;
@@ -35,19 +35,19 @@ export class StatusWriter {
     const currentCondition = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled');
     const nominated = mark.nominatedNode ?? pod.status?.nominatedNodeName ?? '';
     const isSame = currentCondition?.status === 'False' && currentCondition.reason === mark.reason && currentCondition.message === message;
-    const isChanging = this.#waiting.has(keyOf(pod)) || this.#inFlight.has(keyOf(pod));
+    const isChanging = this.#pendingWrites.has(keyOf(pod)) || this.#inFlight.has(keyOf(pod));
     // The cached pod may not show the nomination of a binding that has just failed.
     const clearsNomination = mark.reason === 'SchedulerError' && mark.nominatedNode === '';
     if (isSame && !isChanging && !clearsNomination && nominated === (pod.status?.nominatedNodeName ?? ''))
       return;
-    const nominatedNode = mark.nominatedNode ?? this.#waiting.get(keyOf(pod))?.mark.nominatedNode;
-    this.#waiting.set(keyOf(pod), { pod, mark: { reason: mark.reason, message, nominatedNode } });
+    const nominatedNode = mark.nominatedNode ?? this.#pendingWrites.get(keyOf(pod))?.mark.nominatedNode;
+    this.#pendingWrites.set(keyOf(pod), { pod, mark: { reason: mark.reason, message, nominatedNode } });
     if (this.#activeWriters < writesMax) void this.#write();
   }
 
   /** Discards the pending change of a pod that was bound or deleted. */
   drop(key: string): void {
-    this.#waiting.delete(key);
+    this.#pendingWrites.delete(key);
   }
 
   /**
@@ -66,9 +66,9 @@ export class StatusWriter {
 
   async #write(): Promise<void> {
     this.#activeWriters += 1;
-    for (let [next] = this.#waiting; next !== undefined; [next] = this.#waiting) {
+    for (let [next] = this.#pendingWrites; next !== undefined; [next] = this.#pendingWrites) {
       const [key, { pod, mark }] = next;
-      this.#waiting.delete(key);
+      this.#pendingWrites.delete(key);
       const write = Promise.resolve(this.#inFlight.get(key)).then(() => this.#writeOne(pod, mark));
       this.#inFlight.set(key, write);
       await write;

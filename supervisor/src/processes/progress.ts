@@ -22,21 +22,21 @@ export function createProgress(
   status: () => Promise<ClusterStatus>,
   api: string,
 ): Progress {
-  const waiting = new Set<() => void>();
+  const waiters = new Set<() => void>();
   const readyCount = () => reported().filter(({ ready }) => ready).length;
   const waitForChange = () =>
     new Promise<void>((resolve) => {
       const wake = () => {
         timer.cancel();
-        waiting.delete(wake);
+        waiters.delete(wake);
         resolve();
       };
       const timer = timers.setTimeout(wake, responseTimeoutMs);
-      waiting.add(wake);
+      waiters.add(wake);
     });
   return {
     changed: () => {
-      for (const wake of [...waiting]) wake();
+      for (const wake of [...waiters]) wake();
     },
     nextStatus: async (ready) => {
       if (readyCount() === ready) await waitForChange();

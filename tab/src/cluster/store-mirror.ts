@@ -69,10 +69,10 @@ export class StoreMirror {
   #watch({ startRevision = this.#revision + 1 }: WatchRequest): StoreWatch {
     const compactRevision = this.#revision + 1;
     const listeners = this.#listeners;
-    const waiting: WatchResponse[] = [];
+    const queuedResponses: WatchResponse[] = [];
     let wake = () => {};
     const listener = (response: WatchResponse) => {
-      waiting.push(response);
+      queuedResponses.push(response);
       wake();
     };
     listeners.add(listener);
@@ -86,11 +86,11 @@ export class StoreMirror {
       async *[Symbol.asyncIterator]() {
         if (startRevision < compactRevision) throw storeError('compacted', { compactRevision });
         while (listeners.has(listener)) {
-          if (waiting.length === 0)
+          if (queuedResponses.length === 0)
             await new Promise<void>((resolve) => {
               wake = resolve;
             });
-          yield* waiting.splice(0);
+          yield* queuedResponses.splice(0);
         }
       },
     };

@@ -14,16 +14,16 @@ declare const self: { readonly scheduler?: { yield?(): Promise<void> } };
  */
 const messageEvery = 32;
 let immediateCount = 0;
-const waiting: Immediate[] = [];
+const pendingImmediates: Immediate[] = [];
 const { port1, port2 } = new MessageChannel();
-const runNext = () => waiting.shift()?.callback?.();
+const runNext = () => pendingImmediates.shift()?.callback?.();
 port1.addEventListener('message', runNext);
 port1.start();
 
 /** Uses scheduler.yield() or a MessageChannel, because browsers impose a minimum delay on setTimeout(). */
 export function setImmediate(callback: () => void): Immediate {
   const immediate = { callback };
-  waiting.push(immediate);
+  pendingImmediates.push(immediate);
   immediateCount += 1;
   if (self.scheduler?.yield === undefined || immediateCount % messageEvery === 0) port2.postMessage(0);
   else void self.scheduler.yield().then(runNext);

@@ -148,17 +148,17 @@ export function createSlowStartReporter(): (status: ClusterStatus, overload?: st
     if (overload !== undefined) return [`kubelab is starting slowly: ${overload}. Waiting for ${pendingNames}`];
     hasAdvised = pendingNames === previousNames;
     previousNames = pendingNames;
-    return hasAdvised ? waitingLines(status) : [`kubelab is still starting; waiting for ${pendingNames}`];
+    return hasAdvised ? formatStallAdvice(status) : [`kubelab is still starting; waiting for ${pendingNames}`];
   };
 }
 
 /** Names the components that are not ready, and the logs to read. */
-function waitingLines({ components: allComponents }: ClusterStatus): string[] {
-  const waiting = allComponents.filter(({ ready }) => !ready);
+function formatStallAdvice({ components: allComponents }: ClusterStatus): string[] {
+  const pendingComponents = allComponents.filter(({ ready }) => !ready);
   // Components are listed in dependency order, so the first one that is stuck is the likely cause.
-  const cause = waiting.find(({ state }) => state !== 'starting') ?? waiting[0];
+  const cause = pendingComponents.find(({ state }) => state !== 'starting') ?? pendingComponents[0];
   if (cause === undefined) return [];
-  const pendingNames = waiting.map(({ name, state }) => `${name} (${state})`).join(', ');
+  const pendingNames = pendingComponents.map(({ name, state }) => `${name} (${state})`).join(', ');
   return [
     `kubelab has made no progress for ${reportIntervalMs / 1_000} s; still waiting for: ${pendingNames}`,
     ...remediesOf(allComponents),

@@ -41,13 +41,13 @@ export async function chaosReport(
       throw new UsageError("no fault has been injected yet; see 'kubelab chaos inject --help'");
     if (!faults.some((fault) => fault.id === id))
       throw new UsageError(`there is no fault ${id}; 'kubelab chaos list' shows all faults`);
-    let isWaiting = false;
+    let hasAnnouncedWait = false;
     for await (const record of watchFault(client, id)) {
       const { report } = record;
       if (report === undefined) {
         const missing = explainMissingReport(record);
-        if (!isWaiting) host.terminal.progress(missing);
-        isWaiting = true;
+        if (!hasAnnouncedWait) host.terminal.progress(missing);
+        hasAnnouncedWait = true;
         continue;
       }
       const { injectedAtMs } = record;

@@ -103,8 +103,8 @@ function faultWarning(missing: readonly ComponentStatus[], faults: readonly stri
 }
 
 function notReadyError(status: ClusterStatus | undefined, elapsedMs: number): UsageError {
-  const waiting = status?.components.filter((component) => !component.ready) ?? [];
-  const names = waiting.map((component) => `${component.name} (${component.state})`).join(', ');
+  const unreadyComponents = status?.components.filter((component) => !component.ready) ?? [];
+  const names = unreadyComponents.map((component) => `${component.name} (${component.state})`).join(', ');
   return new UsageError(
     `not ready after ${Math.round(elapsedMs / 1000)} s; still waiting for: ${names || 'the supervisor'}. See the logs`,
   );

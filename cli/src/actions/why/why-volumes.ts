@@ -52,8 +52,8 @@ async function linesOf(client: Client, key: string): Promise<string[]> {
   const unbound = chains.flatMap(({ claim, volume }) =>
     claim !== undefined && volume === undefined ? [claim] : [],
   );
-  const waiting = pod.status?.phase === 'Pending' ? [pod, ...unbound] : [];
-  const reasons = waiting.flatMap(({ metadata }) =>
+  const pendingObjects = pod.status?.phase === 'Pending' ? [pod, ...unbound] : [];
+  const reasons = pendingObjects.flatMap(({ metadata }) =>
     events.items
       .filter(
         ({ involvedObject, reason = '' }) => involvedObject.uid === metadata.uid && warnings.includes(reason),

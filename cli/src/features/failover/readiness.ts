@@ -38,11 +38,11 @@ export function podState(pod: Pod): string {
   const { metadata, status } = pod;
   if (metadata.deletionTimestamp !== undefined) return 'terminating';
   const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
-  const waiting = containers.find(({ state }) => state?.waiting !== undefined)?.state?.waiting;
+  const waitingState = containers.find(({ state }) => state?.waiting !== undefined)?.state?.waiting;
   // Redact the container runtime's message, because it may quote the command with secret variables expanded.
-  if (waiting?.message) return `${waiting.reason}: ${redactOutput(waiting.message, { pod })}`;
+  if (waitingState?.message) return `${waitingState.reason}: ${redactOutput(waitingState.message, { pod })}`;
   const cause =
-    waiting ??
+    waitingState ??
     status?.conditions?.find((condition) => condition.status === 'False' && condition.reason) ??
     status;
   return [cause?.reason ?? status?.phase, cause?.message].filter(Boolean).join(': ');

@@ -56,23 +56,23 @@ export function chainsOf(
  */
 export function claimState(chain: ClaimChain, node: string): { text: string; isAwaited: boolean } {
   const { claim, volume, attachments } = chain;
-  const waiting = (text: string) => ({ text, isAwaited: true });
-  if (claim === undefined) return waiting('the claim does not exist');
-  if (volume === undefined) return waiting('the claim has no volume yet');
+  const waitingState = (text: string) => ({ text, isAwaited: true });
+  if (claim === undefined) return waitingState('the claim does not exist');
+  if (volume === undefined) return waitingState('the claim has no volume yet');
   const attachment = attachments.find(({ spec }) => spec.nodeName === node);
   const otherNodeAttachment = attachments.find(({ spec }) => spec.nodeName !== node);
   const { attached, attachError, detachError } = (attachment ?? otherNodeAttachment)?.status ?? {};
   const attachedNode = (attachment ?? otherNodeAttachment)?.spec.nodeName;
   if (attachedNode === undefined) return { text: unattachedText(volume), isAwaited: false };
   if ((attachment ?? otherNodeAttachment)?.metadata.deletionTimestamp !== undefined)
-    return waiting(`being detached from ${attachedNode}${detachError ? `: ${detachError.message}` : ''}`);
+    return waitingState(`being detached from ${attachedNode}${detachError ? `: ${detachError.message}` : ''}`);
   if (attachment !== undefined && attached === true) return { text: `attached to ${node}`, isAwaited: false };
   if (attachment !== undefined)
-    return waiting(`being attached to ${node}${attachError ? `: ${attachError.message}` : ''}`);
+    return waitingState(`being attached to ${node}${attachError ? `: ${attachError.message}` : ''}`);
   if (node === '' || volume.spec?.accessModes?.some((mode) => mode.endsWith('Many')))
     return { text: `attached to ${attachedNode}`, isAwaited: false };
   const taint = `kubectl taint node ${attachedNode} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute`;
-  return waiting(
+  return waitingState(
     `still attached to ${attachedNode}, until no pod there uses it. If that node is lost: ${taint}`,
   );
 }

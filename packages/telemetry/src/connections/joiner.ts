@@ -29,7 +29,7 @@ export type ConnectionRecord = MessageRecord & { readonly connection: Connection
  * caller's monotonic clock.
  */
 export class ConnectionJoiner {
-  readonly #waiting = new Map<string, { readonly record: HopRecord; readonly sinceMs: number }>();
+  readonly #pendingHops = new Map<string, { readonly record: HopRecord; readonly sinceMs: number }>();
   readonly #byUpstream = new Map<string, Hop>();
   /** The most recently reported connection that contains each hop. */
   readonly #joined = new Map<string, Connection>();
@@ -44,8 +44,8 @@ export class ConnectionJoiner {
     const { hop, source } = record;
     if (source !== undefined) this.#addQuery(record, source);
     if (hop === undefined) return false;
-    const sinceMs = (hop.outcome === 'open' ? this.#waiting.get(hop.id)?.sinceMs : undefined) ?? nowMs;
-    setBounded(this.#waiting, hop.id, { record: { ...record, hop }, sinceMs });
+    const sinceMs = (hop.outcome === 'open' ? this.#pendingHops.get(hop.id)?.sinceMs : undefined) ?? nowMs;
+    setBounded(this.#pendingHops, hop.id, { record: { ...record, hop }, sinceMs });
     for (const socket of [hop.upstream ?? [], hop.abandoned ?? []].flat())
       setBounded(this.#byUpstream, socket, hop);
     return true;
@@ -57,13 +57,13 @@ export class ConnectionJoiner {
   take(nowMs: number): ConnectionRecord[] {
     const completedRecords: ConnectionRecord[] = [];
     for (const role of roles)
-      for (const [id, { record, sinceMs }] of this.#waiting) {
+      for (const [id, { record, sinceMs }] of this.#pendingHops) {
         if (record.hop.role !== role || nowMs - sinceMs < settleMs) continue;
         const { hop, ...message } = record;
         const hops = this.#hopsUpTo(hop);
         if ((hasNextHop(hop) && hop.upstream !== undefined) || hops[0].isRelayed === true)
           if (nowMs - sinceMs < neighbourWaitMs) continue;
-        this.#waiting.delete(id);
+        this.#pendingHops.delete(id);
         const connection = this.#connectionOf(hops);
         if (connection === undefined) continue;
         for (const part of connection.hops) setBounded(this.#joined, part.id, connection);

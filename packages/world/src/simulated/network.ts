@@ -218,7 +218,7 @@ class ConnectionEnd implements Connection {
   /** Arrival time of the last ordered message; later ones arrive no earlier. */
   #arrivalMs = 0;
   #stalledSinceMs: number | undefined;
-  #waiting: Uint8Array[] = [];
+  #stalledMessages: Uint8Array[] = [];
   #closing: { readonly code: number; readonly reason: string } | undefined;
 
   constructor(kernel: Kernel, network: SimulatedNetwork, pipe: Pipe, local: Party, remoteParty: Party) {
@@ -234,7 +234,7 @@ class ConnectionEnd implements Connection {
   }
 
   get bufferedBytes(): number {
-    return this.#waiting.reduce((sum, data) => sum + data.byteLength, 0);
+    return this.#stalledMessages.reduce((sum, data) => sum + data.byteLength, 0);
   }
 
   start(handlers: ConnectionHandlers): void {
@@ -263,8 +263,8 @@ class ConnectionEnd implements Connection {
 
   /** Sends in order. Loss only delays such a message; a blocked link makes it wait. */
   #sendOrdered(data: Uint8Array): void {
-    if (this.#network.faults(this.host, this.#otherHost).blocked === true || this.#waiting.length > 0) {
-      this.#waiting.push(data);
+    if (this.#network.faults(this.host, this.#otherHost).blocked === true || this.#stalledMessages.length > 0) {
+      this.#stalledMessages.push(data);
       this.#stall();
       return;
     }
@@ -282,8 +282,8 @@ class ConnectionEnd implements Connection {
       if (this.#closed !== undefined || this.#stalledSinceMs === undefined) return;
       if (this.#network.faults(this.host, this.#otherHost).blocked !== true) {
         this.#stalledSinceMs = undefined;
-        const waiting = this.#waiting.splice(0);
-        for (const data of waiting) this.#sendOrdered(data);
+        const stalledMessages = this.#stalledMessages.splice(0);
+        for (const data of stalledMessages) this.#sendOrdered(data);
         this.#kernel.scheduleOn(this.host, 0, () => this.#handlers?.drain());
         return;
       }
@@ -364,7 +364,7 @@ class ConnectionEnd implements Connection {
   #finishClose(code: number, reason: string): void {
     if (this.#closed !== undefined) return;
     this.#closed = { code, reason };
-    this.#waiting = [];
+    this.#stalledMessages = [];
     this.#network.drop(this.#pipe);
     if (this.#handlers !== undefined) this.#reportClose();
   }

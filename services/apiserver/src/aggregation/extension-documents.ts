@@ -33,15 +33,15 @@ function swaggerPartOf(apiPath: string, document: unknown): SwaggerPart {
     ),
   );
   const schemas: Schemas = {};
-  const waiting = referencesIn(apiPaths);
-  for (let name = waiting.pop(); name !== undefined; name = waiting.pop()) {
+  const pendingRefs = referencesIn(apiPaths);
+  for (let name = pendingRefs.pop(); name !== undefined; name = pendingRefs.pop()) {
     if (name in schemas) continue;
     if (hasType(name)) {
       collectSchemas({}, 'v2', name, schemas);
       continue;
     }
     schemas[name] = isObject(definitions) ? (definitions[name] ?? {}) : {};
-    waiting.push(...referencesIn(schemas[name]));
+    pendingRefs.push(...referencesIn(schemas[name]));
   }
   return { paths: apiPaths, definitions: schemas };
 }

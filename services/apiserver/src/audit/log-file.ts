@@ -2,7 +2,7 @@ import type { World } from '@kubelab/world';
 import type { AuditSink } from './contract.js';
 
 /** Limit of buffered events. If the disk hangs, events beyond it are dropped. */
-const waitingBytesMax = 64 * 2 ** 20;
+const pendingBytesMax = 64 * 2 ** 20;
 
 export interface Rotation {
   readonly bytesMax: number;
@@ -20,8 +20,8 @@ export class AuditLogFile implements AuditSink {
   readonly #path: string;
   readonly #pathParts: { readonly folder: string; readonly stem: string; readonly extension: string };
   readonly #rotation: Rotation;
-  #waiting: Uint8Array[] = [];
-  #waitingBytes = 0;
+  #pendingLines: Uint8Array[] = [];
+  #pendingBytes = 0;
   #written: Promise<void> = Promise.resolve();
   #rotatedMs = 0;
 
@@ -40,19 +40,19 @@ export class AuditLogFile implements AuditSink {
   }
 
   write(line: string): Promise<void> {
-    if (this.#waitingBytes > waitingBytesMax) return Promise.reject(new Error('the disk is too slow'));
+    if (this.#pendingBytes > pendingBytesMax) return Promise.reject(new Error('the disk is too slow'));
     const bytes = Buffer.from(line);
     const append = () => this.#append();
-    if (this.#waiting.length === 0) this.#written = this.#written.then(append, append);
-    this.#waiting.push(bytes);
-    this.#waitingBytes += bytes.byteLength;
+    if (this.#pendingLines.length === 0) this.#written = this.#written.then(append, append);
+    this.#pendingLines.push(bytes);
+    this.#pendingBytes += bytes.byteLength;
     return this.#written;
   }
 
   async #append(): Promise<void> {
-    const batch = Buffer.concat(this.#waiting);
-    this.#waiting = [];
-    this.#waitingBytes = 0;
+    const batch = Buffer.concat(this.#pendingLines);
+    this.#pendingLines = [];
+    this.#pendingBytes = 0;
     while (!(await this.#appendIfFits(batch))) await this.#rotate();
   }
 

@@ -64,7 +64,7 @@ async function* encodeChunks(
   page: readonly StoredObject[],
   context: ListContext,
 ): AsyncGenerator<StreamChunk> {
-  let waiting: Uint8Array[] = [encoder.encode(writer.head)];
+  let bufferedParts: Uint8Array[] = [encoder.encode(writer.head)];
   let size = 0;
   // Forms that take long to encode (YAML, tables) are sent in smaller pieces.
   const pace = new Pace(context);
@@ -72,17 +72,17 @@ async function* encodeChunks(
   await pace.pause();
   for (const [at, stored] of page.entries()) {
     for (const bytes of writer.item(stored, at === 0)) {
-      waiting.push(bytes);
+      bufferedParts.push(bytes);
       size += bytes.byteLength;
     }
     if (size < pieceBytes && !pace.due) continue;
-    yield { bytes: Buffer.concat(waiting), trace: undefined };
-    waiting = [];
+    yield { bytes: Buffer.concat(bufferedParts), trace: undefined };
+    bufferedParts = [];
     size = 0;
     await pace.pause();
   }
-  waiting.push(encoder.encode(writer.tail));
-  yield { bytes: Buffer.concat(waiting), trace: undefined };
+  bufferedParts.push(encoder.encode(writer.tail));
+  yield { bytes: Buffer.concat(bufferedParts), trace: undefined };
 }
 
 function writerFor(context: ListContext, empty: boolean): Writer {

@@ -38,16 +38,16 @@ export async function protobufList(context: ListContext, page: readonly StoredOb
 }
 
 async function* pieces({ turn }: ListContext, parts: readonly Uint8Array[]): AsyncGenerator<StreamChunk> {
-  let waiting: Uint8Array[] = [];
+  let bufferedParts: Uint8Array[] = [];
   let size = 0;
   for (const bytes of parts) {
-    waiting.push(bytes);
+    bufferedParts.push(bytes);
     size += bytes.byteLength;
     if (size < pieceBytes) continue;
-    yield { bytes: Buffer.concat(waiting), trace: undefined };
-    waiting = [];
+    yield { bytes: Buffer.concat(bufferedParts), trace: undefined };
+    bufferedParts = [];
     size = 0;
     await turn();
   }
-  yield { bytes: Buffer.concat(waiting), trace: undefined };
+  yield { bytes: Buffer.concat(bufferedParts), trace: undefined };
 }

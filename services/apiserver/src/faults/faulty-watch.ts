@@ -36,8 +36,8 @@ export class FaultyWatch implements WatchGate {
   #lagMs = 0;
   /** The number of faults whose hit decision is still waiting for the shared counter in etcd. */
   #undecided = 0;
-  #waiting: QueuedEvent[] = [];
-  #waitingBytes = 0;
+  #queue: QueuedEvent[] = [];
+  #queuedBytes = 0;
   #timer: Timer | undefined;
   readonly #cleanups = new Set<() => void>();
   #isClosed = false;
@@ -103,7 +103,7 @@ export class FaultyWatch implements WatchGate {
   }
 
   get #isUnaffected(): boolean {
-    return this.#holds.length + this.#lagMs + this.#undecided + this.#waiting.length === 0;
+    return this.#holds.length + this.#lagMs + this.#undecided + this.#queue.length === 0;
   }
 
   #disarm(active: ActiveFault): void {
@@ -156,32 +156,32 @@ export class FaultyWatch implements WatchGate {
 
   #enqueue(bytes: number, send: () => void): void {
     if (this.#isClosed || this.#holds.length > 0) return;
-    this.#waiting.push({ arrivedMs: this.#options.world.clock.monotonicMs(), bytes, send });
-    this.#waitingBytes += bytes;
-    if (this.#waiting.length > queueMax || this.#waitingBytes > queueBytesMax) this.#expire();
-    else if (this.#waiting.length === 1) this.#flush();
+    this.#queue.push({ arrivedMs: this.#options.world.clock.monotonicMs(), bytes, send });
+    this.#queuedBytes += bytes;
+    if (this.#queue.length > queueMax || this.#queuedBytes > queueBytesMax) this.#expire();
+    else if (this.#queue.length === 1) this.#flush();
   }
 
   /** Sends everything that is due, and sets the timer for the rest. */
   #flush(): void {
     const { clock, timers } = this.#options.world;
-    for (let [next] = this.#waiting; next !== undefined && this.#undecided === 0; [next] = this.#waiting) {
+    for (let [next] = this.#queue; next !== undefined && this.#undecided === 0; [next] = this.#queue) {
       this.#timer?.cancel();
       const leftMs = next.arrivedMs + this.#lagMs - clock.monotonicMs();
       if (leftMs > 0) {
         this.#timer = timers.setTimeout(() => this.#flush(), Math.ceil(leftMs));
         return;
       }
-      this.#waiting.shift();
-      this.#waitingBytes -= next.bytes;
+      this.#queue.shift();
+      this.#queuedBytes -= next.bytes;
       next.send();
     }
   }
 
   #clearQueue(): void {
     this.#timer?.cancel();
-    this.#waiting = [];
-    this.#waitingBytes = 0;
+    this.#queue = [];
+    this.#queuedBytes = 0;
   }
 
   #expire(): void {

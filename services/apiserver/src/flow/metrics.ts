@@ -51,7 +51,7 @@ export class FlowMetrics {
       ofFlow,
     );
     const executing = gauge('current_executing_requests', 'Requests that have seats.', ofFlow);
-    const waiting = gauge('current_inqueue_requests', 'Requests that wait in a queue.', ofFlow);
+    const queuedRequests = gauge('current_inqueue_requests', 'Requests that wait in a queue.', ofFlow);
     const seats = gauge('current_executing_seats', 'Seats in use.', ofFlow);
     const limits = {
       nominal: gauge('nominal_limit_seats', "The level's share of all seats.", ['priority_level']),
@@ -60,14 +60,14 @@ export class FlowMetrics {
       current: gauge('current_limit_seats', 'Seats with those borrowed or lent now.', ['priority_level']),
     };
     this.#metrics.collect(() => {
-      for (const metric of [dispatched, executing, waiting, seats, ...Object.values(limits)]) metric.clear();
+      for (const metric of [dispatched, executing, queuedRequests, seats, ...Object.values(limits)]) metric.clear();
       for (const { schema, level, counts } of flow.flows) {
         const name = schema.metadata.name;
         const labels = { priority_level: level.config.metadata.name, flow_schema: name };
         dispatched.set(labels, counts.dispatched);
         executing.set(labels, counts.executing);
         seats.set(labels, counts.seats);
-        waiting.set(labels, level.waitingBySchema().get(name) ?? 0);
+        queuedRequests.set(labels, level.waitingBySchema().get(name) ?? 0);
       }
       for (const [name, level] of flow.levels) {
         const labels = { priority_level: name };

@@ -32,7 +32,7 @@ interface QueuedRequest {
 
 /** One of the level's queues. Shuffle sharding assigns each flow to several queues. */
 interface Queue {
-  waiting: QueuedRequest[];
+  waitingRequests: QueuedRequest[];
   executing: number;
   /** Seat milliseconds that the queue has used. The queue that has used least is next. */
   used: number;
@@ -63,7 +63,7 @@ export class PriorityLevel {
   /** `used` of the queue that was served last. A queue that was idle starts there. */
   #virtualTime = 0;
   #executing = 0;
-  #waiting = 0;
+  #waitingSeats = 0;
 
   constructor(world: World, config: PriorityLevelConfiguration, observer: LevelObserver) {
     this.#world = world;
@@ -80,14 +80,14 @@ export class PriorityLevel {
   }
 
   get demandedSeats(): number {
-    return this.#executing + this.#waiting;
+    return this.#executing + this.#waitingSeats;
   }
 
   /** The number of waiting requests by their FlowSchema. */
   waitingBySchema(): Map<string, number> {
     const counts = new Map<string, number>();
-    for (const { waiting } of this.#queues.values())
-      for (const { schema } of waiting) counts.set(schema, (counts.get(schema) ?? 0) + 1);
+    for (const { waitingRequests } of this.#queues.values())
+      for (const { schema } of waitingRequests) counts.set(schema, (counts.get(schema) ?? 0) + 1);
     return counts;
   }
 
@@ -99,7 +99,7 @@ export class PriorityLevel {
     const { seats } = request;
     this.peak = Math.max(this.peak, this.demandedSeats + seats);
     if (this.isExempt) return this.#take(seats, undefined);
-    if (this.#waiting > 0 || !this.#fits(seats)) return this.#enqueue(request);
+    if (this.#waitingSeats > 0 || !this.#fits(seats)) return this.#enqueue(request);
     this.#observer.waited(request.schema, 0, true);
     return this.#take(seats, undefined);
   }
@@ -126,7 +126,7 @@ export class PriorityLevel {
         const tookMs = Math.max(chargedMsMin, this.#world.clock.monotonicMs() - startedMs);
         queue.used += seats * (tookMs - expectedMs);
       }
-      if (this.#waiting > 0) this.dispatch();
+      if (this.#waitingSeats > 0) this.dispatch();
     };
   }
 
@@ -138,13 +138,13 @@ export class PriorityLevel {
     if (type !== 'Queue') throw this.#refusal(schema, 'concurrency-limit');
     const { queues = 64, handSize = 8, queueLengthLimit = 50 } = queuing ?? {};
     const queue = this.#shortest(dealtQueues(schema, distinguisher(), queues, handSize));
-    if (queue.waiting.length >= queueLengthLimit) throw this.#refusal(schema, 'queue-full');
+    if (queue.waitingRequests.length >= queueLengthLimit) throw this.#refusal(schema, 'queue-full');
     const beganMs = this.#world.clock.monotonicMs();
     return new Promise((resolve, reject) => {
       const settled = (executed: boolean) => {
         timer.cancel();
         signal.removeEventListener('abort', cancelled);
-        this.#waiting -= seats;
+        this.#waitingSeats -= seats;
         this.#observer.waited(schema, this.#world.clock.monotonicMs() - beganMs, executed);
       };
       const start = () => {
@@ -153,7 +153,7 @@ export class PriorityLevel {
       };
       const entry: QueuedRequest = { seats, schema, start };
       const leave = (reason: Rejection) => {
-        queue.waiting = queue.waiting.filter((other) => other !== entry);
+        queue.waitingRequests = queue.waitingRequests.filter((other) => other !== entry);
         settled(false);
         reject(this.#refusal(schema, reason));
         this.dispatch();
@@ -161,8 +161,8 @@ export class PriorityLevel {
       const cancelled = () => leave('cancelled');
       const timer: Timer = this.#world.timers.setTimeout(() => leave('time-out'), waitMsMax);
       signal.addEventListener('abort', cancelled, { once: true });
-      queue.waiting.push(entry);
-      this.#waiting += seats;
+      queue.waitingRequests.push(entry);
+      this.#waitingSeats += seats;
       this.dispatch();
     });
   }
@@ -170,9 +170,9 @@ export class PriorityLevel {
   #shortest(hand: readonly number[]): Queue {
     let best: Queue | undefined;
     for (const index of hand) {
-      const queue = this.#queues.get(index) ?? { waiting: [], executing: 0, used: this.#virtualTime };
+      const queue = this.#queues.get(index) ?? { waitingRequests: [], executing: 0, used: this.#virtualTime };
       this.#queues.set(index, queue);
-      const load = (candidate: Queue) => candidate.waiting.length + candidate.executing;
+      const load = (candidate: Queue) => candidate.waitingRequests.length + candidate.executing;
       if (best === undefined || load(queue) < load(best)) best = queue;
     }
     if (best === undefined) throw new Error('a hand has at least one queue');
@@ -192,12 +192,12 @@ export class PriorityLevel {
     for (;;) {
       let nextQueue: Queue | undefined;
       for (const [index, queue] of this.#queues) {
-        if (queue.waiting.length + queue.executing === 0) this.#queues.delete(index);
-        else if (queue.waiting.length > 0 && (nextQueue === undefined || queue.used < nextQueue.used)) nextQueue = queue;
+        if (queue.waitingRequests.length + queue.executing === 0) this.#queues.delete(index);
+        else if (queue.waitingRequests.length > 0 && (nextQueue === undefined || queue.used < nextQueue.used)) nextQueue = queue;
       }
-      const [nextRequest] = nextQueue?.waiting ?? [];
+      const [nextRequest] = nextQueue?.waitingRequests ?? [];
       if (nextQueue === undefined || nextRequest === undefined || !this.#fits(nextRequest.seats)) return;
-      nextQueue.waiting.shift();
+      nextQueue.waitingRequests.shift();
       nextQueue.used = Math.max(nextQueue.used, this.#virtualTime);
       this.#virtualTime = nextQueue.used;
       nextRequest.start();

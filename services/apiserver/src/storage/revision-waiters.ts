@@ -36,7 +36,7 @@ export class RevisionWaiters {
         done: (error) => (error === undefined ? resolve(true) : reject(error)),
       };
       this.#waiters.push(waiter);
-      this.#feed.waiting.add(this.#cache);
+      this.#feed.waitingListeners.add(this.#cache);
       // Without changes, the store reports its revision only on request.
       const progressTimer = timers.setInterval(() => this.#feed.requestProgress(), progressEveryMs);
       const timeout = timers.setTimeout(() => resolve(false), waitMs);
@@ -47,7 +47,7 @@ export class RevisionWaiters {
         timeout.cancel();
         signal?.removeEventListener('abort', onAbort);
         this.#waiters = this.#waiters.filter((other) => other !== waiter);
-        if (this.#waiters.length === 0) this.#feed.waiting.delete(this.#cache);
+        if (this.#waiters.length === 0) this.#feed.waitingListeners.delete(this.#cache);
       };
     });
     return arrived.finally(() => cancel());

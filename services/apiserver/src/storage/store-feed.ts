@@ -13,7 +13,7 @@ export interface FeedListener {
    */
   begin(): void;
   event(type: 'put' | 'delete', key: string, kv: KeyValue): void;
-  /** Called when the feed's revision has increased, but only on listeners in the feed's `waiting` set. */
+  /** Called when the feed's revision has increased, but only on listeners in the feed's `waitingListeners` set. */
   advanced(): void;
 }
 
@@ -31,7 +31,7 @@ export class StoreFeed {
   readonly #log: Logger;
   readonly #listeners = new Map<string, Set<FeedListener>>();
   /** Listeners that wait for a revision. */
-  readonly waiting = new Set<FeedListener>();
+  readonly waitingListeners = new Set<FeedListener>();
   #watch: StoreWatch | undefined;
   #revision = 0;
   #bytes = 0;
@@ -77,7 +77,7 @@ export class StoreFeed {
   unlisten(prefix: string, listener: FeedListener): void {
     this.#listeners.get(prefix)?.delete(listener);
     if (this.#listeners.get(prefix)?.size === 0) this.#listeners.delete(prefix);
-    this.waiting.delete(listener);
+    this.waitingListeners.delete(listener);
   }
 
   /** Requests the current revision. Without changes, the store reports it only rarely. */
@@ -133,7 +133,7 @@ export class StoreFeed {
 
   #advance(revision: number): void {
     if (revision > this.#revision) this.#revision = revision;
-    for (const listener of [...this.waiting]) listener.advanced();
+    for (const listener of [...this.waitingListeners]) listener.advanced();
   }
 }
 

@@ -12,7 +12,7 @@ interface Waiter {
  */
 export class TurnQueue {
   readonly #timers: World['timers'];
-  #waiting: Waiter[] = [];
+  #waiters: Waiter[] = [];
   #startedCount = 0;
   #isScheduled = false;
 
@@ -26,18 +26,18 @@ export class TurnQueue {
     const order = this.#startedCount;
     return () =>
       new Promise((proceed) => {
-        this.#waiting.push({ order, proceed });
+        this.#waiters.push({ order, proceed });
         this.#schedule();
       });
   }
 
   #schedule(): void {
-    if (this.#isScheduled || this.#waiting.length === 0) return;
+    if (this.#isScheduled || this.#waiters.length === 0) return;
     this.#isScheduled = true;
     this.#timers.setImmediate(() => {
       this.#isScheduled = false;
-      const oldestWaiter = this.#waiting.reduce((first, waiter) => (waiter.order < first.order ? waiter : first));
-      this.#waiting = this.#waiting.filter((waiter) => waiter !== oldestWaiter);
+      const oldestWaiter = this.#waiters.reduce((first, waiter) => (waiter.order < first.order ? waiter : first));
+      this.#waiters = this.#waiters.filter((waiter) => waiter !== oldestWaiter);
       oldestWaiter.proceed();
       this.#schedule();
     });

@@ -108,16 +108,16 @@ function failureText(status: Uint8Array): Uint8Array | undefined {
 /** Handles the client's messages one after the other. Meanwhile, no more data is read from its connection. */
 export function readMessages(ws: WebSocket, handle: (raw: RawData) => Promise<void>): void {
   let queueTail = Promise.resolve();
-  let waiting = 0;
+  let pendingCount = 0;
   ws.on('message', (raw) => {
-    waiting += 1;
+    pendingCount += 1;
     ws.pause();
     queueTail = queueTail
       .then(() => handle(raw))
       .catch(() => ws.terminate())
       .then(() => {
-        waiting -= 1;
-        if (waiting === 0) ws.resume();
+        pendingCount -= 1;
+        if (pendingCount === 0) ws.resume();
       });
   });
 }

@@ -15,7 +15,7 @@ import { type ExerciseCaller, missingComponents, permissionsOfExercise, setUp } 
 /** Beyond this number, the earliest solved exercises are forgotten. */
 const solvedMax = 1_000;
 /** Limit of queued calls. Further ones are refused. */
-const waitingMax = 20;
+const queuedCallsMax = 20;
 
 /**
  * Starts, checks and ends the current exercise, and records the learner's progress. Operations are queued and
@@ -26,7 +26,7 @@ export class ExerciseSession {
   readonly #progressFile: ProgressFile;
   readonly #listeners = new Set<(progress: ExerciseProgress) => void>();
   readonly #runSerially = createSerialQueue();
-  #waiting = 0;
+  #queuedCallCount = 0;
 
   constructor(dependencies: ExerciseDependencies) {
     this.#dependencies = dependencies;
@@ -133,13 +133,13 @@ export class ExerciseSession {
   }
 
   #serialized<T>(work: (cluster: ScenarioDependencies) => Promise<T>): Promise<T> {
-    if (this.#waiting >= waitingMax)
+    if (this.#queuedCallCount >= queuedCallsMax)
       return Promise.reject(
-        new WireError('resourceExhausted', `${waitingMax} exercise requests are already waiting`),
+        new WireError('resourceExhausted', `${queuedCallsMax} exercise requests are already waiting`),
       );
-    this.#waiting += 1;
+    this.#queuedCallCount += 1;
     return this.#runSerially(() => {
-      this.#waiting -= 1;
+      this.#queuedCallCount -= 1;
       const { dependencies, close } = this.#dependencies.surroundings();
       return work(dependencies).finally(close);
     });

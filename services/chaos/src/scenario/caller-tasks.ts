@@ -12,7 +12,7 @@ const taskMsMax = 120_000;
  */
 export class CallerTasks<Task> {
   readonly #world: World;
-  readonly #waiting = new Map<unknown, { task: Task; resolve(error: string | undefined): void }>();
+  readonly #pendingTasks = new Map<unknown, { task: Task; resolve(error: string | undefined): void }>();
   #taskCount = 0;
 
   constructor(world: World) {
@@ -26,21 +26,21 @@ export class CallerTasks<Task> {
     if (signal.aborted) throw new StepFailure('interrupted');
     this.#taskCount += 1;
     const id = `t${this.#taskCount}`;
-    const result = new Promise<string | undefined>((resolve) => this.#waiting.set(id, { task, resolve }));
+    const result = new Promise<string | undefined>((resolve) => this.#pendingTasks.set(id, { task, resolve }));
     const giveUp = () =>
-      this.#waiting.get(id)?.resolve('the client that started the scenario did not respond');
+      this.#pendingTasks.get(id)?.resolve('the client that started the scenario did not respond');
     const timer = this.#world.timers.setTimeout(giveUp, taskMsMax);
     signal.addEventListener('abort', giveUp);
     announce(id);
     const error = await result;
     timer.cancel();
     signal.removeEventListener('abort', giveUp);
-    this.#waiting.delete(id);
+    this.#pendingTasks.delete(id);
     if (error !== undefined) throw new StepFailure(error);
   }
 
   pending(id: unknown): Task | undefined {
-    return this.#waiting.get(id)?.task;
+    return this.#pendingTasks.get(id)?.task;
   }
 
   /**
@@ -48,8 +48,8 @@ export class CallerTasks<Task> {
    */
   finish(head: unknown): void {
     const { id, error } = isRecord(head) ? head : {};
-    const waiting = this.#waiting.get(id);
-    if (waiting === undefined) throw new WireError('failedPrecondition', 'no step is waiting for this task');
-    waiting.resolve(typeof error === 'string' ? error : undefined);
+    const pendingTask = this.#pendingTasks.get(id);
+    if (pendingTask === undefined) throw new WireError('failedPrecondition', 'no step is waiting for this task');
+    pendingTask.resolve(typeof error === 'string' ? error : undefined);
   }
 }

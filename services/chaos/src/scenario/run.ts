@@ -54,10 +54,10 @@ export class ScenarioRun {
 
   /** Resumes a stepwise run that is paused before a step. Returns false if the run is not paused. */
   proceed(): boolean {
-    const waiting = this.#continue;
+    const resume = this.#continue;
     this.#continue = undefined;
-    waiting?.();
-    return waiting !== undefined;
+    resume?.();
+    return resume !== undefined;
   }
 
   async run(signal: AbortSignal): Promise<void> {

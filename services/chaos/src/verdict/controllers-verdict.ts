@@ -23,12 +23,12 @@ import { type Client, Informer } from '@kubelab/client';
 import type { Logger } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import type { ReadinessLog } from '../report/readiness-log.js';
-import { checkedKindCount, isReady, ownerOf, waitingFor } from './convergence.js';
+import { checkedKindCount, isReady, ownerOf, describeUnconverged } from './convergence.js';
 
 /** The interval of checks while objects change. */
 const checkIntervalMs = 250;
 /** Limit of reported problems. */
-const waitingForMax = 20;
+const reportedProblemsMax = 20;
 
 export interface ControllersVerdictDependencies {
   readonly world: World;
@@ -103,7 +103,7 @@ export class ControllersVerdict {
     return {
       kinds: checkedKindCount,
       converged: this.#converged,
-      waitingFor: this.#waitingFor.slice(0, waitingForMax),
+      waitingFor: this.#waitingFor.slice(0, reportedProblemsMax),
       sinceMs: this.#sinceMs,
     };
   }
@@ -164,7 +164,7 @@ export class ControllersVerdict {
     const { deployments, replicaSets, statefulSets, daemonSets, pods } = this.#informers;
     const { services, endpointSlices, endpoints } = this.#informers;
     this.#setWaitingFor(
-      waitingFor({
+      describeUnconverged({
         deployments: deployments.list(),
         replicaSets: replicaSets.list(),
         statefulSets: statefulSets.list(),
@@ -178,11 +178,11 @@ export class ControllersVerdict {
     this.#recordReadyPods();
   }
 
-  #setWaitingFor(waiting: readonly string[]): void {
-    const converged = waiting.length === 0;
+  #setWaitingFor(problems: readonly string[]): void {
+    const converged = problems.length === 0;
     if (converged !== this.#converged) this.#sinceMs = this.#dependencies.world.clock.monotonicMs();
     this.#converged = converged;
-    this.#waitingFor = waiting;
+    this.#waitingFor = problems;
   }
 
   #recordReadyPods(): void {

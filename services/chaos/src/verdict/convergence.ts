@@ -33,7 +33,7 @@ const serviceLabel = 'kubernetes.io/service-name';
  * Describes all objects that differ from their specs. An empty list means that every
  * controller has finished its work. Pure.
  */
-export function waitingFor(objects: ClusterObjects): string[] {
+export function describeUnconverged(objects: ClusterObjects): string[] {
   const podsOf = groupByOwner(objects.pods.filter(isActive));
   return [
     ...objects.deployments.flatMap(checkDeployment),

@@ -91,7 +91,7 @@ export class StoreVerdict {
   readonly #stopping = new AbortController();
   #window: Window | undefined;
   #closing: Promise<void> = Promise.resolve();
-  #waiting = 0;
+  #closingCount = 0;
   /** Windows that are not checked yet. */
   readonly #closingWindows = new Set<Window>();
   readonly #clients = new Set<Promise<void>>();
@@ -215,7 +215,7 @@ export class StoreVerdict {
   /** Opens the next window. The previous one is closed after its last client has left it. */
   #rotateWindow(): void {
     const previousWindow = this.#window;
-    if (previousWindow === undefined || this.#stopping.signal.aborted || this.#waiting >= closingMax) return;
+    if (previousWindow === undefined || this.#stopping.signal.aborted || this.#closingCount >= closingMax) return;
     const seen = previousWindow.recorder.revisions.reduce((most, { revision }) => Math.max(most, revision), 0);
     // The new prefix has no history, so the watches can start at any revision that the store has reached.
     const startRevision = Math.max(seen, this.#latest?.revision ?? 0, 1);
@@ -261,12 +261,12 @@ export class StoreVerdict {
     const { clock } = this.#dependencies.world;
     // Operations that start from now on belong to the next window.
     const closedAt = { epochMs: clock.nowMs(), monotonicMs: clock.monotonicMs() };
-    this.#waiting += 1;
+    this.#closingCount += 1;
     this.#closingWindows.add(window);
     this.#closing = this.#closing
       .then(() => this.#judge(window, closedAt))
       .finally(() => {
-        this.#waiting -= 1;
+        this.#closingCount -= 1;
       });
   }
 

@@ -5,7 +5,7 @@ import { AnswerCache } from './cache.js';
 import type { Exchange, Transport } from './contract.js';
 
 /** Limit of concurrent upstream queries. Further ones fail at once. */
-const waitingMax = 1_000;
+const inFlightMax = 1_000;
 /** Limit of servers that are tried for one query. glibc also uses only three. */
 const serversMax = 3;
 
@@ -27,7 +27,7 @@ export interface Forwarded {
 export class Forwarder {
   readonly #options: ForwarderOptions;
   readonly #cache = new AnswerCache();
-  readonly #waiting = new Map<string, Promise<UpstreamResponse>>();
+  readonly #inFlight = new Map<string, Promise<UpstreamResponse>>();
 
   constructor(options: ForwarderOptions) {
     this.#options = options;
@@ -39,12 +39,12 @@ export class Forwarder {
     const cached = this.#cache.get(key, this.#options.clock.monotonicMs());
     if (cached !== undefined) return cached;
     // The key includes the transport, because a truncated UDP response is useless to a TCP client.
-    const waitingKey = `${transport} ${key}`;
-    const waiting = this.#waiting.get(waitingKey);
-    if (waiting !== undefined) return { answer: await waiting, ageSeconds: 0 };
-    if (this.#waiting.size >= waitingMax) throw new Error(`${waitingMax} queries wait for upstream servers`);
-    const pending = this.#queryInOrder(query, transport).finally(() => this.#waiting.delete(waitingKey));
-    this.#waiting.set(waitingKey, pending);
+    const inFlightKey = `${transport} ${key}`;
+    const inFlightQuery = this.#inFlight.get(inFlightKey);
+    if (inFlightQuery !== undefined) return { answer: await inFlightQuery, ageSeconds: 0 };
+    if (this.#inFlight.size >= inFlightMax) throw new Error(`${inFlightMax} queries wait for upstream servers`);
+    const pending = this.#queryInOrder(query, transport).finally(() => this.#inFlight.delete(inFlightKey));
+    this.#inFlight.set(inFlightKey, pending);
     const answer = await pending;
     this.#cache.add(key, answer, this.#options.clock.monotonicMs());
     return { answer, ageSeconds: 0 };

@@ -53,10 +53,10 @@ async function startOrStandBy(context: WireContext, config: GuardedConfig): Prom
   const { name, dataDirectory: directory } = config;
   const fenced = await isFenced(world, directory);
   const services = restoreServices(world, config, false);
-  let waiting: WireServer | undefined;
+  let interimServer: WireServer | undefined;
   const serveWhileWaiting = async () => {
     const debug = config.initialClusterState === 'existing' ? withJoinStatus(config.debug) : config.debug;
-    waiting = await serveWithoutStore(context, { ...config, debug }, [
+    interimServer = await serveWithoutStore(context, { ...config, debug }, [
       ...services,
       bootstrapService(() => null),
     ]);
@@ -76,7 +76,7 @@ async function startOrStandBy(context: WireContext, config: GuardedConfig): Prom
     if (!fenced) telemetry.tracer.recordStep(dataLossStep(name, 'component.started'));
     return await standBy(context, config, fenced ? fencedRole : lostRole);
   } finally {
-    await waiting?.close(0);
+    await interimServer?.close(0);
   }
 }
 

@@ -233,7 +233,7 @@ function statusOf(path: string, error: unknown, caller: Caller, { telemetry, clo
 class CallOutput implements Output {
   readonly #call: ServerDuplexStream<Buffer, Buffer>;
   readonly #signal: AbortSignal;
-  #waitingBytes = 0;
+  #queuedBytes = 0;
   #waiters: (() => void)[] = [];
 
   constructor(call: ServerDuplexStream<Buffer, Buffer>, signal: AbortSignal) {
@@ -243,14 +243,14 @@ class CallOutput implements Output {
   }
 
   get writable(): boolean {
-    return this.#waitingBytes < outputBytesMax;
+    return this.#queuedBytes < outputBytesMax;
   }
 
   send(message: Buffer): void {
     if (this.#signal.aborted) return;
-    this.#waitingBytes += message.byteLength;
+    this.#queuedBytes += message.byteLength;
     this.#call.write(message, () => {
-      this.#waitingBytes -= message.byteLength;
+      this.#queuedBytes -= message.byteLength;
       if (this.writable) this.#wake();
     });
   }

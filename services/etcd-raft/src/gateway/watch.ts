@@ -60,7 +60,7 @@ export class WatchSession {
    * with the lowest revision among those that have responded. Clients apply the response to all their
    * watches, so all of them must have reached its revision.
    */
-  #progress: { readonly waiting: Set<WatchId>; header: ResponseHeader | undefined } | undefined;
+  #progress: { readonly pendingIds: Set<WatchId>; header: ResponseHeader | undefined } | undefined;
 
   constructor(server: EtcdServer, output: WatchOutput, caller: Caller) {
     this.#server = server;
@@ -124,7 +124,7 @@ export class WatchSession {
     isCreatedSent = true;
     for (const sendCanceled of deferredCancels) sendCanceled();
     if (this.#progress !== undefined && this.#watches.has(id)) {
-      this.#progress.waiting.add(id);
+      this.#progress.pendingIds.add(id);
       watch.requestProgress();
     }
     return watch;
@@ -139,7 +139,7 @@ export class WatchSession {
       this.#output.send({ header, watchId: id, events, fragment });
       return;
     }
-    const requested = this.#progress?.waiting.has(id) === true;
+    const requested = this.#progress?.pendingIds.has(id) === true;
     if (!requested) this.#output.send({ header, watchId: id });
     else this.#recordProgress(id, header);
   }
@@ -162,18 +162,18 @@ export class WatchSession {
 
   #requestProgress(): void {
     if (this.#progress !== undefined) return;
-    const waiting = new Set(this.#watches.keys());
-    this.#progress = { waiting, header: undefined };
+    const pendingIds = new Set(this.#watches.keys());
+    this.#progress = { pendingIds, header: undefined };
     for (const { watch } of [...this.#watches.values()]) watch?.requestProgress();
-    if (waiting.size === 0) this.#progress = undefined;
+    if (pendingIds.size === 0) this.#progress = undefined;
   }
 
   #recordProgress(id: WatchId, header: ResponseHeader | undefined): void {
     const progress = this.#progress;
-    if (progress === undefined || !progress.waiting.delete(id)) return;
+    if (progress === undefined || !progress.pendingIds.delete(id)) return;
     const lowest = progress.header?.revision ?? Number.POSITIVE_INFINITY;
     if (header !== undefined && header.revision < lowest) progress.header = header;
-    if (progress.waiting.size > 0) return;
+    if (progress.pendingIds.size > 0) return;
     this.#progress = undefined;
     if (progress.header !== undefined) this.#output.send({ header: progress.header, watchId: noWatchId });
   }

@@ -9,7 +9,7 @@ import type { Timers } from '@kubelab/world';
 export class Readers {
   readonly #timers: Pick<Timers, 'setImmediate'>;
   #readerCount = 0;
-  #waiting: (() => void)[] = [];
+  #waiters: (() => void)[] = [];
   #generation = 0;
 
   constructor(timers: Pick<Timers, 'setImmediate'>) {
@@ -48,7 +48,7 @@ export class Readers {
   /** Resolves when there are no readers, or the state of `generation` was replaced. */
   async ended(generation: number): Promise<void> {
     while (this.#readerCount > 0 && generation === this.#generation)
-      await new Promise<void>((resolve) => this.#waiting.push(resolve));
+      await new Promise<void>((resolve) => this.#waiters.push(resolve));
   }
 
   /**
@@ -103,8 +103,8 @@ export class Readers {
     });
 
   #wake(): void {
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    for (const resolve of waiting) resolve();
+    const waiters = this.#waiters;
+    this.#waiters = [];
+    for (const resolve of waiters) resolve();
   }
 }

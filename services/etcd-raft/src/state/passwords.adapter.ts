@@ -38,11 +38,11 @@ type Derive = (
 /** Uses Node's thread pool, so hashing does not block the event loop. */
 export function createPasswordHasher(): PasswordHasher {
   let activeCount = 0;
-  const waiting: (() => void)[] = [];
+  const waiters: (() => void)[] = [];
   return hasherOf(cost, async (password, salt, { N, r, p }, signal) => {
     if (activeCount < concurrencyMax) activeCount += 1;
-    else if (waiting.length >= waitingMax) throw storeError('tooManyRequests');
-    else await new Promise<void>((resolve) => waiting.push(resolve));
+    else if (waiters.length >= waitingMax) throw storeError('tooManyRequests');
+    else await new Promise<void>((resolve) => waiters.push(resolve));
     try {
       signal?.throwIfAborted();
       return await new Promise<Buffer>((resolve, reject) => {
@@ -51,7 +51,7 @@ export function createPasswordHasher(): PasswordHasher {
         );
       });
     } finally {
-      const wakeNext = waiting.shift();
+      const wakeNext = waiters.shift();
       if (wakeNext === undefined) activeCount -= 1;
       else wakeNext();
     }

@@ -22,7 +22,7 @@ class Reader implements WatchSink {
   open = true;
   /** How many more responses the reader accepts before it applies backpressure. */
   room = Number.POSITIVE_INFINITY;
-  #waiting: (() => void)[] = [];
+  #waiters: (() => void)[] = [];
 
   deliver(response: Response): boolean {
     if (!this.open || this.room <= 0) return false;
@@ -33,7 +33,7 @@ class Reader implements WatchSink {
 
   writable(): Promise<void> {
     if (this.open && this.room > 0) return Promise.resolve();
-    return new Promise((resolve) => this.#waiting.push(resolve));
+    return new Promise((resolve) => this.#waiters.push(resolve));
   }
 
   canceled(reason: { readonly compactRevision: number; readonly message: string }): void {
@@ -43,9 +43,9 @@ class Reader implements WatchSink {
   goOn(room = Number.POSITIVE_INFINITY): void {
     this.open = true;
     this.room = room;
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    for (const resolve of waiting) resolve();
+    const waiters = this.#waiters;
+    this.#waiters = [];
+    for (const resolve of waiters) resolve();
   }
 
   get events(): readonly StoreEvent[] {

@@ -3,20 +3,20 @@ import type { Lane } from '@kubelab/telemetry';
 /** Tracks how far the history service lags in storing the records that components send. */
 export class CollectionProgress {
   /** For each component whose batch is being stored, the time from which its records may still be missing. */
-  readonly #waiting = new Map<string, number>();
+  readonly #waitingSinceMs = new Map<string, number>();
   readonly #listeners: ((lane: Lane, fromMs: number) => void)[] = [];
 
   /** The time of the oldest record that is known to be waiting. Infinite if there is none. */
   oldestWaitingMs(): number {
-    return Math.min(...this.#waiting.values());
+    return Math.min(...this.#waitingSinceMs.values());
   }
 
   markWaiting(source: string, sinceMs: number): void {
-    this.#waiting.set(source, sinceMs);
+    this.#waitingSinceMs.set(source, sinceMs);
   }
 
   markIdle(source: string): void {
-    this.#waiting.delete(source);
+    this.#waitingSinceMs.delete(source);
   }
 
   /** `listener` gets the earliest time of each batch that has been stored. */

@@ -159,8 +159,8 @@ async function diagnoseInit(context: ContainerCase, startedMs: number): Promise<
     creation: 'never',
     isInferred: true,
   });
-  const waiting = finding('waiting', refOf(pod), text, changes);
-  return explainProgram(context, waiting, { output: '', sinceMs: startedMs });
+  const waitingFinding = finding('waiting', refOf(pod), text, changes);
+  return explainProgram(context, waitingFinding, { output: '', sinceMs: startedMs });
 }
 
 async function diagnoseProbe(context: ContainerCase, startedMs: number): Promise<Finding> {
@@ -175,14 +175,14 @@ async function diagnoseProbe(context: ContainerCase, startedMs: number): Promise
   const isFirstStart = status.restartCount === 0 && !(readyUntilMs > startedMs + 1_000);
   if (warning === undefined) {
     const isOnTime = isStarting || evidence.nowMs - startedMs <= firstPeriodMs + startupGraceMs;
-    const waiting = markExpected(
+    const waitingFinding = markExpected(
       finding('waiting', ref, `is waiting for its container ${container.name}`),
       isFirstStart && isOnTime,
     );
     // Init containers often wait for a Service.
     return evidence.nowMs - startedMs > startupGraceMs
-      ? explainProgram(context, waiting, { output: '', sinceMs: startedMs })
-      : waiting;
+      ? explainProgram(context, waitingFinding, { output: '', sinceMs: startedMs })
+      : waitingFinding;
   }
   const text = `is not ready (container ${container.name}): ${warning.message}`;
   const suspect = suspectFields(

@@ -3,7 +3,7 @@ import type { ActivePodFault } from './selected-pods.js';
 import type { Transfer } from './shaper.js';
 
 /** Beyond these limits, packets and datagrams are dropped, as by a router whose queue is full. */
-const waitingMax = 20_000;
+const waitingPacketsMax = 20_000;
 const waitingBytesMax = 32 * 2 ** 20;
 
 interface DelayedPacket {
@@ -19,7 +19,7 @@ interface DelayedPacket {
  */
 export class LateDatagrams {
   readonly #world: World;
-  readonly #waiting = new Set<DelayedPacket>();
+  readonly #waitingPackets = new Set<DelayedPacket>();
   #bytes = 0;
 
   constructor(world: World) {
@@ -35,23 +35,23 @@ export class LateDatagrams {
     }
     const send = () => this.add(later, transfer, deliver);
     const { bytes } = transfer;
-    if (this.#waiting.size >= waitingMax || this.#bytes + bytes > waitingBytesMax) return;
+    if (this.#waitingPackets.size >= waitingPacketsMax || this.#bytes + bytes > waitingBytesMax) return;
     const extraMs = fault.shaper.packetMs(this.#world, transfer);
     if (extraMs === undefined) return;
     const timer = this.#world.timers.setTimeout(() => this.#send(packet), fault.segment.delayMs + extraMs);
     const packet: DelayedPacket = { fault, bytes, send, timer };
-    this.#waiting.add(packet);
+    this.#waitingPackets.add(packet);
     this.#bytes += bytes;
   }
 
   /** Ends the delay of a healed fault early. Its packets continue through any remaining faults. */
   release(fault: ActivePodFault): void {
-    for (const packet of this.#waiting) if (packet.fault === fault) this.#send(packet);
+    for (const packet of this.#waitingPackets) if (packet.fault === fault) this.#send(packet);
   }
 
   #send(packet: DelayedPacket): void {
     packet.timer.cancel();
-    this.#waiting.delete(packet);
+    this.#waitingPackets.delete(packet);
     this.#bytes -= packet.bytes;
     packet.send();
   }

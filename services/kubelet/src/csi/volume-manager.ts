@@ -79,7 +79,7 @@ export class VolumeManager implements CsiVolumes {
   /** The publish contexts of the target paths that this process has published. */
   readonly #published = new Map<string, Readonly<Record<string, string>>>();
   /** The keys of pods that wait for an attachment. */
-  readonly #waiting = new Set<string>();
+  readonly #waitingPods = new Set<string>();
   #scanRetryMs = scanRetryMinMs;
 
   constructor(options: VolumeManagerOptions) {
@@ -105,8 +105,8 @@ export class VolumeManager implements CsiVolumes {
         if (old === undefined) this.rescan();
         if (!deepEqual(node.status?.volumesInUse ?? [], this.#inUse())) this.#queue.add('use');
         if (deepEqual(node.status?.volumesAttached, old?.status?.volumesAttached)) return;
-        for (const key of this.#waiting) wake(key);
-        this.#waiting.clear();
+        for (const key of this.#waitingPods) wake(key);
+        this.#waitingPods.clear();
       },
     });
     this.#nodeInformer.start();
@@ -229,7 +229,7 @@ export class VolumeManager implements CsiVolumes {
   }
 
   #pendingError({ pod, volume }: CsiRequest): VolumePending {
-    this.#waiting.add(keyOf(pod));
+    this.#waitingPods.add(keyOf(pod));
     return new VolumePending(`volume "${volume.name}" is not attached yet`);
   }
 

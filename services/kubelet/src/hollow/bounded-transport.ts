@@ -6,17 +6,17 @@ import type { ApiTransport } from '@kubelab/client';
  * so without this bound, the pod updates of many hollow nodes could crowd out their lease renewals.
  */
 export function boundedTransport(transport: ApiTransport, requestsMax: number): ApiTransport {
-  const waiting: (() => void)[] = [];
+  const waiters: (() => void)[] = [];
   let activeRequests = 0;
   return {
     request: async (request) => {
-      if (activeRequests >= requestsMax) await new Promise<void>((resolve) => waiting.push(resolve));
+      if (activeRequests >= requestsMax) await new Promise<void>((resolve) => waiters.push(resolve));
       else activeRequests += 1;
       try {
         return await transport.request(request);
       } finally {
         // Hand the slot to the next waiting request, or free it.
-        const nextWaiter = waiting.shift();
+        const nextWaiter = waiters.shift();
         if (nextWaiter === undefined) activeRequests -= 1;
         else nextWaiter();
       }

@@ -61,7 +61,7 @@ export class HollowNodes {
   readonly #informer: Informer<Node>;
   readonly #nodeNames: ReadonlySet<string>;
   readonly #deletedNodes = new Set<string>();
-  readonly #waiting: (() => Promise<void>)[] = [];
+  readonly #queuedCalls: (() => Promise<void>)[] = [];
   #activeCalls = 0;
   #stopped = false;
   #registered = 0;
@@ -98,7 +98,7 @@ export class HollowNodes {
 
   stop(): void {
     this.#stopped = true;
-    this.#waiting.length = 0;
+    this.#queuedCalls.length = 0;
     this.#informer.stop();
   }
 
@@ -118,13 +118,13 @@ export class HollowNodes {
     if (this.#stopped) return;
     if (this.#activeCalls >= concurrentCallsMax) {
       // At most three calls wait per node: its lease, its status, and a reaction to a change.
-      this.#waiting.push(sendRequest);
+      this.#queuedCalls.push(sendRequest);
       return;
     }
     this.#activeCalls += 1;
     void sendRequest().finally(() => {
       this.#activeCalls -= 1;
-      const next = this.#waiting.shift();
+      const next = this.#queuedCalls.shift();
       if (next !== undefined) this.#enqueue(next);
     });
   }

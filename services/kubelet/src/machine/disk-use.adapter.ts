@@ -13,8 +13,8 @@ export async function diskUse(folder: string): Promise<number> {
   if (rootStats === undefined) return 0;
   let bytes = 0;
   let entries = 0;
-  const waiting = [folder];
-  for (let path = waiting.pop(); path !== undefined && entries < entriesMax; path = waiting.pop()) {
+  const pendingFolders = [folder];
+  for (let path = pendingFolders.pop(); path !== undefined && entries < entriesMax; path = pendingFolders.pop()) {
     // A folder that disappears during the walk counts as empty.
     const directory = await opendir(path).catch(() => undefined);
     if (directory === undefined) continue;
@@ -24,7 +24,7 @@ export async function diskUse(folder: string): Promise<number> {
       if (stats === undefined || stats.dev !== rootStats.dev) continue;
       entries += 1;
       bytes += stats.blocks * blockBytes;
-      if (stats.isDirectory()) waiting.push(entryPath);
+      if (stats.isDirectory()) pendingFolders.push(entryPath);
     }
   }
   return bytes;

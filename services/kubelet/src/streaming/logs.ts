@@ -81,7 +81,7 @@ export async function selectRun(
   const { uid, container, pod, previous } = options;
   // Read the waiting reason before listing the runs. In the opposite order, a container that starts between
   // the two calls would have neither a listed run nor a waiting reason.
-  const waiting = dependencies.waitingOf(uid, container);
+  const waitingReason = dependencies.waitingOf(uid, container);
   const runs = (await dependencies.runtime.ListContainers(uid))
     .filter((run) => run.name === container && run.state !== 'CONTAINER_CREATED')
     .sort((a, b) => b.attempt - a.attempt);
@@ -90,12 +90,12 @@ export async function selectRun(
   if (previous) {
     // While the container waits for its restart, the run that has exited is
     // already the previous one (lastState).
-    const run = waiting !== undefined && latest?.state === 'CONTAINER_EXITED' ? latest : previousRun;
+    const run = waitingReason !== undefined && latest?.state === 'CONTAINER_EXITED' ? latest : previousRun;
     if (run !== undefined) return run;
     throw fail(`previous terminated container "${container}" in pod "${pod}" not found`);
   }
   if (latest !== undefined) return latest;
-  const reason = waiting ?? 'ContainerCreating';
+  const reason = waitingReason ?? 'ContainerCreating';
   throw fail(
     `container "${container}" in pod "${pod}" is waiting to start: ${waitingTexts[reason] ?? reason}`,
   );

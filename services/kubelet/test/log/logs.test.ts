@@ -36,17 +36,17 @@ t.test('--previous finds the exited container even if its back-off ends during t
   await world.disk.makeDirectory(logPath);
   const entries = encodeEntries('stdout', logTime(0), new TextEncoder().encode('first\n'));
   await world.disk.writeFileAtomic(`${logPath}/0`, Buffer.concat(entries));
-  let waiting: string | undefined = 'CrashLoopBackOff';
+  let waitingReason: string | undefined = 'CrashLoopBackOff';
   const exited = { ...emptyRun, attempt: 0, state: 'CONTAINER_EXITED' as const, logPath };
   const runtime = {
     ListContainers: async () => {
       await world.timers.sleep(1);
-      waiting = undefined;
+      waitingReason = undefined;
       return [exited];
     },
     ContainerStatus: async () => exited,
   };
-  const previous = await queryLogs({ runtime, waitingOf: () => waiting }, 'crashes', { previous: 'true' });
+  const previous = await queryLogs({ runtime, waitingOf: () => waitingReason }, 'crashes', { previous: 'true' });
   t.strictSame(previous, { text: 'first\n', error: undefined });
 });
 

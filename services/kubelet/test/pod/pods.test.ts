@@ -123,8 +123,8 @@ t.test('hooks, deadlines and pull policies', async (t) => {
     const lifecycle = { postStart: exec('exit 7') };
     api.putPod(shellPod('unhooked', 'exec sleep 30', { restartPolicy: 'Never' }, { lifecycle }));
     await eventually('told', () => api.reasons().includes('FailedPostStartHook'));
-    const waiting = () => main(api.pod('unhooked'))?.state?.waiting;
-    t.match(await eventually('waits', waiting), { reason: 'PostStartHookError', message: /exited with 7/ });
+    const waitingState = () => main(api.pod('unhooked'))?.state?.waiting;
+    t.match(await eventually('waits', waitingState), { reason: 'PostStartHookError', message: /exited with 7/ });
   });
 
   t.test('a pod that is active for too long fails', async (t) => {
@@ -140,13 +140,13 @@ t.test('hooks, deadlines and pull policies', async (t) => {
   t.test('a missing image causes ErrImageNeverPull or ImagePullBackOff, by pull policy', async (t) => {
     api.putPod(shellPod('never', 'true', {}, { image: 'absent', imagePullPolicy: 'Never' }));
     api.putPod(shellPod('absent', 'true', {}, { image: 'absent' }));
-    const waiting = (name: string) => () => main(api.pod(name))?.state?.waiting;
-    t.strictSame(await eventually('never', waiting('never')), {
+    const waitingState = (name: string) => () => main(api.pod(name))?.state?.waiting;
+    t.strictSame(await eventually('never', waitingState('never')), {
       reason: 'ErrImageNeverPull',
       message: 'Container image "absent" is not present with pull policy of Never',
     });
     const backoff = await eventually('backs off', () => {
-      const state = waiting('absent')();
+      const state = waitingState('absent')();
       return state?.reason === 'ImagePullBackOff' && state;
     });
     t.match(

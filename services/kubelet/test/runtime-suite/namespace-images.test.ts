@@ -182,21 +182,21 @@ t.test('all nodes of a machine share images', async (t) => {
     await t.rejects(pull('busybox:2'), /access denied/);
 
     registry.instead = () => true; // The registry stops responding.
-    const waiting = dockerHubImages(300);
+    const shortTimeoutImages = dockerHubImages(300);
     const unresponsive = { unreachable: /did not respond within 0.3 s/ };
     t.match(
-      await waiting.pull('busybox:1.36', undefined),
+      await shortTimeoutImages.pull('busybox:1.36', undefined),
       { ...unresponsive, rootfs: String },
       'falls back to the stored image',
     );
     registry.instead = () => false;
     t.match(
-      await waiting.pull('node:18', undefined),
+      await shortTimeoutImages.pull('node:18', undefined),
       { ...unresponsive, isStandIn: true },
       'the registry is remembered as unreachable',
     );
-    while ((await waiting.pull('node:18', undefined)).isStandIn === true) await world.timers.sleep(10);
-    t.match(await waiting.present('node:18'), { rootfs: String }, 'the registry is back');
+    while ((await shortTimeoutImages.pull('node:18', undefined)).isStandIn === true) await world.timers.sleep(10);
+    t.match(await shortTimeoutImages.present('node:18'), { rootfs: String }, 'the registry is back');
   });
 
   await t.test('an image with missing layers is pulled again', async (t) => {

@@ -57,9 +57,9 @@ export async function runSuite(
     (behaviour) =>
       behaviour.not?.[runtime] === undefined && (unlimited === undefined || !limits.includes(behaviour)),
   );
-  const waiting = [...supported];
+  const queue = [...supported];
   const runWorker = async () => {
-    for (let testCase = waiting.shift(); testCase !== undefined; testCase = waiting.shift()) {
+    for (let testCase = queue.shift(); testCase !== undefined; testCase = queue.shift()) {
       const caseNode = node.forOneCase();
       try {
         await verify(testCase, caseNode);

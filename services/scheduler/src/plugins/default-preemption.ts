@@ -193,12 +193,12 @@ async function evict({ node, victims }: Candidate, preemptor: PodInfo, handle: H
       .on(node.name)
       .filter(({ priority }) => priority < preemptor.priority);
     for (const other of displaced) await handle.actions.clearNomination(other);
-    const waiting = [...victims];
+    const remainingVictims = [...victims];
     const deleteRemaining = async (): Promise<void> => {
-      for (let victim = waiting.shift(); victim !== undefined; victim = waiting.shift())
+      for (let victim = remainingVictims.shift(); victim !== undefined; victim = remainingVictims.shift())
         await handle.actions.preempt(victim, preemptor, node.name);
     };
-    await Promise.all(Array.from({ length: Math.min(deletionsMax, waiting.length) }, deleteRemaining));
+    await Promise.all(Array.from({ length: Math.min(deletionsMax, remainingVictims.length) }, deleteRemaining));
     return true;
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;

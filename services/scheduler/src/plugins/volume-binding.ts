@@ -264,15 +264,15 @@ class Binder {
         return failure(name, 'binding volumes: pod does not exist any more');
       const claims = claimsOf(info.pod, listers);
       if (typeof claims === 'string') return failure(name, `binding volumes: ${claims}`);
-      const waiting = claims.filter((claim) => !isBound(claim));
+      const unboundClaims = claims.filter((claim) => !isBound(claim));
       const node = listers.nodes.get(nodeName);
       if (node === undefined)
         return failure(
           name,
           `binding volumes: failed to get node "${nodeName}": node "${nodeName}" not found`,
         );
-      if (waiting.length === 0) return this.#checkProvisioned(claims, node);
-      for (const claim of waiting) {
+      if (unboundClaims.length === 0) return this.#checkProvisioned(claims, node);
+      for (const claim of unboundClaims) {
         // The provisioner removes the annotation if it cannot provision the volume on that node.
         // Another node must then be chosen.
         if (claim.metadata.annotations?.[selectedNodeAnnotation] !== undefined)

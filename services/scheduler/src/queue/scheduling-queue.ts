@@ -85,7 +85,7 @@ export class SchedulingQueue {
   constructor(options: QueueOptions) {
     this.#options = options;
     this.#active = new KeyedHeap<WaitingPod>(options.compare);
-    const readySecond = (waiting: WaitingPod) => Math.floor(this.#backoffEndMs(waiting) / 1_000);
+    const readySecond = (waitingPod: WaitingPod) => Math.floor(this.#backoffEndMs(waitingPod) / 1_000);
     this.#early = new KeyedHeap<WaitingPod>(
       (a, b) => readySecond(a) - readySecond(b) || options.compare(a, b),
     );
@@ -130,9 +130,9 @@ export class SchedulingQueue {
     const inFlight = this.#inFlight.get(key);
     // The current attempt uses the old version of the pod, so if it fails the pod is tried again.
     if (inFlight !== undefined && events.length > 0) this.#inFlight.set(key, { ...inFlight, firstEventIndex: -1 });
-    const waiting = this.#unschedulable.get(key);
-    if (waiting === undefined) return;
-    const changed = { ...waiting, info };
+    const waitingPod = this.#unschedulable.get(key);
+    if (waitingPod === undefined) return;
+    const changed = { ...waitingPod, info };
     this.#unschedulable.set(key, changed);
     if (events.some((event) => this.#helps(changed, event))) this.#requeue(changed);
   }
@@ -150,32 +150,32 @@ export class SchedulingQueue {
     const keys = new Set<string>();
     for (const [plugin, refused] of this.#byPlugin) {
       for (const key of refused) {
-        const waiting = this.#unschedulable.get(key);
-        if (waiting === undefined || keys.has(key)) continue;
-        const hints = this.#options.profileOf(waiting.info)?.hints;
+        const waitingPod = this.#unschedulable.get(key);
+        if (waitingPod === undefined || keys.has(key)) continue;
+        const hints = this.#options.profileOf(waitingPod.info)?.hints;
         if (hints?.listens(plugin, event.kind) !== true) continue;
-        if (hints.helps(plugin, waiting.info, event)) keys.add(key);
+        if (hints.helps(plugin, waitingPod.info, event)) keys.add(key);
       }
     }
     for (const key of keys) {
-      const waiting = this.#unschedulable.get(key);
-      if (waiting !== undefined) this.#requeue(waiting);
+      const waitingPod = this.#unschedulable.get(key);
+      if (waitingPod !== undefined) this.#requeue(waitingPod);
     }
   }
 
   /** Requeues the pod immediately, without backoff, because the event that it waits for will not happen. */
   activate(key: string): void {
-    const waiting = this.#unschedulable.get(key) ?? this.#backoff.get(key);
-    if (waiting === undefined) return;
+    const waitingPod = this.#unschedulable.get(key) ?? this.#backoff.get(key);
+    if (waitingPod === undefined) return;
     this.#removeUnschedulable(key);
     this.#endBackoff(key);
-    this.#enqueue(waiting);
+    this.#enqueue(waitingPod);
   }
 
   /** Requeues an unschedulable pod after its full backoff, without waiting for a cluster event. */
   retry(key: string): void {
-    const waiting = this.#unschedulable.get(key);
-    if (waiting !== undefined) this.#requeue({ ...waiting, plugins: new Set() });
+    const waitingPod = this.#unschedulable.get(key);
+    if (waitingPod !== undefined) this.#requeue({ ...waitingPod, plugins: new Set() });
   }
 
   /** Returns the next pod, or undefined if there is none at the moment. */
@@ -219,13 +219,13 @@ export class SchedulingQueue {
     const inFlight = this.#inFlight.get(info.key);
     // The pod was removed during the attempt. A newer pod with the same name may be in flight.
     if (inFlight === undefined || inFlight.queued.info.uid !== info.uid) return;
-    const waiting: WaitingPod = { ...queued, info, triedMs: this.#nowMs, plugins };
+    const waitingPod: WaitingPod = { ...queued, info, triedMs: this.#nowMs, plugins };
     const missed = inFlight.firstEventIndex < this.#firstEventIndex;
     const eventsDuringAttempt = this.#events.slice(Math.max(0, inFlight.firstEventIndex - this.#firstEventIndex));
     this.done(info);
-    this.#addUnschedulable(waiting);
-    if (plugins.size === 0 || missed || eventsDuringAttempt.some((event) => this.#helps(waiting, event)))
-      this.#requeue(waiting);
+    this.#addUnschedulable(waitingPod);
+    if (plugins.size === 0 || missed || eventsDuringAttempt.some((event) => this.#helps(waitingPod, event)))
+      this.#requeue(waitingPod);
   }
 
   close(): void {
@@ -255,17 +255,17 @@ export class SchedulingQueue {
   }
 
   /** Moves a pod from unschedulable to backoff or, if its backoff is over, to active. */
-  #requeue(waiting: WaitingPod): void {
-    this.#removeUnschedulable(waiting.info.key);
-    if (this.#backoffEndMs(waiting) > this.#nowMs) this.#backOff(waiting);
-    else this.#enqueue(waiting);
+  #requeue(waitingPod: WaitingPod): void {
+    this.#removeUnschedulable(waitingPod.info.key);
+    if (this.#backoffEndMs(waitingPod) > this.#nowMs) this.#backOff(waitingPod);
+    else this.#enqueue(waitingPod);
   }
 
-  #backOff(waiting: WaitingPod): void {
-    this.#backoff.put(waiting.info.key, waiting);
-    if (this.#backoff.peek() === waiting) this.#setBackoffTimer();
-    if (waiting.plugins.size === 0) return;
-    this.#early.put(waiting.info.key, waiting);
+  #backOff(waitingPod: WaitingPod): void {
+    this.#backoff.put(waitingPod.info.key, waitingPod);
+    if (this.#backoff.peek() === waitingPod) this.#setBackoffTimer();
+    if (waitingPod.plugins.size === 0) return;
+    this.#early.put(waitingPod.info.key, waitingPod);
     this.#wake?.();
   }
 
@@ -274,33 +274,33 @@ export class SchedulingQueue {
     this.#early.remove(key);
   }
 
-  #enqueue(waiting: WaitingPod): void {
-    const { info } = waiting;
+  #enqueue(waitingPod: WaitingPod): void {
+    const { info } = waitingPod;
     for (const plugin of this.#options.profileOf(info)?.preEnqueue ?? []) {
       const status = plugin.preEnqueue?.(info);
       if (status === undefined) continue;
-      this.#addUnschedulable({ ...waiting, plugins: new Set([plugin.name]), isGated: true });
+      this.#addUnschedulable({ ...waitingPod, plugins: new Set([plugin.name]), isGated: true });
       this.#options.gated(info, status);
       return;
     }
-    this.#active.put(info.key, waiting);
+    this.#active.put(info.key, waitingPod);
     this.#wake?.();
   }
 
-  #addUnschedulable(waiting: WaitingPod): void {
-    const { key } = waiting.info;
-    this.#unschedulable.set(key, waiting);
-    for (const plugin of waiting.plugins) {
+  #addUnschedulable(waitingPod: WaitingPod): void {
+    const { key } = waitingPod.info;
+    this.#unschedulable.set(key, waitingPod);
+    for (const plugin of waitingPod.plugins) {
       const keys = this.#byPlugin.get(plugin) ?? new Set();
       this.#byPlugin.set(plugin, keys.add(key));
     }
   }
 
   #removeUnschedulable(key: string): void {
-    const waiting = this.#unschedulable.get(key);
-    if (waiting === undefined) return;
+    const waitingPod = this.#unschedulable.get(key);
+    if (waitingPod === undefined) return;
     this.#unschedulable.delete(key);
-    for (const plugin of waiting.plugins) {
+    for (const plugin of waitingPod.plugins) {
       const keys = this.#byPlugin.get(plugin);
       keys?.delete(key);
       if (keys?.size === 0) this.#byPlugin.delete(plugin);
@@ -325,8 +325,8 @@ export class SchedulingQueue {
   }
 
   #flushUnschedulable(): void {
-    for (const waiting of [...this.#unschedulable.values()]) {
-      if (this.#nowMs - waiting.triedMs >= unschedulableMs) this.#requeue(waiting);
+    for (const waitingPod of [...this.#unschedulable.values()]) {
+      if (this.#nowMs - waitingPod.triedMs >= unschedulableMs) this.#requeue(waitingPod);
     }
   }
 

@@ -25,10 +25,10 @@ export async function awaitSetup(
   const check = async (): Promise<string | undefined> => {
     const obstacle = await findObstacle();
     if (obstacle === undefined) return undefined;
-    const waiting = await waitingContainers(session, obstacle);
-    const transfer = waiting.find(({ message = '' }) => /^(Still pulling|Unpacking) image/.test(message));
+    const waitingStates = await waitingContainers(session, obstacle);
+    const transfer = waitingStates.find(({ message = '' }) => /^(Still pulling|Unpacking) image/.test(message));
     if (transfer === undefined) remainingMs -= clock.monotonicMs() - lastMs;
-    for (const state of waiting) await images.resolve(state.image, state);
+    for (const state of waitingStates) await images.resolve(state.image, state);
     lastMs = clock.monotonicMs();
     if (remainingMs <= 0) throw notReadyError(obstacle);
     return transfer?.message ?? obstacle;

@@ -128,8 +128,8 @@ export class MetricsApi {
     }
     for (const key of this.#cache.keys()) if (!byAddress.has(key)) this.#cache.delete(key);
     const reports: (Report | undefined)[] = [];
-    const waiting = [...byAddress];
-    for (let batch = waiting.splice(0, requestsMax); batch.length > 0; batch = waiting.splice(0, requestsMax))
+    const pendingNodes = [...byAddress];
+    for (let batch = pendingNodes.splice(0, requestsMax); batch.length > 0; batch = pendingNodes.splice(0, requestsMax))
       reports.push(...(await Promise.all(batch.map(([key, node]) => this.#query(key, node)))));
     return reports.filter((report) => report !== undefined);
   }

@@ -267,7 +267,7 @@ export function expiresAtMs({ metadata, status }: Csr): number {
     );
   });
   // A request that is approved but not signed yet is kept as long as a pending one.
-  const isWaiting =
+  const awaitsSigning =
     isTrue(status?.conditions, 'Approved') && (status?.certificate ?? '') === '' && expiryTimesMs.length === 1;
-  return expiryTimesMs.length === 0 || isWaiting ? createdMs + retentionMs.pending : Math.min(...expiryTimesMs);
+  return expiryTimesMs.length === 0 || awaitsSigning ? createdMs + retentionMs.pending : Math.min(...expiryTimesMs);
 }

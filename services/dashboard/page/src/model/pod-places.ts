@@ -18,7 +18,7 @@ export class PodMoves {
   /** Lost pods without a replacement, by uid, with the time at which they were last seen. */
   readonly #lost = new Map<string, { readonly pod: PodCell; seenMs: number }>();
   /** Maps the UID of each unscheduled replacement to the pod that it replaces. */
-  readonly #waiting = new Map<string, PodCell>();
+  readonly #unscheduledReplacements = new Map<string, PodCell>();
 
   /**
    * Returns the replacements that were scheduled to a different node from their predecessors since the last
@@ -42,15 +42,15 @@ export class PodMoves {
     // If the owner still has all its desired pods, the pod was scaled down and gets no replacement.
     for (const [uid, { pod }] of this.#lost)
       if ((missingCountByOwner.get(pod.owner) ?? 1) <= 0) this.#lost.delete(uid);
-    for (const uid of this.#waiting.keys()) if (!currentPods.has(uid)) this.#waiting.delete(uid);
+    for (const uid of this.#unscheduledReplacements.keys()) if (!currentPods.has(uid)) this.#unscheduledReplacements.delete(uid);
     return pods.flatMap((to) => {
-      const from = previousPods.has(to.uid) ? this.#waiting.get(to.uid) : this.#takePredecessor(to);
+      const from = previousPods.has(to.uid) ? this.#unscheduledReplacements.get(to.uid) : this.#takePredecessor(to);
       if (from === undefined) return [];
       if (to.node === '') {
-        this.#waiting.set(to.uid, from);
+        this.#unscheduledReplacements.set(to.uid, from);
         return [];
       }
-      this.#waiting.delete(to.uid);
+      this.#unscheduledReplacements.delete(to.uid);
       return from.node === to.node ? [] : [{ from, to }];
     });
   }

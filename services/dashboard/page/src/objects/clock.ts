@@ -35,7 +35,7 @@ export function poll(work: () => Promise<void>, periodMs: number): () => void {
   };
 }
 
-const waiting = new Set<() => void>();
+const pendingCallbacks = new Set<() => void>();
 let drawnMs = Number.NEGATIVE_INFINITY;
 
 /**
@@ -44,13 +44,13 @@ let drawnMs = Number.NEGATIVE_INFINITY;
  * uses a one-second timer.
  */
 export function scheduleRender(work: () => void): void {
-  const isRequested = waiting.size > 0;
-  waiting.add(work);
+  const isRequested = pendingCallbacks.size > 0;
+  pendingCallbacks.add(work);
   if (isRequested) return;
   const draw = () => {
     drawnMs = performance.now();
-    const callbacks = [...waiting];
-    waiting.clear();
+    const callbacks = [...pendingCallbacks];
+    pendingCallbacks.clear();
     for (const callback of callbacks) callback();
   };
   if (document.hidden) later(draw, tickMs);

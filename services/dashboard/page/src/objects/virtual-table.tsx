@@ -182,7 +182,7 @@ function rowIndexAfterKey(key: string, index: number, count: number, page: numbe
 
 const good = /^(Running|Ready|Active|Bound|Completed|Complete|Available|True|Established|Succeeded)$/;
 const bad = /BackOff|Err|Fail|Error|NotReady|Evicted|OOM|Lost|Unknown/;
-const waiting =
+const waitingStatus =
   /^(Pending|ContainerCreating|PodInitializing|Terminating|Init:.*|.*SchedulingDisabled.*|Released)$/;
 
 /** Returns a colour for common words in the columns that show the state. */
@@ -190,7 +190,7 @@ function cellClass(column: Column, text: string): string {
   if (column.type === 'integer' || column.type === 'number') return 'number';
   if (!/^(Status|State|Phase)$/.test(column.name)) return column.name === 'Name' ? 'o-name' : '';
   if (bad.test(text)) return 'o-bad';
-  if (waiting.test(text)) return 'o-warn';
+  if (waitingStatus.test(text)) return 'o-warn';
   return good.test(text) ? 'o-good' : '';
 }
 

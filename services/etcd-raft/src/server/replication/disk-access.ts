@@ -22,7 +22,7 @@ export class DiskAccess {
   /** Undefined while the lock is free. */
   #sinceMs: number | undefined;
   #isStalled = false;
-  #waiting: (() => void)[] = [];
+  #waiters: (() => void)[] = [];
 
   constructor(dependencies: DiskAccessDependencies) {
     this.#dependencies = dependencies;
@@ -46,14 +46,14 @@ export class DiskAccess {
       this.#dependencies.raft.diskStalled(false);
       this.#dependencies.log.info({}, 'the disk responds again');
     }
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    for (const resolve of waiting) resolve();
+    const waiters = this.#waiters;
+    this.#waiters = [];
+    for (const resolve of waiters) resolve();
   }
 
   /** Waits for the lock, and holds it while `work` runs. */
   async use<T>(work: () => Promise<T>): Promise<T> {
-    while (!this.isFree) await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    while (!this.isFree) await new Promise<void>((resolve) => this.#waiters.push(resolve));
     this.take();
     try {
       return await work();

@@ -83,16 +83,16 @@ export class PendingReads {
   /** Resolves the reads whose index has been applied. */
   release(applied: number): void {
     if (this.#confirmed.length === 0) return;
-    const waiting = [];
+    const remainingBarriers = [];
     for (const barrier of this.#confirmed) {
       if (barrier.index > applied) {
-        waiting.push(barrier);
+        remainingBarriers.push(barrier);
         continue;
       }
       this.#size -= barrier.reads.length;
       for (const read of barrier.reads) read.resolve();
     }
-    this.#confirmed = waiting;
+    this.#confirmed = remainingBarriers;
   }
 
   fail(reason: RaftUnavailableError): void {

@@ -33,7 +33,7 @@ export class Proposals {
   /**
    * A change whose joint configuration has been applied. It is complete when the joint configuration is left.
    */
-  #leavingJoint: { readonly waiting: Waiter; readonly result: unknown } | undefined;
+  #leavingJoint: { readonly waiter: Waiter; readonly result: unknown } | undefined;
 
   constructor(raft: Raft, timer: CommitTimer) {
     this.#raft = raft;
@@ -116,27 +116,27 @@ export class Proposals {
 
   /** Reports the result of an applied entry to its proposer. */
   answer(entry: Entry, result: unknown): void {
-    const waiting = this.#appended.get(entry.index);
-    if (waiting !== undefined) this.#appended.delete(entry.index);
-    if (waiting?.term === entry.term) this.#timer.applied(waiting.appendedMs);
-    if (entry.type === 'configuration') this.#configurationApplied(entry, waiting, result);
-    else if (waiting?.term === entry.term) waiting.resolve(result);
-    else waiting?.reject(this.#replacedError());
+    const waiter = this.#appended.get(entry.index);
+    if (waiter !== undefined) this.#appended.delete(entry.index);
+    if (waiter?.term === entry.term) this.#timer.applied(waiter.appendedMs);
+    if (entry.type === 'configuration') this.#configurationApplied(entry, waiter, result);
+    else if (waiter?.term === entry.term) waiter.resolve(result);
+    else waiter?.reject(this.#replacedError());
   }
 
   #configurationApplied(
     entry: Entry,
-    waiting: (Waiter & { readonly term: number }) | undefined,
+    waiter: (Waiter & { readonly term: number }) | undefined,
     result: unknown,
   ): void {
-    if (waiting !== undefined && waiting.term !== entry.term) waiting.reject(this.#replacedError());
-    const proposal = waiting?.term === entry.term ? waiting : undefined;
+    if (waiter !== undefined && waiter.term !== entry.term) waiter.reject(this.#replacedError());
+    const proposal = waiter?.term === entry.term ? waiter : undefined;
     if (isJoint(decodeConfigurationData(entry.data).configuration)) {
-      if (proposal !== undefined) this.#leavingJoint = { waiting: proposal, result };
+      if (proposal !== undefined) this.#leavingJoint = { waiter: proposal, result };
       return;
     }
     proposal?.resolve(result);
-    this.#leavingJoint?.waiting.resolve(this.#leavingJoint.result);
+    this.#leavingJoint?.waiter.resolve(this.#leavingJoint.result);
     this.#leavingJoint = undefined;
   }
 
@@ -148,8 +148,8 @@ export class Proposals {
   }
 
   fail(reason: RaftUnavailableError): void {
-    for (const waiting of [...this.#queued, ...this.#appended.values()]) waiting.reject(reason);
-    this.#leavingJoint?.waiting.reject(reason);
+    for (const waiter of [...this.#queued, ...this.#appended.values()]) waiter.reject(reason);
+    this.#leavingJoint?.waiter.reject(reason);
     this.#leavingJoint = undefined;
     this.#queued = [];
     this.#queuedBytes = 0;

@@ -9,7 +9,7 @@ import { isMisdirected, storeErrorOf, unavailable } from './raft-errors.js';
  * The size limit of both wait queues. At the limit, a request that needs to wait for a leader is rejected,
  * and a committed request returns without waiting to be applied locally.
  */
-const waitingMax = 20_000;
+const waitersMax = 20_000;
 /** Delay before a retry if the leader refused although it still leads. */
 const retryDelayMs = 10;
 
@@ -185,7 +185,7 @@ export class Forwarder {
 
   /** Resolves when role, term or leader change, or after a delay. */
   #waitForLeaderChange(leftMs: number, leaderKnown: boolean): Promise<void> {
-    if (this.#leaderWaiters.size >= waitingMax) throw storeError('tooManyRequests');
+    if (this.#leaderWaiters.size >= waitersMax) throw storeError('tooManyRequests');
     return new Promise((resolve) => {
       const delayMs = leaderKnown ? Math.min(retryDelayMs, leftMs) : leftMs;
       let timer: Timer | undefined;
@@ -214,10 +214,10 @@ export class Forwarder {
    * the request has succeeded, even if this member is far behind.
    */
   #waitForLocalApply(index: number): Promise<void> {
-    if (this.#applyWaiters.length >= waitingMax) return Promise.resolve();
+    if (this.#applyWaiters.length >= waitersMax) return Promise.resolve();
     return new Promise((resolve) => {
       let timer: Timer | undefined;
-      const waiting = {
+      const waiter = {
         index,
         resolve: () => {
           timer?.cancel();
@@ -225,18 +225,18 @@ export class Forwarder {
         },
       };
       timer = this.#options.world.timers.setTimeout(() => {
-        this.#applyWaiters = this.#applyWaiters.filter((other) => other !== waiting);
+        this.#applyWaiters = this.#applyWaiters.filter((other) => other !== waiter);
         resolve();
       }, this.#options.leaderWaitMs);
-      this.#applyWaiters.push(waiting);
+      this.#applyWaiters.push(waiter);
     });
   }
 
   #releaseWaiting(index: number): void {
     if (this.#applyWaiters.length === 0) return;
-    const reached = this.#applyWaiters.filter((waiting) => waiting.index <= index);
+    const reached = this.#applyWaiters.filter((waiter) => waiter.index <= index);
     if (reached.length === 0) return;
-    this.#applyWaiters = this.#applyWaiters.filter((waiting) => waiting.index > index);
+    this.#applyWaiters = this.#applyWaiters.filter((waiter) => waiter.index > index);
     for (const { resolve } of reached) resolve();
   }
 }

@@ -125,14 +125,14 @@ class Grouping {
     const repaired = this.#ledger.find(...repairedKeys);
     const links = [...recorded, ...this.#infer(event, recorded)];
     const incidents = this.#incidentsFor(event, links, repaired);
-    const waiting = new Map(
+    const waitingIncidents = new Map(
       repaired.flatMap((condition) =>
         this.#openIncidentsByEvent.list(condition.openedBy).map((graph) => [graph, condition] as const),
       ),
     );
     this.#ledger.close(event, repairedKeys);
     for (const graph of incidents) this.#add(graph, event, links);
-    for (const [graph, condition] of [...waiting].reverse()) {
+    for (const [graph, condition] of [...waitingIncidents].reverse()) {
       if (incidents.includes(graph)) continue;
       const repairs = inferLinks((rule) => rule.ofRepair?.(condition));
       if (this.#openIncidentsByEvent.has(event)) graph.mention(event, repairs);
@@ -173,11 +173,11 @@ class Grouping {
   #incidentsFor(event: Event, links: readonly Link[], repaired: readonly Condition[]): IncidentGraph[] {
     const candidates = [...new Set(links.flatMap(({ cause }) => this.#openIncidentsByEvent.list(cause)))];
     if (is(event, 'command.mended') || candidates.length === 1) return candidates;
-    const waiting = this.#conditionsConcerning(event, repaired).flatMap(({ openedBy }) =>
+    const waitingIncidents = this.#conditionsConcerning(event, repaired).flatMap(({ openedBy }) =>
       this.#openIncidentsByEvent.list(openedBy),
     );
     const incident =
-      newest(candidates.filter((graph) => waiting.includes(graph))) ??
+      newest(candidates.filter((graph) => waitingIncidents.includes(graph))) ??
       newest(candidates) ??
       this.#incidentForRoot(event, links);
     return incident === undefined ? [] : [incident];

@@ -13,7 +13,7 @@ const pollMs = 100;
 export class Notices {
   readonly #world: World;
   readonly #finalWord: string;
-  readonly #waiting = new Map<string, () => void>();
+  readonly #waitersByWord = new Map<string, () => void>();
   readonly #received = new Set<string>();
 
   /** `finalWord` is the last word that the process writes. */
@@ -26,7 +26,7 @@ export class Notices {
   readonly take = (text: string): boolean => {
     for (const word of text.split('\n')) {
       this.#received.add(word);
-      this.#waiting.get(word)?.();
+      this.#waitersByWord.get(word)?.();
     }
     return this.#received.has(this.#finalWord);
   };
@@ -44,7 +44,7 @@ export class Notices {
         timer.cancel();
         resolve();
       };
-      this.#waiting.set(word, wake);
+      this.#waitersByWord.set(word, wake);
       void child.exited.then(wake);
     });
   }

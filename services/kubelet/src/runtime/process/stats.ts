@@ -72,11 +72,11 @@ export function processTreeOf(table: readonly ProcessRow[], leaders: readonly nu
     else siblings.push(row);
   }
   const members = new Map<number, ProcessRow>();
-  const waiting = table.filter(({ pid, session }) => leaders.includes(pid) || leaders.includes(session));
-  for (let row = waiting.pop(); row !== undefined; row = waiting.pop()) {
+  const pendingRows = table.filter(({ pid, session }) => leaders.includes(pid) || leaders.includes(session));
+  for (let row = pendingRows.pop(); row !== undefined; row = pendingRows.pop()) {
     if (members.has(row.pid)) continue;
     members.set(row.pid, row);
-    waiting.push(...(children.get(row.pid) ?? []));
+    pendingRows.push(...(children.get(row.pid) ?? []));
   }
   return [...members.values()];
 }

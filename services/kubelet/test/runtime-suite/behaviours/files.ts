@@ -214,11 +214,11 @@ export const fileBehaviours: readonly Behaviour[] = [
           },
         ],
       });
-      const waiting = await pod.until(
+      const waitingState = await pod.until(
         'refused',
         () => pod.status('out')?.state?.waiting?.message !== undefined && pod.status('out')?.state?.waiting,
       );
-      assert.match(waiting.message ?? '', /failed to prepare subPath .* points outside the volume/);
+      assert.match(waitingState.message ?? '', /failed to prepare subPath .* points outside the volume/);
       await pod.until('the other container runs', () => pod.status()?.state?.running);
       assert.deepEqual(await world.disk.list(secret), []);
       await pod.delete(0);

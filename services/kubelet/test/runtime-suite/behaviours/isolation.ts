@@ -314,12 +314,12 @@ export const isolation: readonly Behaviour[] = [
         securityContext: { runAsNonRoot: true },
         containers: [script('true')],
       });
-      const waiting = await pod.until(
+      const waitingState = await pod.until(
         'waits',
         () => pod.status()?.state?.waiting?.message !== undefined && pod.status()?.state?.waiting,
       );
-      assert.equal(waiting.reason, 'CreateContainerConfigError');
-      assert.match(waiting.message ?? '', /container has runAsNonRoot and image will run as root/);
+      assert.equal(waitingState.reason, 'CreateContainerConfigError');
+      assert.match(waitingState.message ?? '', /container has runAsNonRoot and image will run as root/);
       await pod.delete(0);
     },
   },

@@ -288,13 +288,13 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
     run: async (node) => {
       const pod = create(node, 'absent', { containers: [{ name: 'main', command: ['no-such-program'] }] });
       // Search all reported statuses, because CrashLoopBackOff soon replaces RunContainerError.
-      const waiting = await pod.until('waits', () =>
+      const waitingState = await pod.until('waits', () =>
         pod
           .reported()
           .map(({ state }) => state?.waiting)
           .find((state) => state?.reason === 'RunContainerError'),
       );
-      assert.match(waiting.message ?? '', /exec: "no-such-program": executable file not found in \$PATH/);
+      assert.match(waitingState.message ?? '', /exec: "no-such-program": executable file not found in \$PATH/);
       await pod.delete(0);
     },
   },

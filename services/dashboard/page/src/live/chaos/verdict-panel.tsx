@@ -60,7 +60,7 @@ export function VerdictPanel() {
 function CheckResults({ report }: { readonly report: VerdictReport }) {
   const { store, watch, controllers, services } = report;
   const watchViolations = watch.gaps + watch.duplicates + watch.backwards;
-  const waiting = controllers.waitingFor.slice(0, 3).join(', ');
+  const unconvergedObjects = controllers.waitingFor.slice(0, 3).join(', ');
   const { outageMs, lastFailure, skipped } = services;
   const failure = outageMs === undefined ? lastFailure : `no response for ${durationText(outageMs)}`;
   const countsText = `${countText(services.requests)} requests, ${countText(services.failed)} failed`;
@@ -83,7 +83,7 @@ function CheckResults({ report }: { readonly report: VerdictReport }) {
         text={
           controllers.converged
             ? `${controllers.kinds} kinds of objects are in their desired state`
-            : `waiting for ${waiting}`
+            : `waiting for ${unconvergedObjects}`
         }
       />
       <CheckResult

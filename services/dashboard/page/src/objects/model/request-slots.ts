@@ -4,7 +4,7 @@
  */
 export class RequestSlots {
   #free: number;
-  readonly #waiting: (() => void)[] = [];
+  readonly #waiters: (() => void)[] = [];
 
   constructor(count: number) {
     this.#free = count;
@@ -12,11 +12,11 @@ export class RequestSlots {
 
   async run<T>(request: () => Promise<T>): Promise<T> {
     if (this.#free > 0) this.#free -= 1;
-    else await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    else await new Promise<void>((resolve) => this.#waiters.push(resolve));
     try {
       return await request();
     } finally {
-      const wakeNext = this.#waiting.shift();
+      const wakeNext = this.#waiters.shift();
       if (wakeNext === undefined) this.#free += 1;
       else wakeNext();
     }

@@ -243,8 +243,8 @@ async function mockCliContainer(t: Test, variables: object = {}) {
     KUBELAB_PORT_PREFIX: '2',
     ...variables,
   };
-  const refused = () => Promise.reject(new NetworkError('refused', 'no container runs'));
-  const network = { ...world.network, listen: refused, connect: refused };
+  const refuseConnection = () => Promise.reject(new NetworkError('refused', 'no container runs'));
+  const network = { ...world.network, listen: refuseConnection, connect: refuseConnection };
   // Waiting for the supervisor takes no time.
   let nowMs = 0;
   const clock = { nowMs: () => nowMs, monotonicMs: () => (nowMs += 60_000) };

@@ -90,11 +90,11 @@ t.test('a kill can be reported while etcd has no quorum', async (t) => {
   const world = simulation.world('cli');
   let isDown = true;
   const store = storeWithOutage(world, 0, 0) as Store;
-  const refused = () => Promise.reject(new StoreError('noLeader', 'no leader'));
+  const rejectNoLeader = () => Promise.reject(new StoreError('noLeader', 'no leader'));
   const broken: Store = {
     ...store,
-    range: (request) => (isDown ? refused() : store.range(request)),
-    txn: (request) => (isDown ? refused() : store.txn(request)),
+    range: (request) => (isDown ? rejectNoLeader() : store.range(request)),
+    txn: (request) => (isDown ? rejectNoLeader() : store.txn(request)),
   };
   t.equal(await new WriteProbe(broken, world).start(), false, 'the store is down from the start');
   isDown = false;

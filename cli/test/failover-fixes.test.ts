@@ -81,11 +81,11 @@ t.test('a patch is verified only if all of its cases pass', async (t) => {
     runCase: async (id) => (id === 'freeze' ? masked : passed(id)),
   });
   t.match(markdownReport(reportOf(partial)), '(not verified: only power-off passed)');
-  const refused = await tryFixes(manifests, cases, {
+  const rejectedFixes = await tryFixes(manifests, cases, {
     ...cluster,
     install: () => Promise.reject(new UsageError('exceeded quota')),
   });
-  t.match(markdownReport(reportOf(refused)), /\(not tested\).*did not finish: exceeded quota/s);
+  t.match(markdownReport(reportOf(rejectedFixes)), /\(not tested\).*did not finish: exceeded quota/s);
 });
 
 t.test("a patch that adds a replica also raises the autoscaler's minReplicas", async (t) => {

@@ -55,11 +55,11 @@ t.test('for an unknown component, the error lists the existing ones', async (t) 
     '127.64.1.2',
   ])
     t.doesNotThrow(() => requireKnown(knownName, components), knownName ?? 'none');
-  const refused = {
+  const expectedError = {
     exitCode: 2,
     message: /unknown component 'apisrver'. Choose from: apiserver, node, client/,
   };
-  t.throws(() => requireKnown('apisrver', components), refused);
+  t.throws(() => requireKnown('apisrver', components), expectedError);
   t.throws(() => requireKnown('apiserver-7', components), { message: /'apiserver-7'/ });
 });
 

@@ -246,7 +246,7 @@ export class Lab {
    * Checks that a request is refused with a matching status code and message. `code` is a number or a
    * predicate.
    */
-  async refused(code: unknown, messagePattern: RegExp, request: Promise<unknown>): Promise<Refusal> {
+  async expectRejected(code: unknown, messagePattern: RegExp, request: Promise<unknown>): Promise<Refusal> {
     const response = await request.then(
       (done) => ({ done }),
       (error: unknown) => error,

@@ -128,8 +128,8 @@ stringData:
     const logs = join(cluster.dataDirectory, 'logs');
     for (const name of readdirSync(logs)) {
       const text = readFileSync(join(logs, name), 'utf8');
-      const refused = text.split('\n').filter((line) => line.includes('is forbidden: User'));
-      t.strictSame(refused, [], `${name}: nothing was refused`);
+      const forbiddenLines = text.split('\n').filter((line) => line.includes('is forbidden: User'));
+      t.strictSame(forbiddenLines, [], `${name}: nothing was refused`);
       t.notMatch(text, /eyJ[\w-]+\.eyJ/, `${name}: no token`);
     }
   });

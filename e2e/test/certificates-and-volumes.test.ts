@@ -59,8 +59,8 @@ t.test('a certificate request that kubectl approves results in a working certifi
 
   const pair = [`--client-certificate=${pathTo('jane.crt')}`, `--client-key=${pathTo('jane.key')}`];
   await kubectl('config', 'set-credentials', 'jane', '--embed-certs', ...pair);
-  const refused = await kubectl.result(['--user=jane', 'get', 'pods']);
-  t.match(refused.stderr, /User "jane" cannot list resource "pods"/);
+  const forbiddenResult = await kubectl.result(['--user=jane', 'get', 'pods']);
+  t.match(forbiddenResult.stderr, /User "jane" cannot list resource "pods"/);
   await kubectl('create', 'rolebinding', 'testers', '--clusterrole=view', '--group=testers');
   t.match((await kubectl.result(['--user=jane', 'get', 'pods'])).stderr, /No resources found/);
 });

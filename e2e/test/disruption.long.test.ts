@@ -107,9 +107,9 @@ t.test('a drain waits for the disruption budget, and continues when the budget a
     waitOptions,
   );
   const args = ['drain', 'node-2', '--ignore-daemonsets', '--delete-emptydir-data'];
-  const refused = await kubectl.result([...args, '--timeout=8s']);
-  t.not(refused.code, 0);
-  t.match(refused.stderr, "Cannot evict pod as it would violate the pod's disruption budget");
+  const blockedDrain = await kubectl.result([...args, '--timeout=8s']);
+  t.not(blockedDrain.code, 0);
+  t.match(blockedDrain.stderr, "Cannot evict pod as it would violate the pod's disruption budget");
   t.equal((await nodesOfPods()).length, replicas, 'nothing was evicted');
 
   const drain = kubectl.result([...args, '--timeout=90s']);

@@ -246,12 +246,12 @@ t.test('a snapshot of an empty store is valid', async (t) => {
 t.test('a full quota raises an alarm, until there is room and the alarm is disarmed', async (t) => {
   const options = { ...(await memberOptions('small')), flags: ['--quota-backend-bytes=4000000'] };
   const { etcdctl } = await stopAtTeardown(startMember(options));
-  let refused = '';
-  for (let index = 0; index < 20 && refused === ''; index += 1)
-    refused = (
+  let quotaError = '';
+  for (let index = 0; index < 20 && quotaError === ''; index += 1)
+    quotaError = (
       await run('etcdctl', ['put', `k${index}`], { env: etcdctl.environment, input: 'x'.repeat(500_000) })
     ).stderr;
-  t.match(refused, /etcdserver: mvcc: database space exceeded/);
+  t.match(quotaError, /etcdserver: mvcc: database space exceeded/);
   t.match(await etcdctl('alarm', 'list'), /^memberID:\d+ alarm:NOSPACE \n$/);
   t.match(await etcdctl('endpoint', 'status'), /memberID:\d+ alarm:NOSPACE/);
   t.match((await etcdctl.result('put', 'small', '1')).stderr, /database space exceeded/);

@@ -82,9 +82,9 @@ t.test('a token of kubectl create token is valid until its account is deleted', 
   const robot = withToken((await newest('create', 'token', 'robot')).trim());
   const me = await robot('auth', 'whoami', '-o', 'jsonpath={.status.userInfo.username}');
   t.equal(me, 'system:serviceaccount:default:robot');
-  const refused = await robot.result(['get', 'configmaps']);
+  const forbiddenResult = await robot.result(['get', 'configmaps']);
   t.match(
-    refused.stderr,
+    forbiddenResult.stderr,
     'configmaps is forbidden: User "system:serviceaccount:default:robot" cannot list resource "configmaps" in API group "" ' +
       'in the namespace "default"',
   );

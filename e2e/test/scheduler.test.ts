@@ -63,9 +63,9 @@ t.test('pending pods are explained, and scheduling survives a failover', { timeo
   );
   t.ok(events.includes(message));
 
-  const refused = await cluster.kubelabResult('why', 'selective', '-o', 'json');
-  t.equal(refused.code, 1);
-  const [record] = kubeJson({ items: JSON.parse(refused.stdout) }).items();
+  const whyResult = await cluster.kubelabResult('why', 'selective', '-o', 'json');
+  t.equal(whyResult.code, 1);
+  const [record] = kubeJson({ items: JSON.parse(whyResult.stdout) }).items();
   t.equal(record?.at('outcome'), 'unschedulable');
   t.equal(record?.at('refused.0.plugin'), 'NodeAffinity');
   t.strictSame(

@@ -215,8 +215,8 @@ t.test('proxy: pods, Services and nodes through the API', async (t) => {
   t.equal(await kubectl('get', '--raw', '/api/v1/nodes/node-1/proxy/healthz'), 'ok');
   const pods = JSON.parse(await kubectl('get', '--raw', '/api/v1/nodes/node-1/proxy/pods'));
   t.equal(pods.items[0].metadata.name, 'box');
-  const refused = await kubectl.result(['get', '--raw', `${basePath}/pods/box:9/proxy/`]);
-  t.match(refused.stderr, /error trying to reach service: .*connection refused/);
+  const refusedResult = await kubectl.result(['get', '--raw', `${basePath}/pods/box:9/proxy/`]);
+  t.match(refusedResult.stderr, /error trying to reach service: .*connection refused/);
 });
 
 t.test('users who can only read pods cannot run commands in them', async (t) => {
@@ -225,8 +225,8 @@ t.test('users who can only read pods cannot run commands in them', async (t) => 
   await kubectl('create', 'role', 'reader', ...rule);
   await kubectl('create', 'rolebinding', 'reader', '--role=reader', '--user=reader');
   for (const { name, kubectl: client } of versions()) {
-    const refused = await client.result(['exec', ...mainContainer, '--as=reader', '--', 'id']);
-    t.equal(refused.code, 1, name);
-    t.match(refused.stderr, /cannot create resource "pods\/exec"/, name);
+    const refusedResult = await client.result(['exec', ...mainContainer, '--as=reader', '--', 'id']);
+    t.equal(refusedResult.code, 1, name);
+    t.match(refusedResult.stderr, /cannot create resource "pods\/exec"/, name);
   }
 });

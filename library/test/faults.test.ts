@@ -55,11 +55,11 @@ t.test('faults in a cluster of startCluster()', async (t) => {
   });
 
   await t.test('invalid faults are refused, and ineffective ones get a warning', async (t) => {
-    const refused: readonly [Fault, RegExp][] = [
+    const invalidFaults: readonly [Fault, RegExp][] = [
       [{ ...selection, effect: 'fail', code: 409, verbs: ['get'] }, /^fault\.verbs/],
       [{ kind: 'podPartition', from: { selector: 'a b' }, to: { name: 'b' } }, /^fault\.from\.selector/],
     ];
-    for (const [fault, message] of refused)
+    for (const [fault, message] of invalidFaults)
       await t.rejects(cluster.inject(fault), { name: 'ClusterOptionError', message });
     const misspelled = await cluster.inject({ ...selection, effect: 'loseAnswer', resource: 'secret' });
     t.match(misspelled.warnings, [/^secret is no built-in or custom resource/]);

@@ -123,8 +123,8 @@ t.test('a client that closes its sending side first receives the whole response'
   client.end(Buffer.alloc(3_000_000));
   t.equal(await readUntilClose(client), '3000000');
   target.close();
-  const refused = connect({ port: listeningPort(outside), host: '127.0.0.1' });
-  t.equal(await readUntilClose(refused), 'ECONNRESET', 'the client is reset if the target is not listening');
+  const refusedClient = connect({ port: listeningPort(outside), host: '127.0.0.1' });
+  t.equal(await readUntilClose(refusedClient), 'ECONNRESET', 'the client is reset if the target is not listening');
   close();
 });
 

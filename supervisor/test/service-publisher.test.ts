@@ -25,7 +25,7 @@ t.test('a refused address is remembered only while a Service uses it', async (t)
   let attempts = 0;
   const publish = (address: PublishedAddress): void => {
     attempts += 1;
-    simulation.schedule(1, () => publisher.refused(address, 'EADDRINUSE'));
+    simulation.schedule(1, () => publisher.onRefused(address, 'EADDRINUSE'));
   };
   const publisher = new ServicePublisher({ world, log, client, events, publish });
   t.teardown(() => publisher.stop());

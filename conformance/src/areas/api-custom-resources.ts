@@ -130,13 +130,13 @@ export const strictness: readonly Behaviour[] = [
     const request = applyStrictly(lab, 'one', { size: 1, unknownField: 'a' });
     // Kubernetes returns 500 without a reason.
     const isRefusal = (code: unknown) => code === 400 || code === 500;
-    await lab.refused(isRefusal, /\.unknownField: field not declared in schema/, request);
+    await lab.expectRejected(isRefusal, /\.unknownField: field not declared in schema/, request);
   }),
   check('strict apply refuses a key that is there twice', async (lab) => {
     await define(lab, [{ name: 'v1' }]);
     const header = `apiVersion: ${groupOf(lab)}/v1\nkind: Lab\nmetadata:\n  name: one\n`;
     const request = applyStrictly(lab, 'one', `${header}spec:\n  foo: a\n  foo: b\n`);
-    await lab.refused(400, /line \d+: key "foo" already set in map/, request);
+    await lab.expectRejected(400, /line \d+: key "foo" already set in map/, request);
   }),
   check('strict creation names unknown and duplicate fields', async (lab) => {
     const body = badDeployment({}, '"unknownField":1,"replicas":1,"replicas":2,');
@@ -144,7 +144,7 @@ export const strictness: readonly Behaviour[] = [
       body,
       query: { fieldValidation: 'Strict' },
     });
-    const { message } = await lab.refused(400, /unknown field "spec\.unknownField"/, request);
+    const { message } = await lab.expectRejected(400, /unknown field "spec\.unknownField"/, request);
     expect(message, /duplicate field "spec\.replicas"/);
   }),
   check('strict apply refuses unknown metadata, also of an embedded object', async (lab) => {
@@ -152,15 +152,15 @@ export const strictness: readonly Behaviour[] = [
     await define(lab, [{ name: 'v1', schema: object({ template: embedded }) }]);
     const template = (metadata: object) => ({ template: { apiVersion: 'v1', kind: 'Any', metadata } });
     await applyStrictly(lab, 'one', template({ name: 'inner' }));
-    const refused = async (body: object) => {
+    const expectRejected = async (body: object) => {
       const response = await applyStrictly(lab, 'one', body).then(
         () => 'accepted',
         (error: Error) => error.message,
       );
       expect(response, /unknownMeta/);
     };
-    await refused({ metadata: { name: 'one', unknownMeta: 'a' } });
-    await refused(template({ name: 'inner', unknownMeta: 'a' }));
+    await expectRejected({ metadata: { name: 'one', unknownMeta: 'a' } });
+    await expectRejected(template({ name: 'inner', unknownMeta: 'a' }));
   }),
   check('strict creation names unknown metadata', async (lab) => {
     const body = badDeployment({ unknownMeta: 'a' }, '');
@@ -168,6 +168,6 @@ export const strictness: readonly Behaviour[] = [
       body,
       query: { fieldValidation: 'Strict' },
     });
-    await lab.refused(400, /unknown field "metadata\.unknownMeta"/, request);
+    await lab.expectRejected(400, /unknown field "metadata\.unknownMeta"/, request);
   }),
 ];

@@ -96,7 +96,7 @@ const conditionChecks = kinds.flatMap((kind) => [
   check(`${kind} webhooks with a matchCondition that does not compile are refused`, async (lab) => {
     const bad = [{ name: 'bad', expression: '... [] bad expression' }];
     const request = lab.create(`${kind}webhookconfigurations`, webhook(lab, bad));
-    await lab.refused(422, /compilation failed/, request);
+    await lab.expectRejected(422, /compilation failed/, request);
   }),
 ]);
 
@@ -111,7 +111,7 @@ export const policies: readonly Behaviour[] = [
       validations: [{ expression: 'variables.replicas > 1' }, { expression: 'variables.isOdd' }],
     });
     await untilRefused(lab, deployment('even', 2), /variables\.isOdd/);
-    await lab.refused(422, /variables\.replicas > 1/, lab.create('deployments', deployment('one', 1)));
+    await lab.expectRejected(422, /variables\.replicas > 1/, lab.create('deployments', deployment('one', 1)));
     await lab.create('deployments', deployment('three', 3));
   }),
   check('a policy refuses with the message that it computes', async (lab) => {

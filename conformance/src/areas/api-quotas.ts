@@ -87,7 +87,7 @@ export const quotas: readonly Behaviour[] = [
     await service('cluster', 'ClusterIP');
     await service('node', 'NodePort');
     await untilUsed(lab, { services: '2', 'services.nodeports': '1', 'services.loadbalancers': '0' });
-    await lab.refused(403, /exceeded quota/, service('balanced', 'LoadBalancer'));
+    await lab.expectRejected(403, /exceeded quota/, service('balanced', 'LoadBalancer'));
     await Promise.all([lab.remove('services', 'cluster'), lab.remove('services', 'node')]);
     await untilUsed(lab, { services: '0', 'services.nodeports': '0', 'services.loadbalancers': '0' });
   }),
@@ -110,9 +110,9 @@ export const quotas: readonly Behaviour[] = [
       'requests.memory': '60Mi',
       [`requests.${dongle}`]: '2',
     });
-    await lab.refused(403, /exceeded quota/, lab.create('pods', unscheduledPod('more', resources('300m'))));
+    await lab.expectRejected(403, /exceeded quota/, lab.create('pods', unscheduledPod('more', resources('300m'))));
     const change = (pod: object) => ({ ...pod, spec: unscheduledPod('fits', resources('400m')).spec });
-    await lab.refused(422, /./, lab.replace('pods', 'fits', change));
+    await lab.expectRejected(422, /./, lab.replace('pods', 'fits', change));
     await lab.remove('pods', 'fits');
     await untilUsed(lab, {
       pods: '0',

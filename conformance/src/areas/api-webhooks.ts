@@ -32,14 +32,14 @@ async function untilWebhookApplies(lab: Lab, kind: HookKind, isOn: boolean): Pro
   let attemptCount = 0;
   await lab.wait(async () => {
     attemptCount += 1;
-    const refused = await configMap(lab, `try-${attemptCount}`).then(
+    const wasDenied = await configMap(lab, `try-${attemptCount}`).then(
       () => false,
       (error: unknown) => {
         if (messageOf(error).includes('denied the request')) return true;
         throw error; // `wait` retries other errors with the next name.
       },
     );
-    return refused === isOn ? undefined : `new ConfigMaps are ${refused ? 'refused' : 'accepted'}`;
+    return wasDenied === isOn ? undefined : `new ConfigMaps are ${wasDenied ? 'refused' : 'accepted'}`;
   }, `${kind} webhooks`);
 }
 
@@ -115,14 +115,14 @@ const denialChecks: readonly Behaviour[] = [
     const create = (name: string, value: string) => lab.create('labs', { metadata: { name }, refuse: value });
     await create('two', 'DELETE');
     const denial = /the lab refuses this/;
-    await lab.refused(isErrorCode, denial, create('three', 'CREATE'));
-    await lab.refused(isErrorCode, denial, lab.patch('labs', 'two', { refuse: 'UPDATE' }));
-    await lab.refused(
+    await lab.expectRejected(isErrorCode, denial, create('three', 'CREATE'));
+    await lab.expectRejected(isErrorCode, denial, lab.patch('labs', 'two', { refuse: 'UPDATE' }));
+    await lab.expectRejected(
       isErrorCode,
       denial,
       lab.replace('labs', 'two', (current) => ({ ...current, refuse: 'UPDATE' })),
     );
-    await lab.refused(isErrorCode, denial, lab.remove('labs', 'two'));
+    await lab.expectRejected(isErrorCode, denial, lab.remove('labs', 'two'));
     expect(seen.at(-1), { operation: 'DELETE', oldObject: { metadata: { name: 'two' } } });
     await lab.patch('labs', 'two', { refuse: 'never' });
     await lab.remove('labs', 'two');
@@ -136,13 +136,13 @@ const denialChecks: readonly Behaviour[] = [
     const operations = ['CREATE', 'UPDATE'];
     await install(lab, 'validating', [{ answer, resources, operations, extraFields: { timeoutSeconds: 1 } }]);
     const denial = /the lab refuses this/;
-    await lab.refused(isErrorCode, denial, lab.create('pods', makePod('bad')));
-    await lab.refused(isErrorCode, /timeout|deadline|timed out/i, lab.create('pods', makePod('hangs')));
+    await lab.expectRejected(isErrorCode, denial, lab.create('pods', makePod('bad')));
+    await lab.expectRejected(isErrorCode, /timeout|deadline|timed out/i, lab.create('pods', makePod('hangs')));
     await lab.gone('pods', 'hangs');
     await configMap(lab, 'good');
-    await lab.refused(isErrorCode, denial, lab.patch('configmaps', 'good', { data: { bad: 'yes' } }));
+    await lab.expectRejected(isErrorCode, denial, lab.patch('configmaps', 'good', { data: { bad: 'yes' } }));
     const put = lab.replace('configmaps', 'good', (current) => ({ ...current, data: { bad: 'yes' } }));
-    await lab.refused(isErrorCode, denial, put);
+    await lab.expectRejected(isErrorCode, denial, put);
     const namespace = `${lab.id}-free`;
     await lab.create('namespaces', { metadata: { name: namespace } });
     await lab.create('configmaps', { metadata: { name: 'bad' } }, { namespace });
@@ -164,7 +164,7 @@ const denialChecks: readonly Behaviour[] = [
     const resources = ['apiextensions.k8s.io/v1/customresourcedefinitions'];
     await install(lab, 'validating', [{ answer: () => refuse(), resources, extraFields }]);
     const request = lab.create('customresourcedefinitions', crdManifest(lab, [{ name: 'v1' }]));
-    await lab.refused(isErrorCode, /the lab refuses this/, request);
+    await lab.expectRejected(isErrorCode, /the lab refuses this/, request);
   }),
   check('webhooks have time until their timeout', async (lab) => {
     expect(await createWithSlowWebhook(lab, 1, 'Fail'), {

@@ -172,7 +172,7 @@ const budgets: readonly Behaviour[] = [
     });
     const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: 'pod' } };
     const evict = () => lab.request('POST', lab.path('pods', 'pod', { sub: 'eviction' }), { body });
-    await lab.refused(429, /disruption budget/, evict());
+    await lab.expectRejected(429, /disruption budget/, evict());
     await lab.patch('poddisruptionbudgets', 'budget', { spec: { minAvailable: 0 } });
     await lab.until('poddisruptionbudgets', 'budget', { status: { disruptionsAllowed: 1 } });
     await evict();

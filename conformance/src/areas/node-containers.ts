@@ -71,7 +71,7 @@ const envSourceChecks: readonly Behaviour[] = sources.flatMap(({ plural, ref, ke
       { needs: ['nodes'], since: 34 },
     ),
     area(`${noun} has no empty key`, async (lab) => {
-      await lab.refused(422, /./, create(lab, { '': 'red' }));
+      await lab.expectRejected(422, /./, create(lab, { '': 'red' }));
     }),
   ];
 });

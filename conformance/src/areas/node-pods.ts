@@ -117,7 +117,7 @@ const runtimeClasses: readonly Behaviour[] = [
     }, 'the pod');
   }),
   check('a pod with an unknown RuntimeClass is refused', async (lab) => {
-    await lab.refused(403, /./, createUnscheduledPod(lab, { spec: { runtimeClassName: 'none' } }));
+    await lab.expectRejected(403, /./, createUnscheduledPod(lab, { spec: { runtimeClassName: 'none' } }));
   }),
   ...[undefined, { podFixed: { cpu: '10m', memory: '1Mi' } }].map((overhead) =>
     checkOnNodes(

@@ -66,7 +66,7 @@ export const security: readonly Behaviour[] = [
   }),
   area('bad names of kernel settings are refused', async (lab) => {
     const sysctls = ['foo-', 'kernel.shmmax', 'bar..'].map((name) => ({ name, value: '1' }));
-    const { message } = await lab.refused(
+    const { message } = await lab.expectRejected(
       422,
       /foo-.*bar\.\./s,
       createUnscheduledPod(lab, { spec: { securityContext: { sysctls } } }),

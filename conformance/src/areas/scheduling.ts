@@ -123,12 +123,12 @@ export const scheduling: readonly Behaviour[] = [
     }, 'a new pod');
     const resources = { requests: { cpu: '100m' }, limits: { cpu: '500m' } };
     expect(await createUnscheduledPod(lab), { spec: { containers: [{ resources }] } });
-    await lab.refused(
+    await lab.expectRejected(
       403,
       /minimum cpu usage/,
       createUnscheduledPod(lab, { name: 'small', container: cpu('10m') }),
     );
-    await lab.refused(
+    await lab.expectRejected(
       403,
       /maximum cpu usage/,
       createUnscheduledPod(lab, { name: 'large', container: cpu('2') }),
@@ -194,7 +194,7 @@ export const scheduling: readonly Behaviour[] = [
     expect(await lab.patch('priorityclasses', lab.id, { description: 'second' }), described('second'));
     const put = (current: object) => ({ ...current, description: 'third' });
     expect(await lab.replace('priorityclasses', lab.id, put), described('third'));
-    await lab.refused(422, /value/, lab.patch('priorityclasses', lab.id, { value: 8 }));
+    await lab.expectRejected(422, /value/, lab.patch('priorityclasses', lab.id, { value: 8 }));
   }),
   check('a pod takes the place of the least important one', async (lab) => {
     await checkPreemption(lab, { priorityClassName: await createPriorityClass(lab, 1_000) });

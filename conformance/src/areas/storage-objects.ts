@@ -14,12 +14,12 @@ const immutables = (['configmaps', 'secrets'] as const).map((plural) =>
     await lab.create(plural, { data: { color: 'cmVk' } });
     await lab.patch(plural, lab.id, { data: { color: 'Ymx1ZQ==' } });
     await lab.patch(plural, lab.id, { immutable: true });
-    await lab.refused(
+    await lab.expectRejected(
       422,
       /immutable/,
       lab.replace(plural, lab.id, (current) => ({ ...current, immutable: false })),
     );
-    await lab.refused(422, /immutable/, lab.patch(plural, lab.id, { data: { color: 'cmVk' } }));
+    await lab.expectRejected(422, /immutable/, lab.patch(plural, lab.id, { data: { color: 'cmVk' } }));
     const change = { metadata: { labels: { step: 'two' } } };
     expect(await lab.patch(plural, lab.id, change), change);
     await lab.remove(plural);

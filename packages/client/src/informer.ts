@@ -108,7 +108,7 @@ export class Informer<T extends KubeObject> {
   #synced = false;
   #isForbidden = false;
   #hasWarned = false;
-  #firstRefusedMs: number | undefined;
+  #firstForbiddenAtMs: number | undefined;
 
   constructor(client: Client, kind: KindInfo, options: InformerOptions) {
     this.#client = client.for<T>(kind);
@@ -235,11 +235,11 @@ export class Informer<T extends KubeObject> {
       log.warn({ resource, group, version }, 'the apiserver does not serve this kind; it counts as empty');
       this.#markSynced();
     } else if (code === 403 && !this.#hasWarned) {
-      this.#firstRefusedMs ??= world.clock.monotonicMs();
-      const refusedForMs = world.clock.monotonicMs() - this.#firstRefusedMs;
-      if (refusedForMs < forbiddenAfterMs) return;
+      this.#firstForbiddenAtMs ??= world.clock.monotonicMs();
+      const forbiddenForMs = world.clock.monotonicMs() - this.#firstForbiddenAtMs;
+      if (forbiddenForMs < forbiddenAfterMs) return;
       const logMessage = 'this kind may not be listed; the work that needs it waits';
-      this.#hasWarned = refusedForMs >= warnAfterMs;
+      this.#hasWarned = forbiddenForMs >= warnAfterMs;
       if (this.#hasWarned) log.warn({ resource, error: message }, logMessage);
       else if (!this.#isForbidden) log.info({ resource, error: message }, logMessage);
       this.#isForbidden = true;

@@ -102,8 +102,8 @@ export class MemoryApi implements ApiTransport {
       const name = `${method} ${resourceNameOf(target)}`;
       this.#writeCounts.set(name, this.writeCount(name) + 1);
     }
-    const refused = this.refuse?.(method, path);
-    if (refused !== undefined) return errorResponse(refused, `refused: ${path}`);
+    const injectedCode = this.refuse?.(method, path);
+    if (injectedCode !== undefined) return errorResponse(injectedCode, `refused: ${path}`);
     if (target === undefined) return errorResponse(404, `no resource at ${path}`);
     return method === 'GET' ? this.#read(target) : this.#write(request, target, body);
   }

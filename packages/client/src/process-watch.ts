@@ -69,7 +69,7 @@ function watchProcess(context: WireContext, options: ProcessWatchOptions): Proce
     addresses: [address],
     tls,
     to,
-    refused: () => {
+    onRefused: () => {
       // Ignore "connection refused" while a fault blocks the link. A node that is cut off or powered off must
       // look unresponsive, as on a real network.
       if (endedAtMs !== undefined || context.links.fault(to, 'hello')?.blocked === true) return;

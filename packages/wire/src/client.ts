@@ -245,7 +245,7 @@ class Client implements WireClient {
       this.#retryAfterFailure(error.message, error.code === 'refused');
       const machine = error instanceof MachineDownError ? error.machine : undefined;
       if (error.code === 'refused' || this.#closedAbruptly)
-        this.#options.refused?.(machine, error.code === 'timeout');
+        this.#options.onRefused?.(machine, error.code === 'timeout');
     } finally {
       this.#dialing = undefined;
     }
@@ -254,16 +254,16 @@ class Client implements WireClient {
   /**
    * Tries all addresses one after the other without a delay, and waits only after a whole round of failures.
    */
-  #retryAfterFailure(why: string, refused = false): void {
+  #retryAfterFailure(why: string, wasRefused = false): void {
     this.#lastFailure = why;
     this.#failures += 1;
     this.#dialFailures += 1;
-    this.#dialSoon(this.#failures % this.#attemptsPerRound === 0 ? this.#backoffMs(refused) : 0);
+    this.#dialSoon(this.#failures % this.#attemptsPerRound === 0 ? this.#backoffMs(wasRefused) : 0);
   }
 
-  #backoffMs(refused: boolean): number {
+  #backoffMs(wasRefused: boolean): number {
     const round = Math.floor(this.#failures / this.#attemptsPerRound);
-    const mayBeStarting = refused && round <= limits.refusedRoundsMax;
+    const mayBeStarting = wasRefused && round <= limits.refusedRoundsMax;
     const longestMs = mayBeStarting ? limits.refusedDelayMaxMs : limits.redialDelayMaxMs;
     const ceilingMs = Math.min(longestMs, limits.redialDelayMinMs * 2 ** Math.min(round, 10));
     return this.#context.world.random.next() * ceilingMs;

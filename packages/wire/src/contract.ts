@@ -173,7 +173,7 @@ export interface DialOptions {
    * known to be down. `hasTimedOut`: this attempt got no response, so a new process may be running behind a
    * partition.
    */
-  readonly refused?: ((machine: string | undefined, hasTimedOut: boolean) => void) | undefined;
+  readonly onRefused?: ((machine: string | undefined, hasTimedOut: boolean) => void) | undefined;
   /** Called after each connection, once the server has introduced itself. */
   readonly opened?: (() => void) | undefined;
   /** Called when the connection for new requests is lost, unless this side closed it. */

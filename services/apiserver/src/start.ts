@@ -308,7 +308,7 @@ export async function serveApiserver(
     faults,
     role: () => 'serving',
     ready,
-    failed: bootstrap.refused,
+    failed: bootstrap.incompatibleStore,
     stopGraceMs: timingsOf(world).requestFinishMs + stopMarginMs,
     stop: () => {
       stopped ??= stop();

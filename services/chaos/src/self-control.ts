@@ -30,7 +30,7 @@ export async function callHeldComponent(
     addresses: [{ host: address.host, port: address.port + holdPortOffset }],
     tls,
     to: name,
-    refused: () => onRefusal.abort(),
+    onRefused: () => onRefusal.abort(),
   });
   try {
     const options = { deadlineMs, signal: onRefusal.signal };

@@ -145,8 +145,8 @@ t.test('a creation without a response counts as expected, because the object may
   const lost = new ApiError(statusErrors.serviceUnavailable('gone').status, {
     cause: new WireError('unavailable', 'the connection broke'),
   });
-  const refused = statusErrors.tooManyRequests('busy', 1);
-  const outcomes = [undefined, lost, refused];
+  const rejectionError = statusErrors.tooManyRequests('busy', 1);
+  const outcomes = [undefined, lost, rejectionError];
   let notMade = 0;
   const failure = await slowStart(
     [...Array(9).keys()],

@@ -64,22 +64,22 @@ t.test(
 );
 
 t.test('the Completed Event is sent once, even if the status write is retried', async (t) => {
-  let refused = 0;
+  let rejectedCount = 0;
   const cluster = await TestCluster.start(t, {
     controllers: ['job'],
     script: () => exits(),
     refuse: ({ method, path, body }) => {
       const isCompletionWrite =
         method === 'PUT' && path.endsWith('/status') && /"Complete"/.test(new TextDecoder().decode(body));
-      if (!isCompletionWrite || refused === 2) return undefined;
-      refused += 1;
+      if (!isCompletionWrite || rejectedCount === 2) return undefined;
+      rejectedCount += 1;
       return 'not now';
     },
   });
   await cluster.create(jobKind, job());
   await cluster.waitUntil('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
   await cluster.advance(5_000);
-  t.equal(refused, 2);
+  t.equal(rejectedCount, 2);
   const events = (await cluster.list<Event>(eventKind)).filter(({ reason }) => reason === 'Completed');
   t.match(events, [{ count: 1 }]);
 });

@@ -95,8 +95,8 @@ export function createComponentClients(
       if (peers.get(name)?.client === client) report(name, change);
     };
     // Report a connection timeout as `closed`, not `refused`, because the component may only be busy.
-    const refused = (_machine: unknown, isTimeout?: boolean) => hook(isTimeout ? 'closed' : 'refused')();
-    const hooks = { opened: hook('opened'), closed: hook('closed'), refused };
+    const onRefused = (_machine: unknown, isTimeout?: boolean) => hook(isTimeout ? 'closed' : 'refused')();
+    const hooks = { opened: hook('opened'), closed: hook('closed'), onRefused };
     const client: WireClient = dialWire(context, { addresses: [address], tls, to: name, ...hooks });
     return { name, client, end: () => void client.close() };
   });

@@ -185,7 +185,7 @@ t.test('the proxy impersonates the user and groups, and rejects names invalid in
     const headers = { connection: 'Upgrade', upgrade: 'websocket' };
     const upgraded = await new Promise<number | undefined>((resolve, reject) =>
       request({ host, port, headers })
-        .on('response', (refused) => resolve(refused.resume().statusCode))
+        .on('response', (refusal) => resolve(refusal.resume().statusCode))
         .on('error', reject)
         .end(),
     );

@@ -233,9 +233,9 @@ t.test('a failed connection is unresolved until the client reaches every pod tha
     ...connection,
     hops: [hop('kube-proxy', 'kube-proxy-1', ...pods)],
   });
-  const [refused, rerouted] = [{ ...connectionTo(), outcome: 'refused' } as const, connectionTo('a', 'b')];
-  t.strictSame(unresolvedFailures([connectionTo('a'), refused]), [refused]);
-  t.strictSame(unresolvedFailures([refused, rerouted, connectionTo('b')]), [rerouted]);
+  const [refusedConnection, rerouted] = [{ ...connectionTo(), outcome: 'refused' } as const, connectionTo('a', 'b')];
+  t.strictSame(unresolvedFailures([connectionTo('a'), refusedConnection]), [refusedConnection]);
+  t.strictSame(unresolvedFailures([refusedConnection, rerouted, connectionTo('b')]), [rerouted]);
   t.strictSame(unresolvedFailures([rerouted, connectionTo('b'), connectionTo('a')]), []);
 });
 

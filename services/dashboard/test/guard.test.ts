@@ -15,67 +15,67 @@ const secure: RequestFacts = { ...plain, secure: true, host: 'dashboard.example:
 const cases: readonly {
   readonly what: string;
   readonly facts: RequestFacts;
-  readonly refused: RegExp | undefined;
+  readonly expectedReason: RegExp | undefined;
 }[] = [
-  { what: 'reads from this machine', facts: plain, refused: undefined },
-  { what: 'reads by the name localhost', facts: { ...plain, host: 'localhost:6499' }, refused: undefined },
-  { what: 'reads by IPv6', facts: { ...plain, host: '[::1]:6499' }, refused: undefined },
+  { what: 'reads from this machine', facts: plain, expectedReason: undefined },
+  { what: 'reads by the name localhost', facts: { ...plain, host: 'localhost:6499' }, expectedReason: undefined },
+  { what: 'reads by IPv6', facts: { ...plain, host: '[::1]:6499' }, expectedReason: undefined },
   {
     what: 'a foreign name that points here',
     facts: { ...plain, host: 'evil.example:6499' },
-    refused: /not a local host name/,
+    expectedReason: /not a local host name/,
   },
-  { what: 'no name at all', facts: { ...plain, host: '' }, refused: /not a local host name/ },
-  { what: 'any name over HTTPS', facts: secure, refused: undefined },
-  { what: 'a write without an Origin', facts: { ...plain, method: 'POST' }, refused: /Origin/ },
+  { what: 'no name at all', facts: { ...plain, host: '' }, expectedReason: /not a local host name/ },
+  { what: 'any name over HTTPS', facts: secure, expectedReason: undefined },
+  { what: 'a write without an Origin', facts: { ...plain, method: 'POST' }, expectedReason: /Origin/ },
   {
     what: 'a write of the page',
     facts: { ...plain, method: 'PATCH', origin: 'http://127.0.0.1:6499' },
-    refused: undefined,
+    expectedReason: undefined,
   },
   {
     what: 'a write of another port',
     facts: { ...plain, method: 'POST', origin: 'http://127.0.0.1:80' },
-    refused: /are not allowed/,
+    expectedReason: /are not allowed/,
   },
   {
     what: 'a read of another page',
     facts: { ...plain, origin: 'https://evil.example' },
-    refused: /are not allowed/,
+    expectedReason: /are not allowed/,
   },
   {
     what: 'an opaque origin',
     facts: { ...plain, method: 'POST', origin: 'null' },
-    refused: /are not allowed/,
+    expectedReason: /are not allowed/,
   },
   {
     what: 'HTTP page to HTTPS',
     facts: { ...secure, origin: 'http://dashboard.example:8443' },
-    refused: /are not allowed/,
+    expectedReason: /are not allowed/,
   },
-  { what: 'a WebSocket without an Origin', facts: { ...plain, upgrade: true }, refused: /Origin/ },
+  { what: 'a WebSocket without an Origin', facts: { ...plain, upgrade: true }, expectedReason: /Origin/ },
   {
     what: 'a WebSocket of the page',
     facts: { ...plain, upgrade: true, origin: 'http://127.0.0.1:6499' },
-    refused: undefined,
+    expectedReason: undefined,
   },
   {
     what: 'a certificate needs no Origin',
     facts: { ...secure, method: 'POST', certificate: true },
-    refused: undefined,
+    expectedReason: undefined,
   },
   {
     what: 'a certificate that a foreign page uses',
     facts: { ...secure, method: 'POST', certificate: true, origin: 'https://evil.example' },
-    refused: /are not allowed/,
+    expectedReason: /are not allowed/,
   },
 ];
 
 t.test('requests from foreign origins are refused', async (t) => {
-  for (const { what, facts, refused } of cases) {
+  for (const { what, facts, expectedReason } of cases) {
     const why = rejectionReason(facts);
-    if (refused === undefined) t.equal(why, undefined, what);
-    else t.match(why, refused, what);
+    if (expectedReason === undefined) t.equal(why, undefined, what);
+    else t.match(why, expectedReason, what);
   }
 });
 

@@ -148,9 +148,9 @@ t.test(
       live.states().map(({ state }) => state),
       ['down', 'silent', 'down', 'silent'],
     );
-    const refused = t.rejects(clients.queryHistory('incidents', {}, tls.identity), /not responding/);
+    const queryRejection = t.rejects(clients.queryHistory('incidents', {}, tls.identity), /not responding/);
     await advanceTime(1_000);
-    await refused;
+    await queryRejection;
     live.stop();
   },
 );

@@ -202,8 +202,8 @@ t.test('a failing pod is explained by its most severe reason', async (t) => {
   t.match(topFinding({ containerStatuses: [crashing] }), /^bad CrashLoopBackOff: .*137.*OOMKilled.*4 times/);
   const creating = { ...main, state: { waiting: { reason: 'PodInitializing' } } };
   t.match(topFinding({ initContainerStatuses: [crashing], containerStatuses: [creating] }), /^bad CrashLoop/);
-  const refused = { type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message: 'no cpu' };
-  t.equal(topFinding({ conditions: [refused] }), 'bad Unschedulable: no cpu');
+  const unschedulableCondition = { type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message: 'no cpu' };
+  t.equal(topFinding({ conditions: [unschedulableCondition] }), 'bad Unschedulable: no cpu');
   const probe = { reason: 'Unhealthy', message: 'Readiness probe failed: 500', count: 3 };
   const runningStatus = { containerStatuses: [{ ...main, state: { running: {} } }] };
   t.equal(topFinding(runningStatus, probe), 'bad Unhealthy: Readiness probe failed: 500 (3 times)');

@@ -134,8 +134,8 @@ t.test('a WebSocket sends the session as a subprotocol, which the response does 
   ws.send('{"edge":["a",{"toString":1}]}');
   const [code] = await once(ws, 'close');
   t.equal(code, 1007, 'an invalid message closes only its own connection');
-  const refused = new WebSocket(`ws://${host}:${port}/dashboard/live`, ['v1.page.kubelab.dev'], { origin });
-  const [error] = await once(refused, 'error');
+  const anonymousSocket = new WebSocket(`ws://${host}:${port}/dashboard/live`, ['v1.page.kubelab.dev'], { origin });
+  const [error] = await once(anonymousSocket, 'error');
   t.match(String(error), /401/);
 });
 

@@ -46,6 +46,6 @@ t.test('with an egress socket, upstream queries go through that socket', async (
   t.match(decode(answer.message).answers, [{ data: '192.0.2.7' }]);
   await exchange.query(upstream.address, query('example.com'), 'tcp');
   t.strictSame(queries, [`127.0.0.1:${upstream.address.port} UDP`, `127.0.0.1:${upstream.address.port} TCP`]);
-  const refused = exchange.query({ host: '192.0.2.1', port: 53 }, query('example.com'), 'udp');
-  await t.rejects(refused, /refused 192\.0\.2\.1: HTTP\/1\.1 502/);
+  const refusedQuery = exchange.query({ host: '192.0.2.1', port: 53 }, query('example.com'), 'udp');
+  await t.rejects(refusedQuery, /refused 192\.0\.2\.1: HTTP\/1\.1 502/);
 });

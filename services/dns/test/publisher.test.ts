@@ -30,9 +30,9 @@ class FakeApi {
 
   readonly client = new Client({
     request: async ({ path, body }) => {
-      const refused = this.refuses;
+      const error = this.refuses;
       this.refuses = undefined;
-      if (refused !== undefined) return response(refused.code, refused.status);
+      if (error !== undefined) return response(error.code, error.status);
       const object = JSON.parse(new TextDecoder().decode(body));
       this.#version += 1;
       object.metadata.resourceVersion = String(this.#version);

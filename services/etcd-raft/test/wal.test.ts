@@ -203,7 +203,7 @@ t.test('a log of another format is refused with instructions', async (t) => {
 });
 
 t.test('a log of a newer version is not reported as damaged, and stays unchanged', async (t) => {
-  const { refused, bytesBefore, after } = await simulated(1, async (world) => {
+  const { openError, bytesBefore, after } = await simulated(1, async (world) => {
     const { wal } = await open(world);
     await wal.append({ entries: [entry(1)] });
     await wal.close();
@@ -215,12 +215,12 @@ t.test('a log of a newer version is not reported as damaged, and stays unchanged
     bytes.writeUInt32LE(crc32(payload), 16);
     bytes.writeUInt32LE(crc32(bytes.subarray(0, 20)), 20);
     await world.disk.writeFileAtomic(segment, bytes);
-    const refused = await open(world).then(
+    const openError = await open(world).then(
       () => undefined,
       (error: unknown) => error,
     );
-    return { refused, bytesBefore: bytes, after: await world.disk.readFile(segment) };
+    return { openError, bytesBefore: bytes, after: await world.disk.readFile(segment) };
   });
-  t.match(refused, { name: 'NewerFormatError', message: /wal was written by a newer version .*format 3; / });
+  t.match(openError, { name: 'NewerFormatError', message: /wal was written by a newer version .*format 3; / });
   t.strictSame(Buffer.from(after), bytesBefore);
 });

@@ -119,8 +119,8 @@ t.test('a Service that waits for pods is an incident as soon as its clients are 
     return outageOf(finding, { ...context, ...overrides })?.sinceMs === lostMs;
   };
   const steady = (lostMs: number) => ({ succeededMs: lostMs });
-  const refused = (lostMs: number) => ({ failures: { count: 9, denied: 0, fromMs: lostMs, toMs: nowMs } });
-  const failing = (lostMs: number) => ({ ...steady(lostMs), ...refused(lostMs) });
+  const refusedTraffic = (lostMs: number) => ({ failures: { count: 9, denied: 0, fromMs: lostMs, toMs: nowMs } });
+  const failing = (lostMs: number) => ({ ...steady(lostMs), ...refusedTraffic(lostMs) });
   t.ok(isReported(stuck, 3, failing));
   t.notOk(isReported(starting, 8, failing), 'a normal replacement');
   t.ok(isReported(starting, 11, failing));
@@ -133,7 +133,7 @@ t.test('a Service that waits for pods is an incident as soon as its clients are 
     'a terminating pod is still serving',
   );
   t.notOk(
-    isReported(starting, 30, refused),
+    isReported(starting, 30, refusedTraffic),
     'the Service has had no successful connection since the cluster started',
   );
   t.notOk(isReported(starting, 30, failing, { followsFault: true }), 'the fault has its own incident');

@@ -84,8 +84,8 @@ t.test('kube-proxy sends load balancer connections to pods on its node, unless t
   }).toSorted((a, b) => a.port - b.port);
   if (listener === undefined) throw new Error('the NodePort has no listener');
   const balancer = new Balancer();
-  const chooseTwice = (client: string, refused: readonly Backend[] = []) =>
-    [1, 2].map(() => balancer.choose(listener, { client, nowMs: 0, refused })?.nodeName).toSorted();
+  const chooseTwice = (client: string, refusedBackends: readonly Backend[] = []) =>
+    [1, 2].map(() => balancer.choose(listener, { client, nowMs: 0, refusedBackends })?.nodeName).toSorted();
   t.strictSame(chooseTwice('172.30.64.15'), ['node-2', 'node-2']);
   t.strictSame(chooseTwice('172.30.64.15', listener.preferred?.backends), ['node-1', 'node-1']);
   t.strictSame(chooseTwice('172.30.64.1'), ['node-1', 'node-2']);

@@ -23,7 +23,7 @@ const listener = {
 
 t.test('a strict proxy chooses at random, never retries, and ignores failures', async (t) => {
   const balancer = new Balancer({ ...createSimulation({ seed: 1 }).world('proxy'), isStrict: true });
-  const choice = { client: '10.244.1.2', nowMs: 0, refused: [] };
+  const choice = { client: '10.244.1.2', nowMs: 0, refusedBackends: [] };
   const choices = (affinityMs?: number) =>
     Array.from({ length: 400 }, () => balancer.choose({ ...listener, affinityMs }, choice)?.name);
   balancer.failed(dead, 0);
@@ -31,7 +31,7 @@ t.test('a strict proxy chooses at random, never retries, and ignores failures', 
   t.ok(Math.abs(choices().filter((name) => name === 'dead').length - 200) < 40);
   // Round robin would never choose the same backend three times in a row.
   t.match(choices().join(), 'dead,dead,dead');
-  t.equal(balancer.choose(listener, { ...choice, refused: [dead] }), undefined);
+  t.equal(balancer.choose(listener, { ...choice, refusedBackends: [dead] }), undefined);
   t.equal(balancer.choose({ ...listener, backends: [] }, choice), undefined);
   t.equal(new Set(choices(1_000)).size, 1, 'session affinity still applies');
 });

@@ -43,8 +43,8 @@ t.test('an httpGet probe uses its scheme, and accepts any certificate', async (t
     t.match(await getWithHeader('a\r\nb'), { ok: false, output: /Invalid character in header content/ });
     t.match(await get('/ü 漢'), { ok: false, output: /statuscode: 500/ }, 'a path is escaped');
     await new Promise((resolve) => server.close(resolve));
-    const refused = `Get "${scheme.toLowerCase()}://127.0.0.1:${port}/x": dial tcp 127.0.0.1:${port}: connect: connection refused`;
-    t.match(await get('x'), { ok: false, output: refused, refused: true });
+    const refusalMessage = `Get "${scheme.toLowerCase()}://127.0.0.1:${port}/x": dial tcp 127.0.0.1:${port}: connect: connection refused`;
+    t.match(await get('x'), { ok: false, output: refusalMessage, refused: true });
   }
 });
 

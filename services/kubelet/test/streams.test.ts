@@ -317,8 +317,8 @@ t.test('a forwarded port is a connection to the pod', async (t) => {
   caller.end();
   await served;
   t.equal(caller.receivedText(undefined), 'you said hello; bye', 'the response arrives after a half-close');
-  const refused = openStream(kubelet, 'kubelet.portForward', { uid: 'uid-web', port: 1 });
-  await t.rejects(refused.served, { code: 'failedPrecondition', message: /connection refused/ });
+  const closedPortForward = openStream(kubelet, 'kubelet.portForward', { uid: 'uid-web', port: 1 });
+  await t.rejects(closedPortForward.served, { code: 'failedPrecondition', message: /connection refused/ });
 });
 
 t.test('tar commands get host paths, but store container paths in the archive', (t) => {

@@ -338,7 +338,7 @@ export class Scheduler {
     const { world, log, tracer, journal } = this.#dependencies;
     const span = this.#traces.begin('bind', info.key);
     const sleep = (delayMs: number, signal: AbortSignal) => world.timers.sleep(delayMs, signal);
-    const refused =
+    const permitRejection =
       waits.length === 0 ? undefined : await this.#slots.without(() => awaitPermits(waits, sleep));
     await this.#statuses.finish(info.key);
     const shouldNominate =
@@ -346,7 +346,7 @@ export class Scheduler {
       profile.plugins.preBind.some((plugin) => plugin.needsPreBind?.(info));
     if (shouldNominate) await this.#statuses.nominate(info.pod, nodeName);
     const timeMs = tracer?.nowMs();
-    const status = refused ?? (await bindPod(profile, info, nodeName));
+    const status = permitRejection ?? (await bindPod(profile, info, nodeName));
     if (status !== undefined) {
       this.#metrics?.attempt(resultOf(status), profile.schedulerName, startedMs);
       span?.end(status.reasons.join(', '));

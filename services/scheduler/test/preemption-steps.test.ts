@@ -131,7 +131,7 @@ t.test('a nominated pod preempts again unless a victim is terminating on its usa
 });
 
 t.test('preemption gates the preemptor during deletions and clears lower-priority nominations', async (t) => {
-  for (const [isDue, isRefused, expected] of [
+  for (const [isDue, deletionFails, expected] of [
     [false, false, []],
     [true, false, ['activate']],
     [true, true, ['retry']],
@@ -143,7 +143,7 @@ t.test('preemption gates the preemptor during deletions and clears lower-priorit
     const calls: string[] = [];
     for (const name of ['activate', 'retry'] as const) handle[name] = () => calls.push(name);
     handle.actions.clearNomination = async ({ key }) => void calls.push(key);
-    if (isRefused) handle.actions.preempt = () => Promise.reject(statusErrors.internal('no'));
+    if (deletionFails) handle.actions.preempt = () => Promise.reject(statusErrors.internal('no'));
     for (const priority of [99, 100]) nominator.set(createPodInfo(makePod(`p${priority}`, { priority })), 'a');
     const isHeld = () =>
       profile.plugins.preEnqueue.some((plugin) => plugin.preEnqueue?.(createPodInfo(highPriorityPod())));

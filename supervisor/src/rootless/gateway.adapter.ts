@@ -42,10 +42,10 @@ function forward(client: Socket, { host, port }: Address): void {
     if (!isOpen()) server.destroy();
   });
   // If nothing listens at the target, reset the client's connection, which is the closest thing to a refusal.
-  const refused = () => resetSocket(client);
-  server.once('error', refused);
+  const onRefused = () => resetSocket(client);
+  server.once('error', onRefused);
   server.once('connect', () => {
-    server.off('error', refused);
+    server.off('error', onRefused);
     server.setTimeout(0);
     if (client.destroyed) server.destroy();
     else join(client, server);

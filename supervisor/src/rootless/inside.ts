@@ -71,7 +71,7 @@ export async function runInside(host: SupervisorHost, dataDirectory: string): Pr
         return;
       }
       case 'refused':
-        publisher.refused(message.address, message.code);
+        publisher.onRefused(message.address, message.code);
         return;
       case 'shutdown':
         void shutDown();

@@ -53,7 +53,7 @@ export class ServicePublisher {
     }
   }
 
-  refused(address: PublishedAddress, code: string): void {
+  onRefused(address: PublishedAddress, code: string): void {
     const key = keyOf(address);
     this.#requested.delete(key);
     this.#report(address, code);

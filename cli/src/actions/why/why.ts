@@ -112,12 +112,12 @@ export function whyLines(
   ];
   if (record.message !== '') lines.push(record.message);
   if (nominatedNode !== undefined) lines.push(`pods on ${nominatedNode} are deleted to make room for it`);
-  const refused = record.refused.map((refusal) => [
+  const rejectionRows = record.refused.map((refusal) => [
     refusal.plugin,
     refusal.reasons.join(', '),
     nodeListText(refusal.nodes, refusal.more),
   ]);
-  if (refused.length > 0) lines.push('', ...columns([['REFUSED BY', 'WHY', 'NODES'], ...refused]));
+  if (rejectionRows.length > 0) lines.push('', ...columns([['REFUSED BY', 'WHY', 'NODES'], ...rejectionRows]));
   return [...lines, ...formatScores(terminal, record)];
 }
 

@@ -76,7 +76,7 @@ export function reportOf(parts: {
     operations: {
       answered: recorder.answered,
       unknownFate: recorder.unknown,
-      refused: recorder.refused,
+      refused: recorder.refusedCount,
       perSecond: Math.round(recorder.answered / seconds),
     },
     latencyMs: { p50: quantile(0.5), p99: quantile(0.99), max: round(latencies.at(-1) ?? 0) },

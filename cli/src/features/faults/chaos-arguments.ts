@@ -48,8 +48,8 @@ export function ignoredFlags(words: readonly string[], options: FaultOptions): s
     .filter(([name, value]) => value !== undefined && !implied.includes(name))
     .filter(([name, value]) => fieldsWith({ [name]: value }) === fieldsWith({}))
     .map(([name]) => `--${hyphenated(name)}`);
-  const refused = flags.find((flag) => isStrict(fault) || flag === '--from' || flag === '--reset');
-  if (refused !== undefined) throw new UsageError(`${refused} does not apply to ${words.join(' ')}`, 2);
+  const rejectedFlag = flags.find((flag) => isStrict(fault) || flag === '--from' || flag === '--reset');
+  if (rejectedFlag !== undefined) throw new UsageError(`${rejectedFlag} does not apply to ${words.join(' ')}`, 2);
   return flags;
 }
 

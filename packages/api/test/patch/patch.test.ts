@@ -6,9 +6,9 @@ interface Row {
   readonly name: string;
   readonly document: unknown;
   readonly patch: readonly unknown[];
-  /** The patched document. If the patch is invalid, `refused` has the error code instead. */
+  /** The patched document. If the patch is invalid, `errorCode` has the error code instead. */
   readonly result?: unknown;
-  readonly refused?: number;
+  readonly errorCode?: number;
 }
 
 /**
@@ -71,7 +71,7 @@ const appendixA: readonly Row[] = [
     name: 'A.9 testing a value: error',
     document: { baz: 'qux' },
     patch: [{ op: 'test', path: '/baz', value: 'bar' }],
-    refused: 422,
+    errorCode: 422,
   },
   {
     name: 'A.10 adding a nested member object',
@@ -89,7 +89,7 @@ const appendixA: readonly Row[] = [
     name: 'A.12 adding to a nonexistent target',
     document: { foo: 'bar' },
     patch: [{ op: 'add', path: '/baz/bat', value: 'qux' }],
-    refused: 422,
+    errorCode: 422,
   },
   {
     name: 'A.14 ~ escape ordering',
@@ -101,7 +101,7 @@ const appendixA: readonly Row[] = [
     name: 'A.15 comparing strings and numbers',
     document: { '/': 9, '~1': 10 },
     patch: [{ op: 'test', path: '/~01', value: '10' }],
-    refused: 422,
+    errorCode: 422,
   },
   {
     name: 'A.16 adding an array value',
@@ -122,7 +122,7 @@ const additionalRows: readonly Row[] = [
     name: 'adding at the root fails',
     document: { a: 1 },
     patch: [{ op: 'add', path: '', value: [] }],
-    refused: 422,
+    errorCode: 422,
   },
   {
     name: 'null is a value',
@@ -140,7 +140,7 @@ const additionalRows: readonly Row[] = [
     name: 'adding beyond the end of an array fails',
     document: [1],
     patch: [{ op: 'add', path: '/2', value: 2 }],
-    refused: 422,
+    errorCode: 422,
   },
   {
     name: 'an index may have a leading zero',
@@ -152,7 +152,7 @@ const additionalRows: readonly Row[] = [
     name: 'removing the index "-" fails',
     document: [1],
     patch: [{ op: 'remove', path: '/-' }],
-    refused: 422,
+    errorCode: 422,
   },
   {
     name: 'replacing a missing field adds it',
@@ -164,13 +164,13 @@ const additionalRows: readonly Row[] = [
     name: 'replacing fails if the parent is missing',
     document: {},
     patch: [{ op: 'replace', path: '/a/b', value: 1 }],
-    refused: 422,
+    errorCode: 422,
   },
   {
     name: 'testing below a missing parent fails',
     document: {},
     patch: [{ op: 'test', path: '/a/b', value: null }],
-    refused: 422,
+    errorCode: 422,
   },
   {
     name: 'the target of a move is found after the removal',
@@ -182,25 +182,25 @@ const additionalRows: readonly Row[] = [
     name: 'inherited properties count as missing',
     document: {},
     patch: [{ op: 'test', path: '/constructor/name', value: 'Object' }],
-    refused: 422,
+    errorCode: 422,
   },
   {
     name: 'a prototype is not changed',
     document: {},
     patch: [{ op: 'add', path: '/__proto__', value: { polluted: true } }],
-    refused: 422,
+    errorCode: 422,
   },
-  { name: 'an unknown operation', document: {}, patch: [{ op: 'increment', path: '/a' }], refused: 422 },
-  { name: 'no operation', document: {}, patch: [{ path: '/a' }], refused: 422 },
-  { name: 'an operation that is not an object', document: {}, patch: ['add'], refused: 400 },
+  { name: 'an unknown operation', document: {}, patch: [{ op: 'increment', path: '/a' }], errorCode: 422 },
+  { name: 'no operation', document: {}, patch: [{ path: '/a' }], errorCode: 422 },
+  { name: 'an operation that is not an object', document: {}, patch: ['add'], errorCode: 400 },
   { name: 'no value to add', document: {}, patch: [{ op: 'add', path: '/a' }], result: { a: null } },
-  { name: 'no value to test', document: { a: 1 }, patch: [{ op: 'test', path: '/a' }], refused: 422 },
-  { name: 'a move without "from"', document: {}, patch: [{ op: 'move', path: '/a' }], refused: 422 },
+  { name: 'no value to test', document: { a: 1 }, patch: [{ op: 'test', path: '/a' }], errorCode: 422 },
+  { name: 'a move without "from"', document: {}, patch: [{ op: 'move', path: '/a' }], errorCode: 422 },
   {
     name: 'a path without its slash',
     document: { a: 1 },
     patch: [{ op: 'remove', path: 'a' }],
-    refused: 422,
+    errorCode: 422,
   },
   {
     name: 'an invalid escape',
@@ -213,11 +213,11 @@ const additionalRows: readonly Row[] = [
 for (const row of [...appendixA, ...additionalRows]) {
   t.test(`JSON patch: ${row.name}`, async (t) => {
     const snapshot = structuredClone(row.document);
-    if (row.refused === undefined) t.strictSame(jsonPatch(row.document, row.patch), row.result);
+    if (row.errorCode === undefined) t.strictSame(jsonPatch(row.document, row.patch), row.result);
     else
       t.match(
         apiErrorOf(() => jsonPatch(row.document, row.patch)),
-        new RegExp(`^${row.refused} `),
+        new RegExp(`^${row.errorCode} `),
       );
     t.strictSame(row.document, snapshot, 'the target is unchanged');
   });

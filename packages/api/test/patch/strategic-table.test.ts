@@ -132,7 +132,7 @@ interface Row {
   readonly target: object;
   readonly patch: object;
   readonly result?: object;
-  readonly refused?: RegExp;
+  readonly expectedError?: RegExp;
 }
 
 const containers = (...list: object[]) => ({ spec: { containers: list } });
@@ -376,26 +376,26 @@ const rows: readonly Row[] = [
     name: 'an item without its key',
     target: containers({ name: 'a' }),
     patch: containers({ image: 'i' }),
-    refused: /does not contain declared merge key: name/,
+    expectedError: /does not contain declared merge key: name/,
   },
   {
     name: 'an item without its key, in an item',
     target: containers({ name: 'a', env: [{ name: 'X' }] }),
     patch: containers({ name: 'a', env: [{ value: '1' }] }),
-    refused: /does not contain declared merge key: name/,
+    expectedError: /does not contain declared merge key: name/,
   },
   {
     name: 'a key that retainKeys does not name',
     kind: 'deployments',
     target: { spec: { strategy: {} } },
     patch: { spec: { strategy: { $retainKeys: ['type'], rollingUpdate: {} } } },
-    refused: /invalid patch format of retainKeys/,
+    expectedError: /invalid patch format of retainKeys/,
   },
   {
     name: 'an unknown directive',
     target: { metadata: { labels: {} } },
     patch: { metadata: { labels: { $patch: 'append' } } },
-    refused: /unknown patch type: append/,
+    expectedError: /unknown patch type: append/,
   },
 ];
 
@@ -403,8 +403,8 @@ for (const row of rows) {
   t.test(row.name, async (t) => {
     const snapshot = structuredClone(row.target);
     const patch = () => strategicMergePatch(schemaOf(row.kind ?? 'pods'), row.target, row.patch);
-    if (row.refused === undefined) t.strictSame(patch(), row.result);
-    else t.match(apiErrorOf(patch), row.refused);
+    if (row.expectedError === undefined) t.strictSame(patch(), row.result);
+    else t.match(apiErrorOf(patch), row.expectedError);
     t.strictSame(row.target, snapshot, 'the target is unchanged');
   });
 }

@@ -330,7 +330,7 @@ export async function attempt<T>(recorder: Recorder, call: Promise<T>): Promise<
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
     if (error.mayHaveExecuted) recorder.unknown += 1;
-    else recorder.refused += 1;
+    else recorder.refusedCount += 1;
     return error.mayHaveExecuted ? 'unknown' : 'refused';
   }
 }

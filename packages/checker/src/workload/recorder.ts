@@ -33,11 +33,11 @@ export class Recorder {
   violation: { readonly property: string; readonly message: string } | undefined;
   /**
    * How many calls completed, may have been executed without a response (`unknown`), or were certainly
-   * not executed (`refused`).
+   * not executed (`refusedCount`).
    */
   answered = 0;
   unknown = 0;
-  refused = 0;
+  refusedCount = 0;
   readonly #monotonic = new MonotonicReads();
 
   fail(property: string, message: string): void {

@@ -95,7 +95,7 @@ export class Bootstrap {
   #endPending: () => void = () => undefined;
   #refuse: (error: Error) => void = () => undefined;
   /** Resolves if a newer kubelab or Kubernetes has written to the store, so this server must stop writing. */
-  readonly refused = new Promise<Error>((resolve) => {
+  readonly incompatibleStore = new Promise<Error>((resolve) => {
     this.#refuse = resolve;
   });
 

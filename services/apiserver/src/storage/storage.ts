@@ -430,11 +430,11 @@ export class Storage {
     let timeMs = 0;
     for (let attempt = 1; ; attempt += 1) {
       const sentMs = this.#changes.nowMs();
-      let isRefused = false;
+      let conditionFailed = false;
       try {
         const { succeeded, header } = await this.store.txn({ compare, success, failure: [] }, { trace });
         if (succeeded) return { revision: header.revision, timeMs: sentMs };
-        isRefused = true;
+        conditionFailed = true;
       } catch (error) {
         if (!isAmbiguous(error) || attempt >= writeAttemptsMax) throw asStatus(error);
         mayBeDone = true;
@@ -442,7 +442,7 @@ export class Storage {
       }
       const revision = mayBeDone ? await findAppliedRevision() : undefined;
       if (revision !== undefined) return { revision, timeMs };
-      if (isRefused) throw new RacedError(textOf(operation.key));
+      if (conditionFailed) throw new RacedError(textOf(operation.key));
     }
   }
 }

@@ -175,10 +175,10 @@ async function serve(
     return send(options, request, response, reply).finally(onEnd);
   }
   if (client.socket instanceof TLSSocket) response.detachSocket(client.socket);
-  const refused = await serveUpgrade(options.world, client, reply.upgrade);
-  if (refused === undefined) return;
+  const errorReply = await serveUpgrade(options.world, client, reply.upgrade);
+  if (errorReply === undefined) return;
   if (client.socket instanceof TLSSocket) response.assignSocket(client.socket);
-  return send(options, request, response, refused);
+  return send(options, request, response, errorReply);
 }
 
 /** Removes the client's token. Each value of the Impersonate-* headers is kept separately. */

@@ -272,11 +272,11 @@ t.test('admission', async (t) => {
       };
       return codeAndMessage(await call('POST', path, { body, query: { dryRun: 'All' } }));
     };
-    const refused =
+    const rejectedGroupPattern =
       /^403 .* is forbidden: use of kubernetes.io\/kube-apiserver-client signer with (\S+) group is not allowed$/;
     const masters = 'system:masters';
     for (const [type, name] of Object.entries(inAllStringTypes(masters)))
-      t.equal(refused.exec(await sendRequest(requestFor([[organization(name)]]).pem))?.[1], masters, type);
+      t.equal(rejectedGroupPattern.exec(await sendRequest(requestFor([[organization(name)]]).pem))?.[1], masters, type);
     // 0x0c is the DER tag of a UTF8String.
     const group = (name: string) => organization(tlv(0x0c, Buffer.from(name)));
     for (const [subject, expected] of [
@@ -287,7 +287,7 @@ t.test('admission', async (t) => {
       [[[group('developers')], [group('system:masters,x')]], undefined],
       [[], undefined],
     ] as const)
-      t.equal(refused.exec(await sendRequest(requestFor(subject).pem))?.[1], expected);
+      t.equal(rejectedGroupPattern.exec(await sendRequest(requestFor(subject).pem))?.[1], expected);
     for (const [name, expected] of [
       ['dashboard-0', /^403 .* with the user name dashboard-0 is not allowed$/],
       ['apiserver-0', /^403 .* with the user name apiserver-0 is not allowed$/],

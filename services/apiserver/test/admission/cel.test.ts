@@ -269,7 +269,7 @@ const uncompilable: readonly (readonly [rule: string, column: number, why: strin
   ['self.a # 1', 8, "Syntax error: token recognition error at: '#'"],
 ];
 
-const refused: readonly (readonly [rule: string, expected: string, more?: Partial<Rule>])[] = [
+const rejectedRules: readonly (readonly [rule: string, expected: string, more?: Partial<Rule>])[] = [
   ...uncompilable.map(([rule, column, why]) => [rule, compileErrorAt(rule, column, why)] as const),
   ['self.a', invalid('self.a', 'cel expression must evaluate to a bool')],
   [
@@ -285,7 +285,7 @@ const refused: readonly (readonly [rule: string, expected: string, more?: Partia
 ];
 
 t.test('invalid rules are reported with the reason', async (t) => {
-  for (const [rule, expected, overrides] of refused) t.equal(errorText(rule, {}, undefined, overrides), expected, rule);
+  for (const [rule, expected, overrides] of rejectedRules) t.equal(errorText(rule, {}, undefined, overrides), expected, rule);
   t.match(errorText('self.a >', {}), /^schema.*rule: Invalid value: .*: compilation failed: /);
 });
 

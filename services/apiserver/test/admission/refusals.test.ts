@@ -32,11 +32,11 @@ t.test('a terminating namespace accepts no new objects', async (t) => {
 
 t.test('privileged containers can be forbidden', async (t) => {
   const initContainers = [{ ...container, name: 'init', securityContext: { privileged: true } }];
-  const refused = await create(`${core}/pods`, 'privileged', {
+  const rejection = await create(`${core}/pods`, 'privileged', {
     spec: { containers: [container], initContainers },
   });
-  t.equal(refused.code, 422);
-  t.equal(refused.at('details.causes.0.field'), 'spec.initContainers[0].securityContext.privileged');
+  t.equal(rejection.code, 422);
+  t.equal(rejection.at('details.causes.0.field'), 'spec.initContainers[0].securityContext.privileged');
 });
 
 t.test('owner references need permission to delete the object, or to finalize its owner', async (t) => {
@@ -74,19 +74,19 @@ t.test('a pod with two disruption budgets cannot be evicted', async (t) => {
   await create(`${core}/pods`, 'guarded', { spec: { containers: [container] } });
   const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
   await server.call('PATCH', `${core}/pods/guarded/status`, { headers, body: { status } });
-  const refused = await create(`${core}/pods/guarded/eviction`, 'guarded', {
+  const rejection = await create(`${core}/pods/guarded/eviction`, 'guarded', {
     apiVersion: 'policy/v1',
     kind: 'Eviction',
   });
-  t.match(refused, { code: 500, text: 'more than one PodDisruptionBudget' });
+  t.match(rejection, { code: 500, text: 'more than one PodDisruptionBudget' });
   t.equal((await server.call('GET', `${core}/pods/guarded`)).code, 200);
 });
 
 t.test('an apply with a uid does not recreate a deleted object', async (t) => {
-  const refused = await server.call('PATCH', `${core}/configmaps/deleted`, {
+  const rejection = await server.call('PATCH', `${core}/configmaps/deleted`, {
     headers: { 'content-type': 'application/apply-patch+yaml' },
     query: { fieldManager: 'test' },
     body: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'deleted', uid: '1' } },
   });
-  t.match(refused, { code: 409, text: 'uid mismatch' });
+  t.match(rejection, { code: 409, text: 'uid mismatch' });
 });

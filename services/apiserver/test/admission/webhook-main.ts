@@ -19,8 +19,8 @@ function review(path: string, request: { uid: string; object?: { metadata?: { la
       patchType: 'JSONPatch',
       patch: Buffer.from(JSON.stringify(patch)).toString('base64'),
     };
-  const refused = 'refuse' in (object?.metadata?.labels ?? {});
-  return { uid, allowed: !refused, status: { code: 418, message: 'it asked for it' } };
+  const isRefused = 'refuse' in (object?.metadata?.labels ?? {});
+  return { uid, allowed: !isRefused, status: { code: 418, message: 'it asked for it' } };
 }
 
 const server = createServer({ key: readFileSync(key), cert: readFileSync(cert) }, (httpRequest, response) => {

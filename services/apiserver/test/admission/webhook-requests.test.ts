@@ -59,8 +59,8 @@ t.test('webhooks receive CONNECT requests with their options', async (t) => {
       options: null,
     });
     hooks.answers.set('/connects', () => ({ allowed: false, status: { code: 403, message: 'not now' } }));
-    const refused = await call('GET', path, { query });
-    t.equal(failed(refused), '403 admission webhook "connects.example.com" denied the request: not now');
+    const rejection = await call('GET', path, { query });
+    t.equal(failed(rejection), '403 admission webhook "connects.example.com" denied the request: not now');
   }
 });
 
@@ -177,8 +177,8 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
   t.equal((await call('GET', `${deployments}/web`)).at('spec.replicas'), 4);
   t.match((await call('GET', `${podsPath}/other`)).json, { metadata: { annotations }, spec: { nodeName: 'n1' } });
   hooks.answers.set('/sees', () => ({ allowed: false, status: { message: 'no' } }));
-  const refused = await call('POST', `${podsPath}/other/eviction`, { body: { metadata: { name: 'other' } } });
-  t.equal(failed(refused), '400 admission webhook "sees.example.com" denied the request: no');
+  const rejection = await call('POST', `${podsPath}/other/eviction`, { body: { metadata: { name: 'other' } } });
+  t.equal(failed(rejection), '400 admission webhook "sees.example.com" denied the request: no');
 });
 
 t.test("webhooks receive the client's create, update and delete options", async (t) => {

@@ -315,10 +315,10 @@ t.test('authorization', async (t) => {
     t.equal((await impersonate({ 'impersonate-group': 'a' })).code, 400);
     const listResponse = await call('GET', '/api/v1/pods', { headers: { 'impersonate-user': 'ann' } });
     t.equal(listResponse.code, 403, 'the permissions of the impersonated user apply');
-    const refused = await impersonate({ 'impersonate-user': 'ann' }, user('eve'));
-    t.equal(refused.code, 403);
+    const rejection = await impersonate({ 'impersonate-user': 'ann' }, user('eve'));
+    t.equal(rejection.code, 403);
     t.equal(
-      refused.at('message'),
+      rejection.at('message'),
       'users "ann" is forbidden: User "eve" cannot impersonate resource "users" in API group "" at the cluster scope',
     );
     const rules = [{ apiGroups: [''], resources: ['users'], resourceNames: ['ann'], verbs: ['impersonate'] }];

@@ -53,31 +53,31 @@ t.test('tokens of service accounts', async (t) => {
   });
 
   t.test("invalid arguments get Kubernetes' error messages", async (t) => {
-    const refused = async (spec: object, metadata: object = {}) => {
+    const tryTokenRequest = async (spec: object, metadata: object = {}) => {
       const response = await call('POST', `${accounts}/robot/token`, { body: { metadata, spec } });
       return [response.code, response.at('message')];
     };
     const invalid = 'TokenRequest.authentication.k8s.io "" is invalid: spec.expirationSeconds: Invalid value';
-    t.strictSame(await refused({ expirationSeconds: 599 }), [
+    t.strictSame(await tryTokenRequest({ expirationSeconds: 599 }), [
       422,
       `${invalid}: 599: may not specify a duration less than 10 minutes`,
     ]);
-    t.strictSame(await refused({ expirationSeconds: 2 ** 32 + 1 }), [
+    t.strictSame(await tryTokenRequest({ expirationSeconds: 2 ** 32 + 1 }), [
       422,
       `${invalid}: 4294967297: may not specify a duration larger than 2^32 seconds`,
     ]);
-    t.equal((await refused({}, { name: 'other' }))[0], 422);
-    t.equal((await refused({}, { namespace: 'other' }))[0], 422);
+    t.equal((await tryTokenRequest({}, { name: 'other' }))[0], 422);
+    t.equal((await tryTokenRequest({}, { namespace: 'other' }))[0], 422);
     const boundTo = (kind: string, name: string, overrides: object = {}) => ({
       boundObjectRef: { apiVersion: 'v1', kind, name, ...overrides },
     });
-    t.strictSame(await refused(boundTo('Pod', 'absent')), [404, 'pods "absent" not found']);
-    t.strictSame(await refused(boundTo('ConfigMap', 'x')), [
+    t.strictSame(await tryTokenRequest(boundTo('Pod', 'absent')), [404, 'pods "absent" not found']);
+    t.strictSame(await tryTokenRequest(boundTo('ConfigMap', 'x')), [
       400,
       'cannot bind token to object of type /v1, Kind=ConfigMap',
     ]);
     await call('POST', '/api/v1/namespaces/default/secrets', { body: { metadata: { name: 'here' } } });
-    t.strictSame(await refused(boundTo('Secret', 'here', { uid: 'other' })), [
+    t.strictSame(await tryTokenRequest(boundTo('Secret', 'here', { uid: 'other' })), [
       409,
       'Operation cannot be fulfilled on Secret "here": the UID in the bound object reference (other) does not match ' +
         'the UID in record. The object might have been deleted and then recreated',

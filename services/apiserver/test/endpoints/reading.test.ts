@@ -454,8 +454,8 @@ t.test('requests such as reviews cannot be displayed as tables', async (t) => {
     [review, body],
     [`${account}/one/token`, { spec: {} }],
   ] as const) {
-    const refused = await server.call('POST', target, { body: sent, headers: { accept } });
-    t.match([refused.code, refused.at('reason')], [406, 'NotAcceptable'], target);
+    const rejection = await server.call('POST', target, { body: sent, headers: { accept } });
+    t.match([rejection.code, rejection.at('reason')], [406, 'NotAcceptable'], target);
     const fallbackResponse = await server.call('POST', target, {
       body: sent,
       headers: { accept: `${accept},application/json` },

@@ -77,8 +77,8 @@ t.test('an extension apiserver', async (t) => {
     };
     await post(server, apiServices, { metadata: { name: wardleApiName }, spec });
     await eventually('no Service', async () => (await availabilityOf(server)) === 'False ServiceNotFound');
-    const refused = await call('GET', flunders);
-    t.strictSame([refused.code, refused.text], [503, 'service unavailable\n']);
+    const unavailableResponse = await call('GET', flunders);
+    t.strictSame([unavailableResponse.code, unavailableResponse.text], [503, 'service unavailable\n']);
     await post(server, '/api/v1/namespaces/default/services', service);
     await eventually('no slices', async () => (await availabilityOf(server)) === 'False EndpointsNotFound');
     extension.discoveryCode = 500;

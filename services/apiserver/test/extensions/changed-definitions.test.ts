@@ -130,10 +130,10 @@ t.test('changing a CRD that has stored objects', async (t) => {
 
   await t.test('formats, defaults and embedded objects are checked', async (t) => {
     t.match((await applyCrd({ a: { ...stringSchema, format: 'colour' } })).headers.warning, 'unrecognized format');
-    const refused = await applyCrd({
+    const rejection = await applyCrd({
       a: { ...stringSchema, default: 'a', 'x-kubernetes-validations': [{ rule: "self != 'a'" }] },
     });
-    t.match(refused.at('message'), /default: .*failed rule/);
+    t.match(rejection.at('message'), /default: .*failed rule/);
     await applyCrd({
       a: { type: 'object', 'x-kubernetes-embedded-resource': true, properties: { b: stringSchema } },
     });

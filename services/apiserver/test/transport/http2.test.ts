@@ -241,11 +241,11 @@ t.test('a client that sends its body too slowly gets 504', async (t) => {
       await world.timers.sleep(50_000);
     }
   }
-  const refused = t.rejects(readBody({ world }, Readable.from(trickle()), 1_000_000, share), {
+  const rejectionCheck = t.rejects(readBody({ world }, Readable.from(trickle()), 1_000_000, share), {
     code: 504,
     message: 'Timeout: request did not complete within the allotted timeout',
   });
   await simulation.run({ untilMs: 300_000 });
-  await refused;
+  await rejectionCheck;
   t.doesNotThrow(() => memory.share().take(99_000), 'a body that arrives after the timeout takes no memory');
 });

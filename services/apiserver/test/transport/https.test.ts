@@ -158,8 +158,8 @@ t.test('HTTPS', async (t) => {
     t.equal((await post(bodyBytes)).code, 400, 'bodies of clients without permission are not kept');
     const authorizedUploads = await Promise.all(many.map(() => startUpload(pair)));
     await eventually('refused', async () => {
-      const refused = await post(bodyBytes);
-      return refused.code === 429 && refused.headers['retry-after'] === '1';
+      const response = await post(bodyBytes);
+      return response.code === 429 && response.headers['retry-after'] === '1';
     });
     t.equal((await post(10_000)).code, 400, 'a small body is still read');
     for (const abortUpload of [...anonymousUploads, ...authorizedUploads]) abortUpload();
@@ -295,8 +295,8 @@ t.test('HTTPS', async (t) => {
   t.test('an unknown method is refused', async (t) => {
     if (pair === undefined) throw new Error('no certificate');
     for (const method of ['OPTIONS', 'TRACE']) {
-      const refused = await sendRequest(server, '/api/v1/pods', { pair, method });
-      t.match([refused.code, JSON.parse(refused.text)], [405, { reason: 'MethodNotAllowed', code: 405 }]);
+      const response = await sendRequest(server, '/api/v1/pods', { pair, method });
+      t.match([response.code, JSON.parse(response.text)], [405, { reason: 'MethodNotAllowed', code: 405 }]);
     }
     const head = await sendRequest(server, '/api/v1/pods', { pair, method: 'HEAD' });
     t.strictSame([head.code, head.text], [200, '']);

@@ -213,8 +213,8 @@ t.test('proxy and log subresources', async (t) => {
       t.strictSame(received, ['echo', 'hello', long], 'the token is not forwarded');
       ws.close(4001);
       t.equal((await once(ws, 'close'))[0], 4001);
-      const refused = dial(`${prefix}/moved`, ['echo']);
-      const [, response] = await once(refused, 'unexpected-response');
+      const rejectedSocket = dial(`${prefix}/moved`, ['echo']);
+      const [, response] = await once(rejectedSocket, 'unexpected-response');
       t.equal(response.statusCode, 400, 'the program refuses the upgrade');
       response.destroy();
     });

@@ -271,19 +271,19 @@ t.test('streams', async (t) => {
 
   t.test('a connection that cannot be upgraded gets an ordinary response', async (t) => {
     const v5 = ['v5.channel.k8s.io'];
-    const refused = async (path: string) => refusal(dial(server, path, v5));
-    t.equal((await refused(`${podsPath}/none/exec?command=a&stdout=1`)).code, 404);
-    t.match(await refused(`${podsPath}/nowhere/exec?command=a&stdout=1`), {
+    const tryHandshake = async (path: string) => refusal(dial(server, path, v5));
+    t.equal((await tryHandshake(`${podsPath}/none/exec?command=a&stdout=1`)).code, 404);
+    t.match(await tryHandshake(`${podsPath}/nowhere/exec?command=a&stdout=1`), {
       code: 400,
       text: /pod nowhere does not have a host assigned/,
     });
-    t.match(await refused(`${podsPath}/box/exec?command=a&stdout=1&container=x`), {
+    t.match(await tryHandshake(`${podsPath}/box/exec?command=a&stdout=1&container=x`), {
       code: 400,
       text: /container x is not valid for pod box/,
     });
-    t.match(await refused(`${podsPath}/box/exec?command=a`), { code: 400, text: /at least 1 of stdin/ });
-    t.match(await refused(`${podsPath}/box/exec?stdout=1`), { code: 400, text: /at least 1 command/ });
-    t.match(await refused(`${podsPath}/box/exec?stdout=1&command=gone`), {
+    t.match(await tryHandshake(`${podsPath}/box/exec?command=a`), { code: 400, text: /at least 1 of stdin/ });
+    t.match(await tryHandshake(`${podsPath}/box/exec?stdout=1`), { code: 400, text: /at least 1 command/ });
+    t.match(await tryHandshake(`${podsPath}/box/exec?stdout=1&command=gone`), {
       code: 404,
       text: 'container not found ("main")',
     });

@@ -18,7 +18,7 @@ export interface RequestReport {
   failed(backend: Backend, error: unknown): void;
   answered(backend: Backend, status: number): void;
   /** No backend handled the request, so the Ingress controller responded with this status. */
-  refused(status: number): void;
+  requestRejected(status: number): void;
   /** `isComplete`: the whole response was sent. */
   closed(isComplete: boolean): void;
 }
@@ -70,7 +70,7 @@ export class RequestReports {
         recordAttempt(backend, 'connected');
         recordOutcome('succeeded', status);
       },
-      refused: (status) => {
+      requestRejected: (status) => {
         if (route?.forbidden !== undefined) recordAttempt(route.forbidden, 'denied');
         recordOutcome(route?.forbidden === undefined ? 'failed' : 'denied', status);
       },

@@ -147,7 +147,7 @@ export class IngressServer {
     const report = this.#options.reports.start(request, route);
     response.once('close', () => report.closed(response.writableFinished));
     if (route === undefined || refusal !== undefined) {
-      report.refused((refusal ?? notFound).code);
+      report.requestRejected((refusal ?? notFound).code);
       respond(response, refusal ?? notFound);
       return;
     }
@@ -167,7 +167,7 @@ export class IngressServer {
         if (!mayRetry(request, error)) break;
       }
     }
-    report.refused(badGateway.code);
+    report.requestRejected(badGateway.code);
     respond(response, badGateway);
   }
 
@@ -179,7 +179,7 @@ export class IngressServer {
     socket.once('close', () => report.closed(true));
     if (refusal !== undefined || target === undefined) {
       const { code, text } = refusal ?? notFound;
-      report.refused(code);
+      report.requestRejected(code);
       socket.end(`HTTP/1.1 ${code} ${text}\r\nconnection: close\r\ncontent-length: 0\r\n\r\n`);
       return;
     }
@@ -188,7 +188,7 @@ export class IngressServer {
       await this.#proxy.ws(request, socket as Socket, proxyOptionsFor(target), head);
     } catch (error) {
       report.failed(target, error);
-      report.refused(badGateway.code);
+      report.requestRejected(badGateway.code);
       socket.destroy();
     }
   }

@@ -39,6 +39,6 @@ export function storeSession(session: string): void {
 }
 
 /** Removes the session of a rejected request, unless another tab has signed in since then. */
-export function forget(refused: { readonly authorization?: string }): void {
-  if (refused.authorization === authorization().authorization) localStorage.removeItem(storageKey);
+export function forget(rejectedHeaders: { readonly authorization?: string }): void {
+  if (rejectedHeaders.authorization === authorization().authorization) localStorage.removeItem(storageKey);
 }

@@ -46,7 +46,7 @@ export async function queryBootstrapState(
   { to, address, tls, retryUntil }: BootstrapRequest,
 ): Promise<BootstrapState | undefined> {
   const absent = new AbortController();
-  const client = dialWire(context, { addresses: [address], tls, to, refused: () => absent.abort() });
+  const client = dialWire(context, { addresses: [address], tls, to, onRefused: () => absent.abort() });
   const options = { deadlineMs: requestDeadlineMs, signal: retryUntil ?? absent.signal };
   try {
     for (;;) {

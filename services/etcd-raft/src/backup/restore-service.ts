@@ -61,16 +61,16 @@ function parseId(head: unknown): string {
 
 function parseNewStore(head: unknown): NewStore {
   const { members, revision } = propertiesOf(head);
-  const refused = new WireError(
+  const formatError = new WireError(
     'invalidArgument',
     'expected { members: { NAME: { host, port } }, revision }',
   );
-  if (typeof revision !== 'number' || !Number.isSafeInteger(revision) || revision < 0) throw refused;
+  if (typeof revision !== 'number' || !Number.isSafeInteger(revision) || revision < 0) throw formatError;
   const addresses = Object.entries(propertiesOf(members)).map(([name, address]): [string, Address] => {
     const { host, port } = propertiesOf(address);
-    if (typeof host !== 'string' || !Number.isSafeInteger(port)) throw refused;
+    if (typeof host !== 'string' || !Number.isSafeInteger(port)) throw formatError;
     return [name, { host, port: Number(port) }];
   });
-  if (addresses.length === 0) throw refused;
+  if (addresses.length === 0) throw formatError;
   return { members: Object.fromEntries(addresses), revision };
 }

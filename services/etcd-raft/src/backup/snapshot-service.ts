@@ -10,8 +10,8 @@ import { backupMethods } from './contract.js';
 export function snapshotService(server: EtcdServer): WireService {
   return {
     authorize: (peer, method) => {
-      const refused = refuseAccess(peer, method);
-      if (refused !== undefined) throw toWireError(refused);
+      const accessError = refuseAccess(peer, method);
+      if (accessError !== undefined) throw toWireError(accessError);
     },
     stream: {
       [backupMethods.snapshot]: async (stream, { head }, { peer, trace, signal }) => {

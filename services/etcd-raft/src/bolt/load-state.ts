@@ -215,6 +215,6 @@ function tokenKey(clusterId: ClusterId, digest: Buffer): Uint8Array {
   return createHash('sha256').update(writer.finish()).digest();
 }
 
-function throwIfRefused(refused: StoreError | undefined, what: string): void {
-  if (refused !== undefined) throw new BoltError(`${what} of the snapshot is refused: ${refused.message}`);
+function throwIfRefused(error: StoreError | undefined, what: string): void {
+  if (error !== undefined) throw new BoltError(`${what} of the snapshot is refused: ${error.message}`);
 }

@@ -36,7 +36,7 @@ function reachedByMajority(voters: readonly MemberId[], levelOf: (member: Member
 function majority(voters: readonly MemberId[], voteOf: (member: MemberId) => boolean | undefined): Outcome {
   const needed = Math.floor(voters.length / 2) + 1;
   const granted = voters.filter((member) => voteOf(member) === true).length;
-  const refused = voters.filter((member) => voteOf(member) === false).length;
+  const refusedCount = voters.filter((member) => voteOf(member) === false).length;
   if (granted >= needed) return 'won';
-  return refused > voters.length - needed ? 'lost' : 'open';
+  return refusedCount > voters.length - needed ? 'lost' : 'open';
 }

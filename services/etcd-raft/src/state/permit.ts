@@ -15,12 +15,12 @@ export function checkTxn(
   const userError = state.auth.checkUser(principal);
   if (userError !== undefined) return userError;
   for (const compare of request.compare) {
-    const refused = state.auth.checkRange(principal, compare, 'read');
-    if (refused !== undefined) return refused;
+    const error = state.auth.checkRange(principal, compare, 'read');
+    if (error !== undefined) return error;
   }
   for (const operation of [...request.success, ...request.failure]) {
-    const refused = checkOperation(operation, principal, state);
-    if (refused !== undefined) return refused;
+    const error = checkOperation(operation, principal, state);
+    if (error !== undefined) return error;
   }
   return undefined;
 }
@@ -58,10 +58,10 @@ function checkPut(
   { auth, lessor }: { readonly auth: AuthStore; readonly lessor: Lessor },
 ): StoreError | undefined {
   const { key, lease = 0n } = put;
-  const refused =
+  const error =
     auth.checkRange(principal, { key }, 'write') ??
     (put.prevKv === true ? auth.checkRange(principal, { key }, 'read') : undefined);
-  return refused ?? (lease === 0n ? undefined : checkLeaseKeys(lease, 'write', principal, { auth, lessor }));
+  return error ?? (lease === 0n ? undefined : checkLeaseKeys(lease, 'write', principal, { auth, lessor }));
 }
 
 export function checkLeaseKeys(
@@ -72,8 +72,8 @@ export function checkLeaseKeys(
 ): StoreError | undefined {
   if (!auth.enabled || principal.internal) return undefined;
   for (const key of lessor.keys(lease)) {
-    const refused = auth.checkRange(principal, { key }, access);
-    if (refused !== undefined) return refused;
+    const error = auth.checkRange(principal, { key }, access);
+    if (error !== undefined) return error;
   }
   return undefined;
 }

@@ -169,12 +169,12 @@ for (const kind of kinds)
     store.compact(40);
     store.commit(2);
     const restoring = store.restore(chunks);
-    const refused = { code: 'unavailable' };
-    t.match(store.range(everything), refused, 'a half-restored state is not served');
-    t.match(store.readTxn(request({ type: 'range', ...everything })), refused);
-    t.match(await store.hashKv(0), refused);
-    t.throws(() => store.view(), refused);
-    await t.rejects(store.hash(), refused);
+    const unavailableError = { code: 'unavailable' };
+    t.match(store.range(everything), unavailableError, 'a half-restored state is not served');
+    t.match(store.readTxn(request({ type: 'range', ...everything })), unavailableError);
+    t.match(await store.hashKv(0), unavailableError);
+    t.throws(() => store.view(), unavailableError);
+    await t.rejects(store.hash(), unavailableError);
     await restoring;
     t.throws(() => snapshot.next(), /was replaced/);
     await hashing;

@@ -14,7 +14,7 @@ const withFailureBranch = (...failure: readonly Operation[]): TxnRequest => ({
 });
 
 t.test('a transaction that changes a key twice is refused, in each branch and at any depth', async (t) => {
-  const refused: readonly TxnRequest[] = [
+  const invalidTxns: readonly TxnRequest[] = [
     request(put('a', '1'), put('a', '2')),
     withFailureBranch(put('a', '1'), put('a', '2')),
     request(put('b', '1'), remove('a', 'c')),
@@ -24,7 +24,7 @@ t.test('a transaction that changes a key twice is refused, in each branch and at
     request(put('a', '1'), nested(nested(remove('a')))),
     request(nested(remove('a')), nested(put('a', '1'))),
   ];
-  for (const txn of refused) t.match(validateTxn(txn), { code: 'duplicateKey' });
+  for (const txn of invalidTxns) t.match(validateTxn(txn), { code: 'duplicateKey' });
   const accepted: readonly TxnRequest[] = [
     { compare: [], success: [put('a', '1')], failure: [put('a', '2')] },
     request({ type: 'txn', compare: [], success: [put('a', '1')], failure: [put('a', '2')] }),
@@ -61,7 +61,7 @@ t.test('refused requests change nothing, not even the revision', async (t) => {
   const { store, leases, dispose } = memory.open();
   // The third argument is a lease id. Only leases 1 to 9 exist in the test store.
   store.txn(request(put('a', '1', 3n)), undefined);
-  const refused: readonly (readonly [TxnRequest, string])[] = [
+  const invalidTxns: readonly (readonly [TxnRequest, string])[] = [
     [request(put('b', '1'), put('c', '1', 77n)), 'leaseNotFound'],
     [
       request(put('b', '1'), { type: 'put', key: bytes('c'), value: bytes(''), ignoreValue: true }),
@@ -70,7 +70,7 @@ t.test('refused requests change nothing, not even the revision', async (t) => {
     [request(put('b', '1'), { type: 'range', key: bytes('a'), revision: 9 }), 'futureRevision'],
     [request(put('b', '1'), nested(put('c', '1', 77n))), 'leaseNotFound'],
   ];
-  for (const [txn, code] of refused) t.match(store.txn(txn, undefined), { code });
+  for (const [txn, code] of invalidTxns) t.match(store.txn(txn, undefined), { code });
   t.equal(store.revision, 2);
   t.match(store.range(everything), { count: 1 });
   t.strictSame([...leases.keys], [['a', 3n]]);

@@ -101,19 +101,19 @@ t.test('the chaos controller can only access keys under /kubelab-verdict/', asyn
   const openEndedRange = { key: bytes('/kubelab-verdict/'), rangeEnd: new Uint8Array(1) };
   await txn(verdictPut);
   t.equal((await store.range({ key: verdictPut.key })).count, 1);
-  const refused = { code: 'permissionDenied' };
-  await t.rejects(txn(verdictPut, put('/registry/a')), refused);
-  await t.rejects(txn({ type: 'txn', compare: [], success: [], failure: [put('/a')] }), refused);
-  await t.rejects(store.range(openEndedRange), refused);
+  const deniedError = { code: 'permissionDenied' };
+  await t.rejects(txn(verdictPut, put('/registry/a')), deniedError);
+  await t.rejects(txn({ type: 'txn', compare: [], success: [], failure: [put('/a')] }), deniedError);
+  await t.rejects(store.range(openEndedRange), deniedError);
   await t.rejects(
     store.txn({ compare: [], success: [{ type: 'deleteRange', ...openEndedRange }], failure: [] }),
-    refused,
+    deniedError,
   );
-  await t.rejects(store.compact(1), refused);
+  await t.rejects(store.compact(1), deniedError);
   const watch = async () => {
     for await (const _ of store.watch(openEndedRange)) break;
   };
-  await t.rejects(watch(), refused);
+  await t.rejects(watch(), deniedError);
 });
 
 t.test('a node may call only the health check, and the dashboard only read methods', async (t) => {

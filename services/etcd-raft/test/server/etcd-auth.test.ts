@@ -1,5 +1,5 @@
 import t from 'tap';
-import { bytes, caller, EtcdCluster, get, put, refused, txnOf } from './etcd-cluster.js';
+import { bytes, caller, EtcdCluster, get, put, rejectionMessage, txnOf } from './etcd-cluster.js';
 
 const memberNames = ['a', 'b', 'c'];
 
@@ -30,30 +30,30 @@ t.test('with authentication, users can only do what was granted, at any member',
     const denied = 'etcdserver: permission denied';
     for (const name of memberNames) {
       const server = group.of(name);
-      const write = (what: string) => refused(server.txn(txnOf(put(what, '1')), caller(token)));
+      const write = (what: string) => rejectionMessage(server.txn(txnOf(put(what, '1')), caller(token)));
       t.equal(await write('app/1'), 'it was not refused');
       t.equal(await write('other'), denied);
       t.equal(await get(server, 'app/1', token), '1');
-      t.equal(await refused(get(server, 'other', token)), denied);
-      t.equal(await refused(server.range({ key: bytes('a'), rangeEnd: bytes('z') }, caller(token))), denied);
+      t.equal(await rejectionMessage(get(server, 'other', token)), denied);
+      t.equal(await rejectionMessage(server.range({ key: bytes('a'), rangeEnd: bytes('z') }, caller(token))), denied);
       const wideDelete = { type: 'deleteRange', key: bytes('a'), rangeEnd: bytes('b') } as const;
-      t.equal(await refused(server.txn(txnOf(wideDelete), caller(token))), denied);
+      t.equal(await rejectionMessage(server.txn(txnOf(wideDelete), caller(token))), denied);
       const sink = { deliver: () => true, writable: async () => undefined, canceled: () => undefined };
       t.throws(() => server.watch({ key: bytes('other') }, caller(token), sink), { message: denied });
       server.watch({ key, rangeEnd }, caller(token), sink).cancel();
-      t.equal(await refused(server.auth.userList(caller(token))), denied);
+      t.equal(await rejectionMessage(server.auth.userList(caller(token))), denied);
       t.strictSame((await server.auth.userGet('alice', caller(token))).roles, ['app']);
       t.equal(
-        await refused(server.memberAdd({ peerUrls: ['https://d:1'], isLearner: true }, caller(token))),
+        await rejectionMessage(server.memberAdd({ peerUrls: ['https://d:1'], isLearner: true }, caller(token))),
         denied,
       );
-      t.equal(await refused(server.hash(caller(token))), denied);
+      t.equal(await rejectionMessage(server.hash(caller(token))), denied);
       t.equal(
-        await refused(server.txn(txnOf(put('app/1', '1')), caller('forged'))),
+        await rejectionMessage(server.txn(txnOf(put('app/1', '1')), caller('forged'))),
         'etcdserver: invalid auth token',
       );
       // Without a token the user is named by the certificate, and no such user exists.
-      t.equal(await refused(server.txn(txnOf(put('app/1', '1')), caller())), denied);
+      t.equal(await rejectionMessage(server.txn(txnOf(put('app/1', '1')), caller())), denied);
     }
   });
 });
@@ -71,17 +71,17 @@ t.test('leases do not bypass permissions', async (t) => {
     const { id } = await server.leaseGrant({ id: 0n, ttl: 60 }, caller(root));
     await server.txn(txnOf(put('roots', '1', id)), caller(root));
     const denied = 'etcdserver: permission denied';
-    t.equal(await refused(server.leaseRevoke(id, alice)), denied);
-    t.equal(await refused(server.leaseTimeToLive({ id, keys: true }, alice)), denied);
-    t.equal(await refused(server.txn(txnOf(put('mine', '1', id)), alice)), denied);
+    t.equal(await rejectionMessage(server.leaseRevoke(id, alice)), denied);
+    t.equal(await rejectionMessage(server.leaseTimeToLive({ id, keys: true }, alice)), denied);
+    t.equal(await rejectionMessage(server.txn(txnOf(put('mine', '1', id)), alice)), denied);
     const aliceLease = await server.leaseGrant({ id: 0n, ttl: 60 }, alice);
-    t.equal(await refused(server.txn(txnOf(put('mine', '1', aliceLease.id)), alice)), 'it was not refused');
-    t.equal(await refused(server.leaseRevoke(aliceLease.id, alice)), 'it was not refused');
+    t.equal(await rejectionMessage(server.txn(txnOf(put('mine', '1', aliceLease.id)), alice)), 'it was not refused');
+    t.equal(await rejectionMessage(server.leaseRevoke(aliceLease.id, alice)), 'it was not refused');
     const failed = 'etcdserver: authentication failed, invalid user ID or password';
-    t.equal(await refused(server.auth.authenticate('alice', '', caller())), failed);
+    t.equal(await rejectionMessage(server.auth.authenticate('alice', '', caller())), failed);
     await server.auth.userChangePassword('alice', 'new', caller(root));
     t.equal(
-      await refused(server.auth.authenticate('alice', 'new', caller())),
+      await rejectionMessage(server.auth.authenticate('alice', 'new', caller())),
       failed,
       'a certificate-only user cannot be given a password',
     );
@@ -93,18 +93,18 @@ t.test('logins check the password, a new password revokes tokens, and auth can b
   await group.run(async () => {
     const { auth } = group.follower();
     const failed = 'etcdserver: authentication failed, invalid user ID or password';
-    t.equal(await refused(auth.authenticate('root', 'wrong', caller())), failed);
-    t.equal(await refused(auth.authenticate('nobody', 'secret', caller())), failed);
+    t.equal(await rejectionMessage(auth.authenticate('root', 'wrong', caller())), failed);
+    t.equal(await rejectionMessage(auth.authenticate('nobody', 'secret', caller())), failed);
     t.match(await auth.status(caller(root)), { enabled: true });
     await auth.userChangePassword('root', 'other', caller(root));
-    t.equal(await refused(auth.userList(caller(root))), 'etcdserver: invalid auth token');
+    t.equal(await rejectionMessage(auth.userList(caller(root))), 'etcdserver: invalid auth token');
     const { token } = await auth.authenticate('root', 'other', caller());
     t.strictSame((await auth.userList(caller(token))).users, ['root']);
     await auth.disable(caller(token));
     t.equal(
-      await refused(auth.authenticate('root', 'other', caller())),
+      await rejectionMessage(auth.authenticate('root', 'other', caller())),
       'etcdserver: authentication is not enabled',
     );
-    t.equal(await refused(group.leader().txn(txnOf(put('k', '1')), caller())), 'it was not refused');
+    t.equal(await rejectionMessage(group.leader().txn(txnOf(put('k', '1')), caller())), 'it was not refused');
   });
 });

@@ -185,7 +185,7 @@ export class EtcdCluster {
 /**
  * Returns the message of the StoreError that `work` rejects with, or 'it was not refused' if `work` succeeds.
  */
-export async function refused(work: Promise<unknown>): Promise<string> {
+export async function rejectionMessage(work: Promise<unknown>): Promise<string> {
   try {
     await work;
   } catch (error) {

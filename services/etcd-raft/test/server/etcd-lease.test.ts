@@ -1,5 +1,5 @@
 import t from 'tap';
-import { caller, EtcdCluster, get, put, refused, text, txnOf } from './etcd-cluster.js';
+import { caller, EtcdCluster, get, put, rejectionMessage, text, txnOf } from './etcd-cluster.js';
 
 const memberNames = ['a', 'b', 'c'];
 const electionTimeoutMs = 300;
@@ -29,7 +29,7 @@ t.test("followers serve lease requests; an expired lease's keys are deleted in o
     t.equal(short.ttl, 1, 'the minimum TTL is 1.5 election timeouts');
     t.ok(short.id > 0n && short.id < 2n ** 63n);
     const { id } = await server.leaseGrant({ id: 7n, ttl: 4 }, caller());
-    t.equal(await refused(server.leaseGrant({ id, ttl: 4 }, caller())), 'etcdserver: lease already exists');
+    t.equal(await rejectionMessage(server.leaseGrant({ id, ttl: 4 }, caller())), 'etcdserver: lease already exists');
     const { header } = await server.txn(txnOf(put('x', '1', id), put('y', '1', id), put('z', '1')), caller());
     for (let renewal = 0; renewal < 3; renewal += 1) {
       await group.wait(3_000);

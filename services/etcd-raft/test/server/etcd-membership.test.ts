@@ -1,6 +1,6 @@
 import t from 'tap';
 import { clientAddress } from '../../src/server/bootstrap/new-cluster.js';
-import { caller, EtcdCluster, get, put, refused, txnOf } from './etcd-cluster.js';
+import { caller, EtcdCluster, get, put, rejectionMessage, txnOf } from './etcd-cluster.js';
 
 const memberNames = ['a', 'b', 'c'];
 const urlOf = (host: string) => [`https://${host}:2380`];
@@ -69,24 +69,24 @@ t.test('a new member joins as a learner and is promoted; then the old leader can
     t.match(member, { name: '', isLearner: true });
     t.equal(members.length, 4);
     const exists = 'etcdserver: Peer URLs already exists';
-    t.equal(await refused(follower.memberAdd({ peerUrls: urlOf('d'), isLearner: true }, caller())), exists);
+    t.equal(await rejectionMessage(follower.memberAdd({ peerUrls: urlOf('d'), isLearner: true }, caller())), exists);
     t.equal(
-      await refused(follower.memberAdd({ peerUrls: urlOf('e'), isLearner: true }, caller())),
+      await rejectionMessage(follower.memberAdd({ peerUrls: urlOf('e'), isLearner: true }, caller())),
       'etcdserver: too many learner members in cluster',
     );
     t.equal(
-      await refused(follower.memberPromote(member.id, caller())),
+      await rejectionMessage(follower.memberPromote(member.id, caller())),
       'etcdserver: can only promote a learner member which is in sync with leader',
     );
     await group.start('d', [...memberNames, 'd'], { initialClusterState: 'existing' });
     await group.waitUntil(
-      async () => (await refused(follower.memberPromote(member.id, caller()))) === 'it was not refused',
+      async () => (await rejectionMessage(follower.memberPromote(member.id, caller()))) === 'it was not refused',
     );
     t.equal(await get(group.of('d'), 'k99'), 'x');
     t.equal((await listMembers(group, group.of('d'))).find(({ id }) => id === member.id)?.isLearner, false);
     await group.waitUntil(async () => (await listMembers(group)).some(({ name }) => name === 'd'));
     t.equal(
-      await refused(follower.memberPromote(member.id, caller())),
+      await rejectionMessage(follower.memberPromote(member.id, caller())),
       'etcdserver: can only promote a learner member',
     );
 
@@ -95,7 +95,7 @@ t.test('a new member joins as a learner and is promoted; then the old leader can
     group.crash(oldLeader);
     await group.waitUntil(() => group.leaderName() !== undefined);
     t.equal((await listMembers(group)).length, 3);
-    t.equal(await refused(group.of('d').txn(txnOf(put('after', '1')), caller())), 'it was not refused');
+    t.equal(await rejectionMessage(group.of('d').txn(txnOf(put('after', '1')), caller())), 'it was not refused');
     group.crash('d');
     await group.start('d', [...memberNames, 'd'], { initialClusterState: 'existing' });
     t.equal(await get(group.of('d'), 'after'), '1');
@@ -108,26 +108,26 @@ t.test('changes that are invalid, or could lose the quorum, are refused', async 
   await group.run(async () => {
     const server = group.follower();
     const unknownId = '1'.repeat(16);
-    t.equal(await refused(server.memberRemove(unknownId, caller())), 'etcdserver: member not found');
-    t.equal(await refused(server.memberPromote(unknownId, caller())), 'etcdserver: member not found');
+    t.equal(await rejectionMessage(server.memberRemove(unknownId, caller())), 'etcdserver: member not found');
+    t.equal(await rejectionMessage(server.memberPromote(unknownId, caller())), 'etcdserver: member not found');
     t.equal(
-      await refused(server.memberUpdate({ id: unknownId, peerUrls: urlOf('x') }, caller())),
+      await rejectionMessage(server.memberUpdate({ id: unknownId, peerUrls: urlOf('x') }, caller())),
       'etcdserver: member not found',
     );
     t.equal(
-      await refused(server.memberAdd({ peerUrls: ['nonsense'], isLearner: false }, caller())),
+      await rejectionMessage(server.memberAdd({ peerUrls: ['nonsense'], isLearner: false }, caller())),
       'etcdserver: given member URLs are invalid',
     );
     await server.memberAdd({ peerUrls: urlOf('d'), isLearner: false }, caller());
     t.equal(
-      await refused(server.memberAdd({ peerUrls: urlOf('e'), isLearner: false }, caller())),
+      await rejectionMessage(server.memberAdd({ peerUrls: urlOf('e'), isLearner: false }, caller())),
       'etcdserver: unhealthy cluster',
     );
     const [firstName = '', secondName = ''] = memberNames.filter((name) => group.of(name) !== server);
     await server.memberRemove(await idOf(group, firstName), caller());
     await group.waitUntil(() => group.leaderName() !== undefined);
     t.equal(
-      await refused(server.memberRemove(await idOf(group, secondName), caller())),
+      await rejectionMessage(server.memberRemove(await idOf(group, secondName), caller())),
       'etcdserver: re-configuration failed due to not enough started members',
     );
     await server.memberRemove(await idOf(group, 'd'), caller());
@@ -142,14 +142,14 @@ t.test('while a member is down, no voter is added, and only that member can be r
     const ids = { down: await idOf(group, down), up: await idOf(group, up) };
     group.crash(down);
     const add = (host: string, isLearner: boolean) =>
-      refused(group.leader().memberAdd({ peerUrls: urlOf(host), isLearner }, caller()));
+      rejectionMessage(group.leader().memberAdd({ peerUrls: urlOf(host), isLearner }, caller()));
     // The leader notices an unresponsive member after two election timeouts.
     await group.wait(1_000);
     const unhealthy = 'etcdserver: unhealthy cluster';
     t.equal(await add('d', false), unhealthy);
-    t.equal(await refused(group.leader().memberRemove(ids.up, caller())), unhealthy);
+    t.equal(await rejectionMessage(group.leader().memberRemove(ids.up, caller())), unhealthy);
     t.equal(await add('d', true), 'it was not refused');
-    t.equal(await refused(group.leader().memberRemove(ids.down, caller())), 'it was not refused');
+    t.equal(await rejectionMessage(group.leader().memberRemove(ids.down, caller())), 'it was not refused');
     t.equal(await add('e', false), 'it was not refused');
   });
 });
@@ -160,7 +160,7 @@ t.test('leadership is transferred to the named member', async (t) => {
     const to = memberNames.find((name) => name !== group.leaderName()) ?? '';
     await group.leader().moveLeader(await idOf(group, to), caller());
     await group.waitUntil(() => group.leaderName() === to);
-    t.equal(await refused(group.of(to).txn(txnOf(put('k', '1')), caller())), 'it was not refused');
+    t.equal(await rejectionMessage(group.of(to).txn(txnOf(put('k', '1')), caller())), 'it was not refused');
   });
 });
 

@@ -4,7 +4,7 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import t from 'tap';
 import type { EtcdServer, WatchSink } from '../../src/etcd-server.js';
 import { restoreSnapshot } from '../../src/server/bootstrap/saved-snapshot.js';
-import { bytes, caller, EtcdCluster, get, put, refused, text, txnOf } from './etcd-cluster.js';
+import { bytes, caller, EtcdCluster, get, put, rejectionMessage, text, txnOf } from './etcd-cluster.js';
 
 const memberNames = ['a', 'b', 'c'];
 
@@ -37,7 +37,7 @@ t.test("invalid requests are refused with etcd's error messages", async (t) => {
   const group = await startCluster(2, { maxRequestBytes: 1_000 });
   await group.run(async () => {
     const server = group.follower();
-    const errorOf = (work: Promise<unknown>) => refused(work);
+    const errorOf = (work: Promise<unknown>) => rejectionMessage(work);
     t.equal(
       await errorOf(server.txn(txnOf(put('k', 'x'.repeat(1_000))), caller())),
       'etcdserver: request is too large',
@@ -111,8 +111,8 @@ t.test('without a majority a write is refused, and certainly not executed', asyn
     // A request that was in flight when the leader died may have been committed.
     // Later ones were certainly refused.
     await group.wait(1_000);
-    t.equal(await refused(group.of(survivor).txn(txnOf(put('k', '1')), caller())), 'etcdserver: no leader');
-    t.equal(await refused(group.of(survivor).range({ key: bytes('k') }, caller())), 'etcdserver: no leader');
+    t.equal(await rejectionMessage(group.of(survivor).txn(txnOf(put('k', '1')), caller())), 'etcdserver: no leader');
+    t.equal(await rejectionMessage(group.of(survivor).range({ key: bytes('k') }, caller())), 'etcdserver: no leader');
     const { kvs } = await group.of(survivor).range({ key: bytes('k'), serializable: true }, caller());
     t.strictSame(kvs, []);
     t.match(await group.of(survivor).status(caller()), { errors: ['etcdserver: no leader'] });
@@ -128,8 +128,8 @@ t.test('when the leader crashes, writes wait for the election instead of failing
     const survivor = group.of(memberNames.find((name) => name !== dead) ?? '');
     let outcome = '';
     // The outcome of a write that was sent to the dead leader is unknown; a later write succeeds.
-    await refused(survivor.txn(txnOf(put('k', '2')), caller()));
-    outcome = await refused(survivor.txn(txnOf(put('k', '3')), caller()));
+    await rejectionMessage(survivor.txn(txnOf(put('k', '2')), caller()));
+    outcome = await rejectionMessage(survivor.txn(txnOf(put('k', '3')), caller()));
     t.equal(outcome, 'it was not refused');
     await group.start(dead, memberNames);
     await group.waitUntil(async () => (await get(group.of(dead), 'k')) === '3');
@@ -234,15 +234,15 @@ t.test('a full store refuses puts until space is freed and the alarm is cleared'
     const full = 'etcdserver: mvcc: database space exceeded';
     let response = '';
     for (let i = 0; i < 100 && response !== full; i += 1)
-      response = await refused(group.leader().txn(txnOf(put('k', 'x'.repeat(4_000))), caller()));
+      response = await rejectionMessage(group.leader().txn(txnOf(put('k', 'x'.repeat(4_000))), caller()));
     t.equal(response, full);
     const { alarms } = await group
       .follower()
       .alarm({ action: 'get', memberId: '0'.repeat(16), alarm: 'none' }, caller());
     t.match(alarms, [{ alarm: 'noSpace' }]);
     for (const name of memberNames) {
-      t.equal(await refused(group.of(name).txn(txnOf(put('small', '1')), caller())), full);
-      t.equal(await refused(group.of(name).leaseGrant({ id: 0n, ttl: 10 }, caller())), full);
+      t.equal(await rejectionMessage(group.of(name).txn(txnOf(put('small', '1')), caller())), full);
+      t.equal(await rejectionMessage(group.of(name).leaseGrant({ id: 0n, ttl: 10 }, caller())), full);
       t.match((await group.of(name).status(caller())).errors[0], / alarm:NOSPACE /);
     }
     const deleted = await group.follower().txn(txnOf({ type: 'deleteRange', key: bytes('k') }), caller());
@@ -251,7 +251,7 @@ t.test('a full store refuses puts until space is freed and the alarm is cleared'
     await group.wait(1_000);
     for (const name of memberNames) await group.of(name).defragment(caller());
     await group.leader().alarm({ action: 'deactivate', memberId: '0'.repeat(16), alarm: 'none' }, caller());
-    t.equal(await refused(group.leader().txn(txnOf(put('small', '1')), caller())), 'it was not refused');
+    t.equal(await rejectionMessage(group.leader().txn(txnOf(put('small', '1')), caller())), 'it was not refused');
   });
 });
 

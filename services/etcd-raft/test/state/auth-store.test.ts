@@ -35,9 +35,9 @@ t.test('authentication needs a root user with the role root', async (t) => {
   auth.apply({ type: 'userGrantRole', user: 'root', role: 'root' });
   t.equal(auth.apply({ type: 'enable', tokenKey }), undefined);
   t.ok(auth.enabled);
-  const refused = 'etcdserver: invalid auth management';
-  t.equal(auth.apply({ type: 'userDelete', user: 'root' })?.message, refused);
-  t.equal(auth.apply({ type: 'userRevokeRole', user: 'root', role: 'root' })?.message, refused);
+  const expectedMessage = 'etcdserver: invalid auth management';
+  t.equal(auth.apply({ type: 'userDelete', user: 'root' })?.message, expectedMessage);
+  t.equal(auth.apply({ type: 'userRevokeRole', user: 'root', role: 'root' })?.message, expectedMessage);
   const { revision } = auth;
   t.equal(auth.apply({ type: 'disable' }), undefined);
   t.equal(auth.revision, revision + 1);

@@ -58,15 +58,15 @@ t.test('every kind of log entry survives encoding and decoding', async (t) => {
 });
 
 t.test('an entry of an unknown type, or an incomplete one, is refused', async (t) => {
-  const refused = { name: 'BytesError' };
+  const decodeError = { name: 'BytesError' };
   // The first byte is the command type, and the second holds flags. Type 200 and flag 128 do not exist.
-  t.throws(() => decodeEntry(new Uint8Array([200, 0])), refused);
-  t.throws(() => decodeEntry(new Uint8Array([2, 128])), refused);
+  t.throws(() => decodeEntry(new Uint8Array([200, 0])), decodeError);
+  t.throws(() => decodeEntry(new Uint8Array([2, 128])), decodeError);
   const [origin] = origins;
   if (origin === undefined) return;
   for (const command of commands.slice(1)) {
     const whole = encodeEntry(command, origin);
-    t.throws(() => decodeEntry(whole.subarray(0, whole.byteLength - 1)), refused);
-    t.throws(() => decodeEntry(Buffer.concat([whole, bytes('x')])), refused);
+    t.throws(() => decodeEntry(whole.subarray(0, whole.byteLength - 1)), decodeError);
+    t.throws(() => decodeEntry(Buffer.concat([whole, bytes('x')])), decodeError);
   }
 });

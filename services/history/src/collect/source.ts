@@ -50,7 +50,7 @@ function dialSource(context: WireContext, tls: TlsMaterial, name: string, addres
     tls,
     to: name,
     opened: () => report('opened'),
-    refused: (machine?: string) => report('refused', machine),
+    onRefused: (machine?: string) => report('refused', machine),
     lost: (_server, how) => report(how),
   });
   const removal = new AbortController();

@@ -27,9 +27,9 @@ export class Balancer {
   }
 
   /** Returns undefined if no backend is left to try. */
-  choose(listener: DesiredListener, { client, nowMs, refused }: ChoiceInput): Backend | undefined {
-    if (this.#random !== undefined && refused.length > 0) return undefined;
-    const isRefused = (backend: Backend) => refused.some((other) => keyOf(other) === keyOf(backend));
+  choose(listener: DesiredListener, { client, nowMs, refusedBackends }: ChoiceInput): Backend | undefined {
+    if (this.#random !== undefined && refusedBackends.length > 0) return undefined;
+    const isRefused = (backend: Backend) => refusedBackends.some((other) => keyOf(other) === keyOf(backend));
     const preferred = preferredFor(listener, client);
     const backends = preferred.every(isRefused) ? backendsFor(listener, client) : preferred;
     const affinity = listener.affinityMs === undefined ? undefined : this.#affinity.get(client);
@@ -48,7 +48,7 @@ export class Balancer {
     for (let step = 0; step < backends.length; step += 1) {
       const index = (startIndex + step) % backends.length;
       const backend = backends[index];
-      if (backend === undefined || (refused.length > 0 && isRefused(backend))) continue;
+      if (backend === undefined || (refusedBackends.length > 0 && isRefused(backend))) continue;
       fallback ??= backend;
       if (this.#isDown(backend, nowMs)) continue;
       this.#nextIndex = index + 1;
@@ -101,7 +101,7 @@ interface ChoiceInput {
   readonly client: string;
   readonly nowMs: number;
   /** Backends that have already refused this connection. */
-  readonly refused: readonly Backend[];
+  readonly refusedBackends: readonly Backend[];
 }
 
 function keyOf({ host, port }: Backend): string {

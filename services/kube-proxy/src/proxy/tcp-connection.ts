@@ -43,7 +43,7 @@ export interface TcpConnectionOptions {
    */
   readonly choose: (
     client: TcpStream,
-    refused: readonly Backend[],
+    refusedBackends: readonly Backend[],
     trace: HopTrace | undefined,
   ) => Backend | 'denied' | undefined;
   /** Called once, when the connection has reached a backend or is given up. */
@@ -72,7 +72,7 @@ export class TcpConnection implements MirroredConnection {
   readonly #client: TcpStream;
   /** The timestamp that the connection counter records for this connection. */
   #openedMs: number;
-  readonly #refused: Backend[] = [];
+  readonly #refusedBackends: Backend[] = [];
   #target: Backend | undefined;
   #backend: TcpStream | undefined;
   #timeout: Pick<Timer, 'cancel'> | undefined;
@@ -94,7 +94,7 @@ export class TcpConnection implements MirroredConnection {
   /** Connects to a backend. If it does not accept the connection, tries the next one. */
   dial(): void {
     const client = this.#client;
-    const target = this.#options.choose(client, this.#refused, this.trace);
+    const target = this.#options.choose(client, this.#refusedBackends, this.trace);
     if (target === undefined || target === 'denied') {
       this.#options.settled(target ?? 'failed', this.#openedMs);
       this.trace?.giveUp();
@@ -160,7 +160,7 @@ export class TcpConnection implements MirroredConnection {
         return;
       }
       backend.close();
-      this.#refused.push(target);
+      this.#refusedBackends.push(target);
       this.dial();
     };
     const expired = () => {
@@ -194,7 +194,7 @@ export class TcpConnection implements MirroredConnection {
       onFirstByte?.();
       this.#endResponseWait(true);
     };
-    const isRetried = this.#refused.length > 0 || this.#options.avoidedFailure?.(client) === true;
+    const isRetried = this.#refusedBackends.length > 0 || this.#options.avoidedFailure?.(client) === true;
     const success = isRetried ? 'retried' : 'succeeded';
     // Under a reset fault, the connection is reset before it has carried a request and a response.
     const willBeReset = this.#link?.resets('toBackend') || this.#link?.resets('toClient');

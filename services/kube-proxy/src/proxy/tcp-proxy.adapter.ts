@@ -165,7 +165,7 @@ class ProxyListener {
         const isCurrent = this.listening && backends.some(({ host }) => host === backend.host);
         if (isCurrent && isHostPort !== true) options.stalled?.(service, backend);
       },
-      choose: (client, refused, trace) => this.#choose(client, refused, trace),
+      choose: (client, refusedBackends, trace) => this.#choose(client, refusedBackends, trace),
       connected: (client, backend) => this.#connected(client.remoteAddress().address, backend),
       settled: (outcome, openedMs) => {
         if (this.#spec.isHostPort !== true) options.counter?.add(this.#spec.service, outcome, openedMs);
@@ -269,12 +269,12 @@ class ProxyListener {
   }
 
   /** Returns the backend to try next, or undefined if none is left. */
-  #choose(client: TcpStream, refused: readonly Backend[], trace?: HopTrace): Backend | 'denied' | undefined {
+  #choose(client: TcpStream, refusedBackends: readonly Backend[], trace?: HopTrace): Backend | 'denied' | undefined {
     const nowMs = this.#options.world.clock.monotonicMs();
-    const lastRefused = refused.at(-1);
+    const lastRefused = refusedBackends.at(-1);
     if (lastRefused !== undefined) this.#balancer.failed(lastRefused, nowMs);
-    if (refused.length >= attemptsMax) return undefined;
-    const choice = { client: client.remoteAddress().address, nowMs, refused };
+    if (refusedBackends.length >= attemptsMax) return undefined;
+    const choice = { client: client.remoteAddress().address, nowMs, refusedBackends };
     const usable = this.#options.health?.usable(this.#spec) ?? this.#spec;
     if (trace !== undefined && lastRefused === undefined)
       for (const preferredBackend of new Set(this.#spec.preferred?.backends))

@@ -35,7 +35,7 @@ export interface UdpFlowOptions {
   readonly clock: Clock;
   readonly report: FlowReport | undefined;
   /** Returns the backend to use. `refused` lists the backends that rejected the client's latest datagrams. */
-  readonly choose: (refused: readonly Backend[]) => Backend | undefined;
+  readonly choose: (refusedBackends: readonly Backend[]) => Backend | undefined;
   /** Returns undefined while there are no faults between pods. */
   readonly openLink?: ((client: Client, backend: Backend) => Link | undefined) | undefined;
   /** Sends the backend's response to the client. */
@@ -53,7 +53,7 @@ export class UdpFlow {
   readonly #startedAtMs: number;
   #backend: Backend | undefined;
   #link: Link | undefined;
-  #refused: Backend[] = [];
+  #refusedBackends: Backend[] = [];
   #socket: Socket | undefined;
   #connected = false;
   /** The client's latest datagrams, without a response so far. */
@@ -110,7 +110,7 @@ export class UdpFlow {
   }
 
   #connect(): void {
-    const backend = this.#options.choose(this.#refused);
+    const backend = this.#options.choose(this.#refusedBackends);
     this.#backend = backend;
     this.#link = undefined;
     if (backend === undefined) {
@@ -130,7 +130,7 @@ export class UdpFlow {
       this.#lastMs = this.#options.clock.monotonicMs();
       // A reply settles only one datagram. Several may be pending, such as a resolver's A and AAAA queries.
       this.#retained.shift();
-      this.#refused = [];
+      this.#refusedBackends = [];
       this.#sendThroughLink('toClient', data, () => {
         this.#options.answer(data, this);
         this.answered = true;
@@ -175,7 +175,7 @@ export class UdpFlow {
     socket.close();
     this.#socket = undefined;
     if (this.#backend !== undefined) {
-      this.#refused.push(this.#backend);
+      this.#refusedBackends.push(this.#backend);
       this.#options.report?.trace?.tried(this.#backend, result);
     }
     const nowMs = this.#options.clock.monotonicMs();

@@ -159,7 +159,7 @@ class UdpListener {
     return new UdpServer(socket, {
       world,
       flowsMax,
-      choose: (client, refused, report) => this.#choose(client, refused, report),
+      choose: (client, refusedBackends, report) => this.#choose(client, refusedBackends, report),
       report: (client) => this.#startReport(client),
       openLink: (client, backend) => openLink?.(() => ({ client, service, backend, protocol: 'UDP' })),
       started: () => {
@@ -184,14 +184,14 @@ class UdpListener {
     });
   }
 
-  #choose(client: Client, refused: readonly Backend[], report: FlowReport | undefined): Backend | undefined {
+  #choose(client: Client, refusedBackends: readonly Backend[], report: FlowReport | undefined): Backend | undefined {
     const { world, permits } = this.#options;
     const { address } = client;
     const nowMs = world.clock.monotonicMs();
-    const lastRefused = refused.at(-1);
+    const lastRefused = refusedBackends.at(-1);
     if (lastRefused !== undefined) this.#balancer.failed(lastRefused, nowMs);
-    if (refused.length >= attemptsMax) return undefined;
-    const backend = this.#balancer.choose(this.#spec, { client: address, nowMs, refused });
+    if (refusedBackends.length >= attemptsMax) return undefined;
+    const backend = this.#balancer.choose(this.#spec, { client: address, nowMs, refusedBackends });
     if (backend === undefined) return undefined;
     const { host, port } = this.#spec;
     const service = { address: host, port };

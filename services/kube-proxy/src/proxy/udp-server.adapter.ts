@@ -15,10 +15,10 @@ export interface UdpServerOptions {
   readonly world: World;
   readonly flowsMax?: number | undefined;
   /**
-   * Returns the backend for a client. `refused` lists the backends that rejected the client's latest
+   * Returns the backend for a client. `refusedBackends` lists the backends that rejected the client's latest
    * datagrams.
    */
-  readonly choose: (client: Client, refused: readonly Backend[], report?: FlowReport) => Backend | undefined;
+  readonly choose: (client: Client, refusedBackends: readonly Backend[], report?: FlowReport) => Backend | undefined;
   readonly report?: (client: Client) => FlowReport;
   readonly openLink?: UdpFlowOptions['openLink'];
   /** Called when a flow starts. Returns a callback for the flow's first response. */
@@ -89,7 +89,7 @@ export class UdpServer {
       client,
       clock: world.clock,
       openLink: this.#options.openLink,
-      choose: (refused) => choose(client, refused, report),
+      choose: (refusedBackends) => choose(client, refusedBackends, report),
       answer: (data, { answered, backend }) => {
         if (!answered && backend !== undefined) onFirstResponse?.(backend);
         report?.trace?.countBytes('received', data.byteLength);

@@ -102,7 +102,7 @@ const unenforced: Readonly<Record<string, readonly [Partial<PodSpec>, string]>> 
  * Fields that prevent a pod from starting, including their subfields. Each has an example pod and the
  * expected Event text.
  */
-const refused: Readonly<Record<string, readonly [Partial<PodSpec>, string]>> = {
+const rejectedFields: Readonly<Record<string, readonly [Partial<PodSpec>, string]>> = {
   'PodSpec.os': [{ os: { name: 'windows' } }, 'PodOSNotSupported'],
   'Container.volumeDevices': [
     container({ volumeDevices: [{ name: 'v', devicePath: '/d' }] }),
@@ -114,11 +114,11 @@ const refused: Readonly<Record<string, readonly [Partial<PodSpec>, string]>> = {
 };
 
 /** Unsupported values of otherwise supported fields. */
-const refusedValues: readonly (readonly [Partial<PodSpec>, string])[] = [
+const rejectedValues: readonly (readonly [Partial<PodSpec>, string])[] = [
   [withVolume({ emptyDir: { medium: 'HugePages' } }), 'HugePages'],
 ];
 
-const unenforcedValues: typeof refusedValues = [
+const unenforcedValues: typeof rejectedValues = [
   [container({ resources: { limits: { 'hugepages-2Mi': '2Mi' } } }), 'huge pages'],
   [{ schedulingGroup: { podGroupName: 'gang' } }, 'schedulingGroup'],
   [
@@ -147,7 +147,7 @@ function fieldsBelow(type: FieldType, fieldNames = new Set<string>()): Set<strin
       if (isAlphaField(type.name, field)) continue; // Alpha fields are never stored.
       const name = fieldName(type.name, field.name);
       fieldNames.add(name);
-      if (!(name in handledElsewhere) && !(name in refused) && !(name in unenforced))
+      if (!(name in handledElsewhere) && !(name in rejectedFields) && !(name in unenforced))
         fieldsBelow(field.type, fieldNames);
     }
   return fieldNames;
@@ -238,7 +238,7 @@ t.test('every field of a pod is read by the kubelet, or accounted for', async (t
   t.ok(allFields.size > 250, 'the schema is found');
   const listed = [
     ...Object.keys(handledElsewhere),
-    ...Object.keys({ ...refused, ...unenforced }),
+    ...Object.keys({ ...rejectedFields, ...unenforced }),
     ...withoutEffect,
   ];
   t.strictSame(
@@ -279,7 +279,7 @@ t.test('the components that carry out other fields read them', async (t) => {
 
 t.test('a pod with a field that is not supported gets a warning, and does not start', async (t) => {
   const { events, reconcile } = await startManager(t);
-  for (const [index, [spec, expectedText]] of [...Object.values(refused), ...refusedValues].entries()) {
+  for (const [index, [spec, expectedText]] of [...Object.values(rejectedFields), ...rejectedValues].entries()) {
     const name = `refused-${index}`;
     await reconcile(name, { containers: [], ...container({}), ...spec });
     const podEvents = events.get(name) ?? [];

@@ -241,7 +241,7 @@ t.test('a hostPath is checked or created according to its type', async (t) => {
   const mountHostPath = (path: string, type?: string) =>
     mount({ name: 'h', hostPath: { path: `${directory}/${path}`, ...(type === undefined ? {} : { type }) } });
   t.equal(await mountHostPath('absent'), `${directory}/absent`, 'without a type the path is not checked');
-  const refused = [
+  const invalidCases = [
     ['absent', 'Directory', 'is not a directory'],
     ['file', 'Directory', 'is not a directory'],
     ['file', 'DirectoryOrCreate', 'is not a directory'],
@@ -249,7 +249,7 @@ t.test('a hostPath is checked or created according to its type', async (t) => {
     ['file', 'Socket', 'is not a socket file'],
     ['file', 'Nonsense', 'is not of a known type'],
   ] as const;
-  for (const [path, type, why] of refused)
+  for (const [path, type, why] of invalidCases)
     await t.rejects(
       mountHostPath(path, type),
       { message: new RegExp(`hostPath type check failed: .*${why}`) },

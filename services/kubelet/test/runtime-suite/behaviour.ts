@@ -10,13 +10,13 @@ export interface Behaviour {
   /** The runtimes that accept the pod but lack this behaviour, each with the reason. */
   readonly not?: Partial<Record<RuntimeUnderTest, string>>;
   /** The runtimes that reject the pod, each with a pattern for the expected pod event. */
-  readonly refused?: Partial<Record<RuntimeUnderTest, RegExp>>;
+  readonly rejectedBy?: Partial<Record<RuntimeUnderTest, RegExp>>;
   /** The first containerd version that supports this behaviour instead of rejecting the pod. */
   readonly sinceContainerd?: string;
   /** Runs the test on a node, and throws if it fails. */
   readonly run: (node: TestNode) => Promise<void>;
   /** Creates the pod for the runtimes that are expected to reject it. */
-  readonly refusedPod?: (
+  readonly createRejectedPod?: (
     node: TestNode,
     name: string,
   ) => { readonly events: () => string[]; until: TestPodUntil };

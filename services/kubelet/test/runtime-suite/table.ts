@@ -4,8 +4,8 @@ import { behaviours } from './suite.js';
 
 const runtimes: readonly RuntimeUnderTest[] = ['process', 'namespace', 'cri'];
 
-function cellOf({ not, refused }: Behaviour, runtime: RuntimeUnderTest): string {
-  if (refused?.[runtime] !== undefined) return 'refused';
+function cellOf({ not, rejectedBy }: Behaviour, runtime: RuntimeUnderTest): string {
+  if (rejectedBy?.[runtime] !== undefined) return 'refused';
   return not?.[runtime] === undefined ? 'yes' : `no: ${not[runtime]}`;
 }
 

@@ -78,12 +78,12 @@ t.test(
       api.putPod(shellPod(runtimeClassName, 'exec sleep 60', { runtimeClassName }));
     await eventually('the pod with a known handler runs', isRunning(api, 'process'));
     await eventually("the pod with containerd's default runs", isRunning(api, 'runc'));
-    const refused = 'FailedCreatePodSandBox: Failed to create pod sandbox: ';
+    const eventPrefix = 'FailedCreatePodSandBox: Failed to create pod sandbox: ';
     const unknown =
       'rpc error: code = Unknown desc = failed to get sandbox runtime: no runtime for "kata" is configured';
-    await eventually('an event', () => eventsOf(api, 'kata').includes(`${refused}${unknown}`));
+    await eventually('an event', () => eventsOf(api, 'kata').includes(`${eventPrefix}${unknown}`));
     const gone = 'failed to get RuntimeClass gone: runtimeclass.node.k8s.io "gone" not found';
-    await eventually('an event', () => eventsOf(api, 'gone').includes(`${refused}${gone}`));
+    await eventually('an event', () => eventsOf(api, 'gone').includes(`${eventPrefix}${gone}`));
     t.equal(main(api.pod('kata'))?.state?.running, undefined);
   },
 );

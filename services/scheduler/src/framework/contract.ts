@@ -120,7 +120,7 @@ export interface FailedCycle {
   readonly pod: PodInfo;
   readonly snapshot: Snapshot;
   /** Set if a preFilter rejected the pod for all nodes. */
-  readonly refused: Status | undefined;
+  readonly preFilterRejection: Status | undefined;
   /**
    * The nodes that the filters rejected. Preemption can only help on nodes with the status `unschedulable`.
    */

@@ -13,13 +13,13 @@ export interface Diagnosis {
   /** The status of nodes that were excluded from the search. */
   readonly absent: Status | undefined;
   /** Set if preFilter rejected the pod for all nodes. */
-  readonly refused: Status | undefined;
+  readonly preFilterRejection: Status | undefined;
 }
 
 /** Returns a summary: `0/3 nodes are available: 1 Insufficient cpu, 2 node(s) were unschedulable.` */
 export function fitMessage(diagnosis: Diagnosis): string {
   const prefix = `0/${diagnosis.nodes} nodes are available:`;
-  if (diagnosis.refused !== undefined) return `${prefix} ${diagnosis.refused.reasons.join(', ')}.`;
+  if (diagnosis.preFilterRejection !== undefined) return `${prefix} ${diagnosis.preFilterRejection.reasons.join(', ')}.`;
   const nodeCountByReason = new Map<string, number>();
   const add = (status: Status, nodes: number) => {
     for (const reason of status.reasons) nodeCountByReason.set(reason, (nodeCountByReason.get(reason) ?? 0) + nodes);

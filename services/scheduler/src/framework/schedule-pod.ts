@@ -66,7 +66,7 @@ export function feasibleNodesToFind(nodes: number, percentage: number | undefine
 export function schedulePod(context: CycleContext, pod: PodInfo): Decision {
   const { profile, snapshot } = context;
   if (snapshot.nodes.length === 0) {
-    const diagnosis = { nodes: 0, refusals: [], absent: undefined, refused: undefined };
+    const diagnosis = { nodes: 0, refusals: [], absent: undefined, preFilterRejection: undefined };
     return {
       kind: 'unfit',
       message: 'no nodes available to schedule pods',
@@ -118,10 +118,10 @@ function selectBestNode(
 }
 
 function unschedulableDecision(context: CycleContext, search: NodeSearch): Decision {
-  const { absent, refused, refusals } = search;
-  const diagnosis = { nodes: context.snapshot.nodes.length, refusals, absent, refused };
+  const { absent, preFilterRejection, refusals } = search;
+  const diagnosis = { nodes: context.snapshot.nodes.length, refusals, absent, preFilterRejection };
   const plugins = new Set([...countStatuses(refusals).keys()].map(({ plugin }) => plugin));
-  for (const status of [absent, refused]) if (status !== undefined) plugins.add(status.plugin);
+  for (const status of [absent, preFilterRejection]) if (status !== undefined) plugins.add(status.plugin);
   const postFilterResult = context.dryRun === true ? undefined : postFilter(context.profile, search.failed());
   const message = postFilterResult?.message
     ? `${fitMessage(diagnosis)} ${postFilterResult.message}`
@@ -163,7 +163,7 @@ class NodeSearch {
   /** The reason why nodes outside `#allowedNodes` were not checked. */
   absent: Status | undefined;
   /** Set if a preFilter plugin rejected the pod for every node. */
-  refused: Status | undefined;
+  preFilterRejection: Status | undefined;
   /** Set if a plugin returned an error, which aborts the search. */
   broken: Status | undefined;
 
@@ -175,7 +175,7 @@ class NodeSearch {
   /** Returns the nodes on which the pod fits. */
   run(): readonly NodeInfo[] {
     this.#preFilter();
-    if (this.refused !== undefined || this.broken !== undefined) return [];
+    if (this.preFilterRejection !== undefined || this.broken !== undefined) return [];
     const nominated = this.#tryNominatedNode();
     return nominated === undefined ? this.#findFeasibleNodes() : [nominated];
   }
@@ -188,7 +188,7 @@ class NodeSearch {
       if (result === undefined) continue;
       if ('refused' in result) {
         if (result.refused.code === 'error') this.broken = result.refused;
-        else this.refused = result.refused;
+        else this.preFilterRejection = result.refused;
         return;
       }
       if (result.filter !== undefined && profile.plugins.filter.includes(plugin))
@@ -292,7 +292,7 @@ class NodeSearch {
     return {
       pod: this.#pod,
       snapshot: this.#context.snapshot,
-      refused: this.refused,
+      preFilterRejection: this.preFilterRejection,
       refusals: this.refusals,
       filter: (node) => this.filter(node),
       addPod: (added, node) => this.addPod(added, node),

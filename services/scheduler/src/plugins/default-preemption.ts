@@ -102,7 +102,7 @@ function isBeingPreempted({ pod, terminating }: PodInfo): boolean {
  */
 function noCandidateResult({ snapshot }: FailedCycle, refusals: readonly RejectedNode[]): PostFilterResult {
   const nodes = snapshot.nodes.length;
-  const text = fitMessage({ nodes, refusals, absent: notHelpful, refused: undefined });
+  const text = fitMessage({ nodes, refusals, absent: notHelpful, preFilterRejection: undefined });
   return { nominatedNode: '', message: `preemption: ${text}` };
 }
 

@@ -142,13 +142,13 @@ function canAccess(node: Node, { status }: ResourceClaim): boolean {
 
 /** Deallocates a claim that no other pod uses, so that the claim can get devices on another node. */
 function deallocateBlockingClaim(
-  { pod, refused }: FailedCycle,
+  { pod, preFilterRejection }: FailedCycle,
   attempt: Attempt | undefined,
   handle: Handle,
 ): PostFilterResult {
   const nominatedNode = undefined;
   // Kubernetes 1.34 fails here with this message if an earlier preFilter has ended the cycle.
-  if (refused !== undefined && refused.plugin !== name)
+  if (preFilterRejection !== undefined && preFilterRejection.plugin !== name)
     return { nominatedNode, message: 'not found', isFinal: true };
   if (!attempt?.claims.length) return { nominatedNode, message: 'no new claims to deallocate' };
   const unused = [...attempt.obstacles].find(({ status }) =>

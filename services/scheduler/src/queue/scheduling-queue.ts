@@ -148,8 +148,8 @@ export class SchedulingQueue {
   event(event: ClusterEvent): void {
     if (this.#inFlight.size > 0) this.#recordEvent(event);
     const keys = new Set<string>();
-    for (const [plugin, refused] of this.#byPlugin) {
-      for (const key of refused) {
+    for (const [plugin, rejectedKeys] of this.#byPlugin) {
+      for (const key of rejectedKeys) {
         const waitingPod = this.#unschedulable.get(key);
         if (waitingPod === undefined || keys.has(key)) continue;
         const hints = this.#options.profileOf(waitingPod.info)?.hints;

@@ -83,9 +83,9 @@ export function describeDecision(metadata: DecisionMetadata, decision: Decision)
         scores: bestScores(decision.feasible, decision.scored),
       };
     case 'unfit': {
-      const { refusals: nodeRefusals, refused } = decision.diagnosis;
+      const { refusals: nodeRefusals, preFilterRejection } = decision.diagnosis;
       const preFilterRefusals =
-        refused === undefined ? [] : [{ ...describeStatus(refused), nodes: [], more: metadata.nodes }];
+        preFilterRejection === undefined ? [] : [{ ...describeStatus(preFilterRejection), nodes: [], more: metadata.nodes }];
       return {
         ...metadata,
         outcome: 'unschedulable',

@@ -87,7 +87,7 @@ export class SimulatedDataPlane implements ServicePlane {
     if (listener === undefined) throw new ConnectError('refused', target);
     const { rule, balancer } = listener;
     const nowMs = world.clock.monotonicMs();
-    const refused: Backend[] = [];
+    const refusedBackends: Backend[] = [];
     const openedMs = this.#options.telemetry.tracer.nowMs();
     const counter = rule.isHostPort ? undefined : this.#counter;
     this.#connections += 1;
@@ -99,11 +99,11 @@ export class SimulatedDataPlane implements ServicePlane {
       destination: `${target.host}:${target.port}`,
     }));
     for (;;) {
-      const backend = balancer.choose(rule, { client, nowMs, refused });
+      const backend = balancer.choose(rule, { client, nowMs, refusedBackends });
       if (backend === undefined) {
         trace?.giveUp();
         counter?.add(rule.service, 'failed', openedMs);
-        throw new ConnectError(refused.length === 0 ? 'refused' : 'reset', target);
+        throw new ConnectError(refusedBackends.length === 0 ? 'refused' : 'reset', target);
       }
       const endpoint = { ...target, host: backend.host, port: backend.port };
       const connection = () => connectionOf(client, rule, endpoint);
@@ -129,7 +129,7 @@ export class SimulatedDataPlane implements ServicePlane {
         return tracedServer(server, trace, world.timers);
       }
       balancer.failed(backend, nowMs);
-      refused.push(backend);
+      refusedBackends.push(backend);
     }
   }
 

@@ -2,7 +2,7 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import { type Secret, secretKind } from '@kubelab/api';
 import type { World } from '@kubelab/world';
 import type { LookUp } from './service-account.js';
-import { refused, type TokenVerifier } from './verdict.js';
+import { invalidToken, type TokenVerifier } from './verdict.js';
 
 const tokenPattern = /^([a-z0-9]{6})\.([a-z0-9]{16})$/;
 const defaultGroup = 'system:bootstrappers';
@@ -31,18 +31,18 @@ export function bootstrapTokens(dependencies: {
       data('token-id') !== id ||
       !constantTimeEqual(data('token-secret'), secret)
     )
-      return refused('there is no such bootstrap token');
+      return invalidToken('there is no such bootstrap token');
     const expires = data('expiration');
     // An expiration that cannot be parsed counts as expired.
     if (expires !== '' && !(Date.parse(expires) > dependencies.world.clock.nowMs()))
-      return refused('the bootstrap token has expired');
+      return invalidToken('the bootstrap token has expired');
     if (data('usage-bootstrap-authentication') !== 'true')
-      return refused('the bootstrap token is not for authentication');
+      return invalidToken('the bootstrap token is not for authentication');
     const extraGroups = data('auth-extra-groups')
       .split(',')
       .filter((group) => group !== '');
     if (extraGroups.some((group) => !groupPattern.test(group)))
-      return refused('the bootstrap token names groups that are not of bootstrappers');
+      return invalidToken('the bootstrap token names groups that are not of bootstrappers');
     const groups = [...new Set([defaultGroup, ...extraGroups, 'system:authenticated'])];
     return { holds: true, user: { name: `system:bootstrap:${id}`, groups }, audiences };
   };

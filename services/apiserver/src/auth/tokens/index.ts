@@ -11,7 +11,7 @@ import type { TokenAuthenticator } from '../authenticate.js';
 import { bootstrapTokens } from './bootstrap-token.js';
 import { type LookUp, serviceAccountTokens } from './service-account.js';
 import { type StaticTokens, staticTokens } from './static-tokens.js';
-import { refused } from './verdict.js';
+import { invalidToken } from './verdict.js';
 
 /** kubeadm's default, which clients in pods expect. */
 export const defaultIssuer = 'https://kubernetes.default.svc.cluster.local';
@@ -64,7 +64,7 @@ export class Tokens implements TokenAuthenticator {
       const verdict = await kind(token, audiences);
       if (verdict !== undefined) return verdict;
     }
-    return refused('invalid bearer token');
+    return invalidToken('invalid bearer token');
   }
 
   /**

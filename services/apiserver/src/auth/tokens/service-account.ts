@@ -21,7 +21,7 @@ import {
 } from '@kubelab/pki/tokens';
 import type { World } from '@kubelab/world';
 import type { UserInfo } from '../../request/scope.js';
-import { audiencesText, refused, type TokenResult, type TokenVerifier } from './verdict.js';
+import { audiencesText, invalidToken, type TokenResult, type TokenVerifier } from './verdict.js';
 
 /** Returns the current object, or undefined if it does not exist. */
 export type LookUp = (
@@ -71,7 +71,7 @@ export function serviceAccountTokens(dependencies: ServiceAccountTokenDependenci
     const issuer = unverifiedClaims(token)?.iss;
     if (issuer !== dependencies.issuer && issuer !== legacyIssuer) return undefined;
     const claims = verifiedClaims(token);
-    if (claims === undefined) return refused('the signature is of none of the accepted keys');
+    if (claims === undefined) return invalidToken('the signature is of none of the accepted keys');
     return issuer === legacyIssuer
       ? validateLegacyToken(dependencies, claims, token, audiences)
       : validateBoundToken(dependencies, claims, audiences);
@@ -84,17 +84,17 @@ async function validateBoundToken(
   targetAudiences: readonly string[],
 ): Promise<TokenResult> {
   const parsed = readTokenClaims(claims);
-  if (parsed === undefined) return refused('the claims are not those of a service account');
+  if (parsed === undefined) return invalidToken('the claims are not those of a service account');
   const audiences = parsed.audiences.filter((audience) => targetAudiences.includes(audience));
   if (audiences.length === 0)
-    return refused(
+    return invalidToken(
       `token audiences ${audiencesText(parsed.audiences)} is invalid for the target audiences ${audiencesText(targetAudiences)}`,
     );
   const nowSeconds = dependencies.world.clock.nowMs() / 1000;
-  if (nowSeconds >= parsed.expires) return refused('service account token has expired');
-  if (nowSeconds < parsed.issuedAt) return refused('service account token is not valid yet');
+  if (nowSeconds >= parsed.expires) return invalidToken('service account token has expired');
+  if (nowSeconds < parsed.issuedAt) return invalidToken('service account token is not valid yet');
   const error = await boundObjectError(dependencies, parsed);
-  if (error !== undefined) return refused(error);
+  if (error !== undefined) return invalidToken(error);
   return { holds: true, user: boundUser(parsed), audiences };
 }
 
@@ -140,18 +140,18 @@ async function validateLegacyToken(
   audiences: readonly string[],
 ): Promise<TokenResult> {
   const parsed = readLegacyClaims(claims);
-  if (parsed === undefined) return refused('the claims are not those of a service account');
+  if (parsed === undefined) return invalidToken('the claims are not those of a service account');
   const { namespace, secretName, serviceAccount } = parsed;
   const secret = (await dependencies.lookUp(secretKind, namespace, secretName)) as Secret | undefined;
   if (secret === undefined || secret.metadata.deletionTimestamp !== undefined)
-    return refused(`Token has been invalidated`);
+    return invalidToken(`Token has been invalidated`);
   if (Buffer.from(secret.data?.token ?? '', 'base64').toString() !== token)
-    return refused(`Token does not match server's copy`);
+    return invalidToken(`Token does not match server's copy`);
   if (secret.metadata.labels?.['kubernetes.io/legacy-token-invalid-since'] !== undefined)
-    return refused('the token in secret was not used for long and has been marked invalid');
+    return invalidToken('the token in secret was not used for long and has been marked invalid');
   const account = await dependencies.lookUp(serviceAccountKind, namespace, serviceAccount.name);
   if (!stillExists(dependencies, account, serviceAccount.uid))
-    return refused(`the service account ${JSON.stringify(serviceAccount.name)} is gone`);
+    return invalidToken(`the service account ${JSON.stringify(serviceAccount.name)} is gone`);
   return { holds: true, user: accountUser(namespace, serviceAccount), audiences };
 }
 

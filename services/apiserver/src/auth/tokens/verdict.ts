@@ -11,7 +11,7 @@ export type TokenResult =
 /** Returns undefined if the token is of another kind, so that the next verifier is tried. */
 export type TokenVerifier = (token: string, audiences: readonly string[]) => Promise<TokenResult | undefined>;
 
-export const refused = (why: string): TokenResult => ({ holds: false, why });
+export const invalidToken = (why: string): TokenResult => ({ holds: false, why });
 
 /** Formats audiences as Go does, `["a" "b"]`, to match Kubernetes' error messages. */
 export function audiencesText(audiences: readonly string[]): string {

@@ -14,7 +14,7 @@ const external = {
   reason: 'ExternalExpanding',
   message: 'waiting for an external controller to expand this PVC',
 } as const;
-const refused = {
+const unsupportedEvent = {
   type: 'Warning',
   reason: 'VolumeResizeFailed',
   message: `${localProvisioner} cannot expand volumes; the class "disk" can`,
@@ -42,7 +42,7 @@ export const volumeExpander: Controller = {
       const volume = volumes.get(claim?.spec?.volumeName ?? '');
       if (claim?.status?.phase !== 'Bound' || volume === undefined) return undefined;
       if (requestOf(claim) <= quantityValue(claim.status.capacity?.storage)) return undefined;
-      context.events.record(claim, { trace, ...(isLocallyProvisioned(volume) ? refused : external) });
+      context.events.record(claim, { trace, ...(isLocallyProvisioned(volume) ? unsupportedEvent : external) });
       return undefined;
     };
   },

@@ -16,7 +16,7 @@ export function planRollback(
   const { [rollbackAnnotation]: revisionText = '', ...annotations } = metadata.annotations ?? {};
   if (!/^-?\d{1,18}$/.test(revisionText)) return undefined;
   const next = { ...deployment, metadata: { ...metadata, annotations } };
-  const refused = (reason: string, message: string) => ({
+  const rejectRollback = (reason: string, message: string) => ({
     next,
     event: { type: 'Warning', reason, message } as const,
   });
@@ -26,12 +26,12 @@ export function planRollback(
       ? old.toSorted(byRevision).at(-1)
       : [...old, currentSet].find((candidate) => candidate && revisionOf(candidate) === targetRevision);
   if (set === undefined)
-    return refused(
+    return rejectRollback(
       'DeploymentRollbackRevisionNotFound',
       `Unable to find ${targetRevision === 0n ? 'last revision' : 'the revision to rollback to'}.`,
     );
   if (set === currentSet)
-    return refused(
+    return rejectRollback(
       'DeploymentRollbackTemplateUnchanged',
       `The rollback revision contains the same template as current deployment "${metadata.name}"`,
     );

@@ -37,11 +37,11 @@ export function useLog(filter: LogFilter, follows: boolean) {
     else if (await reader.readNewer()) draw();
   };
   useEffect(() => {
-    let isRefused = false;
+    let hasPermanentError = false;
     const stop = poll(async () => {
-      if (isRefused || (reader.histogram !== undefined && !isFollowing.current)) return;
+      if (hasPermanentError || (reader.histogram !== undefined && !isFollowing.current)) return;
       const failure = await attempt(catchUp);
-      isRefused = failure instanceof ApiError && [400, 401, 403].includes(failure.code);
+      hasPermanentError = failure instanceof ApiError && [400, 401, 403].includes(failure.code);
     }, pollMs);
     return () => {
       stop();

@@ -16,7 +16,7 @@ import { type Usage, useUsage } from './use-usage.js';
 export default function UsageView() {
   const address = parseUsageViewState(route.value.query);
   const { usage, error } = useUsage(address);
-  const isRefused = error instanceof ApiError && error.code < 500;
+  const isInvalidQuery = error instanceof ApiError && error.code < 500;
   return (
     <>
       <header class="view-head">
@@ -27,7 +27,7 @@ export default function UsageView() {
       </header>
       <Filters address={address} />
       {error === undefined ? null : (
-        <Notice tone="bad" title={isRefused ? 'This query is not valid' : 'Usage data could not be loaded'}>
+        <Notice tone="bad" title={isInvalidQuery ? 'This query is not valid' : 'Usage data could not be loaded'}>
           {error.message}
         </Notice>
       )}

@@ -112,7 +112,7 @@ export function createRaftTransport(
           opened: () => {
             isExitReported = false;
           },
-          refused: (_machine, hasTimedOut) => {
+          onRefused: (_machine, hasTimedOut) => {
             // Do not report the exit again after a timeout: the member may have restarted behind a partition,
             // and may even be the leader.
             if (hasTimedOut && isExitReported) return;

@@ -104,8 +104,8 @@ export class Proposals {
     this.#queuedBytes = 0;
     const outcome = this.#raft.append(proposals.map((proposal) => proposal.data));
     if (typeof outcome === 'string') {
-      const refused = outcome === 'tooMuch' ? backlogFullError() : (this.refusal() ?? backlogFullError());
-      for (const proposal of proposals) proposal.reject(refused);
+      const error = outcome === 'tooMuch' ? backlogFullError() : (this.refusal() ?? backlogFullError());
+      for (const proposal of proposals) proposal.reject(error);
       return;
     }
     const appendedMs = this.#timer.nowMs();

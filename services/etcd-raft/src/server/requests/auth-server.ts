@@ -61,9 +61,9 @@ function readMethods(
   const authorize = async (caller: Caller, isSelf: (user: string) => boolean = () => false) => {
     await readBarrier(dependencies);
     const origin = originOf(dependencies, caller);
-    const refused = auth.checkAdmin(origin);
-    if (refused?.code === 'permissionDenied' && origin.user !== undefined && isSelf(origin.user)) return;
-    throwIf(refused);
+    const authError = auth.checkAdmin(origin);
+    if (authError?.code === 'permissionDenied' && origin.user !== undefined && isSelf(origin.user)) return;
+    throwIf(authError);
   };
   return {
     status: async (caller) => {

@@ -26,8 +26,8 @@ export function memberService(etcd: RunningEtcdServer): WireService {
     };
   return {
     authorize: (peer, method) => {
-      const refused = refuseAccess(peer, method);
-      if (refused !== undefined) throw toWireError(refused);
+      const accessError = refuseAccess(peer, method);
+      if (accessError !== undefined) throw toWireError(accessError);
     },
     unary: {
       'store.maintain': handler((head, caller) => maintain(etcd, head, caller)),

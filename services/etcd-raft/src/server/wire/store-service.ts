@@ -53,8 +53,8 @@ export function storeService({ server, leaderElsewhere }: StoreServiceOptions): 
   };
   return {
     authorize: (peer, method) => {
-      const refused = refuseAccess(peer, method);
-      if (refused !== undefined) throw toWireError(refused);
+      const accessError = refuseAccess(peer, method);
+      if (accessError !== undefined) throw toWireError(accessError);
     },
     describe: describeStoreMessage,
     reveal: revealStoreMessage,
@@ -114,8 +114,8 @@ export function storeService({ server, leaderElsewhere }: StoreServiceOptions): 
 }
 
 function authorizeKeys({ identity }: Caller, ranges: () => readonly KeyRange[]): void {
-  const refused = identity === undefined ? undefined : refuseKeys(identity, ranges);
-  if (refused !== undefined) throw refused;
+  const accessError = identity === undefined ? undefined : refuseKeys(identity, ranges);
+  if (accessError !== undefined) throw accessError;
 }
 
 /**

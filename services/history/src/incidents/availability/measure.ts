@@ -108,7 +108,7 @@ function apiObservations(model: ClusterModel, blindSpots: readonly BlindSpot[]):
     ...requestFaults,
   ];
   const noServer = ['apiserver', 'endpoint'].flatMap((kind) => totalOutagesOf(model, kind));
-  const unconnected = [...api.refused, ...sharedBy([api.writes, api.backlogs])];
+  const unconnected = [...api.refusedSpans, ...sharedBy([api.writes, api.backlogs])];
   return [
     { state: 'up', method: 'etcd-requests', spans: without(metered, [...hidden, ...api.writes]) },
     { state: 'down', method: 'etcd-requests', spans: without(api.writes, [...noServer, ...unconnected]) },

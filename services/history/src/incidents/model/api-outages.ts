@@ -19,7 +19,7 @@ export interface ApiOutages {
   readonly writes: readonly Outage[];
   readonly reads: readonly Outage[];
   /** The API endpoint could pass no connection to an apiserver. */
-  readonly refused: readonly Span[];
+  readonly refusedSpans: readonly Span[];
   /**
    * An apiserver was running again, but new connections still waited behind connections that had queued up
    * while it was paused.
@@ -58,7 +58,7 @@ export function apiOutagesIn(
   const noEndpoint = perMembership(membershipsOf('endpoint', events, components), (names) =>
     sharedBy(names.map((name) => absences(name))),
   );
-  const refused = without(
+  const refusedSpans = without(
     mergeSpans(apiConnections.filter(({ failed }) => failed > 0).map(failedPeriod), sampleGapMs),
     mergeSpans(
       apiConnections.filter(({ failed }) => failed === 0),
@@ -82,12 +82,12 @@ export function apiOutagesIn(
           names.map((name) => [...stallsOf(events, name, requests), ...absences(name), ...backlogsOf(name)]),
         ),
       ),
-      ...[...noEndpoint, ...refused].map(exactOutage),
+      ...[...noEndpoint, ...refusedSpans].map(exactOutage),
     ]);
   return {
     writes: outages('writes'),
     reads: outages('reads'),
-    refused,
+    refusedSpans,
     backlogs: servers.flatMap(backlogsOf),
     ofServers: servers.flatMap((server) =>
       mergeOutages([...stallsOf(events, server, 'writes'), ...absences(server, 'unresponsive')]).map(

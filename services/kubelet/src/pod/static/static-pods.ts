@@ -28,7 +28,7 @@ export class StaticPods {
   readonly #staticPods = new Map<string, Pod>();
   readonly #folder: StaticPodFolder;
   /** Pods whose mirror the API has refused, so that each refusal is logged once. */
-  readonly #refused = new WeakSet<Pod>();
+  readonly #podsWithRejectedMirror = new WeakSet<Pod>();
   #checking = false;
   #timer: Timer | undefined;
 
@@ -128,8 +128,8 @@ export class StaticPods {
    */
   #mirrorFailed(pod: Pod, error: unknown): void {
     if (!(error instanceof ApiError) || ![400, 403, 404, 422].includes(error.code)) throw error;
-    if (this.#refused.has(pod)) return;
-    this.#refused.add(pod);
+    if (this.#podsWithRejectedMirror.has(pod)) return;
+    this.#podsWithRejectedMirror.add(pod);
     this.#options.log.warn(
       { pod: keyOf(pod), error: error.message },
       'the apiserver rejected the mirror pod of a static pod',

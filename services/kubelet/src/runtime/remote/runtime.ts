@@ -223,8 +223,8 @@ export class RemoteRuntime implements ContainerRuntime {
     const { world, dataDirectory: node } = this.#options;
     const { sandbox, remoteId } = this.#requirePod(podSandboxId);
     const status = () => this.#call(criMethods.status, {});
-    const refused = await refusalOf(sandbox, config, status, () => this.version());
-    if (refused !== undefined) throw new RuntimeError(refused, createErrorOptions);
+    const rejection = await refusalOf(sandbox, config, status, () => this.version());
+    if (rejection !== undefined) throw new RuntimeError(rejection, createErrorOptions);
     const image = async (name: string) =>
       (await this.#call(criMethods.imageStatus, { image: { image: name } })).image;
     const imageUser = await imageUserOf(config, () => image(config.image));

@@ -13,11 +13,11 @@ const strictProfile = {
 export const confinement: readonly Behaviour[] = [
   {
     name: 'hostUsers: false: root in the pod is an unprivileged host user, and owns its volumes',
-    refused: {
+    rejectedBy: {
       process: /hostUsers: false requires a user namespace/,
       cri: /hostUsers: false is not supported/,
     },
-    refusedPod: (node, name) => create(node, name, { hostUsers: false, containers: [script('true')] }),
+    createRejectedPod: (node, name) => create(node, name, { hostUsers: false, containers: [script('true')] }),
     run: async (node) => {
       const inspection = [
         'set -e; cat /proc/self/uid_map; touch /data/new /etc/new /dev/new; chown 7:8 /data/new',
@@ -95,8 +95,8 @@ export const confinement: readonly Behaviour[] = [
   },
   {
     name: 'a Localhost seccomp profile is loaded from the node’s file',
-    refused: { process: /seccomp profile "strict.json" is not supported/ },
-    refusedPod: (node, name) => create(node, name, { containers: [script('true', strictProfile)] }),
+    rejectedBy: { process: /seccomp profile "strict.json" is not supported/ },
+    createRejectedPod: (node, name) => create(node, name, { containers: [script('true', strictProfile)] }),
     run: async (node) => {
       // Makes mkdir fail with errno 30 (EROFS).
       const rules = { names: ['mkdir', 'mkdirat'], action: 'SCMP_ACT_ERRNO', errnoRet: 30 };

@@ -27,8 +27,8 @@ export const imageSettings: readonly Behaviour[] = [
     name: 'an image volume mounts an image or one of its directories, read-only (containerd 2.2 and later)',
     sinceContainerd: '2.2',
     not,
-    refused: { cri: /image volumes need containerd 2\.1/ },
-    refusedPod: (node, name) => withImageVolume(node, name, 'app', script('true')),
+    rejectedBy: { cri: /image volumes need containerd 2\.1/ },
+    createRejectedPod: (node, name) => withImageVolume(node, name, 'app', script('true')),
     run: async (node) => {
       const mounts = (mountPath: string, subPath: string) => ({
         volumeMounts: [

@@ -112,10 +112,10 @@ export const isolation: readonly Behaviour[] = [
       });
       await pod.untilLogged('up');
       assert.match(await getViaPortForward(node, 'uid-forward-inside'), /from within$/);
-      const refused = node.kubelet.runtime
+      const closedPortForward = node.kubelet.runtime
         .PortForward('uid-forward-inside', 9)
         .then(({ data }) => textOf(data));
-      await assert.rejects(refused, /connection refused/i);
+      await assert.rejects(closedPortForward, /connection refused/i);
     },
   },
   {
@@ -184,8 +184,8 @@ export const isolation: readonly Behaviour[] = [
   },
   {
     name: 'shareProcessNamespace: containers see each other, orphans are reaped',
-    refused: { process: /shareProcessNamespace requires a PID namespace/ },
-    refusedPod: (node, name) =>
+    rejectedBy: { process: /shareProcessNamespace requires a PID namespace/ },
+    createRejectedPod: (node, name) =>
       create(node, name, { shareProcessNamespace: true, containers: [script('true')] }),
     run: async (node) => {
       const pod = create(node, 'shared-pids', {
@@ -349,8 +349,8 @@ export const isolation: readonly Behaviour[] = [
   },
   {
     name: 'sysctls of the pod’s own namespaces',
-    refused: { process: /sysctl "net.ipv4.ip_unprivileged_port_start" requires a network namespace/ },
-    refusedPod: (node, name) =>
+    rejectedBy: { process: /sysctl "net.ipv4.ip_unprivileged_port_start" requires a network namespace/ },
+    createRejectedPod: (node, name) =>
       create(node, name, { securityContext: { sysctls }, containers: [script('true')] }),
     run: async (node) => {
       const pod = create(node, 'sysctls', {
@@ -388,8 +388,8 @@ export const isolation: readonly Behaviour[] = [
   {
     name: 'mountPropagation: Bidirectional is refused',
     not: { cri: 'the runtime supports it' },
-    refused: { process: /Bidirectional is not supported/, namespace: /Bidirectional is not supported/ },
-    refusedPod: (node, name) =>
+    rejectedBy: { process: /Bidirectional is not supported/, namespace: /Bidirectional is not supported/ },
+    createRejectedPod: (node, name) =>
       create(node, name, {
         volumes: [{ name: 'host', hostPath: { path: node.directory } }],
         containers: [

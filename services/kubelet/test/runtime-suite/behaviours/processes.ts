@@ -18,12 +18,12 @@ export const processes: readonly Behaviour[] = [
         ...neverRestart,
         containers: [script('pwd', { workingDir: unusualPath })],
       });
-      const refused = create(node, 'no-folder', {
+      const invalidPathPod = create(node, 'no-folder', {
         ...neverRestart,
         containers: [script('pwd', { workingDir: '/proc/no$(id -u)', securityContext: { runAsUser: 1000 } })],
       });
       assert.equal(await created.output(), `${unusualPath}\n`);
-      const { reason, message = '' } = await refused.terminated();
+      const { reason, message = '' } = await invalidPathPod.terminated();
       assert.equal(reason, 'StartError');
       assert.doesNotMatch(message, /no0/);
     },

@@ -101,8 +101,8 @@ export const settings: readonly Behaviour[] = [
   {
     name: 'recursiveReadOnly: mounts below a volume are read-only too (containerd 2 and later)',
     sinceContainerd: '2.0',
-    refused: { process: /recursiveReadOnly/, cri: /recursiveReadOnly/ },
-    refusedPod: (node, name) => recursivelyReadOnly(node, name, 'Enabled'),
+    rejectedBy: { process: /recursiveReadOnly/, cri: /recursiveReadOnly/ },
+    createRejectedPod: (node, name) => recursivelyReadOnly(node, name, 'Enabled'),
     run: async (node) => {
       assert.match(await recursivelyReadOnly(node, 'recursive', 'Enabled').output(), / ro,.*\nend\n/);
     },

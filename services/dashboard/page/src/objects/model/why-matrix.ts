@@ -113,7 +113,7 @@ export function whyMatrix(decision: Decision): Matrix {
             cells: columns.map(() => ({ kind: 'none' })),
           },
         ];
-  const refused = decision.refused.flatMap(({ plugin: rejectingPlugin, reasons, nodes }) =>
+  const rejectedRows = decision.refused.flatMap(({ plugin: rejectingPlugin, reasons, nodes }) =>
     nodes.map((node) => ({
       ...marks(decision, node),
       node,
@@ -127,7 +127,7 @@ export function whyMatrix(decision: Decision): Matrix {
   const unnamedRejections = decision.refused
     .filter(({ more: unnamedCount }) => unnamedCount > 0)
     .map(({ plugin, reasons, more: unnamedCount }) => ({ plugin, reasons, nodes: unnamedCount }));
-  return { columns, rows: [...unscored, ...scored, ...refused], unnamedRejections };
+  return { columns, rows: [...unscored, ...scored, ...rejectedRows], unnamedRejections };
 }
 
 function marks({ node: chosen, nominatedNode }: Decision, node: string) {

@@ -91,7 +91,7 @@ export function deploymentWorkload(deployment: Deployment): Workload {
   const stalled = conditions.find(
     ({ type, reason }) => type === 'Progressing' && reason === 'ProgressDeadlineExceeded',
   );
-  const refused = conditions.find(({ type, status: is }) => type === 'ReplicaFailure' && is === 'True');
+  const replicaFailure = conditions.find(({ type, status: is }) => type === 'ReplicaFailure' && is === 'True');
   return {
     ...baseWorkload('Deployment', deployment, spec?.template, {
       desired: spec?.replicas ?? 1,
@@ -101,7 +101,7 @@ export function deploymentWorkload(deployment: Deployment): Workload {
       total: status?.replicas,
     }),
     paused: spec?.paused === true,
-    trouble: refused?.message ?? stalled?.message ?? '',
+    trouble: replicaFailure?.message ?? stalled?.message ?? '',
   };
 }
 

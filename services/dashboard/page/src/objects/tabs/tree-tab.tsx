@@ -33,10 +33,10 @@ export function TreeTab({ object }: { readonly object: JsonObject }) {
     const unmounted = new AbortController();
     const refresh = async () => {
       try {
-        const { objects, refused, failed } = await listCandidates(object, kinds.value ?? [], unmounted.signal);
+        const { objects, forbiddenResources, failed } = await listCandidates(object, kinds.value ?? [], unmounted.signal);
         setTrees(ownerTrees(objects, ownedOf(object, '')));
         const notes = [
-          ...omitted(refused, 'you lack permission to read them'),
+          ...omitted(forbiddenResources, 'you lack permission to read them'),
           ...omitted(failed, 'the request for them failed'),
         ];
         setOmissionNote(notes.join(' '));
@@ -110,12 +110,12 @@ async function listCandidates(
   object: JsonObject,
   allKinds: readonly Kind[],
   signal: AbortSignal,
-): Promise<{ readonly objects: SummarizedObject[]; readonly refused: string[]; readonly failed: string[] }> {
+): Promise<{ readonly objects: SummarizedObject[]; readonly forbiddenResources: string[]; readonly failed: string[] }> {
   const { namespace } = isObject(object.metadata) ? object.metadata : {};
   const scope = typeof namespace === 'string' ? namespace : '';
   const kindsToList = allKinds.filter(({ resource, group }) => resource !== 'events' && group !== 'metrics.k8s.io');
   const objects: SummarizedObject[] = [];
-  const refused: string[] = [];
+  const forbiddenResources: string[] = [];
   const failed: string[] = [];
   const work = kindsToList.values();
   const reader = async () => {
@@ -124,13 +124,13 @@ async function listCandidates(
         objects.push(...(await readKind(kind, scope, signal)));
       } catch (error) {
         if (signal.aborted) throw error;
-        if (error instanceof ApiError && error.code === 403) refused.push(kind.resource);
+        if (error instanceof ApiError && error.code === 403) forbiddenResources.push(kind.resource);
         else failed.push(kind.resource);
       }
     }
   };
   await Promise.all(Array.from({ length: requestsMax }, reader));
-  return { objects, refused, failed };
+  return { objects, forbiddenResources, failed };
 }
 
 async function readKind(kind: Kind, namespace: string, signal: AbortSignal): Promise<SummarizedObject[]> {

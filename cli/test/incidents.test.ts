@@ -8,7 +8,7 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import t from 'tap';
 import {
   closingLines,
-  listLines,
+  formatIncidentList,
   rowLines,
   summaryLines,
   timelineLines,
@@ -100,10 +100,10 @@ t.test('an incident report shows times, actors, causes, waits and inferences', a
   );
   t.notMatch(timelineLines(terminal, incident, { all: false }).join(), 'is ready');
   t.match(timelineLines(terminal, incident, { all: true }).join(), 'is ready');
-  t.notMatch(listLines(terminal, [{ ...incident, open: [incident.title] }])[1], 'open:');
+  t.notMatch(formatIncidentList(terminal, [{ ...incident, open: [incident.title] }])[1], 'open:');
   t.match(closing, './kubelab logs --since 2026-03-01T14:05:04Z --until 2026-03-01T14:05:16Z');
   t.match(
-    listLines(terminal, [incident])[1],
+    formatIncidentList(terminal, [incident])[1],
     /^3 .* recovered +90 ms +4 +etcd-raft-2 .*open: node-1 is down$/,
   );
 });

@@ -41,13 +41,13 @@ export const conditions = { conditions: [condition] };
  */
 async function checkDiscovery(lab: Lab, { plural, status }: Sample): Promise<void> {
   const { apiVersion, plural: name } = resourceOf(plural);
-  const list = await lab.request('GET', versionPath(apiVersion));
+  const resourceList = await lab.request('GET', versionPath(apiVersion));
   const hasVerbs = (verbs: unknown) =>
     Array.isArray(verbs) && standardVerbs.every((verb) => verbs.includes(verb) || plural === 'namespaces');
-  if (!including({ name })(fieldAt(list, 'resources'))) throw new Error(`discovery does not list ${name}`);
-  expect(fieldAt(list, 'resources'), including({ name, verbs: hasVerbs }), `discovery of ${name}`);
+  if (!including({ name })(fieldAt(resourceList, 'resources'))) throw new Error(`discovery does not list ${name}`);
+  expect(fieldAt(resourceList, 'resources'), including({ name, verbs: hasVerbs }), `discovery of ${name}`);
   if (status !== undefined)
-    expect(fieldAt(list, 'resources'), including({ name: `${name}/status` }), `discovery of ${name}/status`);
+    expect(fieldAt(resourceList, 'resources'), including({ name: `${name}/status` }), `discovery of ${name}/status`);
 }
 
 async function createSample(lab: Lab, { plural, draft, names }: Sample, index: 0 | 1): Promise<ApiObject> {

@@ -32,12 +32,12 @@ export async function installLeakCounter(hook: 'forward' | 'prerouting', filter:
     await mustRun('sh', ['-c', `ip link show ${sink} || ip link add ${sink} up type bridge`]);
     for (const range of ranges) await mustRun('ip', ['route', 'replace', range, 'dev', sink]);
   }
-  const list = () => mustRun('nft', [`list table ${tableName}`]);
+  const dumpTable = () => mustRun('nft', [`list table ${tableName}`]);
   return {
-    count: async () => Number(/packets (\d+)/.exec(await list())?.[1]),
+    count: async () => Number(/packets (\d+)/.exec(await dumpTable())?.[1]),
     /** Returns the flows of the packets so far, such as `tcp 172.31.77.102:40000 > 10.244.1.5:8080`. */
     flows: async () =>
-      [...(await list()).matchAll(/(\w+) \. ([\d.]+) \. (\d+) \. ([\d.]+) \. (\d+)/g)].map(
+      [...(await dumpTable()).matchAll(/(\w+) \. ([\d.]+) \. (\d+) \. ([\d.]+) \. (\d+)/g)].map(
         ([, protocol, from, fromPort, to, toPort]) => `${protocol} ${from}:${fromPort} > ${to}:${toPort}`,
       ),
     remove: async () => {

@@ -241,8 +241,8 @@ const killApiserverInRound = async (round: number) => {
 };
 
 t.test('an informer continues when its apiserver exits: no event is missing or repeated', async (t) => {
-  const list = () => core().listNamespacedConfigMap({ namespace, labelSelector: 'set=seen' });
-  const informer = makeInformer<V1ConfigMap>(config, path, list, 'set=seen');
+  const listConfigMaps = () => core().listNamespacedConfigMap({ namespace, labelSelector: 'set=seen' });
+  const informer = makeInformer<V1ConfigMap>(config, path, listConfigMaps, 'set=seen');
   const added: string[] = [];
   const removed: string[] = [];
   let disconnects = 0;
@@ -259,7 +259,7 @@ t.test('an informer continues when its apiserver exits: no event is missing or r
   await startInformer();
   await writeDuringKills('seen', 30, killApiserverInRound);
   const expectedNames = Array.from({ length: 30 }, (_, index) => `seen-${index}`);
-  const { items } = await list();
+  const { items } = await listConfigMaps();
   t.strictSame(items.map(({ metadata }) => metadata?.name).sort(), [...expectedNames].sort());
   await until('all 30 are cached', async () => informer.list().length === 30, { timeoutMs: waitTimeoutMs });
   t.strictSame([...added].sort(), [...expectedNames].sort(), 'each ConfigMap is added once');
@@ -300,14 +300,14 @@ function watchOnce(
 t.test('a watch resumes from the last seen resourceVersion, or from a new list', async (t) => {
   await cluster.untilReady();
   const labelSelector = 'set=resumed';
-  const list = () => core().listNamespacedConfigMap({ namespace, labelSelector });
-  let lastVersion = (await list()).metadata?.resourceVersion ?? '';
+  const listConfigMaps = () => core().listNamespacedConfigMap({ namespace, labelSelector });
+  let lastVersion = (await listConfigMaps()).metadata?.resourceVersion ?? '';
   const seen: string[] = [];
   let stopped = false;
   let watchController: AbortController | undefined;
   let disconnects = 0;
   const relist = async () => {
-    const { items, metadata } = await list();
+    const { items, metadata } = await listConfigMaps();
     const version = (item: V1ConfigMap) => Number(item.metadata?.resourceVersion);
     const missed = items.filter((item) => version(item) > Number(lastVersion));
     for (const item of missed.sort((a, b) => version(a) - version(b))) seen.push(item.metadata?.name ?? '');

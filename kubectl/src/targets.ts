@@ -33,7 +33,7 @@ interface TargetOptions {
   /** The arguments that name the objects. Default: all positional arguments. */
   readonly objectArgs?: readonly string[];
   /** Whether a type alone stands for all its objects. Otherwise that needs `--all`. */
-  readonly listsType?: boolean;
+  readonly allowsBareType?: boolean;
   /** Whether to use the objects and labels in the `-f` files instead of reading them from the server. */
   readonly trustsFiles?: boolean;
   readonly ignoresMissing?: boolean;
@@ -73,7 +73,7 @@ export async function resolveTargets(session: Session, options: TargetOptions = 
       if (name !== undefined || !targets.some((target) => target.kind === kind))
         targets.push({ kind, namespace, name, labelSelector, fieldSelector });
   if (!hasSlash && objectArgs.length === 1) {
-    if (hasSelector || options.listsType || args.has('all')) return targets;
+    if (hasSelector || options.allowsBareType || args.has('all')) return targets;
     throw new KubectlError('resource(s) were provided, but no name was specified');
   }
   if (hasSelector)

@@ -21,8 +21,8 @@ export function fetchEtcd() {
   if (missing.length === 0 || !isInstalled('apt-get')) return;
   console.error('kubelab: downloading etcd for the tests (once) ...');
   // Uses private package lists, because the machine's own may be missing or out of date.
-  const lists = join(cache, 'lists');
-  mkdirSync(join(lists, 'partial'), { recursive: true });
+  const listsFolder = join(cache, 'lists');
+  mkdirSync(join(listsFolder, 'partial'), { recursive: true });
   const cwd = mkdtempSync(join(cache, 'new-'));
   /** @type {(command: string, ...args: string[]) => void} */
   const run = (command, ...args) => {
@@ -36,7 +36,7 @@ export function fetchEtcd() {
   const aptFlags = [
     '-qq',
     '-o',
-    `Dir::State::Lists=${lists}`,
+    `Dir::State::Lists=${listsFolder}`,
     '-o',
     `Dir::Cache=${cwd}`,
     '-o',

@@ -94,14 +94,14 @@ async function measure(
   seconds: number,
 ): Promise<Result> {
   let isFinished = false;
-  let lists = 0;
-  const list = async () => {
+  let listCount = 0;
+  const listRepeatedly = async () => {
     while (!isFinished) {
       const { code } = await cluster.call('GET', configMapsPath, undefined, { 'impersonate-user': 'busy' });
-      if (code === 200) lists += 1;
+      if (code === 200) listCount += 1;
     }
   };
-  const busy = Array.from({ length: parallel }, list);
+  const busy = Array.from({ length: parallel }, listRepeatedly);
   const get = async () => {
     const { code } = await cluster.call('GET', `${configMapsPath}/map-1`, undefined, {
       'impersonate-user': 'quiet',
@@ -109,8 +109,8 @@ async function measure(
     if (code !== 200) throw new Error(`a request of the quiet client got ${code}`);
   };
   // All clients connect before the measurement.
-  while (parallel > 0 && lists === 0) await get();
-  lists = 0;
+  while (parallel > 0 && listCount === 0) await get();
+  listCount = 0;
   const startedMs = performance.now();
   const times: number[] = [];
   while (performance.now() - startedMs < seconds * 1_000) {
@@ -128,7 +128,7 @@ async function measure(
     requests: times.length,
     p50Ms: quantile(0.5),
     p99Ms: quantile(0.99),
-    listsPerSecond: lists / tookSeconds,
+    listsPerSecond: listCount / tookSeconds,
   };
 }
 

@@ -25,8 +25,8 @@ export const addAddons: AddCommand = (program, host, getDataDirectory) => {
     .addOption(outputOption('table'))
     .addHelpText('after', examples('kubelab addons list', 'kubelab addons list -o json'))
     .action(async ({ output }: { readonly output: 'table' | 'json' }) => {
-      const { list } = await import('../actions/addons/list.js');
-      await list(host, getDataDirectory(), output);
+      const { listAddons } = await import('../actions/addons/list.js');
+      await listAddons(host, getDataDirectory(), output);
     });
   addons
     .command('enable')

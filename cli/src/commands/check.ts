@@ -14,7 +14,7 @@ interface CheckCommandOptions {
   readonly output: 'text' | 'json';
 }
 
-function faultList(text: string): FaultKind[] {
+function parseFaultKinds(text: string): FaultKind[] {
   if (text === 'none') return [];
   return text.split(',').map((name) => choice(faultKinds)(name.trim()));
 }
@@ -32,7 +32,7 @@ export const addCheck: AddCommand = (program, host, getDataDirectory, withExitCo
     )
     .addOption(
       new Option('--faults <list>', `faults to inject, from ${faultKinds.join(',')}, or none`)
-        .argParser(faultList)
+        .argParser(parseFaultKinds)
         .default([...faultKinds], 'all'),
     )
     .option('--clients <n>', 'number of concurrent clients that send requests to etcd', wholeNumber, 6)

@@ -81,15 +81,15 @@ function subcommand(parent: Command, name: string): Command {
 }
 
 function formatHelp(program: Command, help: Help, sections: readonly Section[]): string {
-  const list = ({ title, rows }: Section, width: number): string =>
+  const formatSection = ({ title, rows }: Section, width: number): string =>
     [`${title}:`, ...rows.map(([usage, text]) => help.formatItem(usage, width, text, help))].join('\n');
   const options = help.visibleOptions(program).map((option): Row => [option.flags, option.description]);
   const usageWidth = Math.max(...sections.flatMap(({ rows }) => rows.map(([usage]) => usage.length)));
   return [
     `Usage: ${help.commandUsage(program)}`,
     help.boxWrap(program.description(), help.helpWidth ?? 80),
-    ...sections.map((section) => list(section, usageWidth)),
-    list({ title: 'Options', rows: options }, help.longestOptionTermLength(program, help)),
+    ...sections.map((section) => formatSection(section, usageWidth)),
+    formatSection({ title: 'Options', rows: options }, help.longestOptionTermLength(program, help)),
     "'kubelab help --all' lists all commands, including labs and operator tests.\n" +
       "'kubelab help COMMAND' shows a command's flags and examples.\n",
   ].join('\n\n');

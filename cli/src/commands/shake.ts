@@ -40,8 +40,8 @@ export const addShake: AddCommand = (program, host, _data, withExitCode) => {
       numberWithin({ min: 1, max: jobsMax }),
       1,
     )
-    .option('--kinds <list>', `run only these kinds of fault plans, from ${planKinds.join(',')}`, kindList)
-    .option('--plan <plan>', 'run only this fault plan, named as in the report; can be repeated', planList)
+    .option('--kinds <list>', `run only these kinds of fault plans, from ${planKinds.join(',')}`, parsePlanKinds)
+    .option('--plan <plan>', 'run only this fault plan, named as in the report; can be repeated', collectPlan)
     .option('--steps <list>', 'run only these steps of the scenario, such as 1,3', (text: string) =>
       text.split(',').map(wholeNumber),
     )
@@ -103,7 +103,7 @@ function recordFlags(command: Command): readonly string[] {
   return recordedArgs;
 }
 
-function kindList(text: string): PlanKind[] {
+function parsePlanKinds(text: string): PlanKind[] {
   return text.split(',').map((name) => {
     const kind = planKinds.find((candidate) => candidate === name);
     if (kind === undefined) throw new InvalidArgumentError(`expected one or more of ${planKinds.join(',')}.`);
@@ -111,7 +111,7 @@ function kindList(text: string): PlanKind[] {
   });
 }
 
-function planList(text: string, earlier: readonly Plan[] = []): Plan[] {
+function collectPlan(text: string, earlier: readonly Plan[] = []): Plan[] {
   const plan = parsePlan(text);
   if (plan === undefined)
     throw new InvalidArgumentError(

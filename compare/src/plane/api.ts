@@ -60,8 +60,8 @@ export class Api {
   /** Returns all resources, with the preferred version of each first. */
   async discover(): Promise<readonly ServedResource[]> {
     const headers = { accept: 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList' };
-    const lists = await Promise.all(['/api', '/apis'].map((path) => this.must<Discovery>({ path, headers })));
-    this.#resources = lists.flatMap((list) => list?.items ?? []).flatMap(resourcesOf);
+    const discoveryLists = await Promise.all(['/api', '/apis'].map((path) => this.must<Discovery>({ path, headers })));
+    this.#resources = discoveryLists.flatMap((list) => list?.items ?? []).flatMap(resourcesOf);
     return this.#resources;
   }
 

@@ -82,8 +82,8 @@ const withDeletion: readonly Row[] = [
   ['node', 'podtemplates', 'PodTemplates are deleted together by label'],
 ];
 
-function rows(list: readonly Row[], check: typeof checkEveryVerb): Behaviour[] {
-  return list.map(([area, plural, title, options]) =>
+function rows(cases: readonly Row[], check: typeof checkEveryVerb): Behaviour[] {
+  return cases.map(([area, plural, title, options]) =>
     areaOf(area)(title, (lab) => check(lab, sample(plural)), options),
   );
 }

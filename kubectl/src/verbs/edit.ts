@@ -15,7 +15,7 @@ export const edit: Verb = {
   usage: '(TYPE NAME | TYPE/NAME | -f FILE)',
   flags: [fileFlag, '--record'],
   run: async (session) =>
-    session.each(await readSelectedObjects(session, { listsType: true }), (target) =>
+    session.each(await readSelectedObjects(session, { allowsBareType: true }), (target) =>
       editObject(session, target),
     ),
 };

@@ -54,7 +54,7 @@ export const get: Verb = {
       throw new KubectlError(`--show-labels option cannot be used with ${args.text('output')} printer`);
     if (args.has('watch') && args.text('sort-by'))
       session.warn('warning: --watch requested, --sort-by will be ignored for watch events received');
-    const targets = await resolveTargets(session, { listsType: true });
+    const targets = await resolveTargets(session, { allowsBareType: true });
     if (args.has('watch'))
       await watch(session, targets, printer).catch(args.has('ignore-not-found') ? ignoreNotFound : undefined);
     else if (printer === undefined) await printTables(session, targets);

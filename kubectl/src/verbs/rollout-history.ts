@@ -14,7 +14,7 @@ export const rolloutHistory: Verb = {
   usage: 'TYPE/NAME [--revision=NUMBER]',
   flags: [...selectorFlags, '--revision=NUMBER'],
   run: async (session) =>
-    session.each(await readSelectedObjects(session, { listsType: true }), async (workload) => {
+    session.each(await readSelectedObjects(session, { allowsBareType: true }), async (workload) => {
       requireRollouts(workload, 'history viewer');
       const revisions = await revisionsOf(session, workload);
       const revisionNumber = session.args.integer('revision') ?? 0;

@@ -19,7 +19,7 @@ export const rolloutResume: Verb = {
 };
 
 async function setPaused(session: Session, paused: boolean): Promise<void> {
-  const chosen = await readSelectedObjects(session, { listsType: true });
+  const chosen = await readSelectedObjects(session, { allowsBareType: true });
   if (chosen.length === 0) reportNoResources(session);
   if (!paused) session.shortenErrors();
   await session.each(chosen, async (workload) => {

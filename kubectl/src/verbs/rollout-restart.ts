@@ -12,7 +12,7 @@ export const rolloutRestart: Verb = {
   usage: 'TYPE/NAME',
   flags: selectorFlags,
   async run(session) {
-    const chosen = await readSelectedObjects(session, { listsType: true });
+    const chosen = await readSelectedObjects(session, { allowsBareType: true });
     if (chosen.length === 0) reportNoResources(session);
     await session.each(chosen, async (workload) => {
       const { metadata, spec }: Deployment = workload.object;

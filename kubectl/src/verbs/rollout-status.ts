@@ -12,7 +12,7 @@ export const rolloutStatus: Verb = {
   flags: ['--timeout=DURATION', '-w, --watch', ...selectorFlags],
   async run(session) {
     const watches = session.args.has('watch', true);
-    const chosen = await readSelectedObjects(session, { listsType: true });
+    const chosen = await readSelectedObjects(session, { allowsBareType: true });
     if (chosen.length === 0) reportNoResources(session);
     await session.each(chosen, async (workload) => {
       requireRollouts(workload, 'status viewer');

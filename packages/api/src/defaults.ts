@@ -384,8 +384,8 @@ function defaultReplicaSet(object: ReplicaSet): void {
 }
 
 function defaultRoleBinding(object: KubeObject): void {
-  const list = Array.isArray(object.subjects) ? object.subjects.filter(isObject) : [];
-  for (const subject of list)
+  const subjects = Array.isArray(object.subjects) ? object.subjects.filter(isObject) : [];
+  for (const subject of subjects)
     if (subject.kind === 'User' || subject.kind === 'Group') subject.apiGroup ??= 'rbac.authorization.k8s.io';
   object.roleRef ??= {};
   if (isObject(object.roleRef)) object.roleRef.apiGroup ??= 'rbac.authorization.k8s.io';

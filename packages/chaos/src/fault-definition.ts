@@ -1,6 +1,6 @@
 import { faultGroup, faultVersion } from './fault-object.js';
 import { faultKinds, faultTypes } from './faults.js';
-import { list, stringSchema, time, whole } from './schema.js';
+import { arraySchema, stringSchema, time, whole } from './schema.js';
 
 const kindsWithoutTarget = faultTypes.flatMap(({ kind, scope }) => (scope === undefined ? [] : `'${kind}'`));
 
@@ -57,7 +57,7 @@ const status = {
     hits: whole(0, 'The number of requests, or packets and connections, that the last injection affected.'),
     pods: { type: 'array', items: stringSchema('NAMESPACE/NAME of a pod that the last injection selected.') },
     nodes: { type: 'array', items: stringSchema('A node that the last injection affected, along with its pods.') },
-    conditions: list(
+    conditions: arraySchema(
       {
         type: 'object',
         properties: {

@@ -7,7 +7,7 @@ export const time = (description: string) => ({
 });
 export const flag = (description: string) => ({ type: 'boolean', description });
 export const rate = (description: string) => ({ type: 'number', minimum: 0, maximum: 1, description });
-export const list = (items: object, maxItems: number, description: string) => ({
+export const arraySchema = (items: object, maxItems: number, description: string) => ({
   type: 'array',
   items,
   maxItems,

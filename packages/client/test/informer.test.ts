@@ -33,9 +33,9 @@ t.test('after an expired watch, a new list reports the missed changes', async (t
     configMap('gone', 'c', 1),
     configMap('again', 'd', 1),
   ];
-  const list = () => ({ kind: 'ConfigMapList', metadata: { resourceVersion: '9' }, items: stored });
+  const makeList = () => ({ kind: 'ConfigMapList', metadata: { resourceVersion: '9' }, items: stored });
   const transport: ApiTransport = {
-    request: async () => ({ code: 200, headers: {}, body: encode(list()) }),
+    request: async () => ({ code: 200, headers: {}, body: encode(makeList()) }),
     stream: async () => expired,
     close: async () => undefined,
   };

@@ -46,8 +46,8 @@ export function programOf(flags: Flags<typeof clientFlags>) {
 
 function parseProgramArgs(json: string): string[] {
   try {
-    const list: unknown = JSON.parse(json);
-    if (Array.isArray(list) && list.every((item) => typeof item === 'string')) return list;
+    const parsedArgs: unknown = JSON.parse(json);
+    if (Array.isArray(parsedArgs) && parsedArgs.every((item) => typeof item === 'string')) return parsedArgs;
   } catch {
     // Not JSON: the message below applies.
   }

@@ -50,21 +50,21 @@ export function faultListService<F>(
   parse: (value: unknown, path: string) => F,
   faults: FaultList<F>,
 ): WireService {
-  const list = async () => ({
+  const listFaults = async () => ({
     head: { faults: (await faults.list()).map(({ id, hits, warnings }) => ({ id, hits, warnings })) },
     payload: noBytes,
   });
   return {
     authorize: requireOperator,
     unary: {
-      [methods.list]: list,
+      [methods.list]: listFaults,
       [methods.set]: async ({ head }) => {
         try {
           await faults.set(parseDesiredFaults(head, parse));
         } catch (error) {
           throw error instanceof FaultError ? new WireError('invalidArgument', error.message) : error;
         }
-        return list();
+        return listFaults();
       },
     },
   };

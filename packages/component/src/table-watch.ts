@@ -105,7 +105,7 @@ export class TableWatch {
     }, waitMs);
   }
 
-  async #list(): Promise<ReadonlySet<string>> {
+  async #listTables(): Promise<ReadonlySet<string>> {
     const { exitCode, stdout, stderr } = await this.#options.world.processes.run({
       command: 'nft',
       args: ['list', 'tables'],
@@ -122,7 +122,7 @@ export class TableWatch {
     const { log } = this.#options;
     // Take the snapshot first: a table that is created while nft runs may be missing from nft's list.
     const followed = [...this.#tables.keys()];
-    const present = await this.#list().catch((error: unknown) => {
+    const present = await this.#listTables().catch((error: unknown) => {
       log.warn({ error }, 'the nftables tables could not be listed');
       return undefined;
     });

@@ -181,9 +181,9 @@ function lengthOf({ length }: Buffer): Buffer {
 }
 
 t.test('long lists keep their order', async (t) => {
-  const list = message({ items: many(1, () => message({ n: int(1) })) });
+  const listCodec = message({ items: many(1, () => message({ n: int(1) })) });
   const items = Array.from({ length: 5_000 }, (_, n) => ({ n }));
-  t.strictSame(list.decode(list.encode({ items })), { items });
+  t.strictSame(listCodec.decode(listCodec.encode({ items })), { items });
 });
 
 t.test('values larger than any previous buffer are written completely', async (t) => {

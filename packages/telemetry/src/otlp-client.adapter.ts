@@ -78,9 +78,9 @@ function retryAfterMsOf({ headers }: Response): number | undefined {
  * Parses a list of headers (https://opentelemetry.io/docs/specs/otel/protocol/exporter/). Values are secret,
  * so errors do not contain them.
  */
-function parseHeaders({ headers: { variable, value: list }, log }: OtlpClientOptions): Headers {
+function parseHeaders({ headers: { variable, value: headerList }, log }: OtlpClientOptions): Headers {
   const headers = new Headers();
-  for (const pair of list.split(',').filter((text) => text.trim() !== '')) {
+  for (const pair of headerList.split(',').filter((text) => text.trim() !== '')) {
     const [, name = '', value = ''] = /^([^=]*)=(.*)$/s.exec(pair.trim()) ?? [];
     try {
       headers.append(decodeURIComponent(name.trim()), decodeURIComponent(value.trim()));

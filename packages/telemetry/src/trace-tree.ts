@@ -21,8 +21,8 @@ export function joinTrace(spans: readonly SpanRecord[]): {
     siblings.push(span);
     children.set(span.parentSpanId, siblings);
   }
-  const toNodes = (list: readonly SpanRecord[]): TraceNode[] =>
-    list
+  const toNodes = (siblingSpans: readonly SpanRecord[]): TraceNode[] =>
+    siblingSpans
       .toSorted((a, b) => a.startMs - b.startMs || a.endMs - b.endMs)
       .map((span) => ({ span, children: toNodes(children.get(span.spanId) ?? []) }));
   const uniqueSpans = [...byId.values()];

@@ -7,14 +7,14 @@ const empty = { head: {}, payload: noBytes };
 const listOf = (...hosts: string[]): readonly Address[] => hosts.map((host) => ({ host, port: 1 }));
 
 t.test('listeners are notified only of changed values, also through a derived value', async (t) => {
-  const list = new Changing(['a']);
-  const length = derived(list, (names) => names.length);
+  const liveList = new Changing(['a']);
+  const length = derived(liveList, (names) => names.length);
   const notifications: string[][] = [];
-  const stop = list.onChange((names) => notifications.push(names));
-  list.set(['a']);
-  list.set(['a', 'b']);
+  const stop = liveList.onChange((names) => notifications.push(names));
+  liveList.set(['a']);
+  liveList.set(['a', 'b']);
   stop();
-  list.set([]);
+  liveList.set([]);
   t.strictSame(notifications, [['a', 'b']]);
   t.equal(currentOf(length), 0);
 });

@@ -21,9 +21,9 @@ const item = own.message({
   count: own.int(16),
   id: own.int64(3000),
 });
-const list = own.message({ items: own.many(1, () => item), numbers: own.manyInts(2) });
+const listCodec = own.message({ items: own.many(1, () => item), numbers: own.manyInts(2) });
 
-const lists = fc.record({
+const arbitraryList = fc.record({
   items: fc.array(
     fc.record({
       name: fc.string({ unit: 'binary', maxLength: 60, size: 'max' }),
@@ -37,7 +37,7 @@ const lists = fc.record({
 });
 
 t.test('messages have the same bytes as in protobufjs, and its bytes are decoded', async (t) => {
-  const encodesIdentically = fc.property(lists, (value) => {
+  const encodesIdentically = fc.property(arbitraryList, (value) => {
     // protobufjs writes each field that is present, also one with the zero value.
     const items = value.items.map(({ name, data, flag, count, id }) => ({
       name: name || undefined,
@@ -49,7 +49,7 @@ t.test('messages have the same bytes as in protobufjs, and its bytes are decoded
     const expected = referenceType
       .encode(referenceType.fromObject({ items, numbers: value.numbers }))
       .finish();
-    return list.encode(value).equals(expected) && list.encode(list.decode(expected)).equals(expected);
+    return listCodec.encode(value).equals(expected) && listCodec.encode(listCodec.decode(expected)).equals(expected);
   });
   t.doesNotThrow(() => fc.assert(encodesIdentically, { seed: 1, numRuns: 300 }));
 });

@@ -13,7 +13,7 @@ import { relay, unavailable } from './aggregation/relay.js';
 import { authorizeRequest } from './auth/authorize-request.js';
 import { asImpersonated } from './auth/impersonate.js';
 import { decodeBody } from './endpoints/bodies.js';
-import { list } from './endpoints/list.js';
+import { listObjects } from './endpoints/list.js';
 import { componentStatuses } from './endpoints/monitoring/component-status.js';
 import { acceptedForm, checkPartialForm, jsonForm } from './endpoints/negotiate.js';
 import { methodNotAllowed, notServed } from './endpoints/not-served.js';
@@ -177,7 +177,7 @@ async function route(
   switch (info.verb) {
     case 'list':
       checkPartialForm(form, kind, 'list');
-      return list({ storage, kind, namespace, call, form, warn, stale: faulty });
+      return listObjects({ storage, kind, namespace, call, form, warn, stale: faulty });
     case 'watch': {
       const sent = dependencies.apiMetrics.watchEvents(kind);
       const { tracer } = dependencies.context.telemetry;

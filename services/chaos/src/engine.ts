@@ -183,7 +183,7 @@ export class ChaosEngine {
     if (chosen.length > 0 || this.#store.needsSave) await this.#store.save();
     const { world } = this.#dependencies;
     const deadlineMs = world.clock.monotonicMs() + healTimeoutMs;
-    const resetList = (name: string) => this.#reconciler.setList(name);
+    const resetKubeletFaults = (name: string) => this.#reconciler.setTrafficFaults(name);
     const hasFault = (name: string) =>
       this.#store.active.some(({ effects }) => instancesOf(effects).includes(name));
     const healed = new Set<string>();
@@ -192,7 +192,7 @@ export class ChaosEngine {
       const unhealed = chosen.filter(({ record }) => this.find(record.id)?.healedAtMs === undefined);
       const sweepFailures =
         id === undefined && unhealed.length === 0
-          ? await healUntrackedFaults({ ...this.#dependencies, resetList, hasFault }, healed)
+          ? await healUntrackedFaults({ ...this.#dependencies, resetKubeletFaults, hasFault }, healed)
           : [];
       if ((unhealed.length === 0 && sweepFailures.length === 0) || world.clock.monotonicMs() > deadlineMs)
         return {

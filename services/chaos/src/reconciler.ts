@@ -95,7 +95,7 @@ export class Reconciler {
   }
 
   /** Replaces the component's list of traffic faults (traffic.ts). Rejects with WireError. */
-  setList(
+  setTrafficFaults(
     name: string,
     faults = () => trafficFaultsFor(name, this.#dependencies.store.active),
   ): Promise<void> {
@@ -129,7 +129,7 @@ export class Reconciler {
       if (!entries.every(({ record }) => ids.has(record.id))) throw new OutdatedUpdate();
     };
     const setTraffic = (): Promise<void> =>
-      this.setList(name, () => {
+      this.setTrafficFaults(name, () => {
         requireCurrent();
         return trafficFaultsFor(name, entries);
       });

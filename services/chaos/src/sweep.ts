@@ -7,7 +7,7 @@ interface SweepDependencies {
   readonly calls: ComponentCalls;
   readonly processes: ProcessControl;
   /** Removes faults that a kubelet has stored and the engine does not know. */
-  readonly resetList: (name: string) => Promise<void>;
+  readonly resetKubeletFaults: (name: string) => Promise<void>;
   /** Whether the component has a fault that was injected since the healing began. */
   readonly hasFault: (name: string) => boolean;
   /** The name of the chaos engine's instance, which is skipped. */
@@ -40,7 +40,7 @@ export async function healUntrackedFaults(
       if (disk !== undefined) await calls.call(name, 'debug.disk.set', {});
       if (skewMs !== 0) await calls.call(name, 'debug.clock.set', { skewMs: 0 });
       if (dns !== undefined) await calls.call(name, 'debug.dns.set', { faults: [] });
-      if (kindOf(name) === 'kubelet') await dependencies.resetList(name).catch(ignoreUnimplemented);
+      if (kindOf(name) === 'kubelet') await dependencies.resetKubeletFaults(name).catch(ignoreUnimplemented);
       // A component that is merely starting had no fault, so it is not reported as healed.
       const isHeld = state === 'down' || state === 'asleep';
       if (isHeld || isCut || disk !== undefined || skewMs !== 0 || dns !== undefined) healed.add(name);

@@ -54,18 +54,18 @@ function trafficService(name: string, hits: Map<string, number>): WireService {
   const nodeMethods = name.startsWith('node-') ? nodeFaultMethods : podFaultMethods;
   const methods = name.startsWith('apiserver') ? apiFaultMethods : nodeMethods;
   const warnings = methods === podFaultMethods ? ['no pod matches'] : [];
-  const list = () => ({
+  const listFaults = () => ({
     head: { faults: [...hits].map(([id, count]) => ({ id, hits: count, warnings })) },
     payload: noBytes,
   });
   return {
     unary: {
-      [methods.list]: list,
+      [methods.list]: listFaults,
       [methods.set]: ({ head }) => {
         const previousHits = new Map(hits);
         hits.clear();
         for (const { id } of propertiesOf(head).faults as { id: string }[]) hits.set(id, previousHits.get(id) ?? 0);
-        return list();
+        return listFaults();
       },
     },
   };

@@ -85,12 +85,12 @@ t.test(
       '/theirs/wrong.yaml': exerciseWith({ level: '0' }),
       '/theirs/notes.txt': '',
     };
-    const list = async () => {
+    const writeAndList = async () => {
       for (const folder of ['/ours', '/theirs']) await disk.makeDirectory(folder);
       for (const [path, text] of Object.entries(files)) await disk.writeFileAtomic(path, text);
       return listExercises(disk, ['/ours', '/theirs', '/none']);
     };
-    const [{ exercises, invalid }] = await Promise.all([list(), simulation.run({ untilMs: 1_000 })]);
+    const [{ exercises, invalid }] = await Promise.all([writeAndList(), simulation.run({ untilMs: 1_000 })]);
     t.strictSame(
       exercises.map(({ name, level }) => [name, level]),
       [

@@ -7,7 +7,7 @@ import { GapLog } from '../src/report/gap-log.js';
 import { WatchVerdict } from '../src/verdict/watch-verdict.js';
 
 const encode = (value: unknown) => new TextEncoder().encode(`${JSON.stringify(value)}\n`);
-const list = encode({ kind: 'ConfigMapList', metadata: { resourceVersion: '1' }, items: [] });
+const emptyListBody = encode({ kind: 'ConfigMapList', metadata: { resourceVersion: '1' }, items: [] });
 const bookmark = encode({
   type: 'BOOKMARK',
   object: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { resourceVersion: '1' } },
@@ -26,7 +26,7 @@ function fakeApiserver(simulation: Simulation, isUp: () => boolean): ApiTranspor
   return {
     request: async ({ method }) => {
       if (!isUp() || method !== 'GET') throw unavailableError();
-      return { code: 200, headers: {}, body: list };
+      return { code: 200, headers: {}, body: emptyListBody };
     },
     stream: async ({ signal }) => {
       if (!isUp()) throw unavailableError();

@@ -282,14 +282,14 @@ t.test('a deleted namespace is emptied first; every namespace gets the root CA',
 });
 
 t.test('a custom kind that is removed meanwhile does not block the deletion of its namespace', async (t) => {
-  let lists = 0;
+  let listCount = 0;
   const cluster = await TestCluster.start(t, {
     controllers: ['namespace'],
     answer: ({ path }) => {
       const isList = path.endsWith('/namespaces/team/tabs');
-      if (isList) lists += 1;
+      if (isList) listCount += 1;
       // Every list of the custom resource returns 404. From the third list on, the CRD returns 404 too.
-      if (!isList && (lists < 3 || !path.endsWith('/tabs.example.com'))) return undefined;
+      if (!isList && (listCount < 3 || !path.endsWith('/tabs.example.com'))) return undefined;
       throw statusErrors.notFound({ group: 'example.com', resource: 'tabs' }, '');
     },
   });
@@ -315,7 +315,7 @@ t.test('a custom kind that is removed meanwhile does not block the deletion of i
   await cluster.create<Namespace>(namespaceKind, team);
   await cluster.delete(namespaceKind, 'team');
   await cluster.waitUntil('gone', async () => (await cluster.find(namespaceKind, 'team')) === undefined);
-  t.strictSame([lists, cluster.errors], [3, []]);
+  t.strictSame([listCount, cluster.errors], [3, []]);
 });
 
 t.test("the system's namespaces and Service are recreated after their deletion", async (t) => {

@@ -81,7 +81,7 @@ t.test('short delays of unrelated components become one notice, but outages stay
         sinceMs,
       );
     }
-    return activity.list.map(({ name, text }) => `${name} ${text}`);
+    return activity.entries.map(({ name, text }) => `${name} ${text}`);
   };
   const unrelated = ['node-2', 'dns-1', 'chaos-0', 'scheduler-0'];
   t.strictSame(feedAfterTwoOutages(unrelated, 'silent'), [

@@ -84,7 +84,7 @@ t.test('a removal is shown as one event, and not as a failure', async (t) => {
   activity.look([snapshot('node-1', 'down'), snapshot('node-2', 'running')], 1);
   activity.look([snapshot('node-2', 'running')], 2);
   t.strictSame(
-    activity.list.map(({ name, text }) => `${name} ${text}`),
+    activity.entries.map(({ name, text }) => `${name} ${text}`),
     ['node-1 was removed from the cluster', 'node-2 was added to the cluster'],
   );
 });

@@ -15,8 +15,8 @@ type State = 'running' | 'starting' | 'silent' | 'down';
 const snapshot = (name: string, state: State, role: string, sinceMs = 0) => {
   return { name, state, role, sinceMs, restarts: 0, ready: state === 'running' };
 };
-const linesOf = ({ list }: ActivityLog) =>
-  list.toReversed().map(({ atMs, name, text }) => `${atMs} ${name} ${text}`);
+const linesOf = ({ entries }: ActivityLog) =>
+  entries.toReversed().map(({ atMs, name, text }) => `${atMs} ${name} ${text}`);
 
 t.test('a leader failure is listed before the election, even if it is reported later', async (t) => {
   const activity = new ActivityLog();

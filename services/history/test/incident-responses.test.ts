@@ -23,7 +23,7 @@ async function setUp(ageMaxMs = 3_600_000, bytesMax = 64 * 2 ** 20) {
       await run(startHistory());
       await pass(4);
     },
-    list: () => run(queryHistory<IncidentList>('incidents')),
+    listIncidents: () => run(queryHistory<IncidentList>('incidents')),
     show: (id: number) => run(queryHistory<Incident>('incident', { id })),
   };
 }
@@ -41,18 +41,18 @@ await t.test('an incident keeps its ID if history-0 crashes right after returnin
 });
 
 await t.test('incident IDs stay valid across a merge, a history-0 restart and a split', async (t) => {
-  const { pass, tracer, show, list, crashAndRestart } = await setUp();
+  const { pass, tracer, show, listIncidents, crashAndRestart } = await setUp();
   const timeMs = tracer.nowMs();
   tracer.recordStep(crash);
   await pass(10);
   tracer.recordStep({ ...crash, subject: 'pod/default/db' });
   await pass(120);
-  t.equal((await list()).incidents.length, 2);
+  t.equal((await listIncidents()).incidents.length, 2);
   const fault = { subject: 'fault/f1', text: 'kills pods' } as const;
   tracer.recordStep({ kind: 'fault.injected', ...fault, pods: ['default/web', 'default/db'], timeMs: timeMs - 1 });
   await pass(11);
   t.strictSame(
-    (await list()).incidents.map(({ id }) => id),
+    (await listIncidents()).incidents.map(({ id }) => id),
     [1],
   );
   await crashAndRestart();
@@ -67,7 +67,7 @@ await t.test('incident IDs stay valid across a merge, a history-0 restart and a 
 });
 
 await t.test('a withdrawn incident is not listed, but can still be read by its ID', async (t) => {
-  const { pass, tracer, show, list, crashAndRestart } = await setUp();
+  const { pass, tracer, show, listIncidents, crashAndRestart } = await setUp();
   const timeMs = tracer.nowMs() - 100;
   tracer.recordStep({
     kind: 'lease.holderLost',
@@ -80,13 +80,13 @@ await t.test('a withdrawn incident is not listed, but can still be read by its I
   // This late step shows that the scheduler had just started, when an expired Lease is normal.
   tracer.recordStep({ kind: 'component.started', subject: 'component/scheduler-0', text: 'starts', timeMs });
   await pass(11);
-  t.strictSame((await list()).incidents, []);
+  t.strictSame((await listIncidents()).incidents, []);
   await crashAndRestart();
   t.match(await show(1), { isWithdrawn: true, stepCount: 1, notes: [/was not an incident/] });
 });
 
 await t.test('an expired incident does not return under a new ID', async (t) => {
-  const { pass, tracer, list, crashAndRestart } = await setUp(100_000);
+  const { pass, tracer, listIncidents, crashAndRestart } = await setUp(100_000);
   const fault = { subject: 'fault/f1', text: 'delays a link' } as const;
   tracer.recordStep({ kind: 'fault.injected', ...fault });
   await pass(1);
@@ -96,41 +96,41 @@ await t.test('an expired incident does not return under a new ID', async (t) => 
   await pass(50);
   await crashAndRestart();
   t.strictSame(
-    (await list()).incidents.map(({ id, subjects }) => `${id} ${subjects}`),
+    (await listIncidents()).incidents.map(({ id, subjects }) => `${id} ${subjects}`),
     ['2 pod/default/web', '3 component/history-0'],
   );
 });
 
 await t.test('an empty list is marked as incomplete for as long as the disk is full', async (t) => {
-  const { pass, tracer, list, history } = await setUp();
+  const { pass, tracer, listIncidents, history } = await setUp();
   await pass(100);
-  t.strictSame(freshnessWarnings((await list()).freshness), [], 'an idle history is current');
+  t.strictSame(freshnessWarnings((await listIncidents()).freshness), [], 'an idle history is current');
   history.faults.disk = { full: true };
   tracer.recordStep(crash);
   for (let round = 0; round < 10; round += 1) {
     await pass(7);
-    t.match(freshnessWarnings((await list()).freshness), [/^Incomplete: .* disk/]);
+    t.match(freshnessWarnings((await listIncidents()).freshness), [/^Incomplete: .* disk/]);
   }
   history.faults.disk = undefined;
   await pass(12);
-  const { incidents, freshness } = await list();
+  const { incidents, freshness } = await listIncidents();
   t.strictSame([incidents.length, freshnessWarnings(freshness)], [1, []]);
 });
 
 await t.test('with a slow disk, history-0 responds within a second and reports the data age', async (t) => {
-  const { pass, tracer, list, history } = await setUp();
+  const { pass, tracer, listIncidents, history } = await setUp();
   history.faults.disk = { fsyncDelayMs: 20_000 };
   tracer.recordStep(crash);
   await pass(15);
   tracer.recordStep({ ...crash, subject: 'pod/default/db' });
   await pass(5);
   const requestedMs = tracer.nowMs();
-  t.match(freshnessWarnings((await list()).freshness), [/^This data is \d.* s old/]);
+  t.match(freshnessWarnings((await listIncidents()).freshness), [/^This data is \d.* s old/]);
   t.ok(tracer.nowMs() - requestedMs < 1_000);
 });
 
 await t.test('reports that were rebuilt after data loss are marked as partial', async (t) => {
-  const { pass, tracer, list, show, crashAndRestart } = await setUp();
+  const { pass, tracer, listIncidents, show, crashAndRestart } = await setUp();
   tracer.recordStep(crash);
   await pass(20);
   await crashAndRestart('/empty');
@@ -139,11 +139,11 @@ await t.test('reports that were rebuilt after data loss are marked as partial', 
   await crashAndRestart('/empty');
   t.match(await show(1), { isPartial: true, freshness: { incomplete: [{ reason: 'data-lost' }] } });
   t.strictSame((await show(2)).freshness?.incomplete, []);
-  t.match(freshnessWarnings((await list()).freshness), [/empty data directory/]);
+  t.match(freshnessWarnings((await listIncidents()).freshness), [/empty data directory/]);
 });
 
 await t.test('an evicted incident does not return under a new ID', async (t) => {
-  const { pass, tracer, list, crashAndRestart } = await setUp(3_600_000, 2 ** 20);
+  const { pass, tracer, listIncidents, crashAndRestart } = await setUp(3_600_000, 2 ** 20);
   tracer.recordStep(crash);
   for (let id = 2; id <= 40; id += 1) {
     const fault = { subject: `fault/${id}`, text: `${id}` } as const;
@@ -151,7 +151,7 @@ await t.test('an evicted incident does not return under a new ID', async (t) => 
     tracer.recordStep({ kind: 'fault.injected', ...fault });
     tracer.recordStep({ kind: 'fault.healed', ...fault });
   }
-  const faults = async () => (await list()).incidents.filter(({ title }) => /^\d+$/.test(title));
+  const faults = async () => (await listIncidents()).incidents.filter(({ title }) => /^\d+$/.test(title));
   await pass(30);
   const incidentsBefore = await faults();
   t.ok(incidentsBefore.length > 0 && incidentsBefore.length < 39, 'some were evicted');

@@ -61,11 +61,11 @@ t.test('the last known objects combine the last list with the changes recorded a
   history.simulation.crash('apiserver-0');
   await run(timers.sleep(60_000));
 
-  const list = () =>
+  const listLastKnown = () =>
     run(history.queryHistory<LastKnownObjects<KubeObject>>('objects', { ...podResource, namespace: 'shop' }));
   const versions = ({ items }: LastKnownObjects<KubeObject>) =>
     items.map(({ metadata }) => `${metadata.name} ${metadata.resourceVersion}`);
-  const lastKnownPods = await list();
+  const lastKnownPods = await listLastKnown();
   t.strictSame(versions(lastKnownPods), ['edited 13', 'new 14', 'old 5']);
   t.equal(lastKnownPods.isComplete, true);
   t.notMatch(JSON.stringify(lastKnownPods), 'Zebra4', 'snapshots have no credentials');
@@ -74,7 +74,7 @@ t.test('the last known objects combine the last list with the changes recorded a
 
   await run(running.stop());
   await run(history.startHistory());
-  const restarted = await list();
+  const restarted = await listLastKnown();
   t.strictSame(
     versions(restarted),
     ['edited 13', 'new 14', 'old 4'],

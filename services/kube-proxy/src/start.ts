@@ -252,13 +252,13 @@ function localNodeInput(node: Node | undefined, config: KubeProxyConfig) {
 function otherNodesInput(
   { services, slices }: Pick<RulesInput, 'services' | 'slices'>,
   { network, nodeName }: KubeProxyConfig,
-  list: () => readonly Node[] | undefined,
+  listNodes: () => readonly Node[] | undefined,
 ): Partial<RulesInput> {
   if (network === 'interface') {
     if (!services.some(({ spec }) => (spec?.externalIPs ?? []).length > 0)) return {};
-    const nodes = list();
+    const nodes = listNodes();
     return { servesExternalIp: nodes === undefined ? () => false : servesExternalIp(nodes, nodeName) };
   }
   const isNeeded = slices.some(hasHints) || services.some(hasLocalTrafficPolicy);
-  return isNeeded ? { places: list()?.map(topologyOf) } : {};
+  return isNeeded ? { places: listNodes()?.map(topologyOf) } : {};
 }

@@ -54,8 +54,8 @@ function linkToDb(faults: PodFaults, protocol: 'TCP' | 'UDP'): Link {
  * A reference model that treats each fault as one hop of the path from app to db. Returns the arrival times
  * of two UDP datagrams, the delay of a TCP chunk, and whether TCP is reset.
  */
-function expectedEffects(list: readonly DesiredFault<PodNetworkFault>[]): object {
-  const onPath = list
+function expectedEffects(activeFaults: readonly DesiredFault<PodNetworkFault>[]): object {
+  const onPath = activeFaults
     .map(({ fault }) => fault)
     .filter(({ from, to, oneWay }) => to.name === 'db' || (from.name === 'db' && !oneWay));
   if (onPath.some(({ kind }) => kind === 'podPartition'))
@@ -80,7 +80,7 @@ t.test(
       const world = simulation.world('node-1');
       const pick = <T>(items: readonly T[]): T => items[world.random.int(items.length)] ?? assert.fail();
       const faults = podFaults(world);
-      const list: DesiredFault<PodNetworkFault>[] = [];
+      const activeFaults: DesiredFault<PodNetworkFault>[] = [];
       const observed: object[] = [];
       const expected: object[] = [];
       for (let step = 0; step < 15; step += 1) {
@@ -89,13 +89,13 @@ t.test(
           { from: appToDb.to, to: appToDb.from },
           { ...appToDb, to: podRef('other') },
         ]);
-        if (list.length > 1 + world.random.int(4)) list.splice(world.random.int(list.length), 1);
+        if (activeFaults.length > 1 + world.random.int(4)) activeFaults.splice(world.random.int(activeFaults.length), 1);
         else
-          list.push({
+          activeFaults.push({
             id: `f${step}`,
             fault: { ...pick(faultTemplates), ...podPair, oneWay: pick([true, false]) },
           });
-        await faults.set(list);
+        await faults.set(activeFaults);
         const tcp = linkToDb(faults, 'TCP');
         const streamMs = Math.round(tcp.delayMs('toBackend') + tcp.hold('toBackend', bytes)());
         const datagramsMs: number[] = [];
@@ -106,7 +106,7 @@ t.test(
         simulation.schedule(1_000, send);
         await simulation.run({ untilMs: startMs + 5_000 });
         observed.push({ datagramsMs, streamMs, resets: tcp.resets('toBackend') });
-        expected.push(expectedEffects(list));
+        expected.push(expectedEffects(activeFaults));
       }
       t.strictSame(observed, expected, `seed ${seed}`);
     }

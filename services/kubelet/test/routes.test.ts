@@ -23,10 +23,10 @@ t.test('a node routes to other nodes only, retries on failure, and restores a de
   };
   const { spawn, interactive, reference, isAlive, signal } = world.processes;
   const processes = { spawn, interactive, reference, isAlive, signal, run };
-  const list = { metadata: { resourceVersion: '1' }, items: [makeNode('node-1', 1), makeNode('node-2', 2)] };
+  const nodeList = { metadata: { resourceVersion: '1' }, items: [makeNode('node-1', 1), makeNode('node-2', 2)] };
   const never = new Promise<never>(() => {});
   const client = new Client({
-    request: async () => ({ code: 200, headers: {}, body: new TextEncoder().encode(JSON.stringify(list)) }),
+    request: async () => ({ code: 200, headers: {}, body: new TextEncoder().encode(JSON.stringify(nodeList)) }),
     stream: () => never,
     close: async () => undefined,
   });

@@ -9,7 +9,7 @@ import type { CommandHost } from '../../host/command-host.js';
 /**
  * Implements `kubelab addons list`: prints each add-on's state, and whether it has been tested on kubelab.
  */
-export function list(host: CommandHost, dataDirectory: string, output: 'table' | 'json'): Promise<void> {
+export function listAddons(host: CommandHost, dataDirectory: string, output: 'table' | 'json'): Promise<void> {
   return withApi(host, dataDirectory, async (client) => {
     const addons = await Promise.all(addonNames.map((name) => describe(host, client, name)));
     if (output === 'json') return host.terminal.print(JSON.stringify(addons, undefined, 2));

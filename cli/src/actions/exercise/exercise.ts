@@ -7,7 +7,7 @@ import { noBytes, type WireClient } from '@kubelab/wire';
 import { withWrapper } from '../../cluster/data-directory.js';
 import { callChaos, withEngine } from '../../features/faults/engine.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { checkLines, listLines, wrapParagraphs } from './lines.js';
+import { checkLines, formatExerciseTable, wrapParagraphs } from './lines.js';
 
 const checkEveryMs = 1_000;
 
@@ -25,14 +25,14 @@ export async function listExercises(
   { output }: OutputOptions,
 ): Promise<void> {
   const { terminal } = host;
-  const list = await callEngine<ExerciseList>(host, dataDirectory, exerciseMethods.list);
-  if (output === 'json') return terminal.print(JSON.stringify(list, null, 2));
+  const exerciseList = await callEngine<ExerciseList>(host, dataDirectory, exerciseMethods.list);
+  if (output === 'json') return terminal.print(JSON.stringify(exerciseList, null, 2));
   const symptom =
-    list.open === undefined
+    exerciseList.open === undefined
       ? []
-      : ['', ...wrapParagraphs(terminal, `${list.open.name} is open: ${list.open.symptom}`)];
-  for (const line of [...listLines(list), ...symptom]) terminal.print(line);
-  for (const message of list.invalid) terminal.progress(`warning: ${message}`);
+      : ['', ...wrapParagraphs(terminal, `${exerciseList.open.name} is open: ${exerciseList.open.symptom}`)];
+  for (const line of [...formatExerciseTable(exerciseList), ...symptom]) terminal.print(line);
+  for (const message of exerciseList.invalid) terminal.progress(`warning: ${message}`);
 }
 
 /**

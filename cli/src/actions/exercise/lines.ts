@@ -12,7 +12,7 @@ export function wrapParagraphs(terminal: Terminal, text: string): string[] {
   return text.split('\n').flatMap((paragraph) => wrapText(paragraph, width));
 }
 
-export function listLines({ exercises, solved, open }: ExerciseList): string[] {
+export function formatExerciseTable({ exercises, solved, open }: ExerciseList): string[] {
   // An exercise that was started from a file may be missing from the list, and then gets an extra row.
   const isListed = open === undefined || exercises.some(({ name }) => name === open.name);
   const rows = (isListed ? exercises : [...exercises, open]).map(

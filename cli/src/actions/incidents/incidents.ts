@@ -10,7 +10,7 @@ import { followIncident, waitForIncident } from '../../features/incidents/follow
 import type { CommandHost } from '../../host/command-host.js';
 import {
   closingLines,
-  listLines,
+  formatIncidentList,
   stepLines,
   summaryLines,
   timelineLines,
@@ -42,7 +42,7 @@ export async function incidents(
   if (path !== undefined && !(await host.world.disk.exists(dirname(path))))
     throw new UsageError(`cannot save ${path}: there is no folder ${dirname(path)}`);
   const print = async (history: HistoryClient): Promise<void> => {
-    if (id === undefined && !follow) return list(host, history, output);
+    if (id === undefined && !follow) return listIncidents(host, history, output);
     const initialIncident = await history.query<Incident>('incident', {
       id: id ?? (await waitForIncident(host, history)),
     });
@@ -83,7 +83,7 @@ function printWarnings(terminal: Terminal, freshness: Freshness | undefined, out
   }
 }
 
-async function list({ terminal }: CommandHost, history: HistoryClient, output: string): Promise<void> {
+async function listIncidents({ terminal }: CommandHost, history: HistoryClient, output: string): Promise<void> {
   const response = await history.query<IncidentList>('incidents');
   const { freshness } = response;
   printWarnings(terminal, freshness, output);
@@ -99,7 +99,7 @@ async function list({ terminal }: CommandHost, history: HistoryClient, output: s
     return terminal.progress("no incident has been recorded; 'kubelab status' shows the current state");
   if (response.incidents.length === 0)
     return terminal.progress("nothing has failed so far; 'kubelab kill leader' causes an incident");
-  for (const line of listLines(terminal, response.incidents)) terminal.print(line);
+  for (const line of formatIncidentList(terminal, response.incidents)) terminal.print(line);
   if (response.incidents.some(({ id }, index) => id !== index + 1)) {
     terminal.progress(
       'IDs follow the order of detection; merged and withdrawn incidents are not listed, but their IDs still work',

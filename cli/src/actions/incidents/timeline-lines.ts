@@ -40,7 +40,7 @@ const timeWidthMin = '+12:34.567'.length;
 /** If the text column would be narrower than this, wrapping is left to the terminal. */
 const textWidthMin = 30;
 
-export function listLines(terminal: Terminal, incidents: readonly IncidentSummary[]): string[] {
+export function formatIncidentList(terminal: Terminal, incidents: readonly IncidentSummary[]): string[] {
   const rows = incidents.map((incident) => [
     String(incident.id),
     dateText(incident.startMs),

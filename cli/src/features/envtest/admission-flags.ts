@@ -20,9 +20,9 @@ const missingInKubelab = splitWords(`AlwaysDeny AlwaysPullImages DenyServiceExte
  * enabled. Throws UsageError for flags that kube-apiserver would also reject.
  */
 export function readPlugins(flags: GoFlags<ApiserverFlag>, warn: Warn): Map<string, boolean> {
-  const only = flags.list('admission-control');
-  const enabled = flags.list('enable-admission-plugins');
-  const disabled = flags.list('disable-admission-plugins');
+  const only = flags.getList('admission-control');
+  const enabled = flags.getList('enable-admission-plugins');
+  const disabled = flags.getList('disable-admission-plugins');
   if (only.length > 0 && enabled.length + disabled.length > 0)
     throw new UsageError(
       '--admission-control cannot be used with --enable-admission-plugins or --disable-admission-plugins',

@@ -90,7 +90,7 @@ function readServiceCidr(flags: Flags): string {
  * of permissions.
  */
 function readModes(flags: Flags): AuthorizationMode[] {
-  const modes = flags.list('authorization-mode').map((name) => {
+  const modes = flags.getList('authorization-mode').map((name) => {
     const mode = authorizationModes.find((candidate) => candidate === name);
     if (mode !== undefined) return mode;
     throw flags.invalid('authorization-mode', `a list of ${authorizationModes.join(', ')}`, name);
@@ -139,7 +139,7 @@ async function readTokens(world: World, flags: Flags, warn: Warn): Promise<Token
   });
   const [issuer = defaults.issuer, ...otherIssuers] = flags.getAll('service-account-issuer');
   if (otherIssuers.length > 0) warn('only the first --service-account-issuer has an effect in kubelab');
-  const audiences = flags.list('api-audiences');
+  const audiences = flags.getList('api-audiences');
   const signingKey = await readPem(world, flags.required('service-account-signing-key-file'), 'private key');
   const publicKeys = await Promise.all(
     flags.getAll('service-account-key-file').map((path) => readPem(world, path, 'key')),

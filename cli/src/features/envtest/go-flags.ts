@@ -33,7 +33,7 @@ export class GoFlags<Name extends string> {
   }
 
   /** The values of a repeated flag, each split at its commas. */
-  list(name: Name): string[] {
+  getList(name: Name): string[] {
     return this.getAll(name).flatMap((value) => value.split(','));
   }
 

@@ -19,7 +19,7 @@ export async function openSuiteStore(
   config: ApiserverConfig,
   flags: GoFlags<ApiserverFlag>,
 ): Promise<Store> {
-  const servers = flags.list('etcd-servers');
+  const servers = flags.getList('etcd-servers');
   const etcd = await readStoreFlags(
     world,
     {

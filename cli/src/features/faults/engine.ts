@@ -65,8 +65,8 @@ async function engineAccess(
 async function tlsOfKubeconfig(host: CommandHost, file: string): Promise<TlsMaterial> {
   const path = host.resolvePath(file);
   const config = parseUserFile(path, await readUserBytes(host.world.disk, path), parseFirstDocument);
-  const firstEntry = (list: string, part: string): Readonly<Record<string, unknown>> => {
-    const entries: unknown = isRecord(config) ? config[list] : undefined;
+  const firstEntry = (listName: string, part: string): Readonly<Record<string, unknown>> => {
+    const entries: unknown = isRecord(config) ? config[listName] : undefined;
     const [entry]: unknown[] = Array.isArray(entries) ? entries : [];
     const value = isRecord(entry) ? entry[part] : undefined;
     return isRecord(value) ? value : {};

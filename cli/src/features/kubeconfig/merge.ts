@@ -16,7 +16,7 @@ export interface KubeconfigEntry {
 }
 
 const authorityField = 'certificate-authority-data';
-const lists = ['clusters', 'users', 'contexts'] as const;
+const listNames = ['clusters', 'users', 'contexts'] as const;
 
 /**
  * Returns the entry with a name that no other cluster has in this kubeconfig: `kubelab`, `kubelab-2` and so
@@ -27,7 +27,7 @@ export function withUnusedName(text: string, entry: KubeconfigEntry): Kubeconfig
   const document = parseKubeconfig(text);
   const isFree = (name: string) => {
     const cluster = fieldOf(findNamedItem(document, 'clusters', name), 'cluster');
-    if (!isObject(cluster)) return lists.every((list) => findNamedItem(document, list, name) === undefined);
+    if (!isObject(cluster)) return listNames.every((list) => findNamedItem(document, list, name) === undefined);
     return (
       cluster.server === fieldOf(entry.cluster, 'server') ||
       cluster[authorityField] === fieldOf(entry.cluster, authorityField)
@@ -49,7 +49,7 @@ export function addContext(text: string, { name, cluster, user }: KubeconfigEntr
     users: { name, user },
     contexts: { name, context: { cluster: name, user: name } },
   };
-  for (const list of lists) {
+  for (const list of listNames) {
     removeFrom(document, list, name);
     document.append(list, added[list]);
   }
@@ -74,7 +74,7 @@ export function removeContext(text: string, { name, authority, previous }: Added
   const document = parseKubeconfig(text);
   const cluster = fieldOf(findNamedItem(document, 'clusters', name), 'cluster');
   if (isObject(cluster) && authority !== undefined && cluster[authorityField] !== authority) return undefined;
-  const removed = lists.map((list) => removeFrom(document, list, name));
+  const removed = listNames.map((list) => removeFrom(document, list, name));
   if (!removed.includes(true)) return undefined;
   if (document.get('current-context') === name)
     document.set(

@@ -78,13 +78,13 @@ async function searchRuntimes(
 
 /** For example `crun and runc failed (no space left); built-in failed (exit code 1)`. */
 function failuresText(failures: readonly RuntimeFailure[]): string {
-  const list = new Intl.ListFormat('en-GB');
+  const listFormat = new Intl.ListFormat('en-GB');
   return [...new Set(failures.map(({ reason }) => reason))]
     .map((reason) => {
       const names = failures
         .filter((failure) => failure.reason === reason)
         .map(({ ociRuntime }) => ociRuntime);
-      return `${list.format(names)} failed (${reason})`;
+      return `${listFormat.format(names)} failed (${reason})`;
     })
     .join('; ');
 }

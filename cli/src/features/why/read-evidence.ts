@@ -160,10 +160,10 @@ function lastLine(lines: readonly LogLine[]): string | undefined {
 }
 
 function dependencyReader(tryQuery: OptionalQuery, gaps: string[]): LiveEvidence['dependencies'] {
-  const lists = new Map<string, Promise<DependencyList | undefined>>();
+  const listsByNamespace = new Map<string, Promise<DependencyList | undefined>>();
   return async (namespace) => {
-    if (!lists.has(namespace)) lists.set(namespace, tryQuery('dependencies', { namespace }));
-    const { dependencies = [], missing = [] } = (await lists.get(namespace)) ?? {};
+    if (!listsByNamespace.has(namespace)) listsByNamespace.set(namespace, tryQuery('dependencies', { namespace }));
+    const { dependencies = [], missing = [] } = (await listsByNamespace.get(namespace)) ?? {};
     if (missing.length > 0) gaps.push(`The latest connections through ${missing.join(', ')} are unknown`);
     return dependencies;
   };

@@ -53,12 +53,12 @@ export const podChanges: Scenario = {
       ),
       podYaml('b', 'restartPolicy: Never, containers: [{name: c, image: i}]'),
     );
-    for (const [name, list] of Object.entries({ c: 'containers', i: 'initContainers', s: 'initContainers' }))
+    for (const [name, listField] of Object.entries({ c: 'containers', i: 'initContainers', s: 'initContainers' }))
       await tryPatches(
         session,
         'pods/a/resize',
         /resources|generation/,
-        resizes.map((change) => ({ spec: { [list]: [{ name, resources: change }] } })),
+        resizes.map((change) => ({ spec: { [listField]: [{ name, resources: change }] } })),
       );
     await tryPatches(session, 'pods/b/resize', /resources|image$/, [
       { spec: { containers: [{ name: 'c', resources: resizes[0] }] } },

@@ -1,6 +1,6 @@
 import type { Scenario } from '../../contract.js';
 import { scripted } from '../api/script.js';
-import { header, list, podTemplate, selector, web } from './parts.js';
+import { header, listYaml, podTemplate, selector, web } from './parts.js';
 
 /**
  * A Deployment as a Helm chart produces it. Chart templates render unset values as null, as empty collections
@@ -35,11 +35,11 @@ export const chartScenarios: readonly Scenario[] = [
   scripted(
     'chart-client-side',
     `
-    kubectl apply -f - < ${list(scaffold, emptyService)}
+    kubectl apply -f - < ${listYaml(scaffold, emptyService)}
     ready
-    kubectl apply -f - < ${list(scaffold, emptyService)}
+    kubectl apply -f - < ${listYaml(scaffold, emptyService)}
     snapshot upgraded
-    kubectl apply --server-side -f - < ${list(scaffold, emptyService)}
+    kubectl apply --server-side -f - < ${listYaml(scaffold, emptyService)}
     snapshot migrated`,
   ),
   scripted(

@@ -1,12 +1,12 @@
 /**
- * Inline YAML fragments for scenario scripts (../api/script.ts). Except for `list`, the fragments have no
+ * Inline YAML fragments for scenario scripts (../api/script.ts). Except for `listYaml`, the fragments have no
  * enclosing braces, so that callers can add fields.
  */
 
 export const header = (apiVersion: string, kind: string, name: string, metadata = '') =>
   `apiVersion: ${apiVersion}, kind: ${kind}, metadata: {name: ${name}, ${metadata}}`;
 
-export const list = (...objects: string[]) => `{apiVersion: v1, kind: List, items: [${objects.join(', ')}]}`;
+export const listYaml = (...objects: string[]) => `{apiVersion: v1, kind: List, items: [${objects.join(', ')}]}`;
 
 export const selector = 'selector: {matchLabels: {app: web}}';
 

@@ -1,6 +1,6 @@
 import type { Scenario } from '../../contract.js';
 import { scripted } from '../api/script.js';
-import { header, list, podTemplate, selector, web } from './parts.js';
+import { header, listYaml, podTemplate, selector, web } from './parts.js';
 
 const labelledConfigMap = (name: string) => `{${header('v1', 'ConfigMap', name, 'labels: {set: a}')}}`;
 const asRobot = '--as=system:serviceaccount:$NS:robot';
@@ -107,8 +107,8 @@ export const userScenarios: readonly Scenario[] = [
   scripted(
     'user-prune',
     `
-    kubectl apply -f - < ${list(labelledConfigMap('a'), labelledConfigMap('b'), labelledConfigMap('c'))}
-    kubectl apply --prune -l set=a --prune-allowlist=core/v1/ConfigMap -f - < ${list(labelledConfigMap('a'), labelledConfigMap('c'))}
+    kubectl apply -f - < ${listYaml(labelledConfigMap('a'), labelledConfigMap('b'), labelledConfigMap('c'))}
+    kubectl apply --prune -l set=a --prune-allowlist=core/v1/ConfigMap -f - < ${listYaml(labelledConfigMap('a'), labelledConfigMap('c'))}
     kubectl create configmap d
     kubectl apply -f - < ${labelledConfigMap('d')}
     kubectl replace --force -f - < ${labelledConfigMap('a')}

@@ -86,7 +86,7 @@ class Planner {
       case 'call':
         return this.#planCall(expr);
       case 'list':
-        return this.#list(expr);
+        return this.#planList(expr);
       case 'map':
         return this.#map(expr);
       case 'struct':
@@ -176,7 +176,7 @@ class Planner {
     return item === undefined || item.isOptional || otherItems.length > 0 ? undefined : this.evaluatorFor(item.value);
   }
 
-  #list({ items }: Expr & { readonly node: 'list' }): Evaluator {
+  #planList({ items }: Expr & { readonly node: 'list' }): Evaluator {
     const evaluators = items.map(({ value, isOptional }) => ({ step: this.evaluatorFor(value), isOptional }));
     const cost = items.every(({ value }) => value.node === 'const') ? 0 : listCost;
     return (evaluation) => {

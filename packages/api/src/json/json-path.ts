@@ -8,7 +8,7 @@ export type JsonPath = (value: unknown) => unknown[];
 
 /** Steps such as `..a..a` and `[0,0]` multiply their results. A search fails after this many values. */
 const objectValuesMax = 200_000;
-const listValuesMax = 20_000_000;
+const templateValuesMax = 20_000_000;
 const rangeDepthMax = 100;
 
 /**
@@ -17,7 +17,7 @@ const rangeDepthMax = 100;
  */
 export function parseJsonPathTemplate(text: string): (value: unknown) => unknown[][] {
   const paths = parseTemplate(text, false);
-  return (value) => new Search(false, listValuesMax).template(paths, value, 0);
+  return (value) => new Search(false, templateValuesMax).template(paths, value, 0);
 }
 
 /**

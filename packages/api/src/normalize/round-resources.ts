@@ -8,7 +8,7 @@ const roundingGroups = ['', 'apps', 'batch'];
 
 /** A ResourceList entry that is more precise than 1m. */
 interface SubMilliQuantity {
-  readonly list: JsonObject;
+  readonly resourceList: JsonObject;
   readonly name: string;
   readonly text: string;
 }
@@ -33,7 +33,7 @@ export function roundResources(kind: KindInfo, object: KubeObject, old?: KubeObj
   );
   if (quantities.length === 0) return;
   const stored = new Set(collectSubMilliQuantities(plan, old, []).map(({ text }) => text));
-  for (const { list, name, text } of quantities) if (!stored.has(text)) setField(list, name, roundUp(text, '1m'));
+  for (const { resourceList, name, text } of quantities) if (!stored.has(text)) setField(resourceList, name, roundUp(text, '1m'));
 }
 
 /**
@@ -77,7 +77,7 @@ function collectSubMilliQuantities(
   }
   for (const name in value) {
     const text = value[name];
-    if (typeof text === 'string' && roundUp(text, '1m') !== text) quantities.push({ list: value, name, text });
+    if (typeof text === 'string' && roundUp(text, '1m') !== text) quantities.push({ resourceList: value, name, text });
   }
   return quantities;
 }

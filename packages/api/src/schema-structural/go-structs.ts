@@ -45,10 +45,10 @@ export function toCrdGoStruct(layout: Layout, part: object): JsonObject {
 
 function nested(name: string, layout: Layout, value: unknown): unknown {
   const print = (part: unknown) => (isObject(part) ? toCrdGoStruct(layout, part) : null);
-  const list = Array.isArray(value) ? value.map(print) : null;
-  if (name === 'Items') return { Schema: print(value), JSONSchemas: list };
+  const structs = Array.isArray(value) ? value.map(print) : null;
+  if (name === 'Items') return { Schema: print(value), JSONSchemas: structs };
   if (name === 'AdditionalProperties') return { Allows: value !== false, Schema: print(value) };
-  if (name !== 'Properties' || !isObject(value)) return list ?? print(value);
+  if (name !== 'Properties' || !isObject(value)) return structs ?? print(value);
   return Object.fromEntries(
     Object.keys(value)
       .sort()

@@ -285,9 +285,9 @@ export function missingResourcesMessage(resourceNames: readonly string[], pod: P
   const missing = [...resourceNames].sort().flatMap((name) => {
     const rule = requiredInContainers[name];
     if (rule === undefined) return [];
-    const [list, resource] = rule;
+    const [field, resource] = rule;
     const withoutResource = containers.filter(
-      (container) => container.resources?.[list]?.[resource] === undefined,
+      (container) => container.resources?.[field]?.[resource] === undefined,
     );
     if (withoutResource.length === 0) return [];
     return [

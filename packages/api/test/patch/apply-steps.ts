@@ -44,6 +44,6 @@ export const labels = (values: Readonly<Record<string, string>>) => ({ metadata:
 export const finalizers = (...values: readonly string[]) => ({ metadata: { finalizers: values } });
 export const pod = (...containers: readonly object[]) => ({ spec: { containers } });
 export const withContainerNames = (...names: string[]) => pod(...names.map((name) => ({ name })));
-export const ports = (...list: readonly object[]) => ({ spec: { ports: list } });
+export const ports = (...servicePorts: readonly object[]) => ({ spec: { ports: servicePorts } });
 export const deployment = (spec: object) => ({ spec });
 export const template = (spec: object) => ({ spec: { template: { spec } } });

@@ -37,22 +37,22 @@ const orders: readonly (readonly [live: string, intent: string, result: string])
 ];
 
 const orderRows: readonly Row[] = orders.flatMap(([live, intent, result]): Row[] => {
-  const list = (text: string) => text.split(' ').filter((name) => name !== '');
+  const splitNames = (text: string) => text.split(' ').filter((name) => name !== '');
   const qualified = (...names: string[]) => names.map((name) => `x/${name}`);
   return [
     {
       name: `items [${live}] with [${intent}] stand as [${result}]`,
       kind: podKind,
-      steps: [update('u', withContainerNames(...list(live))), apply('m', withContainerNames(...list(intent)))],
-      becomes: withContainerNames(...list(result)),
+      steps: [update('u', withContainerNames(...splitNames(live))), apply('m', withContainerNames(...splitNames(intent)))],
+      becomes: withContainerNames(...splitNames(result)),
     },
     {
       name: `values [${live}] with [${intent}] stand as [${result}]`,
       steps: [
-        update('u', finalizers(...qualified(...list(live)))),
-        apply('m', finalizers(...qualified(...list(intent)))),
+        update('u', finalizers(...qualified(...splitNames(live)))),
+        apply('m', finalizers(...qualified(...splitNames(intent)))),
       ],
-      becomes: { metadata: { name: 'x', finalizers: qualified(...list(result)) } },
+      becomes: { metadata: { name: 'x', finalizers: qualified(...splitNames(result)) } },
     },
   ];
 });

@@ -186,7 +186,7 @@ t.test('an item that its first owner abandons keeps only the fields of its other
 });
 
 t.test('a port without a protocol matches the live port with the default protocol', async (t) => {
-  const ports = (...list: object[]) => ({ metadata: { name: 's' }, spec: { ports: list } });
+  const ports = (...servicePorts: object[]) => ({ metadata: { name: 's' }, spec: { ports: servicePorts } });
   const afterFirst = apply(serviceKind, 'one', undefined, ports({ port: 80, protocol: 'TCP', targetPort: 1 }));
   const afterSecond = apply(serviceKind, 'one', afterFirst, ports({ port: 80, targetPort: 2 }));
   t.match(afterSecond.spec, { ports: [{ port: 80, targetPort: 2 }] });
@@ -214,7 +214,7 @@ t.test('each value of a set belongs to the manager that applied it', async (t) =
 });
 
 t.test('a duplicate key in an applied list is refused', async (t) => {
-  const ports = (...list: object[]) => ({ metadata: { name: 's' }, spec: { ports: list } });
+  const ports = (...servicePorts: object[]) => ({ metadata: { name: 's' }, spec: { ports: servicePorts } });
   const twice = ports({ port: 80, name: 'a' }, { port: 80, protocol: 'TCP', name: 'b' });
   const afterFirst = apply(serviceKind, 'one', undefined, ports({ port: 80 }));
   const expectedError =

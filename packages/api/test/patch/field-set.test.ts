@@ -26,8 +26,8 @@ function randomMembers(int: (max: number) => number): string[][] {
   );
 }
 
-const uniqueSortedPaths = (list: readonly (readonly string[])[]) =>
-  [...new Set(list.map((path) => path.join('')))].sort();
+const uniqueSortedPaths = (fieldPaths: readonly (readonly string[])[]) =>
+  [...new Set(fieldPaths.map((path) => path.join('')))].sort();
 const members = (set: FieldSet) => uniqueSortedPaths(paths(set));
 
 function setOf(members: readonly (readonly string[])[]): FieldSet {

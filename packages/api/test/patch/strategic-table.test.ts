@@ -135,8 +135,8 @@ interface Row {
   readonly expectedError?: RegExp;
 }
 
-const containers = (...list: object[]) => ({ spec: { containers: list } });
-const volumes = (...list: object[]) => ({ spec: { volumes: list } });
+const containers = (...items: object[]) => ({ spec: { containers: items } });
+const volumes = (...items: object[]) => ({ spec: { volumes: items } });
 
 /**
  * Examples from the contributors' guide (strategic-merge-patch.md) and from "Update API Objects

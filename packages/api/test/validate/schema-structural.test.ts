@@ -21,7 +21,7 @@ const object = (properties: Record<string, Schema>, overrides: Schema = {}): Sch
   properties,
   ...overrides,
 });
-const list = (items: Schema, overrides: Schema = {}): Schema => ({ type: 'array', items, ...overrides });
+const listSchema = (items: Schema, overrides: Schema = {}): Schema => ({ type: 'array', items, ...overrides });
 const map = (additionalProperties: Schema, overrides: Schema = {}): Schema => ({
   type: 'object',
   additionalProperties,
@@ -53,7 +53,7 @@ const values: readonly (readonly [schema: Schema, value: unknown, findings: read
   [bool, false, []],
   [bool, 'true', [wrongType('boolean', 'string')]],
   [object({}), [], [wrongType('object', 'array')]],
-  [list(stringType), {}, [wrongType('array', 'object')]],
+  [listSchema(stringType), {}, [wrongType('array', 'object')]],
   [intOrString, 5, []],
   [intOrString, '50%', []],
   [intOrString, true, [wrongType('integer,string', 'boolean')]],
@@ -79,14 +79,14 @@ const values: readonly (readonly [schema: Schema, value: unknown, findings: read
   [{ ...integer, maximum: 9, exclusiveMaximum: true }, 9, [shouldError(9, 'be less than 9')]],
   [{ ...integer, multipleOf: 5 }, 12, [shouldError(12, 'be a multiple of 5')]],
   [{ ...number, multipleOf: 0.1 }, 0.3, []],
-  [list(stringType, { minItems: 1 }), [], [shouldError(0, 'have at least 1 items')]],
-  [list(stringType, { maxItems: 1 }), ['a', 'b'], ['x: Too many: 2: must have at most 1 item']],
+  [listSchema(stringType, { minItems: 1 }), [], [shouldError(0, 'have at least 1 items')]],
+  [listSchema(stringType, { maxItems: 1 }), ['a', 'b'], ['x: Too many: 2: must have at most 1 item']],
   [
-    list(integer),
+    listSchema(integer),
     [1, 'b'],
     ['x[1]: Invalid value: "string": x[1] in body must be of type integer: "string"'],
   ],
-  [list(integer), [null], ['x[0]: Invalid value: "null": x[0] in body must be of type integer: "null"']],
+  [listSchema(integer), [null], ['x[0]: Invalid value: "null": x[0] in body must be of type integer: "null"']],
   [map(stringType, { minProperties: 1 }), {}, [shouldError(0, 'have at least 1 properties')]],
   [map(stringType, { maxProperties: 1 }), { a: 'a', b: 'b' }, ['x: Too many: 2: must have at most 1 item']],
   [map(integer), { a: 'b' }, ['x.a: Invalid value: "string": x.a in body must be of type integer: "string"']],
@@ -172,7 +172,7 @@ t.test('unchanged invalid values do not prevent an update', async (t) => {
     spec: object({
       a: { ...stringType, pattern: '^a$' },
       b: integer,
-      items: list(object({ name: stringType, v: { ...integer, minimum: 5 } }), {
+      items: listSchema(object({ name: stringType, v: { ...integer, minimum: 5 } }), {
         'x-kubernetes-list-type': 'map',
         'x-kubernetes-list-map-keys': ['name'],
       }),
@@ -218,7 +218,7 @@ const prunings: readonly (readonly [
   [object({ a: stringType }), { a: 'a', b: 'b' }, { a: 'a' }, ['b']],
   [object({ a: object({ b: stringType }) }), { a: { b: 'b', c: 1 } }, { a: { b: 'b' } }, ['a.c']],
   [
-    object({ a: list(object({ b: stringType })) }),
+    object({ a: listSchema(object({ b: stringType })) }),
     { a: [{ b: 'b', c: 1 }, { c: 1 }] },
     { a: [{ b: 'b' }, {}] },
     ['a[0].c', 'a[1].c'],
@@ -265,7 +265,7 @@ const prunings: readonly (readonly [
   [object({ a: stringType }), { constructor: 1, __proto__x: 2 }, {}, ['__proto__x', 'constructor']],
   [object({ a: intOrString }), { a: 5 }, { a: 5 }, []],
   [
-    object({ a: list(object({ b: object({}) }), { 'x-kubernetes-preserve-unknown-fields': true }) }),
+    object({ a: listSchema(object({ b: object({}) }), { 'x-kubernetes-preserve-unknown-fields': true }) }),
     { a: [{ b: { c: 1 }, d: 1 }] },
     { a: [{ b: {}, d: 1 }] },
     ['a[0].b.c'],
@@ -317,12 +317,12 @@ const defaults: readonly (readonly [schema: Schema, value: unknown, filled: unkn
   [object({ a: object({ b: { ...stringType, default: 'd' } }) }), { a: {} }, { a: { b: 'd' } }],
   [object({ a: object({ b: { ...stringType, default: 'd' } }, { default: {} }) }), {}, { a: { b: 'd' } }],
   [
-    object({ a: list(object({ b: { ...stringType, default: 'd' } })) }),
+    object({ a: listSchema(object({ b: { ...stringType, default: 'd' } })) }),
     { a: [{}, { b: 'x' }] },
     { a: [{ b: 'd' }, { b: 'x' }] },
   ],
-  [object({ a: list({ ...stringType, default: 'd' }) }), { a: [null, 'x'] }, { a: ['d', 'x'] }],
-  [object({ a: list(stringType) }), { a: [null] }, { a: [null] }],
+  [object({ a: listSchema({ ...stringType, default: 'd' }) }), { a: [null, 'x'] }, { a: ['d', 'x'] }],
+  [object({ a: listSchema(stringType) }), { a: [null] }, { a: [null] }],
   [object({ a: map({ ...stringType, default: 'd' }) }), { a: { k: null } }, { a: { k: 'd' } }],
   [object({ a: map(stringType) }), { a: { k: null } }, { a: {} }],
   [object({ a: map(object({ b: { ...stringType, default: 'd' } })) }), { a: { k: {} } }, { a: { k: { b: 'd' } } }],
@@ -354,24 +354,24 @@ const port = object({ port: integer, protocol: { ...stringType, default: 'TCP' }
 
 t.test('items of sets and map lists are unique', async (t) => {
   const cases: readonly (readonly [Schema, unknown, readonly string[]])[] = [
-    [list(stringType, { 'x-kubernetes-list-type': 'set' }), ['a', 'b'], []],
-    [list(stringType, { 'x-kubernetes-list-type': 'set' }), ['a', 'b', 'a'], ['x[2]: Duplicate value: "a"']],
-    [list(stringType, { 'x-kubernetes-list-type': 'atomic' }), ['a', 'a'], []],
-    [list(stringType), ['a', 'a'], []],
-    [list(object({ name: stringType }), byName), [namedItem('a'), namedItem('b')], []],
+    [listSchema(stringType, { 'x-kubernetes-list-type': 'set' }), ['a', 'b'], []],
+    [listSchema(stringType, { 'x-kubernetes-list-type': 'set' }), ['a', 'b', 'a'], ['x[2]: Duplicate value: "a"']],
+    [listSchema(stringType, { 'x-kubernetes-list-type': 'atomic' }), ['a', 'a'], []],
+    [listSchema(stringType), ['a', 'a'], []],
+    [listSchema(object({ name: stringType }), byName), [namedItem('a'), namedItem('b')], []],
     [
-      list(object({ name: stringType }), byName),
+      listSchema(object({ name: stringType }), byName),
       [namedItem('a'), namedItem('a', { v: 1 })],
       ['x[1]: Duplicate value: {"name":"a"}'],
     ],
-    [list(port, byPort), [{ port: 1, protocol: 'UDP' }, { port: 1 }], []],
+    [listSchema(port, byPort), [{ port: 1, protocol: 'UDP' }, { port: 1 }], []],
     [
-      list(port, byPort),
+      listSchema(port, byPort),
       [{ port: 1, protocol: 'TCP' }, { port: 1 }],
       ['x[1]: Duplicate value: {"port":1,"protocol":"TCP"}'],
     ],
     [
-      map(list(stringType, { 'x-kubernetes-list-type': 'set' })),
+      map(listSchema(stringType, { 'x-kubernetes-list-type': 'set' })),
       { k: ['a', 'a'] },
       ['x[k][1]: Duplicate value: "a"'],
     ],
@@ -386,7 +386,7 @@ t.test('items of sets and map lists are unique', async (t) => {
 });
 
 t.test('embedded objects must have a kind and an apiVersion', async (t) => {
-  const schema = object({ one: embedded, many: list(embedded) });
+  const schema = object({ one: embedded, many: listSchema(embedded) });
   const complete = { apiVersion: 'v1', kind: 'Pod' };
   t.strictSame(embeddedErrors(schema, { one: complete, many: [complete] }, ''), []);
   t.strictSame(

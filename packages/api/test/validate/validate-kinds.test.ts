@@ -162,9 +162,9 @@ t.test("validation of the load balancer addresses in a Service's status", async 
     ingress: readonly object[],
     { type = 'LoadBalancer', old = [] as readonly object[] } = {},
   ) => {
-    const service = (list: readonly object[]) => ({
+    const service = (addresses: readonly object[]) => ({
       spec: { type, ports: [{ port: 80 }] },
-      status: { loadBalancer: { ingress: list } },
+      status: { loadBalancer: { ingress: addresses } },
     });
     return errorsOf(serviceKind, service(ingress), service(old), 'status').map(shorten);
   };
@@ -209,8 +209,8 @@ const invalidIpMessage = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8
 const dnsExplanationPattern = /^(.*): a lowercase RFC 1123 (label|subdomain) .*$/;
 
 t.test('validation of the addresses and ports in Endpoints subsets', async (t) => {
-  const subsets = (...list: object[]) =>
-    errorsOf(endpointsKind, { subsets: list }).map((text) => text.replace(dnsExplanationPattern, '$1'));
+  const subsets = (...subsetList: object[]) =>
+    errorsOf(endpointsKind, { subsets: subsetList }).map((text) => text.replace(dnsExplanationPattern, '$1'));
   t.strictSame(subsets({ addresses: [{ ip: '127.64.0.1' }, { ip: 'fd00::1' }], ports: [{ port: 80 }] }), []);
   t.strictSame(subsets({ ports: [{ port: 80 }] }), [
     'subsets[0]: Required value: must specify `addresses` or `notReadyAddresses`',

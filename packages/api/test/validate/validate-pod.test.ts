@@ -375,14 +375,14 @@ t.test('containers of a pod cannot be added or removed', async (t) => {
 });
 
 t.test('validation of a pod with very long lists takes linear time', async (t) => {
-  const list = <T>(item: (index: number) => T) => Array.from({ length: 20_000 }, (_, index) => item(index));
+  const buildLongList = <T>(item: (index: number) => T) => Array.from({ length: 20_000 }, (_, index) => item(index));
   const pod = podWith(
     {
-      tolerations: list((index) => ({ key: `a${index}`, operator: 'Exists' })),
-      schedulingGates: list((index) => ({ name: `a/${index}` })),
+      tolerations: buildLongList((index) => ({ key: `a${index}`, operator: 'Exists' })),
+      schedulingGates: buildLongList((index) => ({ name: `a/${index}` })),
       volumes: [{ name: 'v', emptyDir: {} }],
     },
-    { volumeMounts: list((index) => ({ name: 'v', mountPath: `/${index}` })) },
+    { volumeMounts: buildLongList((index) => ({ name: 'v', mountPath: `/${index}` })) },
   );
   const cpuAtStart = process.cpuUsage();
   t.strictSame(findings(podKind, pod, pod), []);

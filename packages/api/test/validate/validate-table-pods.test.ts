@@ -305,7 +305,7 @@ const podSpecs: readonly Row[] = [
 ];
 
 const containerPath = 'spec.containers[0]';
-const limits = (list: object) => ({ resources: { limits: list } });
+const limits = (amounts: object) => ({ resources: { limits: amounts } });
 const probe = (overrides: object) => ({ livenessProbe: { tcpSocket: { port: 1 }, ...overrides } });
 const containers: readonly Row[] = [
   [limits({ cpu: '1', 'example.com/gpu': '2', 'hugepages-2Mi': '4Mi' })],

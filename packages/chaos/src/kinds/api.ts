@@ -11,7 +11,7 @@ import type { FaultType } from '../fault-type.js';
 import { FaultError, type FieldReader, faultLimits, namespacePattern, show } from '../fields.js';
 import { input } from '../form.js';
 import { formatDuration } from '../quantities.js';
-import { flag, list, stringSchema, whole } from '../schema.js';
+import { flag, arraySchema, stringSchema, whole } from '../schema.js';
 import { trafficCarriers, trafficEffects } from '../traffic.js';
 
 type EffectSettings = Pick<
@@ -37,7 +37,7 @@ export const api: FaultType<ApiFault> = {
     group: stringSchema('For api: only requests from users in this group.'),
     serviceAccount: stringSchema('For api: only requests from this service account, as NAMESPACE/NAME.'),
     userAgent: stringSchema('For api: only requests whose User-Agent begins with this text.'),
-    verbs: list({ type: 'string', enum: [...apiVerbs] }, apiVerbs.length, 'For api: only these verbs.'),
+    verbs: arraySchema({ type: 'string', enum: [...apiVerbs] }, apiVerbs.length, 'For api: only these verbs.'),
     resource: stringSchema('For api: only this resource, such as pods, deployments.apps or widgets/status.'),
     skip: whole(0, 'For api: the number of matching requests to let through before the fault applies.'),
     code: { type: 'integer', enum: [...apiFaultCodes], description: 'For the effect fail: the HTTP status.' },

@@ -5,7 +5,7 @@ import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError, faultLimits, show } from '../fields.js';
 import { input } from '../form.js';
 import { formatDuration } from '../quantities.js';
-import { list } from '../schema.js';
+import { arraySchema } from '../schema.js';
 
 /** Delays, drops or replaces DNS responses. */
 export interface DnsFault extends WithDuration, DnsDisturbance {
@@ -67,7 +67,7 @@ export const dns: FaultType<DnsFault> = {
       enum: [...dnsAnswers],
       description: 'For a DNS server: replaces its responses.',
     },
-    names: list({ type: 'string' }, faultLimits.namesMax, 'For a DNS server: affects only these names.'),
+    names: arraySchema({ type: 'string' }, faultLimits.namesMax, 'For a DNS server: affects only these names.'),
   },
   command: {
     options: [

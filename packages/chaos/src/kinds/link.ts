@@ -4,7 +4,7 @@ import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError, faultLimits } from '../fields.js';
 import { input } from '../form.js';
 import { formatBandwidth, formatDuration, formatRate } from '../quantities.js';
-import { flag, list, rate, stringSchema, time } from '../schema.js';
+import { flag, arraySchema, rate, stringSchema, time } from '../schema.js';
 
 /**
  * Disturbs messages that `from` sends to `to`; `*` means every component. Loss, duplication and reordering
@@ -71,7 +71,7 @@ export const link: FaultType<LinkFault> = {
     reorderRate: rate('For a link: the fraction of datagrams, from 0 to 1.'),
     bandwidth: stringSchema('For link and podLink: the bandwidth limit, such as 64KB/s or 1MiB/s.'),
     blocked: flag('For a link: all messages are lost, or those listed in `messages`.'),
-    messages: list(
+    messages: arraySchema(
       { type: 'string' },
       faultLimits.messagesMax,
       'For a link: affects only these kinds of messages, such as AppendEntries or watch pods.',

@@ -5,7 +5,7 @@ import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError, faultLimits } from '../fields.js';
 import { input } from '../form.js';
 import { parsePlacementTarget, requireTargetOf } from '../place.js';
-import { flag, list } from '../schema.js';
+import { flag, arraySchema } from '../schema.js';
 import { componentsOn, componentsOnNodeNetwork, requireAbility, resolveInstances } from '../site.js';
 import { nodesAmong, podCuts, podCutWarnings } from './partition-pods.js';
 
@@ -91,8 +91,8 @@ export const partition: FaultType<PartitionFault> = {
     needs: ({ groups }) => groups.flat(),
   },
   properties: {
-    groups: list(
-      list({ type: 'string' }, faultLimits.namesMax, 'Components that can reach each other.'),
+    groups: arraySchema(
+      arraySchema({ type: 'string' }, faultLimits.namesMax, 'Components that can reach each other.'),
       faultLimits.groupsMax,
       'For a partition.',
     ),

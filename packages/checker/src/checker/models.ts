@@ -196,11 +196,11 @@ export const txnModel: Model<ReadonlyMap<string, string>, TxnOperation> = {
     );
   },
   describe: (operation) => {
-    const list = (pairs: Pairs) => pairs.map(([key, value]) => `${key}=${formatValue(value)}`).join(' ');
-    if (operation.puts.length === 0) return { call: 'read together', answer: list(operation.found) };
-    const results = { true: 'done', false: `refused, found ${list(operation.found)}`, undefined: '?' };
+    const formatPairs = (pairs: Pairs) => pairs.map(([key, value]) => `${key}=${formatValue(value)}`).join(' ');
+    if (operation.puts.length === 0) return { call: 'read together', answer: formatPairs(operation.found) };
+    const results = { true: 'done', false: `refused, found ${formatPairs(operation.found)}`, undefined: '?' };
     return {
-      call: `if ${list(operation.compare)} then ${list(operation.puts)}`,
+      call: `if ${formatPairs(operation.compare)} then ${formatPairs(operation.puts)}`,
       answer: results[`${operation.succeeded}`],
     };
   },

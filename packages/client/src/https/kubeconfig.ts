@@ -96,8 +96,8 @@ function textOf(fields: Fields, name: string): string | undefined {
 }
 
 function entryOf(config: Fields, kind: 'context' | 'cluster' | 'user', name: string): Fields {
-  const list: unknown = config[`${kind}s`];
-  const entry: unknown = Array.isArray(list) ? list.find((item) => item?.name === name) : undefined;
+  const entries: unknown = config[`${kind}s`];
+  const entry: unknown = Array.isArray(entries) ? entries.find((item) => item?.name === name) : undefined;
   if (!isObject(entry)) throw configError(`it has no ${kind} "${name}"`);
   const fields = entry[kind];
   return isObject(fields) ? fields : {};

@@ -19,7 +19,7 @@ export async function fetchMemberStatus(
   channel: GrpcChannel,
   callOptions: CallOptions,
 ): Promise<StatusResponse> {
-  const [response, list, compactRevision] = await Promise.all([
+  const [response, memberList, compactRevision] = await Promise.all([
     channel.unary(maintenanceMethods.status, {}, callOptions),
     channel.unary(clusterMethods.memberList, {}, callOptions),
     fetchCompactRevision(world, channel, callOptions),
@@ -29,7 +29,7 @@ export async function fetchMemberStatus(
   return {
     ...status,
     header,
-    name: list.members.find((member) => member.id === header.memberId)?.name ?? '',
+    name: memberList.members.find((member) => member.id === header.memberId)?.name ?? '',
     role: response.leader === header.memberId ? 'leader' : response.isLearner ? 'learner' : 'follower',
     leader: response.leader === noMember ? '' : response.leader,
     dbBytes,

@@ -51,7 +51,7 @@ export interface OpenedMessage extends OpenedPart {
 export class MessageArchive {
   readonly #perList: number;
   /** Message lists, keyed by direction and rank, the least recently used first. */
-  readonly #lists = new Map<string, ListedMessage[]>();
+  readonly #messageLists = new Map<string, ListedMessage[]>();
   readonly #contents = { routine: new Contents(), ordinary: new Contents(), decisive: new Contents() };
   readonly #writes = new Map<number, WriteDifference>();
   #lastId = 0;
@@ -65,9 +65,9 @@ export class MessageArchive {
     const message = { id: this.#lastId, ...record };
     const rank = rankOf(record);
     const key = `${record.from}>${record.to} ${rank}`;
-    const list = this.#lists.get(key) ?? [];
+    const list = this.#messageLists.get(key) ?? [];
     if (list.push(message) > this.#perList) list.shift();
-    setBounded(this.#lists, listsMax, key, list);
+    setBounded(this.#messageLists, listsMax, key, list);
     if (content === undefined) return message;
     this.#contents[rank].add(message.id, content, charactersMax[rank]);
     // All other contents are only parsed when they are opened.
@@ -79,14 +79,14 @@ export class MessageArchive {
 
   /** Returns the matching messages, oldest first. */
   select(isWanted: (message: ListedMessage) => boolean): ListedMessage[] {
-    return [...this.#lists.values()]
+    return [...this.#messageLists.values()]
       .flatMap((list) => list.filter(isWanted))
       .sort((a, b) => a.timeMs - b.timeMs || a.id - b.id);
   }
 
   open(message: ListedMessage): OpenedMessage {
     const distance = ({ timeMs }: ListedMessage) => Math.abs(timeMs - message.timeMs);
-    const opposite = (this.#lists.get(`${message.to}>${message.from} ${rankOf(message)}`) ?? []).toSorted(
+    const opposite = (this.#messageLists.get(`${message.to}>${message.from} ${rankOf(message)}`) ?? []).toSorted(
       (a, b) => distance(a) - distance(b),
     );
     const request = opposite.find((other) => this.#isPair(other, message)) ?? message;

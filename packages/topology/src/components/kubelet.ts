@@ -10,7 +10,7 @@ function kubeletMaySetLabel(label: string): boolean {
   return !isReserved || /^topology\.kubernetes\.io\/(zone|region)$/.test(label);
 }
 
-function labelList(labels: Readonly<Record<string, string>> = {}): string | undefined {
+function formatNodeLabels(labels: Readonly<Record<string, string>> = {}): string | undefined {
   const allowed = Object.entries(labels).filter(([key]) => kubeletMaySetLabel(key));
   return allowed.map(([key, value]) => `${key}=${value}`).join(',') || undefined;
 }
@@ -35,7 +35,7 @@ export const kubelet = describe({
     'node-ip': network.nodeIp(index),
     'node-cpu': own.cpu,
     'node-memory': own.memory,
-    'node-labels': labelList(own.labels),
+    'node-labels': formatNodeLabels(own.labels),
     'register-with-taints': own.taints?.join(','),
     network: network.mode,
     'pod-cidr': network.podCidr(index),

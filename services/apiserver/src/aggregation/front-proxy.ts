@@ -80,7 +80,7 @@ export function authenticationData(
   nowMs: number,
 ): Data {
   const { frontProxy, clientCaPem } = local;
-  const list = (key: string, value: string) =>
+  const mergeList = (key: string, value: string) =>
     JSON.stringify([...new Set([...parseJsonList(existing[key]), value])]);
   const certificates = (key: string, pem: string) => {
     const all = [...pemCertificates(existing[key] ?? ''), ...pemCertificates(pem)];
@@ -88,12 +88,12 @@ export function authenticationData(
   };
   return {
     'client-ca-file': certificates('client-ca-file', clientCaPem),
-    'requestheader-allowed-names': list('requestheader-allowed-names', frontProxy.identity.commonName),
+    'requestheader-allowed-names': mergeList('requestheader-allowed-names', frontProxy.identity.commonName),
     'requestheader-client-ca-file': certificates('requestheader-client-ca-file', frontProxy.caPem),
-    'requestheader-extra-headers-prefix': list('requestheader-extra-headers-prefix', extraPrefix),
-    'requestheader-group-headers': list('requestheader-group-headers', groupHeader),
-    'requestheader-uid-headers': list('requestheader-uid-headers', uidHeader),
-    'requestheader-username-headers': list('requestheader-username-headers', usernameHeader),
+    'requestheader-extra-headers-prefix': mergeList('requestheader-extra-headers-prefix', extraPrefix),
+    'requestheader-group-headers': mergeList('requestheader-group-headers', groupHeader),
+    'requestheader-uid-headers': mergeList('requestheader-uid-headers', uidHeader),
+    'requestheader-username-headers': mergeList('requestheader-username-headers', usernameHeader),
   };
 }
 

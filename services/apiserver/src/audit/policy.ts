@@ -23,7 +23,7 @@ function parseRules(text: string): AuditRule[] {
   const policy = new Fields(root, 'the Policy', ['apiVersion', 'kind', 'metadata', 'rules', ...shared]);
   policy.oneOf('apiVersion', [auditApiVersion]);
   policy.oneOf('kind', ['Policy']);
-  const rules = policy.list('rules');
+  const rules = policy.readList('rules');
   if (rules.length === 0 || rules.length > rulesMax)
     throw policyError(root, `a Policy has 1 to ${rulesMax} rules, not ${rules.length}`);
   return rules.map((rule) => parseRule(rule, policy));
@@ -31,7 +31,7 @@ function parseRules(text: string): AuditRule[] {
 
 function parseRule(node: YamlNode, policy: Fields): AuditRule {
   const rule = new Fields(node, 'a rule', ['level', ...selectors, ...shared]);
-  const resources = rule.list('resources').map(parseResources);
+  const resources = rule.readList('resources').map(parseResources);
   const namespaces = rule.readStrings('namespaces');
   const nonResourceURLs = rule.readStrings('nonResourceURLs');
   if (nonResourceURLs.length > 0 && resources.length + namespaces.length > 0)
@@ -46,7 +46,7 @@ function parseRule(node: YamlNode, policy: Fields): AuditRule {
     resources,
     namespaces,
     nonResourceURLs,
-    omitStages: [...policy.list('omitStages'), ...rule.list('omitStages')].map((stage) =>
+    omitStages: [...policy.readList('omitStages'), ...rule.readList('omitStages')].map((stage) =>
       oneOf(stage, 'a stage', stages),
     ),
     omitManagedFields: rule.boolean('omitManagedFields') ?? policy.boolean('omitManagedFields') ?? false,
@@ -91,7 +91,7 @@ class Fields {
     return this.#values.has(name) ? this.oneOf(name, [true, false]) : undefined;
   }
 
-  list(name: string): readonly YamlNode[] {
+  readList(name: string): readonly YamlNode[] {
     const node = this.#values.get(name);
     if (node !== undefined && node.is !== 'list') throw policyError(node, `${name} must be a list`);
     return node?.items ?? [];
@@ -103,7 +103,7 @@ class Fields {
   }
 
   readStrings(name: string): string[] {
-    return this.list(name).map((item) => textOf(item, `an item of ${name}`));
+    return this.readList(name).map((item) => textOf(item, `an item of ${name}`));
   }
 }
 

@@ -342,13 +342,13 @@ export class CustomResources {
    */
   async #deleteAll(kind: KindInfo): Promise<number> {
     const { storage } = this.#apiObjects;
-    const list = async () => {
+    const listObjects = async () => {
       const pageOptions = { namespace: '', after: '', revision: await storage.currentRevision(), limit: 0 };
       return (await storage.pageAt(kind, pageOptions)).objects;
     };
     const scope: RequestScope = { ...serverScope(this.#world), isReviewed: true };
     let failure: ApiError | undefined;
-    for (const { object } of await list()) {
+    for (const { object } of await listObjects()) {
       const { namespace = '', name, deletionTimestamp } = object.metadata;
       if (deletionTimestamp !== undefined) continue;
       try {
@@ -359,7 +359,7 @@ export class CustomResources {
       }
     }
     if (failure !== undefined) throw failure;
-    return (await list()).length;
+    return (await listObjects()).length;
   }
 }
 

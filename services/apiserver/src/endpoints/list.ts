@@ -75,7 +75,7 @@ export interface ListRequest {
 }
 
 /** GET of a collection, with Kubernetes' semantics of resourceVersion, limit and continue. */
-export async function list(request: ListRequest): Promise<ApiReply> {
+export async function listObjects(request: ListRequest): Promise<ApiReply> {
   const { storage, kind, call, form } = request;
   const { objects, metadata } = await listPage(request);
   return listReply({ call, kind, form, metadata, ...pacingContext(storage) }, objects);

@@ -15,7 +15,7 @@ import { type ListContext, pieceBytes } from './list-context.js';
 export async function protobufList(context: ListContext, page: readonly StoredObject[]): Promise<ApiReply> {
   const { kind, form, metadata } = context;
   const partial = form.form === 'partial';
-  const list = partial
+  const listHead = partial
     ? { kind: 'PartialObjectMetadataList', apiVersion: `meta.k8s.io/${form.version}`, metadata }
     : { kind: kind.listKind, apiVersion: groupVersionOf(kind), metadata };
   const items: Uint8Array[] = [];
@@ -25,12 +25,12 @@ export async function protobufList(context: ListContext, page: readonly StoredOb
     const message = partial
       ? encodeMessage(partialMetadata(stored.object, form.version))
       : messageOfStored(kind, stored);
-    const prefix = itemPrefix(list.apiVersion, message.byteLength);
+    const prefix = itemPrefix(listHead.apiVersion, message.byteLength);
     items.push(prefix, message);
     itemsBytes += prefix.byteLength + message.byteLength;
     if (pace.due) await pace.pause();
   }
-  const { head, tail } = listFrame(list, itemsBytes);
+  const { head, tail } = listFrame(listHead, itemsBytes);
   const headers = { 'content-type': form.type };
   if (itemsBytes > pieceBytes)
     return { code: 200, headers, body: pieces(context, [head, ...items, tail]), finite: true };

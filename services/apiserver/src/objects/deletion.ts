@@ -102,11 +102,11 @@ export function finalizerErrors(next: KubeObject, old: KubeObject): FieldError[]
   const oldFinalizers = new Set(old.metadata.finalizers ?? []);
   const added = (next.metadata.finalizers ?? []).filter((finalizer) => !oldFinalizers.has(finalizer));
   if (added.length === 0) return [];
-  const list = [...new Set(added)]
+  const quotedFinalizers = [...new Set(added)]
     .sort()
     .map((finalizer) => JSON.stringify(finalizer))
     .join(', ');
   const rule = 'no new finalizers can be added if the object is being deleted';
-  const text = `${rule}, found new finalizers []string{${list}}`;
+  const text = `${rule}, found new finalizers []string{${quotedFinalizers}}`;
   return [fieldErrors.forbidden('metadata.finalizers', text)];
 }

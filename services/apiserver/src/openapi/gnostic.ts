@@ -60,7 +60,7 @@ function pathItem(item: unknown): EncodedField[] {
   });
   return [
     ...operations,
-    ...list(item.parameters).map((parameter) => messageField(9, parametersItem(parameter))),
+    ...asArray(item.parameters).map((parameter) => messageField(9, parametersItem(parameter))),
   ];
 }
 
@@ -70,7 +70,7 @@ function operation(item: Record<string, unknown>): EncodedField[] {
     ...textFields(5, item.operationId),
     ...textFields(6, item.produces),
     ...textFields(7, item.consumes),
-    ...list(item.parameters).map((parameter) => messageField(8, parametersItem(parameter))),
+    ...asArray(item.parameters).map((parameter) => messageField(8, parametersItem(parameter))),
     messageField(9, responses(item.responses)),
     ...textFields(10, item.schemes),
     ...extensions(13, item),
@@ -113,7 +113,7 @@ function schema(value: unknown): EncodedField[] {
     ...textFields(2, value.format),
     ...textFields(4, value.description),
     ...textFields(19, value.required),
-    ...list(value.enum).map((choice) => messageField(20, any(choice))),
+    ...asArray(value.enum).map((choice) => messageField(20, any(choice))),
     ...(isObject(additionalProperties)
       ? [messageField(21, [messageField(1, schema(additionalProperties))])]
       : []),
@@ -143,11 +143,11 @@ function any(value: unknown): EncodedField[] {
 }
 
 function textFields(field: number, value: unknown): EncodedField[] {
-  return (typeof value === 'string' ? [value] : list(value).filter((entry) => typeof entry === 'string')).map(
+  return (typeof value === 'string' ? [value] : asArray(value).filter((entry) => typeof entry === 'string')).map(
     (text) => textField(field, text),
   );
 }
 
-function list(value: unknown): readonly unknown[] {
+function asArray(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [];
 }

@@ -336,11 +336,11 @@ t.test('rules on list items can use oldSelf only if the list has keys', async (t
     properties: { name: stringSchema, v: integer },
     'x-kubernetes-validations': [{ rule: 'self.v == oldSelf.v', message: 'v stays' }],
   };
-  const list = (overrides: Schema): Schema => ({
+  const listSchema = (overrides: Schema): Schema => ({
     type: 'object',
     properties: { l: { type: 'array', items: item, ...overrides } },
   });
-  const compiled = compileRules(list(byName), 'schema');
+  const compiled = compileRules(listSchema(byName), 'schema');
   t.strictSame(compiled.errors, []);
   const old = {
     l: [
@@ -363,7 +363,7 @@ t.test('rules on list items can use oldSelf only if the list has keys', async (t
   t.match(compiled.validate({ l: [{ name: 'b', v: 3 }] }, old), [
     { field: 'l[0]', message: 'Invalid value: "object": v stays' },
   ]);
-  t.match(compileRules(list({}), 'schema').errors, [
+  t.match(compileRules(listSchema({}), 'schema').errors, [
     {
       message:
         /oldSelf cannot be used on the uncorrelatable portion of the schema within schema.properties\[l\]$/,
@@ -408,10 +408,10 @@ t.test('all rules of an object share one cost limit', async (t) => {
 });
 
 t.test('rules that could take too long are refused', async (t) => {
-  const costs = (list: Schema, rule: string) => {
+  const costs = (listSchema: Schema, rule: string) => {
     const spec: Schema = {
       type: 'object',
-      properties: { l: { type: 'array', ...list } },
+      properties: { l: { type: 'array', ...listSchema } },
       'x-kubernetes-validations': [{ rule }],
     };
     const { errors, costErrors } = compileRules({ type: 'object', properties: { spec } }, 'schema');

@@ -88,11 +88,11 @@ t.test('mountable secrets also limit init and ephemeral containers', async (t) =
     `${core}/serviceaccounts`,
     "metadata: {name: a, annotations: {kubernetes.io/enforce-mountable-secrets: 'True'}}",
   );
-  const list = '[{name: e, image: i, envFrom: [{secretRef: {name: a}}]}]';
-  t.match(await tryPod(`serviceAccountName: a, initContainers: ${list}`), 'init container e with envFrom');
+  const containersYaml = '[{name: e, image: i, envFrom: [{secretRef: {name: a}}]}]';
+  t.match(await tryPod(`serviceAccountName: a, initContainers: ${containersYaml}`), 'init container e with envFrom');
   await create(`${core}/pods`, podYaml('serviceAccountName: a', 'name: b'));
   t.match(
-    await send('PATCH', `${core}/pods/b/ephemeralcontainers`, `spec: {ephemeralContainers: ${list}}`),
+    await send('PATCH', `${core}/pods/b/ephemeralcontainers`, `spec: {ephemeralContainers: ${containersYaml}}`),
     /^500 ephemeral container e/,
   );
   t.match(

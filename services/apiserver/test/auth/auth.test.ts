@@ -103,13 +103,13 @@ t.test('authorization', async (t) => {
     await eventually('the role is known', async () => (await get('one')).code === 404);
     t.equal((await get('two')).code, 403);
     t.equal((await get('one', 'kube-system')).code, 403);
-    const list = (selector: string) =>
+    const listConfigMaps = (selector: string) =>
       call('GET', '/api/v1/namespaces/default/configmaps', {
         ...asWorker,
         query: { fieldSelector: selector },
       });
-    t.equal((await list('metadata.name=one')).code, 200);
-    t.equal((await list('metadata.name!=one')).code, 403);
+    t.equal((await listConfigMaps('metadata.name=one')).code, 200);
+    t.equal((await listConfigMaps('metadata.name!=one')).code, 403);
     const smuggled = await call('POST', '/api/v1/namespaces/default/configmaps', {
       ...asWorker,
       query: { fieldSelector: 'metadata.name=one' },

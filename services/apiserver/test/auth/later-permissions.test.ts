@@ -54,17 +54,17 @@ t.test('permissions of Kubernetes 1.36 and 1.37', async (t) => {
       'impersonate:user-info | authentication.k8s.io | users groups | jane system:masters',
       'impersonate-on:user-info:list | - | pods',
     );
-    const list = async (resource: string, name: string, group = '') =>
+    const listAs = async (resource: string, name: string, group = '') =>
       (
         await call('GET', `${core}/${resource}`, {
           user,
           headers: { 'impersonate-user': name, 'impersonate-group': group },
         })
       ).text;
-    t.match(await list('pods', 'jane'), 'PodList');
-    t.match(await list('secrets', 'jane'), 'cannot impersonate');
-    t.match(await list('pods', 'system:kube-scheduler'), 'cannot impersonate');
-    t.match(await list('pods', 'jane', 'system:masters'), 'cannot impersonate');
+    t.match(await listAs('pods', 'jane'), 'PodList');
+    t.match(await listAs('secrets', 'jane'), 'cannot impersonate');
+    t.match(await listAs('pods', 'system:kube-scheduler'), 'cannot impersonate');
+    t.match(await listAs('pods', 'jane', 'system:masters'), 'cannot impersonate');
   });
 
   t.test('a pod may impersonate its own node', async (t) => {

@@ -35,7 +35,7 @@ const invalid = (text: string): [number, RegExp] => [
 ];
 
 /** https://kubernetes.io/docs/reference/using-api/api-concepts/#semantics-for-get-and-list */
-const lists: readonly (readonly [string, QueryBuilder, Expected])[] = [
+const listCases: readonly (readonly [string, QueryBuilder, Expected])[] = [
   ['unset', () => ({}), allNames],
   ['unset, empty', () => ({ resourceVersion: '' }), allNames],
   ['0', () => ({ resourceVersion: '0' }), allNames],
@@ -293,7 +293,7 @@ t.test('reading', async (t) => {
     continue: String(firstPage.at('metadata.continue')),
   };
 
-  for (const [name, query, expected] of lists) {
+  for (const [name, query, expected] of listCases) {
     t.test(`list: ${name}`, async (t) => {
       const response = await call('GET', path, { query: query(revisions) });
       if (isFailure(expected)) {

@@ -4,7 +4,7 @@ import { collection, crdOf, cronTab, cronTabs, stringSchema } from './cron-tabs.
 
 const merge = { 'content-type': 'application/merge-patch+json' };
 const apply = { 'content-type': 'application/apply-patch+yaml' };
-const list = { type: 'array', maxItems: 9, items: stringSchema };
+const stringListSchema = { type: 'array', maxItems: 9, items: stringSchema };
 
 t.test('changing a CRD that has stored objects', async (t) => {
   const server = await readyServer();
@@ -83,10 +83,10 @@ t.test('changing a CRD that has stored objects', async (t) => {
   });
 
   await t.test('unchanged values may violate new validation rules (ratcheting)', async (t) => {
-    await applyCrd({ tags: list });
+    await applyCrd({ tags: stringListSchema });
     await create('rules', { tags: ['a', 'a'] });
     const items = { ...stringSchema, 'x-kubernetes-validations': [{ rule: "self != 'a'" }] };
-    await applyCrd({ tags: { ...list, items, 'x-kubernetes-list-type': 'set' } });
+    await applyCrd({ tags: { ...stringListSchema, items, 'x-kubernetes-list-type': 'set' } });
     t.match(await patch('rules', { metadata: { labels: { a: 'b' } } }), {
       code: 200,
       headers: { warning: /tags\[1\].*failed rule/ },
@@ -97,7 +97,7 @@ t.test('changing a CRD that has stored objects', async (t) => {
 
   await t.test('in CEL, set equality ignores order and set concatenation drops duplicates', async (t) => {
     const rules = [{ rule: 'self == oldSelf' }, { rule: 'size(self + self) == size(self)' }];
-    await applyCrd({ tags: { ...list, 'x-kubernetes-list-type': 'set', 'x-kubernetes-validations': rules } });
+    await applyCrd({ tags: { ...stringListSchema, 'x-kubernetes-list-type': 'set', 'x-kubernetes-validations': rules } });
     await create('order', { tags: ['a', 'b'] });
     t.equal((await patch('order', { spec: { tags: ['b', 'a'] } })).code, 200);
     t.equal((await patch('order', { spec: { tags: ['b', 'c'] } })).code, 422);

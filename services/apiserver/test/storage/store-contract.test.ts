@@ -52,7 +52,7 @@ class RequestGenerator {
     return this.#random.int(outOf) === 0;
   }
 
-  list<T>(max: number, make: () => T): T[] {
+  randomList<T>(max: number, make: () => T): T[] {
     return Array.from({ length: this.#random.int(max + 1) }, make);
   }
 
@@ -115,9 +115,9 @@ class RequestGenerator {
 
   txn(depth = 0): TxnRequest {
     return {
-      compare: this.list(2, () => this.compare()),
-      success: this.list(3, () => this.operation(depth)),
-      failure: this.list(3, () => this.operation(depth)),
+      compare: this.randomList(2, () => this.compare()),
+      success: this.randomList(3, () => this.operation(depth)),
+      failure: this.randomList(3, () => this.operation(depth)),
     };
   }
 }

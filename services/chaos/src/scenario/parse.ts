@@ -212,8 +212,8 @@ export class StepParser {
         return this.#patch(value, valueNode);
       case 'delete': {
         const namespace = textOf(node, 'namespace');
-        const targets = this.#list(value).map((name) => this.#objectName(name, namespace, valueNode));
-        return { do: kind, targets, text: `delete ${this.#list(value).join(', ')}` };
+        const targets = this.#toArray(value).map((name) => this.#objectName(name, namespace, valueNode));
+        return { do: kind, targets, text: `delete ${this.#toArray(value).join(', ')}` };
       }
       case 'rewrite':
         return this.#rewrite(value, valueNode);
@@ -437,7 +437,7 @@ export class StepParser {
     return { kind: { group, version, kind }, namespace: kindInfo.namespaced ? inNamespace : undefined, name };
   }
 
-  #list(value: unknown): readonly unknown[] {
+  #toArray(value: unknown): readonly unknown[] {
     return Array.isArray(value) ? value : [value];
   }
 }

@@ -76,7 +76,7 @@ interface RunningCheckers {
 export class LiveVerdict {
   readonly #dependencies: LiveVerdictDependencies;
   readonly #members: Addresses;
-  readonly #memberList: MayChange<readonly Address[]>;
+  readonly #memberAddresses: MayChange<readonly Address[]>;
   readonly #apiservers: Addresses;
   readonly #poller: RaftPoller;
   #measured: Measurements = emptyMeasurements();
@@ -93,7 +93,7 @@ export class LiveVerdict {
   constructor(dependencies: LiveVerdictDependencies) {
     this.#dependencies = dependencies;
     this.#members = derived(dependencies.components, membersOf);
-    this.#memberList = derived(this.#members, Object.values<Address>);
+    this.#memberAddresses = derived(this.#members, Object.values<Address>);
     this.#apiservers = derived(dependencies.apiservers, (list) =>
       indexByComponent(list, currentOf(dependencies.components)),
     );
@@ -122,7 +122,7 @@ export class LiveVerdict {
       operationsPerSecond: this.#dependencies.operationsPerSecond,
       log: operations,
       members: this.#members,
-      connect: (only) => connectStore(context, { addresses: only ? [only] : this.#memberList, tls }),
+      connect: (only) => connectStore(context, { addresses: only ? [only] : this.#memberAddresses, tls }),
     });
     const transport = connectApiserver(context, { addresses: this.#dependencies.apiservers, tls });
     const client = new Client(transport);

@@ -44,16 +44,16 @@ export async function listTraces({ query }: Pick<HistorySources, 'query'>): Prom
 }
 
 async function listChanges({ world, store, query }: HistorySources, { after, ...filter }: JsonObject) {
-  const list = (await query('changes', { ...filter, afterRevision: after ?? 0 })) as ChangeList;
+  const changeList = (await query('changes', { ...filter, afterRevision: after ?? 0 })) as ChangeList;
   const status = await queryStore(world, (signal) => store.status({ signal }));
-  const revisions = list.changes.map(({ revision }) => revision);
+  const revisions = changeList.changes.map(({ revision }) => revision);
   return {
     revision: Math.max(status?.header.revision ?? 0, ...revisions),
     // The history service may have revisions that etcd has already compacted.
     oldestRevision: Math.max(1, Math.min(status?.compactRevision ?? 1, ...revisions)),
     reading: false,
-    more: list.more,
-    changes: list.changes.map((change) => ({
+    more: changeList.more,
+    changes: changeList.changes.map((change) => ({
       ...change,
       traceId: traceIdOf(change.trace),
       sampled: isSampled(change.trace),

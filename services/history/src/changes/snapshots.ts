@@ -104,7 +104,7 @@ export class Snapshots {
       if (stopping.aborted || dueMs > world.clock.monotonicMs()) continue;
       this.#dueMs.delete(kind);
       try {
-        this.#byResource.set(qualifiedResource(kind), await this.#list(kind));
+        this.#byResource.set(qualifiedResource(kind), await this.#takeSnapshot(kind));
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
         telemetry.log.debug({ resource: kind.resource, reason: error.message }, 'cannot take a snapshot');
@@ -114,7 +114,7 @@ export class Snapshots {
     }
   }
 
-  async #list(kind: KindInfo): Promise<Snapshot> {
+  async #takeSnapshot(kind: KindInfo): Promise<Snapshot> {
     const { position } = this.#changes.log;
     const pages: Uint8Array[] = [];
     let bytes = 0;

@@ -13,7 +13,7 @@ type RawEvidence = Omit<Evidence, 'redactOutput'>;
  */
 export function redactEvidence(raw: RawEvidence, secretClient: Client | undefined): Evidence {
   const secrets = new Map<string, Promise<KnownSecret | undefined>>();
-  const lists = new Map<string, Promise<readonly unknown[]>>();
+  const listCache = new Map<string, Promise<readonly unknown[]>>();
 
   const sourceOf = async (pod: Pod | undefined): Promise<OutputSource> => {
     if (pod === undefined || secretClient === undefined) return { pod };
@@ -50,8 +50,8 @@ export function redactEvidence(raw: RawEvidence, secretClient: Client | undefine
     list: <Kind extends keyof Objects>(kind: Kind, namespace?: string) => {
       if (kind !== 'Pod' && kind !== 'Event') return raw.list(kind, namespace);
       const key = `${kind} ${namespace ?? ''}`;
-      if (!lists.has(key)) lists.set(key, kind === 'Pod' ? redactPods(namespace) : redactEvents(namespace));
-      return lists.get(key) as Promise<readonly Objects[Kind][]>;
+      if (!listCache.has(key)) listCache.set(key, kind === 'Pod' ? redactPods(namespace) : redactEvents(namespace));
+      return listCache.get(key) as Promise<readonly Objects[Kind][]>;
     },
     redactOutput: async (pod, text) => redactOutput(text, await sourceOf(pod)),
   };

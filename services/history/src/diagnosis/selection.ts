@@ -14,8 +14,8 @@ import { controllerOf, isWorkload, labelsOf, selects, workloadKinds } from './wo
  */
 export async function diagnoseSelection(evidence: Evidence, service: Service): Promise<Finding[]> {
   const ref = refOf(service);
-  const lists = await Promise.all(workloadKinds.map((kind) => evidence.list(kind, ref.namespace)));
-  const workloads = lists.flat().filter((workload) => controllerOf(workload)?.kind !== 'Deployment');
+  const workloadLists = await Promise.all(workloadKinds.map((kind) => evidence.list(kind, ref.namespace)));
+  const workloads = workloadLists.flat().filter((workload) => controllerOf(workload)?.kind !== 'Deployment');
   const pods = (await evidence.list('Pod', ref.namespace)).filter(
     (pod) => !isFinished(pod) && !pod.metadata.deletionTimestamp,
   );

@@ -53,8 +53,8 @@ export class BackendSeries {
     if (isDeleted) slices.delete(name);
     else slices.set(name, ready);
     const allEndpoints = [...slices.values()].flat();
-    const pods = completeList(allEndpoints.map(({ pod }) => pod));
-    const nodes = pods.length === 0 ? [] : completeList(allEndpoints.map(({ node }) => node));
+    const pods = namesIfComplete(allEndpoints.map(({ pod }) => pod));
+    const nodes = pods.length === 0 ? [] : namesIfComplete(allEndpoints.map(({ node }) => node));
     const lastPoint = points.at(-1) ?? { timeMs, pods: [], nodes: [] };
     if (`${lastPoint.pods} ${lastPoint.nodes}` === `${pods} ${nodes}`) return;
     const record = { service, timeMs: Math.max(timeMs, lastPoint.timeMs), pods, nodes };
@@ -81,7 +81,7 @@ export class BackendSeries {
   }
 }
 
-function completeList(names: readonly (string | undefined)[]): string[] {
+function namesIfComplete(names: readonly (string | undefined)[]): string[] {
   const distinct = new Set(names);
   const knownNames = [...distinct].filter((name) => name !== undefined);
   return knownNames.length === distinct.size && knownNames.length <= namesMax ? knownNames.sort() : [];

@@ -140,9 +140,9 @@ export class LogWriter {
 
   #scanContainers(): void {
     const podsDirectory = `${this.#dataDirectory}/pods`;
-    const list = (folder: string) => (existsSync(folder) ? readdirSync(folder) : []);
-    for (const uid of list(podsDirectory))
-      for (const name of list(`${podsDirectory}/${uid}/containers`)) {
+    const listFolder = (folder: string) => (existsSync(folder) ? readdirSync(folder) : []);
+    for (const uid of listFolder(podsDirectory))
+      for (const name of listFolder(`${podsDirectory}/${uid}/containers`)) {
         const directory = `${podsDirectory}/${uid}/containers/${name}`;
         if (existsSync(`${directory}/piped`)) this.#openPipes(directory);
       }

@@ -419,10 +419,10 @@ export class PodManager {
   }
 
   #event(pod: Pod, type: 'Normal' | 'Warning', reason: string, message: string, container?: Container): void {
-    const lists = ['initContainers', 'ephemeralContainers'] as const;
-    const list = lists.find((key) => pod.spec?.[key]?.some(({ name }) => name === container?.name));
+    const containerFields = ['initContainers', 'ephemeralContainers'] as const;
+    const containerField = containerFields.find((key) => pod.spec?.[key]?.some(({ name }) => name === container?.name));
     const fieldPath =
-      container === undefined ? {} : { fieldPath: `spec.${list ?? 'containers'}{${container.name}}` };
+      container === undefined ? {} : { fieldPath: `spec.${containerField ?? 'containers'}{${container.name}}` };
     const { trace } = this.#memory.get(pod.metadata.uid ?? '') ?? {};
     this.#options.events.record(pod, { type, reason, message, trace, ...fieldPath });
   }

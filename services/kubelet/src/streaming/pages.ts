@@ -41,8 +41,8 @@ export function kubeletPage(
     if (page === '/healthz') return respond(200, plainTextType, 'ok');
     if (`${page}/`.startsWith('/logs/')) return logPage(page.slice('/logs/'.length), readLog);
     if (page === '/pods') {
-      const list = { kind: 'PodList', apiVersion: 'v1', metadata: {}, items: listPods() };
-      return respond(200, 'application/json', JSON.stringify(list));
+      const podList = { kind: 'PodList', apiVersion: 'v1', metadata: {}, items: listPods() };
+      return respond(200, 'application/json', JSON.stringify(podList));
     }
     if (page === '/metrics/cadvisor' && cadvisor !== undefined)
       return respond(200, prometheusTextType, await cadvisor());

@@ -22,18 +22,18 @@ else {
     const machine = await startMachine('machine');
     // Ignore link-local addresses, because Linux adds them asynchronously.
     const linkLocal = /^.*\bfe80::.*\n?/gm;
-    const list = async () => (await runScript(machine.world, listNetworkScript)).replace(linkLocal, '');
+    const dumpNetwork = async () => (await runScript(machine.world, listNetworkScript)).replace(linkLocal, '');
     const network = { ...networkOf(1, '10.95.0.0/16'), ipv6Cidr: 'fd00:0:0:1::/64' };
     await setUpPodNetwork(machine.world, network);
     for (const table of ['ip kubelab_10.94.1.0', 'ip6 kubelab_10.94.1.0', 'ip kube-proxy_10.94.1.1'])
       await runScript(machine.world, `nft add table ${table}`);
-    const whileRunning = await list();
+    const whileRunning = await dumpNetwork();
     t.match(whileRunning, /kl-00000001-out/);
     // Clean up an old cluster whose data folder has survived a crash of the machine.
     await removePodNetwork(machine.world, { ...network, name: 'kl-0000000f' });
-    t.equal(await list(), whileRunning);
+    t.equal(await dumpNetwork(), whileRunning);
     await removePodNetwork(machine.world, network);
-    t.notMatch(await list(), /kl-|10\.94|10\.95|fd00/);
+    t.notMatch(await dumpNetwork(), /kl-|10\.94|10\.95|fd00/);
   });
 
   t.test('the masquerade rule is restored after nft flush ruleset', async (t) => {

@@ -198,17 +198,17 @@ testWithNamespaces('modes do not depend on the umask, and a linked tree equals i
   ]);
   const modeOf = (path: string) => lstatSync(join(root, path)).mode & 0o7777;
   t.strictSame(['', 'implied', 'owned', 'pipe'].map(modeOf), [0o755, 0o755, 0o2750, 0o644]);
-  const list = (cwd: string) => {
+  const describeTree = (cwd: string) => {
     const options = { cwd, encoding: 'latin1' } as const;
     const formats = ['-type', 'd', '-printf', '%p %m %U:%G %Ts\\0', '-o', '-printf', '%p %i %m %U:%G\\0'];
     const archive = execFileSync('tar', ['--create', '--xattrs', 'owned'], options);
     return [execFileSync('find', formats, options).split('\0').sort(), archive.match(/xattr\.user\..*/g)];
   };
-  const original = list(root);
+  const original = describeTree(root);
   mkdirSync(`${root}-linked`);
   await linkTree(world, { from: root, to: `${root}-linked` });
-  t.strictSame(list(`${root}-linked`), original);
-  t.strictSame(list(root), original);
+  t.strictSame(describeTree(`${root}-linked`), original);
+  t.strictSame(describeTree(root), original);
 });
 
 t.test('the error explains a file owner outside the mapped id range', async (t) => {

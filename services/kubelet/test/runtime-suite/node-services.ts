@@ -105,8 +105,8 @@ export const nodeFacilities: readonly Behaviour[] = [
       const pod = create(node, 'debugged', { containers: [script('echo up; exec sleep 7654')] });
       await pod.untilLogged('up');
       // A minimal Debian has no ps.
-      const list = String.raw`ps -eo args || cat /proc/[0-9]*/cmdline | tr '\0' '\n'`;
-      const debug = script(`${list}; echo; echo end`, { name: 'debug', image: 'busybox' });
+      const listProcessesScript = String.raw`ps -eo args || cat /proc/[0-9]*/cmdline | tr '\0' '\n'`;
+      const debug = script(`${listProcessesScript}; echo; echo end`, { name: 'debug', image: 'busybox' });
       const ephemeralContainers = [{ ...debug, targetContainerName: 'main' }];
       node.api.changePod(pod.name, (old) => ({
         ...old,

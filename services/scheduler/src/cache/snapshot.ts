@@ -113,17 +113,17 @@ export class Snapshot {
     const zones = new Map<string, NodeInfo[]>();
     for (const node of this.#byName.values()) {
       const zone = zoneOf(node.node);
-      const list = zones.get(zone);
-      if (list === undefined) zones.set(zone, [node]);
-      else list.push(node);
+      const zoneNodes = zones.get(zone);
+      if (zoneNodes === undefined) zones.set(zone, [node]);
+      else zoneNodes.push(node);
     }
-    const lists = [...zones.values()];
-    const longest = Math.max(0, ...lists.map((list) => list.length));
+    const zoneLists = [...zones.values()];
+    const longest = Math.max(0, ...zoneLists.map((zoneNodes) => zoneNodes.length));
     this.#nodes = [];
     this.#indexByName.clear();
     for (let index = 0; index < longest; index += 1) {
-      for (const list of lists) {
-        const node = list[index];
+      for (const zoneNodes of zoneLists) {
+        const node = zoneNodes[index];
         if (node === undefined) continue;
         this.#indexByName.set(node.name, this.#nodes.length);
         this.#nodes.push(node);

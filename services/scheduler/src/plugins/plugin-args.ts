@@ -82,8 +82,8 @@ export function nodeAffinityArgs(args: Args): { readonly addedAffinity?: NodeAff
 }
 
 function nodeSelectorTerm(reader: ConfigReader): NodeSelectorTerm {
-  const requirements = (list: ConfigReader) =>
-    list.list().map(
+  const requirements = (listReader: ConfigReader) =>
+    listReader.list().map(
       (entry): NodeSelectorRequirement => ({
         key: entry.field('key').string(),
         operator: entry.field('operator').oneOf(operators),
@@ -110,8 +110,8 @@ export function interPodAffinityArgs(args: Args): InterPodAffinityArgs {
 export function topologySpreadArgs(args: Args): TopologySpreadArgs {
   if (args === undefined) return {};
   args.allow(...typeFields, 'defaultConstraints', 'defaultingType');
-  const list = args.field('defaultConstraints');
-  const constraints = list.list().map((entry) => ({
+  const listReader = args.field('defaultConstraints');
+  const constraints = listReader.list().map((entry) => ({
     maxSkew: entry.field('maxSkew').int(1, 2 ** 31 - 1),
     topologyKey: entry.field('topologyKey').string(),
     whenUnsatisfiable: entry.field('whenUnsatisfiable').oneOf(['DoNotSchedule', 'ScheduleAnyway']),
@@ -120,7 +120,7 @@ export function topologySpreadArgs(args: Args): TopologySpreadArgs {
     args.field('defaultingType').optional((field) => field.oneOf(['System', 'List'] as const)) ??
     ('System' as const);
   if (type === 'System' && constraints.length > 0)
-    list.fail('defaultingType List is needed with constraints');
+    listReader.fail('defaultingType List is needed with constraints');
   return { defaultingType: type, defaultConstraints: constraints };
 }
 

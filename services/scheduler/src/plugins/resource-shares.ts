@@ -29,13 +29,13 @@ const pool: Share[] = [];
 const poolLists = new Map<number, Share[]>();
 
 function pooledShares(length: number): Share[] {
-  let list = poolLists.get(length);
-  if (list === undefined) {
+  let shares = poolLists.get(length);
+  if (shares === undefined) {
     while (pool.length < length) pool.push({ capacity: 0, requested: 0, weight: 0 });
-    list = pool.slice(0, length);
-    poolLists.set(length, list);
+    shares = pool.slice(0, length);
+    poolLists.set(length, shares);
   }
-  return list;
+  return shares;
 }
 
 /**
@@ -49,11 +49,11 @@ export function resourceShares(
   resources: readonly ResourceWeight[],
   mode: 'withDefaults' | 'asRequested',
 ): readonly Share[] {
-  const list = pooledShares(resources.length);
+  const shares = pooledShares(resources.length);
   const podRequests = mode === 'withDefaults' ? info.scoredRequests : info.requests;
   for (let index = 0; index < resources.length; index += 1) {
     const resource = resources[index];
-    const share = list[index];
+    const share = shares[index];
     if (resource === undefined || share === undefined) continue;
     share.weight = resource.weight;
     if (resource.name === 'cpu') {
@@ -73,5 +73,5 @@ export function resourceShares(
       share.requested = (node.scalars?.get(resource.name) ?? 0) + podRequest;
     }
   }
-  return list;
+  return shares;
 }

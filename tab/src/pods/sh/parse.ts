@@ -70,7 +70,7 @@ class Parser {
   }
 
   script(): Command {
-    const command = this.#list();
+    const command = this.#parseList();
     if (!this.#source.isAtEnd) throw this.#source.unexpected();
     this.#readDocuments();
     return command;
@@ -78,7 +78,7 @@ class Parser {
 
   #substitution(): Command {
     const outerDocuments = this.#documents.splice(0);
-    const command = this.#list();
+    const command = this.#parseList();
     this.#source.expect(')');
     this.#documents = [...outerDocuments, ...this.#documents];
     if (command.commands.some((inner) => inner.kind === 'simple' && inner.words.length === 0)) {
@@ -87,7 +87,7 @@ class Parser {
     return command;
   }
 
-  #list(): Command & { readonly commands: readonly Command[] } {
+  #parseList(): Command & { readonly commands: readonly Command[] } {
     const source = this.#source;
     const commands: Command[] = [];
     for (this.#skipNewlines(); !source.sees(endOfList); this.#skipNewlines()) {
@@ -102,7 +102,7 @@ class Parser {
   }
 
   #body(): Command {
-    const list = this.#list();
+    const list = this.#parseList();
     if (list.commands.length === 0) throw this.#source.unexpected();
     return list;
   }
@@ -215,7 +215,7 @@ class Parser {
       const patterns = [this.#wordParser.parseWord()];
       while (source.hasToken(/\|/y)) patterns.push(this.#wordParser.parseWord());
       source.expect(')');
-      branches.push({ patterns, body: this.#list() });
+      branches.push({ patterns, body: this.#parseList() });
       source.refuse([[/;;?&/y, ';& and ;;& in case']]);
       if (!source.accept(/;;/y) && !source.sees(keyword('esac'))) throw source.unexpected(';;');
     }

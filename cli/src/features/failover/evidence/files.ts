@@ -48,8 +48,8 @@ function formatTimeline({ pods, endpoints, nodes, events }: Evidence): readonly 
       ...(removedMs === undefined ? [] : [[removedMs, `Pod/${podNamesByUid.get(uid)}`, 'deleted'] as const]),
     ]),
     ...endpoints.map(({ timeMs, service, ready }): Entry => {
-      const list = ready.map((uid) => podNamesByUid.get(uid) ?? uid).join(', ');
-      return [timeMs, `Service/${service.split('/')[1]}`, `ready pods: ${list || 'none'}`];
+      const podNames = ready.map((uid) => podNamesByUid.get(uid) ?? uid).join(', ');
+      return [timeMs, `Service/${service.split('/')[1]}`, `ready pods: ${podNames || 'none'}`];
     }),
     ...nodes.map(({ timeMs, node, isReady, isCordoned }): Entry => {
       return [timeMs, `Node/${node}`, `${isReady ? 'Ready' : 'NotReady'}${isCordoned ? ', cordoned' : ''}`];

@@ -6,7 +6,7 @@ import type { Cursor } from '../cursor.js';
 import { qualifiedName } from '../formats.js';
 import { canOvercommit, containerResource, resourceName } from '../resources.js';
 
-const lists = ['max', 'min', 'default', 'defaultRequest', 'maxLimitRequestRatio'] as const;
+const resourceListFields = ['max', 'min', 'default', 'defaultRequest', 'maxLimitRequestRatio'] as const;
 
 export const limitRangeValidator: Validator<LimitRange> = {
   strictFinalizers: true,
@@ -19,8 +19,8 @@ export const limitRangeValidator: Validator<LimitRange> = {
       type.unique(types);
       if (type.text !== 'Pod') checkItem(item);
       else {
-        for (const list of ['default', 'defaultRequest'] as const)
-          item.ifSet(list)?.forbidden("may not be specified when `type` is 'Pod'");
+        for (const listName of ['default', 'defaultRequest'] as const)
+          item.ifSet(listName)?.forbidden("may not be specified when `type` is 'Pod'");
         checkItem(
           item.holding({ ...item.value, type: 'Pod', default: undefined, defaultRequest: undefined }),
         );
@@ -31,7 +31,7 @@ export const limitRangeValidator: Validator<LimitRange> = {
 
 function checkItem(item: Cursor<LimitRangeItem>): void {
   const { type, min, max } = item.fields;
-  const resourceNames = lists.flatMap((list) => item.at(list).entries()).map(([name]) => name);
+  const resourceNames = resourceListFields.flatMap((listName) => item.at(listName).entries()).map(([name]) => name);
   for (const name of resourceNames)
     name.format(type === 'Pod' || type === 'Container' ? containerResource : resourceName);
   if (type === 'PersistentVolumeClaim' && (min?.storage ?? max?.storage) === undefined)
@@ -42,10 +42,10 @@ function checkItem(item: Cursor<LimitRangeItem>): void {
 }
 
 function checkOrder(item: Cursor<LimitRangeItem>, name: string): void {
-  const [max, min, limit, request, ratio] = lists.map((list) => getField(item.fields[list], name));
+  const [max, min, limit, request, ratio] = resourceListFields.map((listName) => getField(item.fields[listName], name));
   const exceeds = (a?: string, b?: string) =>
     a !== undefined && b !== undefined && compareQuantities(a, b) > 0;
-  const cursorIn = (list: (typeof lists)[number]) => item.at(list).at(name);
+  const cursorIn = (listName: (typeof resourceListFields)[number]) => item.at(listName).at(name);
   if (exceeds(min, max)) cursorIn('min').invalid(`min value ${min} is greater than max value ${max}`);
   if (exceeds(min, request))
     cursorIn('defaultRequest').invalid(`min value ${min} is greater than default request value ${request}`);

@@ -24,19 +24,19 @@ export function checkRule(rule: Cursor<NamedRuleWithOperations>): void {
   rule.ifSet('scope')?.oneOf();
 }
 
-function checkRuleResources(list: Cursor<string[]>): void {
+function checkRuleResources(resources: Cursor<string[]>): void {
   const seen = new Set<string>();
-  for (const item of list.items()) {
+  for (const item of resources.items()) {
     const [resource, subresource] = item.text.split('/');
     if (item.text === '') item.required();
     for (const wider of subresource === undefined ? [] : [`${resource}/*`, `*/${subresource}`])
       if (seen.has(wider)) item.invalid(`if '${wider}' is present, must not specify ${item.text}`);
     seen.add(item.text);
   }
-  if (seen.has('*/*') && list.length > 1)
-    list.invalid("if '*/*' is present, must not specify other resources");
-  if (seen.has('*') && list.value?.filter((name) => /^[^/]+$/.test(name)).at(-1) !== '*')
-    list.invalid("if '*' is present, must not specify other resources without subresources");
+  if (seen.has('*/*') && resources.length > 1)
+    resources.invalid("if '*/*' is present, must not specify other resources");
+  if (seen.has('*') && resources.value?.filter((name) => /^[^/]+$/.test(name)).at(-1) !== '*')
+    resources.invalid("if '*' is present, must not specify other resources without subresources");
 }
 
 export function checkMatchResources(match: Cursor<MatchResources>): void {

@@ -20,21 +20,21 @@ export const serviceCidrValidator: Validator<ServiceCIDR> = {
   strictFinalizers: true,
   check(object, old) {
     const spec = object.at('spec');
-    const [list, oldCidrs] = [spec.at('cidrs'), old?.spec?.cidrs ?? []];
+    const [cidrs, oldCidrs] = [spec.at('cidrs'), old?.spec?.cidrs ?? []];
     spec.need('cidrs', 'at least one CIDR required');
-    if (list.length > 2) list.invalid('may only hold up to 2 values', spec.shown);
+    if (cidrs.length > 2) cidrs.invalid('may only hold up to 2 values', spec.shown);
     else {
-      for (const cidr of list.items()) cidr.format(strictCidr);
+      for (const cidr of cidrs.items()) cidr.format(strictCidr);
       if (
-        list.value?.filter((cidr) => legacyCidr(cidr).length === 0).length === 2 &&
-        !isDualStack(list.value ?? [])
+        cidrs.value?.filter((cidr) => legacyCidr(cidr).length === 0).length === 2 &&
+        !isDualStack(cidrs.value ?? [])
       )
-        list.invalid(
+        cidrs.invalid(
           'may specify no more than one IP for each IP family, i.e 192.168.0.0/24 and 2001:db8::/64',
         );
     }
     // Existing CIDRs are immutable, but an update may append a CIDR of the second IP family.
-    if (list.length < oldCidrs.length) list.immutable(oldCidrs);
-    else for (const [at, cidr] of list.items().entries()) cidr.immutable(oldCidrs[at] ?? cidr.value);
+    if (cidrs.length < oldCidrs.length) cidrs.immutable(oldCidrs);
+    else for (const [at, cidr] of cidrs.items().entries()) cidr.immutable(oldCidrs[at] ?? cidr.value);
   },
 };

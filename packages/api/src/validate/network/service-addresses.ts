@@ -33,26 +33,26 @@ export function serviceFamilyErrors(spec: ServiceSpec): FieldError[] {
 export function checkFamilies(spec: Cursor<ServiceSpec>): void {
   const { clusterIP = '', ipFamilies = [] } = spec.fields;
   const addresses = clusterAddresses(spec.fields);
-  const [list, seen] = [spec.at('clusterIPs').holding(addresses), new Set()];
+  const [clusterIps, seen] = [spec.at('clusterIPs').holding(addresses), new Set()];
   if (clusterIP === '' && addresses.length > 0)
-    list.invalid('must be empty when `clusterIP` is not specified');
-  else if (clusterIP !== '' && addresses[0] !== clusterIP) list.invalid('first value must match `clusterIP`');
+    clusterIps.invalid('must be empty when `clusterIP` is not specified');
+  else if (clusterIP !== '' && addresses[0] !== clusterIP) clusterIps.invalid('first value must match `clusterIP`');
   for (const family of spec.each('ipFamilies')) {
     family.oneOf(['IPv4', 'IPv6']);
     family.unique(seen);
   }
   spec.ifSet('ipFamilyPolicy')?.oneOf(['PreferDualStack', 'RequireDualStack', 'SingleStack']);
   const isHeadless = addresses[0] === 'None';
-  if (isHeadless && addresses.length > 1) list.invalid("'None' must be the first and only value");
-  const malformed = list
+  if (isHeadless && addresses.length > 1) clusterIps.invalid("'None' must be the first and only value");
+  const malformed = clusterIps
     .items()
     .slice(isHeadless ? 1 : 0)
     .filter((address) => !checkIp(address));
-  if (addresses.length > 2) list.invalid('may only hold up to 2 values');
+  if (addresses.length > 2) clusterIps.invalid('may only hold up to 2 values');
   if (malformed.length > 0 || isHeadless) return;
   if (addresses.length > 1 && new Set(addresses.map(ipFamilyOf)).size < 2)
-    list.invalid('may specify no more than one IP for each IP family');
-  for (const [at, address] of list.items().entries()) {
+    clusterIps.invalid('may specify no more than one IP for each IP family');
+  for (const [at, address] of clusterIps.items().entries()) {
     const otherFamily = ipFamilyOf(address.text) === 'IPv4' ? 'IPv6' : 'IPv4';
     if (ipFamilies[at] === otherFamily)
       address.invalid(`expected an ${otherFamily} value as indicated by \`ipFamilies[${at}]\``);

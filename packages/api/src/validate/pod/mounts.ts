@@ -11,8 +11,8 @@ export function checkMounts(container: Cursor<Container>, volumes: Volumes): voi
   const deviceNames = new Set(volumeDevices.map(({ name }) => name));
   const devicePaths = new Set(volumeDevices.map(({ devicePath }) => devicePath));
   const paths = new Set<string>();
-  const list = container.at('volumeMounts');
-  for (const mount of list.items()) {
+  const mountList = container.at('volumeMounts');
+  for (const mount of mountList.items()) {
     const [name, path] = [mount.at('name'), mount.at('mountPath')];
     if (name.text === '') name.required();
     if (!volumes.has(name.text)) name.notFound();
@@ -21,7 +21,7 @@ export function checkMounts(container: Cursor<Container>, volumes: Volumes): voi
     if (deviceNames.has(name.text)) name.invalid('must not already exist in volumeDevices');
     if (devicePaths.has(path.text)) path.invalid('must not already exist as a path in volumeDevices');
     // Kubernetes omits the mount's index from the error paths of the following options.
-    const options = mount.reportedAt(list);
+    const options = mount.reportedAt(mountList);
     options.ifSet('subPath')?.format(descendingPath);
     if (mount.fields.subPath)
       mount.ifSet('subPathExpr')?.invalid('subPathExpr and subPath are mutually exclusive');

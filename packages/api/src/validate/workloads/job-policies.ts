@@ -36,14 +36,14 @@ function checkExitCodes(codes: Cursor<PodFailurePolicyOnExitCodesRequirement>, p
     codes
       .ifSet('containerName')
       ?.invalid('must be one of the container or initContainer names in the pod template');
-  const [list, seen] = [codes.at('values'), new Set()];
-  if (list.length === 0) list.invalid('at least one value is required');
-  list.maxItems(255);
-  for (const code of list.items()) {
+  const [codeList, seen] = [codes.at('values'), new Set()];
+  if (codeList.length === 0) codeList.invalid('at least one value is required');
+  codeList.maxItems(255);
+  for (const code of codeList.items()) {
     if (code.value === 0 && operator === 'In') code.invalid('must not be 0 for the In operator');
     code.unique(seen);
   }
-  if (values.some((value, at) => value < (values[at - 1] ?? value))) list.invalid('must be ordered');
+  if (values.some((value, at) => value < (values[at - 1] ?? value))) codeList.invalid('must be ordered');
 }
 
 /** Validates a Job's successPolicy (KEP-3998). */

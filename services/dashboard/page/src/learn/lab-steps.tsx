@@ -6,14 +6,14 @@ import { type LabRun, type StepRow, stepRowsOf } from './model/lab-slides.js';
  * collapsed.
  */
 export function LabSteps({ numbers, run }: { readonly numbers: readonly number[]; readonly run: LabRun }) {
-  const list = useRef<HTMLOListElement>(null);
+  const listRef = useRef<HTMLOListElement>(null);
   useEffect(() => {
-    list.current?.querySelector('.lab-running')?.scrollIntoView({ block: 'nearest' });
+    listRef.current?.querySelector('.lab-running')?.scrollIntoView({ block: 'nearest' });
   }, [numbers.length]);
   const { shown, folded } = stepRowsOf(run, numbers);
   return (
     <>
-      <ol class="lab-steps" aria-live="polite" ref={list}>
+      <ol class="lab-steps" aria-live="polite" ref={listRef}>
         {shown.map((row) => (
           <Row key={row.number} row={row} />
         ))}

@@ -15,7 +15,7 @@ let activity = new ActivityLog();
 
 export function updateActivity(change: (activity: ActivityLog) => void): void {
   change(activity);
-  activityEntries.value = activity.list;
+  activityEntries.value = activity.entries;
 }
 
 components.subscribe((states) => updateActivity((activity) => activity.look(states, clusterNowMs())));

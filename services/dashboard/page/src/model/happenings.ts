@@ -60,15 +60,15 @@ export class ActivityLog {
   /** The uids of the pods that have been seen failing. */
   #failedPods: ReadonlySet<string> = new Set();
   readonly #overload = new OverloadDetector();
-  #list: readonly ActivityEntry[] = [];
+  #entries: readonly ActivityEntry[] = [];
 
   /** Latest first. Returns the same array until something changes. */
-  get list(): readonly ActivityEntry[] {
-    return this.#list;
+  get entries(): readonly ActivityEntry[] {
+    return this.#entries;
   }
 
   add(happening: ActivityEntry): void {
-    this.#setEntries([happening, ...this.#list]);
+    this.#setEntries([happening, ...this.#entries]);
   }
 
   /** Compares the states of all components with the previous ones. */
@@ -165,12 +165,12 @@ export class ActivityLog {
       tone: 'accent',
     } as const;
     this.#replacements.set(nodes.from, { happening, count, targets });
-    this.#setEntries([happening, ...this.#list.filter((other) => other !== earlier?.happening)]);
+    this.#setEntries([happening, ...this.#entries.filter((other) => other !== earlier?.happening)]);
   }
 
   /** Replaces the times at which the dashboard saw changes with those that the components recorded. */
   correct(steps: readonly IncidentStep[]): void {
-    const corrected = this.#list.map((happening) => {
+    const corrected = this.#entries.map((happening) => {
       const { name, step, atMs } = happening;
       const matchingStep = steps.findLast(
         ({ kind, instance, timeMs }) =>
@@ -181,8 +181,8 @@ export class ActivityLog {
     this.#setEntries(corrected);
   }
 
-  #setEntries(list: readonly ActivityEntry[]): void {
-    this.#list = list.toSorted((a, b) => b.atMs - a.atMs).slice(0, entriesMax);
+  #setEntries(entries: readonly ActivityEntry[]): void {
+    this.#entries = entries.toSorted((a, b) => b.atMs - a.atMs).slice(0, entriesMax);
   }
 
   /** A member is cut off if it keeps asking for votes although a leader has a majority. */
@@ -215,7 +215,7 @@ export class ActivityLog {
       const outage = this.#outages.get(name);
       // The component's stop was part of its removal, not a failure.
       if (outage !== undefined && atMs - outage.atMs < removalMs)
-        this.#list = this.#list.filter((other) => other !== outage);
+        this.#entries = this.#entries.filter((other) => other !== outage);
       for (const collection of [this.#outages, this.#members, this.#preVotingSinceMs, this.#cutOff])
         collection.delete(name);
       this.add({ atMs, name, text: 'was removed from the cluster', tone: 'accent' });
@@ -233,7 +233,7 @@ export class ActivityLog {
           ? { atMs, name, text: 'is down', tone: 'bad' }
           : { atMs, name, text: 'is not responding', tone: 'warn' };
       // An unresponsive component turned out to be down, so replace the previous message.
-      this.#list = this.#list.filter((other) => other !== outage);
+      this.#entries = this.#entries.filter((other) => other !== outage);
       this.#outages.set(name, happening);
       this.add(happening);
     } else if (outage !== undefined) {
@@ -247,7 +247,7 @@ export class ActivityLog {
       };
       this.add(end);
       if (before?.state === 'silent' && before.restarts === after.restarts)
-        this.#setEntries(this.#overload.merge({ start: outage, end }, this.#list));
+        this.#setEntries(this.#overload.merge({ start: outage, end }, this.#entries));
     } else if (before !== undefined && after.restarts > before.restarts) {
       // The dashboard was not connected while the component was down.
       this.add({ atMs: sinceMs, name, text: 'was restarted', tone: 'good' });

@@ -55,9 +55,9 @@ function depthOf({ children }: TraceNode): number {
 /** Returns the rows of the tree, without those below `closed` spans. */
 export function rowsOf(nodes: readonly TraceNode[], closed: ReadonlySet<string>): TraceRow[] {
   const rows: TraceRow[] = [];
-  const visit = (list: readonly TraceNode[], depth: number, guides: readonly boolean[]) => {
-    list.forEach(({ span, children }, index) => {
-      const isLast = index === list.length - 1;
+  const visit = (siblings: readonly TraceNode[], depth: number, guides: readonly boolean[]) => {
+    siblings.forEach(({ span, children }, index) => {
+      const isLast = index === siblings.length - 1;
       rows.push({ span, depth, hasChildren: children.length > 0, guides, isLast });
       if (!closed.has(span.spanId)) visit(children, depth + 1, depth === 0 ? [] : [...guides, !isLast]);
     });

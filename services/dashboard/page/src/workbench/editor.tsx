@@ -88,11 +88,11 @@ function FileEditor() {
     await save();
     runCommand(`kubectl apply -f ${name}`);
   };
-  const open = (list: HTMLSelectElement) => {
-    const content = files.get(list.value) ?? '';
+  const open = (fileSelect: HTMLSelectElement) => {
+    const content = files.get(fileSelect.value) ?? '';
     if (text === original || confirm(`Discard the changes to ${name}?`))
-      draft.value = [list.value, content, content];
-    list.value = '';
+      draft.value = [fileSelect.value, content, content];
+    fileSelect.value = '';
   };
   return (
     <>

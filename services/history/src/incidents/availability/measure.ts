@@ -122,8 +122,8 @@ function sampleObservations(
   context: BackendHealth & { readonly hidden: readonly Span[]; readonly nowMs: number },
 ): StateObservation[] {
   const { hidden, disturbed, allDisturbed, stopped, nowMs } = context;
-  const failuresIn = (list: readonly ConnectionCount[]) =>
-    mergeSamples(list.filter(({ failed }) => failed > 0).map(failedPeriod), nowMs);
+  const failuresIn = (counts: readonly ConnectionCount[]) =>
+    mergeSamples(counts.filter(({ failed }) => failed > 0).map(failedPeriod), nowMs);
   // The kernel accepts connections for a frozen pod. Only a client can tell whether such a pod responds.
   const doubtful = [...without([...hidden, ...disturbed], failuresIn(samples)), ...stopped];
   const byMethod = Multimap.of(samples, ({ method }) => [method ?? ('connections' as const)]);

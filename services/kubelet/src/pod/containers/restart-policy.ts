@@ -15,7 +15,7 @@ export function restarts(
   container: Container,
   { exitCode }: Pick<ContainerStatus, 'exitCode'>,
 ): boolean {
-  const isIn = (list: readonly Container[] = []) => list.some(({ name }) => name === container.name);
+  const isIn = (containers: readonly Container[] = []) => containers.some(({ name }) => name === container.name);
   if (isIn(spec?.ephemeralContainers)) return false;
   if (exitCode === 0 && isIn(spec?.initContainers) && !isSidecar(container)) return false;
   const byRule = ruleActionOf(container, exitCode) !== undefined;

@@ -61,9 +61,9 @@ export function unenforcedSettings(
 /** Completes "Container NAME runs without ...", with the remedy. Empty if no capability is missing. */
 export function describeMissingCapabilities(capabilityNames: readonly string[]): string[] {
   if (capabilityNames.length === 0) return [];
-  const list = capabilityNames.join(', ');
+  const capabilityList = capabilityNames.join(', ');
   return [
-    `${list}, which its node lacks. If the node runs in Docker, add "cap_add: [${list}]" to the node's service`,
+    `${capabilityList}, which its node lacks. If the node runs in Docker, add "cap_add: [${capabilityList}]" to the node's service`,
   ];
 }
 

@@ -330,9 +330,9 @@ export class RemoteRuntime implements ContainerRuntime {
   }
 
   async ListPodSandboxStats(): Promise<PodSandboxStats[]> {
-    const list = async (uid?: string) =>
+    const requestStats = async (uid?: string) =>
       (await this.#call(criMethods.listPodSandboxStats, { filter: this.#nodeFilter(uid) })).stats;
-    return toSandboxStats(await listPodStats(list, [...this.#pods.keys()]), this.#pods);
+    return toSandboxStats(await listPodStats(requestStats, [...this.#pods.keys()]), this.#pods);
   }
 
   async ListSocketSources(): Promise<SocketSource[]> {

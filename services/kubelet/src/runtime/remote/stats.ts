@@ -57,14 +57,14 @@ export function toSandboxStats(records: readonly RemotePodStats[], remoteIds: Re
  * can be measured.
  */
 export async function listPodStats(
-  list: (uid?: string) => Promise<readonly RemotePodStats[]>,
+  requestStats: (uid?: string) => Promise<readonly RemotePodStats[]>,
   uids: readonly string[],
 ): Promise<readonly RemotePodStats[]> {
   try {
-    return await list();
+    return await requestStats();
   } catch (error) {
     if (!(error instanceof RuntimeError) || error instanceof LateError) throw error;
-    const results = await Promise.allSettled(uids.map((uid) => list(uid)));
+    const results = await Promise.allSettled(uids.map((uid) => requestStats(uid)));
     const records = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
     if (records.length === 0) throw error;
     return records;

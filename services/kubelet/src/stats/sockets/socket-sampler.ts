@@ -64,13 +64,13 @@ export class SocketSampler {
     this.#previousMs = timeMs;
     const pods = sources.flatMap(({ sandbox }): PodSockets | [] => {
       const { id, uid, namespace, name, ip, additionalIps = [], hostNetwork } = sandbox;
-      const lists = byPod.get(id);
-      if (lists === undefined) return [];
+      const socketLists = byPod.get(id);
+      if (socketLists === undefined) return [];
       const tracker = earlier.get(id) ?? new FlowTracker();
       this.#trackers.set(id, tracker);
       const addresses = hostNetwork ? [] : [ip, ...additionalIps];
-      const lacksUdp = lists.udp === undefined || undefined;
-      return { pod: `${namespace}/${name}`, uid, addresses, lacksUdp, ...tracker.addReading(lists, sampleTime) };
+      const lacksUdp = socketLists.udp === undefined || undefined;
+      return { pod: `${namespace}/${name}`, uid, addresses, lacksUdp, ...tracker.addReading(socketLists, sampleTime) };
     });
     return { node: nodeName, ...sampleTime, pods };
   }

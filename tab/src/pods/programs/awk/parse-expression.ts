@@ -28,19 +28,19 @@ export class ExpressionParser {
   }
 
   printArguments(): readonly Expression[] {
-    const args = this.#list({ isPrinting: true });
+    const args = this.#parseList({ isPrinting: true });
     const [first] = args;
     return args.length === 1 && first?.kind === 'group' ? first.items : args;
   }
 
   /** Reads a list up to and including its closing bracket. */
   enclosed(closing: RegExp): Expression[] {
-    const items = this.#list({ isPrinting: false });
+    const items = this.#parseList({ isPrinting: false });
     this.#source.expect(closing);
     return items;
   }
 
-  #list({ isPrinting }: { readonly isPrinting: boolean }): Expression[] {
+  #parseList({ isPrinting }: { readonly isPrinting: boolean }): Expression[] {
     const wasPrinting = this.#isPrinting;
     this.#isPrinting = isPrinting;
     const items = [this.expression()];

@@ -52,14 +52,14 @@ export function LinkPanel({ link, close }: { readonly link: string; readonly clo
   }, [linkedFilter]);
   const isPaused = useSignal(false);
   const opened = useSignal<ListedMessage | undefined>(undefined);
-  const list = useRef<HTMLUListElement>(null);
+  const listRef = useRef<HTMLUListElement>(null);
   // The rows stop updating while hovered, so that a click hits the intended one.
   const records = useMessages(
     [a, b],
     () =>
       isPaused.peek() ||
       opened.peek() !== undefined ||
-      (matchMedia('(hover)').matches && list.current?.matches(':hover') === true),
+      (matchMedia('(hover)').matches && listRef.current?.matches(':hover') === true),
   );
   const shown = messageRows(records, kind.value);
   return (
@@ -86,7 +86,7 @@ export function LinkPanel({ link, close }: { readonly link: string; readonly clo
         />
         <Check label="Capture contents, without secrets" isOn={mayCapture.value} set={allowCapture} />
       </div>
-      <ul ref={list} class="messages" aria-label={`Messages between ${a} and ${b}`}>
+      <ul ref={listRef} class="messages" aria-label={`Messages between ${a} and ${b}`}>
         {shown.length === 0 ? (
           <li class="muted">{records.length === 0 ? 'There are no messages yet.' : 'No message matches.'}</li>
         ) : null}

@@ -31,9 +31,9 @@ export function useUserChanges(): readonly ActivityEntry[] {
     };
     return poll(async () => {
       try {
-        const list = await queryHistory<ChangeList>('changes', query);
-        query = { ...query, after: list.position };
-        const fresh = list.changes.filter(({ revision }) => !seenRevisions.includes(revision));
+        const changeList = await queryHistory<ChangeList>('changes', query);
+        query = { ...query, after: changeList.position };
+        const fresh = changeList.changes.filter(({ revision }) => !seenRevisions.includes(revision));
         if (fresh.length === 0) return;
         seenRevisions = [...seenRevisions, ...fresh.map(({ revision }) => revision)].slice(
           -changesPerPollMax,

@@ -37,12 +37,12 @@ export function TraceList() {
   const { query } = route.value;
   const untilMs = Number(query.get('until')) || undefined;
   const [search, failed] = [query.get('search') ?? '', query.has('failed')];
-  const { answer: list, error } = useHistoryQuery<KeptTraces>(
+  const { answer: traceList, error } = useHistoryQuery<KeptTraces>(
     'traces',
     { routine: routine.value, untilMs, search, failed },
     () => refreshMs,
   );
-  const traces = list?.traces ?? [];
+  const traces = traceList?.traces ?? [];
   return (
     <>
       <header class="view-head">
@@ -76,7 +76,7 @@ export function TraceList() {
           {error.message}
         </Notice>
       )}
-      {list === undefined ? (
+      {traceList === undefined ? (
         error === undefined && <div class="loading" aria-busy="true" />
       ) : traces.length === 0 ? (
         <Notice title={search === '' && !failed ? 'There are no traces yet' : 'No trace matches'}>
@@ -88,7 +88,7 @@ export function TraceList() {
       )}
       <p class="view-head trace-older">
         <UntilField untilMs={untilMs} onChange={(until) => setQuery({ until })} />
-        {list?.hasOlder ? (
+        {traceList?.hasOlder ? (
           <button
             type="button"
             class="button"

@@ -97,9 +97,9 @@ export function nodeLoads(
   const byNode = new Map<string, PodCell[]>();
   for (const pod of pods) {
     if (pod.node === '') continue;
-    const list = byNode.get(pod.node);
-    if (list === undefined) byNode.set(pod.node, [pod]);
-    else list.push(pod);
+    const podsOnNode = byNode.get(pod.node);
+    if (podsOnNode === undefined) byNode.set(pod.node, [pod]);
+    else podsOnNode.push(pod);
   }
   return nodes.map((node) => {
     const nodePods = byNode.get(node.name) ?? [];

@@ -39,9 +39,9 @@ export function ownerTrees(allObjects: readonly Owned[], subject: Owned): TreeNo
   const children = new Map<string, Owned[]>();
   for (const object of byUid.values())
     for (const { uid } of object.owners) {
-      const list = children.get(uid);
-      if (list === undefined) children.set(uid, [object]);
-      else list.push(object);
+      const dependents = children.get(uid);
+      if (dependents === undefined) children.set(uid, [object]);
+      else dependents.push(object);
     }
   const withDependents = (object: Owned, path: ReadonlySet<string>): TreeNode => ({
     object,

@@ -303,9 +303,9 @@ function groupsByLabel({ updateRevision, images }: Workload, pods: readonly PodC
 export function podsByOwner(pods: readonly PodCell[]): Map<string, PodCell[]> {
   const byOwner = new Map<string, PodCell[]>();
   for (const pod of pods) {
-    const list = byOwner.get(pod.owner);
-    if (list === undefined) byOwner.set(pod.owner, [pod]);
-    else list.push(pod);
+    const ownedPods = byOwner.get(pod.owner);
+    if (ownedPods === undefined) byOwner.set(pod.owner, [pod]);
+    else ownedPods.push(pod);
   }
   return byOwner;
 }

@@ -19,12 +19,12 @@ t.test('a request succeeds although its component sends nothing for 8 s', async 
     server.links.set('cli', { delayMs: 8_000 });
     return message;
   };
-  const request = async () => {
+  const sendRequest = async () => {
     await serveWire(server, { address: listen, tls, services: [{ unary: { list } }] });
     const client = dialComponent(contextOf('cli'), { name: listen.host, listen }, tls);
     const { head } = await client.request('list', message).finally(() => client.close());
     return { head, isLate: simulation.nowMs >= 8_000 };
   };
-  const [result] = await Promise.all([request(), simulation.run({ untilMs: 20_000 })]);
+  const [result] = await Promise.all([sendRequest(), simulation.run({ untilMs: 20_000 })]);
   t.strictSame(result, { head: 'labs', isLate: true });
 });

@@ -10,7 +10,7 @@ import { listeningPort } from '@kubelab/world/helpers';
 import t from 'tap';
 
 const program = fileURLToPath(new URL('../../../images/kubelab/probe/probe.mjs', import.meta.url));
-const requests = 10;
+const requestCount = 10;
 const web = (status: number) => httpServer((_, response) => response.writeHead(status).end('hello'));
 const echo = () => createServer((socket) => socket.pipe(socket));
 /** Responds with status 409 and echoes the request's method, host, token header and body. */
@@ -53,7 +53,7 @@ for (const [protocol, server, options, expected] of rows) {
       // With keepAlive, continue until a connection has been reused. On a busy machine, the first requests
       // overlap and so cannot share one.
       const isEnough =
-        lines.length >= (keepsAlive && sockets.length >= lines.length ? 50 * requests : requests);
+        lines.length >= (keepsAlive && sockets.length >= lines.length ? 50 * requestCount : requestCount);
       if (isEnough && !child.killed) child.kill('SIGTERM');
     });
     t.strictSame(await once(child, 'close'), [0, null]);

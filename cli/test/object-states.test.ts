@@ -84,14 +84,14 @@ t.test('heartbeats are not shown and are not gaps, but count for the version', a
 });
 
 t.test('a failover names its root cause, and a binding names the custom scheduler', async (t) => {
-  const request = { 'http.request.method': 'POST', 'enduser.id': 'my-scheduler' };
+  const requestAttributes = { 'http.request.method': 'POST', 'enduser.id': 'my-scheduler' };
   const chain: readonly (readonly [string, string, SpanRecord['attributes']])[] = [
     ['controller-manager-0', 'node lost', { 'k8s.object': 'node-1' }],
     ['apiserver-0', 'watch pods', { 'k8s.object': 'default/old' }],
     ['controller-manager-0', 'reconcile replicaset', {}],
-    ['apiserver-0', 'POST pods', request],
+    ['apiserver-0', 'POST pods', requestAttributes],
     ['apiserver-0', 'store txn', {}],
-    ['apiserver-1', 'POST pods/binding', { ...request, 'kubelab.trace.continued': true }],
+    ['apiserver-1', 'POST pods/binding', { ...requestAttributes, 'kubelab.trace.continued': true }],
     ['apiserver-1', 'store txn', {}],
   ];
   const spans = chain.map(([instance, name, attributes], index): SpanRecord => {

@@ -39,10 +39,10 @@ function span(
   };
 }
 
-const request = { 'http.request.method': 'PATCH', 'enduser.id': 'system:node:node-1' };
+const requestAttributes = { 'http.request.method': 'PATCH', 'enduser.id': 'system:node:node-1' };
 /** The trace of a pod update, from the user's PATCH to the kubelet's status update. */
 const spans = [
-  span([1, 0], ['apiserver-0', 'PATCH pods'], [0, 20], { ...request, 'enduser.id': 'kubernetes-admin' }),
+  span([1, 0], ['apiserver-0', 'PATCH pods'], [0, 20], { ...requestAttributes, 'enduser.id': 'kubernetes-admin' }),
   span([2, 1], ['apiserver-0', 'store txn'], [10, 20], {
     'kubelab.store.key': '/registry/core/pods/default/web',
   }),
@@ -50,7 +50,7 @@ const spans = [
   span([4, 3], ['node-1', 'reconcile kubelet', 'default/web'], [30, 500]),
   span([5, 4], ['node-1', 'container start', 'web'], [50, 450]),
   span([6, 4], ['node-1', 'look at disk'], [31, 32]),
-  span([7, 4], ['apiserver-0', 'PATCH pods/status'], [460, 490], request),
+  span([7, 4], ['apiserver-0', 'PATCH pods/status'], [460, 490], requestAttributes),
   span([8, 7], ['apiserver-0', 'store txn'], [470, 490], {
     'kubelab.store.key': '/registry/core/pods/default/web',
   }),
@@ -61,7 +61,7 @@ t.test('the causal path lists each step, marks slow steps, and sums the time per
   const effect = lastEffect(spans);
   t.equal(effect?.name, 'store txn');
   if (effect === undefined) return;
-  const event = span([10, 4], ['apiserver-0', 'POST events'], [300, 455], request);
+  const event = span([10, 4], ['apiserver-0', 'POST events'], [300, 455], requestAttributes);
   t.strictSame(formatCausalPath(terminal, 'How it came', causalPathTo([...spans, event], effect)), [
     'How it came: 490 ms in 7 steps',
     '',
@@ -150,12 +150,12 @@ t.test('a filter without matches suggests values that would match', async (t) =>
   message('etcd-raft-0', 'etcd-raft-1', 'AppendEntries');
   message('apiserver-0', 'etcd-raft-1', 'store.txn');
   message('apiserver-1', 'etcd-raft-0', 'store.range');
-  const request = { from: 'apiserver', to: 'etcd-raft' };
+  const filter = { from: 'apiserver', to: 'etcd-raft' };
   t.equal(
-    passing.hint({ ...request, kind: 'AppendEntries' }),
+    passing.hint({ ...filter, kind: 'AppendEntries' }),
     'AppendEntries is sent here: etcd-raft > etcd-raft',
   );
-  t.equal(passing.hint({ ...request, kind: 'Vote' }), 'kinds of messages there: store.txn, store.range');
+  t.equal(passing.hint({ ...filter, kind: 'Vote' }), 'kinds of messages there: store.txn, store.range');
   t.equal(
     passing.hint({ from: 'node' }),
     'messages are sent here: etcd-raft > etcd-raft, apiserver > etcd-raft',

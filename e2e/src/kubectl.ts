@@ -17,11 +17,11 @@ const minors = new Map<string, number>();
  * program does not run.
  */
 export function kubectlMinor(path: string): number {
-  const request = () => {
+  const queryVersion = () => {
     const { stdout } = spawnSync(path, ['version', '--client', '-o', 'json'], { timeout: 30_000 });
     return /"gitVersion": "v1\.(\d+)/.exec(String(stdout));
   };
-  const minor = minors.get(path) ?? Number((versionedName.exec(basename(path)) ?? request())?.[1]);
+  const minor = minors.get(path) ?? Number((versionedName.exec(basename(path)) ?? queryVersion())?.[1]);
   minors.set(path, minor);
   return minor;
 }

@@ -74,12 +74,12 @@ t.test('the cluster starts', async (t) => {
     await admin('create', 'rolebinding', 'reader', '--role=reader', '--serviceaccount=default:robot');
     await apply(inCluster);
     await admin('wait', 'pod/in-cluster', '--for=condition=Ready', '--timeout=60s');
-    const request = async () => (await admin('exec', 'in-cluster', '--', 'node', '-e', program)).trim();
-    await until('the binding grants access', async () => (await request()) === '200', {
+    const requestFromPod = async () => (await admin('exec', 'in-cluster', '--', 'node', '-e', program)).trim();
+    await until('the binding grants access', async () => (await requestFromPod()) === '200', {
       timeoutMs: waitTimeoutMs,
     });
     await admin('delete', 'rolebinding', 'reader');
-    await until('access is revoked', async () => (await request()) === '403', { timeoutMs: waitTimeoutMs });
+    await until('access is revoked', async () => (await requestFromPod()) === '403', { timeoutMs: waitTimeoutMs });
     await admin('delete', 'pod', 'in-cluster');
     await admin('delete', 'role', 'reader');
   });

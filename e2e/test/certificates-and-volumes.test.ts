@@ -23,7 +23,7 @@ t.test('a certificate request that kubectl approves results in a working certifi
   const curve = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256'];
   const outputArgs = ['-keyout', pathTo('jane.key'), '-out', pathTo('jane.csr')];
   await mustRun('openssl', ['req', '-new', ...curve, '-nodes', ...outputArgs, ...subject]);
-  const request = {
+  const csr = {
     apiVersion: 'certificates.k8s.io/v1',
     kind: 'CertificateSigningRequest',
     metadata: { name: 'jane' },
@@ -34,7 +34,7 @@ t.test('a certificate request that kubectl approves results in a working certifi
       usages: ['client auth'],
     },
   };
-  await kubectl.applyText(JSON.stringify(request));
+  await kubectl.applyText(JSON.stringify(csr));
   t.match(await kubectl('get', 'csr', 'jane'), /Pending/);
   t.match(await kubectl('certificate', 'approve', 'jane'), /certificatesigningrequest.* approved/);
   const certificate = await until(

@@ -222,8 +222,8 @@ t.test('an ordinary user can run real containers', async (t) => {
   t.match(ipv6, /^fd6b:/);
   const script = `require('http').get('http://[${ipv6}]:8080/', (answer) => answer.pipe(process.stdout))
     .on('error', ({ code }) => console.log(code))`;
-  const request = async () => (await kubectl('exec', 'web', '--', 'node', '-e', script)) === response.body;
-  await until('a pod reaches the Service by IPv6', request, { timeoutMs });
+  const reachesService = async () => (await kubectl('exec', 'web', '--', 'node', '-e', script)) === response.body;
+  await until('a pod reaches the Service by IPv6', reachesService, { timeoutMs });
   t.equal((await kubectl('exec', 'web', '--', 'id', '-u')).trim(), '0');
 
   const { components }: { components: { name: string; pid: number }[] } = JSON.parse(

@@ -18,7 +18,7 @@ const podSpec = (code: string, containerFields: object = {}) => ({
   containers: [{ name: 'main', image: 'kubelab/node', command: ['node', '-e', code], ...containerFields }],
 });
 const server = "http.createServer((_, response) => response.end('ok')).listen(8080, process.env.BIND)";
-const request = (host: string) =>
+const requestScript = (host: string) =>
   `fetch('http://${host}:8000').then((response) => response.text()).then(console.log, () => {})`;
 
 /** Waits until the output matches, and returns the exit code. */
@@ -72,7 +72,7 @@ t.test('a missing TLS Secret is named, and a wrong ingress class is an incident'
 });
 
 t.test('a program that binds to loopback is reported, with the change that caused it', async (t) => {
-  await apply('v1', 'Pod', 'client', podSpec(`setInterval(() => ${request('web')}, 500)`));
+  await apply('v1', 'Pod', 'client', podSpec(`setInterval(() => ${requestScript('web')}, 500)`));
   await kubectl('wait pod/client --for=condition=Ready --timeout=90s');
   await kubectl('set env deployment/web BIND=127.0.0.1');
   t.equal(
@@ -137,7 +137,7 @@ t.test('a missing image volume, a last log line and denied DNS queries are named
     'v1',
     'Pod',
     'lookup',
-    podSpec(`${request('web')}; setTimeout(() => { console.error('giving up'); process.exit(3); }, 1000)`),
+    podSpec(`${requestScript('web')}; setTimeout(() => { console.error('giving up'); process.exit(3); }, 1000)`),
   );
   t.equal(await untilWhy('pod/volume', /image models:1 of its volume data.*reference: "models:1"/s), 1);
   t.equal(

@@ -55,10 +55,10 @@ async function firstLoad() {
   await devtools.send('Network.enable');
   await page.goto('about:blank');
   let bytes = 0;
-  let requests = 0;
+  let requestCount = 0;
   devtools.on('Network.loadingFinished', ({ encodedDataLength }) => {
     bytes += encodedDataLength;
-    requests += 1;
+    requestCount += 1;
   });
   const link = linkOf();
   const startedAtMs = performance.now();
@@ -66,7 +66,7 @@ async function firstLoad() {
   await page.locator('[data-component=etcd-raft-0]').waitFor();
   const shownMs = performance.now() - startedAtMs;
   console.log(
-    `first load: ${(bytes / 1024).toFixed(1)} KiB in ${requests} requests; components shown after ${shownMs.toFixed(0)} ms`,
+    `first load: ${(bytes / 1024).toFixed(1)} KiB in ${requestCount} requests; components shown after ${shownMs.toFixed(0)} ms`,
   );
   return { context, page, devtools };
 }

@@ -37,7 +37,7 @@ export class EtcdAdmin {
   transfer(to: string): void {
     this.#startChange(async () => {
       const id = await this.#memberId(to);
-      if (id !== undefined) await this.#request((server, caller) => server.moveLeader(id, caller), 1);
+      if (id !== undefined) await this.#requestFromLeader((server, caller) => server.moveLeader(id, caller), 1);
     });
   }
 
@@ -72,7 +72,7 @@ export class EtcdAdmin {
   async #remove(name: string): Promise<boolean> {
     const id = await this.#memberId(name);
     if (id === undefined) return false;
-    const removed = await this.#request((server, caller) => server.memberRemove(id, caller));
+    const removed = await this.#requestFromLeader((server, caller) => server.memberRemove(id, caller));
     // A request that failed may still have been applied, so check the list of members.
     const gone = removed !== undefined || (await this.#memberId(name)) === undefined;
     if (!gone) return false;
@@ -83,7 +83,7 @@ export class EtcdAdmin {
 
   async #add(name: string): Promise<void> {
     const request = { peerUrls: [peerUrlOf(name)], isLearner: true };
-    await this.#request(async (server, caller) => {
+    await this.#requestFromLeader(async (server, caller) => {
       const { members } = await server.memberList({ linearizable: true }, caller);
       const isMember = members.some((member) => member.peerUrls.includes(peerUrlOf(name)));
       if (!isMember) await server.memberAdd(request, caller);
@@ -93,7 +93,7 @@ export class EtcdAdmin {
     if (id === undefined) return;
     this.#store.note(`${name} (${id}) joins and learns`);
     this.#store.join(name);
-    const promoted = await this.#request(async (server, caller) => {
+    const promoted = await this.#requestFromLeader(async (server, caller) => {
       const { members } = await server.memberList({ linearizable: true }, caller);
       if (members.some((member) => member.id === id && member.isLearner))
         await server.memberPromote(id, caller);
@@ -104,7 +104,7 @@ export class EtcdAdmin {
   }
 
   async #memberId(name: string): Promise<string | undefined> {
-    const list = await this.#request((server, caller) => server.memberList({ linearizable: true }, caller));
+    const list = await this.#requestFromLeader((server, caller) => server.memberList({ linearizable: true }, caller));
     return list?.members.find(({ peerUrls }) => peerUrls.includes(peerUrlOf(name)))?.id;
   }
 
@@ -112,7 +112,7 @@ export class EtcdAdmin {
    * Sends a request to the current leader, and retries until it succeeds. Returns undefined if all attempts
    * fail.
    */
-  async #request<T>(
+  async #requestFromLeader<T>(
     query: (server: EtcdServer, caller: Caller) => Promise<T>,
     attempts = attemptsMax,
   ): Promise<T | undefined> {

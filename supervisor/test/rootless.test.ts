@@ -171,19 +171,19 @@ t.test('the egress socket opens connections with CONNECT, and refuses everything
   t.equal(statSync(path).mode & 0o777, 0o600, 'only the owner can open the socket');
   const target = createServer({ allowHalfOpen: true }, (socket) => void socket.pipe(socket));
   const port = await listenOnFreePort(target);
-  const request = (text: string) => {
+  const sendRequest = (text: string) => {
     const client = connect({ path, allowHalfOpen: true });
     client.end(text);
     return readUntilClose(client);
   };
-  const connected = await request(`CONNECT 127.0.0.1:${port} HTTP/1.1\r\nhost: x\r\n\r\nhello`);
+  const connected = await sendRequest(`CONNECT 127.0.0.1:${port} HTTP/1.1\r\nhost: x\r\n\r\nhello`);
   t.match(connected, /^HTTP\/1.1 200 .*\r\n\r\nhello$/);
-  t.match(await request(`GET http://127.0.0.1:${port}/ HTTP/1.1\r\nhost: x\r\n\r\n`), /^HTTP\/1.1 405 /);
-  t.match(await request('CONNECT 127.0.0.1 HTTP/1.1\r\nhost: x\r\n\r\n'), /^HTTP\/1.1 400 /);
-  t.match(await request('no HTTP at all\r\n\r\n'), /^HTTP\/1.1 400 /);
-  t.match(await request(`CONNECT x:1 HTTP/1.1\r\nhost: ${'x'.repeat(9_000)}\r\n\r\n`), /^HTTP\/1.1 431 /);
+  t.match(await sendRequest(`GET http://127.0.0.1:${port}/ HTTP/1.1\r\nhost: x\r\n\r\n`), /^HTTP\/1.1 405 /);
+  t.match(await sendRequest('CONNECT 127.0.0.1 HTTP/1.1\r\nhost: x\r\n\r\n'), /^HTTP\/1.1 400 /);
+  t.match(await sendRequest('no HTTP at all\r\n\r\n'), /^HTTP\/1.1 400 /);
+  t.match(await sendRequest(`CONNECT x:1 HTTP/1.1\r\nhost: ${'x'.repeat(9_000)}\r\n\r\n`), /^HTTP\/1.1 431 /);
   t.match(
-    await request('CONNECT 127.96.0.7:5000 HTTP/1.1\r\nhost: x\r\n\r\n'),
+    await sendRequest('CONNECT 127.96.0.7:5000 HTTP/1.1\r\nhost: x\r\n\r\n'),
     /^HTTP\/1.1 502 EHOSTUNREACH/,
   );
   const tryOutside = tryPortThrough(path);
@@ -192,7 +192,7 @@ t.test('the egress socket opens connections with CONNECT, and refuses everything
   await t.rejects(tryOutside('0.0.0.0', port, 'TCP'), /only CONNECT and GET/);
   await new Promise((resolve) => target.close(resolve));
   t.match(
-    await request(`CONNECT 127.0.0.1:${port} HTTP/1.1\r\nhost: x\r\n\r\n`),
+    await sendRequest(`CONNECT 127.0.0.1:${port} HTTP/1.1\r\nhost: x\r\n\r\n`),
     /^HTTP\/1.1 502 ECONNREFUSED/,
   );
   await egress.close();

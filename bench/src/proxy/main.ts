@@ -101,11 +101,11 @@ async function measure(proxy: ProxyServer, row: Row): Promise<Sample> {
   const url = `http://127.0.0.1:${proxy.port}${row.path}`;
   const output = await run('wrk', ['-t1', `-c${clients}`, '-d1s', ...headers, url]);
   const cpuSeconds = proxy.cpuSeconds() - cpuSecondsBefore;
-  const requests = Number(/(\d+) requests in/.exec(output)?.[1]);
+  const requestCount = Number(/(\d+) requests in/.exec(output)?.[1]);
   const took = Number(/requests in ([\d.]+)s/.exec(output)?.[1]);
-  if (!(requests > 0) || !(took > 0)) throw new Error(`unexpected output of wrk:\n${output}`);
+  if (!(requestCount > 0) || !(took > 0)) throw new Error(`unexpected output of wrk:\n${output}`);
   // For rows with responses of 1,000,000 bytes, requests per second equal MB per second.
-  return { rate: requests / took, perCpuSecond: requests / cpuSeconds };
+  return { rate: requestCount / took, perCpuSecond: requestCount / cpuSeconds };
 }
 
 function run(command: string, args: readonly string[]): Promise<string> {

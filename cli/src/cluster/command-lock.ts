@@ -19,7 +19,7 @@ const pollMs = 200;
 
 type Host = Pick<CommandHost, 'world' | 'terminal' | 'wireContext'>;
 
-interface Request {
+interface LockRequest {
   /** The cluster, or the data directory of a cluster of processes. */
   readonly of: KnownCluster | string;
   /** For example `restore`. */
@@ -32,7 +32,7 @@ interface Request {
  */
 export async function withCommandLock<T>(
   host: Host,
-  { of, command, waitMs = defaultWaitMs }: Request,
+  { of, command, waitMs = defaultWaitMs }: LockRequest,
   work: (lock: CommandLock) => Promise<T>,
 ): Promise<T> {
   const { clock, timers } = host.world;
@@ -47,7 +47,7 @@ export async function withCommandLock<T>(
   }
 }
 
-async function tryLock(host: Host, target: Request['of'], holder: string): Promise<LockAttempt> {
+async function tryLock(host: Host, target: LockRequest['of'], holder: string): Promise<LockAttempt> {
   if (typeof target === 'string') return lockFolder(host, target, holder);
   if (target.cluster.containers !== true) return lockFolder(host, target.cluster.dataDirectory, holder);
   return lockAtSupervisor(host.wireContext('kubelab'), target, holder);

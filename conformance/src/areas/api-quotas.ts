@@ -66,7 +66,7 @@ async function checkScopes(
   }
 }
 
-const requests = { resources: { requests: { cpu: '100m', memory: '10Mi' } } };
+const burstableResources = { resources: { requests: { cpu: '100m', memory: '10Mi' } } };
 
 export const quotas: readonly Behaviour[] = [
   check('a quota counts ConfigMaps', async (lab) => {
@@ -125,7 +125,7 @@ export const quotas: readonly Behaviour[] = [
     checkScopes(
       lab,
       ['BestEffort', 'NotBestEffort'],
-      [unscheduledPod('best'), unscheduledPod('burst', requests)],
+      [unscheduledPod('best'), unscheduledPod('burst', burstableResources)],
     ),
   ),
   check('quota scopes Terminating and NotTerminating', (lab) =>

@@ -242,7 +242,7 @@ const traffic: readonly Behaviour[] = [
     ];
     await service(lab, { selector: { app: 'web' }, ports: namedPorts });
     await untilEndpoints(lab, (list: unknown) => Array.isArray(list) && list.length > 0);
-    const request = async (plural: string, name: string, path = '/') =>
+    const getViaProxy = async (plural: string, name: string, path = '/') =>
       (await lab.call('GET', `${lab.path(plural, name, { sub: 'proxy' }).replaceAll('%3A', ':')}${path}`))
         .text;
     for (const [name, port] of [
@@ -250,11 +250,11 @@ const traffic: readonly Behaviour[] = [
       ['web:second', 8_081],
       ['http:web:81', 8_081],
     ] as const)
-      expect(await request('services', name), new RegExp(`^web ${port}`), name);
-    expect(await request('pods', 'http:web:8081'), /^web 8081/);
+      expect(await getViaProxy('services', name), new RegExp(`^web ${port}`), name);
+    expect(await getViaProxy('pods', 'http:web:8081'), /^web 8081/);
     const link = `${lab.path('pods', 'web:8080', { sub: 'proxy' }).replaceAll('%3A', ':')}/rewriteme`;
     expect(
-      await request('pods', 'web:8080', '/page'),
+      await getViaProxy('pods', 'web:8080', '/page'),
       (text: string) => text.replaceAll('%3A', ':').includes(link),
       'the link',
     );

@@ -36,7 +36,7 @@ export async function withSession<T>(checkout: string, work: (session: Session) 
     withoutDockerHub(cluster.dataDirectory);
     const flags = `--detach --port ${port} --runtime process --dns-upstream none --until-exit-of ${process.pid}`;
     await cluster.kubelab('up', ...flags.split(' '), '--config', join(fixtures, 'cluster.yaml'));
-    const request = await signIn(cluster);
+    const requestRoute = await signIn(cluster);
     const command = async ({ line }: CompatibilityCall) => {
       const args = line.split(' ').map((word) => word.replace('DATA', cluster.dataDirectory));
       const program = [join(checkout, 'dist/kubelab.mjs'), '--data', cluster.dataDirectory];
@@ -49,7 +49,7 @@ export async function withSession<T>(checkout: string, work: (session: Session) 
       return { outcome: `exit code ${code}`, text: stdout, isJson: line.endsWith('-o json') };
     };
     const perform = async (call: CompatibilityCall): Promise<Output> => {
-      if (call.line.startsWith('/')) return request(call);
+      if (call.line.startsWith('/')) return requestRoute(call);
       if (!call.line.startsWith('DATA/')) return command(call);
       const text = await readFile(call.line.replace('DATA', cluster.dataDirectory), 'utf8');
       return { outcome: 'exists', text, isJson: call.line.endsWith('.json') };

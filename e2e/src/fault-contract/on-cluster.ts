@@ -171,7 +171,7 @@ async function apiView(
  */
 export async function checkAmounts(t: Test, cluster: FaultCluster): Promise<void> {
   const hosts = await startServer(cluster, 'measured', 'node-2');
-  const request = async (pod: string, ...args: string[]) =>
+  const runPeerIn = async (pod: string, ...args: string[]) =>
     JSON.parse(await cluster.kubectl(...peerExecArgs(pod, ...args)));
   const withFault = async <T>(command: string, work: () => Promise<T>) => {
     const { id } = await inject(cluster, command);
@@ -179,7 +179,7 @@ export async function checkAmounts(t: Test, cluster: FaultCluster): Promise<void
   };
   const measure = (protocol: string) => async () => {
     const results: number[][] = [];
-    for (const host of hosts) results.push(await request('client', 'measure', host, protocol));
+    for (const host of hosts) results.push(await runPeerIn('client', 'measure', host, protocol));
     return results;
   };
   for (const timesMs of await withFault(
@@ -197,7 +197,7 @@ export async function checkAmounts(t: Test, cluster: FaultCluster): Promise<void
       `200 kB take ${Math.round(timeMs)} ms at 100 kB/s, with a second fault`,
     );
   }
-  const reachApi = () => Promise.all(['measured', 'client'].map((pod) => request(pod, 'api')));
+  const reachApi = () => Promise.all(['measured', 'client'].map((pod) => runPeerIn(pod, 'api')));
   t.strictSame(
     await withFault('isolate server=measured --from api', reachApi),
     ['silent', 'works'],

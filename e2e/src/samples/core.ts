@@ -19,7 +19,7 @@ const binding = `{roleRef: {apiGroup: ${rbac}, kind: ClusterRole, name: none},
   subjects: [{kind: ServiceAccount, name: a, namespace: a}, {kind: User, apiGroup: ${rbac}, name: a}]}`;
 const event = `reason: Seen, type: Normal, action: Look, reportingInstance: a, eventTime: ${microTime},
   series: {count: 2, lastObservedTime: ${microTime}}`;
-const request = btoa(`-----BEGIN CERTIFICATE REQUEST-----
+const certificateRequest = btoa(`-----BEGIN CERTIFICATE REQUEST-----
 MIGLMD8CAQAwDDEKMAgGA1UEAwwBYTAqMAUGAytlcAMhANxIxuXi4pnLIGXgQNe7
 cJX+nyIdLJ4POIPsAfYxLOz5oAAwBQYDK2VwA0EAS+FFH6ymEWz+5M1prRAXGpNg
 ljva9PLW7UrRuqO+9YC49mgsNpYUO3vO/D10en7JEZlpXa48N70/QVj/z7+DDA==
@@ -131,7 +131,7 @@ export const policySamples: readonly Sample[] = [
   },
   {
     kind: 'certificates.k8s.io/v1 CertificateSigningRequest',
-    body: `{spec: {request: ${request}, signerName: a.io/b, usages: [client auth], expirationSeconds: 600},
+    body: `{spec: {request: ${certificateRequest}, signerName: a.io/b, usages: [client auth], expirationSeconds: 600},
       status: {conditions: [{type: Failed, status: 'True', lastUpdateTime: ${time}}]}}`,
     also: {
       'spec.signerName': ['a/b', 'A.io/B', 'a.io/', 'kubernetes.io/legacy-unknown'],

@@ -87,9 +87,9 @@ async function watchTimes(refusal: Pick<ApiStream, 'code' | 'headers'>): Promise
 t.test('failed watches are retried with backoff, and not before Retry-After', async (t) => {
   const plain = await watchTimes({ code: 429, headers: {} });
   t.ok(plain.length > 5 && plain.length < 20, `${plain.length} watches in 30 s`);
-  const requestTimes = await watchTimes({ code: 429, headers: { 'retry-after': '8' } });
+  const timesWithRetryAfter = await watchTimes({ code: 429, headers: { 'retry-after': '8' } });
   t.strictSame(
-    requestTimes.map((timeMs) => Math.floor(timeMs / 1000)),
+    timesWithRetryAfter.map((timeMs) => Math.floor(timeMs / 1000)),
     [0, 8, 16, 24],
   );
 });

@@ -18,12 +18,12 @@ t.teardown(() => rmSync(directory, { recursive: true, force: true }));
 
 async function credentials(name: string): Promise<TlsMaterial> {
   const componentCounts = { etcdMembers: 1, apiservers: 1, electedInstances: 1, nodes: 1 };
-  const requests = componentCertificates({
+  const certificateRequests = componentCertificates({
     ...componentCounts,
     addressesOf: () => [],
     kubernetesServiceAddress: '10.96.0.1',
   });
-  await ensurePki(world, directory, requests);
+  await ensurePki(world, directory, certificateRequests);
   return loadTls(world, {
     caFile: join(directory, 'ca.crt'),
     certFile: join(directory, `${name}.crt`),

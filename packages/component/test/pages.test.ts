@@ -52,12 +52,12 @@ async function get(port: number, path: string, certName: string | undefined): Pr
 
 t.test('any component may read health; only monitoring and operators may read metrics', async (t) => {
   const componentCounts = { etcdMembers: 1, apiservers: 1, electedInstances: 1, nodes: 1 };
-  const requests = componentCertificates({
+  const certificateRequests = componentCertificates({
     ...componentCounts,
     addressesOf: () => [],
     kubernetesServiceAddress: '10.96.0.1',
   });
-  await ensurePki(world, directory, requests);
+  await ensurePki(world, directory, certificateRequests);
   const telemetry = silentTelemetry(world, 'scheduler', 'scheduler-0');
   telemetry.metrics.counter('work_total', 'Work.').add({}, 3);
   let ready = false;

@@ -25,7 +25,7 @@ const apiNames = [
 
 /** The certificates of a cluster, one for each instance, with its identity and host names. */
 export function componentCertificates(cluster: ClusterIdentities): CertificateRequest[] {
-  const request = (
+  const makeRequest = (
     name: string,
     commonName: string,
     organizations: readonly string[] = [],
@@ -39,9 +39,9 @@ export function componentCertificates(cluster: ClusterIdentities): CertificateRe
   return [
     ...instancesOf(cluster).map(({ name, description: { identity } }) => {
       const hosts = identity.servesApi ? [...apiNames, cluster.kubernetesServiceAddress] : [];
-      return request(name, identity.user?.(name) ?? name, identity.groups, hosts);
+      return makeRequest(name, identity.user?.(name) ?? name, identity.groups, hosts);
     }),
-    request('prometheus', 'prometheus', [groups.monitoring]),
-    request(adminName, 'kubernetes-admin', [groups.masters, groups.operators]),
+    makeRequest('prometheus', 'prometheus', [groups.monitoring]),
+    makeRequest(adminName, 'kubernetes-admin', [groups.masters, groups.operators]),
   ];
 }

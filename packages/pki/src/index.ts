@@ -10,7 +10,7 @@ export { loadTls } from './load.js';
 export {
   type RequestedCertificate,
   readRequest,
-  requestDefect,
+  csrProblem,
   requestedKey,
   signRequest,
 } from './sign-request.js';

@@ -40,7 +40,7 @@ const signatureErrors = new Map([
 const unknownCurve = '1.2.840.10045.2.1';
 
 /** Returns why a certificate request is malformed or wrongly signed, or undefined if it is valid. */
-export async function requestDefect(pem: string): Promise<string | undefined> {
+export async function csrProblem(pem: string): Promise<string | undefined> {
   const { x509 } = await import('./x509-library.js');
   try {
     const request = new x509.Pkcs10CertificateRequest(pem);

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { readRequest, requestDefect } from '../src/sign-request.js';
+import { readRequest, csrProblem } from '../src/sign-request.js';
 
 // Made by `openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:CURVE -subj /CN=a`.
 const p224 = `-----BEGIN CERTIFICATE REQUEST-----
@@ -17,16 +17,16 @@ s6AnwakkOCpy
 -----END CERTIFICATE REQUEST-----`;
 
 t.test('a CSR with a curve that WebCrypto lacks passes validation, but cannot be signed', async (t) => {
-  t.equal(await requestDefect(p224), undefined);
+  t.equal(await csrProblem(p224), undefined);
   t.equal(await readRequest(p224), undefined);
 });
 
 t.test('a CSR whose signature is not DER is invalid', async (t) => {
-  t.equal(await requestDefect(p256), undefined);
+  t.equal(await csrProblem(p256), undefined);
   const der = Buffer.from(p256.replace(/-----[^-]+-----/g, ''), 'base64');
   // The signature follows the identifier of ecdsa-with-SHA256 and the head of a bit string.
   const algorithm = Buffer.from('2a8648ce3d040302', 'hex');
   der.fill(0xff, der.lastIndexOf(algorithm) + algorithm.length + 3);
   const pem = `-----BEGIN CERTIFICATE REQUEST-----\n${der.toString('base64')}\n-----END CERTIFICATE REQUEST-----`;
-  t.type(await requestDefect(pem), 'string');
+  t.type(await csrProblem(pem), 'string');
 });

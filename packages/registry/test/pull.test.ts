@@ -312,9 +312,9 @@ t.test('a server that accepts connections but never responds does not block a pu
 t.test('all connections go through the egress socket', async (t) => {
   const { registry, pull, hosts, directory } = await setUp(t);
   registry.addImage('app', 'latest', [layer()]);
-  const requests: (string | undefined)[] = [];
+  const connectTargets: (string | undefined)[] = [];
   const gateway = createServer().on('connect', ({ url }, socket) => {
-    requests.push(url);
+    connectTargets.push(url);
     const [, port] = registry.host.split(':');
     const target = connect(Number(port), '127.0.0.1', () => {
       socket.write('HTTP/1.1 200 Connection established\r\n\r\n');
@@ -328,7 +328,7 @@ t.test('all connections go through the egress socket', async (t) => {
   t.teardown(() => gateway.close());
   hosts('elsewhere.example', 'server = "http://elsewhere.example"');
   await pull('elsewhere.example/app', { egressSocket });
-  t.strictSame([...new Set(requests)], ['elsewhere.example:80']);
+  t.strictSame([...new Set(connectTargets)], ['elsewhere.example:80']);
   gateway.removeAllListeners('connect');
   gateway.on('connect', (_, socket) => void socket.end('HTTP/1.1 502 no such host\r\n\r\n'));
   await t.rejects(

@@ -211,7 +211,7 @@ class StoreClient implements Store {
       const member =
         this.#members.ready(clock.monotonicMs()) ?? (await this.#members.reach({ untilMs, gone }));
       try {
-        const response = await this.#request(member, method, message, { untilMs, tryMs, ...options });
+        const response = await this.#sendRequest(member, method, message, { untilMs, tryMs, ...options });
         if (method !== 'store.status') this.#members.answered(member, response.head);
         this.#failoverSteps.reached(member.client.server);
         return response;
@@ -233,7 +233,7 @@ class StoreClient implements Store {
     }
   }
 
-  async #request(
+  async #sendRequest(
     member: Member,
     method: string,
     message: Message,

@@ -7,17 +7,17 @@ t.test('clients that start at different times align their pings, and never ping 
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('a');
   const pings: number[][] = [0, 130, 777].map((startDelayMs) => {
-    const requestTimes: number[] = [];
+    const pingTimes: number[] = [];
     const keepAlive: KeepAlive = new KeepAlive(world, {
       quietMs: () => limits.quietMs,
       ask: () => {
-        requestTimes.push(world.clock.nowMs());
+        pingTimes.push(world.clock.nowMs());
         world.timers.setTimeout(() => keepAlive.heard(), 3);
       },
       broken: () => t.fail('each ping is answered'),
     });
     world.timers.setTimeout(() => keepAlive.start(), startDelayMs);
-    return requestTimes;
+    return pingTimes;
   });
   await simulation.run({ untilMs: simulation.nowMs + 20_000 });
   const moments = pings.map((times) => new Set(times.map((ms) => ms % 250)));

@@ -4,7 +4,7 @@ import { Hosts } from './two-hosts.js';
 
 const message = (head: unknown, bytes = 0): Message => ({ head, payload: new Uint8Array(bytes) });
 /** Returns each request as its response. */
-const service: WireService = { unary: { slow: (request) => request, quick: (request) => request } };
+const service: WireService = { unary: { slow: (sendRequest) => sendRequest, quick: (sendRequest) => sendRequest } };
 
 t.test('several faults of a link are combined, each for its kinds of messages', async (t) => {
   const links = createLinks();
@@ -41,11 +41,11 @@ t.test('a link with limited bandwidth delivers bytes at its rate, in order', asy
     b.links.set('a', { bandwidthBytesPerSecond: 10_000 });
     const began = hosts.simulation.nowMs;
     const done: unknown[] = [];
-    const request = async (n: number) => {
+    const sendRequest = async (n: number) => {
       await client.request('quick', message(n, 5_000));
       done.push([n, Math.round((hosts.simulation.nowMs - began) / 100) / 10]);
     };
-    await Promise.all([request(1), request(2), request(3)]);
+    await Promise.all([sendRequest(1), sendRequest(2), sendRequest(3)]);
     t.strictSame(done, [
       [1, 0.5],
       [2, 1],
@@ -67,13 +67,13 @@ t.test('a message that a fault delays does not delay messages of other kinds', a
     await client.request('quick', message(0));
     b.links.set('a', { delayMs: 1_000, kinds: ['slow'] });
     const order: unknown[] = [];
-    const request = async (method: string) =>
+    const sendRequest = async (method: string) =>
       order.push((await client.request(method, message(method))).head);
-    await Promise.all([request('slow'), request('quick')]);
+    await Promise.all([sendRequest('slow'), sendRequest('quick')]);
     t.strictSame(order, ['quick', 'slow']);
     b.links.set('a', { delayMs: 1_000 });
     const began = hosts.simulation.nowMs;
-    await Promise.all([request('slow'), request('quick')]);
+    await Promise.all([sendRequest('slow'), sendRequest('quick')]);
     t.strictSame(order.slice(2), ['slow', 'quick'], 'a fault for all kinds keeps the messages in order');
     t.ok(hosts.simulation.nowMs - began >= 1_000);
   });

@@ -25,7 +25,7 @@ const kubelab = {
   /** A pending PVC is retried as soon as a PV or StorageClass appears, and not only in intervals. */
   bindsClaimsAtOnce: true,
   /** Time in which a stopping apiserver completes its responses. */
-  requestFinishMs: 2_000,
+  shutdownGraceMs: 2_000,
   /** Interval of updates of mounted ConfigMaps and Secrets. */
   volumeSyncMs: 10_000,
   staticPodCheckMs: 2_000,
@@ -45,7 +45,7 @@ const kubernetes: typeof kubelab = {
   orphanPodMs: 40_000,
   namespaceDeletionDelayMs: 5_000,
   bindsClaimsAtOnce: false,
-  requestFinishMs: 60_000,
+  shutdownGraceMs: 60_000,
   volumeSyncMs: 60_000,
   staticPodCheckMs: 20_000,
   repeatsRefusedProbes: false,

@@ -42,7 +42,7 @@ import { BodyMemory } from './request/body-memory.js';
 import type { ApiCall, ApiHandler, ApiReply } from './request/contract.js';
 import type { RequestInfo } from './request/request-info.js';
 import { annotationOf } from './request/request-span.js';
-import { requestTimeout } from './request/request-timeout.js';
+import { readTimeoutMs } from './request/request-timeout.js';
 import type { RequestScope } from './request/scope.js';
 import {
   begin,
@@ -58,7 +58,7 @@ import {
 } from './request-steps.js';
 
 /** Subresources whose body describes an action. Like reviews, they are not stored and have no tables. */
-const requestSubresources = ['binding', 'eviction', 'token'];
+const actionSubresources = ['binding', 'eviction', 'token'];
 
 /**
  * Creates the handler behind HTTPS, WebSocket and in-process calls. If a step throws, the following ones are
@@ -88,7 +88,7 @@ export function createHandler(dependencies: HandlerDependencies): ApiHandler {
       if (extension === undefined) call = await withBody(call, info, share);
 
       // 4. Apply injected faults.
-      state.faulty = dependencies.faults.request(call, info);
+      state.faulty = dependencies.faults.interceptRequest(call, info);
       if (state.faulty !== undefined) await state.faulty.beforeRequest();
 
       // 5. Wait for seats (priority and fairness).
@@ -96,7 +96,7 @@ export function createHandler(dependencies: HandlerDependencies): ApiHandler {
       state.releaseSeats = seats instanceof Promise ? await seats : seats;
 
       // 6. Get the response from the endpoint or the extension server.
-      const timeoutMs = state.long ? 0 : requestTimeout(received.query);
+      const timeoutMs = state.long ? 0 : readTimeoutMs(received.query);
       const pendingReply = dispatch(dependencies, state, call, extension);
       const response = await (state.long ? pendingReply : withTimeout(dependencies, pendingReply, timeoutMs));
 
@@ -146,7 +146,7 @@ async function route(
   if (kind.namespaced && info.namespace === '' && needsNamespace) return notServed(world, call);
   recordKind(dependencies, state, kind);
   const isRequest =
-    reviewKinds.includes(kind) || kind === bindingKind || requestSubresources.includes(info.subresource);
+    reviewKinds.includes(kind) || kind === bindingKind || actionSubresources.includes(info.subresource);
   const isClaimStatus = info.subresource === 'status' && kind.group === 'resource.k8s.io';
   const form = streamedSubresources.includes(info.subresource)
     ? jsonForm

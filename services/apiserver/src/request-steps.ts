@@ -179,7 +179,7 @@ export function finish(
   const { warnings, startedMs, long, audit, faulty } = state;
   const { world } = dependencies.context;
   endRequest(state, call, response);
-  dependencies.apiMetrics.request(state, response, (world.clock.monotonicMs() - startedMs) / 1000);
+  dependencies.apiMetrics.recordRequest(state, response, (world.clock.monotonicMs() - startedMs) / 1000);
   const headers: Record<string, string> = {
     'audit-id': auditIdOf(call),
     'cache-control': 'no-cache, private',

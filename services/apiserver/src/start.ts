@@ -309,7 +309,7 @@ export async function serveApiserver(
     role: () => 'serving',
     ready,
     failed: bootstrap.incompatibleStore,
-    stopGraceMs: timingsOf(world).requestFinishMs + stopMarginMs,
+    stopGraceMs: timingsOf(world).shutdownGraceMs + stopMarginMs,
     stop: () => {
       stopped ??= stop();
       return stopped;

@@ -5,7 +5,7 @@ import { Metrics } from '@kubelab/telemetry';
 import t from 'tap';
 import { EventQueue, queueMax } from '../src/endpoints/event-queue.js';
 import { createInProcessTransport } from '../src/index.js';
-import { requestTimeout, withRequestTimeout } from '../src/request/request-timeout.js';
+import { readTimeoutMs, withRequestTimeout } from '../src/request/request-timeout.js';
 import { RevisionCheck } from '../src/storage/revision-check.js';
 import { admin, eventually, readyServer } from './harness.js';
 
@@ -23,8 +23,8 @@ t.test('a request may set a shorter timeout, as a Go duration', async (t) => {
     ['5s x', /time: unknown unit "s x" in duration "5s x"$/],
   ];
   for (const [text, expected] of cases)
-    if (typeof expected === 'number') t.equal(requestTimeout({ timeout: [text] }), expected, text);
-    else t.throws(() => requestTimeout({ timeout: [text] }), { code: 400, message: expected }, text);
+    if (typeof expected === 'number') t.equal(readTimeoutMs({ timeout: [text] }), expected, text);
+    else t.throws(() => readTimeoutMs({ timeout: [text] }), { code: 400, message: expected }, text);
 });
 
 t.test('a slow watcher is disconnected with an error, and its buffered events are freed', async (t) => {

@@ -1,5 +1,5 @@
 import { createAuthority } from '@kubelab/pki';
-import { commonName, requestFor } from './auth/certificate-requests.js';
+import { commonName, createCsr } from './auth/certificate-requests.js';
 
 const { certPem } = await createAuthority('sample', {
   nowMs: Date.UTC(2026, 0),
@@ -39,7 +39,7 @@ const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web' 
 const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'view' };
 const subjects = [{ kind: 'User', name: 'jane', apiGroup: 'rbac.authorization.k8s.io' }];
 const policyRules = [{ apiGroups: [''], resources: ['pods'], verbs: ['get'] }];
-const csr = requestFor([[commonName('jane')]]).pem;
+const csr = createCsr([[commonName('jane')]]).pem;
 const condition = (type: string) => ({
   type,
   status: 'True',
@@ -468,7 +468,7 @@ export const samples: Readonly<Record<string, Sample>> = {
       serviceAccountUID: '2',
       nodeName: 'node-1',
       nodeUID: '3',
-      stubPKCS10Request: requestFor([]).pem.split('\n')[1],
+      stubPKCS10Request: createCsr([]).pem.split('\n')[1],
     },
     status: { conditions: [condition('Denied')] },
     cells: ['sample', 'web', 'default', 'node-1', 'example.com/pods', 'Denied'],

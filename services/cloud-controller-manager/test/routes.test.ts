@@ -52,9 +52,9 @@ t.test('paths match as in the examples of the Kubernetes documentation', async (
     ['Prefix', '/aaa/bbb', '/aaa/bbbxyz', false],
     ['ImplementationSpecific', '/foo', '/foo/bar', true],
   ];
-  for (const [type, path, request, matches] of rows) {
+  for (const [type, path, requestPath, matches] of rows) {
     const table = new RouteTable([ingress('a', { rules: [rule(undefined, `${type} ${path}`)] })]);
-    t.equal(find(table, `any.example${request}`) !== undefined, matches, `${type} ${path}: ${request}`);
+    t.equal(find(table, `any.example${requestPath}`) !== undefined, matches, `${type} ${path}: ${requestPath}`);
   }
 });
 

@@ -18,7 +18,7 @@ async function pemFor(commonName: string, organization: string): Promise<string>
   });
   return request.toString('pem');
 }
-const request = (name: string, pem: string, signer: string): CertificateSigningRequest => ({
+const makeCsr = (name: string, pem: string, signer: string): CertificateSigningRequest => ({
   apiVersion: 'certificates.k8s.io/v1',
   kind: 'CertificateSigningRequest',
   metadata: { name },
@@ -46,7 +46,7 @@ t.test(
     });
     await cluster.create(
       certificateRequestKind,
-      request('node', await pemFor('system:node:n1', 'system:nodes'), 'kube-apiserver-client-kubelet'),
+      makeCsr('node', await pemFor('system:node:n1', 'system:nodes'), 'kube-apiserver-client-kubelet'),
     );
     await cluster.waitUntil(
       'signed',
@@ -72,7 +72,7 @@ t.test(
     t.equal(signedMs - Date.parse(certificate.validFrom), 300_000, 'backdated by five minutes');
     await cluster.create(
       certificateRequestKind,
-      request('person', await pemFor('ann', 'dev'), 'kube-apiserver-client'),
+      makeCsr('person', await pemFor('ann', 'dev'), 'kube-apiserver-client'),
     );
     await cluster.advance(5_000);
     t.equal(
@@ -90,7 +90,7 @@ t.test(
       'a pending request expires after a day',
     );
     const conditions = [{ type: 'Checked', status: 'True', lastTransitionTime: '2020-01-01T00:00:00Z' }];
-    const checked = { ...request('person', '', 'kube-apiserver-client'), ...person, status: { conditions } };
+    const checked = { ...makeCsr('person', '', 'kube-apiserver-client'), ...person, status: { conditions } };
     t.equal(
       expiresAtMs(checked),
       requestedMs + 24 * 3_600_000,

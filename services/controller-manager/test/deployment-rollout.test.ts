@@ -101,12 +101,12 @@ t.test('the first ReplicaSet is created with all replicas, without a separate sc
 });
 
 t.test('a late request of a former leader does not resize a set that its successor resized', async (t) => {
-  const requests: unknown[] = [];
+  const scalePatches: unknown[] = [];
   const cluster = await TestCluster.start(t, {
     controllers: ['deployment'],
     refuse: ({ method, path, body }) => {
       if (method === 'PATCH' && path.includes('/replicasets/'))
-        requests.push(JSON.parse(new TextDecoder().decode(body)));
+        scalePatches.push(JSON.parse(new TextDecoder().decode(body)));
       return undefined;
     },
   });
@@ -116,7 +116,7 @@ t.test('a late request of a former leader does not resize a set that its success
     await cluster.patch(deploymentKind, 'web', { spec: { replicas } });
   }
   await cluster.advance(1_000);
-  const [firstPatch] = requests;
+  const [firstPatch] = scalePatches;
   const [set] = await cluster.list<ReplicaSet>(replicaSetKind);
   t.equal(set?.spec?.replicas, 7);
   const target = { namespace: 'default', name: set?.metadata.name ?? '' };

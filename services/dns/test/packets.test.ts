@@ -13,7 +13,7 @@ import { type Response, tcpBytesMax, udpLimit, writeError, writeResponse } from 
 
 fc.configureGlobal({ seed: 1 });
 
-function request(name: string, udpPayloadSize?: number): Buffer {
+function encodeQuery(name: string, udpPayloadSize?: number): Buffer {
   const option: ResourceRecord = {
     type: 'OPT',
     name: '.',
@@ -59,9 +59,9 @@ function roundTrip(message: Buffer, records: Partial<Sections>, bytesMax?: numbe
 }
 
 t.test('a DNS response repeats the id, the flags and the question in its original case', async (t) => {
-  const parsed = query(request('wEb.Shop.svc.cluster.local'));
+  const parsed = query(encodeQuery('wEb.Shop.svc.cluster.local'));
   t.strictSame(parsed.question, { labels: ['web', 'shop', 'svc', 'cluster', 'local'], type: 'A' });
-  const packet = roundTrip(request('wEb.Shop.svc.cluster.local'), {
+  const packet = roundTrip(encodeQuery('wEb.Shop.svc.cluster.local'), {
     answers: addresses('web.shop.svc.cluster.local', 1),
   });
   t.match(packet, { id: 7, flag_qr: true, flag_aa: true, flag_ra: true, flag_rd: true, flag_cd: true });
@@ -81,7 +81,7 @@ t.test(
       [4_096, 1_232],
     ] as const;
     for (const [accepted, bytes] of rows) {
-      const message = request(name, accepted);
+      const message = encodeQuery(name, accepted);
       t.equal(udpLimit(query(message)), bytes);
       const packet = roundTrip(message, { answers: addresses(name, 100) });
       t.equal(packet.flag_tc, true);
@@ -90,7 +90,7 @@ t.test(
       const room = bytes - 12 - (name.length + 2) - 4 - option;
       t.equal(packet.answers?.length, Math.floor(room / 16), 'each record takes 16 bytes');
     }
-    const whole = roundTrip(request(name), { answers: addresses(name, 100) }, tcpBytesMax);
+    const whole = roundTrip(encodeQuery(name), { answers: addresses(name, 100) }, tcpBytesMax);
     t.match(whole, { flag_tc: false });
     t.equal(whole.answers?.length, 100);
   },
@@ -98,7 +98,7 @@ t.test(
 
 t.test('optional DNS records that do not fit are omitted silently', async (t) => {
   const name = 'db.shop.svc.cluster.local';
-  const packet = roundTrip(request(name), {
+  const packet = roundTrip(encodeQuery(name), {
     answers: addresses(name, 1),
     additionals: addresses('other.shop.svc.cluster.local', 100),
   });
@@ -108,7 +108,7 @@ t.test('optional DNS records that do not fit are omitted silently', async (t) =>
 
 t.test('repeated names decode correctly after name compression', async (t) => {
   const target = 'db-0.db.shop.svc.cluster.local';
-  const message = request('_http._tcp.db.shop.svc.cluster.local');
+  const message = encodeQuery('_http._tcp.db.shop.svc.cluster.local');
   const data = { priority: 0, weight: 100, port: 80, target };
   const packet = roundTrip(message, {
     answers: [{ type: 'SRV', name: '_http._tcp.db.shop.svc.cluster.local', ttl: 5, data }],
@@ -129,7 +129,7 @@ t.test('repeated names decode correctly after name compression', async (t) => {
 });
 
 t.test('non-requests are ignored, and malformed or unsupported requests get an error code', async (t) => {
-  const good = request('a.b');
+  const good = encodeQuery('a.b');
   const changed = (index: number, value: number) => {
     const copy = Buffer.from(good);
     copy.writeUInt16BE(value, index);
@@ -150,13 +150,13 @@ t.test('non-requests are ignored, and malformed or unsupported requests get an e
 });
 
 t.test('a DNS label that contains a dot stays one label', async (t) => {
-  const message = request('web-shop.svc.cluster.local');
+  const message = encodeQuery('web-shop.svc.cluster.local');
   message[12 + 4] = '.'.charCodeAt(0);
   t.strictSame(query(message).question.labels, ['web.shop', 'svc', 'cluster', 'local']);
 });
 
 t.test('random bytes never throw', async () => {
-  const validQuery = request('web.shop.svc.cluster.local', 1_232);
+  const validQuery = encodeQuery('web.shop.svc.cluster.local', 1_232);
   const check = (message: Buffer) => {
     const received = readQuery(message);
     if (received?.kind !== 'query') return true;

@@ -210,7 +210,7 @@ scenario('Events are found after they have expired', async ({ t, a, report, sett
 scenario(
   'routine traces do not push out the others',
   async ({ t, a, b, settle, queryHistory, restart }) => {
-    const request = (path: string, trace: string) => {
+    const traceRequest = (path: string, trace: string) => {
       const span = a.tracer.adopt(`PUT ${path}`, 'server', trace, undefined);
       span?.set('http.request.method', 'PUT');
       span?.set('url.path', path);
@@ -220,10 +220,10 @@ scenario(
     const trace = a.tracer.sampledRoot();
     b.tracer.start('raft apply', 'internal', trace)?.end();
     await settle();
-    request('/apis/apps/v1/deployments/web', trace);
+    traceRequest('/apis/apps/v1/deployments/web', trace);
     for (let round = 0; round < 60; round += 1) {
       for (let count = 0; count < 10; count += 1)
-        request('/apis/coordination.k8s.io/v1/leases/node-1', a.tracer.sampledRoot());
+        traceRequest('/apis/coordination.k8s.io/v1/leases/node-1', a.tracer.sampledRoot());
       await settle();
     }
     await restart();

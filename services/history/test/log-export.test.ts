@@ -84,7 +84,7 @@ t.test("the protobuf encoding equals that of protobuf.js with OpenTelemetry's de
     { key: 'empty', value: { stringValue: '' } },
   ];
   const logs = resourceLogsOf([{ origin: { component: 'node-1' }, line }]);
-  const request = encodings['http/protobuf'].request(
+  const request = encodings['http/protobuf'].encodeRequest(
     logs.map((resourceLogs) => ({ ...resourceLogs, resource: { attributes } })),
   );
   const expected = [
@@ -102,9 +102,9 @@ t.test('lines are exported once an unavailable receiver recovers, even after a r
   const { world, telemetry, folder, store, run, write } = await simulatedStore();
   const received: string[] = [];
   let response: Reply = { problem: new Error('refused'), isRetryable: true };
-  let requests = 0;
+  let requestCount = 0;
   const post: OtlpPost = async (body) => {
-    requests += 1;
+    requestCount += 1;
     const { resourceLogs }: { resourceLogs: ResourceLogs[] } = JSON.parse(String(body));
     const records = resourceLogs.flatMap(({ scopeLogs }) => scopeLogs[0].logRecords);
     if ('body' in response) received.push(...records.flatMap(({ body: value }) => Object.values(value)));
@@ -129,7 +129,7 @@ t.test('lines are exported once an unavailable receiver recovers, even after a r
   await write(originOf('web'), 1, ['before the export was switched on']);
   const many = Array.from({ length: 5_000 }, (_, at) => String(at));
   await exportWith(many);
-  t.ok(requests > 3 && requests < 12, `${requests} attempts with growing delays`);
+  t.ok(requestCount > 3 && requestCount < 12, `${requestCount} attempts with growing delays`);
   response = { body: new Uint8Array() };
   t.match(await exportWith(['later']), 'otel_sdk_exporter_log_exported_total{error_type=""} 5001');
   t.equal(received.splice(0).join(), [...many, 'later'].join());

@@ -74,7 +74,7 @@ t.test('a connection through the load balancer and kube-proxy has one trace with
       if (joiner.add(record, 0) && record.hop?.outcome !== 'open') hops += 1;
     });
   // Sends a request through both proxies, and returns the joined connection record with its route.
-  const request = async (backends: readonly Backend[], text = 'ask', nodes = [node]) => {
+  const sendRequest = async (backends: readonly Backend[], text = 'ask', nodes = [node]) => {
     balancer.apply([{ ...listener(hosts.balancer, port, nodes), preferred: { backends: nodes } }]);
     proxy.apply([listener(hosts.proxy, port, backends)]);
     await Promise.all([balancer.settled(), proxy.settled()]);
@@ -94,15 +94,15 @@ t.test('a connection through the load balancer and kube-proxy has one trace with
     }))[0];
   };
   const way = 'client load-balancer-1 kube-proxy-1 web-1';
-  t.match(await request([dead, pod]), { way, result: 'rerouted', sentBytes: 3, receivedBytes: 6 });
-  t.match(await request([pod]), { way, result: 'ok', service: /^default\/web$/ });
-  t.match(await request([pod], 'ask', [unhealthyNode, node]), {
+  t.match(await sendRequest([dead, pod]), { way, result: 'rerouted', sentBytes: 3, receivedBytes: 6 });
+  t.match(await sendRequest([pod]), { way, result: 'ok', service: /^default\/web$/ });
+  t.match(await sendRequest([pod], 'ask', [unhealthyNode, node]), {
     hops: [{ attempts: [{ name: 'node-2', result: 'unhealthy' }] }],
   });
-  t.match(await request([pod], 'crash'), { way, result: 'reset', reason: 'web-1 reset the connection' });
-  t.match(await request([dead]), { result: 'refused', reason: /web-0 refused/ });
+  t.match(await sendRequest([pod], 'crash'), { way, result: 'reset', reason: 'web-1 reset the connection' });
+  t.match(await sendRequest([dead]), { result: 'refused', reason: /web-0 refused/ });
   isPermitted = false;
-  t.match(await request([pod]), { way, result: 'denied', reason: /NetworkPolicy/ });
+  t.match(await sendRequest([pod]), { way, result: 'denied', reason: /NetworkPolicy/ });
 });
 
 t.test('each UDP flow is counted and recorded once', async (t) => {

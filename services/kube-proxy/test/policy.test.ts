@@ -102,14 +102,14 @@ t.test('the proxy resets a connection that the policies forbid', async (t) => {
   const listener = { key: `${service}:${port}`, host: service, port, service: 'default/db' };
   proxy.apply([{ ...listener, backends: [backend], affinityMs: undefined }]);
   await proxy.settled();
-  const request = (localAddress: string): Promise<string> =>
+  const requestFrom = (localAddress: string): Promise<string> =>
     new Promise((resolve) => {
       const socket = connect({ host: service, port, localAddress });
       socket.on('data', (data) => resolve(data.toString()));
       socket.on('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? 'error'));
     });
-  t.equal(await request('127.64.8.2'), 'db');
-  t.equal(await request('127.64.8.3'), 'ECONNRESET');
+  t.equal(await requestFrom('127.64.8.2'), 'db');
+  t.equal(await requestFrom('127.64.8.3'), 'ECONNRESET');
 
   // Like curl in a pod of the process runtime, which connects from the machine's address.
   const requestFromProcess = (variables: Record<string, string>): Promise<string> => {

@@ -8,7 +8,7 @@ import { DeviceSearch } from '../src/devices/search.js';
 import { listerOf, node } from './support.js';
 
 const baseObject = (kind: string) => ({ apiVersion: 'resource.k8s.io/v1', kind, metadata: { name: 'gpu' } });
-const request = (name: string, fields: object = {}) => ({
+const makeRequest = (name: string, fields: object = {}) => ({
   name,
   exactly: { deviceClassName: 'gpu', ...fields },
 });
@@ -42,7 +42,7 @@ function search(devices: DeviceClaim, ...slices: ResourceSlice[]) {
 }
 
 t.test('the search backtracks if a later request needs a device that is already chosen', async (t) => {
-  const requests = [request('any'), request('special', onBus(7))];
+  const requests = [makeRequest('any'), makeRequest('special', onBus(7))];
   t.equal(search({ requests }, slice([7, 8])), '1,0');
   const constraints = [{ matchAttribute: 'd/bus' }];
   t.equal(search({ requests, constraints }, slice([8, 7, 7])), '1,2');
@@ -52,13 +52,13 @@ t.test('the search backtracks if a later request needs a device that is already 
 t.test(
   'only the latest generation of a pool counts, and allocationMode All needs a complete pool',
   async (t) => {
-    const requests = [request('all', { allocationMode: 'All' })];
+    const requests = [makeRequest('all', { allocationMode: 'All' })];
     t.equal(search({ requests }, slice([1, 1, 1]), slice([1, 1], 2)), '0,1');
     t.throws(() => search({ requests }, slice([1], 2, 2)), /resource pool d\/a is currently being updated/);
   },
 );
 
 t.test('a search with too many combinations is abandoned', async (t) => {
-  const requests = [request('many', { count: 20 }), request('none', onBus(7))];
+  const requests = [makeRequest('many', { count: 20 }), makeRequest('none', onBus(7))];
   t.equal(search({ requests }, slice(new Array(60).fill(1))), 'abandoned');
 });

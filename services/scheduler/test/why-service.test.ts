@@ -7,7 +7,7 @@ import type { DecisionRecord } from '../src/record/decision-record.js';
 import { whyService } from '../src/record/why-service.js';
 import { makePod } from './support.js';
 
-const requests: string[] = [];
+const whatIfCalls: string[] = [];
 const record = (podKey: string): DecisionRecord => ({
   pod: podKey,
   timeMs: 0,
@@ -31,7 +31,7 @@ const serviceOf = (leads: boolean) =>
     decisions: (podKey) => [record(podKey)],
     findPod: (podKey) => (podKey === 'default/p' ? makePod('p', { on: 'a' }) : undefined),
     whatIf: ({ metadata, spec }) => {
-      requests.push(`${metadata.name} by ${spec?.schedulerName ?? 'nobody'}`);
+      whatIfCalls.push(`${metadata.name} by ${spec?.schedulerName ?? 'nobody'}`);
       return record(metadata.name);
     },
   });
@@ -74,7 +74,7 @@ t.test('decisions are looked up by pod key, and API defaults are applied to a wh
   t.match(await query('debug.decisions', { pod: 'default/other' }), { pod: null });
   const { schedulerName, ...spec } = makePod('q').spec ?? { containers: [] };
   t.match(await query('debug.whatIf', { pod: { ...makePod('q'), spec } }), { pod: 'q' });
-  t.strictSame(requests, [`q by ${schedulerName}`]);
+  t.strictSame(whatIfCalls, [`q by ${schedulerName}`]);
 });
 
 t.test('invalid requests are refused with a reason', async (t) => {

@@ -31,12 +31,12 @@ export async function certificates(host: CommandHost, directory: string, port?: 
   const cluster =
     existingCluster ?? (await create(host, emptyCluster(port ?? (await portForNewCluster(host)), directory)));
   const { pki } = clusterPaths(directory);
-  const requests = certificatesOf(completeCluster(cluster));
-  await ensurePki(host.world, pki, requests).catch((error: Error) => {
+  const certificateRequests = certificatesOf(completeCluster(cluster));
+  await ensurePki(host.world, pki, certificateRequests).catch((error: Error) => {
     throw error instanceof DiskError ? error : new UsageError(error.message);
   });
   await changeCluster(host, directory, (unchanged) => unchanged);
-  const rows = requests.map(({ name, commonName, organizations }) => [
+  const rows = certificateRequests.map(({ name, commonName, organizations }) => [
     `${name}.crt`,
     commonName,
     organizations.join(', ') || '-',

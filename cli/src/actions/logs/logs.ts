@@ -43,7 +43,7 @@ export async function logs(host: CommandHost, dataDirectory: string, options: Lo
   );
 }
 
-interface Request extends Pick<LogsOptions, 'tail' | 'follow' | 'output'> {
+interface PrintLogsOptions extends Pick<LogsOptions, 'tail' | 'follow' | 'output'> {
   readonly filter: LogFilter;
   /** The names of the cluster's components. */
   readonly components: readonly string[];
@@ -56,7 +56,7 @@ interface Request extends Pick<LogsOptions, 'tail' | 'follow' | 'output'> {
 export async function printLogs(
   { world, terminal }: Pick<CommandHost, 'world' | 'terminal'>,
   queryLogs: QueryLogs,
-  request: Request,
+  request: PrintLogsOptions,
 ): Promise<void> {
   const { follow = false } = request;
   const filter = { ...request.filter, traceId: await expandTraceId(queryLogs, request.filter.traceId) };

@@ -24,8 +24,8 @@ export function changeCluster(
   return withChangeSession(host, dataDirectory, words, async (session) => {
     const { knownCluster, client, docker } = session;
     if (change.action === 'add') await checkAddition(knownCluster, change);
-    const request = () => client.reshape(change);
-    const names = await (docker?.noting(request) ?? request());
+    const requestChange = () => client.reshape(change);
+    const names = await (docker?.noting(requestChange) ?? requestChange());
     const state: ChangeState = { action: change.action, names, stage: wait ? 'follow' : 'leave' };
     // With Compose, the wrapper script may have to run Docker first. It then resumes the change with `kubelab
     // finish`.

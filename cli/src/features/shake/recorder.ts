@@ -93,7 +93,7 @@ export class Recorder {
   }
 
   /** Returns the request's object, or undefined if the object is ignored. */
-  request(request: ObservedRequest): ObjectIdentity | undefined {
+  recordRequest(request: ObservedRequest): ObjectIdentity | undefined {
     this.#revisionAtRequest.set(request, this.#revision);
     const target = this.#targetOf(request, undefined);
     if (target === undefined) return undefined;

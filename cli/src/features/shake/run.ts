@@ -159,10 +159,10 @@ class ScenarioRun {
 
   #observer(): ClientObserver {
     return {
-      request: (request) => {
+      onRequest: (request) => {
         this.#hasEverConnected = true;
         this.#startingSinceMs = undefined;
-        const target = this.#recorder.request(request);
+        const target = this.#recorder.recordRequest(request);
         if (target === undefined) return;
         const action = actionOf(request);
         if (this.#awaited.delete(action === 'watch' ? target.resource : anyRequest)) this.#idleMs = 0;

@@ -64,7 +64,7 @@ export async function readPodTraffic(options: PodTrafficOptions): Promise<void> 
 }
 
 /** Returns undefined if the cluster has no such component. Throws WireError if it does not respond. */
-async function request(
+async function callComponent(
   { queries, knownCluster }: PodTrafficOptions,
   kind: 'history' | 'chaos',
   method: string,
@@ -78,7 +78,7 @@ async function request(
 }
 
 async function readSockets(options: PodTrafficOptions): Promise<readonly ObservedPod[]> {
-  const { payload } = (await request(options, 'history', 'history.sockets')) ?? {};
+  const { payload } = (await callComponent(options, 'history', 'history.sockets')) ?? {};
   if (payload === undefined) throw new WireError('unavailable', 'this cluster has no history-0');
   const { pods }: SocketsResponse = JSON.parse(new TextDecoder().decode(payload));
   return pods;
@@ -86,7 +86,7 @@ async function readSockets(options: PodTrafficOptions): Promise<readonly Observe
 
 async function readCuts(options: PodTrafficOptions): Promise<PodCut[]> {
   const { context, knownCluster } = options;
-  const response = await request(options, 'chaos', chaosMethods.list);
+  const response = await callComponent(options, 'chaos', chaosMethods.list);
   const { faults } = propertiesOf(response?.head);
   const records: readonly FaultRecord[] = Array.isArray(faults) ? faults : [];
   // Skip listing pods if no active fault blocks pod traffic, which is the common case.

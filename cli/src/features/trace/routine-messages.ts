@@ -11,7 +11,7 @@ export const routineDescription = "leases, heartbeats, health checks and kubelab
  */
 const observers = /^(kubelab(-|$)|history-\d+$)/;
 const changingRequests = /^(POST|PUT|PATCH|DELETE)\b/;
-const readRequests = /^(GET|store\.range)\b/;
+const readPattern = /^(GET|store\.range)\b/;
 /** The reads that apiservers and etcd members make to serve a request. */
 const storeReads = /^(store\.range|ReadIndex)/;
 const writes = ['store.txn', 'store.txn ok'];
@@ -35,7 +35,7 @@ export class RoutineMessages {
 
   /** Must be called for every message before hides() is called for any message from about the same time. */
   observe(record: MessageRecord): void {
-    if (readRequests.test(record.kind)) {
+    if (readPattern.test(record.kind)) {
       if (isObservation(record)) this.#observerReads.add(record.timeMs);
       else if (!storeReads.test(record.kind) && !this.isRoutine(record)) this.#otherReads.add(record.timeMs);
     }

@@ -123,11 +123,11 @@ async function querySchedulers<T>(
     throw new UsageError(
       "this cluster has no scheduler, so new pods stay Pending; 'kubelab add scheduler' adds one",
     );
-  const request =
+  const createQuery =
     (allowsStandby: boolean): QueryWork<T> =>
     async (client, callOptions) =>
       (await client.request(method, { head: { ...head, allowsStandby }, payload: noBytes }, callOptions)).head as T;
-  const results = schedulers.map((spec) => queries.one(spec, request(false)));
+  const results = schedulers.map((spec) => queries.one(spec, createQuery(false)));
   const active = await firstValue(results);
   if (active !== undefined) return [active.value];
 
@@ -138,7 +138,7 @@ async function querySchedulers<T>(
     );
   const missing = failures.filter(({ error }) => error?.code !== 'failedPrecondition');
   const standbys = schedulers.filter((spec) => missing.every(({ name }) => name !== spec.name));
-  const standbyResults = await queries.queryAll(standbys, request(true));
+  const standbyResults = await queries.queryAll(standbys, createQuery(true));
   const invalid = [...missing, ...standbyResults.missing].find(
     ({ error }) => error?.code === 'invalidArgument',
   );

@@ -1,7 +1,7 @@
 import type { Scenario } from '../../contract.js';
 
 /** Certificate requests of `CN=a` from `openssl req`, in DER. */
-const requests = {
+const csrsByAlgorithm = {
   rsa: `MIIBSzCBtQIBADAMMQowCAYDVQQDDAFhMIGfMA0GCSqGSIb3DQEBAQUAA4GNADCBiQKBgQCq2knD7kglSus6RG7u06XMGGzH
 BmhBmTwgFqYZ6QyJmbYIqrzD2YPcfmswjLDaQq3OZii8mOurtlC6m/L6iCbFWnVo9uvwbN/uAcvOw+3eJgbU1qGCro3BEyJt
 E6G4WDZG1/9OKgMhA2llIphF0b04v2fI4zvWmX235SQ77SLX4wIDAQABoAAwDQYJKoZIhvcNAQELBQADgYEACW+f71s981Kj
@@ -26,7 +26,7 @@ export const signatures: Scenario = {
       const path = '/apis/certificates.k8s.io/v1/certificatesigningrequests?dryRun=All';
       return session.request({ label, method: 'POST', path, body: { metadata: { name: 'a' }, spec } });
     };
-    for (const [algorithm, base64Der] of Object.entries(requests)) {
+    for (const [algorithm, base64Der] of Object.entries(csrsByAlgorithm)) {
       const der = Buffer.from(base64Der, 'base64');
       await send(algorithm, der);
       // Change the subject from CN=a to CN=b, which invalidates the signature.

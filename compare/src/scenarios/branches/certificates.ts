@@ -6,7 +6,7 @@ import type { CertificateSigningRequest } from '@kubelab/api';
 import type { Scenario } from '../../contract.js';
 import { script } from '../api/script.js';
 import { createCa } from '../authority.js';
-import { grant, request, requests } from './parts.js';
+import { grant, encodedCsr, csrsPath } from './parts.js';
 
 const approved = "{type: Approved, status: 'True'}";
 const pemBlock = (type: string, content = 'YQ==') =>
@@ -21,9 +21,9 @@ export const certificateScenarios: readonly Scenario[] = [
         await script(
           session,
           `
-          POST ${requests} quiet {metadata: {name: $NS-${seconds}}, spec: {expirationSeconds: ${seconds}, usages: [client auth],
-            signerName: kubernetes.io/kube-apiserver-client, request: ${request}}}
-          MERGE ${requests}/$NS-${seconds}/approval quiet {status: {conditions: [${approved}]}}`,
+          POST ${csrsPath} quiet {metadata: {name: $NS-${seconds}}, spec: {expirationSeconds: ${seconds}, usages: [client auth],
+            signerName: kubernetes.io/kube-apiserver-client, request: ${encodedCsr}}}
+          MERGE ${csrsPath}/$NS-${seconds}/approval quiet {status: {conditions: [${approved}]}}`,
         );
         const target = `certificatesigningrequests/${session.namespace}-${seconds}`;
         const issued = async () =>
@@ -48,13 +48,13 @@ export const certificateScenarios: readonly Scenario[] = [
         session,
         `
     ${grant('$NS', 'certificatesigningrequests/status, certificatesigningrequests/approval')}
-    POST ${requests} quiet {metadata: {name: $NS}, spec: {signerName: a.io/b, usages: [client auth], request: ${request}}}
-    MERGE ${requests}/$NS/status?dryRun=All {status: {conditions: [${approved}]}}
-    MERGE ${requests}/$NS/approval impersonate-user:$NS {status: {conditions: [${approved}]}}
-    MERGE ${requests}/$NS/status impersonate-user:$NS {status: {conditions: [{type: A, status: 'True'}]}}
-    MERGE ${requests}/$NS/approval {status: {conditions: [${approved}], certificate: YQ==}}
-    MERGE ${requests}/$NS/status?dryRun=All {status: {conditions: [{type: Approved, status: 'True', reason: Other}]}}
-    MERGE ${requests}/$NS/status?dryRun=All {status: {conditions: []}}`,
+    POST ${csrsPath} quiet {metadata: {name: $NS}, spec: {signerName: a.io/b, usages: [client auth], request: ${encodedCsr}}}
+    MERGE ${csrsPath}/$NS/status?dryRun=All {status: {conditions: [${approved}]}}
+    MERGE ${csrsPath}/$NS/approval impersonate-user:$NS {status: {conditions: [${approved}]}}
+    MERGE ${csrsPath}/$NS/status impersonate-user:$NS {status: {conditions: [{type: A, status: 'True'}]}}
+    MERGE ${csrsPath}/$NS/approval {status: {conditions: [${approved}], certificate: YQ==}}
+    MERGE ${csrsPath}/$NS/status?dryRun=All {status: {conditions: [{type: Approved, status: 'True', reason: Other}]}}
+    MERGE ${csrsPath}/$NS/status?dryRun=All {status: {conditions: []}}`,
       );
       const target = `certificatesigningrequests/${session.namespace}`;
       for (const pem of [

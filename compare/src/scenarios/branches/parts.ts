@@ -1,13 +1,13 @@
 /* Fragments shared by the scenario scripts in this folder. ../api/script.ts describes the step notation. */
 
 export const rbac = '/apis/rbac.authorization.k8s.io/v1';
-export const requests = '/apis/certificates.k8s.io/v1/certificatesigningrequests';
+export const csrsPath = '/apis/certificates.k8s.io/v1/certificatesigningrequests';
 export const mirrorAnnotation = 'annotations: {kubernetes.io/config.mirror: a}';
 export const pvcSpec = (size: string) =>
   `accessModes: [ReadWriteOnce], resources: {requests: {storage: ${size}}}`;
 
 /** A certificate request of `CN=a`. */
-export const request = btoa(`-----BEGIN CERTIFICATE REQUEST-----
+export const encodedCsr = btoa(`-----BEGIN CERTIFICATE REQUEST-----
 MIGLMD8CAQAwDDEKMAgGA1UEAwwBYTAqMAUGAytlcAMhAKng5j35k4fOj95pJhvRPPB6yXhAa14Q7PKN4s/rKRKWoAAwBQYD
 K2VwA0EAbK+Aa30deVWSNDZvUsXjZErQGorzg/kPEH/g77pwCYchSDH4UjoTbGBMQpCcfeR2RyA4mNqBMY+xJgFeXY5XBw==
 -----END CERTIFICATE REQUEST-----

@@ -3,7 +3,7 @@
 
 import type { Scenario } from '../../contract.js';
 import { scripted } from '../api/script.js';
-import { grant, mirrorAnnotation, podYaml, pvcSpec, request, requests, tryPod } from './parts.js';
+import { grant, mirrorAnnotation, podYaml, pvcSpec, encodedCsr, csrsPath, tryPod } from './parts.js';
 
 const priorityClasses = '/apis/scheduling.k8s.io/v1/priorityclasses';
 const ingressClasses = '/apis/networking.k8s.io/v1/ingressclasses';
@@ -203,8 +203,8 @@ export const pluginScenarios: readonly Scenario[] = [
     POST v1/pods/b/eviction ${asNode} {apiVersion: policy/v1, kind: Eviction, metadata: {name: b}}
     DELETE v1/pods/b ${asNode}
     POST v1/persistentvolumeclaims ${asNode} {metadata: {name: a}, spec: {${pvcSpec('1')}}}
-    POST ${requests} ${asNode} {metadata: {name: $NS}, spec: {signerName: kubernetes.io/kubelet-serving, usages: [server auth],
-      request: ${request}}}
+    POST ${csrsPath} ${asNode} {metadata: {name: $NS}, spec: {signerName: kubernetes.io/kubelet-serving, usages: [server auth],
+      request: ${encodedCsr}}}
     MERGE /api/v1/nodes/$NS ${asNode} {spec: {taints: [{key: a, effect: NoSchedule}]}}
     POST coordination.k8s.io/v1/leases ${asNode} {metadata: {name: a}}
     DELETE /api/v1/nodes/$NS quiet ${asNode}`,

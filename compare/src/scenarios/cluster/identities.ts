@@ -6,7 +6,7 @@ import type { Scenario } from '../../contract.js';
 import { manifest, withLabel } from './objects.js';
 
 /** O=system:nodes, CN=system:node:new */
-const nodeRequest = `-----BEGIN CERTIFICATE REQUEST-----
+const nodeCsr = `-----BEGIN CERTIFICATE REQUEST-----
 MIHsMIGTAgEAMDExFTATBgNVBAoMDHN5c3RlbTpub2RlczEYMBYGA1UEAwwPc3lz
 dGVtOm5vZGU6bmV3MFkwEwYHKoZIzj0CAQYIKoZIzj0DAQcDQgAE3EO/h3xsRiJw
 rA8+PvPfop+e2LNRtYx7Ui7Ydo3twdSZP5u2lPZOaibV11X6054MF/16rJ6cMeTU
@@ -15,7 +15,7 @@ U0v0JddD86AAMAoGCCqGSM49BAMCA0gAMEUCIQCNVh0jC7QUoYSZBlZ7yQt5D3rs
 -----END CERTIFICATE REQUEST-----
 `;
 /** CN=alice */
-const userRequest = `-----BEGIN CERTIFICATE REQUEST-----
+const userCsr = `-----BEGIN CERTIFICATE REQUEST-----
 MIHKMHICAQAwEDEOMAwGA1UEAwwFYWxpY2UwWTATBgcqhkjOPQIBBggqhkjOPQMB
 BwNCAATX7yqDhkk9vCXrkJ4jnWGWPR+VWA+FHnJ7S6evSaBX2YaTbAmk0WmzekY4
 vuWzLMDVIAgfAZZVgKvXZ8azaG1XoAAwCgYIKoZIzj0EAwIDSAAwRQIgX+rmrRB1
@@ -85,14 +85,14 @@ export const identityScenarios: readonly Scenario[] = [
       const client = ['digital signature', 'client auth'];
       const server = ['digital signature', 'server auth'];
       const rows = [
-        ['user', userRequest, 'kube-apiserver-client', ['client auth'], 'approve'],
-        ['denied', userRequest, 'kube-apiserver-client', client, 'deny'],
-        ['server', userRequest, 'kube-apiserver-client', server, 'approve'],
-        ['no-auth', userRequest, 'kube-apiserver-client', ['digital signature'], 'approve'],
-        ['node', nodeRequest, 'kube-apiserver-client-kubelet', client, undefined],
-        ['no-node', userRequest, 'kube-apiserver-client-kubelet', server, 'approve'],
-        ['usages', nodeRequest, 'kube-apiserver-client-kubelet', ['client auth'], 'approve'],
-        ['nameless', nodeRequest, 'kubelet-serving', server, 'approve'],
+        ['user', userCsr, 'kube-apiserver-client', ['client auth'], 'approve'],
+        ['denied', userCsr, 'kube-apiserver-client', client, 'deny'],
+        ['server', userCsr, 'kube-apiserver-client', server, 'approve'],
+        ['no-auth', userCsr, 'kube-apiserver-client', ['digital signature'], 'approve'],
+        ['node', nodeCsr, 'kube-apiserver-client-kubelet', client, undefined],
+        ['no-node', userCsr, 'kube-apiserver-client-kubelet', server, 'approve'],
+        ['usages', nodeCsr, 'kube-apiserver-client-kubelet', ['client auth'], 'approve'],
+        ['nameless', nodeCsr, 'kubelet-serving', server, 'approve'],
       ] as const;
       for (const [suffix, pem, signer, usages, decision] of rows) {
         const name = `${session.namespace}-${suffix}`;

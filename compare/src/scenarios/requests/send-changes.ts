@@ -11,7 +11,7 @@ interface Verb {
   readonly recorded: RegExp;
   /** Whether the change is sent with this verb. */
   takes(change: Change): boolean;
-  request(operations: readonly object[]): Request;
+  buildRequest(operations: readonly object[]): Request;
 }
 
 /**
@@ -45,7 +45,7 @@ function creation({ object }: Subject, path: string): Verb {
     name: 'create',
     recorded: /./,
     takes: (change) => !isStatusChange(change) || change.sort === 'undecodable',
-    request: (operations) => ({
+    buildRequest: (operations) => ({
       method: 'POST',
       path: `${path}?dryRun=All`,
       body: jsonPatch(object, operations),
@@ -53,7 +53,7 @@ function creation({ object }: Subject, path: string): Verb {
   };
 }
 
-function patchRequest(path: string, body: readonly object[]): Request {
+function buildDryRunPatch(path: string, body: readonly object[]): Request {
   const headers = { 'content-type': 'application/json-patch+json' };
   return { method: 'PATCH', path: `${path}?dryRun=All`, headers, body };
 }
@@ -63,7 +63,7 @@ function update(path: string): Verb {
     name: 'update',
     recorded: /^(?!\.status|\.metadata\.(finalizers|annotations))/,
     takes: (change) => !isStatusChange(change) && change.sort === 'plausible',
-    request: (operations) => patchRequest(path, operations),
+    buildRequest: (operations) => buildDryRunPatch(path, operations),
   };
 }
 
@@ -72,8 +72,8 @@ function statusUpdate({ object }: Subject, path: string): Verb {
     name: 'status',
     recorded: /^\.status/,
     takes: (change) => isStatusChange(change) && change.sort !== 'undecodable',
-    request: (operations) =>
-      patchRequest(`${path}/status`, [{ op: 'add', path: '/status', value: object.status }, ...operations]),
+    buildRequest: (operations) =>
+      buildDryRunPatch(`${path}/status`, [{ op: 'add', path: '/status', value: object.status }, ...operations]),
   };
 }
 
@@ -88,7 +88,7 @@ async function send(session: Session, subject: Subject, changes: readonly Change
     unordered: sample.unordered === true,
   };
   const baselineResponse = await session.request({
-    ...verb.request([]),
+    ...verb.buildRequest([]),
     label: title,
     select: (response) => outcomeOf(response, context),
   });
@@ -96,7 +96,7 @@ async function send(session: Session, subject: Subject, changes: readonly Change
   for (const change of changes.filter(verb.takes)) {
     const value = JSON.stringify(change.value) ?? 'missing';
     await session.request({
-      ...verb.request([operationOf(change, object)]),
+      ...verb.buildRequest([operationOf(change, object)]),
       label: `${title} ${change.path.join('.')} = ${value.replace(/a{300}/g, 'LONG').slice(0, 200)}`,
       select: (response) => outcomeOf(response, { ...context, usual, sent: objectJson + value }),
     });

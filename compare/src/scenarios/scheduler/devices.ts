@@ -8,11 +8,11 @@ import { prepare, remove, schedule, untilEvent, untilGone, untilRunning } from '
 const version = 'resource.k8s.io/v1';
 const driver = 'gpu.example.com';
 const celSelector = (expression: string) => ({ selectors: [{ cel: { expression } }] });
-const request = (name: string, fields: object = {}) => ({
+const deviceRequest = (name: string, fields: object = {}) => ({
   name,
   exactly: { deviceClassName: 'gpu', ...fields },
 });
-const oneDevice = { requests: [request('gpu')] };
+const oneDevice = { requests: [deviceRequest('gpu')] };
 const claim = (name: string, devices: object = oneDevice) =>
   manifest(version, 'ResourceClaim', name, { spec: { devices } });
 const podWithClaim = (name: string, resourceClaimName = name, spec: object = {}) =>
@@ -115,7 +115,7 @@ export const deviceScenarios: readonly Scenario[] = [
         claim('nothing', {}),
         claim('newest', {
           requests: [
-            request('gpu', {
+            deviceRequest('gpu', {
               allocationMode: 'All',
               ...celSelector(`${attributes}.firmware.isGreaterThan(semver("1.5.0"))`),
             }),
@@ -123,8 +123,8 @@ export const deviceScenarios: readonly Scenario[] = [
         }),
         claim('same-bus', {
           requests: [
-            request('any'),
-            request('large', celSelector(`device.capacity["${driver}"].memory == quantity("6Gi")`)),
+            deviceRequest('any'),
+            deviceRequest('large', celSelector(`device.capacity["${driver}"].memory == quantity("6Gi")`)),
           ],
           constraints: [{ matchAttribute: `${driver}/bus` }],
           config: [{ requests: ['any'], opaque }],
@@ -133,10 +133,10 @@ export const deviceScenarios: readonly Scenario[] = [
           requests: [{ name: 'gpu', firstAvailable: [alternative('many', 5), alternative('few', 2)] }],
           config: [{ requests: ['gpu/many'], opaque }, { requests: ['gpu/few'], opaque }, { opaque }],
         }),
-        claim('admin', { requests: [request('gpu', { adminAccess: true })] }),
-        claim('all', { requests: [request('gpu', { allocationMode: 'All' })] }),
-        claim('too-many', { requests: [request('gpu', { count: 33 })] }),
-        claim('mistyped', { requests: [request('gpu', celSelector(`${attributes}.buss == 1`))] }),
+        claim('admin', { requests: [deviceRequest('gpu', { adminAccess: true })] }),
+        claim('all', { requests: [deviceRequest('gpu', { allocationMode: 'All' })] }),
+        claim('too-many', { requests: [deviceRequest('gpu', { count: 33 })] }),
+        claim('mistyped', { requests: [deviceRequest('gpu', celSelector(`${attributes}.buss == 1`))] }),
       ];
       await session.patch(`namespaces/${session.namespace}`, {
         metadata: { labels: { 'resource.kubernetes.io/admin-access': 'true' } },
@@ -165,7 +165,7 @@ export const deviceTaintScenario: Scenario = {
     await session.kubelet.addNode('a');
     await prepare(session, deviceClass, slice('a', 2), claim('plain'));
     await taint('NoSchedule');
-    await prepare(session, claim('tolerant', { requests: [request('gpu', { tolerations })] }));
+    await prepare(session, claim('tolerant', { requests: [deviceRequest('gpu', { tolerations })] }));
     await schedule(session, podWithClaim('plain'), podWithClaim('tolerant'));
     await session.kubelet.holdTermination(true);
     for (const effect of ['NoSchedule', 'NoExecute']) {

@@ -30,7 +30,7 @@ export const scoreScenarios: readonly Scenario[] = [
       await session.kubelet.addNode('a', withCapacity({ cpu: '4', memory: '19Gi' }));
       await session.kubelet.addNode('b', withCapacity({ cpu: '13', memory: '5Gi' }));
       await session.kubelet.addNode('c', withCapacity({ cpu: '7', memory: '8Gi' }));
-      const requests = [
+      const cpuAndMemoryRequests = [
         [1, 4],
         [3, 1],
         [2, 2],
@@ -42,7 +42,7 @@ export const scoreScenarios: readonly Scenario[] = [
       ];
       await schedule(
         session,
-        ...requests.map(([cpu, gibibytes], index) =>
+        ...cpuAndMemoryRequests.map(([cpu, gibibytes], index) =>
           makePod(`web-${index}`, requesting({ cpu, memory: `${gibibytes}Gi` })),
         ),
       );

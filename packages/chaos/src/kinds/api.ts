@@ -206,10 +206,10 @@ function parseVerbs(fields: FieldReader, effect: EffectSettings): Pick<ApiFault,
 function describeApiFault(fault: ApiFault): string {
   const { verbs, resource, name, namespace, skip = 0, count } = fault;
   const parts = [verbs?.join(', '), resource, name && `named ${name}`, namespace && `in ${namespace}`];
-  const requests = parts.filter((part) => part !== undefined).join(' ');
+  const requestsText = parts.filter((part) => part !== undefined).join(' ');
   return [
     `API for ${describeClients(fault)}`,
-    requests === '' ? '' : ` (${requests})`,
+    requestsText === '' ? '' : ` (${requestsText})`,
     `: ${describeEffect(fault)}`,
     count === undefined ? '' : `, ${count === 1 ? 'once' : `${count} times`}`,
     skip === 0 ? '' : `, after skipping ${skip}`,

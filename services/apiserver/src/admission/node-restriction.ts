@@ -175,7 +175,7 @@ export function assertEvictsOwnPod(user: UserInfo, { metadata, spec }: Pod): voi
 const kubeletSigners = ['kubernetes.io/kubelet-serving', 'kubernetes.io/kube-apiserver-client-kubelet'];
 
 /** A kubelet may request kubelet client and serving certificates only for its own node name. */
-export async function assertOwnRequest(user: UserInfo, kind: KindInfo, object: KubeObject): Promise<void> {
+export async function assertCsrForOwnNode(user: UserInfo, kind: KindInfo, object: KubeObject): Promise<void> {
   const { signerName, request } = (object as CertificateSigningRequest).spec;
   if (nodeNameOf(user) === undefined || !kubeletSigners.includes(signerName)) return;
   // Imported on demand, because few clusters get such requests.

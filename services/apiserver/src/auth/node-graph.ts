@@ -89,8 +89,8 @@ export class NodeGraph {
       const driver = csi?.driver ?? volume?.spec?.csi?.driver;
       const csiDriver =
         driver === undefined ? undefined : this.#lookUp('storage.k8s.io', 'CSIDriver', '', driver);
-      const requests = (csiDriver as CSIDriver | undefined)?.spec.tokenRequests ?? [];
-      if (requests.some((request) => request.audience === audience)) return true;
+      const tokenRequests = (csiDriver as CSIDriver | undefined)?.spec.tokenRequests ?? [];
+      if (tokenRequests.some((request) => request.audience === audience)) return true;
     }
     return false;
   }

@@ -87,7 +87,7 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
   }
 
   /** Returns undefined if no fault and no observer can concern the request. */
-  request(call: ApiCall, info: RequestInfo): FaultyRequest | undefined {
+  interceptRequest(call: ApiCall, info: RequestInfo): FaultyRequest | undefined {
     if (!info.resource || (this.#faults.size === 0 && !this.#observers.has(call.user.name))) return undefined;
     const { world } = this.#context;
     const dependencies = { world, faults: this.#faults, observers: this.#observers, delayed: this.#delayed };
@@ -109,7 +109,7 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
       world: this.#context.world,
       call,
       outlet,
-      request: () => {
+      getRequest: () => {
         request ??= observedRequest(call, info);
         return request;
       },

@@ -42,7 +42,7 @@ export interface ObservedEvent {
  */
 export interface ClientObserver {
   /** Called before faults are chosen, so a fault that is added here can hit this request. */
-  request?(request: ObservedRequest): void;
+  onRequest?(request: ObservedRequest): void;
   /**
    * Called after the request was applied or has failed. The response is held until this method finishes, and
    * is dropped if it returns 'lose'.

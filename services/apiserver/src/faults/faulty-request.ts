@@ -4,7 +4,7 @@ import type { World } from '@kubelab/world';
 import { jsonForm, reply } from '../endpoints/negotiate.js';
 import type { ApiCall, ApiReply } from '../request/contract.js';
 import { discard } from '../request/gather.js';
-import { requestTimeout } from '../request/request-timeout.js';
+import { readTimeoutMs } from '../request/request-timeout.js';
 import type { WatchCache } from '../storage/watch-cache.js';
 import type { ActiveFault } from './active-fault.js';
 import type { ClientObserver, ObservedRequest } from './contract.js';
@@ -39,7 +39,7 @@ export class FaultyRequest {
 
   /** Called before the request is applied. Rejects with an ApiError if a fault fails the request. */
   async beforeRequest(): Promise<void> {
-    for (const observer of this.#observers) observer.request?.(this.request);
+    for (const observer of this.#observers) observer.onRequest?.(this.request);
     for (const active of this.#matching('delay'))
       if (await active.match(this.#call, this.request)) await this.#delay(active);
     const failing = await this.#firstHit('fail');
@@ -112,7 +112,7 @@ export class FaultyRequest {
     const { signal, query } = this.#call;
     if (delayed.size >= delayedMax) throw tooManyRequests(1);
     const { delayMs = 0 } = active.fault;
-    const waitMs = this.request.verb === 'watch' ? delayMs : Math.min(delayMs, requestTimeout(query));
+    const waitMs = this.request.verb === 'watch' ? delayMs : Math.min(delayMs, readTimeoutMs(query));
     const cleanups: (() => void)[] = [];
     delayed.add(this);
     const continues = await new Promise<boolean>((resolve) => {

@@ -9,7 +9,7 @@ import { selectsObject, selectsRequest } from './selection.js';
 export interface FaultyWatchOptions {
   readonly world: World;
   readonly call: ApiCall;
-  readonly request: () => ObservedRequest;
+  readonly getRequest: () => ObservedRequest;
   readonly observers: () => readonly ClientObserver[] | undefined;
   readonly outlet: WatchOutlet;
   readonly closed: () => void;
@@ -50,7 +50,7 @@ export class FaultyWatch implements WatchGate {
   offer(active: ActiveFault): void {
     const { fault } = active;
     if (fault.effect !== 'holdWatch' && fault.effect !== 'lagWatch') return;
-    const request = this.#options.request();
+    const request = this.#options.getRequest();
     if (!selectsRequest(fault, this.#options.call, request)) return;
     if (selectsObject(fault, request)) {
       this.#match(active);
@@ -61,7 +61,7 @@ export class FaultyWatch implements WatchGate {
   }
 
   change(change: WatchChange): void {
-    const { outlet, request } = this.#options;
+    const { outlet, getRequest } = this.#options;
     const observers = this.#options.observers();
     if (this.#isClosed) return;
     if (observers === undefined && this.#armed.length === 0 && this.#isUnaffected) {
@@ -70,7 +70,7 @@ export class FaultyWatch implements WatchGate {
     }
     const { type, stored, revision } = change;
     const event: ObservedEvent = { type, object: stored.object, revision };
-    for (const observer of observers ?? []) observer.event?.(request(), event);
+    for (const observer of observers ?? []) observer.event?.(getRequest(), event);
     for (const active of this.#armed) {
       if (!selectsObject(active.fault, event.object.metadata)) continue;
       this.#disarm(active);
@@ -78,7 +78,7 @@ export class FaultyWatch implements WatchGate {
     }
     this.#enqueue(stored.bytes, () => {
       outlet.send(change);
-      for (const observer of this.#options.observers() ?? []) observer.delivered?.(request(), event);
+      for (const observer of this.#options.observers() ?? []) observer.delivered?.(getRequest(), event);
     });
   }
 
@@ -115,7 +115,7 @@ export class FaultyWatch implements WatchGate {
   }
 
   #match(active: ActiveFault): void {
-    const decision = active.match(this.#options.call, this.#options.request());
+    const decision = active.match(this.#options.call, this.#options.getRequest());
     if (decision === true) this.#applyFault(active);
     if (typeof decision === 'boolean') return;
     this.#undecided += 1;

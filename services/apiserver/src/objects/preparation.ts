@@ -115,13 +115,13 @@ export class Preparation {
       const context = { kind, manager: scope.fieldManager, subresource, nowMs };
       await withVersionsIfPossible(kind, (convert) => trackUpdate({ ...context, convert }, old, next));
     }
-    const request = { scope, operation: 'UPDATE', kind, subresource, old } as const;
-    await this.#admit({ object: next, ...request });
+    const baseAttributes = { scope, operation: 'UPDATE', kind, subresource, old } as const;
+    await this.#admit({ object: next, ...baseAttributes });
     // Merges again, so that webhooks can change only the fields that this endpoint lets the client change.
     next = aspect.merge(kind, old, next);
     if (metadataErrors.length === 0) metadataErrors = identityErrors(next, old);
     keepIdentity(kind, next, old);
-    const attributes = { object: next, ...request };
+    const attributes = { object: next, ...baseAttributes };
     roundResources(kind, next, old);
     for (const text of applyLateRules(kind, next, old, scope.world)) scope.warn(text);
     this.#strategyOf(kind).prepareUpdate?.(next, old, subresource, scope.world.clock.nowMs());

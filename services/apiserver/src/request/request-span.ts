@@ -15,7 +15,7 @@ export interface TraceDependencies {
 }
 
 /** Derives the trace context of a request from the one that the caller sent. */
-export function requestContext(
+export function deriveTraceContext(
   received: string | undefined,
   { world, tracer, changes }: TraceDependencies,
   request: RequestHead,

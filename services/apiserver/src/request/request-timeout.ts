@@ -7,7 +7,7 @@ import type { Query } from './request-info.js';
 export const requestTimeoutMs = 60_000;
 
 /** Timeout of a request that is not a stream: `?timeout=10s`, at most 60 s. Throws 400 if it is invalid. */
-export function requestTimeout(query: Query): number {
+export function readTimeoutMs(query: Query): number {
   const text = query.timeout?.[0] ?? '';
   if (text === '') return requestTimeoutMs;
   const nanos = durationNanos(text);

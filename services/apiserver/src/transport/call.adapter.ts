@@ -5,7 +5,7 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import type { RequestBatcher } from '../request/cohorts.js';
 import type { ApiCall, ApiReply } from '../request/contract.js';
 import { callHeaders, type ReceivedHeaders } from '../request/headers.js';
-import { requestContext } from '../request/request-span.js';
+import { deriveTraceContext } from '../request/request-span.js';
 import {
   authenticateRequest,
   type HttpsOptions,
@@ -49,7 +49,7 @@ export async function replyTo(
   await cohorts.join();
   const { headers, repeated } = callHeaders(request.shownHeaders);
   const requestHead = { method, path, query, headers, user };
-  const { trace, parent } = requestContext(headers.traceparent, options, requestHead);
+  const { trace, parent } = deriveTraceContext(headers.traceparent, options, requestHead);
   const onResponse = reportRequest(options, requestHead, trace);
   if (user === undefined) {
     if (isMethod(method))

@@ -63,16 +63,16 @@ export function serveHttp2(
   const http2 = createServer({ settings, ...limits });
   const sessions = new Set<ServerHttp2Session>();
   http2.on('session', (session) => {
-    let requests = 0;
+    let activeRequestCount = 0;
     sessions.add(session);
     session.on('close', () => sessions.delete(session));
     session.on('stream', (stream) => {
-      requests += 1;
+      activeRequestCount += 1;
       stream.on('close', () => {
-        requests -= 1;
+        activeRequestCount -= 1;
       });
     });
-    session.setTimeout(idleMs, () => requests === 0 && session.close());
+    session.setTimeout(idleMs, () => activeRequestCount === 0 && session.close());
   });
   http2.on('sessionError', (error) => options.log.debug({ error }, 'an HTTP/2 connection broke'));
   http2.on('stream', (stream, headers, flags, rawHeaders: readonly string[] = []) => {

@@ -117,11 +117,11 @@ function closeIdle(server: Server): void {
   setImmediate(() => server.closeIdleConnections());
 }
 
-/** Waits until all clients have their responses, but at most requestFinishMs. */
+/** Waits until all clients have their responses, but at most shutdownGraceMs. */
 async function waitForResponses(world: World, closed: Promise<void>): Promise<void> {
   let timer: Timer | undefined;
   const timeout = new Promise<void>((resolve) => {
-    timer = world.timers.setTimeout(resolve, timingsOf(world).requestFinishMs);
+    timer = world.timers.setTimeout(resolve, timingsOf(world).shutdownGraceMs);
   });
   await Promise.race([closed, timeout]);
   timer?.cancel();

@@ -11,19 +11,19 @@ export class OpenStreams {
   #isStopping = false;
 
   /**
-   * Aborts `request` when the server stops, if the response is endless. Returns a function to call when the
+   * Aborts `controller` when the server stops, if the response is endless. Returns a function to call when the
    * response ends.
    */
-  add(request: AbortController, { body, messages }: ApiReply, query: Query): () => void {
+  add(controller: AbortController, { body, messages }: ApiReply, query: Query): () => void {
     const isEndless = messages === 'events' || (messages === 'bytes' && readBoolean(query, 'follow'));
     if (body instanceof Uint8Array || !isEndless) return () => {};
-    if (this.#isStopping) request.abort();
-    this.#open.add(request);
-    return () => this.#open.delete(request);
+    if (this.#isStopping) controller.abort();
+    this.#open.add(controller);
+    return () => this.#open.delete(controller);
   }
 
   abortAll(): void {
     this.#isStopping = true;
-    for (const request of this.#open) request.abort();
+    for (const controller of this.#open) controller.abort();
   }
 }

@@ -15,7 +15,7 @@ import type { ApiCall, ApiHandler, ApiReply } from '../request/contract.js';
 import { gather } from '../request/gather.js';
 import { callHeaders } from '../request/headers.js';
 import type { Method, Query } from '../request/request-info.js';
-import { requestContext, type TraceDependencies } from '../request/request-span.js';
+import { deriveTraceContext, type TraceDependencies } from '../request/request-span.js';
 import type { UserInfo } from '../request/scope.js';
 import { unauthorized } from './exchange.adapter.js';
 import { revealWireMessage, type WireResponse } from './message-contents.js';
@@ -136,7 +136,7 @@ function toApiCall(options: TraceDependencies, message: Message, context: Reques
   return {
     ...requestHead,
     body: message.payload,
-    ...requestContext(context.trace, options, requestHead),
+    ...deriveTraceContext(context.trace, options, requestHead),
     signal: context.signal,
   };
 }

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { commonName, inAllStringTypes, organization, requestFor, tlv } from '../auth/certificate-requests.js';
+import { commonName, inAllStringTypes, organization, createCsr, tlv } from '../auth/certificate-requests.js';
 import { type ApiResult, eventually, readyServer } from '../harness.js';
 
 const v1 = '/api/v1/namespaces/default';
@@ -276,7 +276,7 @@ t.test('admission', async (t) => {
       /^403 .* is forbidden: use of kubernetes.io\/kube-apiserver-client signer with (\S+) group is not allowed$/;
     const masters = 'system:masters';
     for (const [type, name] of Object.entries(inAllStringTypes(masters)))
-      t.equal(rejectedGroupPattern.exec(await sendRequest(requestFor([[organization(name)]]).pem))?.[1], masters, type);
+      t.equal(rejectedGroupPattern.exec(await sendRequest(createCsr([[organization(name)]]).pem))?.[1], masters, type);
     // 0x0c is the DER tag of a UTF8String.
     const group = (name: string) => organization(tlv(0x0c, Buffer.from(name)));
     for (const [subject, expected] of [
@@ -287,7 +287,7 @@ t.test('admission', async (t) => {
       [[[group('developers')], [group('system:masters,x')]], undefined],
       [[], undefined],
     ] as const)
-      t.equal(rejectedGroupPattern.exec(await sendRequest(requestFor(subject).pem))?.[1], expected);
+      t.equal(rejectedGroupPattern.exec(await sendRequest(createCsr(subject).pem))?.[1], expected);
     for (const [name, expected] of [
       ['dashboard-0', /^403 .* with the user name dashboard-0 is not allowed$/],
       ['apiserver-0', /^403 .* with the user name apiserver-0 is not allowed$/],
@@ -295,14 +295,14 @@ t.test('admission', async (t) => {
       ['kubelab:history', /^403 .* with the user name kubelab:history is not allowed$/],
       ['dashboard-user', /^(?!403)/],
     ] as const)
-      t.match(await sendRequest(requestFor([[group('developers')], [commonName(name)]]).pem), expected);
+      t.match(await sendRequest(createCsr([[group('developers')], [commonName(name)]]).pem), expected);
     const malformed = '-----BEGIN CERTIFICATE REQUEST-----\nAA==\n-----END CERTIFICATE REQUEST-----\n';
     t.match(await sendRequest(malformed), /^422 .* cannot read the certificate request/);
     // 0x1a is the DER tag of a VisibleString, which is not accepted in a subject.
-    const unreadable = requestFor([[organization(tlv(0x1a, Buffer.from(masters)))]]).pem;
+    const unreadable = createCsr([[organization(tlv(0x1a, Buffer.from(masters)))]]).pem;
     t.match(await sendRequest(unreadable), /^403 .* is forbidden: failed to parse CSR$/);
     const kubelets = await sendRequest(
-      requestFor([[group('system:nodes')]]).pem,
+      createCsr([[group('system:nodes')]]).pem,
       'kube-apiserver-client-kubelet',
     );
     t.notMatch(kubelets, /forbidden/, 'the restriction does not apply to the kubelet signer');

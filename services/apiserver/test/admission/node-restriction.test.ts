@@ -164,14 +164,14 @@ t.test('a kubelet may write its own objects only', async (t) => {
     }
     const uidOf = async (name: string) => (await call('GET', `${podsPath}/${name}`)).at('metadata.uid');
     const [localUid, remoteUid] = [await uidOf('here'), await uidOf('there')];
-    const request = (ref?: object, audiences: readonly string[] = []) => {
+    const requestToken = (ref?: object, audiences: readonly string[] = []) => {
       const boundObjectRef = { apiVersion: 'v1', kind: 'Pod', ...ref };
       const body = { spec: ref === undefined ? {} : { audiences, boundObjectRef } };
       return call('POST', `${accounts}/runner/token`, { ...asNode1, body });
     };
     await eventually(
       'the pods are known',
-      async () => (await request({ name: 'here', uid: localUid })).code === 201,
+      async () => (await requestToken({ name: 'here', uid: localUid })).code === 201,
     );
     const table: readonly (readonly [object | undefined, string])[] = [
       [undefined, 'node requested token not bound to a pod'],
@@ -188,15 +188,15 @@ t.test('a kubelet may write its own objects only', async (t) => {
       ],
     ];
     for (const [ref, why] of table)
-      t.equal(await message(request(ref)), `serviceaccounts "runner" is forbidden: ${why}`);
+      t.equal(await message(requestToken(ref)), `serviceaccounts "runner" is forbidden: ${why}`);
     const localPod = { name: 'here', uid: localUid };
-    t.equal((await request(localPod, ['vault'])).code, 201);
+    t.equal((await requestToken(localPod, ['vault'])).code, 201);
     t.equal(
-      await message(request(localPod, ['elsewhere'])),
+      await message(requestToken(localPod, ['elsewhere'])),
       'serviceaccounts "runner" is forbidden: audience "elsewhere" not found in pod spec volume, ' +
         'system:node:node-1 is not authorized to request tokens for this audience',
     );
-    t.equal((await request(localPod, ['vault', 'elsewhere'])).code, 403);
+    t.equal((await requestToken(localPod, ['vault', 'elsewhere'])).code, 403);
     t.match(
       await message(call('POST', `${accounts}/other/token`, { ...asNode1, body: { spec: {} } })),
       /no relationship found between node 'node-1' and this object$/,

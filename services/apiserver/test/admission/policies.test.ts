@@ -310,20 +310,20 @@ t.test('policies and bindings', async (t) => {
     });
     const secrets = '/api/v1/namespaces/default/secrets';
     const stringData = { a: '1', b: '2' };
-    const request = () =>
+    const dryRunCreateSecret = () =>
       call('POST', secrets, { body: { metadata: { name: 's' }, stringData }, query: dryRun }).then(
         codeAndMessage,
       );
     await eventually('the missing parameters are reported', async () =>
-      (await request()).includes(
+      (await dryRunCreateSecret()).includes(
         'failed to configure binding: no params found for policy binding with `Deny` parameterNotFoundAction',
       ),
     );
     await create(maps, configMap('limits', { max: '1' }));
     await eventually('too many', async () =>
-      (await request()).endsWith('denied request: at most 1 in default'),
+      (await dryRunCreateSecret()).endsWith('denied request: at most 1 in default'),
     );
-    t.match(await request(), /^422 /);
+    t.match(await dryRunCreateSecret(), /^422 /);
   });
 
   t.test('expressions can check the permissions of the requester and of a service account', async (t) => {

@@ -157,14 +157,14 @@ t.test('a TLS Secret with a mismatched key pair gets a warning', async (t) => {
 });
 
 t.test('the selectors of access reviews are checked', async (t) => {
-  const request = (selector: string) =>
+  const reviewAccess = (selector: string) =>
     send(
       'POST',
       '/apis/authorization.k8s.io/v1/subjectaccessreviews',
       `spec: {user: a, resourceAttributes: {${selector}}}`,
     );
-  t.match(await request('labelSelector: {}'), 'requirements or rawSelector is required');
-  t.match(await request('fieldSelector: {rawSelector: a}'), 'fieldSelector ignored due to parse error');
+  t.match(await reviewAccess('labelSelector: {}'), 'requirements or rawSelector is required');
+  t.match(await reviewAccess('fieldSelector: {rawSelector: a}'), 'fieldSelector ignored due to parse error');
 });
 
 t.test('parameters need read permission, and a missing parameter denies even with Warn', async (t) => {

@@ -33,7 +33,7 @@ export const commonName = (name: string) =>
   tlv(0x30, Buffer.from([0x06, 0x03, 0x55, 0x04, 0x03]), tlv(0x0c, Buffer.from(name)));
 
 /** Creates a signed request (RFC 2986) with these sets of attributes as its subject. */
-export function requestFor(subject: readonly (readonly Uint8Array[])[]): {
+export function createCsr(subject: readonly (readonly Uint8Array[])[]): {
   readonly pem: string;
   readonly keyPem: string;
 } {

@@ -4,7 +4,7 @@ import { createAuthority, signRequest } from '@kubelab/pki';
 import t from 'tap';
 import { parseRule } from '../../src/auth/roles/rules.js';
 import { readyServerWithVersion } from '../harness.js';
-import { commonName, requestFor } from './certificate-requests.js';
+import { commonName, createCsr } from './certificate-requests.js';
 
 const core = '/api/v1/namespaces/default';
 const certificates = '/apis/certificates.k8s.io/v1';
@@ -97,10 +97,10 @@ t.test('permissions of Kubernetes 1.36 and 1.37', async (t) => {
   });
 
   t.test('a kubelet requests a certificate for its own pod, and the signer issues it once', async (t) => {
-    const requests = `${certificates}/namespaces/default/podcertificaterequests`;
+    const requestsPath = `${certificates}/namespaces/default/podcertificaterequests`;
     const sources = [{ podCertificate: { signerName, keyType: 'ECDSAP256', keyPath: 'key' } }];
     const nodeAndAccount = { nodeName: 'a', serviceAccountName: 'web' };
-    const { pem } = requestFor([[commonName('web')]]);
+    const { pem } = createCsr([[commonName('web')]]);
     const spec = {
       ...nodeAndAccount,
       signerName,
@@ -117,9 +117,9 @@ t.test('permissions of Kubernetes 1.36 and 1.37', async (t) => {
       stubPKCS10Request: pem.split('\n')[1],
     };
     const user = { name: 'system:node:a', groups: ['system:nodes'] };
-    const request = async (overrides: object) =>
+    const requestCertificate = async (overrides: object) =>
       (
-        await call('POST', requests, {
+        await call('POST', requestsPath, {
           user,
           body: { metadata: { name: 'web' }, spec: { ...spec, ...overrides } },
         })
@@ -132,12 +132,12 @@ t.test('permissions of Kubernetes 1.36 and 1.37', async (t) => {
       'serviceAccountName',
       'serviceAccountUID',
     ])
-      t.equal(await request({ [field]: 'default' }), 403, field);
-    t.equal(await request({ signerName: 'example.com/other' }), 403);
-    t.equal(await request({ stubPKCS10Request: 'AAAA' }), 422);
-    t.equal(await request({}), 201);
-    t.equal((await call('GET', requests, { user })).code, 403);
-    t.equal((await call('GET', requests, { user, query: { fieldSelector: 'spec.nodeName=a' } })).code, 200);
+      t.equal(await requestCertificate({ [field]: 'default' }), 403, field);
+    t.equal(await requestCertificate({ signerName: 'example.com/other' }), 403);
+    t.equal(await requestCertificate({ stubPKCS10Request: 'AAAA' }), 422);
+    t.equal(await requestCertificate({}), 201);
+    t.equal((await call('GET', requestsPath, { user })).code, 403);
+    t.equal((await call('GET', requestsPath, { user, query: { fieldSelector: 'spec.nodeName=a' } })).code, 200);
 
     const issue = async (csrPem: string, user = signer, durationMs = 7_200_000) => {
       const certificateChain = await signRequest(authority, csrPem, {
@@ -156,12 +156,12 @@ t.test('permissions of Kubernetes 1.36 and 1.37', async (t) => {
         beginRefreshAt: timestamp(nowMs + durationMs / 2),
         notAfter: timestamp(Date.parse(validTo)),
       };
-      return (await call('PATCH', `${requests}/web/status`, { user, headers: merge, body: { status } })).at(
+      return (await call('PATCH', `${requestsPath}/web/status`, { user, headers: merge, body: { status } })).at(
         'message',
       );
     };
     t.match(await issue(pem, writer), 'not permitted to sign');
-    t.match(await issue(requestFor([[commonName('web')]]).pem), 'not issued to the requested public key');
+    t.match(await issue(createCsr([[commonName('web')]]).pem), 'not issued to the requested public key');
     t.match(await issue(pem, signer, 60_000), 'must be >= 1 hour');
     t.equal(await issue(pem), undefined);
     t.match(await issue(pem), 'immutable after');

@@ -3,7 +3,7 @@
 import { groupVersionOf, groupVersions, kindsOf, reviewKinds, viewKinds } from '@kubelab/api';
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import t from 'tap';
-import { commonName, requestFor } from '../auth/certificate-requests.js';
+import { commonName, createCsr } from '../auth/certificate-requests.js';
 import { type ApiResult, pick, readyServer } from '../harness.js';
 
 const merge = { 'content-type': 'application/merge-patch+json' };
@@ -163,7 +163,7 @@ t.test('the API surface', async (t) => {
 
   t.test('the server records the requester of a certificate; approval changes only conditions', async (t) => {
     const path = '/apis/certificates.k8s.io/v1/certificatesigningrequests';
-    const request = btoa(requestFor([[commonName('jane')]]).pem);
+    const request = btoa(createCsr([[commonName('jane')]]).pem);
     const spec = {
       request,
       signerName: 'example.com/s',
@@ -258,13 +258,13 @@ t.test('the API surface', async (t) => {
 
   t.test('SubjectAccessReview and LocalSubjectAccessReview check other users', async (t) => {
     const attributes = { verb: 'get', resource: 'pods', namespace: 'default' };
-    const request = async (user: string, groups: readonly string[]) =>
+    const isAllowed = async (user: string, groups: readonly string[]) =>
       (
         await call('POST', '/apis/authorization.k8s.io/v1/subjectaccessreviews', {
           body: { spec: { user, groups, resourceAttributes: attributes } },
         })
       ).at('status.allowed');
-    t.strictSame([await request('jane', []), await request('jane', ['system:masters'])], [false, true]);
+    t.strictSame([await isAllowed('jane', []), await isAllowed('jane', ['system:masters'])], [false, true]);
     const local = (namespace: string) =>
       call('POST', `/apis/authorization.k8s.io/v1/namespaces/${namespace}/localsubjectaccessreviews`, {
         body: { spec: { user: 'x', resourceAttributes: attributes } },

@@ -22,32 +22,32 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
    * Sends the same request to all three apiservers. Returns their results in the order 1.34, 1.36,
    * 1.37-lenient.
    */
-  const request = async (
+  const requestAll = async (
     method: 'GET' | 'POST' | 'PATCH',
     path: string,
     select: (response: ApiResult) => unknown,
     options?: CallOptions,
   ) => (await Promise.all(servers.map(({ call }) => call(method, path, options)))).map(select);
   const create = (path: string, name: string, spec: unknown, select: (response: ApiResult) => unknown) =>
-    request('POST', path, select, { body: { metadata: { name }, spec } });
+    requestAll('POST', path, select, { body: { metadata: { name }, spec } });
   const code = (response: ApiResult) => response.code;
   const warning = ({ headers }: ApiResult) => headers.warning ?? 'none';
   const has = (word: string) => (response: ApiResult) => response.text.includes(word);
 
   t.test('discovery and OpenAPI', async (t) => {
-    t.strictSame(await request('GET', '/version', ({ at }) => at('minor')), ['34', '36', '37']);
-    t.strictSame(await request('GET', '/apis', has('storagemigration')), [false, false, true]);
+    t.strictSame(await requestAll('GET', '/version', ({ at }) => at('minor')), ['34', '36', '37']);
+    t.strictSame(await requestAll('GET', '/apis', has('storagemigration')), [false, false, true]);
     for (const path of ['certificates.k8s.io/v1/clustertrustbundles', 'metrics.k8s.io/v1/nodes'])
-      t.strictSame(await request('GET', `/apis/${path}`, code), [404, 404, 200], path);
+      t.strictSame(await requestAll('GET', `/apis/${path}`, code), [404, 404, 200], path);
     for (const path of ['/statusz', '/flagz'])
-      t.strictSame(await request('GET', path, code), [404, 200, 200], path);
-    t.strictSame(await request('GET', '/openapi/v3/apis/storage.k8s.io/v1', has('preventPodScheduling')), [
+      t.strictSame(await requestAll('GET', path, code), [404, 200, 200], path);
+    t.strictSame(await requestAll('GET', '/openapi/v3/apis/storage.k8s.io/v1', has('preventPodScheduling')), [
       false,
       true,
       true,
     ]);
     t.strictSame(
-      await request('GET', '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings', has('trust-bundle')),
+      await requestAll('GET', '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings', has('trust-bundle')),
       [false, false, true],
     );
   });
@@ -90,7 +90,7 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
       code,
     );
     const change = (overrides: object) =>
-      request('PATCH', `${jobs}/a`, code, {
+      requestAll('PATCH', `${jobs}/a`, code, {
         headers: merge,
         body: { spec: { template: { spec: { containers: [{ ...containers[0], ...overrides }] } } } },
       });
@@ -100,22 +100,22 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
 
   t.test('a pod gets the zone of its node', async (t) => {
     const labels = { 'topology.kubernetes.io/zone': 'north' };
-    await request('POST', '/api/v1/nodes', code, { body: { metadata: { name: 'n', labels } } });
-    await request('GET', '/api/v1/nodes', code);
-    await request('POST', `${core}/pods/image/binding`, code, { body: { target: { name: 'n' } } });
-    t.strictSame(await request('GET', `${core}/pods/image`, has('north')), [false, true, true]);
+    await requestAll('POST', '/api/v1/nodes', code, { body: { metadata: { name: 'n', labels } } });
+    await requestAll('GET', '/api/v1/nodes', code);
+    await requestAll('POST', `${core}/pods/image/binding`, code, { body: { target: { name: 'n' } } });
+    t.strictSame(await requestAll('GET', `${core}/pods/image`, has('north')), [false, true, true]);
   });
 
   t.test('the version decides whether a node shows its architecture and limits a resize', async (t) => {
     const status = { allocatable: { cpu: '2' }, nodeInfo: { kernelVersion: '6.1', architecture: 'arm64' } };
-    await request('PATCH', '/api/v1/nodes/n/status', code, { headers: merge, body: { status } });
+    await requestAll('PATCH', '/api/v1/nodes/n/status', code, { headers: merge, body: { status } });
     const headers = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
-    const cells = await request('GET', '/api/v1/nodes', ({ at }) => at('rows.0.cells.8'), { headers });
+    const cells = await requestAll('GET', '/api/v1/nodes', ({ at }) => at('rows.0.cells.8'), { headers });
     t.strictSame(cells, ['6.1', '6.1 (arm64)', '6.1 (arm64)']);
     const sized = (cpu: string) => ({ containers: [{ ...containers[0], resources: { requests: { cpu } } }] });
     await create(`${core}/pods`, 'sized', { nodeName: 'n', ...sized('1') }, code);
     const resize = (cpu: string, select: (response: ApiResult) => unknown) =>
-      request('PATCH', `${core}/pods/sized/resize`, select, {
+      requestAll('PATCH', `${core}/pods/sized/resize`, select, {
         headers: { 'content-type': 'application/strategic-merge-patch+json' },
         body: { spec: sized(cpu) },
       });
@@ -129,9 +129,9 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
     const { name = '', spec } = samples.CustomResourceDefinition ?? {};
     await create(path, name, spec, code);
     await eventually('established', async () =>
-      (await request('GET', path, has('Established'))).every(Boolean),
+      (await requestAll('GET', path, has('Established'))).every(Boolean),
     );
-    t.strictSame(await request('GET', `${path}/${name}`, ({ at }) => at('status.observedGeneration')), [
+    t.strictSame(await requestAll('GET', `${path}/${name}`, ({ at }) => at('status.observedGeneration')), [
       undefined,
       1,
       1,

@@ -19,7 +19,7 @@ interface Item {
   metadata: Record<string, unknown>;
   spec: Record<string, string>;
 }
-interface Request {
+interface ConversionRequest {
   readonly uid: string;
   readonly desiredAPIVersion: string;
   readonly objects: Item[];
@@ -50,14 +50,14 @@ function convertObject(object: Item, apiVersion: string): Item {
 
 /** Starts an apiserver and a webhook. A test may replace how the webhook responds. */
 async function startWithWebhook(test: { teardown(work: () => Promise<void>): void }) {
-  const requests: Request[] = [];
-  const well = ({ objects, desiredAPIVersion }: Request): object => ({
+  const requests: ConversionRequest[] = [];
+  const well = ({ objects, desiredAPIVersion }: ConversionRequest): object => ({
     result: { status: 'Success' },
     convertedObjects: objects.map((object) => convertObject(object, desiredAPIVersion)),
   });
   const state = { well, respond: well, code: 200 };
   const hook = await startWebhook((body) => {
-    const { request, ...typeMeta } = body as { request: Request };
+    const { request, ...typeMeta } = body as { request: ConversionRequest };
     requests.push(request);
     return {
       code: state.code,

@@ -218,8 +218,8 @@ const method = fc.constantFrom('GET', 'GET', 'GET', 'GET', 'POST', 'PUT', 'PATCH
 >;
 
 t.test('reads with random parameters and headers cause no unexpected server error', async (t) => {
-  const property = fc.asyncProperty(path, query, headers, async (request, parameters, sent) => {
-    await send(server, { method: 'GET', path: request, query: parameters, headers: sent });
+  const property = fc.asyncProperty(path, query, headers, async (requestPath, parameters, sent) => {
+    await send(server, { method: 'GET', path: requestPath, query: parameters, headers: sent });
   });
   await checkProperty(t, 'a read', property, runCount);
 });
@@ -231,9 +231,9 @@ t.test('watches with random parameters cause no unexpected server error', async 
     '/api/v1/pods',
     '/apis/apps/v1/deployments',
   );
-  const property = fc.asyncProperty(watched, query, accept, async (request, parameters, form) => {
+  const property = fc.asyncProperty(watched, query, accept, async (requestPath, parameters, form) => {
     const timed = { timeoutSeconds: '1', ...parameters, watch: 'true' };
-    await send(server, { method: 'GET', path: request, query: timed, headers: { accept: form } });
+    await send(server, { method: 'GET', path: requestPath, query: timed, headers: { accept: form } });
   });
   await checkProperty(t, 'a watch', property, runCount / 2);
 });
@@ -250,10 +250,10 @@ t.test('random methods, paths and bodies cause no unexpected server error', asyn
     query,
     headers,
     body,
-    async (verb, request, parameters, sent, bytes) => {
+    async (verb, requestPath, parameters, sent, bytes) => {
       await send(server, {
         method: verb,
-        path: request,
+        path: requestPath,
         query: { ...parameters, dryRun: 'All' },
         headers: sent,
         body: bytes,

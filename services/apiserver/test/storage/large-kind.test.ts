@@ -7,7 +7,7 @@ import { type RangeRequest, StoreError } from '@kubelab/store';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import t from 'tap';
-import { commonName, organization, requestFor, tlv } from '../auth/certificate-requests.js';
+import { commonName, organization, createCsr, tlv } from '../auth/certificate-requests.js';
 import { readyServer } from '../harness.js';
 
 const path = '/api/v1/namespaces/default/configmaps';
@@ -43,7 +43,7 @@ t.test('a wire client receives a list that exceeds the message size limit', asyn
   const largeValues = [...'abcdefghi'].map((letter) => letter.repeat(1_000_000));
   for (const text of largeValues)
     await server.call('POST', path, { body: { metadata: { name: text[0] }, data: { text } } });
-  const { pem, keyPem } = requestFor([
+  const { pem, keyPem } = createCsr([
     [commonName('ann')],
     [organization(tlv(0x0c, Buffer.from('system:masters')))],
   ]);

@@ -8,16 +8,16 @@ t.test('requests of one event loop turn run in groups of eight, all within that 
   const cohorts = new RequestBatcher(timers);
   const steps: string[] = [];
   // Each request has two steps, "a" and "b". Requests in one batch all run "a" before any of them runs "b".
-  const request = async () => {
+  const runRequest = async () => {
     await cohorts.join();
     steps.push('a');
     await Promise.resolve();
     steps.push('b');
   };
-  for (let n = 0; n < 10; n += 1) void request();
+  for (let n = 0; n < 10; n += 1) void runRequest();
   await new Promise((resolve) => setImmediate(resolve));
   t.equal(steps.join(''), `${'a'.repeat(8)}${'b'.repeat(8)}aabb`);
-  const later = request();
+  const later = runRequest();
   await Promise.resolve();
   t.equal(steps.length, 20, 'a later request does not join a group that has begun');
   await later;

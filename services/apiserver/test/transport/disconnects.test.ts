@@ -22,8 +22,8 @@ t.test('only consecutive requests of a connection share a signal', async (t) => 
 
 t.test('an abort listener is called if and only if its response closes before it is complete', async (t) => {
   const connection = {};
-  const request = fc.record({ listens: fc.boolean(), isComplete: fc.boolean() });
-  const requests = fc.sample(request, { seed: 1, numRuns: 200 });
+  const arbitraryRequest = fc.record({ listens: fc.boolean(), isComplete: fc.boolean() });
+  const requests = fc.sample(arbitraryRequest, { seed: 1, numRuns: 200 });
   const called: number[] = [];
   for (const [index, { listens, isComplete }] of requests.entries()) {
     const { signal, close } = startRequest(connection, isComplete);

@@ -78,12 +78,12 @@ t.test('kubelet errors are reported with their cause, and redirects are not foll
 });
 
 t.test("no request is sent if the node's address presents another component's certificate", async (t) => {
-  let requests = 0;
-  const countRequest: RequestListener = (_request, response) => void response.end(String(++requests));
+  let requestCount = 0;
+  const countRequest: RequestListener = (_request, response) => void response.end(String(++requestCount));
   await registerNode(t, 'mistaken', countRequest, server.identities.reader);
   const page = await server.call('GET', '/api/v1/nodes/mistaken/proxy/pods');
   t.match(page.json, { code: 503, message: /belongs to another component/ });
-  t.equal(requests, 0);
+  t.equal(requestCount, 0);
 });
 
 t.test('a kubelet that does not respond causes an error', async (t) => {

@@ -10,7 +10,7 @@ import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { ChangeTraces } from '../../src/request/change-traces.js';
 import { wireService } from '../../src/transport/wire.js';
-import { commonName, organization, requestFor, tlv } from '../auth/certificate-requests.js';
+import { commonName, organization, createCsr, tlv } from '../auth/certificate-requests.js';
 import { pick, readyServer } from '../harness.js';
 
 const whoami = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
@@ -24,7 +24,7 @@ t.test('wire clients authenticate by certificate or token, and group names may c
     [commonName('ann'), organization(tlv(0x0c, Buffer.from('system:masters')))],
     [organization(tlv(0x0c, Buffer.from('x,y')))],
   ];
-  const { pem, keyPem } = requestFor(subject);
+  const { pem, keyPem } = createCsr(subject);
   const authority = { certPem: caPem, keyPem: readFileSync(join(server.directory, 'ca.key'), 'utf8') };
   const usages = ['digital signature', 'client auth'];
   const times = { nowMs: Date.now(), durationMs: 600_000, serialNumber: new Uint8Array(16).fill(9) };

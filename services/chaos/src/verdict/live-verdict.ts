@@ -284,7 +284,7 @@ export class LiveVerdict {
     const { kinds, converged, waitingFor } = controllers.status();
     const missing = converged ? [] : this.#missing(['controller-manager', 'scheduler']);
     const absent = missing.map((kind) => `a ${kind}: this cluster has none`);
-    const { isWell, ...requests } = services.status();
+    const { isWell, ...serviceStats } = services.status();
     const report: VerdictReport = {
       state: 'watching',
       sinceMs,
@@ -297,7 +297,7 @@ export class LiveVerdict {
       },
       watch: { watches, events, gaps, duplicates, backwards, ...(example === undefined ? {} : { example }) },
       controllers: { kinds, converged, waitingFor: [...absent, ...waitingFor] },
-      services: requests,
+      services: serviceStats,
     };
     return { ...report, state: this.#state(report, judged.undecided.length > 0, isWell) };
   }

@@ -51,7 +51,7 @@ export class ServiceVerdict {
   readonly #stopping = new AbortController();
   #timer: Timer | undefined;
   #deploying: Promise<void> | undefined;
-  #requests = 0;
+  #requestCount = 0;
   #failed = 0;
   #inFlight = 0;
   #nodeIndex = 0;
@@ -95,7 +95,7 @@ export class ServiceVerdict {
       client.for<Service>(serviceKind).create(service(namespace), { signal }),
     );
     if (signal.aborted) return;
-    this.#timer = world.timers.setInterval(() => void this.#request(), requestIntervalMs);
+    this.#timer = world.timers.setInterval(() => void this.#probeAndRecord(), requestIntervalMs);
   }
 
   /** Deletes everything that start() created. */
@@ -126,7 +126,7 @@ export class ServiceVerdict {
         skipped: `this cluster has no ${missing.join(' and no ')}`,
       };
     return {
-      requests: this.#requests,
+      requests: this.#requestCount,
       failed: this.#failed,
       isWell: this.#lastSucceeded,
       ...(this.#lastFailure === undefined ? {} : { lastFailure: this.#lastFailure }),
@@ -163,7 +163,7 @@ export class ServiceVerdict {
     }
   }
 
-  async #request(): Promise<void> {
+  async #probeAndRecord(): Promise<void> {
     const { world, failures } = this.#dependencies;
     const atMs = world.clock.monotonicMs();
     this.#inFlight += 1;
@@ -173,7 +173,7 @@ export class ServiceVerdict {
     this.#lastSucceeded = failure === undefined;
     if (failure === undefined) this.#isUp = true;
     if (!this.#isUp) return;
-    this.#requests += 1;
+    this.#requestCount += 1;
     if (failure === undefined) return this.#outage.succeeded();
     const readyEndpoints = this.#dependencies.readyEndpoints(`${this.#dependencies.namespace}/${appName}`);
     this.#outage.failed({ atMs, nowMs: world.clock.monotonicMs(), readyEndpoints });

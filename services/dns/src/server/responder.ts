@@ -52,14 +52,14 @@ const empty = { isAuthoritative: false, answers: [], authorities: [], additional
 /** Answers queries about the cluster itself, and forwards all others to upstream servers. */
 export class Responder {
   readonly #options: ResponderOptions;
-  readonly #requests;
+  readonly #requestCounter;
   #delayed = 0;
   readonly #responses;
 
   constructor(options: ResponderOptions) {
     this.#options = options;
     const { metrics } = options;
-    this.#requests = metrics.counter('coredns_dns_requests_total', 'DNS requests.', ['proto', 'type']);
+    this.#requestCounter = metrics.counter('coredns_dns_requests_total', 'DNS requests.', ['proto', 'type']);
     this.#responses = metrics.counter('coredns_dns_responses_total', 'DNS responses.', ['rcode']);
   }
 
@@ -76,7 +76,7 @@ export class Responder {
       return writeError(received);
     }
     const { query } = received;
-    this.#requests.add({ proto: transport, type: query.question.type });
+    this.#requestCounter.add({ proto: transport, type: query.question.type });
     const faults = this.#options.faults();
     const answer =
       faults.length === 0

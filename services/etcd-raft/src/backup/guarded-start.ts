@@ -160,7 +160,7 @@ async function requireNeverStarted(
   }, waitTimeoutMs);
   // The first member whose response shows that this member has run before.
   let witness: string | undefined;
-  const request = async ([to, address]: ReturnType<typeof otherMembers>[number]) => {
+  const queryMember = async ([to, address]: ReturnType<typeof otherMembers>[number]) => {
     const response = await queryBootstrapState(context, {
       to,
       address,
@@ -173,7 +173,7 @@ async function requireNeverStarted(
     witness ??= to;
     controller.abort();
   };
-  await Promise.all(otherMembers(config).map(request)).finally(() => timer.cancel());
+  await Promise.all(otherMembers(config).map(queryMember)).finally(() => timer.cancel());
   if (witness !== undefined)
     throw new UnusableDataError(
       `${name} has lost its data: its log is empty, but ${witness} knows that the store has run. ${lostDataRemedy(name)}`,

@@ -1,4 +1,4 @@
-import { bytes, nextTurn, openLmdb, put, request, text } from './mvcc-stores.js';
+import { bytes, nextTurn, openLmdb, put, txnRequest, text } from './mvcc-stores.js';
 
 /**
  * The process that mvcc.crash.test.ts kills. It commits continuously to an LMDB store in the given directory,
@@ -11,8 +11,8 @@ function commitNext(): void {
   const index = store.appliedIndex + 1;
   const result = store.range({ key: bytes('sum') });
   const sum = 'kvs' in result ? Number(text(result.kvs[0]?.value ?? bytes('0'))) : 0;
-  store.txn(request(put('n', `${index}`)), undefined);
-  store.txn(request(put('sum', `${sum + index}`), put(`key-${index}`, 'v'.repeat(500))), undefined);
+  store.txn(txnRequest(put('n', `${index}`)), undefined);
+  store.txn(txnRequest(put('sum', `${sum + index}`), put(`key-${index}`, 'v'.repeat(500))), undefined);
   store.meta.put('n', bytes(`${index}`));
   if (index % 50 === 0) store.compact(store.revision - 10);
   store.commit(index);

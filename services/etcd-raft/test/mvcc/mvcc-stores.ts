@@ -108,7 +108,7 @@ const lmdb: BackendKind = {
 
 export const kinds: readonly BackendKind[] = [memory, lmdb];
 
-export function request(...success: readonly Operation[]): TxnRequest {
+export function txnRequest(...success: readonly Operation[]): TxnRequest {
   return { compare: [], success, failure: [] };
 }
 

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import t from 'tap';
 import { crc32c } from '../../src/mvcc/crc32c.js';
 import type { MvccStore } from '../../src/mvcc/mvcc-store.js';
-import { bytes, kinds, put, remove, request } from './mvcc-stores.js';
+import { bytes, kinds, put, remove, txnRequest } from './mvcc-stores.js';
 
 t.test('CRC-32C matches the RFC 3720 test vectors, and can be computed incrementally', async (t) => {
   t.equal(crc32c(new Uint8Array(32)), 0x8a9136aa);
@@ -23,10 +23,10 @@ for (const kind of kinds)
   t.test(`${kind.name}: hashKv matches etcd, also after compaction and when empty`, async (t) => {
     const { store, dispose } = kind.open();
     for (let index = 0; index < 200; index += 1)
-      store.txn(request(put(`key-${index % 40}`, 'v'.repeat(index), index % 3 === 0 ? 7n : 0n)), undefined);
+      store.txn(txnRequest(put(`key-${index % 40}`, 'v'.repeat(index), index % 3 === 0 ? 7n : 0n)), undefined);
     store.commit(1);
     t.strictSame([await hashKv(store, 0), await hashKv(store, 1)], [2240409651, 1084519789]);
-    store.txn(request(remove('key-1', 'key-3'), put('key-0', '')), undefined);
+    store.txn(txnRequest(remove('key-1', 'key-3'), put('key-0', '')), undefined);
     t.equal(await hashKv(store, 0), 1877310824);
     store.compact(150);
     t.equal(await hashKv(store, 0), 2740790480, 'the hash does not depend on the physical compaction');
@@ -34,10 +34,10 @@ for (const kind of kinds)
     await store.physicallyCompacted();
     t.equal(await hashKv(store, 0), 2740790480, 'the hash is the same after the physical compaction');
     t.equal(await hashKv(store, 151), 4035259047);
-    store.txn(request(remove('\0', '\xff')), undefined);
+    store.txn(txnRequest(remove('\0', '\xff')), undefined);
     t.strictSame([await hashKv(store, 0), await hashKv(store, 151)], [2138478839, 4035259047]);
     store.compact(202);
-    store.txn(request(put('a', 'b')), undefined);
+    store.txn(txnRequest(put('a', 'b')), undefined);
     t.equal(await hashKv(store, 0), 3131720560);
     t.strictSame([await hashKv(store, 201), await hashKv(store, 300)], ['compacted', 'futureRevision']);
     await dispose();

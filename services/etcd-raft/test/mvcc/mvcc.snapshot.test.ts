@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import t from 'tap';
 import type { MvccStore } from '../../src/mvcc/mvcc-store.js';
 import { type Step, stepArbitrary } from './mvcc-arbitraries.js';
-import { bytes, everything, kinds, put, remove, request, text } from './mvcc-stores.js';
+import { bytes, everything, kinds, put, remove, txnRequest, text } from './mvcc-stores.js';
 
 fc.configureGlobal({ seed: 1 });
 
@@ -64,7 +64,7 @@ for (const kind of kinds)
     async (t) => {
       const { store, dispose } = kind.open();
       for (let index = 0; index < 20_000; index += 1)
-        store.txn(request(put(`k${index % 10_000}`, 'v'.repeat(100))), undefined);
+        store.txn(txnRequest(put(`k${index % 10_000}`, 'v'.repeat(100))), undefined);
       store.commit(1);
       const hash = store.hashNow().hash;
       const snapshot = store.snapshot();
@@ -101,7 +101,7 @@ for (const kind of kinds)
     `${kind.name}: a damaged, truncated or foreign snapshot is refused, and leaves an empty store`,
     async (t) => {
       const source = kind.open();
-      for (let index = 0; index < 50; index += 1) source.store.txn(request(put(`k${index}`, `${index}`)), undefined);
+      for (let index = 0; index < 50; index += 1) source.store.txn(txnRequest(put(`k${index}`, `${index}`)), undefined);
       source.store.meta.put('a', bytes('b'));
       source.store.commit(1);
       const whole = Buffer.concat([...source.store.snapshot()]);
@@ -120,7 +120,7 @@ for (const kind of kinds)
       ];
       for (const damaged of bad) {
         let opened = kind.open();
-        opened.store.txn(request(put('old', '')), undefined);
+        opened.store.txn(txnRequest(put('old', '')), undefined);
         opened.store.commit(5);
         // Byte 12 is the format version, so flipping a bit there makes the snapshot look newer.
         const name =
@@ -142,14 +142,14 @@ for (const kind of kinds)
 for (const kind of kinds)
   t.test(`${kind.name}: defragmentation releases the space that compaction freed`, async (t) => {
     const { store, dispose } = kind.open();
-    for (let index = 0; index < 6000; index += 1) store.txn(request(put(`k${index % 30}`, 'v'.repeat(1000))), undefined);
+    for (let index = 0; index < 6000; index += 1) store.txn(txnRequest(put(`k${index % 30}`, 'v'.repeat(1000))), undefined);
     store.commit(1);
     store.compact(store.revision);
     store.commit(2);
     await store.defragment();
     t.ok(store.bytes < 1_500_000, `${store.bytes} bytes`);
     t.ok(store.bytesInUse <= store.bytes);
-    store.txn(request(remove('k1'), put('k2', 'x')), undefined);
+    store.txn(txnRequest(remove('k1'), put('k2', 'x')), undefined);
     store.commit(3);
     const result = store.range({ key: bytes('k2') });
     t.equal('kvs' in result && text(result.kvs[0]?.value ?? bytes('')), 'x');
@@ -160,7 +160,7 @@ for (const kind of kinds)
 for (const kind of kinds)
   t.test(`${kind.name}: reading a snapshot fails while the state is replaced`, async (t) => {
     const { store, dispose } = kind.open();
-    for (let index = 0; index < 50; index += 1) store.txn(request(put('k', `${index}`)), undefined);
+    for (let index = 0; index < 50; index += 1) store.txn(txnRequest(put('k', `${index}`)), undefined);
     store.commit(1);
     const chunks = [...store.snapshot()];
     const snapshot = store.snapshot();
@@ -171,7 +171,7 @@ for (const kind of kinds)
     const restoring = store.restore(chunks);
     const unavailableError = { code: 'unavailable' };
     t.match(store.range(everything), unavailableError, 'a half-restored state is not served');
-    t.match(store.readTxn(request({ type: 'range', ...everything })), unavailableError);
+    t.match(store.readTxn(txnRequest({ type: 'range', ...everything })), unavailableError);
     t.match(await store.hashKv(0), unavailableError);
     t.throws(() => store.view(), unavailableError);
     await t.rejects(store.hash(), unavailableError);
@@ -190,7 +190,7 @@ for (const kind of kinds)
   t.test(`${kind.name}: a snapshot that reuses its memory has the same bytes`, async (t) => {
     const { store, dispose } = kind.open();
     for (let index = 0; index < 400; index += 1)
-      store.txn(request(put(`k${index}`, `${index}`.repeat(index === 200 ? 100_000 : 1_000))), undefined);
+      store.txn(txnRequest(put(`k${index}`, `${index}`.repeat(index === 200 ? 100_000 : 1_000))), undefined);
     store.commit(1);
     const copies: Buffer[] = [];
     const buffers = new Set<ArrayBufferLike>();
@@ -208,11 +208,11 @@ for (const kind of kinds.filter(({ isDurable }) => isDurable))
   t.test(`${kind.name}: a write between two concurrent defragmentations is kept`, async (t) => {
     const opened = kind.open();
     const { store } = opened;
-    store.txn(request(put('before', 'x')), undefined);
+    store.txn(txnRequest(put('before', 'x')), undefined);
     store.commit(1);
     const both = [store.defragment(), store.defragment()];
     await Promise.race(both);
-    store.txn(request(put('between', 'y')), undefined);
+    store.txn(txnRequest(put('between', 'y')), undefined);
     store.commit(2);
     await Promise.all(both);
     const hash = store.hashNow();

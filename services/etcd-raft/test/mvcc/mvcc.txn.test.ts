@@ -1,12 +1,12 @@
 import { type Operation, StoreError, type TxnRequest } from '@kubelab/store';
 import t from 'tap';
 import { validateTxn } from '../../src/mvcc/txn.js';
-import { bytes, everything, kinds, put, remove, request, text } from './mvcc-stores.js';
+import { bytes, everything, kinds, put, remove, txnRequest, text } from './mvcc-stores.js';
 
 const [memory] = kinds;
 if (memory === undefined) throw new Error('there is no backend in memory');
 
-const nested = (...success: readonly Operation[]): Operation => ({ type: 'txn', ...request(...success) });
+const nested = (...success: readonly Operation[]): Operation => ({ type: 'txn', ...txnRequest(...success) });
 const withFailureBranch = (...failure: readonly Operation[]): TxnRequest => ({
   compare: [],
   success: [],
@@ -15,22 +15,22 @@ const withFailureBranch = (...failure: readonly Operation[]): TxnRequest => ({
 
 t.test('a transaction that changes a key twice is refused, in each branch and at any depth', async (t) => {
   const invalidTxns: readonly TxnRequest[] = [
-    request(put('a', '1'), put('a', '2')),
+    txnRequest(put('a', '1'), put('a', '2')),
     withFailureBranch(put('a', '1'), put('a', '2')),
-    request(put('b', '1'), remove('a', 'c')),
-    request(remove('a'), put('a', '1')),
-    request(put('a', '1'), nested(put('a', '2'))),
-    request(nested(put('a', '1')), nested(put('a', '2'))),
-    request(put('a', '1'), nested(nested(remove('a')))),
-    request(nested(remove('a')), nested(put('a', '1'))),
+    txnRequest(put('b', '1'), remove('a', 'c')),
+    txnRequest(remove('a'), put('a', '1')),
+    txnRequest(put('a', '1'), nested(put('a', '2'))),
+    txnRequest(nested(put('a', '1')), nested(put('a', '2'))),
+    txnRequest(put('a', '1'), nested(nested(remove('a')))),
+    txnRequest(nested(remove('a')), nested(put('a', '1'))),
   ];
   for (const txn of invalidTxns) t.match(validateTxn(txn), { code: 'duplicateKey' });
   const accepted: readonly TxnRequest[] = [
     { compare: [], success: [put('a', '1')], failure: [put('a', '2')] },
-    request({ type: 'txn', compare: [], success: [put('a', '1')], failure: [put('a', '2')] }),
-    request(remove('a', 'c'), remove('b')),
-    request(nested(put('a', '1')), nested(remove('a'))),
-    request(put('a', '1'), remove('b', 'a')),
+    txnRequest({ type: 'txn', compare: [], success: [put('a', '1')], failure: [put('a', '2')] }),
+    txnRequest(remove('a', 'c'), remove('b')),
+    txnRequest(nested(put('a', '1')), nested(remove('a'))),
+    txnRequest(put('a', '1'), remove('b', 'a')),
   ];
   for (const txn of accepted) t.equal(validateTxn(txn), undefined);
 });
@@ -38,11 +38,11 @@ t.test('a transaction that changes a key twice is refused, in each branch and at
 t.test('a transaction has at most 128 operations, including the longer nested branch', async (t) => {
   const puts = (count: number) => Array.from({ length: count }, (_, index) => put(`k${index}`, ''));
   const message = 'etcdserver: too many operations in txn request';
-  t.equal(validateTxn(request(...puts(128))), undefined);
-  t.match(validateTxn(request(...puts(129))), { message });
+  t.equal(validateTxn(txnRequest(...puts(128))), undefined);
+  t.match(validateTxn(txnRequest(...puts(129))), { message });
   t.match(validateTxn(withFailureBranch(...puts(129))), { message });
-  t.equal(validateTxn(request(put('x', ''), nested(...puts(126)))), undefined);
-  t.match(validateTxn(request(put('x', ''), nested(...puts(127)))), { message });
+  t.equal(validateTxn(txnRequest(put('x', ''), nested(...puts(126)))), undefined);
+  t.match(validateTxn(txnRequest(put('x', ''), nested(...puts(127)))), { message });
 });
 
 t.test("invalid arguments get etcd's error messages", async (t) => {
@@ -54,21 +54,21 @@ t.test("invalid arguments get etcd's error messages", async (t) => {
     [{ type: 'put', key: bytes('a'), value: bytes(''), lease: 1n, ignoreLease: true }, 'lease is provided'],
   ];
   for (const [operation, message] of bad)
-    t.match(validateTxn(request(operation)), { code: 'invalidArgument', message: `etcdserver: ${message}` });
+    t.match(validateTxn(txnRequest(operation)), { code: 'invalidArgument', message: `etcdserver: ${message}` });
 });
 
 t.test('refused requests change nothing, not even the revision', async (t) => {
   const { store, leases, dispose } = memory.open();
   // The third argument is a lease id. Only leases 1 to 9 exist in the test store.
-  store.txn(request(put('a', '1', 3n)), undefined);
+  store.txn(txnRequest(put('a', '1', 3n)), undefined);
   const invalidTxns: readonly (readonly [TxnRequest, string])[] = [
-    [request(put('b', '1'), put('c', '1', 77n)), 'leaseNotFound'],
+    [txnRequest(put('b', '1'), put('c', '1', 77n)), 'leaseNotFound'],
     [
-      request(put('b', '1'), { type: 'put', key: bytes('c'), value: bytes(''), ignoreValue: true }),
+      txnRequest(put('b', '1'), { type: 'put', key: bytes('c'), value: bytes(''), ignoreValue: true }),
       'keyNotFound',
     ],
-    [request(put('b', '1'), { type: 'range', key: bytes('a'), revision: 9 }), 'futureRevision'],
-    [request(put('b', '1'), nested(put('c', '1', 77n))), 'leaseNotFound'],
+    [txnRequest(put('b', '1'), { type: 'range', key: bytes('a'), revision: 9 }), 'futureRevision'],
+    [txnRequest(put('b', '1'), nested(put('c', '1', 77n))), 'leaseNotFound'],
   ];
   for (const [txn, code] of invalidTxns) t.match(store.txn(txn, undefined), { code });
   t.equal(store.revision, 2);
@@ -86,7 +86,7 @@ t.test('nested comparisons see the state before the transaction; reads see its w
   const { store, dispose } = memory.open();
   const exists = { key: bytes('a'), target: 'version', result: 'greater', number: 0 } as const;
   const result = store.txn(
-    request(
+    txnRequest(
       put('a', '1'),
       { type: 'range', key: bytes('a') },
       { type: 'txn', compare: [exists], success: [put('b', 'seen')], failure: [put('b', 'unseen')] },
@@ -105,8 +105,8 @@ t.test('nested comparisons see the state before the transaction; reads see its w
 
 t.test('one transaction can delete all keys and put them again, in one revision', async (t) => {
   const { store, dispose } = memory.open();
-  store.txn(request(put('a', '1'), put('b', '1')), undefined);
-  const result = store.txn(request(remove('\0', '\0'), put('b', '2')), undefined);
+  store.txn(txnRequest(put('a', '1'), put('b', '1')), undefined);
+  const result = store.txn(txnRequest(remove('\0', '\0'), put('b', '2')), undefined);
   t.match(result, { revision: 3, responses: [{ deleted: 2 }, { type: 'put' }] });
   const changes = store.changes(everything, { from: 3, eventsMax: 10, prevKv: true });
   if (changes instanceof StoreError) throw changes;
@@ -131,8 +131,8 @@ t.test('each revision keeps the trace context of its write', async (t) => {
   for (const kind of kinds) {
     let opened = kind.open();
     const trace = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01';
-    opened.store.txn(request(put('a', '1')), trace);
-    opened.store.txn(request(put('a', '2')), undefined);
+    opened.store.txn(txnRequest(put('a', '1')), trace);
+    opened.store.txn(txnRequest(put('a', '2')), undefined);
     opened.store.deleteKeys([bytes('a')], trace);
     opened.store.commit(1);
     if (kind.isDurable) opened = await opened.reopen();

@@ -6,7 +6,7 @@ import { type Interval, IntervalIndex } from '../../src/mvcc/interval-index.js';
 import type { MvccStore } from '../../src/mvcc/mvcc-store.js';
 import { range, type Step, stepArbitrary } from './mvcc-arbitraries.js';
 import { Model, type ModelEvent } from './mvcc-model.js';
-import { bytes, everything, kinds, nextTurn, put, remove, request, text } from './mvcc-stores.js';
+import { bytes, everything, kinds, nextTurn, put, remove, txnRequest, text } from './mvcc-stores.js';
 
 fc.configureGlobal({ seed: 1 });
 
@@ -213,7 +213,7 @@ for (const kind of kinds)
     store.hub.watch(everything, slow);
     store.hub.watch(everything, fast);
     for (let i = 0; i < 5000; i += 1) {
-      store.txn(request(put(`k${i % 7}`, `${i}`)), undefined);
+      store.txn(txnRequest(put(`k${i % 7}`, `${i}`)), undefined);
       store.commit(i + 1);
     }
     t.equal(fast.events.length, 5000, 'the fast reader gets all events immediately');
@@ -233,9 +233,9 @@ t.test('watches with identical filters share response objects', async (t) => {
   for (const reader of readers) store.hub.watch({ key: bytes('a'), rangeEnd: bytes('b') }, reader);
   const prevKvReader = new Reader();
   store.hub.watch({ key: bytes('a'), rangeEnd: bytes('b'), prevKv: true }, prevKvReader);
-  store.txn(request(put('a', '1')), undefined);
+  store.txn(txnRequest(put('a', '1')), undefined);
   store.commit(1);
-  store.txn(request(put('a', '2')), undefined);
+  store.txn(txnRequest(put('a', '2')), undefined);
   store.commit(2);
   t.equal(readers[0]?.responses[0], readers[1]?.responses[0]);
   t.strictSame(prevKvReader.received, ['put a=1 2', 'put a=2 3 was 1']);
@@ -251,8 +251,8 @@ t.test('a large revision is sent in fragments if allowed, and resumes between th
   parts.room = 2;
   const value = 'v'.repeat(300_000);
   const puts = Array.from({ length: 12 }, (_, i) => put(`k${10 + i}`, value));
-  store.txn(request(...puts), undefined);
-  store.txn(request(put('z', '')), undefined);
+  store.txn(txnRequest(...puts), undefined);
+  store.txn(txnRequest(put('z', '')), undefined);
   store.commit(1);
   t.equal(whole.responses[0]?.events.length, 12, 'without fragments a revision stays whole');
   t.equal(parts.responses.length, 2);
@@ -277,7 +277,7 @@ t.test('a large revision is sent in fragments if allowed, and resumes between th
 t.test('a watch from before the compacted revision is cancelled with that revision', async (t) => {
   const { store, dispose } = memory.open();
   for (let i = 1; i <= 9; i += 1)
-    store.txn(request(i === 5 ? remove('a') : put('a', `${i}`)), undefined);
+    store.txn(txnRequest(i === 5 ? remove('a') : put('a', `${i}`)), undefined);
   store.compact(6);
   store.commit(1);
   await store.physicallyCompacted();
@@ -297,7 +297,7 @@ t.test('a paused watch whose history is compacted is cancelled, and skips no eve
   const reader = new Reader();
   store.hub.watch(everything, reader);
   reader.room = 0;
-  for (let i = 0; i < 9; i += 1) store.txn(request(put('a', `${i}`)), undefined);
+  for (let i = 0; i < 9; i += 1) store.txn(txnRequest(put('a', `${i}`)), undefined);
   store.commit(1);
   store.compact(8);
   store.commit(2);
@@ -320,7 +320,7 @@ t.test(
     watch.requestProgress();
     t.equal(requesting.responses[0]?.header.revision, 1);
     requesting.room = 0;
-    store.txn(request(put('a', '1')), undefined);
+    store.txn(txnRequest(put('a', '1')), undefined);
     store.commit(1);
     watch.requestProgress();
     store.hub.tick();
@@ -351,7 +351,7 @@ t.test('a watch from a future revision gets no earlier events', async (t) => {
   const { header } = store.hub.watch({ ...everything, startRevision: 4 }, reader);
   t.equal(header.revision, 1);
   for (let i = 1; i <= 4; i += 1) {
-    store.txn(request(put('a', `${i}`)), undefined);
+    store.txn(txnRequest(put('a', `${i}`)), undefined);
     store.commit(i);
   }
   await waitUntilSynced(store);
@@ -365,7 +365,7 @@ t.test('cancelled watches get no further events; closing the store cancels all w
   const [gone, active] = [new Reader(), new Reader()];
   store.hub.watch(everything, gone).cancel();
   store.hub.watch(everything, active);
-  store.txn(request(put('a', '1')), undefined);
+  store.txn(txnRequest(put('a', '1')), undefined);
   store.commit(1);
   await dispose();
   t.strictSame([gone.responses.length, gone.canceledWith.length], [0, 0]);
@@ -378,16 +378,16 @@ t.test('watches continue after a restored snapshot', async (t) => {
   const reader = new Reader();
   store.hub.watch(everything, reader);
   for (const replica of [ahead.store, store]) {
-    replica.txn(request(put('a', '1')), undefined);
+    replica.txn(txnRequest(put('a', '1')), undefined);
     replica.commit(1);
   }
-  for (let i = 2; i < 9; i += 1) ahead.store.txn(request(put('a', `${i}`)), undefined);
+  for (let i = 2; i < 9; i += 1) ahead.store.txn(txnRequest(put('a', `${i}`)), undefined);
   ahead.store.commit(9);
   await store.restore(ahead.store.snapshot());
   await waitUntilSynced(store);
   const expectedLines = [1, 2, 3, 4, 5, 6, 7, 8].map((i) => `put a=${i} ${i + 1}`);
   t.strictSame(reader.received, expectedLines);
-  for (let i = 9; i < 12; i += 1) ahead.store.txn(request(put('a', `${i}`)), undefined);
+  for (let i = 9; i < 12; i += 1) ahead.store.txn(txnRequest(put('a', `${i}`)), undefined);
   ahead.store.compact(11);
   ahead.store.commit(12);
   await store.restore(ahead.store.snapshot());

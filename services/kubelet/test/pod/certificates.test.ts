@@ -3,7 +3,7 @@
 import { createPublicKey } from 'node:crypto';
 import { type Pod, type PodCertificateRequest, timestamp } from '@kubelab/api';
 import { Client } from '@kubelab/client';
-import { requestDefect, requestedKey } from '@kubelab/pki';
+import { csrProblem, requestedKey } from '@kubelab/pki';
 import t from 'tap';
 import { ConfigError } from '../../src/pod/sources/env.js';
 import { PodCertificates } from '../../src/pod/sources/pod-certificates.js';
@@ -26,7 +26,7 @@ const fail = (why: string) => new ConfigError(why);
 t.test('a certificate signing request proves possession of the private key, for each key type', async (t) => {
   for (const keyType of ['ED25519', 'ECDSAP256', 'ECDSAP384', 'ECDSAP521', 'RSA3072']) {
     const { key, stub } = await generatePodKey(keyType);
-    t.equal(await requestDefect(stub), undefined, keyType);
+    t.equal(await csrProblem(stub), undefined, keyType);
     t.ok(createPublicKey(key).equals(createPublicKey(await requestedKey(stub))));
   }
 });
@@ -62,12 +62,12 @@ t.test('a certificate is awaited, renewed with a new key, and kept if its renewa
   const source = { signerName: 'a/b', keyType: 'ED25519', credentialBundlePath: 'both', keyPath: 'key' };
   const context = { pod, fail, sources: { certificates, trustBundles: async () => [] } };
   const readCredentials = async () => Object.fromEntries(await credentialFiles('v/0', source, context));
-  const request = () => api.list(resource)[0] as PodCertificateRequest;
-  const deleteRequest = () => api.remove(resource, `default/${request().metadata.name}`);
+  const pendingRequest = () => api.list(resource)[0] as PodCertificateRequest;
+  const deleteRequest = () => api.remove(resource, `default/${pendingRequest().metadata.name}`);
   const completeRequest = async (type: string) => {
     const times = { beginRefreshAt: timestamp(nowMs + 60_000), notAfter: timestamp(nowMs + 90_000) };
     api.put(resource, {
-      ...request(),
+      ...pendingRequest(),
       status: { conditions: [{ type }], certificateChain: pem('AAAA'), ...times },
     });
     return readCredentials().finally(deleteRequest);
@@ -76,7 +76,7 @@ t.test('a certificate is awaited, renewed with a new key, and kept if its renewa
   deleteRequest();
   await t.rejects(readCredentials(), /not issued yet/);
   // The deleted request has been replaced by a new one.
-  t.has(request().spec, { podUID: 'uid-web', nodeUID: 'uid-a', serviceAccountUID: 'uid-default' });
+  t.has(pendingRequest().spec, { podUID: 'uid-web', nodeUID: 'uid-a', serviceAccountUID: 'uid-default' });
   const initialFiles = await completeRequest('Issued');
   t.equal(initialFiles.both, initialFiles.key + pem('AAAA'));
   t.strictSame([await readCredentials(), api.list(resource)], [initialFiles, []]);

@@ -247,12 +247,12 @@ t.test('nftables rules enforce NetworkPolicies between pods', async (t) => {
     const child = children[3];
     assert.ok(clientPod && newPod && child);
     const index = new PolicyIndex({ policies: [denyIngress], pods, namespaces });
-    const request = (waitMs: number) =>
+    const probeNewPod = (waitMs: number) =>
       probe(child, [{ address: addressOf(newPod), port: 80, protocol: 'TCP', waitMs }]);
     await apply(index, (pod) => pod !== newPod);
-    t.strictSame(await request(blockedTimeoutMs), [false]);
+    t.strictSame(await probeNewPod(blockedTimeoutMs), [false]);
     await apply(index);
-    t.strictSame(await request(allowedTimeoutMs), [true]);
+    t.strictSame(await probeNewPod(allowedTimeoutMs), [true]);
   });
 
   await t.test('injected delays and partitions affect traffic between pods', async (t) => {

@@ -56,7 +56,7 @@ export async function testPodFaults(t: Test, { pods, nodes, probe }: PodNetworks
   t.teardown(() => Promise.all(proxies.map((proxy) => proxy.stop())));
   const setFaults = (...faults: Parameters<PodFaults['set']>[0]) =>
     Promise.all(proxies.map((proxy) => proxy.set(faults)));
-  const request = (from: Pod, targets: readonly Pod[], options: Partial<Probe>) =>
+  const probePods = (from: Pod, targets: readonly Pod[], options: Partial<Probe>) =>
     probe(
       from,
       targets.map(({ status }) => ({
@@ -68,7 +68,7 @@ export async function testPodFaults(t: Test, { pods, nodes, probe }: PodNetworks
       })),
     );
   const between = { from: { namespace: 'x', name: 'a' }, to: { namespace: 'x' } };
-  t.strictSame(await request(a, [b, c], { isKept: true }), [true, true]);
+  t.strictSame(await probePods(a, [b, c], { isKept: true }), [true, true]);
 
   const delayMs = 150;
   const thirdOfDelay = { ...between, delayMs: delayMs / 3 };
@@ -87,7 +87,7 @@ export async function testPodFaults(t: Test, { pods, nodes, probe }: PodNetworks
     [b, { protocol: 'UDP' }],
   ] as const) {
     const startedMs = performance.now();
-    t.strictSame(await request(a, [target], options), [true]);
+    t.strictSame(await probePods(a, [target], options), [true]);
     t.ok(
       performance.now() - startedMs > 1.5 * delayMs,
       `delays add up in both directions: ${JSON.stringify(options)}`,
@@ -95,28 +95,28 @@ export async function testPodFaults(t: Test, { pods, nodes, probe }: PodNetworks
   }
 
   await setFaults({ id: 'f2', fault: { kind: 'podPartition', ...between } });
-  t.strictSame(await request(a, [unaffectedPod], {}), [true], 'a partition does not affect other pods');
-  t.strictSame(await request(b, [c], {}), [true], 'pods on the same side still connect');
-  t.strictSame(await request(b, [a], { protocol: 'UDP', waitMs: blockedTimeoutMs }), [false]);
+  t.strictSame(await probePods(a, [unaffectedPod], {}), [true], 'a partition does not affect other pods');
+  t.strictSame(await probePods(b, [c], {}), [true], 'pods on the same side still connect');
+  t.strictSame(await probePods(b, [a], { protocol: 'UDP', waitMs: blockedTimeoutMs }), [false]);
   t.strictSame(
-    await request(a, [b, c], { isKept: true, waitMs: blockedTimeoutMs }),
+    await probePods(a, [b, c], { isKept: true, waitMs: blockedTimeoutMs }),
     [false, false],
     'established connections stop',
   );
   await setFaults();
   t.strictSame(
-    await request(a, [b, c], { isKept: true }),
+    await probePods(a, [b, c], { isKept: true }),
     [true, true],
     'the connections resume after healing',
   );
 
   await setFaults({ id: 'f3', fault: { kind: 'podPartition', ...between, oneWay: true } });
   t.strictSame(
-    await request(b, [a], { isKept: true }),
+    await probePods(b, [a], { isKept: true }),
     [true],
     'a one-way partition allows the reverse direction',
   );
-  t.strictSame(await request(a, [b, c], { isKept: true, waitMs: blockedTimeoutMs }), [false, false]);
+  t.strictSame(await probePods(a, [b, c], { isKept: true, waitMs: blockedTimeoutMs }), [false, false]);
 
   await setFaults();
   const kernelState = await runScript(world, 'nft list tables; ip -o link; ip rule', []);

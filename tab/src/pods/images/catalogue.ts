@@ -19,7 +19,7 @@ import {
   hostnameServer,
   nodeHello,
   perl,
-  requestEcho,
+  createEchoServer,
 } from './samples.js';
 import { mebibyte, waitForSigterm } from './serve.js';
 import { stress } from './stress.js';
@@ -110,14 +110,14 @@ const entries: ReadonlyMap<string, Entry> = new Map(
     'gcr.io/google-samples/node-hello': serverImage('server', nodeHello),
     'registry.k8s.io/e2e-test-images/agnhost': { entrypoint: ['agnhost'], programs: { agnhost } },
     'registry.k8s.io/e2e-test-images/jessie-dnsutils': shellImage,
-    'registry.k8s.io/echoserver': serverImage('server', requestEcho(8080)),
+    'registry.k8s.io/echoserver': serverImage('server', createEchoServer(8080)),
     'registry.k8s.io/hpa-example': serverImage('apache2-foreground', busyServer),
     'registry.k8s.io/liveness': serverImage('server', failingServer),
     'registry.k8s.io/serve_hostname': serverImage('serve_hostname', hostnameServer),
     'registry.k8s.io/busybox': shellImage,
-    'kicbase/echo-server': serverImage('server', requestEcho(8080)),
-    'traefik/whoami': serverImage('server', requestEcho(80)),
-    'nginxdemos/hello': { ...serverImage('server', requestEcho(80)), tags: /^(latest|plain-text|0\.\d)$/ },
+    'kicbase/echo-server': serverImage('server', createEchoServer(8080)),
+    'traefik/whoami': serverImage('server', createEchoServer(80)),
+    'nginxdemos/hello': { ...serverImage('server', createEchoServer(80)), tags: /^(latest|plain-text|0\.\d)$/ },
     'hello-world': { cmd: ['echo', 'Hello from Docker!'] },
     mysql: serverImage('mysqld', mysqld),
     mariadb: serverImage('mysqld', mysqld),

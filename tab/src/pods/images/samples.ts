@@ -38,7 +38,7 @@ export const helloApp: Program = (task, args) => {
 
 export const nodeHello = httpProgram(8080, () => 'Hello Kubernetes!');
 
-export const requestEcho = (port: number): Program =>
+export const createEchoServer = (port: number): Program =>
   httpProgram(port, (task, { client, method, path, headers, body = '' }) =>
     [
       `Hostname: ${hostOf(task)}\nIP: ${task.system.client.ip}\nclient_address=${client}\n\n${method} ${path} HTTP/1.1`,

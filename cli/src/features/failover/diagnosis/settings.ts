@@ -47,7 +47,7 @@ export function statefulReason(row: Row, workload: WorkloadRecord): string | und
   const nameAndImages = [name, ...spec.containers.map(({ image = '' }) => image)];
   if (nameAndImages.some((text) => dataStorePattern.test(text)) || storePorts.includes(serverOf(row, workload).port ?? 0))
     return 'its name, image or port is that of a data store';
-  if (!servesRequests(row, workload)) return 'it is not known to be an HTTP or gRPC server';
+  if (!servesHttpOrGrpc(row, workload)) return 'it is not known to be an HTTP or gRPC server';
   const keys = podsOf(row, workload).map(({ key }) => key);
   const workloadServices = servicesOf(row, workload);
   const callsOthers = row.services.some(
@@ -58,7 +58,7 @@ export function statefulReason(row: Row, workload: WorkloadRecord): string | und
     : undefined;
 }
 
-function servesRequests(row: Row, workload: WorkloadRecord): boolean {
+function servesHttpOrGrpc(row: Row, workload: WorkloadRecord): boolean {
   const { container, port = 0 } = serverOf(row, workload);
   return (
     httpPorts.includes(port) ||

@@ -121,7 +121,7 @@ class Webhooks {
   /**
    * Returns undefined if the call failed and the failurePolicy is Ignore. Throws if the request is rejected.
    */
-  async request(
+  async invoke(
     attributes: ReviewedAttributes,
     { hook, as, auditKey }: MatchedWebhook,
   ): Promise<ReviewResponse | undefined> {
@@ -196,7 +196,7 @@ export function validatingWebhooks(dependencies: PluginDependencies): AdmissionP
     const concerned: MatchedWebhook[] = [];
     for await (const hook of hooks.concerned(attributes)) concerned.push(hook);
     if (concerned.length === 0) return;
-    const outcomes = await Promise.allSettled(concerned.map((hook) => hooks.request(attributes, hook)));
+    const outcomes = await Promise.allSettled(concerned.map((hook) => hooks.invoke(attributes, hook)));
     for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
   };
   return {
@@ -221,7 +221,7 @@ export function mutatingWebhooks(dependencies: PluginDependencies): AdmissionPlu
   const snapshotsByObject = new WeakMap<KubeObject, Snapshots>();
   const callEach = async (attributes: ReviewedAttributes) => {
     for await (const concerned of hooks.concerned(attributes)) {
-      const response = await hooks.request(attributes, concerned);
+      const response = await hooks.invoke(attributes, concerned);
       if (response?.patch !== undefined && attributes.operation === 'DELETE')
         throw statusErrors.internal(
           `admission webhook "${concerned.hook.name}" attempted to modify the object, which is not supported for this operation`,
@@ -242,7 +242,7 @@ export function mutatingWebhooks(dependencies: PluginDependencies): AdmissionPlu
         const { hook, as } = concerned;
         const snapshot = previousSnapshots.get(hook);
         if (again === true && (snapshot === undefined || snapshot === jsonText(object))) continue;
-        const patch = (await hooks.request(attributes, concerned))?.patch;
+        const patch = (await hooks.invoke(attributes, concerned))?.patch;
         const mutated =
           patch !== undefined && (await patchInPlace(bodyKind ?? kind, bodyKind ?? as, object, patch));
         changed ||= mutated;

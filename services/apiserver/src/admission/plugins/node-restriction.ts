@@ -1,7 +1,7 @@
 import { podKind } from '@kubelab/api';
 import type { AdmissionPlugin, PluginDependencies } from '../contract.js';
 import { certificateKind, podCertificateKind } from '../kinds.js';
-import { assertOwnRequest, restrictNode } from '../node-restriction.js';
+import { assertCsrForOwnNode, restrictNode } from '../node-restriction.js';
 import { assertCertificateForOwnPod } from '../pod-certificate-restriction.js';
 
 /** Restricts the writes of kubelets. The rules are in ../node-restriction.ts. */
@@ -17,7 +17,7 @@ export function nodeRestriction(dependencies: PluginDependencies): AdmissionPlug
     validate: (write) => {
       const { scope, operation, kind, object } = write;
       if (operation === 'CREATE' && kind === certificateKind)
-        return assertOwnRequest(scope.user, kind, object);
+        return assertCsrForOwnNode(scope.user, kind, object);
       if (operation === 'CREATE' && kind === podCertificateKind)
         return assertCertificateForOwnPod(dependencies, write);
       return restrictNode(scope, authorizer.graph, write);

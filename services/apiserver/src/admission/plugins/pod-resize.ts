@@ -28,9 +28,9 @@ export function podResizeValidator({ authorizer }: PluginDependencies): Admissio
         return;
       const pod: Pod = object;
       const node: Node | undefined = authorizer.graph.getNode(pod.spec?.nodeName ?? '');
-      if (node === undefined || deepEqual(requests(pod), requests(old))) return;
+      if (node === undefined || deepEqual(requestsOf(pod), requestsOf(old))) return;
       const shortages = Object.entries(scales).flatMap(([name, scale]) => {
-        const requested = Math.round(quantityValue(requests(pod)[name]) * scale);
+        const requested = Math.round(quantityValue(requestsOf(pod)[name]) * scale);
         const allocatable = Math.round(quantityValue(node.status?.allocatable?.[name]) * scale);
         return requested > allocatable
           ? [`${name}, requested: ${requested}, allocatable: ${allocatable}`]
@@ -46,6 +46,6 @@ export function podResizeValidator({ authorizer }: PluginDependencies): Admissio
   };
 }
 
-function requests({ spec = { containers: [] } }: Pod) {
+function requestsOf({ spec = { containers: [] } }: Pod) {
   return podResources(spec, 'requests');
 }

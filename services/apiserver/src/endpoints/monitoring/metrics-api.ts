@@ -138,12 +138,12 @@ export class MetricsApi {
     const nowMs = this.#context.world.clock.monotonicMs();
     const cached = this.#cache.get(key);
     if (cached !== undefined && nowMs - cached.atMs < cacheTtlMs) return cached.report;
-    const report = this.#request(node);
+    const report = this.#fetchReport(node);
     this.#cache.set(key, { atMs: nowMs, report });
     return report;
   }
 
-  async #request(node: Node): Promise<Report | undefined> {
+  async #fetchReport(node: Node): Promise<Report | undefined> {
     const kubelet = await openKubelet(node, { context: this.#context, tls: this.#tls });
     try {
       return readReport(await kubelet.usage(requestMsMax));

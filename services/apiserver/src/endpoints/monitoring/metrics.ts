@@ -38,7 +38,7 @@ interface MeasuredRequest {
  * (https://kubernetes.io/docs/reference/instrumentation/metrics/).
  */
 export class ApiMetrics {
-  readonly #requests;
+  readonly #requestCounter;
   readonly #durations;
   readonly #events;
   readonly #sizes;
@@ -47,7 +47,7 @@ export class ApiMetrics {
   readonly #storeSize;
 
   constructor(metrics: Metrics) {
-    this.#requests = metrics.counter(
+    this.#requestCounter = metrics.counter(
       'apiserver_request_total',
       'Number of requests by verb, resource and response code.',
       [...requestLabels, 'code'],
@@ -84,12 +84,12 @@ export class ApiMetrics {
     ]);
   }
 
-  request(request: MeasuredRequest, { code, body }: ApiReply, seconds: number): void {
+  recordRequest(request: MeasuredRequest, { code, body }: ApiReply, seconds: number): void {
     const labels = labelsOf(request);
     if (!request.long) this.#durations.observe(labels, seconds);
     if (request.call.method === 'GET' && body instanceof Uint8Array)
       this.#sizes.observe(labels, body.byteLength);
-    this.#requests.add(Object.assign(labels, { code: String(code) }));
+    this.#requestCounter.add(Object.assign(labels, { code: String(code) }));
   }
 
   /** Passes a streamed list through, and records its total size at the end. */

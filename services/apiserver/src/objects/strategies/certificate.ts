@@ -31,8 +31,8 @@ export const certificateStrategy: Strategy = {
     const { spec } = object;
     if (!isObject(spec)) return [];
     // Imported on demand, because few clusters get such requests.
-    const { requestDefect } = await import('@kubelab/pki');
-    const defect = await requestDefect(Buffer.from(String(spec.request), 'base64').toString());
+    const { csrProblem } = await import('@kubelab/pki');
+    const defect = await csrProblem(Buffer.from(String(spec.request), 'base64').toString());
     return defect === undefined ? [] : [fieldErrors.invalid('spec.request', spec.request, defect)];
   },
   prepareUpdate: (object, old, subresource, nowMs) => {
@@ -52,9 +52,9 @@ function conditionsOf({ status }: KubeObject) {
   return isObject(status) && Array.isArray(status.conditions) ? status.conditions.filter(isObject) : [];
 }
 
-type Request = Partial<CertificateSigningRequest>;
+type PartialCsr = Partial<CertificateSigningRequest>;
 
-function issuedErrors({ status }: Request, old: Request): FieldError[] {
+function issuedErrors({ status }: PartialCsr, old: PartialCsr): FieldError[] {
   if (status?.certificate === old.status?.certificate) return [];
   const fault = pemBlocks(status?.certificate ?? '')
     .map((block) => keyPairError(block))
@@ -63,7 +63,7 @@ function issuedErrors({ status }: Request, old: Request): FieldError[] {
 }
 
 /** Only the `approval` subresource may change the Approved and Denied conditions. */
-function keepApprovalConditions({ status }: Request, old: Request): void {
+function keepApprovalConditions({ status }: PartialCsr, old: PartialCsr): void {
   if (status?.conditions === undefined) return;
   const decisions = old.status?.conditions?.filter(({ type }) => type === 'Approved' || type === 'Denied');
   status.conditions = status.conditions.map((sent) => ({

@@ -1,6 +1,6 @@
 import { createPublicKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { type FieldError, fieldErrors, type PodCertificateRequest, pemBlocks } from '@kubelab/api';
-import { requestDefect, requestedKey } from '@kubelab/pki';
+import { csrProblem, requestedKey } from '@kubelab/pki';
 import { keyPairError } from './key-pair.js';
 
 const minuteMs = 60_000;
@@ -19,7 +19,7 @@ export async function requestErrors(
   const { stubPKCS10Request: stub } = request.spec;
   const key = async () => createPublicKey(await requestedKey(stub));
   if (old === undefined) {
-    const fault = (await requestDefect(stub)) ?? keyFault(await key());
+    const fault = (await csrProblem(stub)) ?? keyFault(await key());
     return fault === undefined ? [] : [fieldErrors.invalid('spec.stubPKCS10Request', omitted, fault)];
   }
   if (old.status?.conditions !== undefined || request.status?.conditions?.[0]?.type !== 'Issued') return [];

@@ -124,15 +124,15 @@ export function proposeReplicas(input: ScalingInput): Proposal | string {
   }
   const missing = missingRequest(input.pods, source.name, container);
   if (missing !== undefined) return missing;
-  const request = (pod: Pod): number => milli(requestOf(pod, source.name, container));
+  const requestMilliOf = (pod: Pod): number => milli(requestOf(pod, source.name, container));
   const percentOf = (total: number, pods: readonly Pod[]) =>
-    Math.floor((total * 100) / sum(pods.map(request)));
+    Math.floor((total * 100) / sum(pods.map(requestMilliOf)));
   const utilization = percentOf(used, groups.measured);
   if (!Number.isFinite(utilization)) return 'no metrics returned matched known pods';
   const replicas = replicasFor(input, groups, {
     used,
     ratioOf: (total, pods) => percentOf(total, pods) / averageUtilization,
-    busy: (pod) => (request(pod) * Math.max(100, averageUtilization)) / 100,
+    busy: (pod) => (requestMilliOf(pod) * Math.max(100, averageUtilization)) / 100,
   });
   const status = toMetricStatus({ averageUtilization: utilization, averageValue: averageText });
   const scope = container === undefined ? 'resource' : 'container resource';

@@ -96,7 +96,7 @@ export function watchEdge(edge: readonly [string, string], listener: MessagesLis
 }
 
 /** Turns the components' capture of message contents on or off. */
-export function requestContents(isWanted: boolean): void {
+export function setContentCapture(isWanted: boolean): void {
   if (isWanted === wantsContents) return;
   wantsContents = isWanted;
   sendSubscription();

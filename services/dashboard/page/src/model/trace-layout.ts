@@ -123,9 +123,9 @@ const storeKey = /^\/registry\/[^/]+\/([^/]+)\/(.+)$/;
  */
 export function objectOfPath(path: string): string {
   const [plain = ''] = path.split('?');
-  const request = requestPath.exec(plain);
-  if (request === null) return storeKey.exec(plain)?.[2] ?? plain;
-  return [request[1], request[3]].filter((part) => part !== undefined).join('/');
+  const requestMatch = requestPath.exec(plain);
+  if (requestMatch === null) return storeKey.exec(plain)?.[2] ?? plain;
+  return [requestMatch[1], requestMatch[3]].filter((part) => part !== undefined).join('/');
 }
 
 /** Returns a short name of the object of a span. */

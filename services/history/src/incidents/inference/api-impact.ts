@@ -122,10 +122,10 @@ export function attributeApiOutages(
     return trigger && ownerOf(trigger);
   };
   const fatal = graphs.flatMap(fatalEventsOf).sort((a, b) => a.timeMs - b.timeMs);
-  for (const requests of ['writes', 'reads'] as const) {
-    for (const outage of api[requests]) {
+  for (const requestKind of ['writes', 'reads'] as const) {
+    for (const outage of api[requestKind]) {
       const shares = splitOutage(outage, triggerOf(outage, suspects, ownerOf), fatal, ownerOf);
-      for (const { graph, ...span } of shares) impactOf(graph)[requests].push(span);
+      for (const { graph, ...span } of shares) impactOf(graph)[requestKind].push(span);
     }
   }
   const suspectsOf = (matches: (names: readonly string[]) => boolean) =>

@@ -75,11 +75,11 @@ export function apiOutagesIn(
         .filter((wait) => wait.meter === `${name}/handshakes` && covers(wait, resumedMs))
         .map(({ toMs }) => exactOutage({ fromMs: resumedMs, toMs })),
     );
-  const outages = (requests: 'writes' | 'reads') =>
+  const outages = (requestKind: 'writes' | 'reads') =>
     mergeOutages([
       ...perMembership(memberships, (names) =>
         commonOutages(
-          names.map((name) => [...stallsOf(events, name, requests), ...absences(name), ...backlogsOf(name)]),
+          names.map((name) => [...stallsOf(events, name, requestKind), ...absences(name), ...backlogsOf(name)]),
         ),
       ),
       ...[...noEndpoint, ...refusedSpans].map(exactOutage),
@@ -104,8 +104,8 @@ export function apiOutagesIn(
 }
 
 /** A stall lasts until the next success, or until the process exits. */
-function stallsOf(events: readonly Event[], server: string, requests: string): Outage[] {
-  const meter = `${server}/${requests}`;
+function stallsOf(events: readonly Event[], server: string, requestKind: string): Outage[] {
+  const meter = `${server}/${requestKind}`;
   const stalls: Outage[] = [];
   let open: Outage | undefined;
   for (const event of events) {

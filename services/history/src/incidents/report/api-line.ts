@@ -47,11 +47,11 @@ export function apiCaveats(assessment: Assessment, model: ClusterModel): string[
   const expectedMs = hasStalled ? lengthOf(api.writes, model.evidence.nowMs) + simultaneousMs : 0;
   const servers = hasStalled ? serverStallText(assessment, model, expectedMs) : undefined;
   const slow = Multimap.of(isProlonged(api, model) ? [] : api.slow, ({ request }) => [request]);
-  const requests = [...slow].flatMap(([request, spans]) => {
+  const slowRequestTexts = [...slow].flatMap(([request, spans]) => {
     const slowestMs = Math.max(...spans.map(({ fromMs, toMs }) => toMs - fromMs));
     return slowestMs > expectedMs ? `The slowest API ${request} request took ${spanText(slowestMs)}` : [];
   });
-  return servers === undefined ? requests : [servers, ...requests];
+  return servers === undefined ? slowRequestTexts : [servers, ...slowRequestTexts];
 }
 
 /** Returns the stalls of single apiservers that clearly outlast those of the whole API. */

@@ -6,7 +6,7 @@ import type { AnyValue, KeyValue, LogRecord, ResourceLogs } from './records.js';
 export interface Encoding {
   readonly contentType: 'application/json' | 'application/x-protobuf';
   /** Returns an ExportLogsServiceRequest. */
-  request(resourceLogs: readonly ResourceLogs[]): string | Uint8Array;
+  encodeRequest(resourceLogs: readonly ResourceLogs[]): string | Uint8Array;
   /** Returns the number of rejected lines in an ExportLogsServiceResponse, or 0 if it cannot be parsed. */
   rejected(response: Uint8Array): number;
 }
@@ -17,7 +17,7 @@ const response = message({ partialSuccess: inner(1, () => partialSuccess) });
 export const encodings: Readonly<Record<'http/protobuf' | 'http/json', Encoding>> = {
   'http/protobuf': {
     contentType: 'application/x-protobuf',
-    request: (resourceLogs) => {
+    encodeRequest: (resourceLogs) => {
       const writer = new ProtobufWriter();
       writeEach(writer, 1, resourceLogs, writeResourceLogs);
       return writer.finish();
@@ -26,7 +26,7 @@ export const encodings: Readonly<Record<'http/protobuf' | 'http/json', Encoding>
   },
   'http/json': {
     contentType: 'application/json',
-    request: (resourceLogs) => JSON.stringify({ resourceLogs }),
+    encodeRequest: (resourceLogs) => JSON.stringify({ resourceLogs }),
     rejected: (response) => parseRejectedCount(() => JSON.parse(new TextDecoder().decode(response))),
   },
 };

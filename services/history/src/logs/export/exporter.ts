@@ -122,7 +122,7 @@ class Exporter {
   /** Repeats the request until the receiver accepts or rejects it. Returns false if history-0 stops first. */
   async #deliver(lines: FollowResult['lines']): Promise<boolean> {
     const { world, post, encoding, stopping } = this.#dependencies;
-    const request = encoding.request(resourceLogsOf(lines));
+    const request = encoding.encodeRequest(resourceLogsOf(lines));
     for (let backoffMs = backoffMinMs; !stopping.aborted; backoffMs = Math.min(2 * backoffMs, backoffMaxMs)) {
       const response = await post(request, stopping);
       if ('body' in response || !response.isRetryable) {

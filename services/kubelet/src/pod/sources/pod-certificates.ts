@@ -40,12 +40,12 @@ interface CertificateState {
  */
 export class PodCertificates implements CertificateSource {
   readonly #dependencies: Dependencies;
-  readonly #requests: KindClient<PodCertificateRequest>;
+  readonly #requestClient: KindClient<PodCertificateRequest>;
   readonly #statesByPodUid = new Map<string, Map<string, CertificateState>>();
 
   constructor(dependencies: Dependencies) {
     this.#dependencies = dependencies;
-    this.#requests = dependencies.client.for(requestKind);
+    this.#requestClient = dependencies.client.for(requestKind);
   }
 
   async get(pod: Pod, name: string, source: PodCertificateProjection): Promise<Credential | string> {
@@ -112,7 +112,7 @@ export class PodCertificates implements CertificateSource {
   ): Promise<PodCertificateRequest | undefined> {
     if (requestName === undefined) return undefined;
     const fieldSelector = `spec.nodeName=${spec?.nodeName},metadata.name=${requestName}`;
-    return (await this.#requests.list({ namespace: metadata.namespace, fieldSelector })).items[0];
+    return (await this.#requestClient.list({ namespace: metadata.namespace, fieldSelector })).items[0];
   }
 
   async #createRequest(
@@ -129,7 +129,7 @@ export class PodCertificates implements CertificateSource {
       client.for(serviceAccountKind).get(namespace, serviceAccountName),
     ]);
     const ownerReferences = [{ apiVersion: 'v1', kind: 'Pod', name, uid }];
-    return this.#requests.create({
+    return this.#requestClient.create({
       apiVersion: 'certificates.k8s.io/v1',
       kind: requestKind.kind,
       metadata: { name: '', generateName: 'req-', namespace, ownerReferences },

@@ -49,7 +49,7 @@ export class ServiceAccountTokens {
     const nowMs = this.#world.clock.nowMs();
     if (cached !== undefined && nowMs < cached.refreshAtMs) return cached.token;
     try {
-      const fresh = await this.#deduplicate(`${uid}/${key}`, () => this.#request(pod, source));
+      const fresh = await this.#deduplicate(`${uid}/${key}`, () => this.#requestToken(pod, source));
       podTokens.set(key, fresh);
       return fresh.token;
     } catch (error) {
@@ -76,7 +76,7 @@ export class ServiceAccountTokens {
     this.#cache.delete(uid);
   }
 
-  async #request(pod: Pod, source: TokenSource): Promise<CachedToken> {
+  async #requestToken(pod: Pod, source: TokenSource): Promise<CachedToken> {
     const { namespace, name, uid } = pod.metadata;
     const audiences = source.audience === undefined ? [] : [source.audience];
     const startedAtMs = this.#world.clock.nowMs();

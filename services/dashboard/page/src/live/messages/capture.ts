@@ -2,7 +2,7 @@ import { computed, effect, signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { later } from '../../objects/clock.js';
 import { storedList } from '../../ui/stored.js';
-import { requestContents } from '../live.js';
+import { setContentCapture } from '../live.js';
 
 /**
  * How long message contents are still captured after the view closes, so that the user can trigger messages
@@ -19,7 +19,7 @@ export function allowCapture(isAllowed: boolean): void {
   optOut.value = isAllowed ? [] : ['off'];
 }
 
-effect(() => requestContents(mayCapture.value && openViews.value > 0));
+effect(() => setContentCapture(mayCapture.value && openViews.value > 0));
 
 /** Captures the contents of messages while the calling view is open, unless the user has turned that off. */
 export function useCapture(): void {

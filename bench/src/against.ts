@@ -26,7 +26,7 @@ interface Options {
   readonly root: string;
   readonly commit: string;
   readonly rounds: number;
-  /** A key of `parts`, to run only that benchmark. Default: all benchmarks. */
+  /** A key of `benchmarks`, to run only that benchmark. Default: all benchmarks. */
   readonly only: string | undefined;
   /** Builds each checkout's base image with its scripts/build-base.sh, for machines without a registry. */
   readonly buildsBase: boolean;
@@ -37,9 +37,9 @@ interface Options {
 type Metrics = ReadonlyMap<string, number>;
 
 /** Prepares a checkout, and returns the function that measures one round. */
-type Part = (checkout: string, options: Options) => Promise<() => Promise<Metrics>>;
+type Benchmark = (checkout: string, options: Options) => Promise<() => Promise<Metrics>>;
 
-const parts: Readonly<Record<string, Part>> = {
+const benchmarks: Readonly<Record<string, Benchmark>> = {
   'first-start': async (checkout) => async () => new Map(measureFirstStart(checkout)),
   processes: async (checkout) => {
     execFileSync('npm', ['run', '--silent', 'build'], { cwd: checkout, stdio: ['ignore', 2, 2] });
@@ -55,15 +55,15 @@ const parts: Readonly<Record<string, Part>> = {
   },
 };
 
-function chooseParts(only: string | undefined): Part[] {
-  const benchmarkNames = Object.keys(parts);
+function chooseParts(only: string | undefined): Benchmark[] {
+  const benchmarkNames = Object.keys(benchmarks);
   if (only !== undefined && !benchmarkNames.includes(only))
     throw new Error(`--only must be one of ${benchmarkNames.join(', ')}`);
   const lacksDocker = only === undefined && spawnSync('docker', ['info']).status !== 0;
   if (lacksDocker) process.stderr.write('Compose is not measured, because no Docker engine responds.\n');
-  return Object.entries(parts)
+  return Object.entries(benchmarks)
     .filter(([name]) => name === (only ?? name) && !(name === 'compose' && lacksDocker))
-    .map(([, part]) => part);
+    .map(([, benchmark]) => benchmark);
 }
 
 /**

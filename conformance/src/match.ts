@@ -26,8 +26,8 @@ export function difference(value: unknown, pattern: unknown, path = ''): string 
     return `${subject} is ${formatValue(value)}, not ${formatValue(pattern)}`;
   if (Array.isArray(pattern) && (!Array.isArray(value) || value.length !== pattern.length))
     return `${subject} is ${formatValue(value)}, not ${formatValue(pattern)}`;
-  for (const [key, part] of Object.entries(pattern)) {
-    const mismatch = difference(propertiesOf(value)[key], part, path === '' ? key : `${path}.${key}`);
+  for (const [key, subpattern] of Object.entries(pattern)) {
+    const mismatch = difference(propertiesOf(value)[key], subpattern, path === '' ? key : `${path}.${key}`);
     if (mismatch !== undefined) return mismatch;
   }
   return undefined;

@@ -25,13 +25,13 @@ for (const name of outageLabs)
       return shell.close();
     });
     const exited = once(lab, 'exit');
-    const parts = lab.stdout.setEncoding('utf8')[Symbol.asyncIterator]();
+    const outputChunks = lab.stdout.setEncoding('utf8')[Symbol.asyncIterator]();
     const readUntilPrompt = async () => {
       let output = '';
       while (!prompt.test(output)) {
-        const part = await parts.next();
-        if (part.done) return { output, code: Number((await exited)[0] ?? 1) };
-        output += part.value;
+        const chunk = await outputChunks.next();
+        if (chunk.done) return { output, code: Number((await exited)[0] ?? 1) };
+        output += chunk.value;
       }
       return { output, code: undefined };
     };

@@ -32,10 +32,10 @@ t.test('the topology and the navigation fit on a projector and on a phone, with 
           .map((part) => `${part.className}: ${part.textContent?.slice(0, 30)}`),
       );
   const screens = [
-    { width: 1280, height: 720, parts: '.nav, .content, .plane, .node' },
-    { width: 390, height: 844, parts: '.content, .plane, .node' },
+    { width: 1280, height: 720, selectors: '.nav, .content, .plane, .node' },
+    { width: 390, height: 844, selectors: '.content, .plane, .node' },
   ];
-  for (const { parts, ...screen } of screens) {
+  for (const { selectors, ...screen } of screens) {
     await page.setViewportSize(screen);
     await until(
       'the drawing fits its frame',
@@ -47,7 +47,7 @@ t.test('the topology and the navigation fit on a projector and on a phone, with 
       },
       { timeoutMs: waitTimeoutMs },
     );
-    t.strictSame(await overflowingElements(parts), [], `${screen.width} pixels`);
+    t.strictSame(await overflowingElements(selectors), [], `${screen.width} pixels`);
   }
   await page.setViewportSize({ width: 1440, height: 900 });
 });

@@ -242,9 +242,9 @@ t.test('no message shows a token or a key, not even during a backup', { timeout:
   await kubectl('create', 'configmap', 'the-end');
   for (const text of ['default/token', 'tokenreviews', 'secrets/default/keys', 'backup.snapshot', 'the-end'])
     await waitForOutput(text);
-  const parts = [token, key].flatMap((secret) => [secret, btoa(secret)].map((form) => form.slice(60, 80)));
+  const secretFragments = [token, key].flatMap((secret) => [secret, btoa(secret)].map((form) => form.slice(60, 80)));
   t.strictSame(
-    parts.filter((part) => tracing.output().stdout.includes(part)),
+    secretFragments.filter((part) => tracing.output().stdout.includes(part)),
     [],
   );
 });

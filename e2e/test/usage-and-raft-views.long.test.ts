@@ -104,19 +104,19 @@ t.test('a lab shows its question, Continue button and its view without scrolling
   await open('#/labs/leader-failover');
   const lab = page.locator('.guide');
   await lab.getByRole('button', { name: 'Step by step' }).click();
-  const parts = {
+  const elements = {
     question: lab.getByText('How do the other members detect the failure'),
     button: lab.getByRole('button', { name: 'Continue' }),
     view: page.locator('.raft-leader .raft-facts'),
   };
-  for (const [name, part] of Object.entries(parts)) {
-    await part.waitFor();
-    const { x, y, width, height } = (await part.boundingBox()) ?? { x: -1, y: -1, width: 0, height: 0 };
+  for (const [name, element] of Object.entries(elements)) {
+    await element.waitFor();
+    const { x, y, width, height } = (await element.boundingBox()) ?? { x: -1, y: -1, width: 0, height: 0 };
     t.ok(x >= 0 && y >= 0 && x + width <= screen.width && y + height <= screen.height, name);
   }
   await page.keyboard.press('ArrowLeft');
   await lab.getByText('The Raft leader is killed while').waitFor();
   await page.keyboard.press('PageDown');
-  await parts.question.waitFor();
+  await elements.question.waitFor();
   t.strictSame(errors, []);
 });

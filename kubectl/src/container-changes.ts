@@ -27,8 +27,8 @@ export async function changeContainers(
   { objectArgs, change, action, outcome }: ContainerChange,
 ): Promise<void> {
   refuseAllWithSelector(session);
-  const parts = (session.args.allValues('containers').at(-1) ?? '*').split('*');
-  const pattern = new RegExp(`^${parts.map((part) => part.replace(/\W/g, '\\$&')).join('.*')}$`);
+  const globParts = (session.args.allValues('containers').at(-1) ?? '*').split('*');
+  const pattern = new RegExp(`^${globParts.map((part) => part.replace(/\W/g, '\\$&')).join('.*')}$`);
   const chosen = await readSelectedObjects(session, { objectArgs });
   if (session.errors.length > 0) return;
   await session.each(chosen, async (target) => {

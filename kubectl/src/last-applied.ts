@@ -47,7 +47,7 @@ export function lastAppliedOf({ kind, object }: ObjectWithKind): JsonObject | un
   const entry = entryOf(serverSideManager);
   if (entry === undefined || (entryOf(applyManager)?.time ?? '') > (entry.time ?? '')) return recorded;
   const otherSets = managedFields.filter((other) => other !== entry).map(({ fieldsV1 }) => fieldsV1);
-  const owned = membersOf(entry.fieldsV1).length === 0 ? {} : ownedPart(object, entry.fieldsV1, otherSets);
+  const owned = membersOf(entry.fieldsV1).length === 0 ? {} : extractOwnedFields(object, entry.fieldsV1, otherSets);
   return strategicMergePatch(kind.schema, recorded ?? {}, owned);
 }
 
@@ -67,24 +67,24 @@ const membersOf = (set: unknown) => (isObject(set) ? Object.entries(set).filter(
  * Returns the part of `value` that the managedFields set (FieldsV1) covers. The last parameter holds the
  * other managers' sets.
  */
-function ownedPart(value: unknown, set: unknown, otherSets: readonly unknown[]): unknown {
+function extractOwnedFields(value: unknown, set: unknown, otherSets: readonly unknown[]): unknown {
   const members = membersOf(set);
   // A set without members is an atomic value, or an empty map into which other managers have written.
   if (members.length === 0 && otherSets.every((other) => membersOf(other).length === 0)) return value;
-  const part = (inner: unknown, [key, innerSet]: [string, unknown]) =>
-    ownedPart(
+  const extractMember = (inner: unknown, [key, innerSet]: [string, unknown]) =>
+    extractOwnedFields(
       inner,
       innerSet,
       otherSets.map((other) => (isObject(other) ? other[key] : undefined)),
     );
   if (isObject(value))
     return Object.fromEntries(
-      members.map((member) => [member[0].slice(2), part(getField(value, member[0].slice(2)), member)]),
+      members.map((member) => [member[0].slice(2), extractMember(getField(value, member[0].slice(2)), member)]),
     );
   if (!Array.isArray(value)) return value;
   return members.flatMap((member) => {
     const key = parseExact(member[0].slice(2));
     const item: unknown = value.find((candidate) => deepEqual(candidate, isObject(key) ? { ...candidate, ...key } : key));
-    return item === undefined ? [] : [part(item, member)];
+    return item === undefined ? [] : [extractMember(item, member)];
   });
 }

@@ -138,16 +138,16 @@ function itemsOf(value: KubeObject | ObjectList): readonly KubeObject[] {
 
 function customColumns(text: string) {
   if (text === '') throw new KubectlError('custom-columns format specified but no custom columns given');
-  const parts = text.split(',').map((part) => {
+  const columnSpecs = text.split(',').map((part) => {
     const [, title, path] = /^([^:]*):(.*)$/.exec(part) ?? [];
     if (title === undefined || path === undefined)
       throw new KubectlError(`unexpected custom-columns spec: ${part}, expected <header>:<json-path-expr>`);
     return { title, find: fieldPath(path) };
   });
   return {
-    header: parts.map(({ title }) => title),
+    header: columnSpecs.map(({ title }) => title),
     cellsOf: (object: KubeObject) =>
-      parts
+      columnSpecs
         .map(({ find }) => find(object))
         .map((values) => (values.length === 0 ? '<none>' : values.map((value) => goText(value)).join(','))),
   };

@@ -18,15 +18,15 @@ export interface Revision {
 
 const revisionAnnotation = 'deployment.kubernetes.io/revision';
 
-/** Throws unless the kind has rollouts. `part` is the term that kubectl uses in the error message. */
+/** Throws unless the kind has rollouts. `feature` is the term that kubectl uses in the error message. */
 export function requireRollouts(
   { kind }: ObjectWithKind,
-  part: 'history viewer' | 'status viewer' | 'rollbacker',
+  feature: 'history viewer' | 'status viewer' | 'rollbacker',
 ): void {
   const qualifiedKind = [kind.kind, kind.group].filter(Boolean).join('.');
   if (!hasRollouts(kind))
     throw new KubectlError(
-      `no ${part} has been implemented for ${part === 'status viewer' ? qualifiedKind : `"${qualifiedKind}"`}`,
+      `no ${feature} has been implemented for ${feature === 'status viewer' ? qualifiedKind : `"${qualifiedKind}"`}`,
     );
 }
 

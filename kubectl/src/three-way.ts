@@ -99,7 +99,7 @@ function listPatch(field: Field, versions: Versions<unknown[]>): JsonObject {
     byKey(field, versions.desired),
     byKey(field, versions.live),
   ];
-  const keyPart = (item: unknown) => (mergeKey === undefined ? {} : { [mergeKey]: mapOf(item)[mergeKey] });
+  const pickMergeKey = (item: unknown) => (mergeKey === undefined ? {} : { [mergeKey]: mapOf(item)[mergeKey] });
   const changed = [...wanted].flatMap(([key, item]) => {
     if (!live.has(key)) return [item];
     const patch = innerPatch(field, {
@@ -107,7 +107,7 @@ function listPatch(field: Field, versions: Versions<unknown[]>): JsonObject {
       desired: mapOf(item),
       live: mapOf(live.get(key)),
     });
-    return isEmpty(patch) ? [] : [{ ...keyPart(item), ...patch }];
+    return isEmpty(patch) ? [] : [{ ...pickMergeKey(item), ...patch }];
   });
   const removed = [...earlier.keys()]
     .filter((key) => !wanted.has(key))
@@ -122,8 +122,8 @@ function listPatch(field: Field, versions: Versions<unknown[]>): JsonObject {
           [`$setElementOrder/${name}`]: versions.desired,
         }
       : {
-          [name]: [...changed, ...removed.map((item) => ({ ...keyPart(item), $patch: 'delete' }))],
-          [`$setElementOrder/${name}`]: versions.desired.map(keyPart),
+          [name]: [...changed, ...removed.map((item) => ({ ...pickMergeKey(item), $patch: 'delete' }))],
+          [`$setElementOrder/${name}`]: versions.desired.map(pickMergeKey),
         };
   return Object.fromEntries(Object.entries(entries).filter(([, list]) => list.length > 0));
 }

@@ -70,14 +70,14 @@ export class FaultInjector implements ClusterFaults {
         'fault.kind',
         `${fault.kind} needs the nodes option, because simulated pods have no connections`,
       );
-    const parts: readonly ComponentFault[] =
+    const componentFaults: readonly ComponentFault[] =
       fault.kind === 'api'
         ? [api.add(id, fault)]
         : await Promise.all(proxies.map((proxy) => proxy.add(id, fault)));
     const heal = async () => {
       timer?.cancel();
       this.#active.delete(id);
-      await Promise.all(parts.map((part) => part.heal()));
+      await Promise.all(componentFaults.map((componentFault) => componentFault.heal()));
     };
     const { durationMs } = fault;
     const timer =
@@ -85,10 +85,10 @@ export class FaultInjector implements ClusterFaults {
     return {
       id,
       get hits() {
-        return parts.reduce((sum, { hits }) => sum + hits, 0);
+        return componentFaults.reduce((sum, { hits }) => sum + hits, 0);
       },
       get warnings() {
-        return [...new Set(parts.flatMap(({ warnings }) => warnings))];
+        return [...new Set(componentFaults.flatMap(({ warnings }) => warnings))];
       },
       heal,
       [Symbol.asyncDispose]: heal,

@@ -79,8 +79,8 @@ function matchFiles(patterns) {
 }
 
 function globToRegExpSource(pattern) {
-  const parts = { '**/': '(.*/)?', '*': '[^/]*' };
-  return pattern.replaceAll(/\*\*\/|\*|[.+?()[\]{}|^$\\]/g, (part) => parts[part] ?? `\\${part}`);
+  const globReplacements = { '**/': '(.*/)?', '*': '[^/]*' };
+  return pattern.replaceAll(/\*\*\/|\*|[.+?()[\]{}|^$\\]/g, (part) => globReplacements[part] ?? `\\${part}`);
 }
 
 /**

@@ -44,8 +44,8 @@ export function lazyParts(paths) {
       // The bundler turns import() into a chain of then(), which atOnce() runs without waiting.
       const body = code.replaceAll('loadPart(Promise.resolve()', '(atOnce()');
       if (body.includes('loadPart(')) throw new Error(`${fileName} imports a part in an unknown way`);
-      const part = `self.parts['./${fileName}'] = (exports, require) => {${body}\n};`;
-      return `'use strict';${isEntry ? `{${loader}${part}load('./${fileName}');}` : part}`;
+      const partSource = `self.parts['./${fileName}'] = (exports, require) => {${body}\n};`;
+      return `'use strict';${isEntry ? `{${loader}${partSource}load('./${fileName}');}` : partSource}`;
     },
   };
 }

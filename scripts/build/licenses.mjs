@@ -14,10 +14,10 @@ const licenseFilePattern = /^(licen[cs]e|copying|notice|copyright)/i;
 export function licensesOf(modules) {
   const packages = [...new Set(modules.flatMap(packageOf))].map(readPackageLicense);
   const ids = new Map(packages.map((bundled) => [`${bundled.name} ${bundled.version}`, bundled]));
-  const parts = [...ids]
+  const sections = [...ids]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([id, bundled]) => formatSection(id, bundled));
-  return `This program contains the following packages.\n\n${parts.join('\n')}`;
+  return `This program contains the following packages.\n\n${sections.join('\n')}`;
 }
 
 function packageOf(module) {

@@ -140,19 +140,19 @@ function compiled(path, text) {
  * The files of this program, by path: a `module` once it is loaded, and until then a `descriptor`. A new build
  * deletes the files of a program that still runs, so all are opened at its start.
  */
-const parts = new Map();
+const programParts = new Map();
 
 function load(module, path, pathOrDescriptor) {
-  parts.set(path, { module });
+  programParts.set(path, { module });
   const text = readFileSync(pathOrDescriptor, 'latin1'); // The build escapes all other characters.
   const moduleWrapper = compiled(path, text).runInThisContext();
   const defaultRequire = createRequire(path);
   const requirePart = (name) => {
     const partPath = join(dirname(path), name);
-    const part = name.startsWith('./') ? parts.get(partPath) : undefined;
+    const part = name.startsWith('./') ? programParts.get(partPath) : undefined;
     if (part === undefined) return defaultRequire(name);
     if (part.module === undefined) load({ exports: {} }, partPath, part.descriptor);
-    return parts.get(partPath).module.exports;
+    return programParts.get(partPath).module.exports;
   };
   if (pathOrDescriptor !== path) closeSync(pathOrDescriptor);
   moduleWrapper.call(
@@ -172,6 +172,6 @@ require.extensions['.cjs'] = (module, path) => {
   // written into their folders.
   if (!path.startsWith(__dirname + sep)) return loadOther(module, path);
   for (const siblingPath of readdirSync(dirname(path)).map((name) => join(dirname(path), name)))
-    if (siblingPath.endsWith('.cjs') && siblingPath !== path) parts.set(siblingPath, { descriptor: openSync(siblingPath, 'r') });
+    if (siblingPath.endsWith('.cjs') && siblingPath !== path) programParts.set(siblingPath, { descriptor: openSync(siblingPath, 'r') });
   load(module, path, path);
 };

@@ -98,8 +98,8 @@ function exportedFiles(files, read) {
   const exported = new Map();
   for (const file of files.filter((path) => path === `${workspaceOf(path)}/package.json`)) {
     const { name, exports = {} } = JSON.parse(read(file));
-    for (const [part, target] of Object.entries(exports))
-      exported.set(join(name, part), join(dirname(file), target.default ?? target));
+    for (const [subpath, target] of Object.entries(exports))
+      exported.set(join(name, subpath), join(dirname(file), target.default ?? target));
   }
   return exported;
 }

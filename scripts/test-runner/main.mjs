@@ -188,13 +188,13 @@ function argumentsOrUsage() {
  * @param {string} file
  */
 function sharedProcessKey(file) {
-  const [, part, path = ''] =
+  const [, workspace, path = ''] =
     /^((?:packages|services)\/[^/]+|kubectl|library|supervisor|cli|sim|tab)\/dist\/test\/(.+)\.js$/.exec(
       file,
     ) ?? [];
-  if (part === undefined || path.startsWith('runtime-suite/')) return undefined;
-  const test = `${part}/test/${path}.ts`;
+  if (workspace === undefined || path.startsWith('runtime-suite/')) return undefined;
+  const test = `${workspace}/test/${path}.ts`;
   if (isLong(test) && !virtualTime.test(test)) return undefined;
   const source = readFileSync(join(root, test), 'utf8');
-  return /^\/\/ Own process: /m.test(source) ? undefined : part;
+  return /^\/\/ Own process: /m.test(source) ? undefined : workspace;
 }

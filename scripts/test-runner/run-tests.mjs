@@ -119,8 +119,8 @@ function grouped(files, { groupOf, setUpOf = () => undefined, isolate, jobs }) {
     groups.set(key, [...(groups.get(key) ?? []), file]);
   }
   const split = [...groups.values()].flatMap((group) => {
-    const parts = Math.ceil(group.length / Math.ceil(files.length / jobs));
-    return Array.from({ length: parts }, (_, part) => group.filter((_, index) => index % parts === part));
+    const partCount = Math.ceil(group.length / Math.ceil(files.length / jobs));
+    return Array.from({ length: partCount }, (_, part) => group.filter((_, index) => index % partCount === part));
   });
   split.sort((a, b) => b.length - a.length);
   // The first jobs start immediately, with groups that need no setup.

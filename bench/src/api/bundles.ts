@@ -126,10 +126,10 @@ function objectSchema(nodes: number): Schema {
   const properties: Record<string, Schema> = {};
   let remainingNodes = nodes;
   for (let index = 0; remainingNodes > 0; index += 1) {
-    const part = fieldTemplates[index % fieldTemplates.length];
-    if (part === undefined) break;
-    properties[`${part.name}${index}`] = part.schema;
-    remainingNodes -= part.nodes;
+    const field = fieldTemplates[index % fieldTemplates.length];
+    if (field === undefined) break;
+    properties[`${field.name}${index}`] = field.schema;
+    remainingNodes -= field.nodes;
     // After each full set of fields, nests a third of the remaining nodes, unless fewer than 60 remain.
     if (index % fieldTemplates.length !== fieldTemplates.length - 1 || remainingNodes < 60) continue;
     const nestedNodes = Math.ceil(remainingNodes / 3);

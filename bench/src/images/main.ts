@@ -7,8 +7,8 @@ import { measureFirstUse } from './first-use.js';
 import { measureContainerd, measureDocker } from './peers.js';
 import { cacheEnvironment, measureRerun } from './rerun.js';
 
-const parts = ['first-use', 'docker', 'containerd', 'rerun'] as const;
-type Part = (typeof parts)[number];
+const benchmarks = ['first-use', 'docker', 'containerd', 'rerun'] as const;
+type Benchmark = (typeof benchmarks)[number];
 
 interface Options extends Omit<ImageOptions, 'sources'> {
   readonly root: string;
@@ -38,15 +38,15 @@ interface Row {
  */
 export async function benchImages(options: Options): Promise<void> {
   const filters = options.only?.split(',') ?? [];
-  const validFilters: readonly string[] = [...parts, ...sources];
+  const validFilters: readonly string[] = [...benchmarks, ...sources];
   if (!filters.every((name) => validFilters.includes(name))) throw new Error(`--only takes ${validFilters.join(', ')}`);
   const chosen = <T extends string>(choices: readonly T[], defaults = choices): readonly T[] =>
     choices.some((name) => filters.includes(name)) ? choices.filter((name) => filters.includes(name)) : defaults;
   const rows = await withBenchImage({ ...options, sources: chosen(sources) }, async (image) => {
     try {
       const candidates: Candidate[] = [];
-      for (const part of chosen(parts, ['first-use', 'rerun']))
-        candidates.push(...(await candidatesOf(part, image, options)));
+      for (const benchmark of chosen(benchmarks, ['first-use', 'rerun']))
+        candidates.push(...(await candidatesOf(benchmark, image, options)));
       return await measureAlternately(candidates, options.rounds);
     } finally {
       await kubelab(options.root, ['image', 'rm', '--cache'], cacheEnvironment(image));
@@ -58,20 +58,20 @@ export async function benchImages(options: Options): Promise<void> {
 }
 
 async function candidatesOf(
-  part: Part,
+  benchmark: Benchmark,
   image: BenchImage,
   { root, directory }: Options,
 ): Promise<Candidate[]> {
-  if (part === 'docker' || part === 'containerd') {
-    const args = part === 'docker' ? ['version', '--format={{.Server.Version}}'] : ['--version'];
-    const version = /\d+\.\d+\.\d+/.exec(await runCommand(part, args));
-    const measure = part === 'docker' ? measureDocker : measureContainerd;
-    return [{ name: `${part} ${version}`, measure: () => measure(image) }];
+  if (benchmark === 'docker' || benchmark === 'containerd') {
+    const args = benchmark === 'docker' ? ['version', '--format={{.Server.Version}}'] : ['--version'];
+    const version = /\d+\.\d+\.\d+/.exec(await runCommand(benchmark, args));
+    const measure = benchmark === 'docker' ? measureDocker : measureContainerd;
+    return [{ name: `${benchmark} ${version}`, measure: () => measure(image) }];
   }
-  const measure = part === 'rerun' ? measureRerun : measureFirstUse;
+  const measure = benchmark === 'rerun' ? measureRerun : measureFirstUse;
   const checkouts = directory === undefined ? [root] : [root, resolve(directory)];
   // An unmeasured first run fills the image cache.
-  if (part === 'rerun') for (const checkout of checkouts) await measure(checkout, image);
+  if (benchmark === 'rerun') for (const checkout of checkouts) await measure(checkout, image);
   return checkouts.map((checkout) => ({
     name: checkout === root ? 'this checkout' : machine(checkout).commit || 'the other checkout',
     measure: () => measure(checkout, image),

@@ -10,8 +10,8 @@ const logEveryMs = 120_000;
 const linesPerBlock = 4;
 /** Gives segment files of about 4 MiB. */
 const blocksPerSegment = 8_000;
-const compressedParts = ['changes', 'decisions'];
-const plainParts = ['steps', 'endpoints', 'logs-components'];
+const compressedFolders = ['changes', 'decisions'];
+const plainFolders = ['steps', 'endpoints', 'logs-components'];
 const world = createRealWorld({ host: 'bench' });
 const noLimits = { bytesMax: Number.POSITIVE_INFINITY, ageMaxMs: Number.POSITIVE_INFINITY };
 
@@ -38,16 +38,16 @@ export async function writeSyntheticHistory(
   hours: number,
 ): Promise<void> {
   const pastMs = hours * 3_600_000;
-  const resetDirectory = (part: string) => {
-    rmSync(`${directory}/${part}`, { recursive: true });
-    mkdirSync(`${directory}/${part}`);
-    return `${directory}/${part}`;
+  const resetDirectory = (folder: string) => {
+    rmSync(`${directory}/${folder}`, { recursive: true });
+    mkdirSync(`${directory}/${folder}`);
+    return `${directory}/${folder}`;
   };
-  for (const part of [...compressedParts, ...plainParts])
+  for (const folder of [...compressedFolders, ...plainFolders])
     await repeatEpisode(
       recording,
-      part,
-      await SegmentLog.open(world, resetDirectory(part), noLimits),
+      folder,
+      await SegmentLog.open(world, resetDirectory(folder), noLimits),
       pastMs,
     );
   writePodLogs(recording, resetDirectory('logs-quiet'), pastMs);
@@ -62,12 +62,12 @@ export async function writeSyntheticHistory(
 
 async function repeatEpisode(
   recording: Recording,
-  part: string,
+  folder: string,
   target: SegmentLog,
   pastMs: number,
 ): Promise<void> {
-  const isCompressed = compressedParts.includes(part);
-  const source = await SegmentLog.open(world, `${recording.directory}/${part}`, noLimits);
+  const isCompressed = compressedFolders.includes(folder);
+  const source = await SegmentLog.open(world, `${recording.directory}/${folder}`, noLimits);
   for (let agoMs = pastMs; agoMs >= 0; agoMs -= episodeEveryMs)
     for await (const { head, body } of source.blocks()) {
       const isInEpisode = head.toMs >= recording.episodeFromMs;

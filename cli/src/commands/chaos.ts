@@ -57,7 +57,7 @@ function addInject(command: Command, host: ActionHost, getDataDirectory: () => s
   const kinds = faultTypes.map((type) => type.command.commandName ?? hyphenated(type.kind));
   // Deduplicates, because all process faults share one set of arguments.
   const commands = [...new Set(faultTypes.map((type) => type.command))];
-  const exampleLines = commands.flatMap((part) => part.examples ?? []).map((line) => `kubelab chaos inject ${line}`);
+  const exampleLines = commands.flatMap((syntax) => syntax.examples ?? []).map((line) => `kubelab chaos inject ${line}`);
   const inject = command
     .command('inject')
     .description(

@@ -221,16 +221,16 @@ const downwardApiChecks: readonly Behaviour[] = [false, true].flatMap((isProject
       expect(await runWithVolume(lab, volume, ['cat', '/lab/amount'], limited ? { resources } : {}), expectedContent);
     });
   const podNameItems = [{ path: 'name', fieldRef: { fieldPath: 'metadata.name' } }];
-  const updateCheck = (part: 'labels' | 'annotations') =>
+  const updateCheck = (metadataField: 'labels' | 'annotations') =>
     area(
-      `${title} follows the pod's ${part}`,
+      `${title} follows the pod's ${metadataField}`,
       async (lab) => {
-        const volume = downward([{ path: part, fieldRef: { fieldPath: `metadata.${part}` } }], isProjected);
-        const metadata = { name: 'pod', [part]: labels };
+        const volume = downward([{ path: metadataField, fieldRef: { fieldPath: `metadata.${metadataField}` } }], isProjected);
+        const metadata = { name: 'pod', [metadataField]: labels };
         await startWithVolumes(lab, [{ name: 'lab', ...volume }], { metadata });
-        await untilFileHas(lab, `/lab/${part}`, /^color="red"$/m);
-        await lab.patch('pods', 'pod', { metadata: { [part]: { color: 'blue' } } });
-        await untilFileHas(lab, `/lab/${part}`, /^color="blue"$/m);
+        await untilFileHas(lab, `/lab/${metadataField}`, /^color="red"$/m);
+        await lab.patch('pods', 'pod', { metadata: { [metadataField]: { color: 'blue' } } });
+        await untilFileHas(lab, `/lab/${metadataField}`, /^color="blue"$/m);
       },
       slowCheck,
     );

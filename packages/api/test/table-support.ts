@@ -8,7 +8,7 @@ import { findings } from './support.js';
  */
 export type Row = readonly [part: object, ...wrong: string[]];
 /** A kind, its rows, and a function that creates a complete object from the part in a row. */
-export type Table = readonly [kind: string, rows: readonly Row[], body: (part: object) => object];
+export type Table = readonly [kind: string, rows: readonly Row[], body: (fragment: object) => object];
 
 export const ipText = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)';
 
@@ -28,10 +28,10 @@ export function testTables(tables: readonly Table[], atLeast: number): void {
     t.test(`validation of ${kindName} matches Kubernetes`, async (t) => {
       const kind = findResourceByName(kindName);
       if (kind === undefined) throw new Error(`no kind ${kindName}`);
-      for (const [part, ...expectedErrors] of rows) {
-        const actualErrors = findings(kind, body(part));
-        if (matchesPrefixes(actualErrors, expectedErrors)) t.pass(JSON.stringify(part));
-        else t.strictSame(actualErrors, expectedErrors, JSON.stringify(part));
+      for (const [fragment, ...expectedErrors] of rows) {
+        const actualErrors = findings(kind, body(fragment));
+        if (matchesPrefixes(actualErrors, expectedErrors)) t.pass(JSON.stringify(fragment));
+        else t.strictSame(actualErrors, expectedErrors, JSON.stringify(fragment));
       }
     });
 }

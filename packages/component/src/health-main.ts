@@ -30,8 +30,8 @@ const outgoing = request(
   (response) => {
     let responseBody = '';
     response.setEncoding('utf8');
-    response.on('data', (part: string) => {
-      responseBody += part.slice(0, 1_000);
+    response.on('data', (chunk: string) => {
+      responseBody += chunk.slice(0, 1_000);
     });
     response.on('end', () => report(response.statusCode === 200 ? 0 : 1, responseBody));
   },

@@ -39,8 +39,8 @@ async function get(port: number, path: string, certName: string | undefined): Pr
       (response) => {
         let text = '';
         response.setEncoding('utf8');
-        response.on('data', (part: string) => {
-          text += part;
+        response.on('data', (chunk: string) => {
+          text += chunk;
         });
         response.on('end', () => resolve({ code: response.statusCode ?? 0, text }));
       },

@@ -61,7 +61,7 @@ export const linePrefixBytes = timeDigits + 1;
  *
  * A capital letter marks a partial line, which continues in the next line of its stream.
  */
-export function linePrefix(timeMs: number, stream: 'o' | 'e' | '-', isPart = false): string {
+export function linePrefix(timeMs: number, stream: 'o' | 'e' | '-', isPartial = false): string {
   const time = Math.min(Math.max(0, Math.floor(timeMs)), 10 ** timeDigits - 1);
-  return `${String(time).padStart(timeDigits, '0')}${isPart ? stream.toUpperCase() : stream}`;
+  return `${String(time).padStart(timeDigits, '0')}${isPartial ? stream.toUpperCase() : stream}`;
 }

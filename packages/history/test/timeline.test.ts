@@ -82,7 +82,7 @@ t.test('the HTML file contains the whole report and loads no external resources'
   const gaps = [{ source: 'node-2', lane: 'steps', count: 3, timeMs: startMs + 20 }];
   const html = renderIncidentHtml({ ...lostNode(8), open: ['node-1 is down'], gaps, omitted: 12 }, { all: false });
   const text = html.replace(/<style>.*<\/style>/s, '').replace(/<[^>]*>/g, '');
-  for (const part of [
+  for (const expectedText of [
     'controller-manager-0 marks node-1 NotReady  because of 1 (inferred)',
     'Waited 5.0 s: tolerationSeconds is 5 s here; default in Kubernetes: 300 s',
     '7 more like this for other pods',
@@ -92,7 +92,7 @@ t.test('the HTML file contains the whole report and loads no external resources'
     'node-2 dropped 3 steps',
     'leaves out 12 steps',
   ])
-    t.match(text, part);
+    t.match(text, expectedText);
   t.match(html, /class="story-line is-main is-inferred"/);
   t.match(html, /class="story-bar is-main"/);
   t.notMatch(html, /<script|<link|<img|src=|url\(|@import|https?:/);

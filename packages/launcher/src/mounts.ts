@@ -111,8 +111,8 @@ function createPath(plan: Plan, path: string, type: 'folder' | 'file'): void {
   const segments = path.split('/').slice(1);
   for (const index of segments.keys()) {
     const isFile = type === 'file' && index === segments.length - 1;
-    const part = `/${segments.slice(0, index + 1).join('/')}`;
-    create(plan, part, isFile ? 'file' : 'folder');
+    const partialPath = `/${segments.slice(0, index + 1).join('/')}`;
+    create(plan, partialPath, isFile ? 'file' : 'folder');
   }
 }
 

@@ -9,7 +9,7 @@ const namesMax = 3;
 export function verdictText(verdict: Verdict | undefined): string {
   if (verdict?.always === 'itself') return 'a pod may always reach itself';
   if (verdict?.always === 'node') return 'a node and its own pods may always reach each other';
-  const parts = (['egress', 'ingress'] as const).flatMap((direction) => {
+  const reasons = (['egress', 'ingress'] as const).flatMap((direction) => {
     const decision = verdict?.[direction];
     if (decision?.reason === 'rule' && verdict?.allowed === true)
       return `${direction} rule ${decision.rule + 1} of NetworkPolicy ${decision.policy} allows it`;
@@ -18,5 +18,5 @@ export function verdictText(verdict: Verdict | undefined): string {
     const overflowNote = policies.length > namesMax ? [`${policies.length - namesMax} more`] : [];
     return `no ${direction} rule of NetworkPolicy ${[...policies.slice(0, namesMax), ...overflowNote].join(' or ')} allows it`;
   });
-  return parts.length === 0 ? 'no NetworkPolicy applies' : parts.join(', and ');
+  return reasons.length === 0 ? 'no NetworkPolicy applies' : reasons.join(', and ');
 }

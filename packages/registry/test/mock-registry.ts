@@ -115,13 +115,13 @@ export class MockRegistry {
     }
     const [, rangeStart] = /^bytes=(\d+)-$/.exec(request.headers.range ?? '') ?? [];
     const { bytes, type } = resource;
-    const part = bytes.subarray(Number(rangeStart ?? 0));
+    const body = bytes.subarray(Number(rangeStart ?? 0));
     response.writeHead(rangeStart === undefined ? 200 : 206, {
       'content-type': type,
-      'content-length': part.length,
+      'content-length': body.length,
       'docker-content-digest': digestOf(bytes),
       ...(rangeStart === undefined ? {} : { 'content-range': `bytes ${rangeStart}-${bytes.length - 1}/${bytes.length}` }),
     });
-    response.end(request.method === 'HEAD' ? undefined : part);
+    response.end(request.method === 'HEAD' ? undefined : body);
   }
 }

@@ -8,10 +8,10 @@ import { closeReason, headerValue, requestUrl, serveHttpSafely } from '../src/in
 async function exchange(port: number, lines: readonly string[]): Promise<string> {
   const socket = connect({ host: '127.0.0.1', port });
   socket.write(`${lines.join('\r\n')}\r\n\r\n`);
-  const parts: string[] = [];
-  socket.on('data', (part) => parts.push(String(part)));
+  const responseChunks: string[] = [];
+  socket.on('data', (part) => responseChunks.push(String(part)));
   await once(socket, 'close');
-  return parts.join('');
+  return responseChunks.join('');
 }
 
 const upgrade = (path: string) => [

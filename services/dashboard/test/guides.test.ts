@@ -30,7 +30,7 @@ t.test('each chapter sets up the diagram, and names only known elements, views a
   // Chapters control the diagram with directives such as `<!-- show: pods; highlight: dns -->`. A directive
   // must either match `fixed`, or be `show`, `add` or `highlight` with a list of diagram elements.
   const fixed = /^(view \/(raft|incidents)|button (election|link)|show all)$/;
-  const isPart = (word: string) =>
+  const isDiagramPart = (word: string) =>
     /^((pod|service|node)(s|\/.+)|containers|client|kubelet)$/.test(word) ||
     parseInstanceName(`${word}-1`) !== undefined;
   for (const file of readdirSync(folder).filter((name) => /^(\d|first)/.test(name))) {
@@ -39,7 +39,7 @@ t.test('each chapter sets up the diagram, and names only known elements, views a
     const unknown = sections
       .flatMap(({ blocks }) => blocks.flatMap((block) => [...directivesOf(block)]))
       .filter(([name, words]) => !fixed.test(`${name} ${words}`))
-      .filter(([name, words]) => !/^(show|add|highlight)$/.test(name) || !words.every(isPart));
+      .filter(([name, words]) => !/^(show|add|highlight)$/.test(name) || !words.every(isDiagramPart));
     t.strictSame(unknown, []);
   }
 });

@@ -12,11 +12,11 @@ import { decodeBlocks, parseLines } from '../src/storage/block.js';
 const [folder, output, environment] = process.argv.slice(2);
 if (output === undefined) throw new Error('usage: record-main.js HISTORY_FOLDER FILE.json.gz [compose]');
 
-function linesOf<Line>(part: string): Line[] {
-  return readdirSync(`${folder}/${part}`)
+function linesOf<Line>(logName: string): Line[] {
+  return readdirSync(`${folder}/${logName}`)
     .filter((name) => /\.(open|segment)$/.test(name))
     .sort((a, b) => Number.parseInt(a, 10) - Number.parseInt(b, 10))
-    .flatMap((name) => decodeBlocks(readFileSync(`${folder}/${part}/${name}`)))
+    .flatMap((name) => decodeBlocks(readFileSync(`${folder}/${logName}/${name}`)))
     .flatMap(({ body }) => parseLines<Line>(body));
 }
 

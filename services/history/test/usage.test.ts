@@ -58,7 +58,7 @@ async function openRecorder(bytesMax = 64 * 2 ** 20) {
   return {
     startMs,
     required,
-    parts: () => opened.folder.status(),
+    partStatuses: () => opened.folder.status(),
     /** Adds a sample of the time `atMs` after the start. */
     add: async (atMs: number, pods: readonly Measurement[], node = 'node-1') => {
       const timeMs = startMs + atMs;
@@ -151,7 +151,7 @@ t.test('if the raw samples are lost, queries fall back to the summaries', async 
 });
 
 t.test('with 200 pods, the default size keeps samples for a day and summaries for a week', async (t) => {
-  const { add, parts } = await openRecorder(1_024 * 2 ** 20);
+  const { add, partStatuses } = await openRecorder(1_024 * 2 ** 20);
   const { random } = createSimulation({ seed: 2 }).world('pods');
   const noise = (size: number) => (Number.parseInt(random.id(8), 36) % 1e6) * 1e-6 * size;
   const podNames = Array.from({ length: 200 }, () => `web-6d4cf56db6-${random.id(5)}`);
@@ -162,7 +162,7 @@ t.test('with 200 pods, the default size keeps samples for a day and summaries fo
       podNames.map((name) => podMeasurement(name, { restarts: 0, pods: 1, ...values() })),
     );
   // The samples cover a sixth of an hour. Extrapolate how many hours each part can hold.
-  const hours = Object.fromEntries(parts().map(({ name, bytes, bytesMax }) => [name, bytesMax / bytes / 6]));
+  const hours = Object.fromEntries(partStatuses().map(({ name, bytes, bytesMax }) => [name, bytesMax / bytes / 6]));
   t.ok(
     Number(hours.usage) > 24 && Number(hours['usage-1m']) > 96 && Number(hours['usage-10m']) > 168,
     JSON.stringify(hours),

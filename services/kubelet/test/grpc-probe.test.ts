@@ -21,12 +21,12 @@ const responses: Readonly<Record<string, readonly [status: number, hex: string]>
 t.test('a gRPC probe calls the health service, and closes its connection', async (t) => {
   const server = createServer();
   server.on('stream', (stream) => {
-    const parts: Buffer[] = [];
+    const requestChunks: Buffer[] = [];
     stream.on('error', () => stream.destroy());
-    stream.on('data', (part: Buffer) => parts.push(part));
+    stream.on('data', (part: Buffer) => requestChunks.push(part));
     stream.on('end', () => {
       // The service name follows the 5-byte frame header and the field's tag and length.
-      const response = responses[Buffer.concat(parts).subarray(7).toString()];
+      const response = responses[Buffer.concat(requestChunks).subarray(7).toString()];
       if (response === undefined || stream.destroyed || stream.closed) return;
       stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
       stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': response[0] }));

@@ -17,7 +17,7 @@ interface Compiled {
  * Matches patterns that use only basic syntax. If such a pattern is valid in JavaScript, it is also valid in
  * RE2.
  */
-const plainParts = /^(?:[\w^$.|+*?)-]|\((?!\?)|\\\.|\[[\w+-]+\]){1,100}$/;
+const simplePattern = /^(?:[\w^$.|+*?)-]|\((?!\?)|\\\.|\[[\w+-]+\]){1,100}$/;
 
 export class RE2JSSyntaxException extends Error {}
 
@@ -39,7 +39,7 @@ export const RE2JS = {
 };
 
 export function isPlainlyValid(source: string): boolean {
-  if (!plainParts.test(source)) return false;
+  if (!simplePattern.test(source)) return false;
   try {
     return new RegExp(source, 'u').unicode;
   } catch (error) {

@@ -20,5 +20,5 @@ export async function log(host: CommandHost, directory: string, name: string, ta
   if (lines.length === 0)
     throw new UsageError(`${name} has no log: it has not run yet, or it writes to your terminal`);
   for (const line of lines.slice(-tail))
-    for (const part of formatLogLine(line, { colour: false }).split('\n')) host.terminal.print(part);
+    for (const outputLine of formatLogLine(line, { colour: false }).split('\n')) host.terminal.print(outputLine);
 }

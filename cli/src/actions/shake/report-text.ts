@@ -77,7 +77,7 @@ export function formatReport(report: Report): string[] {
     ]);
   const header = ['KIND', ...outcomes.map((outcome) => outcomeLabels[outcome].toUpperCase())];
   const notRun = plansWithOutcome('notRun');
-  const parts = [
+  const sections = [
     ...findings.map((finding, index) => [`FINDING ${index + 1}`, ...formatFinding(finding, plans)]),
     section('Not compared, because the values vary even without faults', report.varying),
     section(
@@ -95,7 +95,7 @@ export function formatReport(report: Report): string[] {
     rows.length === 0 ? [] : columns([header, ...rows]),
   ];
   return [
-    ...parts.flatMap((lines) => (lines.length === 0 ? [] : [...lines, ''])),
+    ...sections.flatMap((lines) => (lines.length === 0 ? [] : [...lines, ''])),
     `${counted(findings.length, 'finding')}; ${plansWithOutcome('passed').length} of ${counted(plans.length, 'plan')} passed; ${Math.round(report.seconds)} s`,
   ];
 }

@@ -111,15 +111,15 @@ export async function writeAtomically(
   const path = await realpath(requestedPath).catch(() => requestedPath);
   if ((await stat(path).catch(() => undefined))?.isFile() === false)
     throw new UsageError(`${requestedPath} exists, and is not a file; choose another name`);
-  const part = partialPathOf(path);
+  const partialPath = partialPathOf(path);
   const write = async () => {
     await removeStalePartials(path);
-    const bytes = await withHandle(await open(part, 'wx', 0o600), async (handle) => {
+    const bytes = await withHandle(await open(partialPath, 'wx', 0o600), async (handle) => {
       for await (const chunk of chunks) await handle.writeFile(chunk);
       await handle.sync();
       return (await handle.stat()).size;
     });
-    await rename(part, path);
+    await rename(partialPath, path);
     // Syncs the folder, except on Windows, which cannot open folders.
     if (process.platform !== 'win32')
       await withHandle(await open(dirname(path), 'r'), (folder) => folder.sync());
@@ -127,11 +127,11 @@ export async function writeAtomically(
   };
   const failed = async (error: unknown) => {
     // Ignores a failure to remove the partial file, so that the original error is reported.
-    await rm(part, { force: true }).catch(() => undefined);
+    await rm(partialPath, { force: true }).catch(() => undefined);
     return rethrowAsUsageError(`write ${requestedPath}`)(error);
   };
   return withCleanUp(
-    () => rmSync(part, { force: true }),
+    () => rmSync(partialPath, { force: true }),
     () => write().catch(failed),
   );
 }
@@ -143,9 +143,9 @@ const partialPathOf = (path: string) => `${path}.${randomBytes(4).toString('hex'
  * are ignored.
  */
 async function removeStalePartials(path: string): Promise<void> {
-  const isPart = (name: string) => /^(.*)\.[0-9a-f]{8}\.part$/.exec(name)?.[1] === basename(path);
-  const parts = (await readdir(dirname(path))).filter(isPart);
-  await Promise.allSettled(parts.map((name) => rm(join(dirname(path), name))));
+  const isPartialFile = (name: string) => /^(.*)\.[0-9a-f]{8}\.part$/.exec(name)?.[1] === basename(path);
+  const partialFiles = (await readdir(dirname(path))).filter(isPartialFile);
+  await Promise.allSettled(partialFiles.map((name) => rm(join(dirname(path), name))));
 }
 
 function withHandle<T>(handle: FileHandle, use: (handle: FileHandle) => Promise<T>): Promise<T> {

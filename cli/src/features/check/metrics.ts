@@ -51,7 +51,7 @@ export interface CheckReport {
   readonly notMended: readonly string[];
 }
 
-export function reportOf(parts: {
+export function reportOf(results: {
   readonly recorder: Recorder;
   readonly judgement: Judgement;
   readonly seed: number;
@@ -61,14 +61,14 @@ export function reportOf(parts: {
   readonly picture: string | undefined;
   readonly notMended: readonly string[];
 }): CheckReport {
-  const { recorder, judgement, seed, startedAtMs, durationMs, faults, picture, notMended } = parts;
+  const { recorder, judgement, seed, startedAtMs, durationMs, faults, picture, notMended } = results;
   const { finding, undecided, configurations } = judgement;
   const seconds = durationMs / 1000;
   const latencies = recorder.revisions
     .map((entry) => entry.returnedAtMs - entry.calledAtMs)
     .sort((a, b) => a - b);
-  const quantile = (part: number) =>
-    round(latencies[Math.min(latencies.length - 1, Math.floor(latencies.length * part))] ?? 0);
+  const quantile = (fraction: number) =>
+    round(latencies[Math.min(latencies.length - 1, Math.floor(latencies.length * fraction))] ?? 0);
   return {
     verdict: finding !== undefined ? 'violation' : undecided.length > 0 ? 'undecided' : 'linearizable',
     seed,

@@ -65,10 +65,10 @@ async function engineAccess(
 async function tlsOfKubeconfig(host: CommandHost, file: string): Promise<TlsMaterial> {
   const path = host.resolvePath(file);
   const config = parseUserFile(path, await readUserBytes(host.world.disk, path), parseFirstDocument);
-  const firstEntry = (listName: string, part: string): Readonly<Record<string, unknown>> => {
+  const firstEntry = (listName: string, sectionName: string): Readonly<Record<string, unknown>> => {
     const entries: unknown = isRecord(config) ? config[listName] : undefined;
     const [entry]: unknown[] = Array.isArray(entries) ? entries : [];
-    const value = isRecord(entry) ? entry[part] : undefined;
+    const value = isRecord(entry) ? entry[sectionName] : undefined;
     return isRecord(value) ? value : {};
   };
   const pem = (value: unknown, field: string) => {

@@ -60,7 +60,7 @@ export function networkCommands(
     const cidr = node.spec?.podCIDR ?? '';
     const via = node.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? '';
     // Validate these values: nodes report them, and they end up in commands that root runs.
-    const isValid = isPartOf(podRange, cidr) && parseCidr(`${via}/32`)?.address.version === 4;
+    const isValid = containsRange(podRange, cidr) && parseCidr(`${via}/32`)?.address.version === 4;
     return isValid && (gateway === undefined || hasForeignKubelet(node)) ? [`${cidr} via ${via}`] : [];
   });
   const services = loadBalancerCidr === undefined ? serviceCidr : `${serviceCidr},${loadBalancerCidr}`;
@@ -89,7 +89,7 @@ function ttlLimitCommand(range: string): string {
   return `nft 'table ip kubelab-hops { ${chain}; }' || echo '${warning}' >&2`;
 }
 
-function isPartOf(range: string, cidr: string): boolean {
+function containsRange(range: string, cidr: string): boolean {
   const [outer, inner] = [range, cidr].map(parseCidr);
   return outer !== undefined && inner !== undefined && containsCidr(outer, inner);
 }

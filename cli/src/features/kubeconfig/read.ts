@@ -11,15 +11,15 @@ export async function readKubeconfig(
 ): Promise<{ readonly server: URL; readonly tls: Omit<TlsMaterial, 'identity'>; readonly contexts: number }> {
   const bytes = await readUserBytes(host.world.disk, host.resolvePath(path));
   const config = parseUserFile(path, bytes, parseFirstDocument);
-  const readField = (listName: string, part: string, name: string): string => {
+  const readField = (listName: string, sectionName: string, name: string): string => {
     const [entry] = isRecord(config) && Array.isArray(config[listName]) ? config[listName] : [];
-    const section: unknown = isRecord(entry) ? entry[part] : undefined;
+    const section: unknown = isRecord(entry) ? entry[sectionName] : undefined;
     const value = isRecord(section) ? section[name] : undefined;
     if (typeof value === 'string') return value;
-    throw new UsageError(`${path} has no ${listName}[0].${part}.${name}: is it a kubelab kubeconfig?`);
+    throw new UsageError(`${path} has no ${listName}[0].${sectionName}.${name}: is it a kubelab kubeconfig?`);
   };
-  const pem = (listName: string, part: string, name: string) =>
-    Buffer.from(readField(listName, part, name), 'base64').toString();
+  const pem = (listName: string, sectionName: string, name: string) =>
+    Buffer.from(readField(listName, sectionName, name), 'base64').toString();
   const tls = {
     caPem: pem('clusters', 'cluster', 'certificate-authority-data'),
     certPem: pem('users', 'user', 'client-certificate-data'),

@@ -42,9 +42,9 @@ function quantity(random: Random): string {
 }
 
 function duration(random: Random): string {
-  const part = () =>
+  const pickPart = () =>
     decimal(random) + pickWeighted(random, 'ns|us|µs|μs|ms|s|m|h', '|d|S| s|min|s |é|"|constructor');
-  return sign(random) + repeat(1 + random.int(2), part).join('');
+  return sign(random) + repeat(1 + random.int(2), pickPart).join('');
 }
 
 function schedule(random: Random): string {
@@ -52,8 +52,8 @@ function schedule(random: Random): string {
     pickWeighted(random, '1|2|3|5|6', '0|7|13|24|32|60|jan|DEC|sun|Fri|L|+1|01||*|1#2|99999999999999999999');
   const range = () =>
     pickWeighted(random, `*|*|?|${value()}|1-${value()}`, `${value()}-${value()}|*-2|1-2-3|`);
-  const part = () => range() + pickWeighted(random, '|||/2', '/0|/|/-1|/+2|/100|/jan|/1/2');
-  const field = () => pickWeighted(random, `*|${part()}`, `${part()},${part()}|,`);
+  const pickPart = () => range() + pickWeighted(random, '|||/2', '/0|/|/-1|/+2|/100|/jan|/1/2');
+  const field = () => pickWeighted(random, `*|${pickPart()}`, `${pickPart()},${pickPart()}|,`);
   const fields = repeat(Number(pickWeighted(random, '5', '0|4|6')), field).join(
     pickWeighted(random, ' ', '  |\t|\u00a0|\ufeff'),
   );

@@ -58,11 +58,11 @@ export const identityScenarios: readonly Scenario[] = [
     covers: ['clusterrole-aggregation'],
     async run(session) {
       const name = session.namespace;
-      const part = (suffix: string, label: string, ...resources: string[]) =>
+      const makeSourceRole = (suffix: string, label: string, ...resources: string[]) =>
         role({ name: `${name}-${suffix}`, labels: { [name]: label } }, readRules(...resources));
       await session.create(
-        part('a', 'second', 'secrets', 'pods'),
-        part('b', 'first', 'pods', 'services'),
+        makeSourceRole('a', 'second', 'secrets', 'pods'),
+        makeSourceRole('b', 'first', 'pods', 'services'),
         role(
           { name },
           {

@@ -55,9 +55,9 @@ export function check(source: string, expr: Expr, declarations: Declarations): C
   return {
     expr,
     type: mapping.resolve(type, true),
-    typeOf: (part) => mapping.resolve(exprTypes.get(part) ?? types.dyn, true),
-    overloadsOf: (part) => overloads.get(part) ?? [],
-    nameOf: (part) => resolvedNames.get(part),
+    typeOf: (subexpr) => mapping.resolve(exprTypes.get(subexpr) ?? types.dyn, true),
+    overloadsOf: (subexpr) => overloads.get(subexpr) ?? [],
+    nameOf: (subexpr) => resolvedNames.get(subexpr),
     variables,
     declared: (variable) => declarations.variables.get(variable),
   };
@@ -231,17 +231,17 @@ class Checker {
     const mayMix = isExempt || this.#declarations.allowsMixed;
     let joined: Type | undefined;
     for (const item of items) {
-      const part = expr(item);
-      let type = this.typeOf(part);
+      const subexpr = expr(item);
+      let type = this.typeOf(subexpr);
       if (item.isOptional) {
         const resolvedType = this.mapping.resolve(type);
         if (!isOptional(resolvedType) && resolvedType.kind !== 'dyn')
-          type = this.#mismatch(part.at, optionalOf(resolvedType), resolvedType);
+          type = this.#mismatch(subexpr.at, optionalOf(resolvedType), resolvedType);
         else type = resolvedType.params[0] ?? types.dyn;
       }
       if (joined === undefined) joined = type;
       else if (this.mapping.assign([joined], [type])) joined = mostGeneral(joined, type);
-      else joined = mayMix ? types.dyn : this.#mismatch(part.at, joined, type);
+      else joined = mayMix ? types.dyn : this.#mismatch(subexpr.at, joined, type);
     }
     return joined ?? this.mapping.fresh();
   }

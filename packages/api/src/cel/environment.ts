@@ -162,21 +162,21 @@ const literalParsers: Readonly<Record<string, (text: string) => unknown>> = {
 function literalProblems(expr: Expr): Problem[] {
   const problems: Problem[] = [];
   const seen = new Set<Expr>();
-  const visit = (part: Expr): void => {
-    if (seen.has(part)) return;
-    seen.add(part);
-    for (const inner of childrenOf(part)) visit(inner);
-    if (part.node !== 'call' || !Object.hasOwn(literalParsers, part.name)) return;
-    const arg = part.target === undefined ? part.args.at(-1) : part.args[0];
+  const visit = (subexpr: Expr): void => {
+    if (seen.has(subexpr)) return;
+    seen.add(subexpr);
+    for (const inner of childrenOf(subexpr)) visit(inner);
+    if (subexpr.node !== 'call' || !Object.hasOwn(literalParsers, subexpr.name)) return;
+    const arg = subexpr.target === undefined ? subexpr.args.at(-1) : subexpr.args[0];
     if (arg?.node !== 'const' || typeof arg.value !== 'string') return;
     try {
-      getField(literalParsers, part.name)?.(arg.value);
+      getField(literalParsers, subexpr.name)?.(arg.value);
     } catch (error) {
       // Like Kubernetes, omits the reason for an invalid pattern of matches(), unless the pattern only
       // exceeds one of kubelab's own limits.
-      const omitsReason = part.name === 'matches' && String(error).includes('error parsing regexp');
+      const omitsReason = subexpr.name === 'matches' && String(error).includes('error parsing regexp');
       const why = error instanceof SyntaxError && !omitsReason ? `: ${error.message}` : '';
-      problems.push({ at: arg.at, message: `invalid ${part.name} argument${why}` });
+      problems.push({ at: arg.at, message: `invalid ${subexpr.name} argument${why}` });
     }
   };
   visit(expr);

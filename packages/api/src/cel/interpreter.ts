@@ -159,9 +159,9 @@ class Planner {
     const overloads = this.#checked.overloadsOf(expr);
     const isMember = target !== undefined && overloads[0]?.isMember === true;
     const operands = isMember ? [this.evaluatorFor(target), ...evaluators] : evaluators;
-    const parts = isMember ? [target, ...args] : args;
+    const operandExprs = isMember ? [target, ...args] : args;
     const isOverloadResolved =
-      overloads.length === 1 && parts.every((arg) => isStaticallyChecked(this.#checked.typeOf(arg)));
+      overloads.length === 1 && operandExprs.every((arg) => isStaticallyChecked(this.#checked.typeOf(arg)));
     // Any number can be an index, so only the list or map selects the overload of an index operator.
     return invoke(operands, overloads, isOverloadResolved ? 0 : name.startsWith('_[') ? 1 : operands.length);
   }

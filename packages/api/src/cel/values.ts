@@ -286,17 +286,17 @@ const numberOf = (value: Value) => (value instanceof Uint ? value.value : value)
  * exponentially large value. All functions that visit nested values count their visits against this limit.
  * Evaluations are synchronous, so they can share the counter.
  */
-const partsMax = 5_000_000;
-let partsLeft = partsMax;
+const visitedValuesMax = 5_000_000;
+let visitsRemaining = visitedValuesMax;
 
 /** Called when an evaluation begins. */
 export function resetVisits(): void {
-  partsLeft = partsMax;
+  visitsRemaining = visitedValuesMax;
 }
 
-export function visit(parts: number): void {
-  partsLeft -= parts;
-  if (partsLeft < 0) throw new EvaluationError(`values with more than ${partsMax} parts`);
+export function visit(count: number): void {
+  visitsRemaining -= count;
+  if (visitsRemaining < 0) throw new EvaluationError(`values with more than ${visitedValuesMax} parts`);
 }
 
 /** Values of different types are unequal, except for numbers. */

@@ -10,8 +10,8 @@ import { resolveFieldPath } from './path.js';
 
 const selectableFieldsMax = 8;
 const warningBytesMax = 256;
-const partNames = ['schema', 'subresources', 'additionalPrinterColumns', 'selectableFields'] as const;
-type VersionFields = Pick<Version, (typeof partNames)[number]>;
+const versionFieldNames = ['schema', 'subresources', 'additionalPrinterColumns', 'selectableFields'] as const;
+type VersionFields = Pick<Version, (typeof versionFieldNames)[number]>;
 
 /**
  * Kubernetes moves a field that is equal in all versions of a CRD up to `spec`, and reports its errors there.
@@ -19,9 +19,9 @@ type VersionFields = Pick<Version, (typeof partNames)[number]>;
 export function splitShared(versions: readonly Version[]): { shared: VersionFields; own: Version[] } {
   const shared: VersionFields = { ...versions[0] };
   const own = versions.map((version) => ({ ...version }));
-  for (const name of partNames) {
+  for (const name of versionFieldNames) {
     const isShared = versions.every((version) => deepEqual(version[name], shared[name]));
-    for (const parts of isShared ? own : [shared]) delete parts[name];
+    for (const versionFields of isShared ? own : [shared]) delete versionFields[name];
   }
   return { shared, own };
 }
@@ -34,8 +34,8 @@ const schemaPath = (path: string) => `${path}.${path === 'spec' ? 'validation' :
  */
 export function versionSchemas(versions: readonly Version[]): { schema: Schema; path: string }[] {
   const { shared, own } = splitShared(versions);
-  return [shared, ...own].flatMap((parts, at) => {
-    const schema = parts.schema?.openAPIV3Schema;
+  return [shared, ...own].flatMap((versionFields, at) => {
+    const schema = versionFields.schema?.openAPIV3Schema;
     return schema === undefined
       ? []
       : { schema, path: schemaPath(at === 0 ? 'spec' : `spec.versions[${at - 1}]`) };
@@ -43,13 +43,13 @@ export function versionSchemas(versions: readonly Version[]): { schema: Schema; 
 }
 
 /** `path` is `spec.versions[N]`, or `spec` for the fields that all versions share. */
-export function versionFieldErrors(parts: VersionFields, path: string, hasStatus: boolean): FieldError[] {
-  const schema = parts.schema?.openAPIV3Schema;
+export function versionFieldErrors(versionFields: VersionFields, path: string, hasStatus: boolean): FieldError[] {
+  const schema = versionFields.schema?.openAPIV3Schema;
   return [
     ...(schema === undefined ? [] : definitionSchemaErrors(schema, schemaPath(path), hasStatus)),
-    ...scaleErrors(parts, `${path}.subresources.scale`),
-    ...columnErrors(parts, `${path}.additionalPrinterColumns`),
-    ...selectableErrors(parts, `${path}.selectableFields`),
+    ...scaleErrors(versionFields, `${path}.subresources.scale`),
+    ...columnErrors(versionFields, `${path}.additionalPrinterColumns`),
+    ...selectableErrors(versionFields, `${path}.selectableFields`),
   ];
 }
 

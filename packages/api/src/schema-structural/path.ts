@@ -5,14 +5,14 @@ import { additionalOf, propertyOf, type Schema } from './model.js';
  * if it is invalid. A CRD's scale subresource uses such paths.
  */
 export function parseFieldPath(text: string): string[] | undefined {
-  const parts: string[] = [];
+  const fieldNames: string[] = [];
   const stepPattern = /\.([A-Za-z_$][\w$-]*)|\['((?:[^'\\]|\\.)*)'\]/y;
   while (stepPattern.lastIndex < text.length) {
     const match = stepPattern.exec(text);
     if (match === null) return undefined;
-    parts.push(match[1] ?? (match[2] ?? '').replace(/\\(.)/g, '$1'));
+    fieldNames.push(match[1] ?? (match[2] ?? '').replace(/\\(.)/g, '$1'));
   }
-  return parts.length === 0 ? undefined : parts;
+  return fieldNames.length === 0 ? undefined : fieldNames;
 }
 
 /** Finds the schema of a field, and its path as errors show it: `.a.b['c']` may become `a[b].c`. */

@@ -36,6 +36,6 @@ export function withReservation(claim: ResourceClaim, { metadata: { name, uid = 
  */
 export function taintsDevice({ spec }: DeviceTaintRule, device: Required<DeviceTaintSelector>): boolean {
   const { deviceSelector: selector } = spec;
-  const parts = ['driver', 'pool', 'device'] as const;
-  return selector !== undefined && parts.every((part) => (selector[part] ?? device[part]) === device[part]);
+  const selectorFields = ['driver', 'pool', 'device'] as const;
+  return selector !== undefined && selectorFields.every((field) => (selector[field] ?? device[field]) === device[field]);
 }

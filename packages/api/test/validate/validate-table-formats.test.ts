@@ -5,8 +5,8 @@
 import { podWith } from '../support.js';
 import { type Row, type Table, testTables } from '../table-support.js';
 
-const namedObject = (part: object) => ({ metadata: { name: 'x' }, ...part });
-const withSpec = (base: object) => (part: object) => namedObject({ spec: { ...base, ...part } });
+const namedObject = (fields: object) => ({ metadata: { name: 'x' }, ...fields });
+const withSpec = (base: object) => (fields: object) => namedObject({ spec: { ...base, ...fields } });
 const containerPath = 'spec.containers[0]';
 const variable = (valueFrom: object) => ({ env: [{ name: 'E', valueFrom }] });
 const fromField = (fieldPath: string) => variable({ fieldRef: { fieldPath } });
@@ -57,11 +57,11 @@ const containers: readonly Row[] = [
 ];
 
 const podSpec = { containers: [{ name: 'c', image: 'i' }] };
-const workload = (part: { metadata?: object; spec?: object }) =>
+const workload = (fields: { metadata?: object; spec?: object }) =>
   namedObject({
     spec: {
       selector: { matchLabels: { a: 'b' } },
-      template: { metadata: { labels: { a: 'b' }, ...part.metadata }, spec: { ...podSpec, ...part.spec } },
+      template: { metadata: { labels: { a: 'b' }, ...fields.metadata }, spec: { ...podSpec, ...fields.spec } },
     },
   });
 const badAnnotation: Row = [
@@ -81,8 +81,8 @@ const templates: readonly Row[] = [
 
 const job = { template: { spec: { ...podSpec, restartPolicy: 'Never' } } };
 const rule = { verbs: ['get'], apiGroups: [''], resources: ['pods'], clusterScope: true };
-const flow = (part: object) => ({
-  rules: [{ subjects: [{ kind: 'User', user: { name: 'u' } }], resourceRules: [{ ...rule, ...part }] }],
+const flow = (fields: object) => ({
+  rules: [{ subjects: [{ kind: 'User', user: { name: 'u' } }], resourceRules: [{ ...rule, ...fields }] }],
 });
 const finalizers = (...names: string[]) => ({ metadata: { name: 'x', finalizers: names } });
 const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
@@ -97,7 +97,7 @@ const projectedVolume = (...paths: string[]) => ({
 });
 
 const tables: readonly Table[] = [
-  ['pods', containers, (part) => podWith({ volumes: [{ name: 'v' }] }, part)],
+  ['pods', containers, (fields) => podWith({ volumes: [{ name: 'v' }] }, fields)],
   [
     'pods',
     [
@@ -118,9 +118,9 @@ const tables: readonly Table[] = [
       [{}],
       [{ ingressClassName: 'b' }, 'annotations.kubernetes.io/ingress.class: Invalid'],
     ],
-    (part) => ({
+    (fields) => ({
       metadata: { name: 'x', annotations: { 'kubernetes.io/ingress.class': 'a' } },
-      spec: { defaultBackend: { service: { name: 's', port: { number: 80 } } }, ...part },
+      spec: { defaultBackend: { service: { name: 's', port: { number: 80 } } }, ...fields },
     }),
   ],
   ['deployments', templates, workload],
@@ -202,7 +202,7 @@ const tables: readonly Table[] = [
       [{ type: 'Pod', max: { storage: '1' } }, 'spec.limits[0].max[storage]: Invalid value'],
       [{ type: 'container' }, 'spec.limits[0].type: Invalid value'],
     ],
-    (part) => namedObject({ spec: { limits: [part] } }),
+    (fields) => namedObject({ spec: { limits: [fields] } }),
   ],
   [
     'runtimeclasses',

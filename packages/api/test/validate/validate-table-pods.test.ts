@@ -433,9 +433,9 @@ const mounts: readonly Row[] = [
 // The last argument is the minimum number of rows that the tables must contain.
 testTables(
   [
-    ['pods', podSpecs, (part) => podWith(part)],
-    ['pods', containers, (part) => podWith({}, part)],
-    ['pods', mounts, (part) => withVolume({}, part)],
+    ['pods', podSpecs, (fields) => podWith(fields)],
+    ['pods', containers, (fields) => podWith({}, fields)],
+    ['pods', mounts, (fields) => withVolume({}, fields)],
   ],
   90,
 );

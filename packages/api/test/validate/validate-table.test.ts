@@ -389,7 +389,7 @@ const limitRanges: readonly Row[] = [
   [{ limits: [{ type: 'Pod' }, { type: 'Pod' }] }, 'spec.limits[1].type: Duplicate value: "Pod"'],
 ];
 
-const spec = (part: object) => ({ metadata: { name: 'x' }, spec: part });
+const spec = (fields: object) => ({ metadata: { name: 'x' }, spec: fields });
 const tables: readonly Table[] = [
   ['services', services, spec],
   ['jobs', jobs, spec],

@@ -66,7 +66,7 @@ export class ConnectionJoiner {
         this.#pendingHops.delete(id);
         const connection = this.#connectionOf(hops);
         if (connection === undefined) continue;
-        for (const part of connection.hops) setBounded(this.#joined, part.id, connection);
+        for (const joinedHop of connection.hops) setBounded(this.#joined, joinedHop.id, connection);
         completedRecords.push({ connection, ...message });
       }
     return completedRecords.sort((a, b) => a.timeMs - b.timeMs);

@@ -28,12 +28,12 @@ export function redactMessages<T extends object>(object: T, source: OutputSource
 function redactNested(value: unknown, field: string, source: OutputSource): unknown {
   if (Array.isArray(value)) return value.map((item) => redactNested(item, field, source));
   if (!isRecord(value)) return value;
-  const entries = Object.entries(value).map(([name, part]) => {
-    if (name !== 'message' || typeof part !== 'string') return [name, redactNested(part, name, source)];
+  const entries = Object.entries(value).map(([name, fieldValue]) => {
+    if (name !== 'message' || typeof fieldValue !== 'string') return [name, redactNested(fieldValue, name, source)];
     // A termination message is written by the container, so it is always treated as program output.
     return [
       name,
-      field === 'terminated' ? redactOutput(part, source) : redactMessage(part, value.reason, source),
+      field === 'terminated' ? redactOutput(fieldValue, source) : redactMessage(fieldValue, value.reason, source),
     ];
   });
   return Object.fromEntries(entries);

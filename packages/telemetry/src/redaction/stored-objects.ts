@@ -64,10 +64,10 @@ function redactValue(value: unknown, path: FieldPath, label: string): unknown {
     return value.map((item, index) => redactValue(item, [...path, String(index)], flagBefore(value, index)));
   }
   if (isRecord(value)) {
-    const entries = Object.entries(value).map(([key, part]) => {
-      if (key === 'managedFields') return [key, part];
-      const partLabel = key === 'value' && typeof value.name === 'string' ? value.name : key;
-      return [key, redactValue(part, [...path, key], partLabel)];
+    const entries = Object.entries(value).map(([key, child]) => {
+      if (key === 'managedFields') return [key, child];
+      const childLabel = key === 'value' && typeof value.name === 'string' ? value.name : key;
+      return [key, redactValue(child, [...path, key], childLabel)];
     });
     return Object.fromEntries(entries);
   }

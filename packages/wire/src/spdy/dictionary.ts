@@ -27,13 +27,13 @@ const tail = [
 ];
 
 function dictionary(): Uint8Array {
-  const parts = [...wordLines.flatMap((line) => line.split(' ')), ...lastWords].map((word) => {
+  const encodedWords = [...wordLines.flatMap((line) => line.split(' ')), ...lastWords].map((word) => {
     const bytes = Buffer.alloc(4 + word.length);
     bytes.writeUInt32BE(word.length);
     bytes.write(word, 4, 'latin1');
     return bytes;
   });
-  return Buffer.concat([...parts, Buffer.from(tail.join(''), 'latin1')]);
+  return Buffer.concat([...encodedWords, Buffer.from(tail.join(''), 'latin1')]);
 }
 
 export const headerDictionary = dictionary();

@@ -67,12 +67,12 @@ export function withExtensions(
   const v3 = [...extensions].flatMap(([name, { v3: document }]) =>
     document === undefined ? [] : [[name, document] as const],
   );
-  const parts = [...extensions.values()].map(({ v2 }) => v2);
+  const v2Parts = [...extensions.values()].map(({ v2 }) => v2);
   return {
     v3: new Map([...custom.v3, ...v3]),
     v2: {
-      paths: Object.assign({}, ...parts.map(({ paths }) => paths), custom.v2.paths),
-      definitions: Object.assign({}, ...parts.map(({ definitions }) => definitions), custom.v2.definitions),
+      paths: Object.assign({}, ...v2Parts.map(({ paths }) => paths), custom.v2.paths),
+      definitions: Object.assign({}, ...v2Parts.map(({ definitions }) => definitions), custom.v2.definitions),
     },
   };
 }

@@ -13,7 +13,7 @@ import {
   requestObjectOf,
   responseStatusOf,
   sourceIps,
-  userPart,
+  auditUserOf,
   withoutManagedFields,
 } from './event-fields.js';
 import { matchesRule } from './match.js';
@@ -131,7 +131,7 @@ export class RequestAudit {
       stage,
       requestURI: `${call.path}${call.search ?? searchOf(call.query)}`,
       verb: info.verb,
-      user: userPart(user),
+      user: auditUserOf(user),
       sourceIPs: sourceIps(call),
       userAgent: call.headers['user-agent']?.slice(0, userAgentLengthMax),
       objectRef: this.#objectRef(undefined),
@@ -154,7 +154,7 @@ export class RequestAudit {
     if (showsResponse && value !== undefined && response === undefined)
       this.annotate('audit.k8s.io/truncated', 'true');
     return {
-      impersonatedUser: call.user === user ? undefined : userPart(call.user),
+      impersonatedUser: call.user === user ? undefined : auditUserOf(call.user),
       objectRef: this.#objectRef(call.method === 'PATCH' ? undefined : request),
       responseStatus: responseStatusOf(code, response),
       requestObject: level === 'Metadata' ? undefined : shown(request),

@@ -23,7 +23,7 @@ export function auditIdOf({ headers, trace }: CallHead): string {
   return `${trace.slice(3, 11)}-${trace.slice(11, 15)}-${trace.slice(15, 19)}-${trace.slice(36, 40)}-${trace.slice(40, 52)}`;
 }
 
-export function userPart(user: UserInfo | undefined): JsonObject {
+export function auditUserOf(user: UserInfo | undefined): JsonObject {
   return { username: user?.name, uid: user?.uid, groups: user?.groups, extra: user?.extra };
 }
 

@@ -46,7 +46,7 @@ function clusterRole(
   };
 }
 
-const partLabels: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+const aggregationLabels: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'system:aggregate-to-admin': aggregateTo('admin'),
   'system:aggregate-to-edit': aggregateTo('edit'),
   'system:aggregate-to-view': aggregateTo('view'),
@@ -55,7 +55,7 @@ const partLabels: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 const listedRoles: readonly ClusterRole[] = [
   ...Object.entries(clusterRoles).map(([name, ruleLines]) => clusterRole(name, ruleLines.map(parseRule))),
   ...Object.entries(aggregatedRoles).map(([name, ruleLines]) =>
-    clusterRole(name, ruleLines.map(parseRule), partLabels[name]),
+    clusterRole(name, ruleLines.map(parseRule), aggregationLabels[name]),
   ),
   ...Object.entries(controllerRoles).map(([name, ruleLines]) =>
     clusterRole(`system:controller:${name}`, ruleLines.map(parseRule)),

@@ -62,14 +62,14 @@ export function webhookConverter(
       return copy;
     });
     const converted: KubeObject[] = [];
-    for (const part of splitIntoBatches(sent)) {
-      const errorPrefix = `conversion webhook for ${part[0]?.apiVersion}, Kind=${part[0]?.kind}`;
-      const received = await convert(part, apiVersion).catch((error: unknown) => {
+    for (const batch of splitIntoBatches(sent)) {
+      const errorPrefix = `conversion webhook for ${batch[0]?.apiVersion}, Kind=${batch[0]?.kind}`;
+      const received = await convert(batch, apiVersion).catch((error: unknown) => {
         throw failure(`${errorPrefix} failed: ${messageOf(error)}`);
       });
-      if (received.length !== part.length)
-        throw failure(`${errorPrefix} returned ${received.length} objects, expected ${part.length}`);
-      for (const [index, object] of part.entries())
+      if (received.length !== batch.length)
+        throw failure(`${errorPrefix} returned ${received.length} objects, expected ${batch.length}`);
+      for (const [index, object] of batch.entries())
         converted.push(validateConverted(object, received[index], { apiVersion, about: errorPrefix, index }));
     }
     for (const object of converted) prune(schemas.get(apiVersion) ?? {}, object, true);
@@ -84,18 +84,18 @@ function failure(message: string) {
 
 /** Splits objects into reviews of limited size. */
 function splitIntoBatches(objects: readonly KubeObject[]): KubeObject[][] {
-  const parts: KubeObject[][] = [];
+  const batches: KubeObject[][] = [];
   let left = 0;
   for (const object of objects) {
     const { length } = jsonText(object);
-    if (length > left || parts.length === 0) {
-      parts.push([]);
+    if (length > left || batches.length === 0) {
+      batches.push([]);
       left = reviewLengthMax;
     }
-    parts.at(-1)?.push(object);
+    batches.at(-1)?.push(object);
     left -= length;
   }
-  return parts;
+  return batches;
 }
 
 /**

@@ -200,17 +200,17 @@ async function storePage(
   let { after } = options;
   let size = Math.min(storePageMax, limit);
   for (;;) {
-    const part = await storage.pageAt(kind, { namespace, after, revision, limit: size });
-    undecodable.push(...part.undecodable);
-    for (const [at, stored] of part.objects.entries()) {
+    const batch = await storage.pageAt(kind, { namespace, after, revision, limit: size });
+    undecodable.push(...batch.undecodable);
+    for (const [at, stored] of batch.objects.entries()) {
       if (!selects(stored)) continue;
       objects.push(stored);
-      const left = part.objects.length - at - 1 + (part.remaining?.count ?? 0);
+      const left = batch.objects.length - at - 1 + (batch.remaining?.count ?? 0);
       if (objects.length < limit || left === 0) continue;
       return { objects, undecodable, revision, remaining: { after: stored.key, count: left } };
     }
-    if (part.remaining === undefined) return { objects, undecodable, revision };
-    after = part.remaining.after;
+    if (batch.remaining === undefined) return { objects, undecodable, revision };
+    after = batch.remaining.after;
     size = Math.min(storePageMax, size * 2);
     await turn();
   }

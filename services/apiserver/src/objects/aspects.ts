@@ -17,7 +17,7 @@ export interface Aspect {
 }
 
 /** Leaves out the fields that an update of the main endpoint ignores. Those fields get no field manager. */
-export function ownedPart(kind: KindInfo, object: KubeObject): KubeObject {
+export function withoutIgnoredFields(kind: KindInfo, object: KubeObject): KubeObject {
   if (!kind.hasStatus) return object;
   const { status: _status, ...rest } = object;
   if (kind.custom === undefined && kind.kind === 'CertificateSigningRequest') delete rest.spec;
@@ -27,7 +27,7 @@ export function ownedPart(kind: KindInfo, object: KubeObject): KubeObject {
 /** The main endpoint changes everything but the status. */
 export const mainAspect: Aspect = {
   subresource: '',
-  applied: ownedPart,
+  applied: withoutIgnoredFields,
   merge: (kind, old, sent) => {
     if (!kind.hasStatus) return sent;
     const { status: _status, ...rest } = sent;

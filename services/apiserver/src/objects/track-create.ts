@@ -1,6 +1,6 @@
 import { type KindInfo, type KubeObject, trackUpdate } from '@kubelab/api';
 import type { RequestScope } from '../request/scope.js';
-import { ownedPart } from './aspects.js';
+import { withoutIgnoredFields } from './aspects.js';
 
 /**
  * Sets the managed fields of a new object. The client owns the fields that it sent and their defaults, but
@@ -8,10 +8,10 @@ import { ownedPart } from './aspects.js';
  */
 export function trackCreate(scope: RequestScope, kind: KindInfo, object: KubeObject): void {
   const nowMs = scope.world.clock.nowMs();
-  // ownedPart() shares its metadata with `object`, so trackUpdate() sets the managedFields of both.
+  // withoutIgnoredFields() shares its metadata with `object`, so trackUpdate() sets the managedFields of both.
   trackUpdate(
     { kind, manager: scope.fieldManager, subresource: '', nowMs },
     undefined,
-    ownedPart(kind, object),
+    withoutIgnoredFields(kind, object),
   );
 }

@@ -93,7 +93,7 @@ const anything = fc.letrec((tie) => ({
 })).value;
 const pointer = fc
   .array(fc.oneof(fieldNames, fc.constantFrom('0', '1', '-', '-1', '00', '~0', '~1', '~')), { maxLength: 6 })
-  .map((parts) => parts.map((part) => `/${part.replaceAll('/', '~1')}`).join(''));
+  .map((parts) => parts.map((fragment) => `/${fragment.replaceAll('/', '~1')}`).join(''));
 const operation = fc.record(
   {
     op: fc.constantFrom('add', 'remove', 'replace', 'move', 'copy', 'test', 'x'),
@@ -177,15 +177,15 @@ for (const { kind, path, body } of targets) {
       fc.constantFrom(...Object.keys(types)),
       async (draw, type) => {
         await ensureObjectExists();
-        const part = object(draw, kind.schema, 0);
+        const fragment = object(draw, kind.schema, 0);
         const whole = {
           apiVersion: kind.group === '' ? 'v1' : `${kind.group}/${kind.version}`,
           kind: kind.kind,
           metadata: { name: 'x' },
-          ...part,
+          ...fragment,
         };
         const patchBody = type.includes('json-patch')
-          ? Object.entries(part).map(([name, value]) => ({ op: 'add', path: `/${name}`, value }))
+          ? Object.entries(fragment).map(([name, value]) => ({ op: 'add', path: `/${name}`, value }))
           : whole;
         const fieldManager = draw(fc.constantFrom, 'm', 'n', 'o');
         await patchAndVerify(

@@ -69,7 +69,7 @@ export class MemberFolder implements RestorableMember {
     const { disk } = this.#world;
     const { name, directory, log } = this.#options;
     await this.#requireFence(id);
-    for (const part of dataEntries) await disk.remove(this.#path(part));
+    for (const entry of dataEntries) await disk.remove(this.#path(entry));
     if (Object.hasOwn(members, name))
       await restoreSnapshot(this.#world, {
         name,

@@ -138,24 +138,24 @@ export class SnapshotStore {
   /** Starts to receive a snapshot, or continues an interrupted transfer of the same file. */
   async receive(offer: SnapshotOffer): Promise<IncomingSnapshot> {
     await this.#disk.makeDirectory(this.#directory);
-    const part = `${hexadecimal(offer.index)}-${offer.bytes}-${offer.checksum}.part`;
+    const partialName = `${hexadecimal(offer.index)}-${offer.bytes}-${offer.checksum}.part`;
     for (const name of await this.#disk.list(this.#directory))
-      if (name.endsWith('.part') && name !== part) await this.#disk.remove(`${this.#directory}/${name}`);
-    const path = `${this.#directory}/${part}`;
+      if (name.endsWith('.part') && name !== partialName) await this.#disk.remove(`${this.#directory}/${name}`);
+    const path = `${this.#directory}/${partialName}`;
     const offset = (await this.#disk.exists(path)) ? (await verify(this.#disk, path)).wholeBytes : 0;
     const file = await this.#disk.open(path, { create: true });
     await file.truncate(offset);
     return new IncomingSnapshot(file, offset, () => this.#accept(path, offer));
   }
 
-  async #accept(part: string, offer: SnapshotOffer): Promise<SnapshotFile> {
-    const { whole } = await verify(this.#disk, part);
+  async #accept(partialPath: string, offer: SnapshotOffer): Promise<SnapshotFile> {
+    const { whole } = await verify(this.#disk, partialPath);
     if (whole === undefined || whole.metadata.index !== offer.index || whole.checksum !== offer.checksum) {
-      await this.#disk.remove(part);
+      await this.#disk.remove(partialPath);
       throw new BytesError('the snapshot that arrived does not match its checksum');
     }
     const path = this.#path(offer.index);
-    await this.#publish(part, path);
+    await this.#publish(partialPath, path);
     return this.#noteLatest({ ...whole, path });
   }
 

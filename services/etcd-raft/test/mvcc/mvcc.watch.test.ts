@@ -245,23 +245,23 @@ t.test('watches with identical filters share response objects', async (t) => {
 t.test('a large revision is sent in fragments if allowed, and resumes between them', async (t) => {
   const { store, dispose } = memory.open();
   const whole = new Reader();
-  const parts = new Reader();
+  const fragmentReader = new Reader();
   store.hub.watch(everything, whole);
-  store.hub.watch({ ...everything, fragment: true }, parts);
-  parts.room = 2;
+  store.hub.watch({ ...everything, fragment: true }, fragmentReader);
+  fragmentReader.room = 2;
   const value = 'v'.repeat(300_000);
   const puts = Array.from({ length: 12 }, (_, i) => put(`k${10 + i}`, value));
   store.txn(txnRequest(...puts), undefined);
   store.txn(txnRequest(put('z', '')), undefined);
   store.commit(1);
   t.equal(whole.responses[0]?.events.length, 12, 'without fragments a revision stays whole');
-  t.equal(parts.responses.length, 2);
-  parts.goOn(1);
+  t.equal(fragmentReader.responses.length, 2);
+  fragmentReader.goOn(1);
   await nextTurn();
-  parts.goOn();
+  fragmentReader.goOn();
   await waitUntilSynced(store);
   t.strictSame(
-    parts.responses.map(({ events, fragment }) => [events.length, fragment]),
+    fragmentReader.responses.map(({ events, fragment }) => [events.length, fragment]),
     [
       [3, true],
       [3, true],
@@ -270,7 +270,7 @@ t.test('a large revision is sent in fragments if allowed, and resumes between th
       [1, false],
     ],
   );
-  t.strictSame(parts.received, whole.received);
+  t.strictSame(fragmentReader.received, whole.received);
   await dispose();
 });
 

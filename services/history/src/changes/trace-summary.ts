@@ -51,19 +51,19 @@ function errorOf({ error, attributes }: SpanRecord): string | undefined {
 }
 
 /** Merges the summary of part of a trace into that trace's entry in `summaries`. */
-export function addSummary(summaries: Map<string, TraceSummary>, part: TraceSummary): void {
-  const existingSummary = summaries.get(part.traceId);
+export function addSummary(summaries: Map<string, TraceSummary>, partialSummary: TraceSummary): void {
+  const existingSummary = summaries.get(partialSummary.traceId);
   if (existingSummary === undefined) {
-    summaries.set(part.traceId, part);
+    summaries.set(partialSummary.traceId, partialSummary);
     return;
   }
   // Break ties by depth, because in a simulation a span and its children have the same start time.
   const isEarlier =
-    (part.startMs - existingSummary.startMs || depthOf(part) - depthOf(existingSummary) || existingSummary.lastMs - part.lastMs) < 0;
-  const [early, late] = isEarlier ? [part, existingSummary] : [existingSummary, part];
+    (partialSummary.startMs - existingSummary.startMs || depthOf(partialSummary) - depthOf(existingSummary) || existingSummary.lastMs - partialSummary.lastMs) < 0;
+  const [early, late] = isEarlier ? [partialSummary, existingSummary] : [existingSummary, partialSummary];
   const union = (a: readonly string[] = [], b: readonly string[] = []) =>
     [...new Set([...a, ...b])].slice(0, namesMax);
-  summaries.set(part.traceId, {
+  summaries.set(partialSummary.traceId, {
     ...early,
     lastMs: Math.max(early.lastMs, late.lastMs),
     spans: early.spans + late.spans,

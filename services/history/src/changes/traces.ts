@@ -49,9 +49,9 @@ async function findSummaries(log: TaggedLog<SpanHead>, { fields, signal }: Query
   const cutoffMs = () => newestStarts.cutoffMs - marginMs;
   const search = { sinceMs: sinceMs - marginMs, untilMs: untilMs + marginMs, cutoffMs, signal };
   for await (const { head } of log.search(search)) {
-    for (const part of head.traces) {
-      if (!summaries.has(part.traceId) && matchesQuery(part)) newestStarts.add(undefined, part.startMs, 0);
-      addSummary(summaries, part);
+    for (const partialSummary of head.traces) {
+      if (!summaries.has(partialSummary.traceId) && matchesQuery(partialSummary)) newestStarts.add(undefined, partialSummary.startMs, 0);
+      addSummary(summaries, partialSummary);
     }
     if (summaries.size >= summariesMax) break;
   }
@@ -69,8 +69,8 @@ export async function listSpans(log: SpanLog, { fields, reader, signal }: Query)
     isCut,
   });
   let bytes = 0;
-  for (const part of [log.notable, log.routine])
-    for await (const block of part.search({ tags: traceIds, signal }))
+  for (const spanLog of [log.notable, log.routine])
+    for await (const block of spanLog.search({ tags: traceIds, signal }))
       for (const line of linesOf(block)) {
         const span: SpanRecord = JSON.parse(line);
         if (!traceIds.includes(span.traceId)) continue;

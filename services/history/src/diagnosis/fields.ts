@@ -22,8 +22,8 @@ export function changedFields({ change, before, after }: Edit): FieldChange[] {
     if (ignoredFields.test(field) || deepEqual(oldValue, newValue)) return;
     const [a, b] = [partsOf(oldValue), partsOf(newValue)];
     if (a !== undefined && b !== undefined && !atomicFields.test(field)) {
-      for (const part of new Set([...a.keys(), ...b.keys()]))
-        visit(field === '' ? part.slice(1) : `${field}${part}`, a.get(part), b.get(part));
+      for (const pathSegment of new Set([...a.keys(), ...b.keys()]))
+        visit(field === '' ? pathSegment.slice(1) : `${field}${pathSegment}`, a.get(pathSegment), b.get(pathSegment));
     } else if (!field.endsWith('].name')) {
       const isSecret = isHiddenInReports(change.kind, field, [oldValue, newValue]);
       const displayValue = (value: unknown) =>
@@ -36,7 +36,7 @@ export function changedFields({ change, before, after }: Edit): FieldChange[] {
 }
 
 function partsOf(value: unknown = {}): Map<string, unknown> | undefined {
-  if (isObject(value)) return new Map(Object.entries(value).map(([key, part]) => [`.${key}`, part]));
+  if (isObject(value)) return new Map(Object.entries(value).map(([key, child]) => [`.${key}`, child]));
   if (!Array.isArray(value) || !value.every(isObject)) return undefined;
   return new Map(value.map((item, index) => [`[${item.name || index}]`, item]));
 }

@@ -99,10 +99,10 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
       const file = this.#openFile ?? (await this.#openSegment());
       const segment = this.#segments.at(-1);
       if (segment === undefined) throw new Error('an open file has a segment');
-      const parts = encodeBlock(head, body);
+      const buffers = encodeBlock(head, body);
       // After a failed write the next one starts at the same place.
-      await file.write(segment.bytes, parts);
-      this.#recordBlock(segment, head, segment.bytes + parts.reduce((sum, part) => sum + part.length, 0));
+      await file.write(segment.bytes, buffers);
+      this.#recordBlock(segment, head, segment.bytes + buffers.reduce((sum, part) => sum + part.length, 0));
       await this.#removeOld();
     });
   }

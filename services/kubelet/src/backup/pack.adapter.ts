@@ -33,10 +33,10 @@ interface OpenedFile {
   readonly stats: Stats;
 }
 
-type Parts = AsyncGenerator<Buffer | BackupWarning>;
+type ArchiveChunks = AsyncGenerator<Buffer | BackupWarning>;
 
 /** Yields a folder as the entries of a tar archive below `name`. Sockets, pipes and devices are left out. */
-export function packFolder(folder: string, name: string): Parts {
+export function packFolder(folder: string, name: string): ArchiveChunks {
   // Rounds up, because the times of files have fractions of a millisecond.
   return pack(Buffer.from(folder), name, { startedMs: Date.now() + 1, linked: new Map() });
 }
@@ -49,7 +49,7 @@ const ignoreIfChanged = (path: string) => (error: unknown) => {
 
 const removedWarning = (path: string) => dataGapWarning(path, 'was removed or renamed before it was read');
 
-async function* pack(source: Buffer, path: string, walk: WalkState): Parts {
+async function* pack(source: Buffer, path: string, walk: WalkState): ArchiveChunks {
   if (path.length > pathBytesMax)
     throw new Error(`a path is longer than ${pathBytesMax} bytes: ${quoteTarName(path.slice(0, 200))}...`);
   const linkStats = await lstat(source).catch(ignoreIfChanged(path));
@@ -79,7 +79,7 @@ async function* pack(source: Buffer, path: string, walk: WalkState): Parts {
   }
 }
 
-async function* packDirectory({ source, path, handle, stats }: OpenedFile, walk: WalkState): Parts {
+async function* packDirectory({ source, path, handle, stats }: OpenedFile, walk: WalkState): ArchiveChunks {
   yield tarHeader({ ...headerOf(path, stats), type: 'directory' });
   // Read through the open descriptor. A pod could replace the folder with a link that leads out of the
   // volume.

@@ -147,17 +147,17 @@ export class LineJoiner {
     return lines;
   }
 
-  #finish(stream: Stream, { timeMs, text: lastPart }: PartialLine, isPart: boolean): void {
+  #finish(stream: Stream, { timeMs, text: lastPart }: PartialLine, isPartial: boolean): void {
     const text = this.#carried[stream] + lastPart;
-    const carried = isPart ? (incompleteUtf8.exec(text.slice(-3))?.[0] ?? '') : '';
+    const carried = isPartial ? (incompleteUtf8.exec(text.slice(-3))?.[0] ?? '') : '';
     this.#carried[stream] = carried;
     this.#unfinished.delete(stream);
     // A terminal ends its lines with CR LF.
     const content = text.slice(
       0,
-      text.length - (!isPart && text.charCodeAt(text.length - 1) === carriageReturn ? 1 : carried.length),
+      text.length - (!isPartial && text.charCodeAt(text.length - 1) === carriageReturn ? 1 : carried.length),
     );
-    this.#output += `${linePrefix(timeMs, stream, isPart)}${content}\n`;
+    this.#output += `${linePrefix(timeMs, stream, isPartial)}${content}\n`;
     this.#fromMs = Math.min(this.#fromMs, timeMs);
     this.#toMs = Math.max(this.#toMs, timeMs);
   }

@@ -31,7 +31,7 @@ const countChunkBytes = 64 * 1024;
 const streams: readonly LogStream[] = ['stdout', 'stderr'];
 
 /** The files of a container's log. Output is appended to the newest; the oldest are deleted. */
-class LogParts {
+class RotatingLog {
   readonly #folder: string;
   #part: number;
   #fd: number;
@@ -162,14 +162,14 @@ export class LogWriter {
       }
       if (pipes.length === 0) return; // The pipes are already being read, or have been read to their end.
       // The shim waits for the `log` folder: once it exists, no output is lost when the shim exits.
-      this.#follow(pipes, new LogParts(`${directory}/log`));
+      this.#follow(pipes, new RotatingLog(`${directory}/log`));
     } catch (error) {
       for (const { fd } of pipes) closeSync(fd);
       if (!isAbsent(error)) throw error; // The container was removed in the meantime.
     }
   }
 
-  #follow(pipes: readonly Pipe[], log: LogParts): void {
+  #follow(pipes: readonly Pipe[], log: RotatingLog): void {
     let open = pipes.length;
     for (const { stream, path, key, fd } of pipes) {
       this.#openPipeKeys.add(key);
@@ -195,7 +195,7 @@ function isAbsent(error: unknown): boolean {
  * Appends output to the log. If the write fails, the output is lost and the container continues, as with
  * other runtimes.
  */
-function appendOutput(log: LogParts, stream: LogStream, chunk: Buffer): void {
+function appendOutput(log: RotatingLog, stream: LogStream, chunk: Buffer): void {
   try {
     log.append(encodeEntries(stream, logTime(Date.now()), chunk));
   } catch (error) {

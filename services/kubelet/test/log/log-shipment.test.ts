@@ -47,7 +47,7 @@ function simulatedNode({ isWatched = true } = {}) {
   const disk = new Proxy(nodeWorld.disk, {
     get: (target, name) => (name === 'list' ? list : Reflect.get(target, name).bind(target)),
   });
-  const parts: ShipmentDependencies = {
+  const dependencies: ShipmentDependencies = {
     world: { ...nodeWorld, disk },
     log,
     catalogue: {
@@ -88,7 +88,7 @@ function simulatedNode({ isWatched = true } = {}) {
   };
   return {
     world: nodeWorld,
-    parts,
+    dependencies,
     logs,
     watches,
     counts,
@@ -159,7 +159,7 @@ t.test('lines arrive within 300 ms, and quiet logs are not read', async (t) => {
   const node = simulatedNode();
   const collector = new LogCollector();
   for (let pod = 0; pod < 100; pod++) await node.write(`pod-${pod}`, 'started\n');
-  const disconnect = collector.connect(node.parts);
+  const disconnect = collector.connect(node.dependencies);
   await node.wait(5_000);
   t.equal(collector.messages.length, 100);
   node.counts.reads = 0;
@@ -175,7 +175,7 @@ t.test('lines arrive within 300 ms, and quiet logs are not read', async (t) => {
 t.test('a log that cannot be watched is polled, and an unfinished line waits for its end', async (t) => {
   const node = simulatedNode({ isWatched: false });
   const collector = new LogCollector();
-  collector.connect(node.parts);
+  collector.connect(node.dependencies);
   await node.write('web', 'loading');
   await node.wait(3_000);
   await node.write('web', ' done\nprompt>');
@@ -194,14 +194,14 @@ t.test(
     const node = simulatedNode();
     const collector = new LogCollector();
     await node.write('web', '1\n2\n');
-    const disconnect = collector.connect(node.parts);
+    const disconnect = collector.connect(node.dependencies);
     await node.wait(300);
     await node.runToCompletion(disconnect());
     for (const [part, text] of ['3\n', '4\n5\n6\n', '7\nsplit', ' over files\n'].entries())
       await node.write('web', text, part);
     for (const part of [0, 1]) await node.runToCompletion(removePart(node.world, '/web/log', part));
     node.setState('web', 'removed');
-    collector.connect(node.parts);
+    collector.connect(node.dependencies);
     await node.wait(300);
     t.strictSame(collector.lines('web'), ['o 1', 'o 2', 'o 7', 'o split over files']);
     t.strictSame(collector.messages.map(({ dropped }) => dropped).filter(Boolean), [4]);
@@ -213,7 +213,7 @@ t.test('the backlog of a pod that floods its log does not delay other pods', asy
   const node = simulatedNode();
   const collector = new LogCollector();
   await node.write('flood', `${'x'.repeat(999)}\n`.repeat(4_000));
-  collector.connect(node.parts);
+  collector.connect(node.dependencies);
   await node.wait(250);
   await node.write('quiet', 'hello\n');
   await node.wait(300);
@@ -242,7 +242,7 @@ t.test('a watch reports the first write to a real log, but no reads', async (t) 
 });
 
 t.test('only operators may read the logs', (t) => {
-  const { authorize } = logShipmentService(simulatedNode().parts);
+  const { authorize } = logShipmentService(simulatedNode().dependencies);
   t.throws(() => authorize?.({ commonName: 'alice', organizations: [] }, 'kubelet.logs'), {
     code: 'permissionDenied',
   });

@@ -363,10 +363,10 @@ t.test(
     const run = { id: 'u_main_3', podSandboxId: 'u', name: 'main', attempt: 3, logPath };
     const collector = shellPod('collector', '', { volumes: [{ name: 'v', hostPath: { path: '/var/log' } }] });
     const logs = new NodeLogs();
-    for (const part of ['9', '10']) {
-      await writeFile(`${logPath}/${part}`, part);
+    for (const logSegment of ['9', '10']) {
+      await writeFile(`${logPath}/${logSegment}`, logSegment);
       await logs.update([collector], [sandbox], [run]);
-      t.equal(await readFile(`${directory}/var/log/pods/default_web_u/main/3.log`, 'utf8'), part);
+      t.equal(await readFile(`${directory}/var/log/pods/default_web_u/main/3.log`, 'utf8'), logSegment);
     }
     t.match(await readdir(`${directory}/var/log/containers`), [/^web_default_main-[0-9a-f]{64}\.log$/]);
     await new NodeLogs().update([], [sandbox], [run]);

@@ -179,7 +179,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       const outside = `${node.directory}/outside`;
       mkdirSync(outside);
       writeFileSync(`${outside}/file`, 'of the machine');
-      const part = `${node.directory}/node/pods/uid-race/volumes/data/part`;
+      const subPathDirectory = `${node.directory}/node/pods/uid-race/volumes/data/part`;
       const { runtime } = node.kubelet;
       const realStartContainer = runtime.StartContainer;
       let startCount = 0;
@@ -187,9 +187,9 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
         // Replace the folder, as another container of the pod could do after the kubelet has checked the
         // path.
         startCount += 1;
-        rmSync(part, { recursive: true });
-        if (startCount === 1) symlinkSync(outside, part);
-        else mkdirSync(part);
+        rmSync(subPathDirectory, { recursive: true });
+        if (startCount === 1) symlinkSync(outside, subPathDirectory);
+        else mkdirSync(subPathDirectory);
         return realStartContainer.call(runtime, id);
       };
       t.teardown(() => {
@@ -202,8 +202,8 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
         containers: [script('ls /in; echo end', { volumeMounts })],
       });
       await pod.until('refused', () => pod.events().some((event) => /^Failed .*\/part/.test(event)));
-      rmSync(part);
-      mkdirSync(part);
+      rmSync(subPathDirectory);
+      mkdirSync(subPathDirectory);
       t.equal(await pod.output(), 'end\n');
       await node.dropPods();
     },

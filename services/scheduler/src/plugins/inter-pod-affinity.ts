@@ -244,12 +244,12 @@ function affinityScorer(
 ): NodeScorer | undefined {
   const { preferred, preferredAnti } = info.affinities;
   const hardWeight = args.hardPodAffinityWeight ?? 1;
-  const parts: { topologyKey: string; weight: number; in: (value: string) => number }[] = [];
+  const weightedTerms: { topologyKey: string; weight: number; in: (value: string) => number }[] = [];
   const addOwnTerms = (terms: readonly AffinityTerm[], sign: 1 | -1) => {
     for (const term of terms) {
       const counts = countMatching([term], term.topologyKey, snapshot, lookup);
       if (counts.totalPods > 0)
-        parts.push({
+        weightedTerms.push({
           topologyKey: term.topologyKey,
           weight: sign * term.weight,
           in: (value) => counts.in(value),
@@ -264,7 +264,7 @@ function affinityScorer(
     for (const { term, domains } of held[kind].values()) {
       const weight = weightOf(term);
       if (weight !== 0 && termMatches(term, info, lookup.labelsOf))
-        parts.push({ topologyKey: term.topologyKey, weight, in: (value) => domains.get(value) ?? 0 });
+        weightedTerms.push({ topologyKey: term.topologyKey, weight, in: (value) => domains.get(value) ?? 0 });
     }
   };
   if (hasPreferredTerms || args.ignorePreferredTermsOfExistingPods !== true) {
@@ -272,13 +272,13 @@ function affinityScorer(
     addExistingTerms('preferred', ({ weight }) => weight);
     addExistingTerms('preferredAnti', ({ weight }) => -weight);
   }
-  if (parts.length === 0) return undefined;
+  if (weightedTerms.length === 0) return undefined;
   return {
     score: ({ labels }) => {
       let sum = 0;
-      for (const part of parts) {
-        const value = getField(labels, part.topologyKey);
-        if (value !== undefined) sum += part.weight * part.in(value);
+      for (const weightedTerm of weightedTerms) {
+        const value = getField(labels, weightedTerm.topologyKey);
+        if (value !== undefined) sum += weightedTerm.weight * weightedTerm.in(value);
       }
       return sum;
     },

@@ -177,8 +177,8 @@ function createScorer({ type, shape }: ScoringStrategy): (shares: Shares) => num
     for (const { capacity, requested, weight } of shares) {
       if (capacity === 0) continue;
       const used = Math.min(requested, capacity);
-      const part = least ? capacity - used : used;
-      sum += Math.trunc((part * 100) / capacity) * weight;
+      const scoredAmount = least ? capacity - used : used;
+      sum += Math.trunc((scoredAmount * 100) / capacity) * weight;
       weights += weight;
     }
     return weights === 0 ? 0 : Math.trunc(sum / weights);

@@ -34,13 +34,13 @@ export function chooseEntry(
       'the manifests have no Service with a TCP port that selects a Deployment, StatefulSet or DaemonSet; add one, or write a scenario file (docs/tasks/failover.md)',
       exitCodes.invalid,
     );
-  const parts = entryFlagPattern.exec(flag)?.groups;
-  if (parts === undefined || (parts.scheme === 'tcp' && (parts.path || parts.kind === 'ingress')))
+  const flagParts = entryFlagPattern.exec(flag)?.groups;
+  if (flagParts === undefined || (flagParts.scheme === 'tcp' && (flagParts.path || flagParts.kind === 'ingress')))
     throw choiceError(
       '--entry must be [http://|https://]SERVICE[:PORT][/PATH], tcp://SERVICE[:PORT] or ingress/NAME[/PATH]',
       entries,
     );
-  const { scheme, kind, name, port, path } = parts;
+  const { scheme, kind, name, port, path } = flagParts;
   const usesIngress = kind === 'ingress';
   const matching = entries.filter((entry) => {
     const owner = (usesIngress ? entry.route?.ingress : entry.service)?.metadata;

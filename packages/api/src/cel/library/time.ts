@@ -47,7 +47,7 @@ function offsetOf(zone: string, ms: number): number {
 }
 
 const dayMs = 86_400_000;
-const parts: Readonly<Record<string, (date: Date) => number>> = {
+const timestampGetters: Readonly<Record<string, (date: Date) => number>> = {
   getFullYear: (date) => date.getUTCFullYear(),
   getMonth: (date) => date.getUTCMonth(),
   getDate: (date) => date.getUTCDate(),
@@ -77,10 +77,10 @@ const units: Readonly<Record<string, (nanos: bigint) => bigint>> = {
 
 /** CEL's accessors for timestamps and durations, such as `getHours()`. */
 export const timeLibrary: Library = [
-  ...Object.entries(parts).flatMap(([name, part]) => [
-    declare(`timestamp->${name}(): int`, (time: Timestamp) => BigInt(part(inZone(time)))),
+  ...Object.entries(timestampGetters).flatMap(([name, getter]) => [
+    declare(`timestamp->${name}(): int`, (time: Timestamp) => BigInt(getter(inZone(time)))),
     declare(`timestamp->${name}(string): int`, (time: Timestamp, zone: string) =>
-      BigInt(part(inZone(time, zone))),
+      BigInt(getter(inZone(time, zone))),
     ),
   ]),
   ...Object.entries(units).map(([name, unit]) =>

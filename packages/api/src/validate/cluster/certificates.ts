@@ -61,17 +61,17 @@ export function checkSigner(signer: Cursor<string>): void {
     signer.invalid("must be a fully qualified domain and path of the form 'example.com/signer-name'");
     return;
   }
-  const checkParts = (text: string, format: Format) => {
+  const checkDnsLabels = (text: string, format: Format) => {
     const invalidLabel = text.split('.').find((label) => format(label).length > 0);
     if (invalidLabel !== undefined)
       for (const detail of format(invalidLabel))
         signer.invalid(`validating label "${invalidLabel}": ${detail}`, text);
   };
   signer.holding(domain).maxBytes(253);
-  checkParts(domain, dnsLabel);
+  checkDnsLabels(domain, dnsLabel);
   if (!domain.includes('.'))
     signer.invalid('should be a domain with at least two segments separated by dots', domain);
-  checkParts(path, dnsSubdomain);
+  checkDnsLabels(path, dnsSubdomain);
   signer.maxBytes(571);
 }
 

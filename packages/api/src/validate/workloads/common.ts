@@ -50,13 +50,13 @@ export function checkNotEmpty(selector: Cursor<LabelSelector>, kind: string): vo
 
 type Counts = Pick<ReplicaSetStatus, 'readyReplicas' | 'availableReplicas'> & { replicas?: number };
 
-/** The counts named in `parts`, such as readyReplicas, must not exceed `replicas`. */
+/** The counts named in `countFields`, such as readyReplicas, must not exceed `replicas`. */
 export function checkReplicaCounts<T extends Counts>(
   status: Cursor<T>,
-  parts: readonly (keyof T & string)[],
+  countFields: readonly (keyof T & string)[],
   readyName = 'readyReplicas',
 ): void {
-  for (const name of parts)
+  for (const name of countFields)
     status.at(name).atMost(status.at('replicas').number, 'cannot be greater than status.replicas');
   status
     .at('availableReplicas')

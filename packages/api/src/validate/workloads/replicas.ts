@@ -36,9 +36,9 @@ export const deploymentValidator: Validator<Deployment> = {
   },
   status(deployment, old) {
     const status = deployment.at('status');
-    const parts = ['updatedReplicas', 'readyReplicas', 'availableReplicas'] as const;
-    status.nonNegative('observedGeneration', 'replicas', ...parts, 'unavailableReplicas', 'collisionCount');
-    checkReplicaCounts(status, parts);
+    const countFields = ['updatedReplicas', 'readyReplicas', 'availableReplicas'] as const;
+    status.nonNegative('observedGeneration', 'replicas', ...countFields, 'unavailableReplicas', 'collisionCount');
+    checkReplicaCounts(status, countFields);
     checkCollisionCount(status.at('collisionCount'), old.status?.collisionCount);
   },
 };
@@ -100,7 +100,7 @@ export const replicationControllerValidator: Validator<ReplicationController> = 
 };
 
 function checkSetStatus(status: Cursor<ReplicaSetStatus>): void {
-  const parts = ['fullyLabeledReplicas', 'readyReplicas', 'availableReplicas'] as const;
-  status.nonNegative('replicas', ...parts, 'observedGeneration');
-  checkReplicaCounts(status, parts);
+  const countFields = ['fullyLabeledReplicas', 'readyReplicas', 'availableReplicas'] as const;
+  status.nonNegative('replicas', ...countFields, 'observedGeneration');
+  checkReplicaCounts(status, countFields);
 }

@@ -99,9 +99,9 @@ export const statefulSetValidator: Validator<StatefulSet> = {
   },
   status(set, old) {
     const status = set.at('status');
-    const parts = ['readyReplicas', 'currentReplicas', 'updatedReplicas', 'availableReplicas'] as const;
-    status.nonNegative('replicas', ...parts, 'observedGeneration', 'collisionCount');
-    checkReplicaCounts(status, parts, 'status.readyReplicas');
+    const countFields = ['readyReplicas', 'currentReplicas', 'updatedReplicas', 'availableReplicas'] as const;
+    status.nonNegative('replicas', ...countFields, 'observedGeneration', 'collisionCount');
+    checkReplicaCounts(status, countFields, 'status.readyReplicas');
     checkCollisionCount(status.at('collisionCount'), old.status?.collisionCount);
   },
 };

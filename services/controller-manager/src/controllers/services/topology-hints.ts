@@ -99,14 +99,14 @@ function distributeByZone(endpoints: readonly Endpoint[], nodes: readonly Node[]
  * distributed.
  */
 function sharesOf(nodes: readonly Node[], count: number): Map<string, number> | string {
-  const parts = nodes.flatMap((node) => zoneAndCpuOf(node) ?? []);
+  const nodeCapacities = nodes.flatMap((node) => zoneAndCpuOf(node) ?? []);
   const cpus = new Map<string, number>();
-  for (const { zone, cpu } of parts) cpus.set(zone, (cpus.get(zone) ?? 0) + cpu);
-  if (cpus.size < 2 || parts.some(({ zone, cpu }) => zone === '' || cpu === 0))
+  for (const { zone, cpu } of nodeCapacities) cpus.set(zone, (cpus.get(zone) ?? 0) + cpu);
+  if (cpus.size < 2 || nodeCapacities.some(({ zone, cpu }) => zone === '' || cpu === 0))
     return 'Insufficient Node information: allocatable CPU or zone not specified on one or more nodes';
   const numbers = `(${count} endpoints, ${cpus.size} zones)`;
   if (count < cpus.size) return `Insufficient number of endpoints ${numbers}`;
-  const total = parts.reduce((sum, { cpu }) => sum + cpu, 0);
+  const total = nodeCapacities.reduce((sum, { cpu }) => sum + cpu, 0);
   const shares = new Map<string, number>();
   let needed = 0;
   for (const [zone, cpu] of [...cpus].sort(([a], [b]) => (a < b ? -1 : 1))) {

@@ -3,14 +3,14 @@ import { go, link } from '../router.js';
 import { Notice } from '../ui/notice.js';
 import { chapters, courseTexts } from './chapters.js';
 import { LinkedChapters, Markdown } from './markdown.js';
-import { guideParts, turnTo } from './open-guide.js';
+import { guidePathSegments, turnTo } from './open-guide.js';
 import { markCompleted } from './progress.js';
 import { PageIndicator, Pager, Slide } from './slide.js';
 import { useStage } from './stage.js';
 
 /** Shows a course chapter, one section per page. For example, `/course/NAME/2` shows the second section. */
 export default function ChapterGuide() {
-  const [, name = '', pageText = '1'] = guideParts.value;
+  const [, name = '', pageText = '1'] = guidePathSegments.value;
   const page = Number(pageText);
   const chapter = courseTexts.get(name);
   const section = chapter?.sections[page - 1];

@@ -26,7 +26,7 @@ import {
   whyUnavailable,
 } from './exercises.js';
 import { MaterialLoader } from './material.js';
-import { guideParts } from './open-guide.js';
+import { guidePathSegments } from './open-guide.js';
 import { Callout, Slide } from './slide.js';
 import { useStage } from './stage.js';
 import { tools } from './steps.js';
@@ -37,7 +37,7 @@ import { tools } from './steps.js';
  */
 export default function ExerciseGuide() {
   useEffect(followExercises, []);
-  const [, name = ''] = guideParts.value;
+  const [, name = ''] = guidePathSegments.value;
   return (
     <MaterialLoader method={exerciseMethods.list}>
       {(list: ExerciseList) => {
@@ -91,7 +91,7 @@ function ActionButton(props: {
   readonly disabled?: boolean;
   readonly children: ComponentChildren;
 }) {
-  const [, name = ''] = guideParts.value;
+  const [, name = ''] = guidePathSegments.value;
   const act = () => {
     // Resume first, because a paused cluster would not respond.
     void tab.value?.resume();

@@ -2,7 +2,7 @@ import markdown from '../../../../../docs/course/first-steps.md?raw';
 import { go, link } from '../router.js';
 import { Markdown } from './markdown.js';
 import { parseChapter } from './model/chapter.js';
-import { guideParts, turnTo } from './open-guide.js';
+import { guidePathSegments, turnTo } from './open-guide.js';
 import { PageIndicator, Pager, Slide } from './slide.js';
 import { useStage } from './stage.js';
 
@@ -15,7 +15,7 @@ const { sections } = parseChapter('first-steps', markdown);
 export default function FirstSteps() {
   const page = Math.max(
     0,
-    sections.findIndex((_, index) => String(index) === guideParts.value[1]),
+    sections.findIndex((_, index) => String(index) === guidePathSegments.value[1]),
   );
   const { title = '', blocks = [], stage = {} } = sections[page] ?? {};
   useStage(stage, String(page));

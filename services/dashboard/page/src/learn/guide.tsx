@@ -1,7 +1,7 @@
 import '../ui/prose.css';
 import './guide.css';
 import { type Lazy, LazyView } from '../lazy.js';
-import { closeGuide, guideParts, guidePath, isAtGuide } from './open-guide.js';
+import { closeGuide, guidePathSegments, guidePath, isAtGuide } from './open-guide.js';
 
 const guides = new Map<string, Lazy>([
   ['start', { title: 'First steps', load: () => import('./first-steps.js') }],
@@ -12,7 +12,7 @@ const guides = new Map<string, Lazy>([
 
 /** The side panel that shows the open guide: the first steps, a course chapter, an exercise or a lab. */
 export default function Guide() {
-  const [kind = ''] = guideParts.value;
+  const [kind = ''] = guidePathSegments.value;
   const guide = guides.get(kind);
   if (guide === undefined) return null;
   return (

@@ -10,7 +10,7 @@ import { labPage, labRun, proceed, runningLab, startLab, stopLab } from './lab-r
 import { LabSteps } from './lab-steps.js';
 import { MaterialLoader } from './material.js';
 import { type LabRun, type LabSlide, slidesOf } from './model/lab-slides.js';
-import { guideParts } from './open-guide.js';
+import { guidePathSegments } from './open-guide.js';
 import { Callout, Pager, Slide } from './slide.js';
 import { TextWithPartNames, useStage } from './stage.js';
 
@@ -19,7 +19,7 @@ import { TextWithPartNames, useStage } from './stage.js';
  * its slides.
  */
 export default function LabGuide() {
-  const [, name = ''] = guideParts.value;
+  const [, name = ''] = guidePathSegments.value;
   if (labRun.value?.lab.name === name) return <RunningLab run={labRun.value} />;
   return (
     <MaterialLoader method="lab.list">

@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals';
 import { link } from '../router.js';
 import './lab-notice.css';
-import { guideParts } from './open-guide.js';
+import { guidePathSegments } from './open-guide.js';
 
 /** lab-run.ts sets this while a lab runs. The signal is defined here so that lab-run.ts can load lazily. */
 export const announcedLab = signal<
@@ -11,7 +11,7 @@ export const announcedLab = signal<
 /** Announces a running lab whose guide is not open, because its pods and faults appear in every view. */
 export function LabNotice() {
   const lab = announcedLab.value;
-  const [kind, name] = guideParts.value;
+  const [kind, name] = guidePathSegments.value;
   if (lab === undefined || (kind === 'labs' && name === lab.name)) return null;
   return (
     <p class="lab-notice" role="status">

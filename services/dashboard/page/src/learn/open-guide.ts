@@ -17,7 +17,7 @@ const opened = storedList(sessionStorage, 'kubelab-guide');
 
 /** The path of the open guide, such as `/course/scheduler/2`. */
 export const guidePath = computed(() => opened.value[0]);
-export const guideParts = computed(() => guidePath.value?.split('/').slice(1) ?? []);
+export const guidePathSegments = computed(() => guidePath.value?.split('/').slice(1) ?? []);
 export const isAtGuide = computed(() => guidePaths.test(route.value.path));
 
 route.subscribe(({ path }) => {

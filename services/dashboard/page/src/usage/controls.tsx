@@ -82,14 +82,14 @@ export function Periods({ address }: Props) {
         ))}
       </fieldset>
       <fieldset class="segments g-moves" aria-label="Move the period">
-        {moves.map(([label, sign, parts]) => (
+        {moves.map(([label, sign, shifts]) => (
           <button
             type="button"
             key={label}
             aria-label={label}
             title={label}
             onClick={() =>
-              visit(periodChanges(shiftPeriod(periodOf(address, clusterNowMs()), parts), clusterNowMs()))
+              visit(periodChanges(shiftPeriod(periodOf(address, clusterNowMs()), shifts), clusterNowMs()))
             }
           >
             {sign}

@@ -9,8 +9,8 @@ import { timingErrorMs } from './tolerances.js';
  * whole cluster went down.
  */
 
-function asPartOf(whole: Event, part: Event): Event {
-  return { ...part, causes: [...part.causes, guess(whole.kind, whole.subject)] };
+function asPartOf(whole: Event, failure: Event): Event {
+  return { ...failure, causes: [...failure.causes, guess(whole.kind, whole.subject)] };
 }
 
 /** Makes each crash of the whole cluster the cause of the stops and exits around it. */
@@ -23,17 +23,17 @@ function withClusterCrash(events: readonly Event[], crash: Event): Event[] {
   // If a component does not come back after the crash, history-0 reports it as unresponsive as of history-0's
   // start time.
   const isMissing = (event: Event) => is(event, 'component.silent') && event.timeMs === crash.untilMs;
-  const isPart = (event: Event) =>
+  const isPartOfCrash = (event: Event) =>
     (isExit(event) || is(event, 'component.stopping') || isMissing(event)) &&
     covers(period, event.earliestMs);
   const otherEvents = events
     .filter((event) => event !== crash && !(is(event, 'history.stopped') && covers(period, event.timeMs)))
     .map((event) => {
-      if (!isPart(event)) return event;
+      if (!isPartOfCrash(event)) return event;
       return asPartOf(crash, event.inferred ? asExit(withExactTime(event, crash.timeMs)) : event);
     });
   return byTime([
-    withExactTime(crash, Math.min(crash.timeMs, (events.find(isPart) ?? crash).timeMs)),
+    withExactTime(crash, Math.min(crash.timeMs, (events.find(isPartOfCrash) ?? crash).timeMs)),
     ...otherEvents,
   ]);
 }
@@ -58,23 +58,23 @@ export function withMachineFailures(events: readonly Event[], components: readon
     const isNear = ({ timeMs }: Event) => Math.abs(timeMs - firstFailure.timeMs) < timingErrorMs;
     const hitsMachine = (event: Event) =>
       isNear(event) && [event.name, ...event.targets].some((name) => machineComponents.includes(name));
-    const parts = failures.filter((event) => hitsMachine(event) && !replacements.has(event));
-    const isCertain = parts.some((part) => part.machine !== undefined);
-    const haveAllFailed = machineComponents.length > 1 && machineComponents.every((name) => parts.some((part) => part.name === name));
+    const machineFailures = failures.filter((event) => hitsMachine(event) && !replacements.has(event));
+    const isCertain = machineFailures.some((failure) => failure.machine !== undefined);
+    const haveAllFailed = machineComponents.length > 1 && machineComponents.every((name) => machineFailures.some((failure) => failure.name === name));
     const hasOtherCause =
       actions.some(hitsMachine) || failures.some((event) => isNear(event) && isOneOf(event.name, 'history'));
     if (!isCertain && (!haveAllFailed || hasOtherCause)) continue;
     const whole = createEvent({
-      kind: parts.some(isExit) ? 'machine.ended' : 'machine.silent',
+      kind: machineFailures.some(isExit) ? 'machine.ended' : 'machine.silent',
       instance: machine,
       subject: `machine/${machine}`,
       timeMs: firstFailure.timeMs,
       inferred: isCertain ? undefined : true,
     });
-    for (const part of parts) {
-      const hasExited = is(whole, 'machine.ended') && part.untilMs === undefined;
-      const linked = asPartOf(whole, hasExited ? asExit(withExactTime(part, whole.timeMs)) : part);
-      replacements.set(part, part === firstFailure ? [whole, linked] : [linked]);
+    for (const failure of machineFailures) {
+      const hasExited = is(whole, 'machine.ended') && failure.untilMs === undefined;
+      const linked = asPartOf(whole, hasExited ? asExit(withExactTime(failure, whole.timeMs)) : failure);
+      replacements.set(failure, failure === firstFailure ? [whole, linked] : [linked]);
     }
   }
   return byTime(events.flatMap((event) => replacements.get(event) ?? event));

@@ -11,7 +11,7 @@ import {
   itemsBefore,
   neededItems,
   type RetainedEvidence,
-  retainedPart,
+  selectRetained,
   withoutItems,
   withRetained,
 } from './retention.js';
@@ -83,7 +83,7 @@ export function advance(previous: Checkpoint, analysis: Analysis, atMs: number):
     beforeMs: evidenceFromMs,
     analyze: (reduced) => analyzeAfter(atMs, reduced, past),
   });
-  const retained = retainedPart(evidence, { fromMs: oldestMs, toMs: evidenceFromMs });
+  const retained = selectRetained(evidence, { fromMs: oldestMs, toMs: evidenceFromMs });
   return { originMs: previous.originMs, atMs, evidenceFromMs, retained, pinned, past: shortened(past) };
 }
 

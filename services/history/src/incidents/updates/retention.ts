@@ -54,7 +54,7 @@ export function withoutItems(evidence: Evidence, items: ReadonlySet<EvidenceItem
 }
 
 /** Returns the items before the end of the period, and the endpoints that Services had during it. */
-export function retainedPart(evidence: Evidence, { fromMs, toMs }: Span): RetainedEvidence {
+export function selectRetained(evidence: Evidence, { fromMs, toMs }: Span): RetainedEvidence {
   const samples = samplesIn(evidence).sort((a, b) => a.toMs - b.toMs);
   const excess = new Set<EvidenceItem>(samples.slice(0, -samplesMax));
   const old = filtered(evidence, (item) => timeOf(item) < toMs && !excess.has(item));

@@ -77,7 +77,7 @@ export async function startKubeletOn(
     role: () => 'serving',
     ready: () => podSyncLoop.synced && heartbeat.registered,
     stop: async () => {
-      for (const part of [heartbeat, wheel, events, sampling]) part.stop();
+      for (const component of [heartbeat, wheel, events, sampling]) component.stop();
       await podSyncLoop.stop();
       await server.close();
       await transport.close();

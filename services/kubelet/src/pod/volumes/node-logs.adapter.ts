@@ -101,10 +101,10 @@ export async function logFiles(
   const files = new Map<string, string>();
   for (const container of containers) {
     const sandbox = sandboxes.find(({ id }) => id === container.podSandboxId);
-    const parts = (await entriesOf(container.logPath)).map(({ name }) => Number(name));
-    if (sandbox === undefined || parts.length === 0) continue;
+    const fileNumbers = (await entriesOf(container.logPath)).map(({ name }) => Number(name));
+    if (sandbox === undefined || fileNumbers.length === 0) continue;
     for (const path of linksOf(sandbox, container))
-      files.set(path, `${container.logPath}/${Math.max(...parts)}`);
+      files.set(path, `${container.logPath}/${Math.max(...fileNumbers)}`);
   }
   return files;
 }

@@ -39,14 +39,14 @@ export function directivesOf(token: Token): ReadonlyMap<string, readonly string[
  * it. `add`, `highlight` and `view` apply to one section only.
  */
 function withStages(sections: readonly Omit<Section, 'stage'>[]): Section[] {
-  let parts: readonly string[] = ['all'];
+  let shownParts: readonly string[] = ['all'];
   return sections.map((section) => {
     const directives = new Map(section.blocks.flatMap((block) => [...directivesOf(block)]));
-    parts = directives.get('show') ?? parts;
+    shownParts = directives.get('show') ?? shownParts;
     const [view] = directives.get('view') ?? [];
     const stage = {
       highlight: directives.get('highlight') ?? [],
-      ...(!parts.includes('all') && { show: [...parts, ...(directives.get('add') ?? [])] }),
+      ...(!shownParts.includes('all') && { show: [...shownParts, ...(directives.get('add') ?? [])] }),
       ...(view !== undefined && { view }),
     };
     return { ...section, stage };

@@ -101,9 +101,9 @@ function Contents({ message }: { readonly message: OpenedMessage }) {
         </section>
       ))}
       <div class="opened-parts">
-        <Part title="Content" part={message} />
+        <MessageBody title="Content" part={message} />
         {answer === undefined ? null : (
-          <Part
+          <MessageBody
             title={`Response after ${answer.afterMs < 1 ? 'less than 1 ms' : durationText(answer.afterMs)}`}
             part={answer}
           />
@@ -119,7 +119,7 @@ function Contents({ message }: { readonly message: OpenedMessage }) {
   );
 }
 
-function Part({ title, part }: { readonly title: string; readonly part: OpenedPart }) {
+function MessageBody({ title, part }: { readonly title: string; readonly part: OpenedPart }) {
   return (
     <section>
       <h3>

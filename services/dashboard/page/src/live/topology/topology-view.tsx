@@ -74,7 +74,7 @@ export default function TopologyView() {
     <div class="topology">
       <header class="view-head">
         <h1>Topology</h1>
-        {guided ? null : <PartsChoice placement={placement} />}
+        {guided ? null : <DiagramFilters placement={placement} />}
         <CollapsibleFilters values={[...hidden.value]}>
           {show ? null : (
             <button
@@ -185,7 +185,7 @@ function Unscheduled({ pods }: { readonly pods: Placement['unscheduled'] }) {
 }
 
 /** Lets the user hide the control plane, and filter the rows by name. */
-function PartsChoice({ placement: { show, rows, isCut } }: { readonly placement: Placement }) {
+function DiagramFilters({ placement: { show, rows, isCut } }: { readonly placement: Placement }) {
   const filter = route.value.query.get('filter') ?? '';
   return (
     <>

@@ -102,13 +102,13 @@ function memoizeRoutes(chart: Chart): (connection: Connection) => readonly Conne
   const cache = new Map<string, ConnectionRoute[]>();
   return (connection) => {
     const { hops, outcome, service } = connection;
-    const parts = hops.map((hop) => [
+    const hopKeys = hops.map((hop) => [
       hop.clientPod,
       hop.by,
       hop.ingress,
       hop.attempts.map(({ name, result }) => name + result),
     ]);
-    const key = `${service} ${outcome} ${parts}`;
+    const key = `${service} ${outcome} ${hopKeys}`;
     const ways = cache.get(key) ?? connectionRoutes(connection, chart);
     if (cache.size >= cachedRoutesMax) cache.clear();
     cache.set(key, ways);

@@ -194,21 +194,21 @@ async function* filteredArchive(entries: Entries): AsyncGenerator<Buffer> {
     return !devices.has(path) && !path.slice(path.lastIndexOf('/') + 1).startsWith(whiteoutPrefix);
   };
   let includesCurrentEntry = false;
-  let parts: Buffer[] = [];
+  let batchedChunks: Buffer[] = [];
   let bytes = 0;
   for await (const item of entries) {
     if (!Buffer.isBuffer(item)) includesCurrentEntry = shouldExtract(item);
     if (!includesCurrentEntry) continue;
     const part = Buffer.isBuffer(item) ? item : item.header;
     const isLarge = part.length >= writeBytesMin;
-    if (!isLarge) parts.push(part);
+    if (!isLarge) batchedChunks.push(part);
     bytes += part.length;
     if (bytes < writeBytesMin) continue;
-    if (parts.length > 0) yield Buffer.concat(parts);
+    if (batchedChunks.length > 0) yield Buffer.concat(batchedChunks);
     if (isLarge) yield part;
-    [parts, bytes] = [[], 0];
+    [batchedChunks, bytes] = [[], 0];
   }
-  yield Buffer.concat([...parts, Buffer.alloc(1024)]);
+  yield Buffer.concat([...batchedChunks, Buffer.alloc(1024)]);
 }
 
 /** Runs `tar` in a chroot at `root`. `archive` is a stream or a file descriptor. */

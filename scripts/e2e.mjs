@@ -41,8 +41,8 @@ if (suite === 'swarm') {
   });
   process.exit(0);
 }
-const failed = await runTests([testFile], { jobs: 1, limitSeconds: limitSeconds * repetitions, env });
-process.exit(failed.length === 0 ? 0 : 1);
+const failedFiles = await runTests([testFile], { jobs: 1, limitSeconds: limitSeconds * repetitions, env });
+process.exit(failedFiles.length === 0 ? 0 : 1);
 
 /**
  * Checks that Docker is running. Unless BASE_IMAGE is set, builds the base image locally, so that the tests

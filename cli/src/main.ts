@@ -21,7 +21,7 @@ import { defaultDataDirectory } from './cluster/data-directory.js';
 import type { CommandHost } from './host/command-host.js';
 import { keepOwner } from './host/owner.adapter.js';
 import { mountPoint, sharedPath } from './host/shared-directory.js';
-import { keyboardSignals, onInterrupt, outputFailed, withCleanUp } from './host/signals.adapter.js';
+import { keyboardSignals, onInterrupt, handleOutputFailure, withCleanUp } from './host/signals.adapter.js';
 import { createProgram } from './program.js';
 
 const noLog = { level: 'silent', destination: { write: () => undefined } } as const;
@@ -67,8 +67,8 @@ function runForeground(...[command, args, env]: Parameters<CommandHost['runForeg
   const forwardSignal = (signal: NodeJS.Signals = 'SIGTERM') => {
     if (!(keyboardSignals.includes(signal) && [0, 1, 2].some(isatty))) child.kill(signal);
   };
-  const exited = new Promise<number>((done, failed) => {
-    child.on('error', failed);
+  const exited = new Promise<number>((done, reject) => {
+    child.on('error', reject);
     child.on('exit', (code, signal) => done(signal === null ? (code ?? 1) : 130));
   });
   return withCleanUp(forwardSignal, () => exited);
@@ -167,9 +167,9 @@ let hasLostOutput = false;
 // A reader that closes the pipe (`kubelab trace | head`) is not an error.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   hasLostOutput ||= error.code !== 'EPIPE';
-  outputFailed(hasLostOutput ? 1 : 0);
+  handleOutputFailure(hasLostOutput ? 1 : 0);
 });
-process.stderr.on('error', () => outputFailed(1));
+process.stderr.on('error', () => handleOutputFailure(1));
 
 async function main(): Promise<void> {
   installContainerNameLookup();

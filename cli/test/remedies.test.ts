@@ -39,29 +39,29 @@ const remedies = (changes: Changes): string[] => remediesOf(statuses(changes));
 const commands = (changes: Changes): string[][] =>
   remedies(changes).map((line) => line.match(/docker compose [^']+/g) ?? []);
 
-const failed = (how: Parameters<typeof dockerAdvice>[1], ...chosen: string[]): Changes =>
+const failedContainers = (how: Parameters<typeof dockerAdvice>[1], ...chosen: string[]): Changes =>
   Object.fromEntries(chosen.map((name) => [name, { needsDocker: dockerAdvice(name, how, componentNames) }]));
 
 t.test('the advice for several killed containers is merged into one line', async (t) => {
   t.strictSame(remedies({}), []);
-  t.strictSame(commands(failed('gone', 'etcd-raft-0', 'node-1', 'kube-proxy-1')), [
+  t.strictSame(commands(failedContainers('gone', 'etcd-raft-0', 'node-1', 'kube-proxy-1')), [
     ['docker compose start etcd-raft-0 machine-1', `${recreate} etcd-raft-0 machine-1 node-1 kube-proxy-1`],
   ]);
-  t.strictSame(commands(failed('ended', 'node-1')), [
+  t.strictSame(commands(failedContainers('ended', 'node-1')), [
     ['docker compose start node-1', 'docker compose logs node-1', `${recreate} node-1`],
   ]);
 });
 
 t.test("after a node's machine container was recreated, one command repairs every container", async (t) => {
-  const detached = failed('ended', 'node-1', 'kube-proxy-1');
+  const detached = failedContainers('ended', 'node-1', 'kube-proxy-1');
   t.strictSame(commands(detached), [[`${recreate} node-1 kube-proxy-1`]]);
-  t.strictSame(commands({ ...detached, ...failed('gone', 'etcd-raft-2', 'node-2', 'kube-proxy-2') }), [
+  t.strictSame(commands({ ...detached, ...failedContainers('gone', 'etcd-raft-2', 'node-2', 'kube-proxy-2') }), [
     [`${recreate} etcd-raft-2 node-1 kube-proxy-1 machine-2 node-2 kube-proxy-2`],
   ]);
 });
 
 t.test('paused containers and unfinished changes get separate lines of advice', async (t) => {
-  const changes = { ...failed('frozen', 'node-1'), 'node-2': { needsDocker: unfinishedChange } };
+  const changes = { ...failedContainers('frozen', 'node-1'), 'node-2': { needsDocker: unfinishedChange } };
   t.strictSame(remedies(changes), [dockerAdvice('node-1', 'frozen', componentNames), unfinishedChange]);
 });
 
@@ -89,7 +89,7 @@ t.test('the error of a member process is shown only while it restarts', async (t
 t.test(
   'a member without data does not count for the quorum; no `kubelab start` hint for a container',
   async (t) => {
-    const components = statuses({ 'etcd-raft-1': lost, ...failed('gone', 'etcd-raft-2') });
+    const components = statuses({ 'etcd-raft-1': lost, ...failedContainers('gone', 'etcd-raft-2') });
     t.strictSame(healthOf({ ready: false, components }, false), {
       health: 'noMajority',
       text: 'is not serving: etcd has no quorum (it needs 2 of 3 members, and has 1)',

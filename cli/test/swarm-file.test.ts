@@ -36,15 +36,15 @@ t.test('each component runs in one container of the stack', async (t) => {
 
 t.test('if any one machine fails, each kind of component still runs, except for observers', async (t) => {
   const needed = descriptions.filter(({ observer, instanceCount }) => !observer && instanceCount(swarmTopology) > 0);
-  for (const failed of machines) {
+  for (const failedMachine of machines) {
     const survivors = containers
-      .filter(({ machine }) => machine !== failed)
+      .filter(({ machine }) => machine !== failedMachine)
       .flatMap(({ components }) => components);
     const missing = needed.filter((kind) => !survivors.some(({ description }) => description === kind));
     t.strictSame(
       missing.map(({ kind }) => kind),
       [],
-      `machine ${failed}`,
+      `machine ${failedMachine}`,
     );
   }
 });

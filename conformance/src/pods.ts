@@ -88,9 +88,9 @@ export async function exec(
     const channel = data[0] ?? 0;
     channels[channel] = (channels[channel] ?? '') + data.subarray(1).toString();
   });
-  await new Promise<void>((done, failed) => {
+  await new Promise<void>((done, reject) => {
     socket.on('close', () => done());
-    socket.on('error', failed);
+    socket.on('error', reject);
   });
   const [, out = '', error = '', status = ''] = channels;
   return { out, error, status: status === '' ? undefined : JSON.parse(status) };

@@ -115,14 +115,14 @@ const victims: readonly Victim[] = [
 
 /** Neither writes nor requests depend on these components, so they are failed together to save minutes. */
 const bystanders = [/^active /, /^(dns|chaos|history|dashboard)-/];
-const failedTogether = isBrief ? [/^active /, /^(dns-|chaos-|history-|dashboard-|supervisor)/] : bystanders;
+const groupedKinds = isBrief ? [/^active /, /^(dns-|chaos-|history-|dashboard-|supervisor)/] : bystanders;
 /** services.ts and nodes.ts also pause and kill these components, so a brief run skips them here. */
 const testedElsewhere = isBrief ? [/^(node|kube-proxy)-/] : [];
 const groups: readonly (readonly Victim[])[] = [
   ...victims
-    .filter(({ target }) => ![...failedTogether, ...testedElsewhere].some((kinds) => kinds.test(target)))
+    .filter(({ target }) => ![...groupedKinds, ...testedElsewhere].some((kinds) => kinds.test(target)))
     .map((victim) => [victim]),
-  ...failedTogether.map((kinds) => victims.filter(({ target }) => kinds.test(target))),
+  ...groupedKinds.map((kinds) => victims.filter(({ target }) => kinds.test(target))),
 ];
 const isRole = ({ target }: Victim) => target === 'leader' || target.startsWith('active ');
 

@@ -168,11 +168,11 @@ export class Connection {
       ...callOptions.headers,
     };
     const secure = url.protocol === 'https:';
-    return new Promise((done, failed) => {
+    return new Promise((done, reject) => {
       const options = { method, headers, timeout: requestLimitMs, ...(secure ? { agent } : {}) };
       const sent = (secure ? request : requestPlain)(url, options, done);
       sent.on('timeout', () => sent.destroy(new Error(`no answer to ${method} ${path}`)));
-      sent.on('error', failed);
+      sent.on('error', reject);
       sent.end(body);
     });
   }

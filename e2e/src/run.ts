@@ -19,7 +19,7 @@ export interface RunOptions {
  * limit is killed and gets code 124.
  */
 export function run(command: string, args: readonly string[], options: RunOptions = {}): Promise<Result> {
-  return new Promise((done, failed) => {
+  return new Promise((done, reject) => {
     const child = spawn(command, args, { env: { ...process.env, ...options.env }, cwd: options.cwd });
     const output = collectOutput(child);
     let timedOut = false;
@@ -27,7 +27,7 @@ export function run(command: string, args: readonly string[], options: RunOption
       timedOut = true;
       child.kill('SIGKILL');
     }, options.timeoutMs ?? 60_000);
-    child.on('error', failed);
+    child.on('error', reject);
     child.on('close', (code) => {
       clearTimeout(timer);
       done({ code: timedOut ? 124 : (code ?? 1), ...output() });

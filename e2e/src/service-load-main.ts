@@ -53,13 +53,13 @@ async function runClient(url: string, agent: Agent, pauseMs: number): Promise<vo
 }
 
 function sendRequest(url: string, agent: Agent): Promise<void> {
-  return new Promise((done, failed) => {
+  return new Promise((done, reject) => {
     const httpRequest = request(url, { agent, timeout: responseTimeoutMs }, (response) => {
       const chunks: Buffer[] = [];
-      response.on('data', (chunk: Buffer) => chunks.push(chunk)).on('error', failed);
+      response.on('data', (chunk: Buffer) => chunks.push(chunk)).on('error', reject);
       response.on('end', () => {
         if (response.statusCode === 200) done();
-        else failed(new Error(`answered ${response.statusCode}: ${Buffer.concat(chunks)}`));
+        else reject(new Error(`answered ${response.statusCode}: ${Buffer.concat(chunks)}`));
       });
     });
     httpRequest.on('timeout', () => httpRequest.destroy(new Error(`no answer within ${responseTimeoutMs} ms`)));
@@ -67,8 +67,8 @@ function sendRequest(url: string, agent: Agent): Promise<void> {
       // A server may close a keep-alive connection just as the next request is sent. Clients then retry
       // (RFC 9112, 9.3.1), as browsers and Go do.
       const isStale = httpRequest.reusedSocket && error.code === 'ECONNRESET';
-      if (isStale) sendRequest(url, agent).then(done, failed);
-      else failed(error);
+      if (isStale) sendRequest(url, agent).then(done, reject);
+      else reject(error);
     });
     httpRequest.end();
   });

@@ -409,9 +409,9 @@ t.test('exec, attach, logs and port forwarding work', async (t) => {
   );
   const [stdout, stderr, stdin] = [new PassThrough(), new PassThrough(), new PassThrough()];
   const [out, err] = [collectText(stdout), collectText(stderr)];
-  const status = await new Promise<V1Status>((done, failed) => {
+  const status = await new Promise<V1Status>((done, reject) => {
     const command = ['sh', '-c', 'read line; echo "out $line"; echo err >&2; exit 7'];
-    new Exec(config).exec(namespace, 'box', 'web', command, stdout, stderr, stdin, false, done).catch(failed);
+    new Exec(config).exec(namespace, 'box', 'web', command, stdout, stderr, stdin, false, done).catch(reject);
     stdin.write('in\n');
   });
   t.match(status, { status: 'Failure', reason: 'NonZeroExitCode', details: { causes: [{ message: '7' }] } });

@@ -1,5 +1,5 @@
 import { type Container, deepClone } from '@kubelab/api';
-import { failedTo } from './errors.js';
+import { rethrowAsFailure } from './errors.js';
 import { podSpecOf } from './pods.js';
 import type { ObjectWithKind, Session } from './session.js';
 import { readSelectedObjects, refuseAllWithSelector } from './targets.js';
@@ -44,7 +44,7 @@ export async function changeContainers(
     session.report(
       session.dryRun === 'client'
         ? { kind, object: desired }
-        : await session.patch(target, type, patch).catch(failedTo(action)),
+        : await session.patch(target, type, patch).catch(rethrowAsFailure(action)),
       outcome,
     );
   });

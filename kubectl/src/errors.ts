@@ -57,7 +57,7 @@ export function joinErrors(messages: readonly string[]): string {
 }
 
 /** Returns a handler for `catch` that rethrows an ApiError as `error: failed to ACTION MESSAGE`. */
-export function failedTo(action: string): (error: unknown) => never {
+export function rethrowAsFailure(action: string): (error: unknown) => never {
   return (error) => {
     throw error instanceof ApiError ? new KubectlError(`failed to ${action} ${error.message}`) : error;
   };

@@ -33,10 +33,10 @@ if (spawnSync('shellcheck', ['--version']).status === 0)
 else console.log('shell scripts are not checked: install shellcheck');
 
 prepare();
-const failed = steps.filter(({ name, command, args }) => {
+const failedSteps = steps.filter(({ name, command, args }) => {
   const done = spawnSync(command, args, { cwd: root, stdio: 'inherit' });
   console.log(`${done.status === 0 ? 'ok    ' : 'FAILED'} ${name}`);
   return done.status !== 0;
 });
-console.log(`${steps.length - failed.length} passed, ${failed.length} failed`);
-process.exit(failed.length === 0 ? 0 : 1);
+console.log(`${steps.length - failedSteps.length} passed, ${failedSteps.length} failed`);
+process.exit(failedSteps.length === 0 ? 0 : 1);

@@ -56,9 +56,9 @@ const tests = candidates.filter(
   (test) => values.time === undefined || virtualTime.test(test) === (values.time === 'virtual'),
 );
 if (values.list) for (const test of tests) console.log(test);
-const failed = values.list ? [] : await buildAndRun(tests);
+const failedFiles = values.list ? [] : await buildAndRun(tests);
 for (const note of notes) console.log(`# ${note}`);
-process.exit(failed.length === 0 ? 0 : 1);
+process.exit(failedFiles.length === 0 ? 0 : 1);
 
 /** @type {(tests: string[]) => Promise<string[]>} */
 async function buildAndRun(tests) {

@@ -41,20 +41,20 @@ export async function runTests(files, options) {
     if (tree.isInterrupted) await new Promise(() => {});
     return results.slice(firstResultIndex).flatMap(({ ok, file }) => (ok ? [] : [file]));
   };
-  const failed = new Set(await failuresOf(grouped(files, options), again > 0));
-  const retries = failed.size <= again;
-  for (const file of again > 0 ? failed : []) {
+  const failedFiles = new Set(await failuresOf(grouped(files, options), again > 0));
+  const retries = failedFiles.size <= again;
+  for (const file of again > 0 ? failedFiles : []) {
     if (!retries) {
       console.log(`not ok - ${file}, see above: too many files failed to retry them`);
     } else if ((await failuresOf([[file]], false)).length === 0) {
       console.log(`# FLAKY: ${file} failed, and then passed alone`);
-      failed.delete(file);
+      failedFiles.delete(file);
     }
   }
   tree.close();
   printSummary(results, performance.now() - startedMs);
-  if (failed.size > 0) console.log(`# To rerun the failed files: npm test -- ${[...failed].join(' ')}`);
-  return [...failed];
+  if (failedFiles.size > 0) console.log(`# To rerun the failed files: npm test -- ${[...failedFiles].join(' ')}`);
+  return [...failedFiles];
 }
 
 /**

@@ -18,7 +18,7 @@ interface ResponseHandler {
   /** Called when the response headers have arrived. */
   begun(): void;
   done(response: HttpResult): void;
-  failed(error: Error): void;
+  onError(error: Error): void;
 }
 
 const lineEnd = Buffer.from('\r\n');
@@ -51,7 +51,7 @@ export class HttpClient {
         piece: undefined,
         begun: () => undefined,
         done: resolve,
-        failed: reject,
+        onError: reject,
       });
     });
     this.#idle.push(connection);
@@ -66,7 +66,7 @@ export class HttpClient {
     const connection = await this.#connect();
     await new Promise<void>((resolve, reject) => {
       const request = `GET ${path} HTTP/1.1\r\nhost: 127.0.0.1\r\n\r\n`;
-      connection.send(request, { piece, begun: resolve, done: onClose, failed: reject });
+      connection.send(request, { piece, begun: resolve, done: onClose, onError: reject });
     });
     return () => connection.close();
   }
@@ -120,8 +120,8 @@ class Connection {
   constructor(socket: TLSSocket) {
     this.#socket = socket;
     socket.on('data', (data: Buffer) => this.#receive(data));
-    socket.on('error', (error) => this.#handler?.failed(error));
-    socket.on('close', () => this.#handler?.failed(new Error('the server closed the connection')));
+    socket.on('error', (error) => this.#handler?.onError(error));
+    socket.on('close', () => this.#handler?.onError(new Error('the server closed the connection')));
   }
 
   send(request: string, handler: ResponseHandler): void {

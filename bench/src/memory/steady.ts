@@ -99,14 +99,14 @@ async function runRounds({ work, sample, show }: Dependencies, durationMs: numbe
   const samples: { readonly atMs: number; readonly usage: Sample }[] = [];
   const between = (fromMs: number, toMs = Number.POSITIVE_INFINITY) =>
     samples.filter(({ atMs }) => atMs >= fromMs && atMs < toMs).map(({ usage }) => usage);
-  let [failed, late, lastReportMs] = [0, 0, 0];
+  let [failedRounds, late, lastReportMs] = [0, 0, 0];
   for (let round = 1; lastReportMs < durationMs; round += 1) {
     const atMs = elapsedMs();
     try {
       samples.push({ atMs, usage: await sample() });
       await work.round(round);
     } catch (error) {
-      failed += 1;
+      failedRounds += 1;
       process.stderr.write(`round ${round} failed: ${messageOf(error)}\n`);
     }
     if (elapsedMs() - atMs > roundMs) late += 1;
@@ -116,7 +116,7 @@ async function runRounds({ work, sample, show }: Dependencies, durationMs: numbe
     const recent = between(lastReportMs);
     lastReportMs = elapsedMs();
     await show(
-      `${Math.round(lastReportMs / 60_000)} min: ${round} rounds, ${failed} failed, ${late} late`,
+      `${Math.round(lastReportMs / 60_000)} min: ${round} rounds, ${failedRounds} failed, ${late} late`,
       recent,
     );
   }

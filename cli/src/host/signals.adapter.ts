@@ -80,7 +80,7 @@ export async function uninterrupted<T>(work: () => Promise<T>): Promise<T> {
 }
 
 /** Call this when an output has failed. Without a handler, the process exits with `exitCode`. */
-export function outputFailed(exitCode: number): void {
+export function handleOutputFailure(exitCode: number): void {
   if (handlers.size === 0 && interruptedAtMs === undefined) process.exit(exitCode);
   interrupt(undefined);
 }

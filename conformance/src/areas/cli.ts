@@ -40,11 +40,11 @@ async function checkProxy(
   target: (line: string) => object,
 ): Promise<void> {
   const child = startKubectl(lab, ['proxy', ...args]);
-  const line = await new Promise<string>((done, failed) => {
+  const line = await new Promise<string>((done, reject) => {
     child.stdout.setEncoding('utf8').once('data', done);
-    child.on('close', (code) => failed(new Error(`kubectl proxy ended with ${code}`)));
+    child.on('close', (code) => reject(new Error(`kubectl proxy ended with ${code}`)));
   });
-  const text = await new Promise<string>((done, failed) => {
+  const text = await new Promise<string>((done, reject) => {
     const sent = request({ path: '/api/', agent: false, ...target(line) }, (response) => {
       let body = '';
       response.setEncoding('utf8');
@@ -53,7 +53,7 @@ async function checkProxy(
       });
       response.on('end', () => done(body));
     });
-    sent.on('error', failed);
+    sent.on('error', reject);
     sent.end();
   });
   expect(JSON.parse(text), { kind: 'APIVersions', versions: ['v1'] });

@@ -440,9 +440,9 @@ const otherChecks: readonly Behaviour[] = [
     lab.later(async () => socket.terminate());
     const chunks: Buffer[] = [];
     socket.on('message', (data: Buffer) => chunks.push(data));
-    await new Promise<void>((done, failed) => {
+    await new Promise<void>((done, reject) => {
       socket.on('close', () => done());
-      socket.on('error', failed);
+      socket.on('error', reject);
     });
     expect(Buffer.concat(chunks).toString(), 'container is alive\n');
   }),

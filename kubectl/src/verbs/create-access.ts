@@ -11,7 +11,7 @@ import {
 import type { Arguments } from '../arguments.js';
 import { KubectlError, RefusedError } from '../contract.js';
 import { resolveKinds } from '../discovery.js';
-import { failedTo } from '../errors.js';
+import { rethrowAsFailure } from '../errors.js';
 import { type Session, type Verb, writeFlags } from '../session.js';
 
 const apiGroup = 'rbac.authorization.k8s.io';
@@ -24,7 +24,7 @@ export const createServiceAccount: Verb = {
   usage: 'NAME',
   flags: writeFlags,
   run: async (session) =>
-    session.createNamed(serviceAccountKind, {}).catch(failedTo('create serviceaccount:')),
+    session.createNamed(serviceAccountKind, {}).catch(rethrowAsFailure('create serviceaccount:')),
 };
 
 const createRole = (kind: KindInfo): Verb => ({
@@ -63,7 +63,7 @@ const createBinding = (kind: KindInfo): Verb => ({
     };
     await session
       .createNamed(kind, { roleRef, subjects: subjectsOf(args) })
-      .catch(failedTo(`create ${kind.singular}:`));
+      .catch(rethrowAsFailure(`create ${kind.singular}:`));
   },
 });
 

@@ -1,6 +1,6 @@
 import { configMapKind } from '@kubelab/api';
 import { dataFlags, dataUsage, readDataFromFlags, toBase64Data } from '../data-sources.js';
-import { failedTo } from '../errors.js';
+import { rethrowAsFailure } from '../errors.js';
 import { type Verb, writeFlags } from '../session.js';
 
 const encoder = new TextEncoder();
@@ -20,6 +20,6 @@ export const createConfigMap: Verb = {
     const binaryData = toBase64Data(entries.filter((entry) => !isValidUtf8(entry)));
     await session
       .create(configMapKind, { apiVersion: 'v1', kind: 'ConfigMap', metadata, data, binaryData })
-      .catch(failedTo('create configmap:'));
+      .catch(rethrowAsFailure('create configmap:'));
   },
 };

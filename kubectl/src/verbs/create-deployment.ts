@@ -1,6 +1,6 @@
 import { deploymentKind } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
-import { failedTo } from '../errors.js';
+import { rethrowAsFailure } from '../errors.js';
 import { type Verb, writeFlags } from '../session.js';
 
 export const createDeployment: Verb = {
@@ -37,7 +37,7 @@ export const createDeployment: Verb = {
         spec,
         status: {},
       })
-      .catch(failedTo('create deployment:'));
+      .catch(rethrowAsFailure('create deployment:'));
   },
 };
 

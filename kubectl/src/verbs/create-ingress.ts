@@ -1,7 +1,7 @@
 import { knownKind } from '@kubelab/api';
 import { splitKeyValue } from '../arguments.js';
 import { KubectlError } from '../contract.js';
-import { failedTo } from '../errors.js';
+import { rethrowAsFailure } from '../errors.js';
 import { type Verb, writeFlags } from '../session.js';
 
 export const createIngress: Verb = {
@@ -54,7 +54,7 @@ export const createIngress: Verb = {
         spec,
         status: { loadBalancer: {} },
       })
-      .catch(failedTo('create ingress:'));
+      .catch(rethrowAsFailure('create ingress:'));
   },
 };
 

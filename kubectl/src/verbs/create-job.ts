@@ -1,6 +1,6 @@
 import { type CronJob, knownKind } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
-import { failedTo } from '../errors.js';
+import { rethrowAsFailure } from '../errors.js';
 import { type Session, type Verb, writeFlags } from '../session.js';
 
 const jobKind = knownKind('batch', 'v1', 'Job');
@@ -17,7 +17,7 @@ export const createJob: Verb = {
     if (cronJobReference !== undefined && session.args.command.length > 0)
       throw new KubectlError('cannot specify --from and command');
     const job = cronJobReference === undefined ? { spec: jobSpec(session, 'Never') } : await fromCronJob(session, cronJobReference);
-    await session.createNamed(jobKind, { ...job, status: {} }).catch(failedTo('create job:'));
+    await session.createNamed(jobKind, { ...job, status: {} }).catch(rethrowAsFailure('create job:'));
   },
 };
 
@@ -32,7 +32,7 @@ export const createCronJob: Verb = {
       spec: jobSpec(session, args.text('restart') ?? 'OnFailure'),
     };
     const spec = { schedule: args.required('schedule'), jobTemplate };
-    await session.createNamed(cronJobKind, { spec, status: {} }).catch(failedTo('create cronjob:'));
+    await session.createNamed(cronJobKind, { spec, status: {} }).catch(rethrowAsFailure('create cronjob:'));
   },
 };
 

@@ -1,7 +1,7 @@
 import { knownKind } from '@kubelab/api';
 import { parseLabels } from '../arguments.js';
 import { KubectlError, RefusedError } from '../contract.js';
-import { failedTo } from '../errors.js';
+import { rethrowAsFailure } from '../errors.js';
 import { type Verb, writeFlags } from '../session.js';
 
 export const createDisruptionBudget: Verb = {
@@ -29,7 +29,7 @@ export const createDisruptionBudget: Verb = {
     const status = { currentHealthy: 0, desiredHealthy: 0, disruptionsAllowed: 0, expectedPods: 0 };
     await session
       .createNamed(knownKind('policy', 'v1', 'PodDisruptionBudget'), { spec, status })
-      .catch(failedTo('create poddisruptionbudgets:'));
+      .catch(rethrowAsFailure('create poddisruptionbudgets:'));
   },
 };
 
@@ -52,6 +52,6 @@ export const createPriorityClass: Verb = {
         globalDefault: args.has('global-default') || undefined,
         preemptionPolicy: args.text('preemption-policy') ?? 'PreemptLowerPriority',
       })
-      .catch(failedTo('create priorityclass:'));
+      .catch(rethrowAsFailure('create priorityclass:'));
   },
 };

@@ -1,6 +1,6 @@
 import { knownKind } from '@kubelab/api';
 import { parseResourceList } from '../arguments.js';
-import { failedTo } from '../errors.js';
+import { rethrowAsFailure } from '../errors.js';
 import { type Verb, writeFlags } from '../session.js';
 
 export const createQuota: Verb = {
@@ -14,6 +14,6 @@ export const createQuota: Verb = {
     };
     await session
       .createNamed(knownKind('', 'v1', 'ResourceQuota'), { spec, status: {} })
-      .catch(failedTo('create quota:'));
+      .catch(rethrowAsFailure('create quota:'));
   },
 };

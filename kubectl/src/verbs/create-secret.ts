@@ -1,7 +1,7 @@
 import { goJson, secretKind } from '@kubelab/api';
 import { KubectlError, RefusedError } from '../contract.js';
 import { dataFlags, dataUsage, readDataFromFlags, toBase64Data } from '../data-sources.js';
-import { failedTo } from '../errors.js';
+import { rethrowAsFailure } from '../errors.js';
 import { type Verb, writeFlags } from '../session.js';
 import { readOneFile } from '../user-files.js';
 
@@ -20,7 +20,7 @@ export const createSecret: Verb = {
         type: session.args.text('type'),
         data,
       })
-      .catch(failedTo('create secret'));
+      .catch(rethrowAsFailure('create secret'));
   },
 };
 
@@ -54,7 +54,7 @@ export const createRegistrySecret: Verb = {
     ]);
     await session
       .createNamed(secretKind, { type: 'kubernetes.io/dockerconfigjson', data })
-      .catch(failedTo('create secret'));
+      .catch(rethrowAsFailure('create secret'));
   },
 };
 
@@ -75,6 +75,6 @@ export const createTlsSecret: Verb = {
     ]);
     await session
       .createNamed(secretKind, { type: 'kubernetes.io/tls', data })
-      .catch(failedTo('create secret'));
+      .catch(rethrowAsFailure('create secret'));
   },
 };

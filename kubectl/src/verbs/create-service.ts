@@ -1,6 +1,6 @@
 import { serviceKind } from '@kubelab/api';
 import { KubectlError, RefusedError } from '../contract.js';
-import { failedTo } from '../errors.js';
+import { rethrowAsFailure } from '../errors.js';
 import { type Verb, writeFlags } from '../session.js';
 
 const createService = (type: string, flags: readonly string[]): Verb => ({
@@ -27,7 +27,7 @@ const createService = (type: string, flags: readonly string[]): Verb => ({
     };
     await session
       .createNamed(serviceKind, { metadata: { name, labels }, spec, status: { loadBalancer: {} } })
-      .catch(failedTo(`create ${type} service:`));
+      .catch(rethrowAsFailure(`create ${type} service:`));
   },
 });
 

@@ -1,5 +1,5 @@
 import { isObject, objectPath, serviceAccountKind } from '@kubelab/api';
-import { failedTo } from '../errors.js';
+import { rethrowAsFailure } from '../errors.js';
 import type { Verb } from '../session.js';
 import { requireName } from '../targets.js';
 
@@ -22,7 +22,7 @@ export const createToken: Verb = {
           JSON.stringify({ apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec }),
         ),
       })
-      .catch(failedTo('create token:'));
+      .catch(rethrowAsFailure('create token:'));
     const { terminal } = session.context;
     // A trailing newline is added only on a terminal, so that piped output contains only the token.
     terminal.write(

@@ -1,6 +1,6 @@
 import { type Deployment, deploymentKind, qualifiedResource } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
-import { failedTo } from '../errors.js';
+import { rethrowAsFailure } from '../errors.js';
 import type { Session, Verb } from '../session.js';
 import { readSelectedObjects, reportNoResources, selectorFlags } from '../targets.js';
 
@@ -30,7 +30,7 @@ async function setPaused(session: Session, paused: boolean): Promise<void> {
     if ((spec?.paused ?? false) === paused)
       throw new KubectlError(`${errorPrefix} is ${paused ? 'already' : 'not'} paused`);
     session.report(
-      await session.patch(workload, 'merge', { spec: { paused: paused || null } }).catch(failedTo('patch:')),
+      await session.patch(workload, 'merge', { spec: { paused: paused || null } }).catch(rethrowAsFailure('patch:')),
       paused ? 'paused' : 'resumed',
     );
   });

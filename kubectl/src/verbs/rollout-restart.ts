@@ -1,6 +1,6 @@
 import { type Deployment, qualifiedResource, timestamp } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
-import { failedTo } from '../errors.js';
+import { rethrowAsFailure } from '../errors.js';
 import { hasRollouts } from '../revisions.js';
 import type { Verb } from '../session.js';
 import { readSelectedObjects, reportNoResources, selectorFlags } from '../targets.js';
@@ -26,7 +26,7 @@ export const rolloutRestart: Verb = {
           `failed to create patch for ${metadata.name}: if restart has already been triggered within the past second, please wait before attempting to trigger another`,
         );
       const patch = { spec: { template: { metadata: { annotations: { [restartedAt]: now } } } } };
-      session.report(await session.patch(workload, 'merge', patch).catch(failedTo('patch:')), 'restarted');
+      session.report(await session.patch(workload, 'merge', patch).catch(rethrowAsFailure('patch:')), 'restarted');
     });
   },
 };

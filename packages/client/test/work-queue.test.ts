@@ -228,14 +228,14 @@ t.test("a reconcile's span is a child of its cause, and a retry continues the tr
     return undefined;
   });
   await advance(100);
-  const [failed, retried] = tracer.spans();
-  t.strictSame(spanIds, [failed?.spanId, retried?.spanId]);
-  t.has(failed, {
+  const [failedSpan, retried] = tracer.spans();
+  t.strictSame(spanIds, [failedSpan?.spanId, retried?.spanId]);
+  t.has(failedSpan, {
     name: 'reconcile test',
     attributes: { 'k8s.object': 'a' },
     parentSpanId: parseTraceparent(sampled(2))?.spanId,
     links: [sampled(1)],
     error: 'stale',
   });
-  t.has(retried, { parentSpanId: failed?.spanId, error: '' });
+  t.has(retried, { parentSpanId: failedSpan?.spanId, error: '' });
 });

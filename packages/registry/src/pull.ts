@@ -198,7 +198,7 @@ async function fetchBlobs(
   blobs: readonly Descriptor[],
 ) {
   const queue = [...blobs];
-  const failed = new AbortController();
+  const abortOnFailure = new AbortController();
   const arrived = new Map(blobs.map(({ digest }) => [digest, new Deferred()]));
   const [config, ...layers] = blobs;
   if (config !== undefined)
@@ -207,7 +207,7 @@ async function fetchBlobs(
       layers,
       arrival: ({ digest }) => arrived.get(digest)?.promise ?? Promise.resolve(),
     });
-  const combinedSignal = signal === undefined ? failed.signal : AbortSignal.any([signal, failed.signal]);
+  const combinedSignal = signal === undefined ? abortOnFailure.signal : AbortSignal.any([signal, abortOnFailure.signal]);
   const work = async () => {
     for (let blob = queue.shift(); blob !== undefined; blob = queue.shift()) {
       const { digest } = blob;
@@ -216,7 +216,7 @@ async function fetchBlobs(
         await store.add(descriptor, (offset) => client.blob(descriptor, offset), combinedSignal);
         arrived.get(digest)?.resolve();
       } catch (error) {
-        failed.abort(new RegistryError('unavailable', 'another layer of the image failed'));
+        abortOnFailure.abort(new RegistryError('unavailable', 'another layer of the image failed'));
         if (error instanceof RegistryError) throw error;
         throw isConnectionError(error)
           ? new RegistryError('unavailable', `${digest}: ${message(error)}`)
@@ -227,7 +227,7 @@ async function fetchBlobs(
   const results = await Promise.allSettled(Array.from({ length: downloadsMax }, work));
   // Report the failure that came first. It cancelled the other downloads, whose errors add no information.
   const errors = results.flatMap((result) => (result.status === 'rejected' ? [result.reason] : []));
-  const [firstError = undefined] = errors.filter((error) => error !== failed.signal.reason);
+  const [firstError = undefined] = errors.filter((error) => error !== abortOnFailure.signal.reason);
   if (errors.length === 0) return;
   for (const arrival of arrived.values()) arrival.reject(firstError ?? errors[0]);
   throw firstError ?? errors[0];

@@ -119,8 +119,8 @@ class StoreClient implements Store {
           }));
         return member.client.openStream('store.watch', resumed, { deadlineMs: Number.POSITIVE_INFINITY });
       },
-      failed: (error) => {
-        if (member !== undefined) this.#members.failed(member, error, Number.POSITIVE_INFINITY);
+      onFailure: (error) => {
+        if (member !== undefined) this.#members.recordFailure(member, error, Number.POSITIVE_INFINITY);
       },
       over: () => this.#watches.delete(watch),
       signal: options?.signal,
@@ -223,7 +223,7 @@ class StoreClient implements Store {
         if (gone() || this.#closed || !mayRetry(failure, false)) throw failure;
         const nowMs = clock.monotonicMs();
         failingSinceMs ??= nowMs;
-        this.#members.failed(member, error, nowMs - failingSinceMs);
+        this.#members.recordFailure(member, error, nowMs - failingSinceMs);
         if (!mayRetry(failure, options.write)) throw failure;
         if (nowMs + delayMs >= untilMs) throw deadlineError(failure);
         if (failure.code === 'timeout') tryMs *= 2;

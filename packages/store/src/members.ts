@@ -211,7 +211,7 @@ export class Members {
    * Learns from a failure: which member leads, that there is no leader, or that the member is gone.
    * `failingMs`: how long the caller's request has been failing.
    */
-  failed(member: Member, error: WireError, failingMs: number): void {
+  recordFailure(member: Member, error: WireError, failingMs: number): void {
     // The member is overloaded, or this client read too slowly. Another member would not help.
     if (error.code === 'resourceExhausted' || (error.code === 'deadlineExceeded' && isUsable(member))) return;
     const { leader, store } = error.details;

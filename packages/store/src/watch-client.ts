@@ -14,7 +14,7 @@ export interface WatchSource {
    */
   open(message: Message): Promise<WireStream>;
   /** Called when the stream fails, so that the client can switch to another member. */
-  failed(error: WireError): void;
+  onFailure(error: WireError): void;
   /** Called when the watch closes. */
   over(): void;
   readonly signal: AbortSignal | undefined;
@@ -76,7 +76,7 @@ export class ResumingWatch implements StoreWatch {
           if (!(error instanceof WireError)) throw error;
           const failure = fromWireError(error);
           if (fatalCodes.has(failure.code)) throw failure;
-          this.#source.failed(error);
+          this.#source.onFailure(error);
         }
         if (this.#closed) return;
         await this.#world.timers.sleep(delayMs * (0.5 + this.#world.random.next() / 2));

@@ -91,7 +91,7 @@ function scriptedWatch(request: WatchRequest, scripts: readonly Script[], keys: 
       const version = () => Promise.resolve(keys.version);
       return { stream, progress: new ProgressCheck({ version, range: keys.range }, request) };
     },
-    failed: () => undefined,
+    onFailure: () => undefined,
     over: () => undefined,
     signal: undefined,
   });

@@ -46,8 +46,8 @@ t.test('a log line is readable in a terminal', async (t) => {
   );
   t.match(formatLogLine(line, { colour: true }), '\u001b[33mW\u001b[0m');
   t.equal(formatLogLine('something else\n', { colour: false }), 'something else');
-  const [failed = ''] = captureLogs((log) => log.error({ error: new Error('boom') }, 'failed'));
-  t.match(formatLogLine(failed, { colour: false }), /failed\n {4}Error: boom\n {4}at /);
+  const [errorLine = ''] = captureLogs((log) => log.error({ error: new Error('boom') }, 'failed'));
+  t.match(formatLogLine(errorLine, { colour: false }), /failed\n {4}Error: boom\n {4}at /);
   const [odd = ''] = captureLogs((log) => log.info({ pod: 'a\u009b2J' }, 'clear \u001b[2J'));
   t.match(formatLogLine(odd, { colour: false }), 'clear ^[[2J pod=a\\u009b2J');
 });

@@ -38,7 +38,7 @@ t.test('an error in a handler affects only its own client', async (t) => {
       if (request.url === '/begun') socket.write('HTTP/1.1 101 Switching Protocols\r\n\r\n');
       return handle(request);
     },
-    failed: (error) => failures.push(String(error)),
+    onError: (error) => failures.push(String(error)),
   });
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');

@@ -77,8 +77,8 @@ t.test('scheduled faults are injected when they are due, once each time', async 
 t.test('the phase shows the result of the last injection', async (t) => {
   t.match(plan({ records: [record(0, 'active')] }).status, { phase: 'Injected', message: 'kill leader' });
   t.match(plan({ records: [record(0, 'healed')] }).status, { phase: 'Healed' });
-  const failed = { ...record(0, 'failed'), error: 'nobody is there' };
-  t.match(plan({ records: [failed] }).status, { phase: 'Failed', message: 'nobody is there' });
+  const failedRecord = { ...record(0, 'failed'), error: 'nobody is there' };
+  t.match(plan({ records: [failedRecord] }).status, { phase: 'Failed', message: 'nobody is there' });
   t.match(plan({ schedule: { ...once, startAfterMs: 90_000 } }).status, {
     phase: 'Pending',
     message: /1m30s/,

@@ -130,10 +130,10 @@ t.test(
     );
     t.equal(await cluster.addressOf('a'), undefined);
     await cluster.addNode('node-1');
-    const failed = () => cluster.events('SyncLoadBalancerFailed');
-    await cluster.waitUntil('the port is refused', async () => (await failed()).length > 0);
+    const getFailureEvents = () => cluster.events('SyncLoadBalancerFailed');
+    await cluster.waitUntil('the port is refused', async () => (await getFailureEvents()).length > 0);
     t.match(
-      (await failed())[0],
+      (await getFailureEvents())[0],
       'sudo sysctl -w net.ipv4.ip_unprivileged_port_start=80 | sudo tee -a /etc/sysctl.d/99-kubelab.conf',
     );
     t.equal(await cluster.addressOf('a'), undefined);
@@ -143,7 +143,7 @@ t.test(
     await cluster.patch(serviceKind, 'a', { spec: { ports: [{ name: 'other', port: 81 }] } });
     await cluster.advance(30_000);
     t.equal(await cluster.addressOf('a'), '127.160.0.1');
-    t.equal((await failed()).length, 1);
+    t.equal((await getFailureEvents()).length, 1);
     t.strictSame(cluster.errors, []);
   },
 );

@@ -28,7 +28,7 @@ interface Discovery {
   /** Each resource appears once, in the version with the highest priority. */
   readonly kinds: KindInfo[];
   /** The `GROUP/VERSION` of each API that is unavailable. */
-  readonly failed: string[];
+  readonly unavailableApis: string[];
 }
 
 const isAggregated = (apiService: APIService | undefined) => apiService?.spec?.service !== undefined;
@@ -38,13 +38,13 @@ export async function discoverAggregated(context: ControllerContext, callContext
   const apiServices = context.informer<APIService>(apiServiceKind).list().filter(isAggregated);
   apiServices.sort((a, b) => (a.spec?.versionPriority ?? 0) - (b.spec?.versionPriority ?? 0));
   const byResource = new Map<string, KindInfo>();
-  const failed: string[] = [];
+  const unavailableApis: string[] = [];
   for (const apiService of apiServices) {
     const kinds = await readKinds(context, apiService, callContext);
-    if (kinds === undefined) failed.push(`${apiService.spec?.group}/${apiService.spec?.version}`);
+    if (kinds === undefined) unavailableApis.push(`${apiService.spec?.group}/${apiService.spec?.version}`);
     for (const kind of kinds ?? []) byResource.set(qualifiedResource(kind), kind);
   }
-  return { kinds: [...byResource.values()], failed: failed.sort() };
+  return { kinds: [...byResource.values()], unavailableApis: unavailableApis.sort() };
 }
 
 /** Returns undefined if the API is unavailable. */

@@ -127,11 +127,11 @@ t.test('the status counts nodes, and revisions that pods still use are not prune
 });
 
 t.test('failed pods are deleted after 0, 1, 2 and 4 s; a spec change resets the backoff', async (t) => {
-  const failed = daemonPod('a-new', 'Failed');
-  const scene = sceneOf({}, failed, bNew);
+  const failedPod = daemonPod('a-new', 'Failed');
+  const scene = sceneOf({}, failedPod, bNew);
   const deletion = ['DELETE pods/a-new'];
-  const failAgain = async (pod = failed) => {
-    await scene.remove(failed).run();
+  const failAgain = async (pod = failedPod) => {
+    await scene.remove(failedPod).run();
     scene.put(pod);
   };
   t.strictSame(await scene.run(), deletion);

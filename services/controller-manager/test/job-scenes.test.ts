@@ -97,7 +97,7 @@ t.test('the first matching rule of a podFailurePolicy applies, and exit code 0 m
     { action: 'FailJob', onExitCodes: { operator: 'NotIn', values: [2] } },
     { action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] },
   ];
-  const actionFor = (failed: Pod) => judgeFailure(job({ podFailurePolicy: { rules } }), failed).action;
+  const actionFor = (failedPod: Pod) => judgeFailure(job({ podFailurePolicy: { rules } }), failedPod).action;
   const containers = [{}, exited(0), exited(1), exited(2), { name: 'side', ...exited(2) }, exited(3)];
   t.equal(
     containers.map((status) => actionFor(withContainers('Failed', status))).join(),
@@ -113,7 +113,7 @@ t.test('the first matching rule of a podFailurePolicy applies, and exit code 0 m
 
 t.test('a terminating pod counts as failed, unless the Job awaits its exit or succeeded', async (t) => {
   const pods = [makePod('Running', 'going', deleting), makePod('Running', 'busy'), makePod('Failed', 'failed')];
-  for (const [spec, ending, failed, released] of [
+  for (const [spec, ending, expectedFailedUids, released] of [
     [{}, undefined, 'going,failed', 2],
     [{ podReplacementPolicy: 'Failed' }, undefined, 'failed', 1],
     [onUnready('Count'), undefined, 'failed', 1],
@@ -121,7 +121,7 @@ t.test('a terminating pod counts as failed, unless the Job awaits its exit or su
     [{}, 'FailureTarget', 'going,busy,failed', 3],
   ] as const) {
     const { status, release } = countPods(job(spec), pods, ending);
-    t.strictSame([status.uncountedTerminatedPods?.failed?.join(), release.length], [failed, released]);
+    t.strictSame([status.uncountedTerminatedPods?.failed?.join(), release.length], [expectedFailedUids, released]);
   }
   t.equal(countPods({ ...job(), ...baseObject('Job', 'work', deleting) }, pods).release.length, 3);
 });
@@ -266,9 +266,9 @@ t.test('the pods of a job without indexes have neither an index nor a hostname',
 });
 
 t.test("an index's failed pod keeps its finalizer until its successor exists", async (t) => {
-  const [testJob, failed] = [job({ backoffLimitPerIndex: 1, ...indexed }), makePod('Failed', 'x', withIndex(0))];
-  t.strictSame(countPods(testJob, [failed]).release, []);
-  t.strictSame(countPods(testJob, [failed, makePod('Running', 'y', withIndex(0))]).release, [failed]);
+  const [testJob, failedPod] = [job({ backoffLimitPerIndex: 1, ...indexed }), makePod('Failed', 'x', withIndex(0))];
+  t.strictSame(countPods(testJob, [failedPod]).release, []);
+  t.strictSame(countPods(testJob, [failedPod, makePod('Running', 'y', withIndex(0))]).release, [failedPod]);
 });
 
 t.test('a pod that appears after the deletion of its job loses its finalizer', async (t) => {

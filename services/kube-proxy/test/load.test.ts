@@ -89,13 +89,13 @@ t.test('requests of 200 clients succeed while endpoints change', async (t) => {
   await serve(backends);
   let isStopped = false;
   let responseCount = 0;
-  const failed: string[] = [];
+  const failedResponses: string[] = [];
   const clients = Array.from({ length: 200 }, async (_, client) => {
     for (let count = 0; !isStopped; count += 1) {
       const text = `${client}/${count}`;
       const response = await sendRequest(port, text);
       if (response === text) responseCount += 1;
-      else failed.push(response);
+      else failedResponses.push(response);
     }
   });
   for (let round = 0; round < 10; round += 1) {
@@ -111,7 +111,7 @@ t.test('requests of 200 clients succeed while endpoints change', async (t) => {
   await world.timers.sleep(100);
   isStopped = true;
   await Promise.all(clients);
-  t.strictSame(failed, []);
+  t.strictSame(failedResponses, []);
   t.ok(responseCount > 200, `${responseCount} answers`);
 });
 

@@ -26,7 +26,7 @@ t.test('a strict proxy chooses at random, never retries, and ignores failures', 
   const choice = { client: '10.244.1.2', nowMs: 0, refusedBackends: [] };
   const choices = (affinityMs?: number) =>
     Array.from({ length: 400 }, () => balancer.choose({ ...listener, affinityMs }, choice)?.name);
-  balancer.failed(dead, 0);
+  balancer.markFailed(dead, 0);
   // The dead backend still gets about half of the 400 connections.
   t.ok(Math.abs(choices().filter((name) => name === 'dead').length - 200) < 40);
   // Round robin would never choose the same backend three times in a row.

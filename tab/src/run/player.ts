@@ -24,7 +24,7 @@ export interface PlayerListener {
   changed(time: TimeState, rate: number): void;
   /** The run has reached its maximum duration. */
   ended(): void;
-  failed(error: unknown): void;
+  onError(error: unknown): void;
 }
 
 /**
@@ -107,7 +107,7 @@ export class Player {
     const { clock, timers } = this.#real;
     this.#timer?.cancel();
     if (!this.#isPlaying) return;
-    const tick = () => this.#enqueue(() => this.#tick()).catch(this.#listener.failed);
+    const tick = () => this.#enqueue(() => this.#tick()).catch(this.#listener.onError);
     this.#timer = timers.setTimeout(tick, Math.max(0, this.#tickedAtMs + tickMs - clock.monotonicMs()));
   }
 

@@ -121,7 +121,7 @@ export class DashboardServer {
     const player = new Player({ clock: realClock, timers: realTimers }, run, {
       changed: (time, rate) => this.#post({ type: 'time', time, rate, moment: encodeMoment(run.moment()) }),
       ended: () => this.#setPhase({ type: 'ready', notice: timeLimitNotice }),
-      failed: (error) => this.#fail(error),
+      onError: (error) => this.#fail(error),
     });
     const viewer = await startViewer(run.cluster, player.timersBetweenAdvances());
     const { paused, speed } = 'moment' in beginning ? beginning : { paused: false, speed: 1 };

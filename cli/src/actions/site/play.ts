@@ -37,7 +37,7 @@ export async function testCustomMaterial(
     ...(exercises === undefined ? [] : await exerciseTests(disk, exercises)),
     ...(labs === undefined ? [] : await labTests(disk, labs)),
   ];
-  let failed = 0;
+  let failureCount = 0;
   for (const { title, runsInTab, mustPass, play } of tests) {
     if (!runsInTab) {
       terminal.print(`skipped ${title}: it does not run in a tab`);
@@ -47,11 +47,11 @@ export async function testCustomMaterial(
     const failure = mustPass ? 'FAILED ' : 'WARNING';
     terminal.print(`${problem === undefined ? 'ok     ' : failure} ${title}`);
     for (const line of problem?.trimEnd().split('\n') ?? []) terminal.print(`        ${line}`);
-    if (problem !== undefined && mustPass) failed += 1;
+    if (problem !== undefined && mustPass) failureCount += 1;
   }
-  if (failed > 0)
+  if (failureCount > 0)
     throw new UsageError(
-      `${failed} of ${tests.length} failed, so nothing was written; use --no-play to publish without testing`,
+      `${failureCount} of ${tests.length} failed, so nothing was written; use --no-play to publish without testing`,
     );
 }
 

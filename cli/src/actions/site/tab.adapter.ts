@@ -65,22 +65,22 @@ export async function withTab<T>(
 async function waitForCommandResult(nextMessage: () => Promise<FromWorker>): ReturnType<RunInShell> {
   let output = '';
   let deadlineAtMs: number | undefined;
-  const failed = (reason: string) => ({ code: 1, output: `${output}${reason}` });
+  const failureResult = (reason: string) => ({ code: 1, output: `${output}${reason}` });
   for (;;) {
     const message = await nextMessage();
     if (message.type === 'phase' && message.phase.type === 'failed')
       throw new UsageError(message.phase.message);
     if (message.type === 'reply' && message.reply.type === 'end' && message.reply.error)
-      return failed(message.reply.error);
+      return failureResult(message.reply.error);
     if (message.type === 'time') {
       deadlineAtMs ??= message.time.elapsedMs + commandMinutesMax * 60_000;
       if (message.time.elapsedMs > deadlineAtMs)
-        return failed(`it did not finish within ${commandMinutesMax} minutes`);
+        return failureResult(`it did not finish within ${commandMinutesMax} minutes`);
     }
     if (message.type !== 'shell') continue;
     const { event } = message;
     if (event.type === 'output') output = (output + event.text).slice(-outputLengthMax);
-    if (event.type === 'edit') return failed("it opens an editor; use 'kubectl patch' instead");
+    if (event.type === 'edit') return failureResult("it opens an editor; use 'kubectl patch' instead");
     if (event.type === 'exit') return { code: event.code, output };
   }
 }

@@ -64,11 +64,11 @@ async function gunzipToTempFile(path: string, packed: FileHandle): Promise<FileH
     const name = partialPathOf(join(folder, 'kubelab'));
     return open(name, 'wx+', 0o600).then((handle) => rm(name).then(() => handle));
   };
-  const failed = rethrowAsUsageError(`unpack ${path}`);
+  const handleError = rethrowAsUsageError(`unpack ${path}`);
   // Prefers the backup's directory to the system's temporary directory, which is often a tmpfs.
   const plain = await create(dirname(path))
     .catch(() => create(tmpdir()))
-    .catch(failed);
+    .catch(handleError);
   try {
     await pipeline(
       packed.createReadStream({ start: 0 }),
@@ -81,12 +81,12 @@ async function gunzipToTempFile(path: string, packed: FileHandle): Promise<FileH
   } catch (error) {
     await plain.close();
     if (codeOf(error).startsWith('Z_')) throw new UsageError(`${path} is damaged: ${messageOf(error)}`);
-    return failed(error);
+    return handleError(error);
   }
 }
 
 async function fileOf(path: string, handle: FileHandle): Promise<OpenFile> {
-  const failed = rethrowAsUsageError(`read ${path}`);
+  const handleError = rethrowAsUsageError(`read ${path}`);
   const stats = await handle.stat();
   if (!stats.isFile()) {
     await handle.close();
@@ -94,7 +94,7 @@ async function fileOf(path: string, handle: FileHandle): Promise<OpenFile> {
   }
   const read = async (position: number, length: number) => {
     const buffer = Buffer.allocUnsafe(Math.max(0, Math.min(length, stats.size - position)));
-    const { bytesRead } = await handle.read(buffer, 0, buffer.length, position).catch(failed);
+    const { bytesRead } = await handle.read(buffer, 0, buffer.length, position).catch(handleError);
     return buffer.subarray(0, bytesRead);
   };
   return { path, bytes: stats.size, read, close: () => handle.close() };
@@ -125,14 +125,14 @@ export async function writeAtomically(
       await withHandle(await open(dirname(path), 'r'), (folder) => folder.sync());
     return bytes;
   };
-  const failed = async (error: unknown) => {
+  const handleError = async (error: unknown) => {
     // Ignores a failure to remove the partial file, so that the original error is reported.
     await rm(partialPath, { force: true }).catch(() => undefined);
     return rethrowAsUsageError(`write ${requestedPath}`)(error);
   };
   return withCleanUp(
     () => rmSync(partialPath, { force: true }),
-    () => write().catch(failed),
+    () => write().catch(handleError),
   );
 }
 

@@ -116,8 +116,8 @@ function ignoreNoHistory(error: unknown): undefined {
 }
 
 /** Describes the writes that were sent from the kill until the new leader was known. */
-export function describeWrites({ count, failed, repeated, longestMs, lost }: ProbedWrites): string {
-  const failures = failed === 0 ? 'none failed' : `${failed} failed`;
+export function describeWrites({ count, failedCount, repeated, longestMs, lost }: ProbedWrites): string {
+  const failures = failedCount === 0 ? 'none failed' : `${failedCount} failed`;
   const losses = { true: 'an acknowledged write is LOST', false: 'none was lost' };
   const loss = lost === undefined ? 'etcd is not responding now' : losses[`${lost}`];
   const retryNote = repeated === 0 ? '' : ` (${repeated} got no response and was retried)`;

@@ -11,7 +11,7 @@ const firstAttemptMs = 2_000;
 
 export interface ProbedWrites {
   readonly count: number;
-  readonly failed: number;
+  readonly failedCount: number;
   /** Writes whose response was lost, for example because the leader was killed. They were sent again. */
   readonly repeated: number;
   readonly longestMs: number;
@@ -26,7 +26,7 @@ export class WriteProbe {
   #isStopping = false;
   #writeLoop: Promise<void> | undefined;
   #writeCount = 0;
-  #failed = 0;
+  #failedCount = 0;
   #repeated = 0;
   #longestMs = 0;
   #acknowledged = 0;
@@ -51,7 +51,7 @@ export class WriteProbe {
     await this.#writeLoop;
     return {
       count: this.#writeCount,
-      failed: this.#failed,
+      failedCount: this.#failedCount,
       repeated: this.#repeated,
       longestMs: this.#longestMs,
       lost: await this.#isLost(),
@@ -75,7 +75,7 @@ export class WriteProbe {
       const startMs = clock.monotonicMs();
       this.#writeCount += 1;
       if (await this.#write(this.#writeCount, attemptMs)) this.#acknowledged = this.#writeCount;
-      else this.#failed += 1;
+      else this.#failedCount += 1;
       this.#longestMs = Math.max(this.#longestMs, clock.monotonicMs() - startMs);
       await timers.sleep(pauseMs);
     }

@@ -84,14 +84,14 @@ export function findingsOf(facts: MachineFacts): Finding[] {
 
 function runtimeFindings({ working, failures }: ContainerFacts): Finding[] {
   const subject = 'OCI runtimes';
-  const failed = failures.map(({ ociRuntime, reason }) => `${ociRuntime} failed (${reason})`);
+  const failureTexts = failures.map(({ ociRuntime, reason }) => `${ociRuntime} failed (${reason})`);
   if (working.some((name) => name !== 'built-in'))
-    return [passedCheck(subject, [`working: ${working.join(', ')}`, ...failed].join('; '))];
+    return [passedCheck(subject, [`working: ${working.join(', ')}`, ...failureTexts].join('; '))];
   return [
     failedCheck(
       subject,
       "only kubelab's built-in runtime works, and it does not support all pod settings",
-      ...failed,
+      ...failureTexts,
       ociRuntimeAdvice,
     ),
   ];

@@ -131,7 +131,7 @@ class ScenarioRun {
     try {
       await followStore(internalsOf(this.#cluster).store, this.#stopped.signal, {
         changed: (change) => this.#recorder.change(change),
-        failed: (error) => this.#stopped.abort(error),
+        onError: (error) => this.#stopped.abort(error),
       });
       for (const stage of this.#baseline.stages) {
         await this.#runStage(stage);

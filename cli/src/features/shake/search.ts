@@ -121,14 +121,14 @@ class Search {
     const { stages, plans, kinds, jobs, shrinks } = this.#options;
     this.#tools.progress('Running the scenario twice without faults');
     this.#baseline = await this.#recordBaseline(stages);
-    const failed = failedRun(this.#baseline);
-    const [difference] = failed?.differences ?? [];
+    const failedBaselineRun = failedRun(this.#baseline);
+    const [difference] = failedBaselineRun?.differences ?? [];
     if (difference?.in === 'step')
       throw new UsageError(
-        withOutput(`the scenario fails without faults: ${difference.text}`, failed?.output),
+        withOutput(`the scenario fails without faults: ${difference.text}`, failedBaselineRun?.output),
         2,
       );
-    if (failed !== undefined) return;
+    if (failedBaselineRun !== undefined) return;
     const [firstRun] = this.#baseline.runs;
     if (!firstRun?.entries.some((entry) => entry.is === 'write' && entry.hadEffect))
       throw new UsageError(

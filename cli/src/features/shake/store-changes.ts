@@ -32,7 +32,7 @@ export function resourceOf({
 export async function followStore(
   store: Store,
   signal: AbortSignal,
-  { changed, failed }: { changed(change: StoreChange): void; failed(error: unknown): void },
+  { changed, onError }: { changed(change: StoreChange): void; onError(error: unknown): void },
 ): Promise<void> {
   const report = (type: ChangeType, stored: KeyValue, revision: number) => {
     const [, , group = '', plural = ''] = decoder.decode(stored.key).split('/');
@@ -50,5 +50,5 @@ export async function followStore(
         else if (prevKv !== undefined) report('DELETED', prevKv, kv.modRevision);
       }
   };
-  follow().catch(failed);
+  follow().catch(onError);
 }

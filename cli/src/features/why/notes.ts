@@ -40,12 +40,12 @@ export function clusterNotes(
       .filter(({ namespace }) => namespace === '')
       .map(({ name }) => name),
   );
-  const failed = components.filter(({ name, state }) => state !== 'up' && !mentionedNames.has(name));
+  const failedComponents = components.filter(({ name, state }) => state !== 'up' && !mentionedNames.has(name));
   return [
     ...limited(
       faults.filter(({ id }) => !mentionedNames.has(id)).map(({ id, text }) => `Fault ${id} is active: ${text}`),
     ),
-    ...(failed.length > 0 ? [`Down or not responding: ${failed.map(({ name }) => name).join(', ')}`] : []),
+    ...(failedComponents.length > 0 ? [`Down or not responding: ${failedComponents.map(({ name }) => name).join(', ')}`] : []),
     ...new Set(gaps),
   ];
 }

@@ -117,7 +117,7 @@ async function findConnectionProblem(
   // for each client.
   if (listening.state === 'wrongAddress' || listening.state === 'wrongPort')
     return `the pod ${listening.text}`;
-  const failed = (await evidence.failedConnections()).find(
+  const failedAttempt = (await evidence.failedConnections()).find(
     (candidate) =>
       from &&
       candidate.clientPod === keyOf(from) &&
@@ -126,9 +126,9 @@ async function findConnectionProblem(
       evidence.nowMs - candidate.timeMs < recentMs,
   );
   const nodeName = to.spec?.nodeName ?? '';
-  if ((stalled > 0 || failed) && (await nodeDisruption(evidence, nodeName)))
+  if ((stalled > 0 || failedAttempt) && (await nodeDisruption(evidence, nodeName)))
     return `its node ${nodeName} is unavailable${suffix}`;
-  if (failed?.backend?.result === 'refused' && listening.state !== 'listening')
+  if (failedAttempt?.backend?.result === 'refused' && listening.state !== 'listening')
     return 'the pod refused the last connection';
   const isCut = stalled > 0 && evidence.faults.some((record) => impactOn(record, to) !== undefined);
   return isCut ? `the pod does not respond${suffix}` : undefined;

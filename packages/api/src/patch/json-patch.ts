@@ -43,7 +43,7 @@ class NotApplicable extends Error {
 export function jsonPatch(
   target: unknown,
   patch: unknown,
-  errorOf: (failed: FailedOperation) => Error = rejectedError,
+  errorOf: (failure: FailedOperation) => Error = rejectedError,
 ): unknown {
   if (!Array.isArray(patch) || !patch.every((operation) => operation === null || isObject(operation)))
     throw statusErrors.badRequest('error decoding patch: a JSON patch is a list of operations');

@@ -118,7 +118,7 @@ class EtcdStore implements Store {
         const progress = new ProgressCheck({ version, range: (keys) => this.range(keys) }, request);
         return { stream: await endpoint.channel.stream(watchMethod), progress };
       },
-      failed: () => this.#endpoints.leave(this.#watches.get(watch)),
+      onFailure: () => this.#endpoints.leave(this.#watches.get(watch)),
       over: () => this.#watches.delete(watch),
       signal: options?.signal,
     });

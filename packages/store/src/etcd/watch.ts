@@ -23,7 +23,7 @@ export interface EtcdWatchSource {
   /** Opens a stream on the current member. */
   open(): Promise<{ readonly stream: Stream; readonly progress: ProgressCheck }>;
   /** Called when the stream fails, so that the client switches to another member. */
-  failed(): void;
+  onFailure(): void;
   /** Called when the watch closes. */
   over(): void;
   readonly signal: AbortSignal | undefined;
@@ -93,7 +93,7 @@ export class EtcdWatch implements StoreWatch {
           if (failure !== undefined) throw failure;
         }
         if (this.#closed) return;
-        this.#source.failed();
+        this.#source.onFailure();
         await this.#world.timers.sleep(delayMs * (0.5 + this.#world.random.next() / 2));
         delayMs = Math.min(retryDelayMaxMs, delayMs * 2);
       }

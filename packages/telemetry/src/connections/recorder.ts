@@ -201,7 +201,7 @@ export class HopTrace {
   }
 
   /** `action` completes a sentence that begins with the backend's name. */
-  backendFailed(action: string): void {
+  recordBackendFailure(action: string): void {
     this.end('reset', `${this.#attempts.at(-1)?.name ?? 'the backend'} ${action}`);
   }
 

@@ -10,7 +10,7 @@ export interface HttpHandlers {
   /** Absent if another listener, such as ws, handles upgrades. */
   readonly upgrade?: (request: IncomingMessage, socket: Duplex, head: Buffer) => void | Promise<void>;
   /** Receives each error, for logging. */
-  readonly failed: (error: unknown) => void;
+  readonly onError: (error: unknown) => void;
 }
 
 /**
@@ -18,19 +18,19 @@ export interface HttpHandlers {
  * thrown in an event listener terminates the process: one malformed request (such as `GET //`, or a name that
  * is invalid in a header) would crash a component.
  */
-export function serveHttpSafely(server: Server, { request, upgrade, failed }: HttpHandlers): void {
+export function serveHttpSafely(server: Server, { request, upgrade, onError }: HttpHandlers): void {
   server.on('request', (incoming, response) => {
     guarded(
       () => request(incoming, response),
       (error) => {
-        failed(error);
+        onError(error);
         refuseRequest(response);
       },
     );
   });
   rejectUnreadableRequests(server);
   // A failed accept (no free file descriptor, for example) affects only that connection.
-  server.on('error', failed);
+  server.on('error', onError);
   if (upgrade === undefined) return;
   server.on('upgrade', (incoming: IncomingMessage, socket: Duplex, head: Buffer) => {
     // An upgraded socket no longer belongs to the server, so nobody else would listen to its errors.
@@ -39,7 +39,7 @@ export function serveHttpSafely(server: Server, { request, upgrade, failed }: Ht
     guarded(
       () => upgrade(incoming, socket, head),
       (error) => {
-        failed(error);
+        onError(error);
         if (bytesWritten(socket) === writtenBefore) refuseUpgrade(socket, 400);
         else socket.destroy();
       },
@@ -80,12 +80,12 @@ export function rejectUnreadableRequests(server: Server): void {
   });
 }
 
-/** Runs `work` and passes its error or rejection to `failed`. */
-function guarded(work: () => void | Promise<void>, failed: (error: unknown) => void): void {
+/** Runs `work` and passes its error or rejection to `onError`. */
+function guarded(work: () => void | Promise<void>, onError: (error: unknown) => void): void {
   try {
-    Promise.resolve(work()).catch(failed);
+    Promise.resolve(work()).catch(onError);
   } catch (error) {
-    failed(error);
+    onError(error);
   }
 }
 

@@ -246,7 +246,7 @@ async function listen(options: ListenOptions): Promise<Listener> {
         (error: unknown) => respond({ status: 500, contentType: 'text/plain', text: `${String(error)}\n` }),
       );
     },
-    failed: () => undefined, // The client got 400; a listener has no log of its own.
+    onError: () => undefined, // The client got 400; a listener has no log of its own.
   });
   server.on('connection', (ws, request) => {
     try {

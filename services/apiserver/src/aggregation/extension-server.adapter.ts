@@ -134,16 +134,16 @@ export class ExtensionServer {
         rejectUnauthorized: false,
         ...(caPem === undefined ? {} : { ca: caPem, allowPartialTrustChain: true }),
       });
-      const failed = (error: Error) => {
+      const fail = (error: Error) => {
         timer.cancel();
         secure.destroy();
         reject(error);
       };
       const onTimeout = () =>
-        failed(new Error(`no TLS connection to ${host}:${port} within ${connectTimeoutMs} ms`));
+        fail(new Error(`no TLS connection to ${host}:${port} within ${connectTimeoutMs} ms`));
       const timer = world.timers.setTimeout(onTimeout, connectTimeoutMs);
-      plain.on('error', failed);
-      secure.on('error', failed);
+      plain.on('error', fail);
+      secure.on('error', fail);
       secure.once('close', () => {
         plain.destroy();
         done();
@@ -154,7 +154,7 @@ export class ExtensionServer {
           ? undefined
           : certificateErrorText(secure, { name: serverName, caPem });
         if (fault === undefined) resolve(secure);
-        else failed(new Error(fault));
+        else fail(new Error(fault));
       });
     });
   }

@@ -188,7 +188,7 @@ function sendRequest(world: World, call: ApiCall, target: ProxyTarget): Promise<
       createConnection: () =>
         openConnection(target, {
           connected: () => timer.cancel(),
-          failed: (error) => request.destroy(error),
+          onError: (error) => request.destroy(error),
         }),
     });
     const onClientDisconnect = () => request.destroy(new Error('the client has gone'));
@@ -207,7 +207,7 @@ function sendRequest(world: World, call: ApiCall, target: ProxyTarget): Promise<
 
 function openConnection(
   target: ProxyTarget,
-  { connected, failed }: { readonly connected: () => void; readonly failed: (error: Error) => void },
+  { connected, onError }: { readonly connected: () => void; readonly onError: (error: Error) => void },
 ): Duplex {
   const { stream, host, port, scheme } = target;
   const plain = stream === undefined ? connect({ host, port }) : new WireDuplex(stream);
@@ -215,6 +215,6 @@ function openConnection(
   if (scheme === 'http') return plain;
   // Like in Kubernetes, the certificate is not verified, because servers in pods
   // usually have self-signed ones.
-  plain.on('error', failed);
+  plain.on('error', onError);
   return connectTls({ socket: plain, rejectUnauthorized: false });
 }

@@ -139,7 +139,7 @@ function problemOf(test: Json): string | undefined {
 
 t.test('the CEL evaluator passes the cel-spec conformance tests', async (t) => {
   let passed = 0;
-  const failed: string[] = [];
+  const failures: string[] = [];
   const visit = (suite: Suite, path: readonly string[]): void => {
     for (const inner of suite.suites ?? []) visit(inner, [...path, inner.name]);
     for (const { original } of suite.tests ?? []) {
@@ -151,7 +151,7 @@ t.test('the CEL evaluator passes the cel-spec conformance tests', async (t) => {
       try {
         const problem = problemOf(original);
         if (problem === undefined) passed += 1;
-        else failed.push(`${name}: ${original.expr}: ${problem}`);
+        else failures.push(`${name}: ${original.expr}: ${problem}`);
       } catch (error) {
         if (!(error instanceof NotApplicable)) throw error;
       }
@@ -159,9 +159,9 @@ t.test('the CEL evaluator passes the cel-spec conformance tests', async (t) => {
   };
   visit(tests, []);
   t.strictSame(
-    failed.filter((name) => !formatTests.test(name)),
+    failures.filter((name) => !formatTests.test(name)),
     [],
   );
-  t.equal(failed.length, expectedFormatFailures);
+  t.equal(failures.length, expectedFormatFailures);
   t.ok(passed > 1_400, `${passed} passed`);
 });

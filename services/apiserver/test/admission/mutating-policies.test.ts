@@ -1,6 +1,6 @@
 import t from 'tap';
 import { eventually, pick, type TestServer } from '../harness.js';
-import { failed, hook, maps, mutating, patchOf, withHooks } from './webhook-support.js';
+import { codeAndMessage, hook, maps, mutating, patchOf, withHooks } from './webhook-support.js';
 
 const atomicError =
   'error applying patch: invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs';
@@ -162,7 +162,7 @@ const creatorFor =
   ({ call }: TestServer) =>
   async (path: string, body: object) => {
     const response = await call('POST', path, { body });
-    t.equal(response.code, 201, failed(response));
+    t.equal(response.code, 201, codeAndMessage(response));
   };
 
 t.test('mutating policies apply through their bindings', async (t) => {
@@ -201,7 +201,7 @@ t.test('mutating policies apply through their bindings', async (t) => {
   );
   for (const [caseIndex, row] of rows.entries()) {
     const response = await send(caseIndex, row);
-    const actualResult = row.resultPath === undefined ? failed(response) : response.at(row.resultPath);
+    const actualResult = row.resultPath === undefined ? codeAndMessage(response) : response.at(row.resultPath);
     t.strictSame(actualResult, row.result, `${row.name}: ${response.text}`);
   }
 
@@ -258,7 +258,7 @@ t.test('invalid policies are rejected', async (t) => {
     const body = { metadata: { name: 'wrong' }, spec };
     const response = await server.call('POST', `${registration}/mutatingadmissionpolicies`, { body });
     t.equal(
-      failed(response),
+      codeAndMessage(response),
       `422 MutatingAdmissionPolicy.admissionregistration.k8s.io "wrong" is invalid: ${expectedError}`,
     );
   }
@@ -304,5 +304,5 @@ t.test('a policy for v1 of a custom resource also mutates updates through v2', a
   t.equal((await update()).at('apiVersion'), 'example.com/v2');
   await policy('tags', 'Object{spec: Object.spec{tags: ["a"]}}');
   const expectedError = `${denied('tags')} ${atomicError}: .spec.tags`;
-  await eventually('atomic lists are refused', async () => failed(await update()) === expectedError);
+  await eventually('atomic lists are refused', async () => codeAndMessage(await update()) === expectedError);
 });

@@ -2,7 +2,7 @@ import t from 'tap';
 import { type ApiResult, eventually, pick, type TestServer } from '../harness.js';
 import {
   configure,
-  failed,
+  codeAndMessage,
   hook,
   mutating,
   patchOf,
@@ -60,7 +60,7 @@ t.test('webhooks receive CONNECT requests with their options', async (t) => {
     });
     hooks.answers.set('/connects', () => ({ allowed: false, status: { code: 403, message: 'not now' } }));
     const rejection = await call('GET', path, { query });
-    t.equal(failed(rejection), '403 admission webhook "connects.example.com" denied the request: not now');
+    t.equal(codeAndMessage(rejection), '403 admission webhook "connects.example.com" denied the request: not now');
   }
 });
 
@@ -75,7 +75,7 @@ t.test('a policy can forbid exec', async (t) => {
   const binding = { policyName: 'no-rm', validationActions: ['Deny'] };
   await create(server, 'validatingadmissionpolicybindings', { metadata: { name: 'no-rm' }, spec: binding });
   const execInPod = (command: string) => call('GET', `${podsPath}/web/exec`, { query: { command, stdout: '1' } });
-  await eventually('exec is forbidden', async () => /denied request: no rm$/.test(failed(await execInPod('rm'))));
+  await eventually('exec is forbidden', async () => /denied request: no rm$/.test(codeAndMessage(await execInPod('rm'))));
   t.equal((await execInPod('ls')).code, 404);
   await call('DELETE', `${registration}/validatingadmissionpolicybindings/no-rm`);
 });
@@ -97,7 +97,7 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
       },
     }),
   ];
-  for (const response of created) t.equal(response.code, 201, failed(response));
+  for (const response of created) t.equal(response.code, 201, codeAndMessage(response));
   const matchAll = { rules: rules(['pods', 'pods/*', 'bindings', 'deployments', '*/scale', '*/token']) };
   await configure(server, validating, [hook('sees', matchAll)]);
   await call('POST', mutating, {
@@ -170,7 +170,7 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
   for (const [method, path, body, request] of cases) {
     hooks.calls.length = 0;
     const response = await call(method, path, { body });
-    t.ok(response.code < 300, `${path}: ${failed(response)}`);
+    t.ok(response.code < 300, `${path}: ${codeAndMessage(response)}`);
     t.strictSame(hooks.paths(), ['/changes', '/sees'], `${path}: each webhook is called once`);
     t.match(hooks.calls[1]?.request, request, path);
   }
@@ -178,7 +178,7 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
   t.match((await call('GET', `${podsPath}/other`)).json, { metadata: { annotations }, spec: { nodeName: 'n1' } });
   hooks.answers.set('/sees', () => ({ allowed: false, status: { message: 'no' } }));
   const rejection = await call('POST', `${podsPath}/other/eviction`, { body: { metadata: { name: 'other' } } });
-  t.equal(failed(rejection), '400 admission webhook "sees.example.com" denied the request: no');
+  t.equal(codeAndMessage(rejection), '400 admission webhook "sees.example.com" denied the request: no');
 });
 
 t.test("webhooks receive the client's create, update and delete options", async (t) => {
@@ -245,7 +245,7 @@ t.test('matchPolicy Equivalent converts to the version of the rule', async (t) =
   });
   const created = await create();
   t.equal(created.at('apiVersion'), 'autoscaling/v2');
-  t.equal(created.at('spec.metrics.0.resource.target.averageUtilization'), 70, failed(created));
+  t.equal(created.at('spec.metrics.0.resource.target.averageUtilization'), 70, codeAndMessage(created));
   t.match(hooks.calls[1]?.request, {
     kind: { group: 'autoscaling', version: 'v1', kind: 'HorizontalPodAutoscaler' },
     requestKind: { version: 'v2' },
@@ -257,5 +257,5 @@ t.test('matchPolicy Equivalent converts to the version of the rule', async (t) =
 
 async function create({ call }: TestServer, resource: string, body: object): Promise<void> {
   const created = await call('POST', `${registration}/${resource}`, { body });
-  if (created.code !== 201) throw new Error(failed(created));
+  if (created.code !== 201) throw new Error(codeAndMessage(created));
 }

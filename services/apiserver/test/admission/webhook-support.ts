@@ -6,7 +6,7 @@ import { type ApiResult, eventually, readyServer, type TestServer } from '../har
  * Fixtures for admission webhook tests. `FakeWebhooks` replaces the apiserver's HTTPS client: it records each
  * call and returns the response that the test has set.
  */
-export const failed = (response: ApiResult) => `${response.code} ${response.at('message')}`;
+export const codeAndMessage = (response: ApiResult) => `${response.code} ${response.at('message')}`;
 const configurations = '/apis/admissionregistration.k8s.io/v1';
 export const validating = `${configurations}/validatingwebhookconfigurations`;
 export const mutating = `${configurations}/mutatingwebhookconfigurations`;
@@ -102,6 +102,6 @@ export async function configure(
 ): Promise<void> {
   const body = { metadata: { name: 'test' }, webhooks: [...webhooks, probeWebhook] };
   const created = await server.call('POST', path, { body });
-  t.equal(created.code, 201, failed(created));
+  t.equal(created.code, 201, codeAndMessage(created));
   await waitForProbe(server, (wasCalled) => wasCalled);
 }

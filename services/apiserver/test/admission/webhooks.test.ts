@@ -2,7 +2,7 @@ import t from 'tap';
 import { eventually, pick, readyServer } from '../harness.js';
 import {
   configure,
-  failed,
+  codeAndMessage,
   hook,
   maps,
   mutating,
@@ -22,7 +22,7 @@ t.test('a validating webhook gets an AdmissionReview, and can refuse', async (t)
       : { allowed: false, status: { code: 403, message: 'no bad things', reason: 'Forbidden' } },
   );
   const good = await call('POST', maps, { body: { metadata: { name: 'good' }, data: { a: 'b' } } });
-  t.equal(good.code, 201, failed(good));
+  t.equal(good.code, 201, codeAndMessage(good));
   t.match(good.headers.warning ?? '', /looked at it/);
   const [firstCall] = hooks.calls;
   t.equal(firstCall?.target.url, 'https://hooks.example.com/check?timeout=3s');
@@ -40,12 +40,12 @@ t.test('a validating webhook gets an AdmissionReview, and can refuse', async (t)
     options: { kind: 'CreateOptions', apiVersion: 'meta.k8s.io/v1' },
   });
   const bad = await call('POST', maps, { body: { metadata: { name: 'bad' }, data: { bad: 'x' } } });
-  t.equal(failed(bad), '403 admission webhook "check.example.com" denied the request: no bad things');
+  t.equal(codeAndMessage(bad), '403 admission webhook "check.example.com" denied the request: no bad things');
   t.equal(bad.at('reason'), 'Forbidden');
   t.equal((await call('GET', `${maps}/bad`)).code, 404);
   hooks.answers.set('/check', () => ({ allowed: false }));
   const gone = await call('DELETE', `${maps}/good`);
-  t.equal(failed(gone), '400 admission webhook "check.example.com" denied the request without explanation');
+  t.equal(codeAndMessage(gone), '400 admission webhook "check.example.com" denied the request without explanation');
   t.match(hooks.calls.at(-1)?.request, {
     operation: 'DELETE',
     object: null,
@@ -75,7 +75,7 @@ t.test("an invalid webhook response gets Kubernetes' error message", async (t) =
   const create = () => server.call('POST', maps, { body: { metadata: { name: 'broken' } } });
   for (const [response, expectedError] of cases) {
     hooks.answers.set('/a', () => response);
-    t.match(failed(await create()), expectedError);
+    t.match(codeAndMessage(await create()), expectedError);
   }
   hooks.answers.set('/a', () => ({ allowed: false, status: { reason: 'Own' } }));
   t.equal((await create()).at('reason'), 'Own');
@@ -90,7 +90,7 @@ t.test("a webhook's selector sees earlier mutations, and v1beta1 reviews are sup
     JSON.stringify({ response: patchOf([{ op: 'add', path: '/metadata/name', value: 'renamed' }]) }),
   );
   const created = await server.call('POST', maps, { body: { metadata: { name: 'chained' } } });
-  t.equal(created.at('metadata.name'), 'renamed', failed(created));
+  t.equal(created.at('metadata.name'), 'renamed', codeAndMessage(created));
 });
 
 t.test('webhooks are selected by rules, selectors and matchConditions', async (t) => {
@@ -119,7 +119,7 @@ t.test('webhooks are selected by rules, selectors and matchConditions', async (t
     const response = await call('POST', `/api/v1/namespaces/${namespace}/configmaps`, {
       body: { metadata: { name: `m-${Math.trunc(server.world.clock.monotonicMs() * 1000)}` }, ...extraFields },
     });
-    t.equal(response.code, 201, failed(response));
+    t.equal(response.code, 201, codeAndMessage(response));
     return hooks.paths().sort();
   };
   t.strictSame(await calledWebhooks('outside', {}), ['/creates', '/everything']);
@@ -154,7 +154,7 @@ t.test('failurePolicy applies if a match condition fails', async (t) => {
   const createConfigMap = (name: string) => server.call('POST', maps, { body: { metadata: { name } } });
   t.equal((await createConfigMap('a')).code, 201);
   t.equal(
-    failed(await createConfigMap('b')),
+    codeAndMessage(await createConfigMap('b')),
     `403 configmaps "b" is forbidden: expression 'object.metadata.name == "b" && object.none' resulted in error: no such key: none`,
   );
   t.strictSame(hooks.paths(), []);
@@ -193,7 +193,7 @@ t.test('failurePolicy applies if a webhook does not respond', async (t) => {
   const metadata = (await call('GET', `${validating}/test`)).at('metadata');
   const body = { metadata, webhooks: [hook('strict', { failurePolicy: 'Ignore' })] };
   const changed = await call('PUT', `${validating}/test`, { body });
-  t.equal(changed.code, 200, failed(changed));
+  t.equal(changed.code, 200, codeAndMessage(changed));
   await eventually('passed over', async () => (await createConfigMap('m')).code === 201);
 });
 
@@ -230,7 +230,7 @@ t.test('mutating webhooks run in order, and are called again after later changes
   const created = await call('POST', podsPath, {
     body: { metadata: { name: 'web' }, spec: { containers: [{ name: 'c', image: 'i:1' }] } },
   });
-  t.equal(created.code, 201, failed(created));
+  t.equal(created.code, 201, codeAndMessage(created));
   t.strictSame(hooks.paths(), ['/first', '/second', '/first'], 'the first webhook is called again');
   t.match(hooks.calls[1]?.request, { object: { metadata: { labels: { first: 'yes' } } } });
   t.not(created.at('metadata.name'), 'web', 'a new object can be renamed');
@@ -248,7 +248,7 @@ t.test('mutating webhooks run in order, and are called again after later changes
   const invalidPatch = await call('POST', podsPath, {
     body: { metadata: { name: 'bad' }, spec: { containers: [{ name: 'c', image: 'i:1' }] } },
   });
-  t.equal(invalidPatch.code, 500, failed(invalidPatch));
+  t.equal(invalidPatch.code, 500, codeAndMessage(invalidPatch));
 });
 
 t.test("a webhook is called at the ClusterIP, with the Service's DNS name in the URL", async (t) => {
@@ -269,7 +269,7 @@ t.test("a webhook is called at the ClusterIP, with the Service's DNS name in the
   });
   await call('DELETE', '/api/v1/namespaces/default/services/hook');
   await eventually('the missing Service is reported', async () =>
-    failed(await call('POST', maps, { body: { metadata: { name: 'n' } } })).includes(
+    codeAndMessage(await call('POST', maps, { body: { metadata: { name: 'n' } } })).includes(
       'service "hook" not found',
     ),
   );
@@ -280,7 +280,7 @@ t.test('a configuration with an expression that does not compile is refused', as
   const matchConditions = [{ name: 'x', expression: 'object.' }];
   const body = { metadata: { name: 'x' }, webhooks: [hook('x', { matchConditions })] };
   t.match(
-    failed(await server.call('POST', validating, { body })),
+    codeAndMessage(await server.call('POST', validating, { body })),
     /^422 .*webhooks\[0\].matchConditions\[0\].expression: Invalid value: "object.": compilation failed: /,
   );
 });

@@ -66,7 +66,7 @@ export class ScenarioRun {
     const wasOff = hasVerdict && verdict.status().state === 'off';
     const startedMs = world.clock.monotonicMs();
     let passed = 0;
-    let failed = 0;
+    let failedCount = 0;
     const emitStep = (step: number, state: 'running' | 'passed' | 'failed', text: string, extraFields = {}) =>
       this.#emit({ atMs: Math.round(world.clock.monotonicMs() - startedMs), step, state, text, ...extraFields });
     const runner = new StepRunner(this.#dependencies, title, this.#undoLog, (grant) =>
@@ -98,7 +98,7 @@ export class ScenarioRun {
           if (hasClient && step === steps.at(-1)) await runner.waitForFaultsToExpire(signal);
         } catch (error) {
           if (!isStepError(error)) throw error;
-          failed += 1;
+          failedCount += 1;
           emitStep(index + 1, 'failed', `line ${step.line}: ${step.text}: ${error.message}`);
           break;
         }
@@ -110,15 +110,15 @@ export class ScenarioRun {
       const report = wasOff ? await verdict.stop() : verdict.status();
       const cleanupStepNumber = this.#scenario.steps.length + 1;
       if (undoFailures.length > 0) {
-        failed += 1;
+        failedCount += 1;
         emitStep(cleanupStepNumber, 'failed', `left behind: ${undoFailures.join('; ')}`);
       }
       if (hasVerdict && report.state === 'violated' && !this.#expectsViolation()) {
-        failed += 1;
+        failedCount += 1;
         emitStep(cleanupStepNumber, 'failed', `the verdict: ${violationOf(report) ?? 'violated'}`);
       }
       const faults = runner.faultIds.flatMap((id) => this.#dependencies.engine.find(id) ?? []);
-      this.#emit({ done: true, passed, failed, faults, verdict: report });
+      this.#emit({ done: true, passed, failed: failedCount, faults, verdict: report });
     }
   }
 

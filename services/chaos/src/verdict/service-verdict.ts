@@ -52,7 +52,7 @@ export class ServiceVerdict {
   #timer: Timer | undefined;
   #deploying: Promise<void> | undefined;
   #requestCount = 0;
-  #failed = 0;
+  #failedCount = 0;
   #inFlight = 0;
   #nodeIndex = 0;
   /** True after the first successful request. Failures count only from then on. */
@@ -127,7 +127,7 @@ export class ServiceVerdict {
       };
     return {
       requests: this.#requestCount,
-      failed: this.#failed,
+      failed: this.#failedCount,
       isWell: this.#lastSucceeded,
       ...(this.#lastFailure === undefined ? {} : { lastFailure: this.#lastFailure }),
       ...(violationMs === undefined ? {} : { outageMs: Math.round(violationMs) }),
@@ -176,8 +176,8 @@ export class ServiceVerdict {
     this.#requestCount += 1;
     if (failure === undefined) return this.#outage.succeeded();
     const readyEndpoints = this.#dependencies.readyEndpoints(`${this.#dependencies.namespace}/${appName}`);
-    this.#outage.failed({ atMs, nowMs: world.clock.monotonicMs(), readyEndpoints });
-    this.#failed += 1;
+    this.#outage.recordFailure({ atMs, nowMs: world.clock.monotonicMs(), readyEndpoints });
+    this.#failedCount += 1;
     this.#lastFailure = failure;
     failures.add(atMs);
   }

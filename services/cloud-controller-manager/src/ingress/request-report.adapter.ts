@@ -15,7 +15,7 @@ import type { Backend, Route } from './backends.js';
  * when a backend responds or the request fails.
  */
 export interface RequestReport {
-  failed(backend: Backend, error: unknown): void;
+  backendFailed(backend: Backend, error: unknown): void;
   answered(backend: Backend, status: number): void;
   /** No backend handled the request, so the Ingress controller responded with this status. */
   requestRejected(status: number): void;
@@ -65,7 +65,7 @@ export class RequestReports {
       trace.tried(backend, result);
     };
     return {
-      failed: (backend, error) => recordAttempt(backend, isRefusal(error) ? 'refused' : 'timeout'),
+      backendFailed: (backend, error) => recordAttempt(backend, isRefusal(error) ? 'refused' : 'timeout'),
       answered: (backend, status) => {
         recordAttempt(backend, 'connected');
         recordOutcome('succeeded', status);

@@ -163,7 +163,7 @@ export class IngressServer {
           response.destroy();
           return;
         }
-        report.failed(backend, error);
+        report.backendFailed(backend, error);
         if (!mayRetry(request, error)) break;
       }
     }
@@ -187,7 +187,7 @@ export class IngressServer {
     try {
       await this.#proxy.ws(request, socket as Socket, proxyOptionsFor(target), head);
     } catch (error) {
-      report.failed(target, error);
+      report.backendFailed(target, error);
       report.requestRejected(badGateway.code);
       socket.destroy();
     }

@@ -17,7 +17,7 @@ const problems: Readonly<Record<string, PortProblem>> = {
  */
 export const tryPort: TryPort = (address, port, protocol) =>
   new Promise((resolve, reject) => {
-    const failed = (error: NodeJS.ErrnoException) => {
+    const onError = (error: NodeJS.ErrnoException) => {
       const problem = problems[error.code ?? ''];
       if (problem === undefined) reject(error);
       else resolve(problem);
@@ -27,13 +27,13 @@ export const tryPort: TryPort = (address, port, protocol) =>
       const socket = createSocket('udp4');
       socket.once('error', (error) => {
         socket.close();
-        failed(error);
+        onError(error);
       });
       socket.bind(port, address, () => socket.close(done));
       return;
     }
     const server = createServer((client) => client.destroy());
-    server.once('error', failed);
+    server.once('error', onError);
     server.listen(port, address, () => server.close(done));
   });
 

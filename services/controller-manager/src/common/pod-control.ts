@@ -144,8 +144,8 @@ export async function slowStart<T>(
     done += size;
     batch = Math.min(2 * batch, inFlightMax);
     if (firstFailure === undefined) continue;
-    const failed = failures.filter((failure) => !mayHaveHappened(failure)).length;
-    for (let missing = failed + totalCount - done; missing > 0; missing -= 1) onNotCreated();
+    const definiteFailures = failures.filter((failure) => !mayHaveHappened(failure)).length;
+    for (let missing = definiteFailures + totalCount - done; missing > 0; missing -= 1) onNotCreated();
     return firstFailure;
   }
   return undefined;

@@ -92,7 +92,7 @@ export async function serveWeb(
         socket.on('close', () => sockets.delete(socket));
         upgrade(options, request, socket, head);
       },
-      failed: (error) => options.log.warn({ error }, 'a dashboard request failed'),
+      onError: (error) => options.log.warn({ error }, 'a dashboard request failed'),
     });
     await listen(server, address);
     servers.push(server);

@@ -26,11 +26,11 @@ export class ApiMonitor {
     const instances = (kind: string) => states.filter(({ component }) => component === kind);
     // A kind without instances does not count as failed: a test cluster has no etcd members, and etcd can be
     // external.
-    const failed = ['apiserver', 'etcd-raft'].filter(
+    const failedKinds = ['apiserver', 'etcd-raft'].filter(
       (kind) => instances(kind).length > 0 && !instances(kind).some(({ ready }) => ready),
     );
-    if (failed.length === 0) return { state: 'current' };
-    const asOfMs = Math.min(...failed.map((kind) => this.#readyMs.get(kind) ?? 0)) || undefined;
+    if (failedKinds.length === 0) return { state: 'current' };
+    const asOfMs = Math.min(...failedKinds.map((kind) => this.#readyMs.get(kind) ?? 0)) || undefined;
     return { state: instances('apiserver').some(isResponding) ? 'cached' : 'unreachable', asOfMs };
   }
 

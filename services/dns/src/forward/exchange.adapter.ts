@@ -94,7 +94,7 @@ export class NetworkExchange implements Exchange {
           tunnel(
             socket,
             { server, transport },
-            { ready: send, data: (data) => received.add(data), failed: fail },
+            { ready: send, data: (data) => received.add(data), onError: fail },
           );
       });
     });
@@ -109,7 +109,7 @@ export class NetworkExchange implements Exchange {
 interface TunnelHandlers {
   ready(): void;
   data(data: Buffer): void;
-  failed(error: Error): void;
+  onError(error: Error): void;
 }
 
 /**
@@ -128,12 +128,12 @@ function tunnel(
     const headersEnd = head.indexOf('\r\n\r\n');
     if (headersEnd < 0) {
       if (head.length > connectHeadBytesMax)
-        handlers.failed(new Error('the egress socket does not speak HTTP'));
+        handlers.onError(new Error('the egress socket does not speak HTTP'));
       return;
     }
     const [status = ''] = head.toString('latin1', 0, headersEnd).split('\r\n');
     if (!/^HTTP\/1\.[01] 2\d\d/.test(status)) {
-      handlers.failed(new Error(`the egress socket refused ${hostText}: ${status}`));
+      handlers.onError(new Error(`the egress socket refused ${hostText}: ${status}`));
       return;
     }
     socket.off('data', readHeaders);

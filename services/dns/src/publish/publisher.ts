@@ -115,7 +115,7 @@ export class Publisher {
     this.#isReady = false;
     this.#peers?.stop();
     for (const peer of this.#peers?.values() ?? []) peer.close();
-    this.#work = this.#work.then(() => this.#writeSlice()).catch((error: unknown) => this.#failed(error));
+    this.#work = this.#work.then(() => this.#writeSlice()).catch((error: unknown) => this.#logFailure(error));
     await this.#work;
   }
 
@@ -128,7 +128,7 @@ export class Publisher {
       try {
         await step();
       } catch (error) {
-        if (!isStale(error)) this.#failed(error);
+        if (!isStale(error)) this.#logFailure(error);
         this.#options.world.timers.setTimeout(() => {
           if (this.#isReady) this.#enqueue(step);
         }, retryDelayMs);
@@ -136,7 +136,7 @@ export class Publisher {
     });
   }
 
-  #failed(error: unknown): void {
+  #logFailure(error: unknown): void {
     this.#options.log.warn({ error }, 'the Service kube-dns could not be updated');
   }
 

@@ -119,13 +119,13 @@ export async function startMember(
   const backend = (await config.openBackend?.(`${config.dataDirectory}/state`)) ?? new MemoryBackend();
   const { state, header, follow, leader } = openState(world, record, backend);
   const { transport, peers } = openLinks(context, tls, record, state, knownMembers);
-  let diskFailed: (error: Error) => void = () => undefined;
+  let onDiskFailure: (error: Error) => void = () => undefined;
   const failed = new Promise<Error>((resolve) => {
-    diskFailed = resolve;
+    onDiskFailure = resolve;
   });
   const electsOnDisconnect = config.electOnDisconnect !== false && timingsOf(world).noticesEndedProcesses;
   const { node, receiver, raft, clock } = await startRaftNode(world, {
-    diskFailed,
+    onDiskFailure,
     ...timing(config),
     id: record.id,
     bootstrap: bootstrapOf(record),

@@ -86,7 +86,7 @@ export class Wal {
   #position: number;
   #size: number;
   #hardState: HardState;
-  #failed: Error | undefined;
+  #failure: Error | undefined;
 
   private constructor(
     parts: {
@@ -157,13 +157,13 @@ export class Wal {
    * further calls fail: the content of the disk is unknown until a restart reads it.
    */
   async append(record: WalRecord): Promise<void> {
-    if (this.#failed !== undefined) throw this.#failed;
+    if (this.#failure !== undefined) throw this.#failure;
     try {
       if (this.#position > segmentBytesMax) await this.#rotate();
       await this.#write(record);
     } catch (error) {
-      this.#failed = error instanceof Error ? error : new Error(String(error));
-      throw this.#failed;
+      this.#failure = error instanceof Error ? error : new Error(String(error));
+      throw this.#failure;
     }
   }
 

@@ -77,12 +77,12 @@ t.test('leases do not bypass permissions', async (t) => {
     const aliceLease = await server.leaseGrant({ id: 0n, ttl: 60 }, alice);
     t.equal(await rejectionMessage(server.txn(txnOf(put('mine', '1', aliceLease.id)), alice)), 'it was not refused');
     t.equal(await rejectionMessage(server.leaseRevoke(aliceLease.id, alice)), 'it was not refused');
-    const failed = 'etcdserver: authentication failed, invalid user ID or password';
-    t.equal(await rejectionMessage(server.auth.authenticate('alice', '', caller())), failed);
+    const loginFailure = 'etcdserver: authentication failed, invalid user ID or password';
+    t.equal(await rejectionMessage(server.auth.authenticate('alice', '', caller())), loginFailure);
     await server.auth.userChangePassword('alice', 'new', caller(root));
     t.equal(
       await rejectionMessage(server.auth.authenticate('alice', 'new', caller())),
-      failed,
+      loginFailure,
       'a certificate-only user cannot be given a password',
     );
   });
@@ -92,9 +92,9 @@ t.test('logins check the password, a new password revokes tokens, and auth can b
   const { group, root } = await startWithAuth(3);
   await group.run(async () => {
     const { auth } = group.follower();
-    const failed = 'etcdserver: authentication failed, invalid user ID or password';
-    t.equal(await rejectionMessage(auth.authenticate('root', 'wrong', caller())), failed);
-    t.equal(await rejectionMessage(auth.authenticate('nobody', 'secret', caller())), failed);
+    const loginFailure = 'etcdserver: authentication failed, invalid user ID or password';
+    t.equal(await rejectionMessage(auth.authenticate('root', 'wrong', caller())), loginFailure);
+    t.equal(await rejectionMessage(auth.authenticate('nobody', 'secret', caller())), loginFailure);
     t.match(await auth.status(caller(root)), { enabled: true });
     await auth.userChangePassword('root', 'other', caller(root));
     t.equal(await rejectionMessage(auth.userList(caller(root))), 'etcdserver: invalid auth token');

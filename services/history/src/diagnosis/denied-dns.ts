@@ -14,8 +14,8 @@ function isDeniedQuery({ service, backend }: FailedConnection): boolean {
 }
 
 /** Returns `NAMESPACE/NAME` of the pods whose DNS queries were denied most recently. */
-export function deniedDnsClients(failed: readonly FailedConnection[]): string[] {
-  return failed
+export function deniedDnsClients(failures: readonly FailedConnection[]): string[] {
+  return failures
     .filter(isDeniedQuery)
     .flatMap(({ clientPod }) => clientPod ?? [])
     .slice(0, clientsMax);
@@ -27,7 +27,7 @@ export function deniedDnsClients(failed: readonly FailedConnection[]): string[] 
  */
 export async function diagnoseDeniedDns(evidence: Evidence, pod: Pod): Promise<Finding | undefined> {
   const query = (await evidence.failedConnections()).find(
-    (failed) => isDeniedQuery(failed) && failed.clientPod === keyOf(pod),
+    (failure) => isDeniedQuery(failure) && failure.clientPod === keyOf(pod),
   );
   if (query === undefined || pod.metadata.deletionTimestamp || pod.status?.phase !== 'Running')
     return undefined;
@@ -59,7 +59,7 @@ export async function diagnoseNameLookup(
   if (denial === undefined) return undefined;
   const isRecent = (timeMs = 0) => evidence.nowMs - timeMs < staleMs;
   const sendsQueries = (await evidence.failedConnections()).some(
-    (failed) => isDeniedQuery(failed) && failed.clientPod === keyOf(pod) && isRecent(failed.timeMs),
+    (failure) => isDeniedQuery(failure) && failure.clientPod === keyOf(pod) && isRecent(failure.timeMs),
   );
   const receivesData = (await socketsOf(evidence, pod))?.flows.some(
     ({ peerService, receivedBytes }) => peerService === service && receivedBytes > 0,

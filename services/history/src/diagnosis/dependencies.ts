@@ -29,7 +29,7 @@ export async function diagnoseDependencies(
   { output, sinceMs }: { readonly output: string; readonly sinceMs: number },
 ): Promise<Finding | undefined> {
   const { evidence, pod } = client;
-  const failed = (await evidence.failedConnections()).filter(
+  const failedConnections = (await evidence.failedConnections()).filter(
     ({ clientPod, timeMs }) => clientPod === keyOf(pod) && timeMs >= sinceMs,
   );
   const stalled = ((await socketsOf(evidence, pod))?.flows ?? []).filter((flow) => flow.stalled > 0);
@@ -38,7 +38,7 @@ export async function diagnoseDependencies(
     .filter((candidate) => matchesHost(candidate, pod, hosts))
     .map(keyOf);
   const keys = new Set([
-    ...failed.map(({ service }) => service),
+    ...failedConnections.map(({ service }) => service),
     ...stalled.flatMap(({ peerService }) => peerService ?? []),
     // Also check DNS and the Services that the container mentions, because connections that the kernel drops
     // or refuses are not recorded.
@@ -50,7 +50,7 @@ export async function diagnoseDependencies(
     const cause =
       (await diagnoseDenial(evidence, pod, service)) ?? (await diagnoseNoEndpoints(evidence, pod, service));
     if (cause !== undefined) return cause;
-    const attempt = failed.find(
+    const attempt = failedConnections.find(
       (candidate) => candidate.service === key && candidate.backend?.result !== 'denied',
     );
     if (attempt === undefined) continue;

@@ -101,10 +101,10 @@ async function diagnoseDeniedClients(
     index.selecting(target, direction).map(({ key }) => key);
   const clients = (await evidence.failedConnections())
     .filter(
-      (failed) =>
-        failed.service === keyOf(service) && failed.backend?.result === 'denied' && failed.timeMs >= deniedMs,
+      (connection) =>
+        connection.service === keyOf(service) && connection.backend?.result === 'denied' && connection.timeMs >= deniedMs,
     )
-    .flatMap((failed) => index.pods.find((candidate) => keyOf(candidate) === failed.clientPod) ?? []);
+    .flatMap((connection) => index.pods.find((candidate) => keyOf(candidate) === connection.clientPod) ?? []);
   // If kube-proxy could not identify the clients, treat every pod as a possible client.
   const deniedBy = (direction: 'ingress' | 'egress') =>
     (clients.length > 0 ? clients : index.pods).filter((clientPod) =>

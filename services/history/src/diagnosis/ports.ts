@@ -245,10 +245,10 @@ async function diagnoseFailures(portCase: PortCase, isUndeclared: boolean): Prom
   const state = isStarting || isStale || !keepsFailing(traffic) ? 'doubtful' : 'broken';
   const { backend } =
     (await evidence.failedConnections()).find(
-      (failed) =>
-        failed.service === keyOf(service) &&
-        failed.timeMs >= refusedMs &&
-        failed.backend?.result !== 'denied',
+      (connection) =>
+        connection.service === keyOf(service) &&
+        connection.timeMs >= refusedMs &&
+        connection.backend?.result !== 'denied',
     ) ?? {};
   const pod = pods.find(({ metadata }) => metadata.name === backend?.name);
   const target = isUndeclared ? `${targetText(port)}, but ${declarationText(portCase)}` : targetText(port);

@@ -166,10 +166,10 @@ async function diagnoseTrafficPolicy({
   );
   if (field === undefined || !keepsFailing(traffic)) return undefined;
   const hadNoEndpoint = (await evidence.failedConnections()).some(
-    (failed) =>
-      failed.service === keyOf(service) &&
-      failed.backend === undefined &&
-      evidence.nowMs - failed.timeMs < staleMs,
+    (connection) =>
+      connection.service === keyOf(service) &&
+      connection.backend === undefined &&
+      evidence.nowMs - connection.timeMs < staleMs,
   );
   if (!hadNoEndpoint) return undefined;
   const ref = refOf(service);

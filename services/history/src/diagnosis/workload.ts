@@ -70,8 +70,8 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
   if (cause === undefined && workload.spec?.paused === true) return offFinding('is paused', /^spec.paused/);
   const strategyFinding = cause === undefined ? diagnoseStrategy(workload) : undefined;
   if (strategyFinding !== undefined) return strategyFinding;
-  const failed = conditionOf(workload, 'Failed');
-  const jobText = failed?.status === 'True' ? `has failed: ${failed.message}` : 'has not completed';
+  const failedCondition = conditionOf(workload, 'Failed');
+  const jobText = failedCondition?.status === 'True' ? `has failed: ${failedCondition.message}` : 'has not completed';
   const text = isJob ? jobText : isRollingOut(workload) ? `${readyText}, and its rollout is incomplete` : readyText;
   const diagnosis =
     cause === undefined
@@ -81,7 +81,7 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
         )
       : withStuckPodAdvice(because(ref, text, cause), workload, pods);
   if (
-    failed?.status === 'True' ||
+    failedCondition?.status === 'True' ||
     conditionOf(workload, 'Progressing')?.reason === 'ProgressDeadlineExceeded'
   )
     return { ...diagnosis, state: 'broken', isExpected: undefined, waitsFor: cause?.waitsFor };

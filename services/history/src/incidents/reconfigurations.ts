@@ -23,8 +23,8 @@ export async function recordReconfigurations(
         .split('\n')
         .filter(Boolean)
     : [...componentNames];
-  const failed = openSubjects.flatMap((subject) => /^component\/(.+)$/.exec(subject)?.[1] ?? []);
-  for (const name of new Set([...earlier, ...failed]))
+  const failedComponents = openSubjects.flatMap((subject) => /^component\/(.+)$/.exec(subject)?.[1] ?? []);
+  for (const name of new Set([...earlier, ...failedComponents]))
     if (!componentNames.has(name)) await record(name, removal(name));
   for (const name of componentNames)
     if (!earlier.includes(name)) await record(name, { ...addition(name), inferred: true });

@@ -101,10 +101,10 @@ export function noteEndpoints(
 
 export function noteDeniedQueries(
   { watch }: Measurements,
-  failed: readonly FailedConnection[],
+  failedConnections: readonly FailedConnection[],
   timeMs: number,
 ): void {
-  for (const pod of deniedDnsClients(failed)) {
+  for (const pod of deniedDnsClients(failedConnections)) {
     const [namespace = '', name = ''] = pod.split('/');
     watch.doubt({ kind: 'Pod', namespace, name }, timeMs);
   }

@@ -60,14 +60,14 @@ export async function recordServices(
     store(record);
     noteEndpoints(measurements, record);
   });
-  const failed = new FailedConnections(context);
+  const failedConnections = new FailedConnections(context);
   const reachability = followReachability(context);
   const past: RecordedEvidence = {
     edits: (place) => findEdits(changes, place, stopping, tracer.nowMs()),
     traffic: async (service) => traffic.of(service),
     sockets: async (namespace) =>
       context.sockets.list((pod) => namespace === '' || pod.startsWith(`${namespace}/`)),
-    failedConnections: () => failed.list(),
+    failedConnections: () => failedConnections.list(),
     // Incident reports are shared with others, so they never quote logs.
     lastLogLine: async () => undefined,
   };
@@ -85,7 +85,7 @@ export async function recordServices(
       if (record.method === undefined && record.service !== apiEndpoint)
         noteConnections(measurements, record);
       if (record.service === systemServices.dns && record.denied)
-        void failed.list().then((list) => noteDeniedQueries(measurements, list, record.toMs));
+        void failedConnections.list().then((list) => noteDeniedQueries(measurements, list, record.toMs));
     },
   );
   const feed = new ObjectFeed(context, client, followedKinds, (sighting) => {
@@ -101,11 +101,11 @@ export async function recordServices(
     methods: {
       failedConnections: ({ reader }) => {
         reader.requireOperator('the connections of Services');
-        return failed.list();
+        return failedConnections.list();
       },
       dependencies: ({ fields, reader }) => {
         reader.requireOperator('the connections of pods');
-        return failed.dependencies(readString(fields, 'namespace') ?? '');
+        return failedConnections.dependencies(readString(fields, 'namespace') ?? '');
       },
       reachability: async ({ reader }) => {
         reader.requireOperator('the states of components');

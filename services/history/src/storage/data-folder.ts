@@ -38,7 +38,7 @@ export class DataFolder {
   /** Why writes fail. Undefined once a write has succeeded. */
   problem: string | undefined;
   /** The first and the last write of the latest series of failures. */
-  #failedWrites: { readonly fromMs: number; readonly toMs: number } | undefined;
+  #failurePeriod: { readonly fromMs: number; readonly toMs: number } | undefined;
   readonly #world: World;
   readonly #log: Logger;
   readonly #parts = new Map<string, Part>();
@@ -108,8 +108,8 @@ export class DataFolder {
    * resend their records.
    */
   notStoringSinceMs(): number | undefined {
-    const isRecent = this.#world.clock.nowMs() < (this.#failedWrites?.toMs ?? 0) + catchUpMs;
-    return this.problem !== undefined || isRecent ? this.#failedWrites?.fromMs : undefined;
+    const isRecent = this.#world.clock.nowMs() < (this.#failurePeriod?.toMs ?? 0) + catchUpMs;
+    return this.problem !== undefined || isRecent ? this.#failurePeriod?.fromMs : undefined;
   }
 
   status(): PartStatus[] {
@@ -128,7 +128,7 @@ export class DataFolder {
     if (!(error instanceof DiskError)) throw error;
     if (this.problem === undefined) this.#log.error({ error }, 'the history cannot be written');
     const nowMs = this.#world.clock.nowMs();
-    this.#failedWrites = { fromMs: this.notStoringSinceMs() ?? nowMs, toMs: nowMs };
+    this.#failurePeriod = { fromMs: this.notStoringSinceMs() ?? nowMs, toMs: nowMs };
     this.problem ??= error.message;
   }
 }

@@ -75,7 +75,7 @@ export class Balancer {
     return this.#downUntilMs.size > 0 && (this.#downUntilMs.get(keyOf(backend)) ?? 0) > nowMs;
   }
 
-  failed(backend: Backend, nowMs: number): void {
+  markFailed(backend: Backend, nowMs: number): void {
     if (this.#random !== undefined) return;
     for (const [key, untilMs] of this.#downUntilMs) if (untilMs <= nowMs) this.#downUntilMs.delete(key);
     this.#downUntilMs.set(keyOf(backend), nowMs + downMs);

@@ -72,7 +72,7 @@ export class HealthCheckServer {
               });
               response.end(healthText(listener.check));
             },
-            failed: reject,
+            onError: reject,
           });
           server.listen({ host, port: check.port, ipv6Only: true }, () => {
             if (this.#listeners.get(check.port) === listener) listener.server = server;

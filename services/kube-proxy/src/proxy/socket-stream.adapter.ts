@@ -21,9 +21,9 @@ export class SocketStream implements TcpStream {
     done: (isConnected: boolean) => void,
   ): SocketStream {
     const socket = connect({ host: to.host, port: to.port, allowHalfOpen: true });
-    const failed = () => done(false);
-    socket.once('error', failed).once('connect', () => {
-      socket.off('error', failed);
+    const onError = () => done(false);
+    socket.once('error', onError).once('connect', () => {
+      socket.off('error', onError);
       done(true);
     });
     return new SocketStream(socket);

@@ -240,13 +240,13 @@ export class TcpConnection implements MirroredConnection {
     this.#openDirections -= 1;
     if (this.#openDirections === 0) this.trace?.end('ok');
     else if (to === this.#client && this.trace?.awaitsResponse)
-      this.trace.backendFailed('closed the connection without an answer');
+      this.trace.recordBackendFailure('closed the connection without an answer');
     if (this.#openDirections > 0) to.end();
     else this.destroy();
   }
 
   broken(to: TcpStream): void {
-    if (to === this.#client) this.trace?.backendFailed('reset the connection');
+    if (to === this.#client) this.trace?.recordBackendFailure('reset the connection');
     else this.trace?.end('reset', 'the client reset the connection');
     to.reset();
     this.destroy();

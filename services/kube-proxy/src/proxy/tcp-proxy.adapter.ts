@@ -272,7 +272,7 @@ class ProxyListener {
   #choose(client: TcpStream, refusedBackends: readonly Backend[], trace?: HopTrace): Backend | 'denied' | undefined {
     const nowMs = this.#options.world.clock.monotonicMs();
     const lastRefused = refusedBackends.at(-1);
-    if (lastRefused !== undefined) this.#balancer.failed(lastRefused, nowMs);
+    if (lastRefused !== undefined) this.#balancer.markFailed(lastRefused, nowMs);
     if (refusedBackends.length >= attemptsMax) return undefined;
     const choice = { client: client.remoteAddress().address, nowMs, refusedBackends };
     const usable = this.#options.health?.usable(this.#spec) ?? this.#spec;

@@ -41,7 +41,7 @@ export interface UdpFlowOptions {
   /** Sends the backend's response to the client. */
   readonly answer: (data: Uint8Array, flow: UdpFlow) => void;
   /** Called when no backend is left to try. The callback must close the flow. */
-  readonly failed: (flow: UdpFlow) => void;
+  readonly onFailed: (flow: UdpFlow) => void;
 }
 
 /**
@@ -114,7 +114,7 @@ export class UdpFlow {
     this.#backend = backend;
     this.#link = undefined;
     if (backend === undefined) {
-      this.#options.failed(this);
+      this.#options.onFailed(this);
       return;
     }
     const isIpv6 = backend.host.includes(':');

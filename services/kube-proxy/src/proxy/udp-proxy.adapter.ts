@@ -189,7 +189,7 @@ class UdpListener {
     const { address } = client;
     const nowMs = world.clock.monotonicMs();
     const lastRefused = refusedBackends.at(-1);
-    if (lastRefused !== undefined) this.#balancer.failed(lastRefused, nowMs);
+    if (lastRefused !== undefined) this.#balancer.markFailed(lastRefused, nowMs);
     if (refusedBackends.length >= attemptsMax) return undefined;
     const backend = this.#balancer.choose(this.#spec, { client: address, nowMs, refusedBackends });
     if (backend === undefined) return undefined;

@@ -98,7 +98,7 @@ export class UdpServer {
         if (client.port !== 0 && !this.#closed)
           this.#socket.send(data, client.port, client.address, () => undefined);
       },
-      failed: (flow) => {
+      onFailed: (flow) => {
         report?.settle('failed');
         this.#closeFlow(flow);
       },

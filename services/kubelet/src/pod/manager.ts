@@ -139,7 +139,7 @@ export class PodManager {
     if (pod.metadata.deletionTimestamp !== undefined) return this.#terminate(pod, memory, sandbox);
     if (isTerminal(pod, memory)) {
       this.#allocations.release(pod.metadata.uid);
-      if (sandbox !== undefined && memory.mounted !== undefined && memory.failed === undefined)
+      if (sandbox !== undefined && memory.mounted !== undefined && memory.failure === undefined)
         await this.#finishContainers({ pod, memory, sandbox, volumes: memory.mounted.directories });
       memory.mounted = undefined;
       if (sandbox !== undefined) await runtime.StopPodSandbox(sandbox.id);
@@ -149,8 +149,8 @@ export class PodManager {
     }
     const leftMs = activeMsLeft(pod, this.#options.world.clock.nowMs());
     if (sandbox === undefined) await this.#admission.admit(pod, memory);
-    if (memory.failed?.graceMs !== undefined)
-      return this.#fail(pod, memory, sandbox, Math.min(memory.failed.graceMs, graceMsOf(pod)));
+    if (memory.failure?.graceMs !== undefined)
+      return this.#fail(pod, memory, sandbox, Math.min(memory.failure.graceMs, graceMsOf(pod)));
     if (leftMs <= 0 && sandbox !== undefined) return this.#expire(pod, memory, sandbox);
     const syncResult = await this.#syncPod(this.#allocations.take(pod), memory, sandbox);
     if (leftMs === Number.POSITIVE_INFINITY) return syncResult;
@@ -170,8 +170,8 @@ export class PodManager {
   /** Handles the expiry of activeDeadlineSeconds: stops all containers and fails the pod. */
   async #expire(pod: Pod, memory: PodMemory, sandbox: PodSandbox): Promise<undefined> {
     const message = 'Pod was active on the node longer than the specified deadline';
-    if (memory.failed === undefined) this.#event(pod, 'Normal', 'DeadlineExceeded', message);
-    memory.failed = { reason: 'DeadlineExceeded', message };
+    if (memory.failure === undefined) this.#event(pod, 'Normal', 'DeadlineExceeded', message);
+    memory.failure = { reason: 'DeadlineExceeded', message };
     return this.#fail(pod, memory, sandbox, graceMsOf(pod));
   }
 
@@ -191,11 +191,11 @@ export class PodManager {
     this.#markFailed(pod, { reason: 'Terminated', message: shutdownMessages.terminated, graceMs });
   }
 
-  #markFailed(pod: Pod, failed: NonNullable<PodMemory['failed']>): void {
+  #markFailed(pod: Pod, failure: NonNullable<PodMemory['failure']>): void {
     const memory = this.#memoryOf(pod);
-    if (memory.failed !== undefined) return;
-    memory.failed = failed;
-    if (failed.reason === 'Evicted') this.#event(pod, 'Warning', 'Evicted', failed.message);
+    if (memory.failure !== undefined) return;
+    memory.failure = failure;
+    if (failure.reason === 'Evicted') this.#event(pod, 'Warning', 'Evicted', failure.message);
     this.#options.queue.add(`${pod.metadata.namespace}/${pod.metadata.name}`);
   }
 

@@ -34,7 +34,7 @@ export interface PodMemory extends PodTrace {
    * Set if the node terminated the pod: activeDeadlineSeconds has expired, the pod was evicted, or the node
    * shuts down. `graceMs` is the longest grace period that the node allows.
    */
-  failed?: { readonly reason: string; readonly message: string; readonly graceMs?: number };
+  failure?: { readonly reason: string; readonly message: string; readonly graceMs?: number };
   /** The pod's DNS configuration. Computed once, before the sandbox is created. */
   dns?: PodDns | undefined;
 }
@@ -109,7 +109,7 @@ export interface ContainerMemory {
 export function isTerminal({ status, metadata }: Pod, memory: PodMemory): boolean {
   const { phase, reason } = status ?? {};
   if (phase !== 'Succeeded' && phase !== 'Failed') return false;
-  return !(isStaticPod({ metadata }) && reason === 'Terminated' && memory.failed === undefined);
+  return !(isStaticPod({ metadata }) && reason === 'Terminated' && memory.failure === undefined);
 }
 
 /** Restores probe results from the pod's status, so that ready pods stay ready across a kubelet restart. */

@@ -131,5 +131,5 @@ t.test('admission counts the host ports of pods that started before a kubelet re
   });
   const memory: PodMemory = { knownSinceMs: 0, containers: new Map(), messages: new Map() };
   await admission.admit(createPod('new'), memory);
-  t.equal(memory.failed?.reason, 'NodePorts', 'a pod from before the restart keeps its host port');
+  t.equal(memory.failure?.reason, 'NodePorts', 'a pod from before the restart keeps its host port');
 });

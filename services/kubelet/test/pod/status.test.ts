@@ -236,8 +236,8 @@ t.test('init containers run first', async (t) => {
   );
   t.match(result.initContainerStatuses?.[0], { ready: true, state: terminated('i', 0, 0) });
   t.strictSame(result.containerStatuses?.[0]?.state, { waiting: { reason: 'PodInitializing' } });
-  const failed = status(makePod({ init, policy: 'Never' }), { i: { runs: [makeContainerRun('i', 0, 1)] } });
-  t.equal(failed.phase, 'Failed');
+  const failedStatus = status(makePod({ init, policy: 'Never' }), { i: { runs: [makeContainerRun('i', 0, 1)] } });
+  t.equal(failedStatus.phase, 'Failed');
 });
 
 t.test('a sidecar that exits later makes the pod unready, not uninitialized', async (t) => {

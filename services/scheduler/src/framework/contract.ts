@@ -51,7 +51,7 @@ export interface Plugin {
   /** Prepares the plugin's filter for this pod. Returns undefined to skip the filter. */
   preFilter?(pod: PodInfo, snapshot: Snapshot): PreFilterResult | undefined;
   /** Called if no node fits. The first plugin that nominates a node ends this phase. */
-  postFilter?(failed: FailedCycle): PostFilterResult;
+  postFilter?(failedCycle: FailedCycle): PostFilterResult;
   /** Prepares the plugin's scorer for this pod. Returns undefined to skip scoring. */
   preScore?(pod: PodInfo, nodes: readonly NodeInfo[], snapshot: Snapshot): NodeScorer | undefined;
   /**

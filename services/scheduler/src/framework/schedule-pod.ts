@@ -122,7 +122,7 @@ function unschedulableDecision(context: CycleContext, search: NodeSearch): Decis
   const diagnosis = { nodes: context.snapshot.nodes.length, refusals, absent, preFilterRejection };
   const plugins = new Set([...countStatuses(refusals).keys()].map(({ plugin }) => plugin));
   for (const status of [absent, preFilterRejection]) if (status !== undefined) plugins.add(status.plugin);
-  const postFilterResult = context.dryRun === true ? undefined : postFilter(context.profile, search.failed());
+  const postFilterResult = context.dryRun === true ? undefined : postFilter(context.profile, search.toFailedCycle());
   const message = postFilterResult?.message
     ? `${fitMessage(diagnosis)} ${postFilterResult.message}`
     : fitMessage(diagnosis);
@@ -133,11 +133,11 @@ function unschedulableDecision(context: CycleContext, search: NodeSearch): Decis
  * Runs the postFilter plugins until one nominates a node or returns a final result. If no plugin does, joins
  * all their messages.
  */
-function postFilter(profile: Profile, failed: FailedCycle): PostFilterResult {
+function postFilter(profile: Profile, failedCycle: FailedCycle): PostFilterResult {
   const messages: string[] = [];
   let nominatedNode: string | undefined;
   for (const plugin of profile.plugins.postFilter) {
-    const result = plugin.postFilter?.(failed);
+    const result = plugin.postFilter?.(failedCycle);
     if (result === undefined) continue;
     if (result.nominatedNode || result.isFinal) return result;
     nominatedNode ??= result.nominatedNode;
@@ -288,7 +288,7 @@ class NodeSearch {
   }
 
   /** Returns the state of the cycle for postFilter plugins. */
-  failed(): FailedCycle {
+  toFailedCycle(): FailedCycle {
     return {
       pod: this.#pod,
       snapshot: this.#context.snapshot,

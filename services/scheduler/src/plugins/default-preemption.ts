@@ -51,13 +51,13 @@ export function defaultPreemption(args: PreemptionArgs, handle: Handle): Plugin 
       preemption.isDue = true;
       return preemptionInProgress;
     },
-    postFilter: (failed) => {
-      const reason = ineligibilityReason(failed, handle);
+    postFilter: (failedCycle) => {
+      const reason = ineligibilityReason(failedCycle, handle);
       if (reason !== undefined) return { nominatedNode: undefined, message: `preemption: ${reason}` };
-      const { candidates, refusals } = findCandidates(failed, args, handle);
+      const { candidates, refusals } = findCandidates(failedCycle, args, handle);
       const best = pickCandidate(candidates);
-      if (best === undefined) return noCandidateResult(failed, refusals);
-      const { pod } = failed;
+      if (best === undefined) return noCandidateResult(failedCycle, refusals);
+      const { pod } = failedCycle;
       const preemption = { isDue: false };
       activePreemptions.set(pod.key, preemption);
       void evict(best, pod, handle).then((hasSucceeded) => {
@@ -107,14 +107,14 @@ function noCandidateResult({ snapshot }: FailedCycle, refusals: readonly Rejecte
 }
 
 function findCandidates(
-  failed: FailedCycle,
+  failedCycle: FailedCycle,
   args: PreemptionArgs,
   handle: Handle,
 ): { candidates: Candidate[]; refusals: RejectedNode[] } {
   const candidates: Candidate[] = [];
   const refusals: RejectedNode[] = [];
   const nodeNames: string[] = [];
-  for (const { node: name, status } of failed.refusals) {
+  for (const { node: name, status } of failedCycle.refusals) {
     if (status.code === 'unschedulable') nodeNames.push(name);
   }
   if (nodeNames.length === 0) return { candidates, refusals };
@@ -127,9 +127,9 @@ function findCandidates(
   for (let index = 0; index < nodeNames.length; index += 1) {
     // Continue until there is a candidate that violates no disruption budget.
     if (candidates.length >= candidatesToFind && withoutViolations > 0) break;
-    const node = failed.snapshot.node(nodeNames[(offset + index) % nodeNames.length] ?? '');
+    const node = failedCycle.snapshot.node(nodeNames[(offset + index) % nodeNames.length] ?? '');
     if (node === undefined) continue;
-    const victims = selectVictims(failed, node, budgets);
+    const victims = selectVictims(failedCycle, node, budgets);
     if ('code' in victims) {
       refusals.push({ node: node.name, status: victims });
       continue;
@@ -146,33 +146,33 @@ function findCandidates(
  * the most important ones.
  */
 function selectVictims(
-  failed: FailedCycle,
+  failedCycle: FailedCycle,
   original: NodeInfo,
   budgets: readonly Budget[],
 ): Victims | Status {
-  const { pod } = failed;
+  const { pod } = failedCycle;
   const potentialVictims = original.pods.filter(({ priority }) => priority < pod.priority);
   if (potentialVictims.length === 0) return noVictims;
   const node = original.clone();
   const removed = new Set<PodInfo>();
   const remove = (victim: PodInfo) => {
-    failed.removePod(victim, node);
+    failedCycle.removePod(victim, node);
     removed.add(victim);
   };
   const putBack = (victim: PodInfo) => {
-    failed.addPod(victim, node);
+    failedCycle.addPod(victim, node);
     removed.delete(victim);
   };
   for (const victim of potentialVictims) remove(victim);
   try {
-    const status = failed.filter(node);
+    const status = failedCycle.filter(node);
     if (status !== undefined) return status;
     const { violating, nonViolating } = splitByBudget(potentialVictims.sort(victimOrder), budgets);
     const victims: PodInfo[] = [];
     let violations = 0;
     for (const victim of [...violating, ...nonViolating]) {
       putBack(victim);
-      if (failed.filter(node) === undefined) continue;
+      if (failedCycle.filter(node) === undefined) continue;
       remove(victim);
       victims.push(victim);
       if (violating.includes(victim)) violations += 1;

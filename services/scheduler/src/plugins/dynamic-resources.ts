@@ -72,7 +72,7 @@ export function dynamicResources(handle: Handle): Plugin {
       };
       return { filter: { filter } };
     },
-    postFilter: (failed) => deallocateBlockingClaim(failed, attempts.get(failed.pod), handle),
+    postFilter: (failedCycle) => deallocateBlockingClaim(failedCycle, attempts.get(failedCycle.pod), handle),
     reserve: (info, { node }) => {
       const attempt = attempts.get(info);
       if (attempt === undefined) return undefined;

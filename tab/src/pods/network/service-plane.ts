@@ -128,7 +128,7 @@ export class SimulatedDataPlane implements ServicePlane {
         trace.dialed(`${this.#nodeIp}:${port}`);
         return tracedServer(server, trace, world.timers);
       }
-      balancer.failed(backend, nowMs);
+      balancer.markFailed(backend, nowMs);
       refusedBackends.push(backend);
     }
   }

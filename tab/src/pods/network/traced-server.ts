@@ -24,7 +24,7 @@ export function tracedServer(server: Server, trace: HopTrace, timers: Timers): S
       trace.end('ok');
       return response;
     } catch (error) {
-      trace.backendFailed('reset the connection');
+      trace.recordBackendFailure('reset the connection');
       throw error;
     }
   };

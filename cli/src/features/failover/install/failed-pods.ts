@@ -22,15 +22,15 @@ export function failureCount(pods: readonly Pod[]): number {
 export async function exitDetails(session: Session, pods: readonly Pod[]): Promise<string> {
   const createdMs = ({ metadata }: Pod): number => Date.parse(metadata.creationTimestamp ?? '');
   for (const pod of pods.toSorted((a, b) => createdMs(b) - createdMs(a))) {
-    const failed = statusesOf(pod).find(exitCodeOf);
-    if (failed === undefined) continue;
+    const failedContainer = statusesOf(pod).find(exitCodeOf);
+    if (failedContainer === undefined) continue;
     const redact = await redactorFor(session.api, pod);
-    const log = await logLines(session, pod, failed).catch((error: unknown) => {
+    const log = await logLines(session, pod, failedContainer).catch((error: unknown) => {
       if (error instanceof ApiError) return [`(its log could not be read: ${error.message})`];
       throw error;
     });
     const lines = log.map((line) => `\n  ${shorten(redact(line))}`);
-    return `; container ${failed.name} exited with code ${exitCodeOf(failed)}${lines.join('')}`;
+    return `; container ${failedContainer.name} exited with code ${exitCodeOf(failedContainer)}${lines.join('')}`;
   }
   return '';
 }

@@ -118,8 +118,8 @@ export function trialSummary({ cases, fixes }: TestReport): string[] {
   if (fixes.reruns.length === 0)
     return ['To test the patches in a temporary cluster, use the test command with --try-fixes.'];
   const passed = fixes.reruns.filter(({ verdict }) => verdict === 'passed').length;
-  const failed = cases.filter(({ verdict }) => verdict === 'failed').length;
-  return [`Failed rows that pass with the patches: ${passed} of ${failed}. Your files are unchanged.`];
+  const failedCount = cases.filter(({ verdict }) => verdict === 'failed').length;
+  return [`Failed rows that pass with the patches: ${passed} of ${failedCount}. Your files are unchanged.`];
 }
 
 /** Warnings for rule violations that did not fail the row, but would with `--strict`. */

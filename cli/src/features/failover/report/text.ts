@@ -19,7 +19,7 @@ export function reportLines(
   const { cases, notes, title, verdict, fixes } = report;
   const [firstCase] = cases;
   if (firstCase === undefined || firstCase.verdict === 'skipped') return notes;
-  const failed = cases.find((result) => result.verdict === 'failed');
+  const failedCase = cases.find((result) => result.verdict === 'failed');
   const sections = [
     notes,
     cases.flatMap(rowLines),
@@ -30,7 +30,7 @@ export function reportLines(
     [
       styled(terminal, verdict === 'passed' ? 'green' : 'red', `${title}: ${totalsOf(report)}`),
       ...trialSummary(report),
-      ...(failed !== undefined && cases.length > 1 ? [`To rerun one row: ${failed.rerun}`] : []),
+      ...(failedCase !== undefined && cases.length > 1 ? [`To rerun one row: ${failedCase.rerun}`] : []),
     ],
   ];
   return sections.filter((lines) => lines.length > 0).flatMap((lines) => ['', ...lines]);

@@ -71,8 +71,8 @@ function decoded(kind: KindInfo, value: unknown, errorOf: (message: string) => E
  * replace lists and objects as a whole.
  */
 function mergeApplyConfiguration(kind: KindInfo, object: KubeObject, result: Value): unknown {
-  const failed = (why: string) => new ExpressionError(`error applying patch: ${why}`);
-  const untyped = (why: string) => failed(`failed to convert patch object to typed object: ${why}`);
+  const patchError = (why: string) => new ExpressionError(`error applying patch: ${why}`);
+  const untyped = (why: string) => patchError(`failed to convert patch object to typed object: ${why}`);
   const json = jsonOf(result);
   const intent = { ...(isObject(json) ? json : {}), apiVersion: groupVersionOf(kind), kind: kind.kind };
   const { object: typed } = decoded(kind, intent, untyped);
@@ -80,7 +80,7 @@ function mergeApplyConfiguration(kind: KindInfo, object: KubeObject, result: Val
   if (problem !== undefined) throw untyped(problem);
   const atomic = atomicFields(kind.schema, typed);
   if (atomic.length > 0)
-    throw failed(
+    throw patchError(
       `invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs: ${atomic.join(', ')}`,
     );
   // Decoding sets a missing metadata.name to an empty string, which must not replace the object's name.

@@ -157,7 +157,7 @@ export function evaluatePolicy(
   publish?: PublishAnnotation,
 ): Denial[] {
   const { matchConditions = [], validations = [], variables = [], failurePolicy } = spec ?? {};
-  const failed = ({ message }: ExpressionError): Denial[] =>
+  const denialsForError = ({ message }: ExpressionError): Denial[] =>
     failurePolicy === 'Ignore' ? [] : [{ reason: 'Invalid', message }];
   const createVariables = (budget: Budget) => withVariables(variables, values, budget);
   try {
@@ -169,7 +169,7 @@ export function evaluatePolicy(
         const isValid = evaluateExpression(policyExpressions, validation.expression.trim(), celVariables, budget) === true;
         return isValid ? [] : [{ expressionIndex, ...denial(validation, celVariables, budget) }];
       } catch (error) {
-        return failed(asExpressionError(error)).map((failure): Denial => ({ expressionIndex, ...failure }));
+        return denialsForError(asExpressionError(error)).map((failure): Denial => ({ expressionIndex, ...failure }));
       }
     });
     for (const { key, valueExpression } of spec?.auditAnnotations ?? []) {
@@ -178,13 +178,13 @@ export function evaluatePolicy(
         if (typeof value === 'string' && value.trim() !== '')
           publish?.(key, value.trim().slice(0, annotationLengthMax));
       } catch (error) {
-        for (const failure of failed(asExpressionError(error))) denials.push({ isFault: true, ...failure });
+        for (const failure of denialsForError(asExpressionError(error))) denials.push({ isFault: true, ...failure });
       }
     }
     return denials;
   } catch (error) {
     if (!(error instanceof ExpressionError)) throw error;
-    return failed(error);
+    return denialsForError(error);
   }
 }
 

@@ -59,11 +59,11 @@ export function health(checks: HealthChecks, call: ApiCall, path: string): ApiRe
   const endpointChecks = endpoint === 'readyz' ? checks.ready : checks.live;
   if (checkPath.length > 0) return singleCheckReply(endpointChecks.find((check) => check.name === checkPath.join('/')));
   const excluded = call.query.exclude ?? [];
-  const failed: HealthCheck[] = [];
+  const failedChecks: HealthCheck[] = [];
   const lines = endpointChecks.map((check) => {
     if (excluded.includes(check.name)) return `[+]${check.name} excluded: ok`;
     if (checks.run(check, endpoint)) return `[+]${check.name} ok`;
-    failed.push(check);
+    failedChecks.push(check);
     return `[-]${check.name} failed: reason withheld`;
   });
   const unknown = excluded.filter((name) => endpointChecks.every((check) => check.name !== name));
@@ -72,7 +72,7 @@ export function health(checks: HealthChecks, call: ApiCall, path: string): ApiRe
     lines.push(`warn: some health checks cannot be excluded: no matches for ${names}`);
   }
   const report = `${lines.join('\n')}\n${endpoint} check`;
-  if (failed.length > 0) return textReply(500, `${report} failed\n`);
+  if (failedChecks.length > 0) return textReply(500, `${report} failed\n`);
   return textReply(200, call.query.verbose === undefined ? 'ok' : `${report} passed\n`);
 }
 

@@ -58,15 +58,15 @@ function releaseSecondFamily(spec: ServiceSpec, before: ServiceSpec): FieldError
     if (isSame(ipFamilies, oldFamilies)) spec.ipFamilies = ipFamilies.slice(0, 1);
     return [];
   }
-  const failed = (name: string) =>
+  const policyError = (name: string) =>
     fieldErrors.invalid(
       'spec.ipFamilyPolicy',
       policy,
       `must be 'SingleStack' to release the secondary ${name}`,
     );
   return [
-    ...(isReduced(clusterIPs, oldAddresses) ? [failed('cluster IP')] : []),
-    ...(isReduced(ipFamilies, oldFamilies) ? [failed('IP family')] : []),
+    ...(isReduced(clusterIPs, oldAddresses) ? [policyError('cluster IP')] : []),
+    ...(isReduced(ipFamilies, oldFamilies) ? [policyError('IP family')] : []),
   ];
 }
 
@@ -76,11 +76,11 @@ function policyErrors({
   ipFamilyPolicy: policy,
 }: ServiceSpec): FieldError[] {
   if (policy !== 'SingleStack') return [];
-  const failed = (names: string) =>
+  const policyError = (names: string) =>
     fieldErrors.invalid('spec.ipFamilyPolicy', policy, `${multiple} ${names} are specified`);
   return [
-    ...(clusterIPs.length === 2 ? [failed('cluster IPs')] : []),
-    ...(ipFamilies.length === 2 ? [failed('IP families')] : []),
+    ...(clusterIPs.length === 2 ? [policyError('cluster IPs')] : []),
+    ...(ipFamilies.length === 2 ? [policyError('IP families')] : []),
   ];
 }
 

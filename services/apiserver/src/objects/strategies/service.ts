@@ -222,14 +222,14 @@ export class ServiceAllocator {
     const address = addresses[index] ?? '';
     const key = addressKey(address);
     if (held.has(key)) return [];
-    const failed = (why: string) => [
+    const allocationErrors = (why: string) => [
       fieldErrors.invalid('spec.clusterIPs', addresses, `failed to allocate IP ${address}: ${why}`),
     ];
     if (!(await this.#serves(address)))
-      return failed('the provided network does not match the current range');
+      return allocationErrors('the provided network does not match the current range');
     const isTaken =
       (await this.#isTaken(key)) || (await this.#isTaken(`${objectPrefix}${canonicalAddress(address)}`));
-    return isTaken ? failed('provided IP is already allocated') : [];
+    return isTaken ? allocationErrors('provided IP is already allocated') : [];
   }
 
   async #serves(address: string): Promise<boolean> {

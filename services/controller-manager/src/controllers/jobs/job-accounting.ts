@@ -93,19 +93,19 @@ function countIndexes(
   const status = { succeeded: completed.size, completedIndexes: formatIndexes(completed) };
   const retried = new Map<number, Pod>();
   if (limit === undefined) return { status, retried };
-  const failed = parseIndexes(job.status?.failedIndexes, completions);
+  const failedIndexes = parseIndexes(job.status?.failedIndexes, completions);
   const failures = finished.filter((pod) => !isSucceeded(pod));
   for (const pod of failures.sort((a, b) => earlierFailures(a).all - earlierFailures(b).all)) {
     const { action } = judgeFailure(job, pod);
     const index = indexOf(pod) ?? 0;
     if (action === 'FailIndex' || (action !== 'Ignore' && earlierFailures(pod).counted >= limit))
-      failed.add(index);
+      failedIndexes.add(index);
     else retried.set(index, pod);
   }
-  for (const index of completed) failed.delete(index);
-  for (const index of [...completed, ...failed, ...active.flatMap((pod) => indexOf(pod) ?? [])])
+  for (const index of completed) failedIndexes.delete(index);
+  for (const index of [...completed, ...failedIndexes, ...active.flatMap((pod) => indexOf(pod) ?? [])])
     retried.delete(index);
-  return { status: { ...status, failedIndexes: formatIndexes(failed) }, retried };
+  return { status: { ...status, failedIndexes: formatIndexes(failedIndexes) }, retried };
 }
 
 /**

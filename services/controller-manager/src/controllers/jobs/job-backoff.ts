@@ -61,18 +61,18 @@ export function earlierFailures({ metadata }: Pod): { counted: number; ignored: 
   return { counted, ignored, all: counted + ignored };
 }
 
-export function indexBackoffEndMs(failed: Pod | undefined): number {
-  return failed === undefined ? 0 : finishedAtMs(failed) + delayMsAfter(earlierFailures(failed).all + 1);
+export function indexBackoffEndMs(failedPod: Pod | undefined): number {
+  return failedPod === undefined ? 0 : finishedAtMs(failedPod) + delayMsAfter(earlierFailures(failedPod).all + 1);
 }
 
 /**
  * Returns the failure count annotations for the first pod of an index, or for the successor of a failed one.
  */
-export function failureAnnotations(job: Job, failed: Pod | undefined): Record<string, string> {
+export function failureAnnotations(job: Job, failedPod: Pod | undefined): Record<string, string> {
   if (job.spec?.backoffLimitPerIndex === undefined) return {};
-  if (failed === undefined) return { [indexFailureKey]: '0' };
-  let { counted, ignored } = earlierFailures(failed);
-  if (judgeFailure(job, failed).action === 'Ignore') ignored += 1;
+  if (failedPod === undefined) return { [indexFailureKey]: '0' };
+  let { counted, ignored } = earlierFailures(failedPod);
+  if (judgeFailure(job, failedPod).action === 'Ignore') ignored += 1;
   else counted += 1;
   return {
     [indexFailureKey]: String(counted),

@@ -55,13 +55,13 @@ export function outcomeOf(
   if ((deadlineInMs(job, withSuspension(job, status, nowMs), nowMs) ?? 1) <= 0)
     return failure('DeadlineExceeded', 'Job was active longer than specified deadline');
   const completed = parseIndexes(status.completedIndexes, completions ?? 0);
-  const failed = parseIndexes(status.failedIndexes, completions ?? 0);
-  if (maxFailedIndexes !== undefined && failed.size > maxFailedIndexes)
+  const failedIndexes = parseIndexes(status.failedIndexes, completions ?? 0);
+  if (maxFailedIndexes !== undefined && failedIndexes.size > maxFailedIndexes)
     return failure(
       'MaxFailedIndexesExceeded',
       'Job has exceeded the specified maximal number of failed indexes',
     );
-  if (failed.size > 0 && completed.size + failed.size >= (completions ?? 0))
+  if (failedIndexes.size > 0 && completed.size + failedIndexes.size >= (completions ?? 0))
     return failure('FailedIndexes', 'Job has failed indexes');
   const rule = meetsSuccessPolicy(job.spec, completed);
   if (rule !== undefined) return success('SuccessPolicy', rule);

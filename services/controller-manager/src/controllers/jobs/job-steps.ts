@@ -13,14 +13,14 @@ const causesMax = 3;
 export function failureStep(job: Job, pods: readonly Pod[], { type, reason }: JobOutcome): Step | undefined {
   const isAlreadyReported = job.status?.conditions?.some((condition) => condition.type === 'FailureTarget');
   const createdMs = ({ metadata }: Pod) => Date.parse(metadata.creationTimestamp ?? '');
-  const failed = pods.filter(hasFailed).sort((a, b) => createdMs(b) - createdMs(a));
-  if (type !== 'FailureTarget' || isAlreadyReported || failed.length === 0) return undefined;
+  const failedPods = pods.filter(hasFailed).sort((a, b) => createdMs(b) - createdMs(a));
+  if (type !== 'FailureTarget' || isAlreadyReported || failedPods.length === 0) return undefined;
   return {
     kind: 'job.failed',
     subject: `job/${keyOf(job)}`,
     text: `marks Job ${keyOf(job)} as failed (${reason})`,
     title: `Job ${keyOf(job)} failed (${reason})`,
-    causes: failed
+    causes: failedPods
       .slice(0, causesMax)
       .map((pod) => ({ kind: 'container.crashed', subject: podSubject(pod) })),
   };

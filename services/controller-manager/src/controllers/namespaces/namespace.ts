@@ -77,13 +77,13 @@ async function reconcile(
   const latestNamespace = await writeConditions(
     context,
     namespace,
-    { ...reported, undiscovered: aggregated.failed },
+    { ...reported, undiscovered: aggregated.unavailableApis },
     callContext,
   );
   const [failure] = left.failures;
   if (failure !== undefined) throw failure;
   // An unavailable API may have objects in the namespace.
-  if (!isEmpty(left) || aggregated.failed.length > 0) {
+  if (!isEmpty(left) || aggregated.unavailableApis.length > 0) {
     // Back off, so that namespaces that are stuck do not occupy all workers.
     return { requeueAfterMs: Math.min(requeueMaxMs, Math.max(requeueMinMs, waitedMs / 10)) };
   }

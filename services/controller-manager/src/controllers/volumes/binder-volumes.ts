@@ -96,8 +96,8 @@ async function reclaim(context: ControllerContext, seen: PersistentVolume, callC
   const volume =
     seen.status?.phase === 'Failed' ? seen : await setPhase(context, seen, { phase: 'Released' }, callContext);
   const fail = async (reason: string, message: string) => {
-    const failed = await setPhase(context, volume, { phase: 'Failed', message }, callContext);
-    if (failed !== volume) context.events.record(failed, { type: 'Warning', reason, message });
+    const failedVolume = await setPhase(context, volume, { phase: 'Failed', message }, callContext);
+    if (failedVolume !== volume) context.events.record(failedVolume, { type: 'Warning', reason, message });
   };
   const { persistentVolumeReclaimPolicy: policy, hostPath, nfs } = volume.spec ?? {};
   if (policy === 'Recycle' && (hostPath ?? nfs) === undefined)

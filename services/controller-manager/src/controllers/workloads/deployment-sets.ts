@@ -47,12 +47,12 @@ export async function createSet(
       const reason = 'ReplicaSetCreateError';
       const message = `Failed to create new replica set "${name}": ${error.message}`;
       context.events.record(deployment, { type: 'Warning', reason, message, trace: callContext.trace });
-      const failed = withProgress(
+      const failedDeployment = withProgress(
         deployment,
         { status: 'False', reason, message },
         context.world.clock.nowMs(),
       );
-      await deployments.updateStatus(failed, callContext);
+      await deployments.updateStatus(failedDeployment, callContext);
     }
     throw error;
   }

@@ -129,11 +129,11 @@ export class ActivityLog {
    * Adds only one entry per workload with failing pods, even though a crashing pod keeps changing its status.
    */
   recordPods(pods: readonly Pick<PodCell, 'uid' | 'key' | 'owner' | 'tone' | 'status'>[], atMs: number): void {
-    const failed = pods.filter(({ uid, tone }) => tone === 'failed' || this.#failedPods.has(uid));
+    const failedPods = pods.filter(({ uid, tone }) => tone === 'failed' || this.#failedPods.has(uid));
     const owners = new Set(
-      failed.filter(({ uid }) => this.#failedPods.has(uid)).map(({ owner, uid }) => owner || uid),
+      failedPods.filter(({ uid }) => this.#failedPods.has(uid)).map(({ owner, uid }) => owner || uid),
     );
-    for (const { uid, owner, key, status } of failed) {
+    for (const { uid, owner, key, status } of failedPods) {
       if (owners.has(owner || uid)) continue;
       owners.add(owner || uid);
       this.add({
@@ -144,7 +144,7 @@ export class ActivityLog {
         target: `#/objects/pods/${key}`,
       });
     }
-    this.#failedPods = new Set(failed.map(({ uid }) => uid));
+    this.#failedPods = new Set(failedPods.map(({ uid }) => uid));
   }
 
   /**

@@ -22,13 +22,13 @@ interface Spare {
 export class Workers {
   active: ClusterWorker;
   readonly #open: (name?: string) => ClusterWorker;
-  readonly #failed = new WeakSet<ClusterWorker>();
+  readonly #failedWorkers = new WeakSet<ClusterWorker>();
   #spares: Spare[];
 
   constructor(url: string, receive: (message: FromWorker) => void, handover: Handover | undefined) {
     // A spare worker sends a message only to report its failure. A rewind then starts from the beginning.
     const route = (message: FromWorker, sender: ClusterWorker) =>
-      sender === this.active ? receive(message) : this.#failed.add(sender);
+      sender === this.active ? receive(message) : this.#failedWorkers.add(sender);
     this.#open = (name) => openWorker(url, route, name);
     this.active = this.#open(handover?.active);
     this.#spares = (handover?.spares ?? []).map(({ name, atMs }) => ({
@@ -57,7 +57,7 @@ export class Workers {
   rewind(toMs: number): void {
     this.active.terminate();
     const spare = this.#takeSpare(toMs)?.worker;
-    if (spare !== undefined && !this.#failed.has(spare)) this.active = spare;
+    if (spare !== undefined && !this.#failedWorkers.has(spare)) this.active = spare;
     else {
       spare?.terminate();
       this.active = this.#open();

@@ -64,7 +64,7 @@ export interface RaftNodeOptions extends CompactionOptions {
   /** A learner can be promoted only if it lags by at most this many entries. */
   readonly learnerReadyEntries: number;
   /** Called when a write to disk failed. The member has stopped taking part and must be restarted. */
-  readonly diskFailed?: ((error: Error) => void) | undefined;
+  readonly onDiskFailure?: ((error: Error) => void) | undefined;
   /** Called after each step of the loop, for the simulator's invariants. */
   readonly observe?: ((observation: RaftObservation) => void) | undefined;
 }
@@ -183,7 +183,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
       withDisk: (work) => this.#disk.use(work).finally(() => this.#schedule()),
       catchUpClock: () => this.#clock.catchUp(),
       changed: () => this.#schedule(),
-      diskFailed: (error) => this.#diskFailed(error),
+      onDiskFailure: (error) => this.#onDiskFailure(error),
       stopped: () => this.#stopReason !== undefined,
     });
     options.transport.onRefused((member) => {
@@ -382,7 +382,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
       },
       (error: unknown) => {
         this.#disk.release();
-        this.#diskFailed(error);
+        this.#onDiskFailure(error);
       },
     );
   }
@@ -431,14 +431,14 @@ class RaftLoop implements RaftNode, RaftReceiver {
    * After a failed write the content of the disk is unknown. This member stops;
    * a restart recovers from the data on disk.
    */
-  #diskFailed(error: unknown): void {
+  #onDiskFailure(error: unknown): void {
     this.#options.telemetry.log.error({ error }, 'the disk failed; this member stops taking part');
     const why = messageOf(error);
     const reason = new RaftUnavailableError('diskFailed', `the disk failed: ${why}`, {
       mayHaveCommitted: true,
     });
     this.#shutDown(reason);
-    this.#options.diskFailed?.(reason);
+    this.#options.onDiskFailure?.(reason);
   }
 
   #shutDown(reason: RaftUnavailableError): void {

@@ -34,7 +34,7 @@ interface Dependencies {
   readonly catchUpClock: () => void;
   /** Wakes the Raft loop, because Raft may have new work. */
   readonly changed: () => void;
-  readonly diskFailed: (error: unknown) => void;
+  readonly onDiskFailure: (error: unknown) => void;
   readonly stopped: () => boolean;
 }
 
@@ -261,7 +261,7 @@ export class Snapshots {
     try {
       return await work();
     } catch (error) {
-      this.#dependencies.diskFailed(error);
+      this.#dependencies.onDiskFailure(error);
       return undefined;
     } finally {
       this.#activeTasks -= 1;

@@ -13,7 +13,7 @@ export interface BlindSpot extends Span {
 
 export function blindSpotsIn(model: ClusterModel): BlindSpot[] {
   const { notStoringSinceMs, recordingSinceMs, gaps = [] } = model.evidence;
-  const spots = failedObservers(model);
+  const spots = findObserverOutages(model);
   if (notStoringSinceMs !== undefined) {
     const period = { fromMs: notStoringSinceMs, toMs: forever };
     spots.push({ ...period, hides: 'everything', observer: 'history-0', reason: 'diskFull' });
@@ -31,7 +31,7 @@ export function blindSpotsIn(model: ClusterModel): BlindSpot[] {
   return spots;
 }
 
-function failedObservers(model: ClusterModel): BlindSpot[] {
+function findObserverOutages(model: ClusterModel): BlindSpot[] {
   const { failures, briefPauses, events } = model;
   const nodeLosses = events.filter((event) => is(event, 'node.lost'));
   return failures.flatMap((failure): BlindSpot[] => {

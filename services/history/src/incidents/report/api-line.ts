@@ -29,11 +29,11 @@ export function describeApiImpact(assessment: Assessment, model: ClusterModel): 
   if (spansIn(observed.api, 'not-observed').length > 0) {
     return { subject, severity: 'unknown', text: 'The impact on API clients is unknown' };
   }
-  const failed = graph
+  const failedServers = graph
     .events('component.ended', 'component.silent')
     .flatMap(({ name }) => (isOneOf(name, 'apiserver', 'endpoint') ? name : []));
-  if (failed.length === 0) return { subject, severity: 'up', text: 'The API stayed up' };
-  const text = `The API stayed up, but clients of ${listText([...new Set(failed)])} had to reconnect`;
+  if (failedServers.length === 0) return { subject, severity: 'up', text: 'The API stayed up' };
+  const text = `The API stayed up, but clients of ${listText([...new Set(failedServers)])} had to reconnect`;
   return { subject, severity: 'degraded', text };
 }
 

@@ -71,11 +71,11 @@ export function headlineOf({ graph, totalFailures }: Assessment): Headline {
  * original failure.
  */
 function withFailedRestarts(graph: IncidentGraph, { title, failure }: Headline): Headline {
-  const failed = graph.events('component.failed').filter(({ wording }) => wording?.title !== undefined);
-  const titles = [...new Set(failed.flatMap(({ wording }) => wording?.title ?? []))];
+  const failedRestarts = graph.events('component.failed').filter(({ wording }) => wording?.title !== undefined);
+  const titles = [...new Set(failedRestarts.flatMap(({ wording }) => wording?.title ?? []))];
   const reasons = listText(titles.filter((reason) => reason !== title));
   if (reasons === '') return { title, failure };
-  const areOnlyVictims = graph.components().every((victim) => failed.some(({ name }) => name === victim));
+  const areOnlyVictims = graph.components().every((victim) => failedRestarts.some(({ name }) => name === victim));
   return {
     title: areOnlyVictims ? listText(titles) : `${title}, and ${reasons}`,
     failure: `${failure} The restart failed, because ${reasons}.`,

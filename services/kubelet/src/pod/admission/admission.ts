@@ -33,7 +33,7 @@ interface Rejection {
   readonly message: string;
 }
 
-const predicateFailed = (name: string): Rejection => ({ reason: name, message: `Predicate ${name} failed` });
+const predicateRejection = (name: string): Rejection => ({ reason: name, message: `Predicate ${name} failed` });
 
 /**
  * Decides whether the node runs a new pod, like Kubernetes' kubelet. The scheduler runs the same checks, but
@@ -51,13 +51,13 @@ export class Admission {
    * Idempotent.
    */
   async admit(pod: Pod, memory: PodMemory): Promise<void> {
-    if (memory.failed !== undefined) return;
+    if (memory.failure !== undefined) return;
     const problem = await this.#tryAllocate(pod);
     // The pod may have been evicted in the meantime.
-    if (problem === undefined || memory.failed !== undefined) return;
+    if (problem === undefined || memory.failure !== undefined) return;
     const { reason, message } = problem;
     this.#dependencies.events.record(pod, { type: 'Warning', reason, message, trace: memory.trace });
-    memory.failed = { reason, message: `Pod was rejected: ${message}`, graceMs: 0 };
+    memory.failure = { reason, message: `Pod was rejected: ${message}`, graceMs: 0 };
   }
 
   async #tryAllocate(pod: Pod): Promise<Rejection | undefined> {
@@ -78,8 +78,8 @@ export class Admission {
     // No other pod can be admitted between the check and the allocation, because both are synchronous.
     const problem =
       (isCritical(pod) ? undefined : this.#shortage(pod)) ??
-      (matches ? undefined : predicateFailed('NodeAffinity')) ??
-      (this.#areHostPortsFree(pod) ? undefined : predicateFailed('NodePorts'));
+      (matches ? undefined : predicateRejection('NodeAffinity')) ??
+      (this.#areHostPortsFree(pod) ? undefined : predicateRejection('NodePorts'));
     if (problem === undefined) allocations.adopt(pod);
     return problem;
   }

@@ -28,7 +28,7 @@ export function restartsAll(container: Container, { state, exitCode }: Container
 
 /** Returns the pod's current round. Pure. */
 export function roundOf(pod: Pod, memory: PodMemory, runs: Runs | undefined): Round {
-  const isTerminating = pod.metadata.deletionTimestamp !== undefined || memory.failed !== undefined;
+  const isTerminating = pod.metadata.deletionTimestamp !== undefined || memory.failure !== undefined;
   if (isTerminating || !mayRestartAll(pod)) return firstRound;
   const { initContainers = [], containers = [] } = pod.spec ?? {};
   const allContainers = [...initContainers, ...containers];

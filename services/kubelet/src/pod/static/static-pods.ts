@@ -119,14 +119,14 @@ export class StaticPods {
     if (missing.length === 0) return;
     const node = await client.for<Node>(nodeKind).get(undefined, nodeName);
     for (const [, pod] of missing)
-      await api.create(mirrorOf(pod, node)).catch((error: unknown) => this.#mirrorFailed(pod, error));
+      await api.create(mirrorOf(pod, node)).catch((error: unknown) => this.#handleMirrorError(pod, error));
   }
 
   /**
    * Logs a rejected mirror Pod, for example one whose namespace does not exist. The next sync retries the
    * creation, and other mirror Pods are still created.
    */
-  #mirrorFailed(pod: Pod, error: unknown): void {
+  #handleMirrorError(pod: Pod, error: unknown): void {
     if (!(error instanceof ApiError) || ![400, 403, 404, 422].includes(error.code)) throw error;
     if (this.#podsWithRejectedMirror.has(pod)) return;
     this.#podsWithRejectedMirror.add(pod);

@@ -97,7 +97,7 @@ export class StatusReporter {
       additionalPodIps: sandbox?.additionalIps ?? [],
       additionalHostIps: nodeIpv6 === undefined ? [] : [nodeIpv6],
       nowMs: world.clock.nowMs(),
-      ...(memory.failed === undefined ? {} : { failed: memory.failed }),
+      ...(memory.failure === undefined ? {} : { failure: memory.failure }),
       isRestartingAll: roundOf(pod, memory, runs).isNew,
       reportsPodResources: hasFeature(world, 'InPlacePodLevelResourcesVerticalScaling'),
       resizePending: this.#dependencies.resizePending(pod.metadata.uid ?? ''),

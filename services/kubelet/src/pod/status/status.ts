@@ -42,7 +42,7 @@ export interface PodView {
   readonly additionalHostIps?: readonly string[];
   readonly nowMs: number;
   /** Set if the node terminated the pod. */
-  readonly failed?: { readonly reason: string; readonly message: string };
+  readonly failure?: { readonly reason: string; readonly message: string };
   /** Why the resources requested by an in-place resize are not allocated yet. */
   readonly resizePending?: { readonly reason: string; readonly message: string } | undefined;
   readonly isRestartingAll?: boolean;
@@ -113,7 +113,7 @@ export function podStatus(pod: Pod, view: PodView): PodStatus {
   return {
     ...observedGenerationOf(pod),
     ...(previous.qosClass === undefined ? {} : { qosClass: previous.qosClass }),
-    ...(view.failed === undefined ? {} : { reason: view.failed.reason, message: view.failed.message }),
+    ...(view.failure === undefined ? {} : { reason: view.failure.reason, message: view.failure.message }),
     ...podResourceStatus(pod, view),
     phase,
     conditions: withTimes(conditions, pod, view.nowMs),
@@ -129,10 +129,10 @@ export function podStatus(pod: Pod, view: PodView): PodStatus {
   };
 }
 
-function disruptionOf({ failed }: PodView): PodCondition[] {
-  if (failed?.reason !== 'Evicted' && failed?.reason !== 'Terminated') return [];
+function disruptionOf({ failure }: PodView): PodCondition[] {
+  if (failure?.reason !== 'Evicted' && failure?.reason !== 'Terminated') return [];
   return [
-    { type: 'DisruptionTarget', status: 'True', reason: 'TerminationByKubelet', message: failed.message },
+    { type: 'DisruptionTarget', status: 'True', reason: 'TerminationByKubelet', message: failure.message },
   ];
 }
 
@@ -234,7 +234,7 @@ function withTimes(conditions: readonly PodCondition[], pod: Pod, nowMs: number)
 }
 
 function podPhase(pod: Pod, view: PodView, initialized: boolean): string {
-  if (view.failed !== undefined) return 'Failed';
+  if (view.failure !== undefined) return 'Failed';
   const latest = (container: Container) => view.containers.get(container.name)?.runs[0];
   const isOutdated = ({ name }: Container) => view.containers.get(name)?.isOutdated;
   const failedInit = (pod.spec?.initContainers ?? []).some((container) => {

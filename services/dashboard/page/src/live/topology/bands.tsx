@@ -29,10 +29,10 @@ export function Bands(props: {
   const { visitors } = chart.layout;
   const rates = connectionRates();
   const sinceMs = clusterNowMs() - failingMs;
-  const failed = failures.value.filter(
+  const recentFailures = failures.value.filter(
     (connection) => hasFailed(connection) && lastSeenMs(connection) > sinceMs,
   );
-  const outcomes = new Map(failed.map(({ service, outcome }) => [service, outcome]));
+  const outcomes = new Map(recentFailures.map(({ service, outcome }) => [service, outcome]));
   const callers = callersOf(chart, sinceMs);
   const card = (placed: PlacedHeader) => {
     const { kind, key, pods, endpoints } = placed.head;

@@ -36,10 +36,10 @@ export function TraceList() {
   const routine = useSignal(false);
   const { query } = route.value;
   const untilMs = Number(query.get('until')) || undefined;
-  const [search, failed] = [query.get('search') ?? '', query.has('failed')];
+  const [search, onlyFailures] = [query.get('search') ?? '', query.has('failed')];
   const { answer: traceList, error } = useHistoryQuery<KeptTraces>(
     'traces',
-    { routine: routine.value, untilMs, search, failed },
+    { routine: routine.value, untilMs, search, failed: onlyFailures },
     () => refreshMs,
   );
   const traces = traceList?.traces ?? [];
@@ -49,10 +49,10 @@ export function TraceList() {
         <h1>Traces</h1>
         <span class="badge number">{traces.length}</span>
         <span class="spacer" />
-        <CollapsibleFilters values={[failed, routine.value, search]}>
+        <CollapsibleFilters values={[onlyFailures, routine.value, search]}>
           <Check
             label="Only failures"
-            isOn={failed}
+            isOn={onlyFailures}
             set={(isOn) => setQuery({ failed: isOn ? '1' : undefined })}
           />
           <Check
@@ -79,7 +79,7 @@ export function TraceList() {
       {traceList === undefined ? (
         error === undefined && <div class="loading" aria-busy="true" />
       ) : traces.length === 0 ? (
-        <Notice title={search === '' && !failed ? 'There are no traces yet' : 'No trace matches'}>
+        <Notice title={search === '' && !onlyFailures ? 'There are no traces yet' : 'No trace matches'}>
           Writes by clients are always traced. Other requests are sampled at 1%. “Trace a Deployment” creates
           a small Deployment and shows its trace, as does <code>kubelab trace apply</code>.
         </Notice>

@@ -138,7 +138,7 @@ export function daemonSetWorkload(set: DaemonSet): Workload {
 
 export function jobWorkload(job: Job): Workload {
   const { spec, status } = job;
-  const failed = status?.conditions?.find(({ type, status: is }) => type === 'Failed' && is === 'True');
+  const failedCondition = status?.conditions?.find(({ type, status: is }) => type === 'Failed' && is === 'True');
   return {
     ...baseWorkload('Job', job, spec?.template, {
       desired: spec?.completions ?? spec?.parallelism ?? 1,
@@ -149,7 +149,7 @@ export function jobWorkload(job: Job): Workload {
     }),
     failed: status?.failed ?? 0,
     paused: spec?.suspend === true,
-    trouble: failed?.message ?? failed?.reason ?? '',
+    trouble: failedCondition?.message ?? failedCondition?.reason ?? '',
     complete:
       status?.conditions?.some(({ type, status: is }) => type === 'Complete' && is === 'True') === true,
   };

@@ -33,11 +33,11 @@ export function TreeTab({ object }: { readonly object: JsonObject }) {
     const unmounted = new AbortController();
     const refresh = async () => {
       try {
-        const { objects, forbiddenResources, failed } = await listCandidates(object, kinds.value ?? [], unmounted.signal);
+        const { objects, forbiddenResources, failedResources } = await listCandidates(object, kinds.value ?? [], unmounted.signal);
         setTrees(ownerTrees(objects, ownedOf(object, '')));
         const notes = [
           ...omitted(forbiddenResources, 'you lack permission to read them'),
-          ...omitted(failed, 'the request for them failed'),
+          ...omitted(failedResources, 'the request for them failed'),
         ];
         setOmissionNote(notes.join(' '));
         setError(undefined);
@@ -110,13 +110,13 @@ async function listCandidates(
   object: JsonObject,
   allKinds: readonly Kind[],
   signal: AbortSignal,
-): Promise<{ readonly objects: SummarizedObject[]; readonly forbiddenResources: string[]; readonly failed: string[] }> {
+): Promise<{ readonly objects: SummarizedObject[]; readonly forbiddenResources: string[]; readonly failedResources: string[] }> {
   const { namespace } = isObject(object.metadata) ? object.metadata : {};
   const scope = typeof namespace === 'string' ? namespace : '';
   const kindsToList = allKinds.filter(({ resource, group }) => resource !== 'events' && group !== 'metrics.k8s.io');
   const objects: SummarizedObject[] = [];
   const forbiddenResources: string[] = [];
-  const failed: string[] = [];
+  const failedResources: string[] = [];
   const work = kindsToList.values();
   const reader = async () => {
     for (const kind of work) {
@@ -125,12 +125,12 @@ async function listCandidates(
       } catch (error) {
         if (signal.aborted) throw error;
         if (error instanceof ApiError && error.code === 403) forbiddenResources.push(kind.resource);
-        else failed.push(kind.resource);
+        else failedResources.push(kind.resource);
       }
     }
   };
   await Promise.all(Array.from({ length: requestsMax }, reader));
-  return { objects, forbiddenResources, failed };
+  return { objects, forbiddenResources, failedResources };
 }
 
 async function readKind(kind: Kind, namespace: string, signal: AbortSignal): Promise<SummarizedObject[]> {

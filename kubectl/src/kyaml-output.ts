@@ -13,18 +13,18 @@ export function kyamlOutput(value: unknown): string {
 }
 
 function render(value: unknown, indent: string): string {
-  const inner = `${indent}  `;
+  const innerIndent = `${indent}  `;
   const block = (lines: readonly string[]) =>
-    lines.length === 0 ? '' : `\n${lines.map((line) => `${inner}${line},\n`).join('')}${indent}`;
-  if (typeof value === 'string') return value.includes('\n') ? multiline(value, inner) : quote(value);
+    lines.length === 0 ? '' : `\n${lines.map((line) => `${innerIndent}${line},\n`).join('')}${indent}`;
+  if (typeof value === 'string') return value.includes('\n') ? multiline(value, innerIndent) : quote(value);
   if (Array.isArray(value)) {
     const hasScalars = value.some((item) => !isObject(item) && !Array.isArray(item));
-    const items = value.map((item) => render(item, hasScalars ? inner : indent));
+    const items = value.map((item) => render(item, hasScalars ? innerIndent : indent));
     return `[${hasScalars ? block(items) : items.join(', ')}]`;
   }
   if (!isObject(value)) return jsonPathText(value);
   const keys = Object.keys(value).filter((key) => value[key] !== undefined);
-  return `{${block(keys.sort().map((key) => `${renderKey(key)}: ${render(value[key], inner)}`))}}`;
+  return `{${block(keys.sort().map((key) => `${renderKey(key)}: ${render(value[key], innerIndent)}`))}}`;
 }
 
 function renderKey(key: string): string {

@@ -71,9 +71,9 @@ function extractOwnedFields(value: unknown, set: unknown, otherSets: readonly un
   const members = membersOf(set);
   // A set without members is an atomic value, or an empty map into which other managers have written.
   if (members.length === 0 && otherSets.every((other) => membersOf(other).length === 0)) return value;
-  const extractMember = (inner: unknown, [key, innerSet]: [string, unknown]) =>
+  const extractMember = (child: unknown, [key, innerSet]: [string, unknown]) =>
     extractOwnedFields(
-      inner,
+      child,
       innerSet,
       otherSets.map((other) => (isObject(other) ? other[key] : undefined)),
     );

@@ -48,8 +48,8 @@ function jsonMergePatch(versions: Versions<JsonObject>): JsonObject {
   for (const key of keysOf(versions.desired)) {
     const { earlier, desired, live } = fieldOf(versions, key);
     if (isObject(desired) && (isObject(live) || !isEmpty(desired))) {
-      const inner = jsonMergePatch({ earlier: mapOf(earlier), desired, live: mapOf(live) });
-      if (!isEmpty(inner)) setField(patch, key, inner);
+      const nestedPatch = jsonMergePatch({ earlier: mapOf(earlier), desired, live: mapOf(live) });
+      if (!isEmpty(nestedPatch)) setField(patch, key, nestedPatch);
     } else if (desired === null ? earlier !== null : !deepEqual(desired, live)) setField(patch, key, desired);
   }
   return patch;
@@ -64,8 +64,8 @@ function mapPatch(typeName: string, versions: Versions<JsonObject>): JsonObject 
     // PodDisruptionBudget never reports "unchanged".
     if (field?.strategies.includes('replace')) setField(patch, key, desired);
     else if (isObject(desired) && isObject(live)) {
-      const inner = innerPatch(field, { earlier: mapOf(earlier), desired, live });
-      if (!isEmpty(inner)) setField(patch, key, inner);
+      const nestedPatch = diffNestedMap(field, { earlier: mapOf(earlier), desired, live });
+      if (!isEmpty(nestedPatch)) setField(patch, key, nestedPatch);
     } else if (Array.isArray(desired) && Array.isArray(live) && field?.strategies.includes('merge'))
       Object.assign(
         patch,
@@ -77,7 +77,7 @@ function mapPatch(typeName: string, versions: Versions<JsonObject>): JsonObject 
 }
 
 /** Computes the patch for a nested map or a list item. `$retainKeys` clears the other members of a union. */
-function innerPatch(field: Field | undefined, versions: Versions<JsonObject>): JsonObject {
+function diffNestedMap(field: Field | undefined, versions: Versions<JsonObject>): JsonObject {
   const type = field?.type.is === 'list' ? field.type.of : field?.type;
   const patch = mapPatch(type?.is === 'object' ? type.name : '', versions);
   const { desired, live } = versions;
@@ -102,7 +102,7 @@ function listPatch(field: Field, versions: Versions<unknown[]>): JsonObject {
   const pickMergeKey = (item: unknown) => (mergeKey === undefined ? {} : { [mergeKey]: mapOf(item)[mergeKey] });
   const changed = [...wanted].flatMap(([key, item]) => {
     if (!live.has(key)) return [item];
-    const patch = innerPatch(field, {
+    const patch = diffNestedMap(field, {
       earlier: mapOf(earlier.get(key)),
       desired: mapOf(item),
       live: mapOf(live.get(key)),

@@ -17,9 +17,9 @@ export function userFiles(disk: Disk, resolve: (path: string) => string): Kubect
   const pathsIn = async (folder: string, names: readonly string[], levels: number): Promise<string[]> => {
     const paths: string[] = [];
     for (const path of names.map((name) => `${folder.replace(/\/$/, '')}/${name}`)) {
-      const inner = levels > 0 ? await namesIn(path).catch(ignoreCode('notFound')) : undefined;
-      if (inner !== undefined && levels === 1) throw new KubectlError(`${path} is nested too deeply`);
-      paths.push(...(inner === undefined ? [path] : await pathsIn(path, inner, levels - 1)));
+      const childNames = levels > 0 ? await namesIn(path).catch(ignoreCode('notFound')) : undefined;
+      if (childNames !== undefined && levels === 1) throw new KubectlError(`${path} is nested too deeply`);
+      paths.push(...(childNames === undefined ? [path] : await pathsIn(path, childNames, levels - 1)));
     }
     return paths;
   };

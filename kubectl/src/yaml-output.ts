@@ -27,16 +27,16 @@ const keysOf = (value: unknown) =>
 
 /** `column` is where the value's first line starts. `indent` is the prefix of its following lines. */
 function renderValue(value: unknown, indent: string, column: number): string {
-  const inner = `${indent}  `;
+  const innerIndent = `${indent}  `;
   if (typeof value === 'string') return scalar(value, indent, column);
   if (Array.isArray(value))
-    return value.map((item) => `- ${renderValue(item, inner, inner.length)}`).join(`\n${indent}`) || '[]';
+    return value.map((item) => `- ${renderValue(item, innerIndent, innerIndent.length)}`).join(`\n${indent}`) || '[]';
   if (!isObject(value)) return jsonPathText(value);
   const entry = (key: string) => {
     const keyText = `${key.includes('\n') ? doubleQuoted(key) : scalar(key, '', Number.NEGATIVE_INFINITY)}:`;
     const item = value[key];
     if (Array.isArray(item) && item.length > 0) return `${keyText}\n${indent}${renderValue(item, indent, 0)}`;
-    return `${keyText}${keysOf(item).length > 0 ? `\n${inner}` : ' '}${renderValue(item, inner, indent.length + keyText.length + 1)}`;
+    return `${keyText}${keysOf(item).length > 0 ? `\n${innerIndent}` : ' '}${renderValue(item, innerIndent, indent.length + keyText.length + 1)}`;
   };
   return keysOf(value).sort(compareNaturally).map(entry).join(`\n${indent}`) || '{}';
 }

@@ -193,8 +193,8 @@ function checkLayers(name, lines) {
   const [source, folders] = Object.entries(layers).find(([path]) => name.startsWith(path)) ?? [];
   if (source === undefined) return;
   const layerOf = (path) => {
-    const [folder, inner] = relative(source, path).split('/');
-    return [...folders, '.'].indexOf(inner === undefined ? '.' : folder);
+    const [folder, nextSegment] = relative(source, path).split('/');
+    return [...folders, '.'].indexOf(nextSegment === undefined ? '.' : folder);
   };
   const importerLayer = layerOf(name);
   if (importerLayer < 0)

@@ -83,7 +83,7 @@ export class Mask {
     }
     if (!isObject(value)) return value;
     return Object.fromEntries(
-      Object.entries(value).map(([name, inner]) => [this.maskText(name), this.value(inner, name)]),
+      Object.entries(value).map(([name, fieldValue]) => [this.maskText(name), this.value(fieldValue, name)]),
     );
   }
 

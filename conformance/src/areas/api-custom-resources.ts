@@ -112,8 +112,8 @@ function badDeployment(metadata: object, spec: string): string {
     kind: 'Deployment',
     metadata: { name: 'web', ...metadata },
   });
-  const inner = JSON.stringify({ selector: { matchLabels: { app: 'web' } }, template });
-  return `${header.slice(0, -1)},"spec":{${spec}${inner.slice(1)}}`;
+  const specJson = JSON.stringify({ selector: { matchLabels: { app: 'web' } }, template });
+  return `${header.slice(0, -1)},"spec":{${spec}${specJson.slice(1)}}`;
 }
 
 export const strictness: readonly Behaviour[] = [

@@ -50,8 +50,8 @@ export function listLines(title: string, [first = none, ...otherValues]: readonl
  * `ifEmpty` is not given.
  */
 export function section(title: string, lines: Lines, ifEmpty?: string): Lines {
-  const inner = indented(lines);
-  return inner.length === 0 ? [optional(title, ifEmpty)] : [`${title}:`, inner];
+  const bodyLines = indented(lines);
+  return bodyLines.length === 0 ? [optional(title, ifEmpty)] : [`${title}:`, bodyLines];
 }
 
 export function table(titles: readonly string[], rows: readonly (readonly unknown[])[]): Lines {

@@ -88,8 +88,8 @@ function parsePipeline(tokens: string[], depth: number): Pipeline {
 
 function parseOperand(word: string, tokens: string[], depth: number): Operand {
   if (!/^[$.(]/.test(word)) return { head: word, fields: [] };
-  const inner = word === '(' ? parsePipeline(tokens, depth + 1) : undefined;
-  const [head, ...fields] = (inner ? tokens.shift() : word)?.split('.') ?? [];
+  const innerPipeline = word === '(' ? parsePipeline(tokens, depth + 1) : undefined;
+  const [head, ...fields] = (innerPipeline ? tokens.shift() : word)?.split('.') ?? [];
   if (head === undefined) throw badTemplate('a ) is missing');
-  return { head: inner ?? (head || '.'), fields: fields.filter(Boolean) };
+  return { head: innerPipeline ?? (head || '.'), fields: fields.filter(Boolean) };
 }

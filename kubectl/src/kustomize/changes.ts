@@ -45,9 +45,9 @@ export function schemaOf({ apiVersion, kind }: KubeObject): string | undefined {
 function rewrite(value: unknown, pathPattern: RegExp, change: (text: string) => string, path = ''): void {
   if (Array.isArray(value)) for (const item of value) rewrite(item, pathPattern, change, path);
   if (!isObject(value)) return;
-  for (const [key, inner] of Object.entries(value))
-    if (typeof inner === 'string' && pathPattern.test(`${path}.${key}`)) value[key] = change(inner);
-    else if (key !== 'metadata' && key !== 'data') rewrite(inner, pathPattern, change, `${path}.${key}`);
+  for (const [key, child] of Object.entries(value))
+    if (typeof child === 'string' && pathPattern.test(`${path}.${key}`)) value[key] = change(child);
+    else if (key !== 'metadata' && key !== 'data') rewrite(child, pathPattern, change, `${path}.${key}`);
 }
 
 export function rename({ object: { metadata }, previousNames }: Resource, name: string): void {
@@ -80,8 +80,8 @@ export function setImage(object: KubeObject, { name, newName = name, newTag, dig
 
 export function mergeAt(object: JsonObject, path: string, pairs: unknown): void {
   const map = path.split('.').reduce((parent, key) => {
-    const inner = parent[key];
-    const copy = isObject(inner) ? { ...inner } : {};
+    const child = parent[key];
+    const copy = isObject(child) ? { ...child } : {};
     parent[key] = copy;
     return copy;
   }, object);

@@ -75,10 +75,10 @@ const enumOf = (schema: Schema) => (schema.enum ?? []).map((value) => (value ===
 /** The description of a field, followed by that of its type. */
 function descriptionOf(schemas: Schemas, fieldSchema: Schema): string {
   const { description, allOf = [], items, additionalProperties } = schemas.get(fieldSchema.$ref ?? '') ?? fieldSchema;
-  const inner = [...allOf, items, additionalProperties].map((schema) =>
+  const nestedDescriptions = [...allOf, items, additionalProperties].map((schema) =>
     schema ? descriptionOf(schemas, schema) : '',
   );
-  return (description ? `${description}\n` : '') + inner.join('');
+  return (description ? `${description}\n` : '') + nestedDescriptions.join('');
 }
 
 async function fetchSchemas(session: Session, { group, version }: KindInfo): Promise<Schemas> {
@@ -110,9 +110,9 @@ function fieldAt(schemas: Schemas, { group, kind }: KindInfo, path: readonly str
 
 /** Follows references, lists and maps to the schema that has fields. */
 function elementOf(schemas: Schemas, schema: Schema): Schema {
-  const inner =
+  const nestedSchema =
     schemas.get(schema.$ref ?? '') ?? schema.items ?? schema.additionalProperties ?? schema.allOf?.[0];
-  return inner === undefined || schema.properties !== undefined ? schema : elementOf(schemas, inner);
+  return nestedSchema === undefined || schema.properties !== undefined ? schema : elementOf(schemas, nestedSchema);
 }
 
 function typeText(schemas: Schemas, schema: Schema): string {

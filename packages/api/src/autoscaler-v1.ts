@@ -70,9 +70,9 @@ function metricFromV1(v1Metric: JsonObject, side: Side): JsonObject {
     const fields: JsonObject = {};
     for (const name of v1FieldNames) {
       const value = v1Fields[name.replace('*', side)];
-      const [outer = '', inner] = paths[name].replace('*', side).split('.');
+      const [outer = '', innerKey] = paths[name].replace('*', side).split('.');
       if (value !== undefined)
-        fields[outer] = inner === undefined ? value : { ...fieldsOf(fields[outer]), [inner]: value };
+        fields[outer] = innerKey === undefined ? value : { ...fieldsOf(fields[outer]), [innerKey]: value };
     }
     if (side === 'target') fields.target = withType(fieldsOf(fields.target));
     metric[source] = fields;

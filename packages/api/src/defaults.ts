@@ -86,15 +86,15 @@ function defaultableFields(typeName: string): readonly { name: string; type: Fie
   if (cached !== undefined) return cached;
   defaultableFieldsCache.set(typeName, []); // Ends the recursion for types that contain themselves.
   const fields = [...objectType(typeName).values()].filter(({ name, type }) => {
-    const inner = innerType(type);
-    if (inner === undefined || name === 'metadata' || name === 'status') return false;
-    const shortName = shortType(inner);
+    const nestedType = innerType(type);
+    if (nestedType === undefined || name === 'metadata' || name === 'status') return false;
+    const shortName = shortType(nestedType);
     return (
       shortName === 'core.v1.PodSpec' ||
       conditionalDefaults[shortName] !== undefined ||
-      Object.keys(rulesOf(inner).defaults).length > 0 ||
-      structFields(inner).length > 0 ||
-      defaultableFields(inner).length > 0
+      Object.keys(rulesOf(nestedType).defaults).length > 0 ||
+      structFields(nestedType).length > 0 ||
+      defaultableFields(nestedType).length > 0
     );
   });
   defaultableFieldsCache.set(typeName, fields);

@@ -92,8 +92,8 @@ t.test('no field repeats the description of its type, because kubectl prints bot
   t.strictSame(
     fields
       .filter(({ type, field }) => {
-        const inner = innerType(field.type);
-        const text = inner && typeDescription(inner);
+        const nestedType = innerType(field.type);
+        const text = nestedType && typeDescription(nestedType);
         return text !== undefined && fieldDescription(type, field.name) === text;
       })
       .map(({ type, field }) => `${shortType(type)}.${field.name}`),

@@ -132,11 +132,11 @@ function bind(
   let sourceDescriptor = open(plan, source, O.PATH);
   for (const name of subPath.split('/').filter((part) => part !== '')) {
     const flags = O.PATH | O.CLOEXEC | openFlags[plan.architecture].NOFOLLOW;
-    const inner = plan.call(`open ${what}`, 'openat', sourceDescriptor, name, flags);
-    const target = plan.attempt('readlinkat', inner, '', plan.allocateWords(0), 1);
+    const childDescriptor = plan.call(`open ${what}`, 'openat', sourceDescriptor, name, flags);
+    const target = plan.attempt('readlinkat', childDescriptor, '', plan.allocateWords(0), 1);
     plan.when(target, 'succeeded', () => plan.fail(`open ${what}: a part of the subPath has become a link`));
     plan.attempt('close', sourceDescriptor);
-    sourceDescriptor = inner;
+    sourceDescriptor = childDescriptor;
   }
   moveDescriptor(plan, sourceDescriptor, pinnedDescriptor);
   whenFolder(

@@ -87,21 +87,21 @@ export function readLegacyClaims(claims: JwtClaims): LegacyClaims | undefined {
 
 /** Returns undefined when the claims are not the complete and consistent claims of a bound token. */
 export function readTokenClaims(claims: JwtClaims): TokenClaims | undefined {
-  const inner = recordOf(claims['kubernetes.io']);
-  const serviceAccount = parseBoundObject(inner?.serviceaccount);
-  const { namespace } = inner ?? {};
+  const kubernetesClaims = recordOf(claims['kubernetes.io']);
+  const serviceAccount = parseBoundObject(kubernetesClaims?.serviceaccount);
+  const { namespace } = kubernetesClaims ?? {};
   const audiences = typeof claims.aud === 'string' ? [claims.aud] : claims.aud;
   const { iat, exp, jti, nbf } = claims;
   if (typeof namespace !== 'string' || serviceAccount === undefined || !isStringArray(audiences))
     return undefined;
   if (typeof exp !== 'number' || typeof iat !== 'number') return undefined;
   if (claims.sub !== subjectOf(namespace, serviceAccount.name)) return undefined;
-  const node = recordOf(inner?.node);
+  const node = recordOf(kubernetesClaims?.node);
   return {
     namespace,
     serviceAccount,
-    pod: parseBoundObject(inner?.pod),
-    secret: parseBoundObject(inner?.secret),
+    pod: parseBoundObject(kubernetesClaims?.pod),
+    secret: parseBoundObject(kubernetesClaims?.secret),
     node:
       typeof node?.name === 'string'
         ? { name: node.name, ...(typeof node.uid === 'string' ? { uid: node.uid } : {}) }
@@ -109,7 +109,7 @@ export function readTokenClaims(claims: JwtClaims): TokenClaims | undefined {
     audiences,
     issuedAt: typeof nbf === 'number' ? nbf : iat,
     expires: exp,
-    warnAfter: typeof inner?.warnafter === 'number' ? inner.warnafter : undefined,
+    warnAfter: typeof kubernetesClaims?.warnafter === 'number' ? kubernetesClaims.warnafter : undefined,
     id: typeof jti === 'string' ? jti : '',
   };
 }

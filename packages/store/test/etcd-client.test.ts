@@ -90,8 +90,8 @@ t.test('a transaction compares, returns a result for each operation, and may be 
   t.equal(response.succeeded, true);
   const [range, nested, deleted] = response.responses;
   t.equal(range?.type === 'range' && toText(range.kvs[0]?.value), 'v1');
-  const inner = nested?.type === 'txn' ? nested.responses[0] : undefined;
-  t.equal(inner?.type === 'put' && toText(inner.prevKv?.value), 'v1');
+  const nestedPut = nested?.type === 'txn' ? nested.responses[0] : undefined;
+  t.equal(nestedPut?.type === 'put' && toText(nestedPut.prevKv?.value), 'v1');
   t.equal(deleted?.type === 'deleteRange' && deleted.deleted, 0);
 });
 

@@ -147,12 +147,12 @@ t.test('an empty nested message is kept, because it selects the kind of request'
 });
 
 t.test('transactions nest', async (t) => {
-  const inner = {
+  const innerTxn = {
     compare: [],
     success: [],
     failure: [{ put: { key: bytes('k'), value: bytes('v'), lease: 7n } }],
   };
-  const encoded = m.txnRequest.encode({ success: [{ txn: inner }, { deleteRange: { key: bytes('k') } }] });
+  const encoded = m.txnRequest.encode({ success: [{ txn: innerTxn }, { deleteRange: { key: bytes('k') } }] });
   const decoded = m.txnRequest.decode(encoded);
   t.equal(decoded.success[0]?.txn?.failure[0]?.put?.lease, 7n);
   t.equal(hexOf(decoded.success[1]?.deleteRange?.key ?? bytes('')), '6b');

@@ -29,9 +29,9 @@ t.test('a log line is one JSON object with time, component and trace', async (t)
 });
 
 t.test('errors are logged with their causes, even if the causes form a cycle', async (t) => {
-  const inner = new Error('inner');
-  const outer = new Error('outer', { cause: inner });
-  inner.cause = outer;
+  const innerError = new Error('inner');
+  const outer = new Error('outer', { cause: innerError });
+  innerError.cause = outer;
   const [line = ''] = captureLogs((log) => log.error({ error: outer }, 'failed'));
   t.match(JSON.parse(line), { error: { message: 'outer', cause: { message: 'inner' } } });
 });

@@ -25,7 +25,7 @@ export async function kubectl(session: Session, task: Task, args: readonly strin
       !word.startsWith('-') && !/^(-n|--(namespace|context|kubeconfig|as))$/.test(args[at - 1] ?? ''),
   );
   const work = (child: Task) =>
-    killable(child, new AbortController(), terminatedCode, (inner) => invoke(session, inner, args, verb));
+    killable(child, new AbortController(), terminatedCode, (killableTask) => invoke(session, killableTask, args, verb));
   const listens =
     (verb === 'proxy' || verb === 'port-forward') && !args.some((word) => /^(-h|--help)$/.test(word));
   return listens && task.stdin instanceof Tty ? runInBackground(session, task, work) : work(task);

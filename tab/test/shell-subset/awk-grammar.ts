@@ -61,7 +61,7 @@ class AwkGrammar {
       () => `if (${this.#condition(1)}) ${choose.one(jumps, jumps, 'exit 3')}`,
     ];
     if (depth === 0) return choose.one(...simple);
-    const body = (inner: string) => `{ ${choose.many(1, 2, () => this.#statement(depth - 1, inner), '; ')} }`;
+    const body = (innerJump: string) => `{ ${choose.many(1, 2, () => this.#statement(depth - 1, innerJump), '; ')} }`;
     const counter = `i${depth}`;
     return choose.one(
       ...simple,
@@ -97,12 +97,12 @@ class AwkGrammar {
         () => `(${this.#field()} % 1000)`,
       );
     if (depth === 0) return leaf();
-    const inner = () => this.#number(depth - 1);
+    const operand = () => this.#number(depth - 1);
     // Adding 0 avoids a negative zero, which versions of mawk print differently.
     return choose.one(
-      () => `(${inner()} ${choose.word('+ - *')} ${leaf()} ${choose.word('+ - / %')} 3 + 0)`,
+      () => `(${operand()} ${choose.word('+ - *')} ${leaf()} ${choose.word('+ - / %')} 3 + 0)`,
       () => `(-${leaf()} ^ 2 + 0)`,
-      () => `(int(${inner()}) + 0)`,
+      () => `(int(${operand()}) + 0)`,
       () => `index(${this.#field()}, "${choose.word('a b ab :')}")`,
       'sqrt(NR)',
     );
@@ -116,16 +116,16 @@ class AwkGrammar {
         () => choose.word('x y unset NR 1.10 "a" "" "10" "1.1" "a\\tb" list[1]'),
       );
     if (depth === 0) return leaf();
-    const inner = () => this.#value(depth - 1);
+    const operand = () => this.#value(depth - 1);
     return choose.one(
       leaf,
       leaf,
       () => this.#number(depth),
-      () => `(${inner()} "_" ${inner()})`,
+      () => `(${operand()} "_" ${operand()})`,
       () => `(${this.#condition(depth - 1)})`,
-      () => `(${this.#condition(depth - 1)} ? ${inner()} : ${inner()})`,
-      () => `${choose.word('toupper tolower length')}(${inner()})`,
-      () => `substr(${inner()}, ${choose.integer(1, 4)}${choose.one('', `, ${choose.integer(0, 3)}`)})`,
+      () => `(${this.#condition(depth - 1)} ? ${operand()} : ${operand()})`,
+      () => `${choose.word('toupper tolower length')}(${operand()})`,
+      () => `substr(${operand()}, ${choose.integer(1, 4)}${choose.one('', `, ${choose.integer(0, 3)}`)})`,
     );
   }
 

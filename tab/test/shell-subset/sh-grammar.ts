@@ -32,16 +32,16 @@ function prelude(choose: Chooser): string {
 function arithmetic(choose: Chooser, depth: number): string {
   const leaf = () => choose.word('n m $m e u 0 1 2 7 010 0x1f 4611686018427387904');
   if (depth === 0) return leaf();
-  const inner = () => arithmetic(choose, depth - 1);
-  const binary = () => `${inner()} ${choose.word('+ - * + - * < <= > >= == != && ||')} ${inner()}`;
+  const operand = () => arithmetic(choose, depth - 1);
+  const binary = () => `${operand()} ${choose.word('+ - * + - * < <= > >= == != && ||')} ${operand()}`;
   return choose.one(
     leaf,
     binary,
     binary,
-    () => `${inner()} ${choose.word('/ %')} ${choose.word('m 2 -3')}`,
-    () => `${choose.word('- ! +')}(${inner()})`,
-    () => `(${inner()} ? ${inner()} : ${inner()})`,
-    () => `(n ${choose.word('= += -= *=')} ${inner()})`,
+    () => `${operand()} ${choose.word('/ %')} ${choose.word('m 2 -3')}`,
+    () => `${choose.word('- ! +')}(${operand()})`,
+    () => `(${operand()} ? ${operand()} : ${operand()})`,
+    () => `(n ${choose.word('= += -= *=')} ${operand()})`,
     () => `(${choose.word('n++ n-- ++n --n')})`,
   );
 }
@@ -161,8 +161,8 @@ function simpleCommand(choose: Chooser, jumps: readonly string[]): string {
 function command(choose: Chooser, depth: number, jumps: readonly string[]): string {
   const simple = () => simpleCommand(choose, jumps);
   if (depth === 0) return simple();
-  const list = (inner: readonly string[]) =>
-    choose.many(1, 2, () => command(choose, depth - 1, inner), choose.one('; ', '\n'));
+  const list = (innerJumps: readonly string[]) =>
+    choose.many(1, 2, () => command(choose, depth - 1, innerJumps), choose.one('; ', '\n'));
   const body = () => `do ${list([...jumps, 'break', 'continue', 'break 2', 'continue 2'])}; done`;
   const otherBranches = () =>
     choose.maybe(`elif ${condition(choose)}; then p elif; `) + choose.maybe(`else ${list(jumps)}; `);

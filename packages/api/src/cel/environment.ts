@@ -165,7 +165,7 @@ function literalProblems(expr: Expr): Problem[] {
   const visit = (subexpr: Expr): void => {
     if (seen.has(subexpr)) return;
     seen.add(subexpr);
-    for (const inner of childrenOf(subexpr)) visit(inner);
+    for (const child of childrenOf(subexpr)) visit(child);
     if (subexpr.node !== 'call' || !Object.hasOwn(literalParsers, subexpr.name)) return;
     const arg = subexpr.target === undefined ? subexpr.args.at(-1) : subexpr.args[0];
     if (arg?.node !== 'const' || typeof arg.value !== 'string') return;

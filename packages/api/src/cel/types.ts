@@ -84,8 +84,8 @@ export function isOptional({ kind, name }: Type): boolean {
  * capital letter is a type parameter.
  */
 export function parseType(text: string): Type {
-  const [, name = text, inner] = /^([\w.]+)<(.*)>$/.exec(text) ?? [];
-  const params = inner === undefined ? [] : splitTypes(inner).map(parseType);
+  const [, name = text, paramsText] = /^([\w.]+)<(.*)>$/.exec(text) ?? [];
+  const params = paramsText === undefined ? [] : splitTypes(paramsText).map(parseType);
   if (name === 'list') return listOf(params[0] ?? types.dyn);
   if (name === 'map') return mapOf(params[0] ?? types.dyn, params[1] ?? types.dyn);
   if (name === 'type') return typeOf(params[0] ?? types.dyn);
@@ -113,18 +113,18 @@ export function splitTypes(text: string): string[] {
 
 /** Formats a type like cel-go's error messages. */
 export function formatType({ kind, name, params, isNullable }: Type): string {
-  const inner = params.map(formatType).join(', ');
+  const paramsText = params.map(formatType).join(', ');
   switch (kind) {
     case 'error':
       return '!error!';
     case 'list':
     case 'map':
     case 'type':
-      return `${kind}(${inner})`;
+      return `${kind}(${paramsText})`;
     case 'struct':
     case 'opaque':
     case 'param':
-      return params.length === 0 ? name : `${name}(${inner})`;
+      return params.length === 0 ? name : `${name}(${paramsText})`;
     default:
       return isNullable === true ? `wrapper(${kind})` : kind;
   }

@@ -4,12 +4,12 @@ import { isObject } from './json.js';
 /** Like `json.Marshal`: keys are sorted, and `<`, `>` and `&` are escaped. */
 export function goJson(value: unknown, indent = ''): string {
   const serialize = (item: unknown, margin: string): string => {
-    const inner = margin + indent;
-    const body = (parts: string[]) => (parts.length === 0 ? '' : inner + parts.join(`,${inner}`) + margin);
-    if (Array.isArray(item)) return `[${body(item.map((part) => serialize(part, inner)))}]`;
+    const innerMargin = margin + indent;
+    const body = (parts: string[]) => (parts.length === 0 ? '' : innerMargin + parts.join(`,${innerMargin}`) + margin);
+    if (Array.isArray(item)) return `[${body(item.map((part) => serialize(part, innerMargin)))}]`;
     if (!isObject(item)) return typeof item === 'bigint' ? String(item) : JSON.stringify(item ?? null);
     const keys = Object.keys(item).filter((key) => item[key] !== undefined);
-    const pair = (key: string) => `${JSON.stringify(key)}:${indent && ' '}${serialize(item[key], inner)}`;
+    const pair = (key: string) => `${JSON.stringify(key)}:${indent && ' '}${serialize(item[key], innerMargin)}`;
     return `{${body(keys.sort().map(pair))}}`;
   };
   return serialize(value, indent && '\n').replace(

@@ -18,7 +18,7 @@ export type Step =
 
 export type Path = readonly Step[];
 
-type Rule = readonly [pattern: RegExp, steps: (inner: string, rules: readonly Rule[]) => Path];
+type Rule = readonly [pattern: RegExp, steps: (capturedText: string, rules: readonly Rule[]) => Path];
 
 export function fail(message: string): never {
   throw new JsonPathError(message);
@@ -97,9 +97,9 @@ function pathAt(text: string, start: number, rules: readonly Rule[]): { path: Pa
   };
   while (text[end] !== '}') {
     const [pattern, toSteps] = rules.find(([candidate]) => matchOf(candidate)) ?? unexpected(text[end]);
-    const [whole = '', inner = ''] = matchOf(pattern) ?? [];
+    const [whole = '', capturedText = ''] = matchOf(pattern) ?? [];
     end += whole.length;
-    path.push(...toSteps(inner, rules));
+    path.push(...toSteps(capturedText, rules));
   }
   return { path, end };
 }

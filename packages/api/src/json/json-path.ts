@@ -196,9 +196,9 @@ function children(value: unknown): unknown[] {
 
 /** Returns the value and its descendants, limited to non-empty objects, lists and strings. */
 function descendants(value: unknown): unknown[] {
-  const inner = children(value);
-  return inner.length > 0 || (typeof value === 'string' && value !== '')
-    ? [value, ...inner.flatMap(descendants)]
+  const childValues = children(value);
+  return childValues.length > 0 || (typeof value === 'string' && value !== '')
+    ? [value, ...childValues.flatMap(descendants)]
     : [];
 }
 

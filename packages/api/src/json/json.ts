@@ -110,7 +110,7 @@ export function duplicateFields(text: string): string[] {
   const colon = /\s*:/y;
   for (let at = 0; at < text.length; at += 1) {
     const scope = scopes.at(-1);
-    const inner = () =>
+    const childPath = () =>
       scope === undefined
         ? ''
         : scope.seen === undefined
@@ -118,10 +118,10 @@ export function duplicateFields(text: string): string[] {
           : join(scope.path, scope.key);
     switch (text[at]) {
       case '{':
-        scopes.push({ seen: new Set(), path: inner(), index: 0, key: '' });
+        scopes.push({ seen: new Set(), path: childPath(), index: 0, key: '' });
         break;
       case '[':
-        scopes.push({ seen: undefined, path: inner(), index: 0, key: '' });
+        scopes.push({ seen: undefined, path: childPath(), index: 0, key: '' });
         break;
       case '}':
       case ']':
@@ -171,10 +171,10 @@ export function deepEqual(a: unknown, b: unknown): boolean {
  * a Set or Map key to find duplicates in linear time.
  */
 export function equalityText(value: unknown): string {
-  const sorted = (_name: string, inner: unknown) => {
-    if (typeof inner === 'bigint') return `${inner}n`;
-    if (!isObject(inner)) return inner;
-    return Object.fromEntries(Object.entries(inner).sort(([a], [b]) => (a < b ? -1 : 1)));
+  const sorted = (_name: string, fieldValue: unknown) => {
+    if (typeof fieldValue === 'bigint') return `${fieldValue}n`;
+    if (!isObject(fieldValue)) return fieldValue;
+    return Object.fromEntries(Object.entries(fieldValue).sort(([a], [b]) => (a < b ? -1 : 1)));
   };
   return JSON.stringify(value, sorted) ?? 'undefined';
 }

@@ -48,12 +48,12 @@ function goField(field: Field, marked: ReadonlySet<string>): GoField {
   // The generated table prefixes field names: `?` means null when unset, `+` means the zero value when unset,
   // and `-` means that a zero value is omitted.
   const unset = marked.has(`?${name}`) ? 'null' : marked.has(`+${name}`) ? zero : undefined;
-  return { omitsZero: marked.has(`-${name}`), unset, inner: innerOf(type), ...field };
+  return { omitsZero: marked.has(`-${name}`), unset, inner: nestedTypeNameOf(type), ...field };
 }
 
-function innerOf(type: FieldType): string | undefined {
+function nestedTypeNameOf(type: FieldType): string | undefined {
   if (type.is === 'object') return type.name;
-  return type.is === 'scalar' ? undefined : innerOf(type.of);
+  return type.is === 'scalar' ? undefined : nestedTypeNameOf(type.of);
 }
 
 export function isZero(value: unknown): boolean {

@@ -153,9 +153,9 @@ function collectMatches(plan: Plan, value: unknown, matches: Match[]): Match[] {
   if (!isObject(value)) return matches;
   for (const rule of plan.rules) if (rule.applies(value)) matches.push([rule, value]);
   for (const field of plan.fields) {
-    const inner = value[field.name];
-    if (inner === undefined) continue;
-    collectMatches(field.plan, field.isMap && isObject(inner) ? Object.values(inner) : inner, matches);
+    const fieldValue = value[field.name];
+    if (fieldValue === undefined) continue;
+    collectMatches(field.plan, field.isMap && isObject(fieldValue) ? Object.values(fieldValue) : fieldValue, matches);
   }
   return matches;
 }

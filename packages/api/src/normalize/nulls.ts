@@ -58,9 +58,9 @@ function rewrite(plan: Plan, value: unknown, change: Rewrite): unknown {
   }
   if (!isObject(value)) return value;
   let result = plan.nullable.length === 0 ? value : change(value, plan.nullable);
-  for (const { name, plan: inner } of plan.below) {
+  for (const { name, plan: nestedPlan } of plan.below) {
     const oldValue = result[name];
-    const after = oldValue === undefined ? oldValue : rewrite(inner, oldValue, change);
+    const after = oldValue === undefined ? oldValue : rewrite(nestedPlan, oldValue, change);
     if (after === oldValue) continue;
     if (result === value) result = { ...value };
     result[name] = after;

@@ -42,10 +42,10 @@ function atomicPathsIn(type: FieldType, field: Field | undefined, value: unknown
   const isItem = field === undefined && isAtomicItem(type);
   const fields = type.is === 'object' ? objectType(type.name) : undefined;
   const nested = Object.entries(value).flatMap(([name, item]) => {
-    const inner = fields?.get(name);
+    const childField = fields?.get(name);
     return atomicPathsIn(
-      type.is === 'map' ? type.of : (inner?.type ?? untyped),
-      inner,
+      type.is === 'map' ? type.of : (childField?.type ?? untyped),
+      childField,
       item,
       `${path}.${name}`,
     );

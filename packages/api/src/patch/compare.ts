@@ -80,14 +80,14 @@ class Comparison implements Changes {
       this.changed[element] = emptySet;
       return;
     }
-    const inner = new Comparison();
-    if (type.is === 'list' && field !== undefined) inner.#items(type.of, field, { was, is });
-    else inner.fields(type, isObject(was) ? was : {}, isObject(is) ? is : {});
+    const nestedChanges = new Comparison();
+    if (type.is === 'list' && field !== undefined) nestedChanges.#items(type.of, field, { was, is });
+    else nestedChanges.fields(type, isObject(was) ? was : {}, isObject(is) ? is : {});
     // A value without a schema may change between a map and a scalar. Null counts as an empty container.
     if (wasLeaf !== becomesLeaf && was !== null && is !== null)
-      this.changed[element] = isEmpty(inner.changed) ? emptySet : { [self]: emptySet, ...inner.changed };
-    else if (!isEmpty(inner.changed)) this.changed[element] = inner.changed;
-    if (!isEmpty(inner.removed)) this.removed[element] = inner.removed;
+      this.changed[element] = isEmpty(nestedChanges.changed) ? emptySet : { [self]: emptySet, ...nestedChanges.changed };
+    else if (!isEmpty(nestedChanges.changed)) this.changed[element] = nestedChanges.changed;
+    if (!isEmpty(nestedChanges.removed)) this.removed[element] = nestedChanges.removed;
   }
 
   #items(itemType: FieldType, field: Field, lists: BeforeAndAfter): void {

@@ -57,9 +57,9 @@ function withoutAtomicParts(type: FieldType, field: Field | undefined, set: Fiel
   if (isLeaf(type, field, type.is === 'list' ? [] : {})) return emptySet;
   let result = set;
   for (const [element, oldSubset] of Object.entries(set)) {
-    const inner = type.is === 'object' ? objectType(type.name).get(element.slice(2)) : undefined;
-    const innerType = type.is === 'object' ? inner?.type : type.of;
-    const after = innerType === undefined ? oldSubset : withoutAtomicParts(innerType, inner, oldSubset);
+    const childField = type.is === 'object' ? objectType(type.name).get(element.slice(2)) : undefined;
+    const childType = type.is === 'object' ? childField?.type : type.of;
+    const after = childType === undefined ? oldSubset : withoutAtomicParts(childType, childField, oldSubset);
     if (after !== oldSubset) result = { ...result, [element]: after };
   }
   return result;

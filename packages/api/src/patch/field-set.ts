@@ -52,7 +52,7 @@ export function fieldsOf(typeName: string, object: JsonObject, members: Members 
 export const metadataType = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
 
 export function subtree(set: FieldSet, path: readonly string[]): FieldSet | undefined {
-  return path.reduce<FieldSet | undefined>((inner, element) => inner?.[element], set);
+  return path.reduce<FieldSet | undefined>((childSet, element) => childSet?.[element], set);
 }
 
 interface NamedField {
@@ -86,8 +86,8 @@ function objectSet(
     const value = object[name];
     if (value === undefined) continue;
     const declaredField = fields.get(name);
-    const inner = valueSet(declaredField?.field.type ?? deducedType, declaredField?.field, value, members);
-    if (inner !== undefined) set[declaredField?.element ?? `f:${name}`] = inner;
+    const childSet = valueSet(declaredField?.field.type ?? deducedType, declaredField?.field, value, members);
+    if (childSet !== undefined) set[declaredField?.element ?? `f:${name}`] = childSet;
   }
   return set;
 }
@@ -233,10 +233,10 @@ export function intersection(a: FieldSet, b: FieldSet): FieldSet {
 export function paths(set: FieldSet, prefix: readonly string[] = []): string[][] {
   const collectedPaths: string[][] = [];
   const visit = (node: FieldSet, path: readonly string[]) => {
-    for (const [key, inner] of Object.entries(node))
+    for (const [key, childSet] of Object.entries(node))
       if (key === self) collectedPaths.push([...path]);
-      else if (isEmpty(inner)) collectedPaths.push([...path, key]);
-      else visit(inner, [...path, key]);
+      else if (isEmpty(childSet)) collectedPaths.push([...path, key]);
+      else visit(childSet, [...path, key]);
   };
   visit(set, prefix);
   return collectedPaths;

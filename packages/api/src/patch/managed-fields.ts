@@ -359,10 +359,10 @@ function repeatedIn(
   if (field?.listType === 'atomic') return undefined;
   if (isObject(value) && (type.is === 'object' || type.is === 'map')) {
     for (const [key, item] of Object.entries(value)) {
-      const inner = type.is === 'object' ? objectType(type.name).get(key) : undefined;
-      const innerType = type.is === 'map' ? type.of : inner?.type;
-      if (innerType === undefined) continue;
-      const duplicateMessage = repeatedIn(innerType, inner, item, [...path, `f:${key}`]);
+      const childField = type.is === 'object' ? objectType(type.name).get(key) : undefined;
+      const childType = type.is === 'map' ? type.of : childField?.type;
+      if (childType === undefined) continue;
+      const duplicateMessage = repeatedIn(childType, childField, item, [...path, `f:${key}`]);
       if (duplicateMessage !== undefined) return duplicateMessage;
     }
   }
@@ -403,9 +403,9 @@ function mergeTyped(type: FieldType, field: Field | undefined, live: unknown, in
       const fields = type.is === 'object' ? objectType(type.name) : undefined;
       const result: JsonObject = { ...live };
       for (const [key, value] of Object.entries(intent)) {
-        const inner = fields?.get(key);
-        const innerType: FieldType = type.is === 'map' ? type.of : (inner?.type ?? deducedType);
-        result[key] = mergeTyped(innerType, inner, result[key], value);
+        const childField = fields?.get(key);
+        const childType: FieldType = type.is === 'map' ? type.of : (childField?.type ?? deducedType);
+        result[key] = mergeTyped(childType, childField, result[key], value);
       }
       return result;
     }

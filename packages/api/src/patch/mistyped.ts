@@ -35,8 +35,8 @@ function mistyped(type: FieldType, field: Field | undefined, value: unknown, pat
   if (!isObject(value)) return [`${path}: expected map, got &{${goText(value)}}`];
   return Object.entries(value).flatMap(([name, item]) => {
     if (type.is === 'map') return mistyped(type.of, undefined, item, `${path}.${name}`);
-    const inner = objectType(type.name).get(name);
-    return inner === undefined ? [] : mistyped(inner.type, inner, item, `${path}.${name}`);
+    const childField = objectType(type.name).get(name);
+    return childField === undefined ? [] : mistyped(childField.type, childField, item, `${path}.${name}`);
   });
 }
 

@@ -27,28 +27,28 @@ const untyped: FieldType = { is: 'scalar', scalar: 'any' };
  */
 export function defineSchemaTypes(name: string, schema: Schema): () => void {
   const defined: string[] = [];
-  const typeOf = (inner: Schema, typeName: string): FieldType => {
-    if (isIntOrString(inner)) return untyped;
-    const items = itemsOf(inner);
-    const additional = additionalOf(inner);
-    const isAtomic = inner['x-kubernetes-map-type'] === 'atomic';
+  const typeOf = (subschema: Schema, typeName: string): FieldType => {
+    if (isIntOrString(subschema)) return untyped;
+    const items = itemsOf(subschema);
+    const additional = additionalOf(subschema);
+    const isAtomic = subschema['x-kubernetes-map-type'] === 'atomic';
     if (items !== undefined) return { is: 'list', of: typeOf(items, `${typeName}[]`) };
     if (additional !== undefined) return { is: 'map', of: typeOf(additional, `${typeName}{}`), isAtomic };
     if (
-      inner.properties === undefined &&
-      !isEmbedded(inner) &&
+      subschema.properties === undefined &&
+      !isEmbedded(subschema) &&
       !isAtomic &&
-      (preservesUnknown(inner) || inner.additionalProperties === true)
+      (preservesUnknown(subschema) || subschema.additionalProperties === true)
     )
       return deducedType;
-    if (inner.type !== 'object') return inner.type === undefined ? deducedType : scalarOf(inner);
-    defineObject(inner, typeName, isEmbedded(inner));
+    if (subschema.type !== 'object') return subschema.type === undefined ? deducedType : scalarOf(subschema);
+    defineObject(subschema, typeName, isEmbedded(subschema));
     return { is: 'object', name: typeName, isAtomic };
   };
-  const defineObject = (inner: Schema, typeName: string, isResource: boolean) => {
+  const defineObject = (subschema: Schema, typeName: string, isResource: boolean) => {
     defined.push(typeName);
     defineType(typeName, (): ObjectType => {
-      const fields = propertiesOf(inner).map(([field, property]) =>
+      const fields = propertiesOf(subschema).map(([field, property]) =>
         fieldOf(field, property, typeOf(property, `${typeName}.${field}`)),
       );
       const ofResource = isResource ? resourceFields : [];

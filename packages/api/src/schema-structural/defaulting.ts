@@ -28,12 +28,12 @@ export function applySchemaDefaults(schema: Schema, value: unknown, options?: De
   }
   const additional = additionalOf(schema);
   for (const name of Object.keys(value)) {
-    const inner = propertyOf(schema, name) ?? additional;
-    if (inner === undefined) continue;
-    if (value[name] === null && inner.nullable !== true) {
-      if (inner.default !== undefined) value[name] = deepClone(inner.default);
+    const fieldSchema = propertyOf(schema, name) ?? additional;
+    if (fieldSchema === undefined) continue;
+    if (value[name] === null && fieldSchema.nullable !== true) {
+      if (fieldSchema.default !== undefined) value[name] = deepClone(fieldSchema.default);
       else if (options?.keepsNulls !== true) delete value[name];
     }
-    applySchemaDefaults(inner, value[name], options);
+    applySchemaDefaults(fieldSchema, value[name], options);
   }
 }

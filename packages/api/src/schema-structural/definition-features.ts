@@ -42,8 +42,8 @@ export function usageErrors(schema: Schema, location: SchemaLocation): FieldErro
   const { path } = location;
   return [
     ...keywordErrors(schema, location),
-    ...childSchemas(schema).flatMap(([relativePath, inner]) =>
-      usageErrors(inner, childLocation(schema, location, relativePath)),
+    ...childSchemas(schema).flatMap(([relativePath, subschema]) =>
+      usageErrors(subschema, childLocation(schema, location, relativePath)),
     ),
     ...extensionErrors(schema, path),
     ...(schema['x-kubernetes-validations'] === undefined ? [] : ruleErrors(schema, path)),

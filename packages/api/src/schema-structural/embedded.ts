@@ -35,12 +35,12 @@ function checkEach(schema: Schema | undefined, value: unknown, path: string, che
   if (Array.isArray(value))
     return value.flatMap((item, at) => checkEach(itemsOf(schema), item, `${path}[${at}]`, check));
   if (!isObject(value)) return [];
-  const inner = Object.entries(value).flatMap(([name, item]) => {
+  const nestedErrors = Object.entries(value).flatMap(([name, item]) => {
     const property = propertyOf(schema, name);
     const here = property === undefined ? `${path}[${name}]` : `${path}${path && '.'}${name}`;
     return checkEach(property ?? additionalOf(schema), item, here, check);
   });
-  return isEmbedded(schema) ? [...check(value, path), ...inner] : inner;
+  return isEmbedded(schema) ? [...check(value, path), ...nestedErrors] : nestedErrors;
 }
 
 function* typeErrors(object: JsonObject, path: string): Iterable<FieldError> {

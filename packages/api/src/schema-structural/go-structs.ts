@@ -35,10 +35,10 @@ export function toCrdGoStruct(layout: Layout, part: object): JsonObject {
   );
   return Object.fromEntries(
     layouts[layout].split(' ').map((field) => {
-      const [name = '', inner = ''] = field.slice(1).split(':');
+      const [name = '', nestedLayout = ''] = field.slice(1).split(':');
       const value: unknown = valuesByName.get(name.toLowerCase());
       if (value === undefined) return [name, zeros[field.charAt(0)]];
-      return [name, isLayout(inner) ? nested(name, inner, value) : value];
+      return [name, isLayout(nestedLayout) ? nested(name, nestedLayout, value) : value];
     }),
   );
 }

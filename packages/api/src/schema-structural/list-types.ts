@@ -10,9 +10,9 @@ import { additionalOf, itemsOf, listKeyOf, propertyOf, type Schema } from './mod
 export function listTypeErrors(schema: Schema, value: unknown, path: string): FieldError[] {
   if (Array.isArray(value)) {
     const items = itemsOf(schema);
-    const inner =
+    const nestedErrors =
       items === undefined ? [] : value.flatMap((item, at) => listTypeErrors(items, item, `${path}[${at}]`));
-    return [...duplicates(schema, value, path), ...inner];
+    return [...duplicates(schema, value, path), ...nestedErrors];
   }
   if (!isObject(value)) return [];
   const additional = additionalOf(schema);

@@ -72,7 +72,7 @@ function keyText(schema: Schema, item: JsonObject): string {
 /** Returns the direct subschemas of a schema, each with its relative path. */
 export function childSchemas(schema: Schema): [string, Schema][] {
   const schemas: [string, Schema][] = [];
-  const add = (relativePath: string, inner: Schema | undefined) => inner && schemas.push([relativePath, inner]);
+  const add = (relativePath: string, subschema: Schema | undefined) => subschema && schemas.push([relativePath, subschema]);
   add('additionalProperties', additionalOf(schema));
   for (const [name, property] of propertiesOf(schema)) add(`properties[${name}]`, property);
   add('not', schema.not);
@@ -85,7 +85,7 @@ export function childSchemas(schema: Schema): [string, Schema][] {
 /** Returns a schema and all schemas below it. */
 export function allSchemas(root: Schema): Schema[] {
   const schemas = [root];
-  for (const schema of schemas) for (const [, inner] of childSchemas(schema)) schemas.push(inner);
+  for (const schema of schemas) for (const [, subschema] of childSchemas(schema)) schemas.push(subschema);
   return schemas;
 }
 
@@ -98,9 +98,9 @@ export function isUnchangedValue(schema: Schema, value: unknown, old: unknown): 
   if (isObject(value) && isObject(old))
     return (
       Object.keys(value).length === Object.keys(old).length &&
-      Object.entries(value).every(([name, inner]) => {
+      Object.entries(value).every(([name, fieldValue]) => {
         const property = propertyOf(schema, name) ?? additionalOf(schema);
-        return property !== undefined && isUnchangedValue(property, inner, getField(old, name));
+        return property !== undefined && isUnchangedValue(property, fieldValue, getField(old, name));
       })
     );
   if (schema['x-kubernetes-list-type'] !== 'map' || !Array.isArray(value) || !Array.isArray(old))

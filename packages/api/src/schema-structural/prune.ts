@@ -52,9 +52,9 @@ function pruneObject(
       if (name === 'metadata' && path !== '' && isObject(value)) normalize(metadataType.name, value);
       continue;
     }
-    const inner = propertyOf(schema, name) ?? additional;
-    if (inner !== undefined)
-      pruneValue(inner, value, fieldPath, isEmbedded(inner), dropped, inner === additional && keepsUnknown);
+    const fieldSchema = propertyOf(schema, name) ?? additional;
+    if (fieldSchema !== undefined)
+      pruneValue(fieldSchema, value, fieldPath, isEmbedded(fieldSchema), dropped, fieldSchema === additional && keepsUnknown);
     else if (!keepsUnknown && schema.additionalProperties === undefined) {
       delete object[name];
       dropped.push(fieldPath);
@@ -70,10 +70,10 @@ function pruneTyped(type: FieldType, value: unknown, path: string, dropped: stri
   }
   if (type.is !== 'object' || !isObject(value)) return;
   const fields = objectType(type.name);
-  for (const [name, inner] of Object.entries(value)) {
+  for (const [name, fieldValue] of Object.entries(value)) {
     const fieldPath = `${path}.${name}`;
     const field = fields.get(name);
-    if (field !== undefined) pruneTyped(field.type, inner, fieldPath, dropped);
+    if (field !== undefined) pruneTyped(field.type, fieldValue, fieldPath, dropped);
     else {
       delete value[name];
       dropped.push(fieldPath);

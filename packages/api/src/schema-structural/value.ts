@@ -110,9 +110,9 @@ function compositeError(path: string, what: string): FieldError {
   return { reason: 'FieldValueInvalid', field: noPath, message: `Invalid value: "": "${path}" ${what}` };
 }
 
-function add(result: Result, inner: Result): void {
-  result.errors.push(...inner.errors);
-  result.matches += inner.matches;
+function add(result: Result, nestedResult: Result): void {
+  result.errors.push(...nestedResult.errors);
+  result.matches += nestedResult.matches;
 }
 
 /** Checks anyOf, oneOf, allOf and not. Like in Kubernetes, unchanged values are checked too. */

@@ -97,10 +97,10 @@ export function programSize(source: string): number {
       groups.push(group);
       group = { before: 0, last: 0 };
     } else if (text === ')' && groups.length > 1) {
-      const inner = group.before + group.last + 2;
+      const groupSize = group.before + group.last + 2;
       group = groups.pop() ?? group;
       group.before += group.last;
-      group.last = inner;
+      group.last = groupSize;
     } else {
       group.before += group.last;
       group.last = 1;

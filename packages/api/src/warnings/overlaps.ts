@@ -42,8 +42,8 @@ function filesOf({ configMap, secret, downwardAPI, serviceAccountToken }: Volume
 function overlaps(files: readonly VolumeFile[]): string[] {
   const describe = ({ path, source }: VolumeFile) =>
     source === undefined ? `"${path}"` : `"${path}" (${source})`;
-  const contains = ({ path }: VolumeFile, inner: VolumeFile) =>
-    inner.path.startsWith(path) && (inner.path[path.length] ?? '/') === '/';
+  const contains = ({ path }: VolumeFile, innerFile: VolumeFile) =>
+    innerFile.path.startsWith(path) && (innerFile.path[path.length] ?? '/') === '/';
   const messages: string[] = [];
   for (const [at, file] of files.entries())
     for (const earlier of files.slice(0, at))

@@ -58,9 +58,9 @@ export function lineOfField(root: YamlNode, path: string): number {
   let [node, line] = [root, root.line];
   for (const step of path.split(/[.[\]]+/)) {
     const item = node.is === 'list' ? node.items[Number.parseInt(step, 10)] : undefined;
-    const inner = node.is === 'map' ? node.fields.get(step) : item && { node: item, line: item.line };
-    if (inner === undefined) break;
-    ({ node, line } = inner);
+    const child = node.is === 'map' ? node.fields.get(step) : item && { node: item, line: item.line };
+    if (child === undefined) break;
+    ({ node, line } = child);
   }
   return line;
 }

@@ -231,9 +231,9 @@ function withoutAliases(document: unknown): unknown {
     if (measured !== undefined) return measured;
     let [size, height] = [1, 1];
     for (const item of Object.values(value)) {
-      const inner = measure(item, level + 1);
-      size += inner.size;
-      height = Math.max(height, inner.height + 1);
+      const itemMeasurement = measure(item, level + 1);
+      size += itemMeasurement.size;
+      height = Math.max(height, itemMeasurement.height + 1);
     }
     measurements.set(value, { size, height });
     return { size, height };

@@ -92,8 +92,8 @@ function scalar(value: unknown, indent: string): string {
 function blockOf(text: string, indent: string): string {
   const endsWithNewline = text.endsWith('\n');
   const lines = (endsWithNewline ? text.slice(0, -1) : text).split('\n');
-  const inner = indent === '' ? '  ' : indent;
-  return [endsWithNewline ? '|' : '|-', ...lines.map((line) => (line === '' ? '' : `${inner}${line}`))].join(
+  const blockIndent = indent === '' ? '  ' : indent;
+  return [endsWithNewline ? '|' : '|-', ...lines.map((line) => (line === '' ? '' : `${blockIndent}${line}`))].join(
     '\n',
   );
 }

@@ -16,8 +16,8 @@ const schemaOf = (name: string): string => {
 const nestAt = (path: string, value: unknown): object => {
   const [fieldName = '', ...remainingPath] = path.split('.');
   if (remainingPath.length === 0) return { [fieldName]: value };
-  const inner = nestAt(remainingPath[0] === '0' ? remainingPath.slice(1).join('.') : remainingPath.join('.'), value);
-  return { [fieldName]: remainingPath[0] === '0' ? [{ name: 'c', ...inner }] : inner };
+  const nestedValue = nestAt(remainingPath[0] === '0' ? remainingPath.slice(1).join('.') : remainingPath.join('.'), value);
+  return { [fieldName]: remainingPath[0] === '0' ? [{ name: 'c', ...nestedValue }] : nestedValue };
 };
 
 /**

@@ -149,7 +149,7 @@ export async function hostProgram(options: HostOptions): Promise<HostedProgram> 
 }
 
 /** Returns a transport that shows all traffic to `lease` and `traces`. */
-function observeTransport(inner: ApiTransport, lease: ObservedLease, traces: InferredTraces) {
+function observeTransport(innerTransport: ApiTransport, lease: ObservedLease, traces: InferredTraces) {
   const calls = { made: false, answered: false };
   const prepare = (request: ApiRequest): ApiRequest => {
     calls.made = true;
@@ -157,12 +157,12 @@ function observeTransport(inner: ApiTransport, lease: ObservedLease, traces: Inf
   };
   const transport: ApiTransport = {
     request: async (request) => {
-      const response = await inner.request(prepare(request));
+      const response = await innerTransport.request(prepare(request));
       calls.answered ||= response.code < 400;
       return lease.observe(request, response);
     },
     stream: async (request) => {
-      const stream = await inner.stream(prepare(request));
+      const stream = await innerTransport.stream(prepare(request));
       calls.answered ||= stream.code < 400;
       const isJson = stream.headers['content-type'] === 'application/json';
       const chunks = async function* () {
@@ -173,7 +173,7 @@ function observeTransport(inner: ApiTransport, lease: ObservedLease, traces: Inf
       };
       return { ...stream, [Symbol.asyncIterator]: chunks };
     },
-    close: () => inner.close(),
+    close: () => innerTransport.close(),
   };
   return { transport, calls };
 }

@@ -3,7 +3,7 @@ import {
   bytes,
   choice,
   hex,
-  inner,
+  packedReader,
   int,
   int64,
   type Message,
@@ -25,7 +25,7 @@ import { invalidArgument } from '../errors.js';
  * argument of each field is its protobuf field number. Field names match those in contract.ts where possible,
  * so that many messages can be used as the contract's objects without conversion.
  */
-const header = (id = 1) => inner(id, () => responseHeader);
+const header = (id = 1) => packedReader(id, () => responseHeader);
 
 export const responseHeader = message({
   clusterId: hex(1),
@@ -48,8 +48,8 @@ export const keyValue = message({
 });
 export const event = message({
   type: choice(1, ['put', 'delete']),
-  kv: inner(2, () => keyValue),
-  prevKv: inner(3, () => keyValue),
+  kv: packedReader(2, () => keyValue),
+  prevKv: packedReader(3, () => keyValue),
 });
 
 function refuseSort(): never {
@@ -85,7 +85,7 @@ export const putRequest = message({
   ignoreValue: bool(5),
   ignoreLease: bool(6),
 });
-export const putResponse = message({ header: header(), prevKv: inner(2, () => keyValue) });
+export const putResponse = message({ header: header(), prevKv: packedReader(2, () => keyValue) });
 export const deleteRangeRequest = message({ key: bytes(1), rangeEnd: optionalBytes(2), prevKv: bool(3) });
 export const deleteRangeResponse = message({
   header: header(),
@@ -150,16 +150,16 @@ export interface TxnResponseInput {
   readonly responses?: readonly ResponseOpInput[] | undefined;
 }
 const requestOp: MessageType<RequestOp, RequestOpInput> = message({
-  range: inner(1, () => rangeRequest),
-  put: inner(2, () => putRequest),
-  deleteRange: inner(3, () => deleteRangeRequest),
-  txn: inner(4, () => txnRequest),
+  range: packedReader(1, () => rangeRequest),
+  put: packedReader(2, () => putRequest),
+  deleteRange: packedReader(3, () => deleteRangeRequest),
+  txn: packedReader(4, () => txnRequest),
 });
 const responseOp: MessageType<ResponseOp, ResponseOpInput> = message({
-  range: inner(1, () => rangeResponse),
-  put: inner(2, () => putResponse),
-  deleteRange: inner(3, () => deleteRangeResponse),
-  txn: inner(4, () => txnResponse),
+  range: packedReader(1, () => rangeResponse),
+  put: packedReader(2, () => putResponse),
+  deleteRange: packedReader(3, () => deleteRangeResponse),
+  txn: packedReader(4, () => txnResponse),
 });
 export const txnRequest: MessageType<TxnRequestMessage, TxnRequestInput> = message({
   compare: many(1, () => compare),
@@ -187,9 +187,9 @@ const watchCreateRequest = message({
 });
 const watchCancelRequest = message({ watchId: wholeId(1) });
 export const watchRequest = message({
-  create: inner(1, () => watchCreateRequest),
-  cancel: inner(2, () => watchCancelRequest),
-  progress: inner(3, () => empty),
+  create: packedReader(1, () => watchCreateRequest),
+  cancel: packedReader(2, () => watchCancelRequest),
+  progress: packedReader(3, () => empty),
 });
 export const watchResponse = message({
   header: header(),
@@ -231,7 +231,7 @@ export const memberListRequest = message({ linearizable: bool(1) });
 export const memberAddRequest = message({ peerUrls: manyTexts(1), isLearner: bool(2) });
 export const memberAddResponse = message({
   header: header(),
-  member: inner(2, () => member),
+  member: packedReader(2, () => member),
   members: many(3, () => member),
 });
 export const memberId = message({ id: hex(1) });
@@ -278,14 +278,14 @@ export const authenticateResponse = message({ header: header(), token: text(2) }
 export const userAddRequest = message({
   name: text(1),
   password: text(2),
-  options: inner(3, () => userAddOptions),
+  options: packedReader(3, () => userAddOptions),
 });
 export const nameRequest = message({ name: text(1) });
 export const userRole = message({ user: text(1), role: text(2) });
 /** Lists a user's roles, all users, or all roles. */
 export const namesResponse = message({ header: header(), names: manyTexts(2) });
 export const roleGetResponse = message({ header: header(), permissions: many(2, () => permission) });
-export const roleGrantPermissionRequest = message({ name: text(1), permission: inner(2, () => permission) });
+export const roleGrantPermissionRequest = message({ name: text(1), permission: packedReader(2, () => permission) });
 export const roleRevokePermissionRequest = message({
   role: text(1),
   key: bytes(2),
@@ -299,11 +299,11 @@ export const lockResponse = message({ header: header(), key: bytes(2) });
 export const unlockRequest = message({ key: bytes(1) });
 const leaderKey = message({ name: bytes(1), key: bytes(2), revision: int(3), lease: int64(4) });
 export const campaignRequest = message({ name: bytes(1), lease: int64(2), value: bytes(3) });
-export const campaignResponse = message({ header: header(), leader: inner(2, () => leaderKey) });
-export const proclaimRequest = message({ leader: inner(1, () => leaderKey), value: bytes(2) });
+export const campaignResponse = message({ header: header(), leader: packedReader(2, () => leaderKey) });
+export const proclaimRequest = message({ leader: packedReader(1, () => leaderKey), value: bytes(2) });
 export const leaderRequest = message({ name: bytes(1) });
-export const leaderResponse = message({ header: header(), kv: inner(2, () => keyValue) });
-export const resignRequest = message({ leader: inner(1, () => leaderKey) });
+export const leaderResponse = message({ header: header(), kv: packedReader(2, () => keyValue) });
+export const resignRequest = message({ leader: packedReader(1, () => leaderKey) });
 
 /* ---------------------------------------------------------------- grpc.health.v1 */
 

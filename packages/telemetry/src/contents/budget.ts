@@ -71,8 +71,8 @@ function shortened(body: unknown): unknown {
     if (typeof value !== 'object' || value === null) return value;
     const allEntries = Object.entries(value);
     const retained: [string, unknown][] = [];
-    for (const [name, inner] of isRecord(value) ? allEntries : allEntries.slice(0, limits.items))
-      if (left > 0) retained.push([cut(name), copy(inner)]);
+    for (const [name, child] of isRecord(value) ? allEntries : allEntries.slice(0, limits.items))
+      if (left > 0) retained.push([cut(name), copy(child)]);
     if (retained.length < allEntries.length) retained.push(['...', `(${allEntries.length - retained.length} more)`]);
     return isRecord(value) ? Object.fromEntries(retained) : retained.map(([, item]) => item);
   };

@@ -68,8 +68,8 @@ export function layersOf(text: string): Layer[] {
   for (let depth = 0; depth < layersMax; depth += 1) {
     for (const outer of [...layers.values()]) {
       for (const notation of notations.filter((pattern) => outer.text.search(pattern) >= 0)) {
-        const inner = decodeLayer(outer, notation);
-        if (!layers.has(inner.text)) layers.set(inner.text, inner);
+        const innerLayer = decodeLayer(outer, notation);
+        if (!layers.has(innerLayer.text)) layers.set(innerLayer.text, innerLayer);
       }
     }
   }

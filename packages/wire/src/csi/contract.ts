@@ -2,7 +2,7 @@ import type { GrpcClient, GrpcHandlers } from '../grpc/index.js';
 import {
   bool,
   choice,
-  inner,
+  packedReader,
   int,
   type Message,
   type MessageInput,
@@ -51,9 +51,9 @@ export const nodeCapability = {
 
 const empty = message({});
 const typed = message({ type: int(1) });
-const capability = message({ rpc: inner(1, () => typed) });
+const capability = message({ rpc: packedReader(1, () => typed) });
 const capabilities = message({ capabilities: many(1, () => capability) });
-const pluginCapability = message({ service: inner(1, () => typed), volumeExpansion: inner(2, () => typed) });
+const pluginCapability = message({ service: packedReader(1, () => typed), volumeExpansion: packedReader(2, () => typed) });
 
 const accessMode = message({
   mode: choice(1, [
@@ -70,9 +70,9 @@ const accessMode = message({
 export type AccessMode = Message<typeof accessMode>['mode'];
 const mountVolume = message({ fsType: text(1), mountFlags: manyTexts(2), volumeMountGroup: text(3) });
 const volumeCapability = message({
-  block: inner(1, () => empty),
-  mount: inner(2, () => mountVolume),
-  accessMode: inner(3, () => accessMode),
+  block: packedReader(1, () => empty),
+  mount: packedReader(2, () => mountVolume),
+  accessMode: packedReader(3, () => accessMode),
 });
 export type VolumeCapability = Message<typeof volumeCapability>;
 export type VolumeCapabilityInput = MessageInput<typeof volumeCapability>;
@@ -83,16 +83,16 @@ const topology = message({ segments: textMap(1) });
 const snapshotSource = message({ snapshotId: text(1) });
 const volumeSource = message({ volumeId: text(1) });
 const contentSource = message({
-  snapshot: inner(1, () => snapshotSource),
-  volume: inner(2, () => volumeSource),
+  snapshot: packedReader(1, () => snapshotSource),
+  volume: packedReader(2, () => volumeSource),
 });
 const volume = message({
   capacityBytes: int(1),
   volumeId: text(2),
-  contentSource: inner(4, () => contentSource),
+  contentSource: packedReader(4, () => contentSource),
 });
 const volumeStatus = message({ publishedNodeIds: manyTexts(1) });
-const listEntry = message({ volume: inner(1, () => volume), status: inner(2, () => volumeStatus) });
+const listEntry = message({ volume: packedReader(1, () => volume), status: packedReader(2, () => volumeStatus) });
 const confirmed = message({ volumeCapabilities: many(2, () => volumeCapability) });
 const optionalBool = message({ value: bool(1) });
 
@@ -110,7 +110,7 @@ export const identityCalls = {
     empty,
     message({ capabilities: many(1, () => pluginCapability) }),
   ),
-  probe: defineMethod('Identity/Probe', empty, message({ ready: inner(1, () => optionalBool) })),
+  probe: defineMethod('Identity/Probe', empty, message({ ready: packedReader(1, () => optionalBool) })),
 };
 
 export const controllerCalls = {
@@ -120,18 +120,18 @@ export const controllerCalls = {
     'Controller/CreateVolume',
     message({
       name: text(1),
-      capacityRange: inner(2, () => capacityRange),
+      capacityRange: packedReader(2, () => capacityRange),
       volumeCapabilities: many(3, () => volumeCapability),
       parameters: textMap(4),
-      volumeContentSource: inner(6, () => contentSource),
+      volumeContentSource: packedReader(6, () => contentSource),
       mutableParameters: textMap(8),
     }),
-    message({ volume: inner(1, () => volume) }),
+    message({ volume: packedReader(1, () => volume) }),
   ),
   deleteVolume: defineMethod('Controller/DeleteVolume', message({ volumeId: text(1) }), empty),
   controllerPublishVolume: defineMethod(
     'Controller/ControllerPublishVolume',
-    message({ volumeId: text(1), nodeId: text(2), volumeCapability: inner(3, () => volumeCapability) }),
+    message({ volumeId: text(1), nodeId: text(2), volumeCapability: packedReader(3, () => volumeCapability) }),
     message({ publishContext: textMap(1) }),
   ),
   controllerUnpublishVolume: defineMethod(
@@ -142,7 +142,7 @@ export const controllerCalls = {
   validateVolumeCapabilities: defineMethod(
     'Controller/ValidateVolumeCapabilities',
     message({ volumeId: text(1), volumeCapabilities: many(3, () => volumeCapability) }),
-    message({ confirmed: inner(1, () => confirmed), message: text(2) }),
+    message({ confirmed: packedReader(1, () => confirmed), message: text(2) }),
   ),
   listVolumes: defineMethod(
     'Controller/ListVolumes',
@@ -151,7 +151,7 @@ export const controllerCalls = {
   ),
   controllerExpandVolume: defineMethod(
     'Controller/ControllerExpandVolume',
-    message({ volumeId: text(1), capacityRange: inner(2, () => capacityRange) }),
+    message({ volumeId: text(1), capacityRange: packedReader(2, () => capacityRange) }),
     message({ capacityBytes: int(1), nodeExpansionRequired: bool(2) }),
   ),
 };
@@ -180,7 +180,7 @@ export const nodeCalls = {
   nodeGetInfo: defineMethod(
     'Node/NodeGetInfo',
     empty,
-    message({ nodeId: text(1), maxVolumesPerNode: int(2), accessibleTopology: inner(3, () => topology) }),
+    message({ nodeId: text(1), maxVolumesPerNode: int(2), accessibleTopology: packedReader(3, () => topology) }),
   ),
   nodeStageVolume: defineMethod(
     'Node/NodeStageVolume',
@@ -188,7 +188,7 @@ export const nodeCalls = {
       volumeId: text(1),
       publishContext: textMap(2),
       stagingTargetPath: text(3),
-      volumeCapability: inner(4, () => volumeCapability),
+      volumeCapability: packedReader(4, () => volumeCapability),
       secrets: textMap(5),
       volumeContext: textMap(6),
     }),
@@ -206,7 +206,7 @@ export const nodeCalls = {
       publishContext: textMap(2),
       stagingTargetPath: text(3),
       targetPath: text(4),
-      volumeCapability: inner(5, () => volumeCapability),
+      volumeCapability: packedReader(5, () => volumeCapability),
       readonly: bool(6),
       secrets: textMap(7),
       volumeContext: textMap(8),
@@ -223,9 +223,9 @@ export const nodeCalls = {
     message({
       volumeId: text(1),
       volumePath: text(2),
-      capacityRange: inner(3, () => capacityRange),
+      capacityRange: packedReader(3, () => capacityRange),
       stagingTargetPath: text(4),
-      volumeCapability: inner(5, () => volumeCapability),
+      volumeCapability: packedReader(5, () => volumeCapability),
       secrets: textMap(6),
     }),
     message({ capacityBytes: int(1) }),

@@ -229,7 +229,7 @@ function messageKind<Out, In>(type: () => MessageType<Out, In>): Kind<Out, In> {
     wire: lengthDelimited,
     zero: undefined,
     isZero: () => false,
-    read: (reader) => type().read(reader.inner()),
+    read: (reader) => type().read(reader.subReader()),
     write: (writer, value) => {
       const before = writer.size;
       type().write(writer, value);
@@ -251,7 +251,7 @@ function repeated<Out, In>(id: number, kind: Kind<Out, In>): Field<Out[], readon
       if (!(packed && actualWireType === lengthDelimited)) {
         expectWire(id, actualWireType, wire);
         before.push(kind.read(reader));
-      } else for (const inner = reader.inner(); !inner.done; ) before.push(kind.read(inner));
+      } else for (const submessage = reader.subReader(); !submessage.done; ) before.push(kind.read(submessage));
       return before;
     },
     write: (writer, values) => {
@@ -288,7 +288,7 @@ export const choice = <const Names extends readonly string[]>(
   names: Names,
   refuse?: () => never,
 ) => plainField(id, choiceKind(names, refuse));
-export function inner<Out, In>(id: number, type: () => MessageType<Out, In>): Field<Out, In, true> {
+export function packedReader<Out, In>(id: number, type: () => MessageType<Out, In>): Field<Out, In, true> {
   return { ...single(id, messageKind(type)), optional: true };
 }
 export const many = <Out, In>(id: number, type: () => MessageType<Out, In>) =>

@@ -37,7 +37,7 @@ export class ProtobufReader extends ByteReader {
   }
 
   /** Returns a reader for the content of a length-delimited field; this reader continues after it. */
-  inner(): ProtobufReader {
+  subReader(): ProtobufReader {
     const length = this.uint();
     const start = this.offset;
     this.pass(length);

@@ -71,7 +71,7 @@ export function differsByEmptiness(kind: KindInfo, sent: KubeObject): boolean {
 function hasEmpty(name: string, value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return false;
   const members = Object.entries(value);
-  if (members.length > 0) return members.some(([inner, member]) => hasEmpty(inner, member));
+  if (members.length > 0) return members.some(([memberName, member]) => hasEmpty(memberName, member));
   // A default replaces an empty `policyTypes`.
   return Array.isArray(value) ? name !== 'policyTypes' : name === 'matchLabels';
 }

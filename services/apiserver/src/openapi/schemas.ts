@@ -55,7 +55,7 @@ export function collectSchemas(
     ...(kinds.length === 0 ? {} : { 'x-kubernetes-group-version-kind': kinds }),
   };
   for (const field of fields)
-    for (const inner of namesIn(field.type)) collectSchemas(cluster, dialect, inner, schemas);
+    for (const typeName of namesIn(field.type)) collectSchemas(cluster, dialect, typeName, schemas);
   for (const field of fields) {
     collectScalar(dialect, field.type, schemas);
     const anyValue = anyValueOf(name, field.name);

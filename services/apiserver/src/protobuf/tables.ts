@@ -50,7 +50,7 @@ function parseFields(text: string): Map<number, FieldSpec> {
     const type = pointer ? full.slice(1) : full;
     const isList = type.startsWith('[]') && type !== '[]byte';
     const isMap = type.startsWith('{');
-    const inner = isList ? type.slice(2) : isMap ? type.slice(1, -1) : type;
+    const elementType = isList ? type.slice(2) : isMap ? type.slice(1, -1) : type;
     const shape = isList ? 'list' : isMap ? 'map' : 'one';
     const spec = {
       number: Number(number),
@@ -58,7 +58,7 @@ function parseFields(text: string): Map<number, FieldSpec> {
       embedded: name === '^',
       pointer,
       shape,
-      type: inner,
+      type: elementType,
     } as const;
     return [spec.number, spec] as const;
   });

@@ -29,7 +29,7 @@ interface Member {
   /** The position in `Layout.members`. */
   readonly index: number;
   /** Set if the field's values are messages. */
-  readonly inner: Layout | undefined;
+  readonly nestedLayout: Layout | undefined;
   readonly isString: boolean;
   readonly isRawJson: boolean;
   /** What Go writes if JSON omits the field. */
@@ -64,7 +64,7 @@ function layoutOf(spec: MessageSpec): Layout {
       field,
       name: new TextEncoder().encode(field.name),
       index,
-      inner: inner && layoutOf(inner),
+      nestedLayout: inner && layoutOf(inner),
       isString: field.type === 'string',
       isRawJson: field.type === 'FieldsV1',
       zero: field.hasZeroValue ? bytesWrittenBy(() => writeField(field, undefined, 0)) : undefined,
@@ -115,13 +115,13 @@ function memberOf({ byName }: Layout, json: Buffer, key: Token): Member | undefi
   return undefined;
 }
 
-function writeValue({ field, inner, isString, isRawJson }: Member, json: Buffer, value: Token): void {
+function writeValue({ field, nestedLayout, isString, isRawJson }: Member, json: Buffer, value: Token): void {
   const { start, end } = value;
   const sizeBefore = writer.size;
   if (isString && json[start] === quote && !value.hasEscapes) {
     writer.range(json, start + 1, end - 1);
-  } else if (inner !== undefined && json[start] === openBrace) {
-    writeObject(inner, json, value);
+  } else if (nestedLayout !== undefined && json[start] === openBrace) {
+    writeObject(nestedLayout, json, value);
   } else if (isRawJson) {
     writer.range(json, start, end);
     writer.prefix(1, end - start);

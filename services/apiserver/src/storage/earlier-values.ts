@@ -30,10 +30,10 @@ export function upgradeObject(kind: KindInfo, object: KubeObject): void {
 const atomicLists = ['f:ownerReferences', 'f:imagePullSecrets', 'f:secrets', 'f:variables'];
 
 function withAtomicItems(set: JsonObject, isBuiltIn: boolean): JsonObject {
-  for (const [element, inner] of Object.entries(set)) {
-    if (!isObject(inner) || (!isBuiltIn && element !== 'f:metadata')) continue;
-    if (atomicLists.includes(element)) for (const item in inner) setField(inner, item, {});
-    else withAtomicItems(inner, true);
+  for (const [element, children] of Object.entries(set)) {
+    if (!isObject(children) || (!isBuiltIn && element !== 'f:metadata')) continue;
+    if (atomicLists.includes(element)) for (const item in children) setField(children, item, {});
+    else withAtomicItems(children, true);
   }
   return set;
 }

@@ -141,7 +141,7 @@ t.test('the CEL evaluator passes the cel-spec conformance tests', async (t) => {
   let passed = 0;
   const failures: string[] = [];
   const visit = (suite: Suite, path: readonly string[]): void => {
-    for (const inner of suite.suites ?? []) visit(inner, [...path, inner.name]);
+    for (const childSuite of suite.suites ?? []) visit(childSuite, [...path, childSuite.name]);
     for (const { original } of suite.tests ?? []) {
       const isUnsupported =
         unsupportedExtensions.has(path[0] ?? '') || protobufMessages.test(JSON.stringify(original));

@@ -31,10 +31,10 @@ function withoutZeros(value: unknown): unknown {
   if (!isObject(value)) return value === '' || value === 0 || value === false ? undefined : value;
   const retained = Object.entries(value)
     .map(
-      ([key, inner]) => [key, key === 'divisor' && inner === '0' ? undefined : withoutZeros(inner)] as const,
+      ([key, fieldValue]) => [key, key === 'divisor' && fieldValue === '0' ? undefined : withoutZeros(fieldValue)] as const,
     )
     .filter(
-      ([, inner]) => inner !== undefined && inner !== null && !(Array.isArray(inner) && inner.length === 0),
+      ([, fieldValue]) => fieldValue !== undefined && fieldValue !== null && !(Array.isArray(fieldValue) && fieldValue.length === 0),
     )
     .sort(([a], [b]) => (a < b ? -1 : 1));
   return retained.length === 0 ? undefined : Object.fromEntries(retained);

@@ -128,10 +128,10 @@ t.test('every protobuf message has the same fields as its JSON schema, recursive
     for (const [name, { type }] of objectType(schema)) {
       const protobufType = fields.get(name);
       const isTypeMeta = protobufType === undefined && ['apiVersion', 'kind'].includes(name);
-      const inner = objectTypeName(type);
+      const nestedSchema = objectTypeName(type);
       if (protobufType === undefined && !isTypeMeta) wrong.push(`${schema} has ${name}, ${key} has not`);
-      if (protobufType !== undefined && inner !== undefined)
-        walk(inner, findMessageKey(protobufType, key.split('.')[0] ?? '') ?? `no message ${protobufType}`);
+      if (protobufType !== undefined && nestedSchema !== undefined)
+        walk(nestedSchema, findMessageKey(protobufType, key.split('.')[0] ?? '') ?? `no message ${protobufType}`);
     }
     for (const name of fields.keys())
       if (!objectType(schema).has(name)) wrong.push(`${key} has ${name}, ${schema} has not`);

@@ -59,7 +59,7 @@ export const user = protobuf.message({
   name: protobuf.text(1),
   password: protobuf.text(2),
   roles: protobuf.manyTexts(3),
-  options: protobuf.inner(4, () => userOptions),
+  options: protobuf.packedReader(4, () => userOptions),
 });
 
 const permission = protobuf.message({

@@ -132,9 +132,9 @@ async function removeRoute(world: World, cidr: string): Promise<void> {
 }
 
 function isForeignNodeIn(node: Node | undefined, range: string): boolean {
-  const [outer, inner] = [range, node?.spec?.podCIDR ?? ''].map(parseCidr);
-  if (node === undefined || outer === undefined || inner === undefined) return false;
-  return hasForeignKubelet(node) && containsCidr(outer, inner);
+  const [outer, nodeCidr] = [range, node?.spec?.podCIDR ?? ''].map(parseCidr);
+  if (node === undefined || outer === undefined || nodeCidr === undefined) return false;
+  return hasForeignKubelet(node) && containsCidr(outer, nodeCidr);
 }
 
 function routeOf(node: Node | undefined): Route | undefined {

@@ -163,9 +163,9 @@ function trackReads<T>(value: T, type: FieldType, accessedFields: Set<string>): 
     );
   if (type.is !== 'object') return value;
   const fields = objectType(type.name);
-  for (const [name, inner] of Object.entries(value)) {
+  for (const [name, fieldValue] of Object.entries(value)) {
     const field = fields.get(name);
-    if (field !== undefined) Reflect.set(value, name, trackReads(inner, field.type, accessedFields));
+    if (field !== undefined) Reflect.set(value, name, trackReads(fieldValue, field.type, accessedFields));
   }
   // Spread and JSON.stringify ask for the descriptor of each key before they get its value.
   const enumerated = new Set<string | symbol>();

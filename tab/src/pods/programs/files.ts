@@ -23,7 +23,7 @@ const cat: Program = async (task, args) => {
 function treeOf(task: Task, name: string): string[] {
   return task.system.files
     .walk(requirePath(task, name))
-    .map((inner) => (inner === '' ? name : name.replace(/\/$/, '') + inner));
+    .map((subpath) => (subpath === '' ? name : name.replace(/\/$/, '') + subpath));
 }
 
 function requirePath(task: Task, name: string): string {
@@ -41,7 +41,7 @@ const ls: Program = (task, args) => {
   };
   const names = (options.positionals.length === 0 ? ['.'] : options.positionals).flatMap((name) =>
     options.has('R')
-      ? treeOf(task, name).filter((inner) => inner === name || files.list(pathOf(task, inner)))
+      ? treeOf(task, name).filter((subpath) => subpath === name || files.list(pathOf(task, subpath)))
       : name,
   );
   for (const [at, name] of names.entries()) {
@@ -136,9 +136,9 @@ function copy(
     if (path.startsWith(`${top.replace(/\/$/, '')}/`))
       throw new ProgramError(`cannot copy '${source}' into itself`);
     const isDeep = removesSource || options.has('r');
-    for (const inner of files.walk(top))
-      if (isDeep && files.list(top + inner)) files.makeFolder(path + inner);
-      else files.write(path + inner, readFile(task, source + inner));
+    for (const subpath of files.walk(top))
+      if (isDeep && files.list(top + subpath)) files.makeFolder(path + subpath);
+      else files.write(path + subpath, readFile(task, source + subpath));
     if (removesSource && path !== pathOf(task, source)) files.remove(pathOf(task, source));
   }
   return 0;

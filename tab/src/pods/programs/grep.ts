@@ -58,7 +58,7 @@ function filesOf(task: Task, options: Options): string[] {
   const { files } = task.system;
   if (!options.has('r')) return options.positionals.length > 0 ? options.positionals : ['-'];
   return (options.positionals.length > 0 ? options.positionals : ['.'])
-    .flatMap((name) => files.walk(pathOf(task, name)).map((inner) => name.replace(/\/$/, '') + inner))
+    .flatMap((name) => files.walk(pathOf(task, name)).map((subpath) => name.replace(/\/$/, '') + subpath))
     .filter((name) => files.list(pathOf(task, name)) === undefined);
 }
 

@@ -144,8 +144,8 @@ export class Interpreter implements RunningShell {
       case 'simple':
         return this.#runSimple(task, command);
       case 'redirected': {
-        const inner = await this.#redirect(task, command.redirects);
-        return inner === undefined ? this.#exitIfFailed(1) : this.#run(inner, command.command);
+        const redirectedTask = await this.#redirect(task, command.redirects);
+        return redirectedTask === undefined ? this.#exitIfFailed(1) : this.#run(redirectedTask, command.command);
       }
       case 'list': {
         let code = 0;

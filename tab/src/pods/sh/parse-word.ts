@@ -81,7 +81,7 @@ export class WordParser {
   }
 
   arithmetic(text: string): Word {
-    return this.#commands.document(this.#source.inner(text));
+    return this.#commands.document(this.#source.nestedSource(text));
   }
 
   #unquotedParts(): Part[] {
@@ -132,7 +132,7 @@ export class WordParser {
       case '`': {
         const escapes = isQuoted ? /\\([$`\\"])/g : /\\([$`\\])/g;
         const script = this.#readQuotedText(/(\\.|[^`\\])*`/sy).replace(escapes, '$1');
-        return { kind: 'output', isQuoted, command: this.#commands.script(source.inner(script)) };
+        return { kind: 'output', isQuoted, command: this.#commands.script(source.nestedSource(script)) };
       }
       case '$(':
         return { kind: 'output', isQuoted, command: this.#substitution() };

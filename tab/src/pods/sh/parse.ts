@@ -300,7 +300,7 @@ class Parser {
         if (line.replace(/\r?\n$/, '') === delimiter) break;
         text += line;
       }
-      document.target = isLiteral ? [quotedText(text)] : new Parser(source.inner(text)).#wordParser.document();
+      document.target = isLiteral ? [quotedText(text)] : new Parser(source.nestedSource(text)).#wordParser.document();
     }
   }
 

@@ -19,7 +19,7 @@ export class Source extends Scanner {
   }
 
   /** Returns the source of a text that is parsed separately, such as a here-document. */
-  inner(text: string): Source {
+  nestedSource(text: string): Source {
     return this.nested(() => new Source(text, this.#depth));
   }
 

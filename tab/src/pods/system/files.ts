@@ -71,8 +71,8 @@ export class Files {
     const { disk, path } = this.#locate(folder);
     const namesBelow = (paths: Iterable<string>, top: string) =>
       [...paths]
-        .filter((inner) => isWithin(inner, top))
-        .map((inner) => diskPath(inner.slice(top.length)).split('/')[0] ?? '');
+        .filter((subpath) => isWithin(subpath, top))
+        .map((subpath) => diskPath(subpath.slice(top.length)).split('/')[0] ?? '');
     const names = [...namesBelow(disk.keys(), path), ...namesBelow(this.#mounts.keys(), diskPath(folder))];
     if (names.length === 0 && diskPath(folder) !== '') return undefined;
     return [...new Set(names)].filter((name) => name !== '').sort();
@@ -80,7 +80,7 @@ export class Files {
 
   /** Lists a folder recursively, as suffixes of its path: '' (the folder itself), '/a', '/a/b'. */
   walk(tree: string): string[] {
-    const below = (name: string) => this.walk(`${tree}/${name}`).map((inner) => `/${name}${inner}`);
+    const below = (name: string) => this.walk(`${tree}/${name}`).map((subpath) => `/${name}${subpath}`);
     return ['', ...(this.list(tree) ?? []).flatMap(below)];
   }
 

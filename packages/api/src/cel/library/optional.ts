@@ -30,8 +30,8 @@ function elementOrError(container: Value, key: Value): Value {
 }
 
 function optionalElement(container: Value, key: Value): Optional {
-  const inner = container instanceof Optional ? container.value : container;
-  const item = inner === undefined ? undefined : element(inner, key);
+  const collection = container instanceof Optional ? container.value : container;
+  const item = collection === undefined ? undefined : element(collection, key);
   return item === undefined ? Optional.none : new Optional(item);
 }
 

@@ -51,8 +51,8 @@ function checkBlock(block: Cursor<IPBlock>): void {
   if (outer === undefined) return;
   for (const except of block.each('except')) {
     checkCidr(except);
-    const inner = parseCidr(standardCidr(except.text));
-    if (inner !== undefined && !(containsCidr(outer, inner) && inner.prefix > outer.prefix))
+    const exceptCidr = parseCidr(standardCidr(except.text));
+    if (exceptCidr !== undefined && !(containsCidr(outer, exceptCidr) && exceptCidr.prefix > outer.prefix))
       except.invalid('must be a strict subset of `cidr`');
   }
 }

@@ -126,8 +126,8 @@ function findSchemasWithRules(schema: Schema, schemasWithRules: Set<Schema>): bo
     const property = properties[name];
     if (property !== undefined && findSchemasWithRules(property, schemasWithRules)) hasRules = true;
   }
-  for (const inner of [itemsOf(schema), additionalOf(schema)])
-    if (inner !== undefined && findSchemasWithRules(inner, schemasWithRules)) hasRules = true;
+  for (const child of [itemsOf(schema), additionalOf(schema)])
+    if (child !== undefined && findSchemasWithRules(child, schemasWithRules)) hasRules = true;
   if (hasRules) schemasWithRules.add(schema);
   return hasRules;
 }
@@ -149,14 +149,14 @@ class Compiler {
     const occurrencesMax = childOccurrencesMax(schema, place.occurrencesMax);
     const properties = new Map<string, RuleNode>();
     for (const [name, property] of propertiesOf(schema)) {
-      const inner = this.compileNode(property, {
+      const child = this.compileNode(property, {
         path: `${path}.properties[${name}]`,
         name: propertyName(typeName, name),
         occurrencesMax,
         isResource: isEmbedded(property),
         keylessList,
       });
-      if (inner !== undefined) properties.set(name, inner);
+      if (child !== undefined) properties.set(name, child);
     }
     const items = itemsOf(schema);
     const additional = additionalOf(schema);
@@ -341,10 +341,10 @@ class RuleEvaluator {
     if (!isObject(value)) return;
     for (const [name, item] of Object.entries(value)) {
       const isEntry = propertyOf(node.schema, name) === undefined;
-      const inner = isEntry ? node.additional : node.properties.get(name);
-      if (inner === undefined) continue;
+      const child = isEntry ? node.additional : node.properties.get(name);
+      if (child === undefined) continue;
       const here = isEntry ? `${path}[${name}]` : path === '' ? name : `${path}.${name}`;
-      this.validateNode(inner, {
+      this.validateNode(child, {
         value: item,
         old: isObject(old) ? getField(old, name) : undefined,
         path: here,

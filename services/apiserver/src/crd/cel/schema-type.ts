@@ -96,15 +96,15 @@ export class SchemaTypes {
     const { required = [] } = schema;
     const fields = new Map<string, Field>();
     let bytesMin = 2;
-    for (const [property, inner] of propertiesOf(isResource ? withResourceFields(schema) : schema)) {
-      const propertyType = this.of(inner, isEmbedded(inner), propertyName(typeName, property));
+    for (const [property, propertySchema] of propertiesOf(isResource ? withResourceFields(schema) : schema)) {
+      const propertyType = this.of(propertySchema, isEmbedded(propertySchema), propertyName(typeName, property));
       if (propertyType === undefined) continue;
       const { type } = propertyType;
       const escaped = escapeName(property);
       if (escaped !== undefined) fields.set(escaped, { type, property });
       // Rules may also use the plain spelling of reserved names.
       if (isReserved(property)) fields.set(property, { type, property, isAlias: true });
-      if (required.includes(property) && inner.default === undefined)
+      if (required.includes(property) && propertySchema.default === undefined)
         bytesMin += Buffer.byteLength(property) + propertyType.bytesMin + 4;
     }
     return { type: structOf(typeName, fields), bytesMin };

@@ -242,12 +242,12 @@ export function isGuest(name: string): boolean {
  * others goes below them, where links reach it through the gap between the kube-proxy and the kubelet.
  */
 function cardsInMachine(names: readonly string[], boxWidth: number): Placed[] {
-  const inner = boxWidth - 2 * padding;
+  const innerWidth = boxWidth - 2 * padding;
   const [nodeComponents, guests] = [names.filter((name) => !isGuest(name)).sort(), names.filter(isGuest)];
   const guestsWidth = guests.length * (sideWidth + gap);
-  const fitsInOneRow = inner - guestsWidth + gap >= nodeComponents.length * (cardWidthMin + gap);
+  const fitsInOneRow = innerWidth - guestsWidth + gap >= nodeComponents.length * (cardWidthMin + gap);
   const componentWidth =
-    (inner - (fitsInOneRow ? guestsWidth : 0) + gap) / Math.max(1, nodeComponents.length) - gap;
+    (innerWidth - (fitsInOneRow ? guestsWidth : 0) + gap) / Math.max(1, nodeComponents.length) - gap;
   // The name of a kube-proxy is longer than that of a kubelet.
   const shift = nodeComponents.length === 2 ? 8 : 0;
   let x = padding;
@@ -255,7 +255,7 @@ function cardsInMachine(names: readonly string[], boxWidth: number): Placed[] {
     const card = { name, zone: 'machine', height: cardHeight } as const;
     if (isGuest(name) && !fitsInOneRow) {
       const y = padding + cardHeight + laneHeight;
-      return { ...card, x: padding + gap, y, width: inner - gap, railX: boxWidth / 2 + shift };
+      return { ...card, x: padding + gap, y, width: innerWidth - gap, railX: boxWidth / 2 + shift };
     }
     const width = isGuest(name) ? sideWidth : componentWidth + (name === nodeComponents[0] ? shift : -shift);
     const placed = { ...card, x, y: padding, width, railX: x + width / 2 };

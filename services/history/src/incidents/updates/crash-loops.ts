@@ -64,13 +64,13 @@ function middleOf(
   { assessment: { graph, progress, services } }: Tracked,
   { records, beforeMs }: Context,
 ): { readonly items: readonly EvidenceItem[]; readonly omission: Omission } | undefined {
-  const inner = [...graph.links.keys()]
+  const middleEvents = [...graph.links.keys()]
     .slice(edgeCount, -edgeCount)
     .filter(({ timeMs }) => timeMs < beforeMs);
-  const crashes = inner.filter((event) => is(event, 'container.crashed', 'container.unhealthy'));
+  const crashes = middleEvents.filter((event) => is(event, 'container.crashed', 'container.unhealthy'));
   // The removed period ends just before a crash, so that the remaining events have their causes.
-  const period = { fromMs: inner[0]?.timeMs ?? 0, toMs: (crashes.at(-1)?.timeMs ?? 0) - 1 };
-  const events = new Set(inner.filter((event) => isPartOfLoop(event) && covers(period, event.timeMs)));
+  const period = { fromMs: middleEvents[0]?.timeMs ?? 0, toMs: (crashes.at(-1)?.timeMs ?? 0) - 1 };
+  const events = new Set(middleEvents.filter((event) => isPartOfLoop(event) && covers(period, event.timeMs)));
   for (const { openedBy } of progress.open) events.delete(openedBy);
   for (const { openedBy, closedBy } of graph.conditions) {
     if (closedBy !== undefined && !events.has(openedBy)) events.delete(closedBy);

@@ -1,5 +1,5 @@
 import { isObject } from '@kubelab/api';
-import { inner, int, message, ProtobufError, ProtobufWriter, wireTypes } from '@kubelab/wire/protobuf';
+import { packedReader, int, message, ProtobufError, ProtobufWriter, wireTypes } from '@kubelab/wire/protobuf';
 import type { AnyValue, KeyValue, LogRecord, ResourceLogs } from './records.js';
 
 /** A wire format for exporting logs over OTLP/HTTP. */
@@ -12,7 +12,7 @@ export interface Encoding {
 }
 
 const partialSuccess = message({ rejectedLogRecords: int(1) });
-const response = message({ partialSuccess: inner(1, () => partialSuccess) });
+const response = message({ partialSuccess: packedReader(1, () => partialSuccess) });
 
 export const encodings: Readonly<Record<'http/protobuf' | 'http/json', Encoding>> = {
   'http/protobuf': {

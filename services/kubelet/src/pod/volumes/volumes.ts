@@ -142,11 +142,11 @@ async function makeNestedMountPoints(
   const managedVolumeNames = new Set((spec?.volumes ?? []).filter(isWrittenByKubelet).map((volume) => volume.name));
   for (const { volumeMounts = [] } of [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])])
     for (const outer of volumeMounts.filter((mount) => mount.name === name && !hasSubPath(mount)))
-      for (const inner of volumeMounts) {
+      for (const innerMount of volumeMounts) {
         const outerPrefix = `${outer.mountPath.replace(/\/+$/, '')}/`;
-        const relativePath = inner.mountPath.slice(outerPrefix.length);
+        const relativePath = innerMount.mountPath.slice(outerPrefix.length);
         if (
-          !inner.mountPath.startsWith(outerPrefix) ||
+          !innerMount.mountPath.startsWith(outerPrefix) ||
           relativePath === '' ||
           relativePath.split('/').includes('..')
         )
@@ -154,7 +154,7 @@ async function makeNestedMountPoints(
         const path = `${directory}/${relativePath}`;
         if (await disk.exists(path)) continue;
         // A subPath of a volume that the kubelet writes is usually one of its files.
-        const isFile = hasSubPath(inner) && managedVolumeNames.has(inner.name);
+        const isFile = hasSubPath(innerMount) && managedVolumeNames.has(innerMount.name);
         await makeFolder(isFile ? path.slice(0, path.lastIndexOf('/')) : path);
         if (isFile) await disk.writeFileAtomic(path, '', { mode: 0o644 });
       }

@@ -2,7 +2,7 @@ import {
   bool,
   bytes,
   choice,
-  inner,
+  packedReader,
   int,
   int64,
   type Message,
@@ -51,30 +51,30 @@ const portMapping = message({
   hostIp: text(4),
 });
 const sandboxSecurity = message({
-  namespaceOptions: inner(1, () => namespaceOption),
+  namespaceOptions: packedReader(1, () => namespaceOption),
   privileged: bool(6),
-  seccomp: inner(9, () => securityProfile),
+  seccomp: packedReader(9, () => securityProfile),
 });
 const linuxSandbox = message({
   cgroupParent: text(1),
-  securityContext: inner(2, () => sandboxSecurity),
+  securityContext: packedReader(2, () => sandboxSecurity),
   sysctls: pairs(3),
 });
 export const sandboxConfig = message({
-  metadata: inner(1, () => sandboxMetadata),
+  metadata: packedReader(1, () => sandboxMetadata),
   hostname: text(2),
   logDirectory: text(3),
   portMappings: many(5, () => portMapping),
   labels: pairs(6),
   annotations: pairs(7),
-  linux: inner(8, () => linuxSandbox),
+  linux: packedReader(8, () => linuxSandbox),
 });
 export type SandboxConfig = MessageInput<typeof sandboxConfig>;
 
 const sandboxStates = ['SANDBOX_READY', 'SANDBOX_NOTREADY'] as const;
 const sandbox = message({
   id: text(1),
-  metadata: inner(2, () => sandboxMetadata),
+  metadata: packedReader(2, () => sandboxMetadata),
   state: choice(3, sandboxStates),
   createdAt: int64(4),
   labels: pairs(5),
@@ -85,7 +85,7 @@ const podIp = message({ ip: text(1) });
 const sandboxStatus = message({
   id: text(1),
   state: choice(3, sandboxStates),
-  network: inner(5, () => podIp),
+  network: packedReader(5, () => podIp),
 });
 
 const imageSpec = message({ image: text(1) });
@@ -93,7 +93,7 @@ const image = message({
   id: text(1),
   repoTags: manyTexts(2),
   size: int(4),
-  uid: inner(5, () => wholeNumber),
+  uid: packedReader(5, () => wholeNumber),
   username: text(6),
   pinned: bool(8),
 });
@@ -114,24 +114,24 @@ const resources = message({
 });
 const capability = message({ addCapabilities: manyTexts(1), dropCapabilities: manyTexts(2) });
 const containerSecurity = message({
-  capabilities: inner(1, () => capability),
+  capabilities: packedReader(1, () => capability),
   privileged: bool(2),
-  namespaceOptions: inner(3, () => namespaceOption),
-  runAsUser: inner(5, () => wholeNumber),
+  namespaceOptions: packedReader(3, () => namespaceOption),
+  runAsUser: packedReader(5, () => wholeNumber),
   runAsUsername: text(6),
   readonlyRootfs: bool(7),
   supplementalGroups: manyInts(8),
   noNewPrivs: bool(11),
-  runAsGroup: inner(12, () => wholeNumber),
+  runAsGroup: packedReader(12, () => wholeNumber),
   maskedPaths: manyTexts(13),
   readonlyPaths: manyTexts(14),
-  seccomp: inner(15, () => securityProfile),
-  apparmor: inner(16, () => securityProfile),
+  seccomp: packedReader(15, () => securityProfile),
+  apparmor: packedReader(16, () => securityProfile),
   supplementalGroupsPolicy: choice(17, supplementalGroupsPolicies),
 });
 const linuxContainer = message({
-  resources: inner(1, () => resources),
-  securityContext: inner(2, () => containerSecurity),
+  resources: packedReader(1, () => resources),
+  securityContext: packedReader(2, () => containerSecurity),
 });
 const containerMetadata = message({ name: text(1), attempt: int(2) });
 const keyValue = message({ key: text(1), value: text(2) });
@@ -145,12 +145,12 @@ const mount = message({
     'PROPAGATION_BIDIRECTIONAL',
   ]),
   recursiveReadOnly: bool(8),
-  image: inner(9, () => imageSpec),
+  image: packedReader(9, () => imageSpec),
   imageSubPath: text(10),
 });
 export const containerConfig = message({
-  metadata: inner(1, () => containerMetadata),
-  image: inner(2, () => imageSpec),
+  metadata: packedReader(1, () => containerMetadata),
+  image: packedReader(2, () => imageSpec),
   command: manyTexts(3),
   args: manyTexts(4),
   workingDir: text(5),
@@ -162,7 +162,7 @@ export const containerConfig = message({
   stdin: bool(12),
   stdinOnce: bool(13),
   tty: bool(14),
-  linux: inner(15, () => linuxContainer),
+  linux: packedReader(15, () => linuxContainer),
 });
 export type RemoteContainerConfig = MessageInput<typeof containerConfig>;
 
@@ -175,8 +175,8 @@ const containerStates = [
 const container = message({
   id: text(1),
   podSandboxId: text(2),
-  metadata: inner(3, () => containerMetadata),
-  image: inner(4, () => imageSpec),
+  metadata: packedReader(3, () => containerMetadata),
+  image: packedReader(4, () => imageSpec),
   imageRef: text(5),
   state: choice(6, containerStates),
   createdAt: int64(7),
@@ -186,7 +186,7 @@ const container = message({
 export type Container = Message<typeof container>;
 const containerStatus = message({
   id: text(1),
-  metadata: inner(2, () => containerMetadata),
+  metadata: packedReader(2, () => containerMetadata),
   state: choice(3, containerStates),
   createdAt: int64(4),
   startedAt: int64(5),
@@ -198,7 +198,7 @@ const containerStatus = message({
 });
 export type RemoteStatus = Message<typeof containerStatus>;
 
-const amount = (id: number) => inner(id, () => wholeNumber);
+const amount = (id: number) => packedReader(id, () => wholeNumber);
 const statsAttributes = message({ id: text(1) });
 const cpuUsage = message({ usageCoreNanoSeconds: amount(2) });
 const memoryUsage = message({
@@ -210,10 +210,10 @@ const memoryUsage = message({
 });
 const filesystemUsage = message({ usedBytes: amount(3) });
 const containerStats = message({
-  attributes: inner(1, () => statsAttributes),
-  cpu: inner(2, () => cpuUsage),
-  memory: inner(3, () => memoryUsage),
-  writableLayer: inner(4, () => filesystemUsage),
+  attributes: packedReader(1, () => statsAttributes),
+  cpu: packedReader(2, () => cpuUsage),
+  memory: packedReader(3, () => memoryUsage),
+  writableLayer: packedReader(4, () => filesystemUsage),
 });
 const interfaceUsage = message({
   name: text(1),
@@ -222,11 +222,11 @@ const interfaceUsage = message({
   txBytes: amount(4),
   txErrors: amount(5),
 });
-const networkUsage = message({ defaultInterface: inner(2, () => interfaceUsage) });
-const linuxSandboxStats = message({ network: inner(3, () => networkUsage) });
+const networkUsage = message({ defaultInterface: packedReader(2, () => interfaceUsage) });
+const linuxSandboxStats = message({ network: packedReader(3, () => networkUsage) });
 const sandboxStats = message({
-  attributes: inner(1, () => statsAttributes),
-  linux: inner(2, () => linuxSandboxStats),
+  attributes: packedReader(1, () => statsAttributes),
+  linux: packedReader(2, () => linuxSandboxStats),
 });
 
 export type RemoteStats = Message<typeof containerStats>;
@@ -234,7 +234,7 @@ export type RemotePodStats = Message<typeof sandboxStats>;
 
 const runtimeCondition = message({ type: text(1), status: bool(2), reason: text(3), message: text(4) });
 const handlerFeatures = message({ recursiveReadOnlyMounts: bool(1) });
-const runtimeHandler = message({ name: text(1), features: inner(2, () => handlerFeatures) });
+const runtimeHandler = message({ name: text(1), features: packedReader(2, () => handlerFeatures) });
 export type RuntimeHandler = Message<typeof runtimeHandler>;
 const runtimeFeatures = message({ supplementalGroupsPolicy: bool(1) });
 const empty = message({});
@@ -263,22 +263,22 @@ export const criMethods = {
     'Status',
     message({ verbose: bool(1) }),
     message({
-      status: inner(1, () => message({ conditions: many(1, () => runtimeCondition) })),
+      status: packedReader(1, () => message({ conditions: many(1, () => runtimeCondition) })),
       info: pairs(2),
       runtimeHandlers: many(3, () => runtimeHandler),
-      features: inner(4, () => runtimeFeatures),
+      features: packedReader(4, () => runtimeFeatures),
     }),
   ),
   runtimeConfig: defineMethod(
     'RuntimeService',
     'RuntimeConfig',
     empty,
-    message({ linux: inner(1, () => message({ cgroupDriver: choice(1, ['SYSTEMD', 'CGROUPFS']) })) }),
+    message({ linux: packedReader(1, () => message({ cgroupDriver: choice(1, ['SYSTEMD', 'CGROUPFS']) })) }),
   ),
   runPodSandbox: defineMethod(
     'RuntimeService',
     'RunPodSandbox',
-    message({ config: inner(1, () => sandboxConfig), runtimeHandler: text(2) }),
+    message({ config: packedReader(1, () => sandboxConfig), runtimeHandler: text(2) }),
     sandboxId,
   ),
   stopPodSandbox: defineMethod('RuntimeService', 'StopPodSandbox', sandboxId, empty),
@@ -287,12 +287,12 @@ export const criMethods = {
     'RuntimeService',
     'PodSandboxStatus',
     message({ podSandboxId: text(1), verbose: bool(2) }),
-    message({ status: inner(1, () => sandboxStatus), info: pairs(2) }),
+    message({ status: packedReader(1, () => sandboxStatus), info: pairs(2) }),
   ),
   listPodSandbox: defineMethod(
     'RuntimeService',
     'ListPodSandbox',
-    message({ filter: inner(1, () => labelFilter(3)) }),
+    message({ filter: packedReader(1, () => labelFilter(3)) }),
     message({ items: many(1, () => sandbox) }),
   ),
   createContainer: defineMethod(
@@ -300,8 +300,8 @@ export const criMethods = {
     'CreateContainer',
     message({
       podSandboxId: text(1),
-      config: inner(2, () => containerConfig),
-      sandboxConfig: inner(3, () => sandboxConfig),
+      config: packedReader(2, () => containerConfig),
+      sandboxConfig: packedReader(3, () => sandboxConfig),
     }),
     containerId,
   ),
@@ -316,19 +316,19 @@ export const criMethods = {
   listContainers: defineMethod(
     'RuntimeService',
     'ListContainers',
-    message({ filter: inner(1, () => labelFilter(4)) }),
+    message({ filter: packedReader(1, () => labelFilter(4)) }),
     message({ containers: many(1, () => container) }),
   ),
   containerStatus: defineMethod(
     'RuntimeService',
     'ContainerStatus',
     containerId,
-    message({ status: inner(1, () => containerStatus) }),
+    message({ status: packedReader(1, () => containerStatus) }),
   ),
   updateContainerResources: defineMethod(
     'RuntimeService',
     'UpdateContainerResources',
-    message({ containerId: text(1), linux: inner(2, () => resources) }),
+    message({ containerId: text(1), linux: packedReader(2, () => resources) }),
     empty,
   ),
   reopenContainerLog: defineMethod('RuntimeService', 'ReopenContainerLog', containerId, empty),
@@ -366,27 +366,27 @@ export const criMethods = {
   listContainerStats: defineMethod(
     'RuntimeService',
     'ListContainerStats',
-    message({ filter: inner(1, () => labelFilter(3)) }),
+    message({ filter: packedReader(1, () => labelFilter(3)) }),
     message({ stats: many(1, () => containerStats) }),
   ),
   listPodSandboxStats: defineMethod(
     'RuntimeService',
     'ListPodSandboxStats',
-    message({ filter: inner(1, () => labelFilter(2)) }),
+    message({ filter: packedReader(1, () => labelFilter(2)) }),
     message({ stats: many(1, () => sandboxStats) }),
   ),
   imageStatus: defineMethod(
     'ImageService',
     'ImageStatus',
-    message({ image: inner(1, () => imageSpec) }),
-    message({ image: inner(1, () => image) }),
+    message({ image: packedReader(1, () => imageSpec) }),
+    message({ image: packedReader(1, () => image) }),
   ),
   listImages: defineMethod('ImageService', 'ListImages', message({}), message({ images: many(1, () => image) })),
-  removeImage: defineMethod('ImageService', 'RemoveImage', message({ image: inner(1, () => imageSpec) }), empty),
+  removeImage: defineMethod('ImageService', 'RemoveImage', message({ image: packedReader(1, () => imageSpec) }), empty),
   pullImage: defineMethod(
     'ImageService',
     'PullImage',
-    message({ image: inner(1, () => imageSpec), auth: inner(2, () => authConfig) }),
+    message({ image: packedReader(1, () => imageSpec), auth: packedReader(2, () => authConfig) }),
     message({ imageRef: text(1) }),
   ),
 };

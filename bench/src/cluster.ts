@@ -59,11 +59,11 @@ function report(root: string, name: string, measurements: readonly number[], jso
  */
 export async function benchCluster(
   root: string,
-  what: 'start' | 'failover',
+  scenario: 'start' | 'failover',
   options: { readonly rounds: number; readonly json: boolean },
 ): Promise<void> {
   const measurements: number[] = [];
-  if (what === 'start') {
+  if (scenario === 'start') {
     for (let round = 0; round < options.rounds; round += 1) measurements.push(await measureStartupMs(root));
     return report(root, 'up to ready', measurements, options.json);
   }

@@ -27,10 +27,10 @@ export interface ApiResult {
   readonly text: string;
 }
 
-export async function waitUntil(what: string, condition: () => Promise<boolean>): Promise<void> {
+export async function waitUntil(description: string, condition: () => Promise<boolean>): Promise<void> {
   const deadlineMs = performance.now() + waitMsMax;
   while (!(await condition())) {
-    if (performance.now() > deadlineMs) throw new Error(`timed out waiting until ${what}`);
+    if (performance.now() > deadlineMs) throw new Error(`timed out waiting until ${description}`);
     await sleep(pollMs);
   }
 }

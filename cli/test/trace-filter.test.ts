@@ -101,7 +101,7 @@ t.test('--about selects the requests, keys and watch events of one object', asyn
   if (kind === undefined) throw new Error('no deployments');
   const about = objectOfKind(kind, { name: 'web', namespace: 'default' });
   const deployments = '/apis/apps/v1/namespaces/default/deployments';
-  const isAbout = (what: string, key: string) => matches(message(what, key), { about });
+  const isAbout = (messageKind: string, key: string) => matches(message(messageKind, key), { about });
   t.ok(isAbout('PUT', `${deployments}/web/status`));
   t.ok(isAbout(`PATCH ${deployments}/web`, ''));
   t.ok(isAbout('store.txn', '/registry/apps/deployments/default/web'));

@@ -144,8 +144,8 @@ export function startLoad(cluster: ComposeCluster, prefix: string): { writes: Lo
   };
 }
 
-function untilResumed(what: string, load: Load, sinceMs: number): Promise<unknown> {
-  return until(`${what} go on`, async () => outageMs(load, sinceMs) < waitTimeoutMs, {
+function untilResumed(description: string, load: Load, sinceMs: number): Promise<unknown> {
+  return until(`${description} go on`, async () => outageMs(load, sinceMs) < waitTimeoutMs, {
     timeoutMs: waitTimeoutMs,
   });
 }

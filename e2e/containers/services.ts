@@ -30,7 +30,7 @@ function sendRequest(cluster: ComposeCluster, defaultPort: number): Promise<numb
 }
 
 /** Waits until six requests to each port succeed at once, which is two for each pod. */
-async function untilServed(cluster: ComposeCluster, what: string, timeoutMs: number): Promise<number> {
+async function untilServed(cluster: ComposeCluster, situation: string, timeoutMs: number): Promise<number> {
   const startedMs = performance.now();
   const ports = [echoPort, localPort, ingressPort, secureIngressPort].flatMap((port) =>
     Array<number>(6).fill(port),
@@ -43,7 +43,7 @@ async function untilServed(cluster: ComposeCluster, what: string, timeoutMs: num
     if (failures.length > 0) throw new Error(failures.join(', '));
     return true;
   };
-  await until(`Services answer ${what}`, allSucceed, { timeoutMs });
+  await until(`Services answer ${situation}`, allSucceed, { timeoutMs });
   return Math.round(performance.now() - startedMs);
 }
 

@@ -33,8 +33,8 @@ interface Verdict {
   readonly controllers: { readonly waitingFor: readonly string[] };
 }
 
-export const eventually = <T>(what: string, probe: () => Promise<T | undefined | false>) =>
-  until(what, probe, { timeoutMs: waitTimeoutMs, everyMs: 300 });
+export const eventually = <T>(description: string, probe: () => Promise<T | undefined | false>) =>
+  until(description, probe, { timeoutMs: waitTimeoutMs, everyMs: 300 });
 
 /**
  * Reads the state of a cluster while a test injects faults. It queries the supervisor and the components
@@ -130,9 +130,9 @@ export class ClusterUnderTest {
     await Promise.all([...this.#clients.values()].map((client) => client.close()));
   }
 
-  async #find(what: string, matches: (component: Component) => boolean): Promise<Component> {
+  async #find(description: string, matches: (component: Component) => boolean): Promise<Component> {
     const match = (await this.components()).find(matches);
-    if (match === undefined) throw new Error(`no component is ${what}`);
+    if (match === undefined) throw new Error(`no component is ${description}`);
     return match;
   }
 

@@ -125,9 +125,9 @@ export function testCluster(options: TestClusterOptions): TestCluster {
     const hasUnresponsive = parsed.components.some(({ state }) => state === 'unresponsive');
     return hasUnresponsive && retries > 0 ? components(retries - 1) : parsed.components;
   };
-  const find = async (what: string, matches: (component: ComponentState) => boolean) => {
+  const find = async (description: string, matches: (component: ComponentState) => boolean) => {
     const found = (await components()).find(matches);
-    if (found === undefined) throw new Error(`no component is ${what}`);
+    if (found === undefined) throw new Error(`no component is ${description}`);
     return found;
   };
   return {

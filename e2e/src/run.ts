@@ -100,7 +100,7 @@ const pauseMaxMs = 1_000;
  * start a program, and running them back to back would starve the cluster of CPU.
  */
 export async function until<T>(
-  what: string,
+  description: string,
   probe: () => Promise<T | undefined | false>,
   options: { timeoutMs: number; everyMs?: number },
 ): Promise<T> {
@@ -116,7 +116,7 @@ export async function until<T>(
     }
     if (performance.now() - startedMs > options.timeoutMs) {
       throw new Error(
-        `timed out after ${options.timeoutMs} ms waiting until ${what}; last error: ${String(lastError)}`,
+        `timed out after ${options.timeoutMs} ms waiting until ${description}; last error: ${String(lastError)}`,
       );
     }
     const pauseMs = Math.min(2 * (performance.now() - probedMs), pauseMaxMs);

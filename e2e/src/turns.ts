@@ -9,13 +9,13 @@ import { until } from './run.js';
 /** How long a test file waits for a port or subnet that another test file is using. */
 const waitTimeoutMs = 300_000;
 
-function listenWhenFree(what: string, address: Address): Promise<Server> {
+function listenWhenFree(description: string, address: Address): Promise<Server> {
   const listen = () =>
     new Promise<Server>((resolve, reject) => {
       const server = createServer((socket) => socket.destroy()).unref();
       server.once('error', reject).listen(address, () => resolve(server));
     });
-  return until(`${what} is free`, listen, { timeoutMs: waitTimeoutMs });
+  return until(`${description} is free`, listen, { timeoutMs: waitTimeoutMs });
 }
 
 /**

@@ -288,8 +288,8 @@ t.test('custom resources with kubectl', async (t) => {
         `{"metadata":{"ownerReferences":${owner}}}`,
       );
       await kubectl('delete', 'pgc', 'small');
-      const isGone = async (...what: string[]) =>
-        (await kubectl.result(['get', ...what])).stderr.includes('NotFound');
+      const isGone = async (...getArgs: string[]) =>
+        (await kubectl.result(['get', ...getArgs])).stderr.includes('NotFound');
       await until('the owned object is collected', () => isGone('configmap', 'owned'), { timeoutMs: 30_000 });
       await kubectl('create', 'namespace', 'full');
       const manifest = writeManifest('inside.yaml', database('inside', '{ storage: { size: 1Gi } }'));

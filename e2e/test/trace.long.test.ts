@@ -65,11 +65,11 @@ function checkConnected(t: Test, spans: readonly SpanRecord[]): void {
   for (const span of spans) {
     const parent = byId.get(span.parentSpanId);
     if (parent === undefined) continue;
-    const what = `${span.name} (${span.instance}) below ${parent.name} (${parent.instance})`;
-    if (span.endMs < span.startMs) t.fail(`${what} ends before it begins`);
-    if (span.startMs < parent.startMs - clockSlackMs) t.fail(`${what} begins before its cause`);
+    const spanDescription = `${span.name} (${span.instance}) below ${parent.name} (${parent.instance})`;
+    if (span.endMs < span.startMs) t.fail(`${spanDescription} ends before it begins`);
+    if (span.startMs < parent.startMs - clockSlackMs) t.fail(`${spanDescription} begins before its cause`);
     const isAwaited = awaited.test(span.name) && span.component === parent.component && parent.error === '';
-    if (isAwaited && span.endMs > parent.endMs + clockSlackMs) t.fail(`${what} outlasts its caller`);
+    if (isAwaited && span.endMs > parent.endMs + clockSlackMs) t.fail(`${spanDescription} outlasts its caller`);
   }
   const ancestors: SpanRecord[] = [];
   for (let ancestor = spans.find(({ name }) => name === 'first proxied byte'); ancestor !== undefined; )

@@ -112,10 +112,10 @@ export class Arguments {
   }
 }
 
-/** Splits `KEY=VALUE` at its first `=`. `what` names the text in the error. */
-export function splitKeyValue(text: string, what: string): [key: string, value: string] {
+/** Splits `KEY=VALUE` at its first `=`. `description` names the text in the error. */
+export function splitKeyValue(text: string, description: string): [key: string, value: string] {
   const equalsIndex = text.indexOf('=');
-  if (equalsIndex < 1) throw new KubectlError(`invalid ${what} ${text}, expected key=value`);
+  if (equalsIndex < 1) throw new KubectlError(`invalid ${description} ${text}, expected key=value`);
   return [text.slice(0, equalsIndex), text.slice(equalsIndex + 1)];
 }
 

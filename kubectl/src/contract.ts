@@ -81,8 +81,8 @@ export class KubectlError extends Error {
  * many such cases, stock kubectl silently ignores part of the command.
  */
 export class RefusedError extends KubectlError {
-  constructor(what: string) {
-    super(`the built-in kubectl refuses ${what}`);
+  constructor(description: string) {
+    super(`the built-in kubectl refuses ${description}`);
   }
 }
 

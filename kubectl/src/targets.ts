@@ -227,12 +227,12 @@ export function reportNoResources(session: Session, isNamespaced = true): void {
 /** Separates the words that name objects from the changes after them, such as `KEY=VALUE` and `KEY-`. */
 export function splitObjectsAndChanges(
   words: readonly string[],
-  what: string,
+  changeKind: string,
   change = /^[^=].*(=|-$)/s,
 ): [objects: string[], changes: string[]] {
   const objects = words.filter((word) => !change.test(word));
   const misplaced = objects.find((word, index) => word !== words[index]);
   if (misplaced !== undefined)
-    throw new KubectlError(`all resources must be specified before ${what} changes: ${misplaced}`);
+    throw new KubectlError(`all resources must be specified before ${changeKind} changes: ${misplaced}`);
   return [objects, words.slice(objects.length)];
 }

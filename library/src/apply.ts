@@ -17,7 +17,7 @@ const fieldManager = 'kubelab';
 export interface ApplyTools {
   readonly client: Client;
   /** Resolves when the condition is true. Rejects after the cluster's time limit. */
-  readonly until: (what: string, condition: () => Promise<boolean>) => Promise<void>;
+  readonly until: (description: string, condition: () => Promise<boolean>) => Promise<void>;
   /** Whether a controller creates the default service account of each new namespace, which pods need. */
   readonly makesServiceAccounts: boolean;
 }

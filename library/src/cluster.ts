@@ -261,7 +261,7 @@ function applyTools({ world, options }: StartupState, handler: ApiHandler): Appl
   return {
     client: new Client(createInProcessTransport(world, handler, user)),
     makesServiceAccounts: options.controllers.some((name) => name === '*' || name === 'serviceaccount'),
-    until: (what, condition) => until(world, options, what, condition),
+    until: (description, condition) => until(world, options, description, condition),
   };
 }
 
@@ -378,14 +378,14 @@ function untilReady({ world, options, runningComponents }: StartupState): Promis
 async function until(
   world: World,
   { readyTimeoutMs }: CheckedOptions,
-  what: string,
+  description: string,
   condition: () => Promise<boolean>,
 ): Promise<void> {
   const deadlineMs = world.clock.monotonicMs() + readyTimeoutMs;
   while (!(await condition())) {
     if (world.clock.monotonicMs() > deadlineMs)
       throw new ClusterTimeoutError(
-        `not ready after ${readyTimeoutMs} ms (readyTimeoutMs): waited until ${what}; logLevel: 'info' shows the reason`,
+        `not ready after ${readyTimeoutMs} ms (readyTimeoutMs): waited until ${description}; logLevel: 'info' shows the reason`,
       );
     await world.timers.sleep(readyPollMs);
   }

@@ -104,11 +104,11 @@ async function testPods(t: Test, cluster: Cluster, core: CoreV1Api): Promise<voi
   const socket = connect({ host, port, localAddress });
   t.teardown(() => socket.destroy());
   const received = buffer(socket);
-  const assertStalls = async (fault: typeof earlyPartition, what: string) => {
+  const assertStalls = async (fault: typeof earlyPartition, description: string) => {
     socket.write('a');
     await eventually(() => fault.hits === 1);
     await buffer(connect({ host, port }).end('ping'));
-    t.equal(socket.bytesRead, socket.bytesWritten - 1, what);
+    t.equal(socket.bytesRead, socket.bytesWritten - 1, description);
     await fault.heal();
     await eventually(() => socket.bytesRead === socket.bytesWritten);
   };

@@ -52,13 +52,13 @@ function callApi(
   });
 }
 
-async function eventually<T>(what: string, check: () => Promise<T | undefined>): Promise<T> {
+async function eventually<T>(description: string, check: () => Promise<T | undefined>): Promise<T> {
   for (let attempt = 0; attempt < 500; attempt += 1) {
     const result = await check();
     if (result !== undefined) return result;
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
-  throw new Error(`never: ${what}`);
+  throw new Error(`never: ${description}`);
 }
 
 const items = (body: unknown): unknown[] => {

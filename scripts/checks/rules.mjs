@@ -169,9 +169,9 @@ function mayBypassWorld(workspace, name) {
 function checkWorld(name, lines) {
   lines.forEach((line, index) => {
     if (isComment(line) || line.includes("from './")) return;
-    for (const [pattern, what, instead] of directIoPatterns) {
+    for (const [pattern, resource, instead] of directIoPatterns) {
       if (pattern.test(line))
-        report(name, index + 1, `reaches ${what} around the World; use ${instead} (or an *.adapter.ts)`);
+        report(name, index + 1, `reaches ${resource} around the World; use ${instead} (or an *.adapter.ts)`);
     }
   });
 }
@@ -258,6 +258,6 @@ function isComment(line) {
   return /^\s*(\/\/|\*|\/\*)/.test(line);
 }
 
-function report(name, line, what) {
-  violations.push(`${name}:${line}: ${what}`);
+function report(name, line, message) {
+  violations.push(`${name}:${line}: ${message}`);
 }

@@ -103,7 +103,7 @@ export class SimulatedStore {
     this.#simulation = simulation;
     this.#startEtcdRaft = options.startEtcdRaft ?? startEtcdRaft;
     this.#settings = options.settings;
-    this.#observation = { ...options, note: (what) => this.note(what) };
+    this.#observation = { ...options, note: (message) => this.note(message) };
     this.#recorder = options.recorder;
   }
 
@@ -114,9 +114,9 @@ export class SimulatedStore {
     }
   }
 
-  note(what: string): void {
-    this.#recorder?.note(what);
-    this.story.push(`${(this.#simulation.nowMs / 1000).toFixed(3).padStart(8)} s  ${what}`);
+  note(message: string): void {
+    this.#recorder?.note(message);
+    this.story.push(`${(this.#simulation.nowMs / 1000).toFixed(3).padStart(8)} s  ${message}`);
   }
 
   fail(violation: Violation): void {
@@ -246,8 +246,8 @@ export class SimulatedStore {
       const firstHash = this.#hashes.get(appliedIndex);
       if (firstHash === undefined) this.#hashes.set(appliedIndex, { hash, by: name });
       else if (firstHash.hash !== hash) {
-        const what = `after entry ${appliedIndex} ${name} has ${hash} and ${firstHash.by} has ${firstHash.hash}`;
-        this.fail(new Violation('same state', what));
+        const message = `after entry ${appliedIndex} ${name} has ${hash} and ${firstHash.by} has ${firstHash.hash}`;
+        this.fail(new Violation('same state', message));
       }
     }
   }

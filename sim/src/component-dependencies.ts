@@ -20,7 +20,7 @@ export interface ObservationOptions {
   readonly withHistory?: boolean | undefined;
   readonly recorder?: SimulationRecorder | undefined;
   /** Adds a line to the timeline. */
-  readonly note: (what: string) => void;
+  readonly note: (line: string) => void;
 }
 
 export type ComponentDependencies = Pick<ComponentConfig, 'name' | 'telemetry' | 'links' | 'debug'>;

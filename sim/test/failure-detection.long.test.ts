@@ -77,13 +77,13 @@ class Scene {
     return (await listed).items.filter((node) => !isReady(node)).map(({ metadata }) => metadata.name);
   }
 
-  async secondsUntil(what: string, holds: () => boolean | Promise<boolean>): Promise<number> {
+  async secondsUntil(description: string, holds: () => boolean | Promise<boolean>): Promise<number> {
     const startedAtMs = this.simulation.nowMs;
     while (this.simulation.nowMs < startedAtMs + 120_000) {
       if (await holds()) return (this.simulation.nowMs - startedAtMs) / 1000;
       await this.pass(0.1);
     }
-    throw new Error(`not within two minutes: ${what}`);
+    throw new Error(`not within two minutes: ${description}`);
   }
 
   get active(): string {
@@ -125,10 +125,10 @@ t.test('a paused or partitioned node is detected after 30 to 55 s', async (t) =>
     ['paused', () => simulation.pause('node-2'), () => simulation.resume('node-2')],
     ['cut off', () => cut(true), () => cut(false)],
   ];
-  for (const [what, begin, healFault] of faults) {
+  for (const [description, begin, healFault] of faults) {
     begin();
     const seconds = await scene.secondsUntil('node-2 is lost', async () => (await scene.lost()).length > 0);
-    t.ok(seconds >= 30 && seconds <= 55, `${what}: after ${seconds} s`);
+    t.ok(seconds >= 30 && seconds <= 55, `${description}: after ${seconds} s`);
     t.strictSame(await scene.lost(), ['node-2']);
     healFault();
     await scene.calm();

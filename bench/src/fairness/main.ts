@@ -142,6 +142,6 @@ function report({ json, root, seconds }: FairnessOptions, results: readonly Resu
     ({ name, p50Ms, p99Ms, requests, listsPerSecond }) =>
       `${name.padEnd(28)} p50 ${p50Ms.toFixed(1)} ms, p99 ${p99Ms.toFixed(1)} ms (${requests} requests; ${listsPerSecond.toFixed(1)} lists/s)`,
   );
-  const what = `one client gets single objects while another runs ${parallelLists} lists of ${objectCount} objects at a time`;
-  process.stdout.write(`${[what, `${about.machine}, commit ${about.commit}`, ...lines].join('\n')}\n`);
+  const description = `one client gets single objects while another runs ${parallelLists} lists of ${objectCount} objects at a time`;
+  process.stdout.write(`${[description, `${about.machine}, commit ${about.commit}`, ...lines].join('\n')}\n`);
 }

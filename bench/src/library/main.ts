@@ -31,9 +31,9 @@ export async function benchLibrary({ root, json }: { root: string; json: boolean
   else process.stdout.write(formatReport(metrics));
 }
 
-export function measureLibrary(root: string, what: 'cold' | 'all'): LibraryMetrics {
+export function measureLibrary(root: string, mode: 'cold' | 'all'): LibraryMetrics {
   const script = join(root, 'bench/dist/src/library/driver-main.js');
-  const done = spawnSync(process.execPath, ['--expose-gc', script, what], {
+  const done = spawnSync(process.execPath, ['--expose-gc', script, mode], {
     encoding: 'utf8',
     timeout: 120_000,
   });

@@ -16,8 +16,8 @@ const cluster = new BenchCluster(root, port);
 const probe = new HeapProbe();
 
 const pathOf = (component: string, phase: string) => join(directory, `${component}.${phase}.heapsnapshot`);
-const warn = (what: string, error: unknown) =>
-  process.stderr.write(`${what} failed in the cluster for heap snapshots: ${messageOf(error)}\n`);
+const warn = (operation: string, error: unknown) =>
+  process.stderr.write(`${operation} failed in the cluster for heap snapshots: ${messageOf(error)}\n`);
 
 async function runHalf(work: SteadyWorkload, firstRound: number): Promise<void> {
   for (let round = firstRound; round < firstRound + roundsPerHalf; round += 1) {

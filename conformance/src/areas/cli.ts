@@ -27,10 +27,10 @@ function runningPods(count: number) {
   return Array.from({ length: count }, () => ({ status: { phase: 'Running' } }));
 }
 
-async function checkDescribe(lab: Lab, what: readonly string[], patterns: readonly RegExp[]): Promise<void> {
-  const text = await kubectlOutput(lab, ['describe', ...what]);
+async function checkDescribe(lab: Lab, args: readonly string[], patterns: readonly RegExp[]): Promise<void> {
+  const text = await kubectlOutput(lab, ['describe', ...args]);
   for (const pattern of patterns)
-    if (!pattern.test(text)) throw new Error(`describe ${what.join(' ')} has no ${pattern}`);
+    if (!pattern.test(text)) throw new Error(`describe ${args.join(' ')} has no ${pattern}`);
 }
 
 /** Starts `kubectl proxy`, waits until it prints its address, and requests /api through the proxy. */

@@ -19,8 +19,8 @@ t.teardown(() => cluster.remove());
 await cluster.up();
 
 const server = serverOf(cluster.kubeconfig);
-const waitFor = (what: string, condition: () => Promise<boolean>) =>
-  until(what, condition, { timeoutMs: 40_000, everyMs: 20 });
+const waitFor = (description: string, condition: () => Promise<boolean>) =>
+  until(description, condition, { timeoutMs: 40_000, everyMs: 20 });
 
 function startKubectl(args: readonly string[], options: { input?: string; inputIsTerminal?: boolean } = {}) {
   const { output, code } = startBuiltInKubectl(args, { server, directory: cluster.directory, ...options });

@@ -88,16 +88,16 @@ async function listLabels(session: Session): Promise<void> {
     for (const line of sortedPairs(object.metadata.labels)) session.print(line);
 }
 
-function parseChanges(session: Session, what: string): { words: string[]; changes: Change[] } {
-  const [words, changeArgs] = splitObjectsAndChanges(session.args.positionals, what);
+function parseChanges(session: Session, metadataKind: string): { words: string[]; changes: Change[] } {
+  const [words, changeArgs] = splitObjectsAndChanges(session.args.positionals, metadataKind);
   refuseAllWithSelector(session);
-  if (changeArgs.length === 0) throw new KubectlError(`at least one ${what} update is required`);
-  const values = new Map(changeArgs.filter((text) => text.includes('=')).map((text) => splitKeyValue(text, what)));
+  if (changeArgs.length === 0) throw new KubectlError(`at least one ${metadataKind} update is required`);
+  const values = new Map(changeArgs.filter((text) => text.includes('=')).map((text) => splitKeyValue(text, metadataKind)));
   const removed = changeArgs.filter((text) => !text.includes('=')).map((text) => text.slice(0, -1));
   const both = removed.filter((key) => values.has(key)).join(', ');
   if (both !== '')
     throw new KubectlError(
-      what === 'label'
+      metadataKind === 'label'
         ? 'can not both modify and remove a label in the same command'
         : `can not both modify and remove the following annotation(s) in the same command: ${both}`,
     );

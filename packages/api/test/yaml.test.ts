@@ -167,7 +167,7 @@ t.test('a key that is not a string is refused', async (t) => {
 t.test('a body of 600 kB is parsed quickly', async (t) => {
   const podYaml =
     '- kind: Pod\n  metadata: {name: a, labels: {a: b}}\n  spec:\n    containers:\n      - name: "c"\n';
-  for (const [what, unit, suffix] of [
+  for (const [label, unit, suffix] of [
     ['objects', podYaml, ''],
     ['items', '- a\n', ''],
     ['flow style', '- {a: 1}\n', ''],
@@ -178,7 +178,7 @@ t.test('a body of 600 kB is parsed quickly', async (t) => {
     const cpuBefore = process.cpuUsage();
     parseYaml(text);
     const { user, system } = process.cpuUsage(cpuBefore);
-    t.ok(user + system < 2_500_000, `${what}: ${user + system} µs`);
+    t.ok(user + system < 2_500_000, `${label}: ${user + system} µs`);
   }
 });
 

@@ -350,10 +350,10 @@ function exitOnStartError(
 }
 
 /** After a broken invariant the state is unknown, so the process exits, and its supervisor restarts it. */
-function logAndExit(telemetry: Telemetry, what: string, error: unknown): void {
-  telemetry.log.error({ error }, what);
+function logAndExit(telemetry: Telemetry, summary: string, error: unknown): void {
+  telemetry.log.error({ error }, summary);
   process.stderr.write(
-    `${telemetry.instance}: ${what}: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`,
+    `${telemetry.instance}: ${summary}: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`,
   );
   recordCrash(telemetry, messageOf(error));
   // Exits after connections have flushed at the end of this tick, but before any timer or message runs.

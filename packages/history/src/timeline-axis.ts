@@ -111,8 +111,8 @@ const intervalStyle = ({ fromMs, toMs }: Interval, scale: TimeScale) =>
  */
 function effectLines({ effect, overlapping = [] }: Incident, scale: TimeScale): Markup[] {
   if (effect === undefined) return [];
-  const gaps = (intervals: readonly Interval[], what: string, tone: string) =>
-    intervals.map((interval) => ({ interval, what, tone }));
+  const gaps = (intervals: readonly Interval[], label: string, tone: string) =>
+    intervals.map((interval) => ({ interval, label, tone }));
   const band = (name: string, title: string, ...layers: BandSegment[][]) =>
     bandOf({ name, title }, layers.flat(), scale);
   const unmeasured = gaps(effect.unmeasured, 'unknown', 'unknown');
@@ -176,7 +176,7 @@ function effectLines({ effect, overlapping = [] }: Incident, scale: TimeScale): 
 
 interface BandSegment {
   readonly interval: Interval;
-  readonly what: string;
+  readonly label: string;
   readonly tone: string;
 }
 
@@ -190,9 +190,9 @@ function bandOf(
   scale: TimeScale,
 ): Markup {
   const startsBeforeEnd = (a: Interval, b: Interval) => b.toMs === undefined || a.fromMs < b.toMs;
-  const shapes = gaps.map(({ interval, what, tone }, index) => {
+  const shapes = gaps.map(({ interval, label, tone }, index) => {
     const text =
-      interval.toMs === undefined ? what : `${what} for ${spanText(interval.toMs - interval.fromMs)}`;
+      interval.toMs === undefined ? label : `${label} for ${spanText(interval.toMs - interval.fromMs)}`;
     const isCovered = gaps
       .slice(index + 1)
       .some(

@@ -49,10 +49,10 @@ export function monitorPlan(options: MonitorOptions): Uint8Array {
   if (notifies) plan.attempt('keyctl', joinKeyring, 0);
   // Open the cgroup files first, because `prepareStage` may remount the cgroups read-only.
   const cgroupFiles = options.cgroups.map((folder) => {
-    const what = `cannot join the control group ${folder}`;
+    const errorContext = `cannot join the control group ${folder}`;
     return {
-      what,
-      file: plan.call(what, 'openat', AT.FDCWD, `${folder}/cgroup.procs`, O.WRONLY | O.CLOEXEC),
+      errorContext,
+      file: plan.call(errorContext, 'openat', AT.FDCWD, `${folder}/cgroup.procs`, O.WRONLY | O.CLOEXEC),
     };
   });
   prepareStage(plan, options.stage, directory);
@@ -65,7 +65,7 @@ export function monitorPlan(options: MonitorOptions): Uint8Array {
     plan.call('setsid', 'setsid');
     killOnParentExit(plan);
     plan.attempt('rt_sigprocmask', setSignalMask, plan.allocateWords(0), 0, 8);
-    for (const { what, file } of cgroupFiles) plan.check(what, plan.print(file, '0'));
+    for (const { errorContext, file } of cgroupFiles) plan.check(errorContext, plan.print(file, '0'));
     const [program = ''] = command;
     plan.call(`exec ${program}`, 'execve', program, plan.allocateWords(...command, 0), plan.allocateWords(...options.env, 0));
   });

@@ -117,19 +117,19 @@ function createPath(plan: Plan, path: string, type: 'folder' | 'file'): void {
 }
 
 function mount(plan: Plan, { type, source, destination, options }: Mount, sourcePath: string): void {
-  const what = `error mounting "${source}" to rootfs at "${destination}"`;
+  const errorContext = `error mounting "${source}" to rootfs at "${destination}"`;
   const flags = options.reduce((sum, option) => sum | (mountFlags[option] ?? 0), 0);
   const nonFlagOptions = options.filter((option) => mountFlags[option] === undefined);
   if (type !== 'bind') {
-    plan.call(what, 'mount', sourcePath, destination, type, flags, nonFlagOptions.join(','));
+    plan.call(errorContext, 'mount', sourcePath, destination, type, flags, nonFlagOptions.join(','));
     return;
   }
   const unknown = nonFlagOptions.find((option) => !bindOptions.includes(option));
   if (unknown !== undefined) throw new UnsupportedFeatureError(`the mount option ${unknown}`);
-  plan.call(what, 'mount', sourcePath, destination, 0, MS.BIND | MS.REC);
-  if (options.includes('rprivate')) plan.call(what, 'mount', 0, destination, 0, MS.PRIVATE | MS.REC);
+  plan.call(errorContext, 'mount', sourcePath, destination, 0, MS.BIND | MS.REC);
+  if (options.includes('rprivate')) plan.call(errorContext, 'mount', 0, destination, 0, MS.PRIVATE | MS.REC);
   if (flags !== 0) restrictMount(plan, destination, flags);
-  if (options.includes('rro')) plan.check(what, makeAllReadOnly(plan, destination));
+  if (options.includes('rro')) plan.check(errorContext, makeAllReadOnly(plan, destination));
 }
 
 function makeReadOnly(plan: Plan, path: string): void {

@@ -100,16 +100,16 @@ export class Plan {
     return this.#appendStep(number, args, this.variable());
   }
 
-  /** Makes a system call. If it fails, the process prints `what` and the reason, and exits. */
-  call(what: string, name: string, ...args: readonly Value[]): Variable {
-    return this.check(what, this.attempt(name, ...args));
+  /** Makes a system call. If it fails, the process prints `errorContext` and the reason, and exits. */
+  call(errorContext: string, name: string, ...args: readonly Value[]): Variable {
+    return this.check(errorContext, this.attempt(name, ...args));
   }
 
   /** Like call(), for the result of an earlier attempt. */
-  check(what: string, result: Variable): Variable {
+  check(errorContext: string, result: Variable): Variable {
     this.when(result, 'failed', () => {
       this.set(this.#errno, result);
-      this.print(this.errorOutput, `${what}: `);
+      this.print(this.errorOutput, `${errorContext}: `);
       this.#goTo(this.#explainErrno);
     });
     return result;

@@ -128,13 +128,13 @@ function bind(
   userNamespace: string | undefined,
 ): void {
   const { source, subPath = '', at } = step;
-  const what = subPath === '' ? source : `${source}/${subPath}`;
+  const sourcePath = subPath === '' ? source : `${source}/${subPath}`;
   let sourceDescriptor = open(plan, source, O.PATH);
   for (const name of subPath.split('/').filter((part) => part !== '')) {
     const flags = O.PATH | O.CLOEXEC | openFlags[plan.architecture].NOFOLLOW;
-    const childDescriptor = plan.call(`open ${what}`, 'openat', sourceDescriptor, name, flags);
+    const childDescriptor = plan.call(`open ${sourcePath}`, 'openat', sourceDescriptor, name, flags);
     const target = plan.attempt('readlinkat', childDescriptor, '', plan.allocateWords(0), 1);
-    plan.when(target, 'succeeded', () => plan.fail(`open ${what}: a part of the subPath has become a link`));
+    plan.when(target, 'succeeded', () => plan.fail(`open ${sourcePath}: a part of the subPath has become a link`));
     plan.attempt('close', sourceDescriptor);
     sourceDescriptor = childDescriptor;
   }
@@ -146,10 +146,10 @@ function bind(
     () => create(plan, at, 'file'),
   );
   if (userNamespace === undefined) {
-    plan.call(`mount ${what}`, 'mount', pinnedPath, at, 0, MS.BIND | MS.REC);
+    plan.call(`mount ${sourcePath}`, 'mount', pinnedPath, at, 0, MS.BIND | MS.REC);
     return;
   }
-  const errorContext = `hostUsers: false needs idmapped mounts, which the kernel or the file system of ${what} does not support`;
+  const errorContext = `hostUsers: false needs idmapped mounts, which the kernel or the file system of ${sourcePath} does not support`;
   const tree = plan.call(
     errorContext,
     'open_tree',

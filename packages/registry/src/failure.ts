@@ -58,18 +58,18 @@ function plainHttpAdvice({ url, directory, section, namespace }: RegistryHost): 
 }
 
 /** Explains an error response. Reads the registry's own message, which is often the only hint. */
-export async function statusFailure(response: HttpResponse, what: string): Promise<RegistryError> {
+export async function statusFailure(response: HttpResponse, resource: string): Promise<RegistryError> {
   const { status, headers } = response;
   const message = await readErrorMessage(response);
   const why = message === '' ? '' : `: ${message}`;
-  if (status === 404) return new RegistryError('notFound', `${what}: not found`);
+  if (status === 404) return new RegistryError('notFound', `${resource}: not found`);
   if (status === 401 || status === 403)
     return new RegistryError(
       'denied',
       `pull access denied, repository does not exist or may require authorization${why}`,
     );
   if (status === 429) return new RegistryError('unavailable', `${rateLimitMessage(headers)}${why}`);
-  return new RegistryError('unavailable', `unexpected status ${status} for ${what}${why}`);
+  return new RegistryError('unavailable', `unexpected status ${status} for ${resource}${why}`);
 }
 
 /** Docker Hub sends `ratelimit-limit: 100;w=21600`: how many pulls in how many seconds. */

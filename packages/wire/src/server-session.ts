@@ -260,8 +260,8 @@ export class ServerSession {
       this.#session.received(frame, labelOf(entry.service.describe, method, message, trace));
       entry.handler(message, { method, peer, from: this.#session.peerName, trace });
     } catch (error) {
-      const what = error instanceof WireError ? 'datagram refused' : 'datagram handler failed';
-      this.#context.telemetry.log.warn({ method, peer: peer.commonName, trace, error }, what);
+      const logMessage = error instanceof WireError ? 'datagram refused' : 'datagram handler failed';
+      this.#context.telemetry.log.warn({ method, peer: peer.commonName, trace, error }, logMessage);
     }
   }
 
@@ -278,10 +278,10 @@ export class ServerSession {
     return entry?.service.reveal?.(call.method, call.request, 'method' in frame ? undefined : frame.message);
   }
 
-  #checkLimit(runningCount: number, max: number, what: string): void {
+  #checkLimit(runningCount: number, max: number, callKind: string): void {
     if (this.#draining) throw shutdownError();
     if (runningCount < max) return;
-    throw new WireError('resourceExhausted', `more than ${max} ${what} run on this connection`, {
+    throw new WireError('resourceExhausted', `more than ${max} ${callKind} run on this connection`, {
       retryable: true,
     });
   }

@@ -9,9 +9,9 @@ import { messageOf } from './helpers.js';
 /** A newer version of kubelab wrote the document. It is intact and must not be changed. */
 export class NewerFormatError extends Error {
   override readonly name = 'NewerFormatError';
-  constructor(what: string, { foundFormat, supportedFormat }: { readonly foundFormat: number; readonly supportedFormat: number }) {
+  constructor(documentName: string, { foundFormat, supportedFormat }: { readonly foundFormat: number; readonly supportedFormat: number }) {
     super(
-      `${what} was written by a newer version of kubelab (format ${foundFormat}; this version reads up to format ${supportedFormat}). ` +
+      `${documentName} was written by a newer version of kubelab (format ${foundFormat}; this version reads up to format ${supportedFormat}). ` +
         'Nothing is damaged: start the newer version with it',
     );
   }
@@ -30,25 +30,25 @@ export function encodeDocument(format: number, value: object, indent?: number): 
 }
 
 /**
- * Returns the fields of a document without its format. `what` names the document in messages; `format` is the
+ * Returns the fields of a document without its format. `documentName` names the document in messages; `format` is the
  * newest format that the caller can read. Throws NewerFormatError or DamagedDocumentError.
  */
 export function decodeDocument(
-  what: string,
+  documentName: string,
   data: Uint8Array | string,
   format: number,
 ): Record<string, unknown> {
   const { format: foundFormat = 1, ...fields } = jsonObject(
-    what,
+    documentName,
     typeof data === 'string' ? data : new TextDecoder().decode(data),
   );
   if (typeof foundFormat !== 'number' || !Number.isSafeInteger(foundFormat) || foundFormat < 1)
     throw new DamagedDocumentError(`its format is ${JSON.stringify(foundFormat)}, which is not a positive integer`);
-  if (foundFormat > format) throw new NewerFormatError(what, { foundFormat, supportedFormat: format });
+  if (foundFormat > format) throw new NewerFormatError(documentName, { foundFormat, supportedFormat: format });
   return fields;
 }
 
-function jsonObject(what: string, text: string): Record<string, unknown> {
+function jsonObject(documentName: string, text: string): Record<string, unknown> {
   let value: unknown;
   try {
     value = JSON.parse(text);
@@ -56,5 +56,5 @@ function jsonObject(what: string, text: string): Record<string, unknown> {
     throw new DamagedDocumentError(messageOf(error), { cause: error });
   }
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return { ...value };
-  throw new DamagedDocumentError(`${what} holds no JSON object`);
+  throw new DamagedDocumentError(`${documentName} holds no JSON object`);
 }

@@ -183,12 +183,12 @@ async function callApiserver(
 }
 
 /** Waits until `condition` is true. Fails after ten seconds. */
-export async function eventually(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
+export async function eventually(description: string, condition: () => boolean | Promise<boolean>): Promise<void> {
   for (let attempt = 0; attempt < 400; attempt += 1) {
     if (await condition()) return;
     await new Promise((resolve) => setTimeout(resolve, 25));
   }
-  throw new Error(`never: ${what}`);
+  throw new Error(`never: ${description}`);
 }
 
 /** Starts an apiserver and waits until it is ready. */

@@ -211,12 +211,12 @@ export class SimulatedCluster {
   }
 
   /** Advances virtual time until the condition holds. The condition may query the apiserver. */
-  async waitUntil(what: string, condition: () => boolean | Promise<boolean>, withinMs = 600_000): Promise<void> {
+  async waitUntil(description: string, condition: () => boolean | Promise<boolean>, withinMs = 600_000): Promise<void> {
     const endMs = this.simulation.nowMs + withinMs;
     while (this.simulation.nowMs <= endMs) {
       if (await condition()) return;
       await this.advance(200);
     }
-    throw new Error(`never within ${withinMs} ms: ${what}\n${this.errors.join('\n')}`);
+    throw new Error(`never within ${withinMs} ms: ${description}\n${this.errors.join('\n')}`);
   }
 }

@@ -88,8 +88,8 @@ const errors: readonly (readonly [what: string, text: string, error: RegExp])[] 
   ['YAML', 'steps:\n  - sleep: [1s\n', /^line \d: /],
 ];
 
-for (const [what, text, error] of errors)
-  t.test(`an error in a scenario is reported with its line: ${what}`, (t) => {
+for (const [title, text, error] of errors)
+  t.test(`an error in a scenario is reported with its line: ${title}`, (t) => {
     t.throws(() => parseScenario(text), { name: 'ScenarioError', message: error });
     t.end();
   });

@@ -56,7 +56,7 @@ const cases: readonly (readonly [
   ['no metrics at all', [undefined], 'did not receive metrics for targeted pods (pods might be unready)'],
 ];
 t.test('the recommended replica count is proportional to CPU utilization', async (t) => {
-  for (const [what, usages, replicas] of cases) {
+  for (const [title, usages, replicas] of cases) {
     const pods = usages.map((_, index) => makePod(`p${index}`));
     const usage = new Map(
       usages.flatMap((value, index) =>
@@ -80,7 +80,7 @@ t.test('the recommended replica count is proportional to CPU utilization', async
       tolerance: { up: 0.1, down: 0.1 },
     };
     const proposal = proposeReplicas(input);
-    t.equal(typeof proposal === 'string' ? proposal : proposal.replicas, replicas, what);
+    t.equal(typeof proposal === 'string' ? proposal : proposal.replicas, replicas, title);
   }
 });
 

@@ -139,10 +139,10 @@ t.test(
       });
       await cluster.advance(2 * minute);
       const isManual = annotations === manual;
-      const what = `${concurrencyPolicy}, ${isManual ? 'manual' : 'lost'}`;
-      t.strictSame(await jobs(cluster), expectedJobs(cluster), what);
+      const label = `${concurrencyPolicy}, ${isManual ? 'manual' : 'lost'}`;
+      t.strictSame(await jobs(cluster), expectedJobs(cluster), label);
       const text = 'UnexpectedJob: Saw a job that the controller did not create or forgot: other';
-      t.strictSame(await cluster.events('UnexpectedJob'), isManual ? [text] : [], what);
+      t.strictSame(await cluster.events('UnexpectedJob'), isManual ? [text] : [], label);
       t.strictSame(cluster.errors, []);
     }
   },

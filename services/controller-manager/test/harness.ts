@@ -201,15 +201,15 @@ class FakeKubelet {
     return nodeNames.sort((a, b) => countPodsOn(a) - countPodsOn(b) || (a < b ? -1 : 1))[0];
   }
 
-  #once(what: string, afterMs: number, run: () => Promise<unknown>): void {
-    if (this.#seen.has(what)) return;
-    this.#seen.add(what);
+  #once(actionKey: string, afterMs: number, run: () => Promise<unknown>): void {
+    if (this.#seen.has(actionKey)) return;
+    this.#seen.add(actionKey);
     this.#cluster.world.timers.setTimeout(() => {
       run().catch((error: unknown) => {
         // The object was deleted or changed in the meantime. The action is retried on the pod's next change.
-        this.#seen.delete(what);
+        this.#seen.delete(actionKey);
         if (!/not found|modified/.test(String(error)))
-          this.#cluster.errors.push(`kubelet, ${what}: ${String(error)}`);
+          this.#cluster.errors.push(`kubelet, ${actionKey}: ${String(error)}`);
       });
     }, afterMs);
   }

@@ -302,7 +302,7 @@ t.test('the state of a zone determines its eviction rate', async (t) => {
     ['a whole zone, while another is healthy', [...zone('a', 0, 3), ...zone('b', 3, 0)], 0.1],
     ['everything: the control plane is cut off', [...zone('a', 0, 3), ...zone('b', 0, 3)], 0],
   ];
-  for (const [what, nodes, perSecond] of table) t.equal(evictionsPerSecond('/a', nodes), perSecond, what);
+  for (const [title, nodes, perSecond] of table) t.equal(evictionsPerSecond('/a', nodes), perSecond, title);
   t.strictSame([...zoneStates(zone('a', 2, 3))], [['/a', 'partial']]);
 });
 

@@ -26,10 +26,10 @@ export interface Reader {
    */
   readonly isOperator: boolean;
   /**
-   * Throws WireError `permissionDenied` unless the user is an operator. `what` names the requested data, such
+   * Throws WireError `permissionDenied` unless the user is an operator. `resourceName` names the requested data, such
    * as `incidents`.
    */
-  requireOperator(what: string): void;
+  requireOperator(resourceName: string): void;
   /**
    * Sends a SubjectAccessReview, whose result is cached for the query. Members of `system:masters` skip the
    * review, so the administrator can read while the cluster is broken. Throws WireError `unavailable` if no
@@ -61,9 +61,9 @@ export function readerOf(api: ApiTransport, peer: Identity, as: unknown): Reader
   };
   return {
     isOperator,
-    requireOperator: (what) => {
+    requireOperator: (resourceName) => {
       if (isOperator) return;
-      throw new WireError('permissionDenied', `only ${groups.operators} may read ${what}; you are ${user}`);
+      throw new WireError('permissionDenied', `only ${groups.operators} may read ${resourceName}; you are ${user}`);
     },
     may,
     require: async (permission) => {
@@ -103,7 +103,7 @@ function forbiddenMessage(
   user: string,
   { verb, group, resource, subresource, namespace }: Permission,
 ): string {
-  const what = subresource === undefined ? resource : `${resource}/${subresource}`;
+  const resourceName = subresource === undefined ? resource : `${resource}/${subresource}`;
   const scope = namespace === undefined ? 'at the cluster scope' : `in the namespace "${namespace}"`;
-  return `User "${user}" cannot ${verb} resource "${what}" in API group "${group}" ${scope}`;
+  return `User "${user}" cannot ${verb} resource "${resourceName}" in API group "${group}" ${scope}`;
 }

@@ -127,13 +127,13 @@ export function shellPod(name: string, script: string, specOverrides: object = {
 }
 
 /** Polls `check` for about 8 s, and returns its first result that is neither undefined nor false. */
-export async function eventually<T>(what: string, check: () => T | undefined | false): Promise<T> {
+export async function eventually<T>(description: string, check: () => T | undefined | false): Promise<T> {
   for (let attempt = 0; attempt < 320; attempt += 1) {
     const result = check();
     if (result !== undefined && result !== false) return result;
     await world.timers.sleep(25);
   }
-  throw new Error(`never: ${what}`);
+  throw new Error(`never: ${description}`);
 }
 
 export const main = (pod: Pod | undefined) => pod?.status?.containerStatuses?.[0];

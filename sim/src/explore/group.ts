@@ -307,11 +307,11 @@ export class RaftGroup {
   }
 }
 
-function describePending(item: Pending | undefined, what: string): string {
+function describePending(item: Pending | undefined, outcome: string): string {
   if (item === undefined) return 'nothing waits';
   return item.type === 'write'
     ? `${memberNames[item.at]}'s disk has written`
-    : `${formatMessage(item.message)} ${what}`;
+    : `${formatMessage(item.message)} ${outcome}`;
 }
 
 /** Formats all fields of a message that affect the receiver, because the text is part of the state key. */

@@ -64,7 +64,7 @@ function mergePeriods(periods: readonly Period[], gapMs: number): Period[] {
 
 /** Compares the length of each outage as the client saw it and as history-0 reported it. */
 function* compareOutages(
-  what: string,
+  label: string,
   seen: readonly Period[],
   reported: readonly Period[],
 ): Iterable<string> {
@@ -73,7 +73,7 @@ function* compareOutages(
       totalMs(list.filter((period) => overlaps(period, outage))),
     );
     if (!isNear(seenMs, reportedMs))
-      yield `${what} at ${new Date(outage.fromMs).toISOString()}: the client saw ${Math.round(seenMs)} ms, the stories tell ${Math.round(reportedMs)} ms`;
+      yield `${label} at ${new Date(outage.fromMs).toISOString()}: the client saw ${Math.round(seenMs)} ms, the stories tell ${Math.round(reportedMs)} ms`;
   }
 }
 

@@ -97,7 +97,7 @@ class ClusterRun {
       settings: this.#settings,
       startControllerManager: startControllers,
       withLogs: options.withLogs === true,
-      note: (what) => this.#note(what),
+      note: (line) => this.#note(line),
       recorder: this.#recorder,
       fail: (property, message) => this.#fail(new Violation(property, message)),
     });
@@ -114,9 +114,9 @@ class ClusterRun {
     );
   }
 
-  #note(what: string): void {
-    this.#recorder?.note(what);
-    this.#timeline.push(`${(this.#simulation.nowMs / 1000).toFixed(3).padStart(9)} s  ${what}`);
+  #note(line: string): void {
+    this.#recorder?.note(line);
+    this.#timeline.push(`${(this.#simulation.nowMs / 1000).toFixed(3).padStart(9)} s  ${line}`);
   }
 
   #fail(violation: Violation): void {
@@ -164,7 +164,7 @@ class ClusterRun {
     void this.#history.follow(observer.world, observer.store);
     if (!(await this.#runUntil(readyTimeoutMs, () => cluster.ready())))
       return this.#failTimedOut('ready', readyTimeoutMs, [`not ready: ${cluster.describeUnready()}`]);
-    const user = new SimulatedUser({ ...cluster.person('person'), note: (what) => this.#note(what) });
+    const user = new SimulatedUser({ ...cluster.person('person'), note: (line) => this.#note(line) });
     this.#watchers = watcherHosts.map(
       (host) => new Watcher(cluster.person(host), (violation) => this.#fail(violation)),
     );
@@ -232,8 +232,8 @@ class ClusterRun {
     ];
   }
 
-  #failTimedOut(property: string, ms: number, what: readonly string[]): void {
-    this.#fail(new Violation(property, `not within ${ms / 1000} s: ${what.slice(0, 8).join('; ')}`));
+  #failTimedOut(property: string, ms: number, problems: readonly string[]): void {
+    this.#fail(new Violation(property, `not within ${ms / 1000} s: ${problems.slice(0, 8).join('; ')}`));
   }
 
   async #runUntilSettled(promise: Promise<void>, withinMs: number): Promise<void> {

@@ -109,11 +109,11 @@ export function describeAction({ kind }: Action): string {
 export class SimulatedUser {
   readonly #world: World;
   readonly #client: Client;
-  readonly #note: (what: string) => void;
+  readonly #note: (line: string) => void;
   /** Number of unfinished actions. */
   busy = 0;
 
-  constructor(dependencies: { world: World; client: Client; note: (what: string) => void }) {
+  constructor(dependencies: { world: World; client: Client; note: (line: string) => void }) {
     this.#world = dependencies.world;
     this.#client = dependencies.client;
     this.#note = dependencies.note;
@@ -186,8 +186,8 @@ export class SimulatedUser {
   }
 
   async #patch(workloadIndex: number, patch: unknown): Promise<void> {
-    const [what, name = ''] = scalableWorkloads[workloadIndex] ?? [];
-    const kind = what === 'deployment' ? deploymentKind : statefulSetKind;
+    const [workloadKind, name = ''] = scalableWorkloads[workloadIndex] ?? [];
+    const kind = workloadKind === 'deployment' ? deploymentKind : statefulSetKind;
     await this.#retry(() => this.#client.for(kind).patch({ namespace, name }, 'merge', patch));
   }
 

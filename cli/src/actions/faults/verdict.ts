@@ -146,7 +146,7 @@ export function formatVerdict(terminal: Terminal, report: VerdictReport): string
     `  store        ${store.operations} operations, ${store.unknown} of unknown outcome: ${linearizabilityTexts[`${store.linearizable}`]}`,
     `  watches      ${watch.watches} watches, ${watch.events} events: ${watch.gaps} missed, ${watch.duplicates} repeated, ${watch.backwards} out of order`,
     `  controllers  ${controllers.converged ? `all ${controllers.kinds} kinds of objects have reached their desired state` : 'still working'}`,
-    ...controllers.waitingFor.map((what) => `    waiting for ${what}`),
+    ...controllers.waitingFor.map((condition) => `    waiting for ${condition}`),
     `  requests     ${requestsText(services)}`,
   ];
   if (state === 'off' && sinceMs === 0) return [lines[0] ?? ''];

@@ -76,7 +76,7 @@ export async function traceApply(
   const traceId = root.slice(3, 35);
   const collected = await collectSpans(host, cluster, traceId, tracer.spans(traceId));
   printTrace(host, collected, options);
-  for (const what of notReady) host.terminal.progress(`${what} was not ready within ${options.timeoutMs} ms`);
+  for (const objectName of notReady) host.terminal.progress(`${objectName} was not ready within ${options.timeoutMs} ms`);
   return notReady.length === 0 ? 0 : 1;
 }
 
@@ -91,10 +91,10 @@ function printTrace(host: CommandHost, collected: CollectedSpans, { output, all:
 function formatTrace(terminal: Terminal, collected: CollectedSpans, showsAllSpans: boolean): string[] {
   const { spans } = collected;
   const effect = lastEffect(spans);
-  const what = effect?.name === 'first proxied byte' ? 'the first byte' : 'the last write';
+  const effectLabel = effect?.name === 'first proxied byte' ? 'the first byte' : 'the last write';
   const pathLines =
     effect === undefined
       ? []
-      : formatCausalPath(terminal, `From the apply to ${what}`, causalPathTo(spans, effect));
+      : formatCausalPath(terminal, `From the apply to ${effectLabel}`, causalPathTo(spans, effect));
   return [...pathLines, ...(pathLines.length === 0 ? [] : ['']), ...formatSpanTree(terminal, collected, showsAllSpans)];
 }

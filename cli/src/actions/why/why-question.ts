@@ -9,7 +9,7 @@ import { type LiveEvidence, type WhySession, withSession } from '../../features/
 import { chosenPort, parseTarget } from '../../features/why/why-target.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { readManifestFile } from '../../host/manifest-file.js';
-import { type WhyOptions, whatIf, whyScheduled } from './why.js';
+import { type WhyOptions, predictScheduling, whyScheduled } from './why.js';
 import { formatConnectionReport, whyConnection } from './why-connection.js';
 import { formatDiagnosis, formatNotes, formatOutage } from './why-object.js';
 
@@ -59,7 +59,7 @@ async function parseQuery(host: CommandHost, query: WhyQuery): Promise<Explainer
     throw new UsageError('specify the source pod: kubelab why POD --to TARGET', 2);
   if (object === undefined && file !== undefined) {
     const pod = podOf(await readManifestFile(host, file), namespace);
-    return (terminal, session) => whatIf(terminal, session, pod, query);
+    return (terminal, session) => predictScheduling(terminal, session, pod, query);
   }
   if (object === undefined || (file !== undefined && to === undefined))
     throw new UsageError('specify a pod, or a manifest with -f', 2);

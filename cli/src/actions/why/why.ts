@@ -39,7 +39,7 @@ export async function whyScheduled(
 }
 
 /** Explains where a pod that does not exist would be scheduled. */
-export async function whatIf(
+export async function predictScheduling(
   terminal: Terminal,
   session: WhySession,
   pod: KubeObject,

@@ -41,9 +41,9 @@ export function withAddonLabel(object: KubeObject, name: AddonName): KubeObject 
 }
 
 export function apply(host: CommandHost, client: Client, objects: readonly KubeObject[]): Promise<void> {
-  const until = async (what: string, holds: () => Promise<boolean>) => {
+  const until = async (description: string, holds: () => Promise<boolean>) => {
     if (!(await pollUntil(host, controllerTimeoutMs, holds)))
-      throw new UsageError(`timed out waiting until ${what}; see 'kubelab status'`);
+      throw new UsageError(`timed out waiting until ${description}; see 'kubelab status'`);
   };
   const sourced = objects.map((object) => ({ object, file: undefined }));
   return applyAll({ client, until, makesServiceAccounts: false }, sourced);

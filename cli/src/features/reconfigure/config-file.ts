@@ -126,10 +126,10 @@ function labelValueOf(node: YamlNode, key: string): string {
 }
 
 /** Refuses unquoted numbers, because YAML would silently turn 1.10 into 1.1, and 010 into 8. */
-function exactTextOf(node: YamlNode, what: string): string {
+function exactTextOf(node: YamlNode, description: string): string {
   if (node.is === 'scalar' && typeof node.value === 'number')
-    throw errorAt(node, `${what} must be in quotes`);
-  return textOf(node, what);
+    throw errorAt(node, `${description} must be in quotes`);
+  return textOf(node, description);
 }
 
 function parseProgramSettings(node: YamlNode, folder: string): InstanceSettings {
@@ -146,22 +146,22 @@ const errorAt = ({ line }: { readonly line: number }, reason: string) => new Use
 
 const isEmpty = (node: YamlNode): boolean => node.is === 'scalar' && node.value === null;
 
-function fieldsOf(node: YamlNode | undefined, what: string, allowedFields?: readonly string[]): YamlMap['fields'] {
+function fieldsOf(node: YamlNode | undefined, description: string, allowedFields?: readonly string[]): YamlMap['fields'] {
   if (node === undefined || isEmpty(node)) return new Map();
-  if (node.is !== 'map') throw errorAt(node, `${what} must be a map of fields`);
+  if (node.is !== 'map') throw errorAt(node, `${description} must be a map of fields`);
   for (const [name, field] of node.fields)
     if (allowedFields !== undefined && !allowedFields.includes(name))
-      throw errorAt(field, `${what} has no field '${name}'; valid fields: ${allowedFields.join(', ')}`);
+      throw errorAt(field, `${description} has no field '${name}'; valid fields: ${allowedFields.join(', ')}`);
   return node.fields;
 }
 
-function itemsOf(node: YamlNode | undefined, what: string): readonly YamlNode[] {
+function itemsOf(node: YamlNode | undefined, description: string): readonly YamlNode[] {
   if (node === undefined || isEmpty(node)) return [];
-  if (node.is !== 'list') throw errorAt(node, `${what} must be a list`);
+  if (node.is !== 'list') throw errorAt(node, `${description} must be a list`);
   return node.items;
 }
 
-function textOf(node: YamlNode, what: string): string {
-  if (node.is !== 'scalar' || node.value === null) throw errorAt(node, `${what} must be a single value`);
+function textOf(node: YamlNode, description: string): string {
+  if (node.is !== 'scalar' || node.value === null) throw errorAt(node, `${description} must be a single value`);
   return node.word ?? String(node.value);
 }

@@ -217,10 +217,10 @@ class ScenarioRun {
 
   async #change(step: Step): Promise<void> {
     const client = this.#client;
-    const until = async (what: string, holds: () => Promise<boolean>) => {
+    const until = async (description: string, holds: () => Promise<boolean>) => {
       const endMs = this.#nowMs() + this.#settings.timeoutMs;
       while (!(await holds())) {
-        if (this.#nowMs() > endMs) throw this.#stepFailure(step, `timed out waiting until ${what}`);
+        if (this.#nowMs() > endMs) throw this.#stepFailure(step, `timed out waiting until ${description}`);
         await this.#tick();
       }
     };

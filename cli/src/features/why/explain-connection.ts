@@ -133,9 +133,9 @@ function destinationsOf(
   const { kind, name } = target;
   switch (kind) {
     case 'pod':
-      return podDestination(findNamed(pods, { what: 'pod', name, namespace }), target);
+      return podDestination(findNamed(pods, { kindName: 'pod', name, namespace }), target);
     case 'service':
-      return serviceDestinations(findNamed(services, { what: 'service', name, namespace }), slices, target);
+      return serviceDestinations(findNamed(services, { kindName: 'service', name, namespace }), slices, target);
     case 'address':
       return addressDestination(index, target);
     default:

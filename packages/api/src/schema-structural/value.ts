@@ -94,8 +94,8 @@ function typeInvalid(path: string, expected: string, actual: string): FieldError
   };
 }
 
-function invalid(path: string, value: unknown, what: string): FieldError {
-  return fieldErrors.invalid(displayPath(path), value, `${path} in body ${what}`);
+function invalid(path: string, value: unknown, detail: string): FieldError {
+  return fieldErrors.invalid(displayPath(path), value, `${path} in body ${detail}`);
 }
 
 /** Kubernetes prints this for an empty path. */
@@ -106,8 +106,8 @@ function displayPath(path: string): string {
 }
 
 /** Like in Kubernetes, these errors have no field: the path is in the message. */
-function compositeError(path: string, what: string): FieldError {
-  return { reason: 'FieldValueInvalid', field: noPath, message: `Invalid value: "": "${path}" ${what}` };
+function compositeError(path: string, detail: string): FieldError {
+  return { reason: 'FieldValueInvalid', field: noPath, message: `Invalid value: "": "${path}" ${detail}` };
 }
 
 function add(result: Result, nestedResult: Result): void {

@@ -31,9 +31,9 @@ const intOrString: Schema = { 'x-kubernetes-int-or-string': true };
 const preserveUnknown: Schema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
 const wrongType = (expectedType: string, actualType: string) =>
   `x: Invalid value: "${actualType}": x in body must be of type ${expectedType}: "${actualType}"`;
-const shouldError = (value: unknown, what: string) =>
-  `x: Invalid value: ${JSON.stringify(value)}: x in body should ${what}`;
-const compositeError = (what: string) => `<nil>: Invalid value: "": "x" must ${what}`;
+const shouldError = (value: unknown, detail: string) =>
+  `x: Invalid value: ${JSON.stringify(value)}: x in body should ${detail}`;
+const compositeError = (detail: string) => `<nil>: Invalid value: "": "x" must ${detail}`;
 
 /** The schema of the field `x`, its value, and all expected errors. */
 const values: readonly (readonly [schema: Schema, value: unknown, findings: readonly string[]])[] = [

@@ -187,8 +187,8 @@ const containerRows: readonly (readonly [string, object, readonly string[]])[] =
   ],
 ];
 
-for (const [what, container, expectedErrors] of containerRows) {
-  t.test(`container: ${what}`, async (t) => {
+for (const [title, container, expectedErrors] of containerRows) {
+  t.test(`container: ${title}`, async (t) => {
     t.strictSame(
       containerErrors(container),
       expectedErrors.map((text) => `spec.containers[0].${text}`),

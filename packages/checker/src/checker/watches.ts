@@ -44,8 +44,8 @@ export class WatchRecord {
   #recordEvent(event: WatchedEvent, headerRevision: number): void {
     const { name, startRevision, matches } = this.options;
     const { revision, key } = event;
-    const reportViolation = (what: string) => {
-      this.violation ??= `${name}: ${event.type} ${key} of revision ${revision} ${what}`;
+    const reportViolation = (problem: string) => {
+      this.violation ??= `${name}: ${event.type} ${key} of revision ${revision} ${problem}`;
     };
     if (revision < startRevision) reportViolation(`came though the watch began at ${startRevision}`);
     if (!matches(key)) reportViolation('is not of its range');

@@ -274,7 +274,7 @@ class Client {
   }
 
   async #commit(
-    what: string,
+    description: string,
     compare: readonly Compare[],
     success: readonly Operation[],
     failure: readonly Operation[],
@@ -291,7 +291,7 @@ class Client {
     );
     recorder.answer(
       name,
-      what,
+      description,
       { calledAtMs, returnedAtMs: world.clock.monotonicMs() },
       answer.header,
       changed,

@@ -69,11 +69,11 @@ export class Recorder {
   /** Records the revision in the response of a linearizable operation. */
   answer(
     client: string,
-    what: string,
+    description: string,
     times: { calledAtMs: number; returnedAtMs: number },
     header: ResponseHeader,
     changed: boolean,
   ): void {
-    this.revisions.push({ client, what, ...times, revision: header.revision, changed });
+    this.revisions.push({ client, what: description, ...times, revision: header.revision, changed });
   }
 }

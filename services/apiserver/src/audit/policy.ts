@@ -73,12 +73,12 @@ class Fields {
   readonly #node: YamlNode;
   readonly #values = new Map<string, YamlNode>();
 
-  constructor(node: YamlNode, what: string, knownFields: readonly string[]) {
-    if (node.is !== 'map') throw policyError(node, `${what} must be a map of YAML`);
+  constructor(node: YamlNode, description: string, knownFields: readonly string[]) {
+    if (node.is !== 'map') throw policyError(node, `${description} must be a map of YAML`);
     this.#node = node;
     for (const [name, field] of node.fields) {
       if (!knownFields.includes(name))
-        throw policyError(field, `${what} has no field ${JSON.stringify(name)}; it has ${knownFields.join(', ')}`);
+        throw policyError(field, `${description} has no field ${JSON.stringify(name)}; it has ${knownFields.join(', ')}`);
       if (field.node.is !== 'scalar' || field.node.value !== null) this.#values.set(name, field.node);
     }
   }
@@ -107,14 +107,14 @@ class Fields {
   }
 }
 
-function textOf(node: YamlNode, what: string): string {
+function textOf(node: YamlNode, description: string): string {
   if (node.is === 'scalar' && typeof node.value === 'string') return node.value;
-  throw policyError(node, `${what} must be a text`);
+  throw policyError(node, `${description} must be a text`);
 }
 
-function oneOf<T>(node: YamlNode, what: string, allowed: readonly T[]): T {
+function oneOf<T>(node: YamlNode, description: string, allowed: readonly T[]): T {
   const found = allowed.find((value) => node.is === 'scalar' && node.value === value);
-  if (found === undefined) throw policyError(node, `${what} must be ${allowed.join(' or ')}`);
+  if (found === undefined) throw policyError(node, `${description} must be ${allowed.join(' or ')}`);
   return found;
 }
 

@@ -8,7 +8,7 @@ const slowMs = 1_000;
  */
 export function slowRequests(
   { tracer, instance }: Telemetry,
-  what: 'writes' | 'reads',
+  operation: 'writes' | 'reads',
 ): (tookMs: number) => void {
   let lastSlowRequest = { tookMs: 0, untilMs: 0 };
   return (tookMs) => {
@@ -20,7 +20,7 @@ export function slowRequests(
     lastSlowRequest = { tookMs, untilMs };
     tracer.recordStep({
       kind: 'api.hung',
-      subject: `api/${instance}/${what}`,
+      subject: `api/${instance}/${operation}`,
       text: 'has a slow request to etcd',
       timeMs,
       untilMs,

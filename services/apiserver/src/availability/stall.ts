@@ -13,7 +13,7 @@ const afterLossMinMs = 25;
 export class Stall {
   readonly #tracer: Tracer;
   readonly #subject: Subject<'api'>;
-  readonly #what: 'writes' | 'reads';
+  readonly #operation: 'writes' | 'reads';
   /** When the first request after the last success began. */
   sinceMs: number | undefined;
   succeededMs: number;
@@ -24,10 +24,10 @@ export class Stall {
    * Starts in the stalled state, without recording `api.stalled`, so that the first success after startup is
    * recorded.
    */
-  constructor(tracer: Tracer, instance: string, what: 'writes' | 'reads') {
+  constructor(tracer: Tracer, instance: string, operation: 'writes' | 'reads') {
     this.#tracer = tracer;
-    this.#subject = `api/${instance}/${what}`;
-    this.#what = what;
+    this.#subject = `api/${instance}/${operation}`;
+    this.#operation = operation;
     this.succeededMs = tracer.nowMs();
     this.sinceMs = this.succeededMs;
   }
@@ -58,7 +58,7 @@ export class Stall {
     this.#tracer.recordStep({
       kind: 'api.stalled',
       subject: this.#subject,
-      text: `completes no ${this.#what}`,
+      text: `completes no ${this.#operation}`,
       timeMs: this.sinceMs,
       earliestMs: this.succeededMs,
     });
@@ -67,7 +67,7 @@ export class Stall {
 
   succeed(nowMs: number): void {
     if (this.look(nowMs)) {
-      const text = `completes ${this.#what} again`;
+      const text = `completes ${this.#operation} again`;
       this.#tracer.recordStep({ kind: 'api.served', subject: this.#subject, text, timeMs: nowMs });
     }
     this.#isRecorded = false;

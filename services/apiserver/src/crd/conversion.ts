@@ -129,7 +129,7 @@ function validateConverted(
   received: unknown,
   { apiVersion, about, index }: { readonly apiVersion: string; readonly about: string; readonly index: number },
 ): KubeObject {
-  const invalidError = (what: string, why: string) => failure(`${about} returned invalid ${what}: ${why}`);
+  const invalidError = (subject: string, why: string) => failure(`${about} returned invalid ${subject}: ${why}`);
   const object = isObject(received) ? received : {};
   if (object.apiVersion !== apiVersion)
     throw invalidError(

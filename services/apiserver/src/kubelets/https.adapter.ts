@@ -95,9 +95,9 @@ export class KubeletHttps {
     // A kubelet set up by kubeadm has a self-signed certificate. Kubernetes does not verify it by default,
     // either.
     const socket = connect({ ...address, cert: tls.certPem, key: tls.keyPem, rejectUnauthorized: false });
-    const limit = (limitMs: number, what: string) =>
+    const limit = (limitMs: number, awaitedEvent: string) =>
       context.world.timers.setTimeout(
-        () => socket.destroy(new Error(`no ${what} within ${limitMs / 1000} s`)),
+        () => socket.destroy(new Error(`no ${awaitedEvent} within ${limitMs / 1000} s`)),
         limitMs,
       );
     const connecting = limit(connectTimeoutMs, 'connection');

@@ -92,17 +92,17 @@ export function checkConditional(ref: ObjectRef, sent: KubeObject): void {
 export function checkDeletePreconditions(ref: ObjectRef, old: KubeObject, options: DeleteOptions): void {
   const { uid, resourceVersion } = options.preconditions ?? {};
   const { uid: ownUid = '', resourceVersion: actual = '' } = old.metadata;
-  const conflictError = (what: string, expected: string, record: string, likelyCause: string) =>
+  const conflictError = (fieldName: string, expected: string, record: string, likelyCause: string) =>
     ref.kind === namespaceKind || ref.kind === crdKind
       ? statusErrors.conflict(
           ref.kind,
           ref.name,
-          `Precondition failed: ${what} in precondition: ${expected}, ${what} in object meta: ${record}`,
+          `Precondition failed: ${fieldName} in precondition: ${expected}, ${fieldName} in object meta: ${record}`,
         )
       : statusErrors.conflict(
           { group: ref.kind.group, resource: ref.kind.kind },
           ref.name,
-          `the ${what} in the precondition (${expected}) does not match the ${what} in record (${record}). The object might have been ${likelyCause}`,
+          `the ${fieldName} in the precondition (${expected}) does not match the ${fieldName} in record (${record}). The object might have been ${likelyCause}`,
         );
   if (uid !== undefined && uid !== ownUid)
     throw conflictError('UID', uid, ownUid, 'deleted and then recreated');

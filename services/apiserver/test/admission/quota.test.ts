@@ -67,7 +67,7 @@ t.test("quotas charge resources, and their errors match Kubernetes' messages", a
       'services.nodeports': '0',
     },
   );
-  const post = (what: string, body: object, query = {}) => call('POST', `${base}/${what}`, { body, query });
+  const post = (resource: string, body: object, query = {}) => call('POST', `${base}/${resource}`, { body, query });
 
   t.equal(
     codeAndMessage(await post('pods', makePod('silent'))),

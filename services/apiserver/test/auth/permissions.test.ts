@@ -179,7 +179,7 @@ node1: get list: apps/deployments -/namespaces rbac.authorization.k8s.io/roles@t
 interface Row {
   readonly who: string;
   readonly verb: string;
-  readonly what: string;
+  readonly target: string;
   readonly allowed: boolean;
 }
 
@@ -193,16 +193,16 @@ const rows: Row[] = table
     return verbs
       .split(' ')
       .flatMap((verb) =>
-        resources.split(' ').map((what) => ({ who, verb, what, allowed: expected === 'yes' })),
+        resources.split(' ').map((target) => ({ who, verb, target, allowed: expected === 'yes' })),
       );
   });
 
-function specOf(verb: string, what: string): object {
-  if (what.startsWith('/')) return { nonResourceAttributes: { verb, path: what } };
+function specOf(verb: string, target: string): object {
+  if (target.startsWith('/')) return { nonResourceAttributes: { verb, path: target } };
   const form =
     /^(?<group>[^/]+)\/(?<resource>[a-z]+)(\/(?<subresource>[a-z]+))?(@(?<namespace>[a-z-]+))?(#(?<name>.+))?$/;
-  const parts = form.exec(what)?.groups;
-  if (parts === undefined) throw new Error(`not a resource: ${what}`);
+  const parts = form.exec(target)?.groups;
+  if (parts === undefined) throw new Error(`not a resource: ${target}`);
   return { resourceAttributes: { ...parts, verb, group: parts.group === '-' ? '' : parts.group } };
 }
 
@@ -277,16 +277,16 @@ t.test('permissions in a new cluster', async (t) => {
   await post(inTeam('pods'), pod);
   await post(inTeam('pods/mine/binding'), { target: { kind: 'Node', name: 'node-1' } });
 
-  const authorize = async ({ who, verb, what }: Pick<Row, 'who' | 'verb' | 'what'>) => {
-    const spec = { ...identities[who], ...specOf(verb, what) };
+  const authorize = async ({ who, verb, target }: Pick<Row, 'who' | 'verb' | 'target'>) => {
+    const spec = { ...identities[who], ...specOf(verb, target) };
     return post('/apis/authorization.k8s.io/v1/subjectaccessreviews', { spec });
   };
-  const nodeProbe = { who: 'node1', verb: 'get', what: '-/secrets@team#volume-secret' };
+  const nodeProbe = { who: 'node1', verb: 'get', target: '-/secrets@team#volume-secret' };
   await eventually(
     'the objects are known',
     async () => (await authorize(nodeProbe)).at('status.allowed') === true,
   );
-  const bindingProbe = { who: 'admin', verb: 'create', what: '-/secrets@team' };
+  const bindingProbe = { who: 'admin', verb: 'create', target: '-/secrets@team' };
   await eventually(
     'the bindings are known',
     async () => (await authorize(bindingProbe)).at('status.allowed') === true,
@@ -298,7 +298,7 @@ t.test('permissions in a new cluster', async (t) => {
     t.equal(
       response.at('status.allowed'),
       row.allowed,
-      `${row.who} ${row.verb} ${row.what}: ${response.at('status.reason') ?? ''}`,
+      `${row.who} ${row.verb} ${row.target}: ${response.at('status.reason') ?? ''}`,
     );
   }
 });

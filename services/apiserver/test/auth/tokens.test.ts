@@ -184,11 +184,11 @@ t.test('tokens of service accounts', async (t) => {
       ['very long', `${good}${'A'.repeat(12_000)}`],
       ['words', 'let-me-in'],
     ];
-    for (const [what, token] of table) {
+    for (const [title, token] of table) {
       const response = await whoami(server, token);
-      t.equal(response.code, 401, what);
-      t.equal(response.at('message'), 'Unauthorized', what);
-      t.equal(response.at('reason'), 'Unauthorized', what);
+      t.equal(response.code, 401, title);
+      t.equal(response.at('message'), 'Unauthorized', title);
+      t.equal(response.at('reason'), 'Unauthorized', title);
     }
   });
 

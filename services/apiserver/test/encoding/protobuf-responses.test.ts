@@ -52,15 +52,15 @@ function sampleOf(kind: KindInfo): Record<string, unknown> {
  */
 const emptyMetadata = '0a10 0a00 1200 1a00 2200 2a00 3200 3800 4200';
 
-const rows: readonly { readonly what: string; readonly object: object; readonly expectedHex: string }[] = [
+const rows: readonly { readonly title: string; readonly object: object; readonly expectedHex: string }[] = [
   {
-    what: 'non-pointer fields are written even if zero; maps are sorted',
+    title: 'non-pointer fields are written even if zero; maps are sorted',
     object: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'x' }, data: { b: '', a: 'é' } },
     expectedHex:
       '0a11 0a01 78 1200 1a00 2200 2a00 3200 3800 4200 ' + '1207 0a01 61 1202 c3a9 ' + '1205 0a01 62 1200',
   },
   {
-    what: 'times are written as seconds and nanoseconds; a pointer to zero is written, nil is not',
+    title: 'times are written as seconds and nanoseconds; a pointer to zero is written, nil is not',
     object: {
       apiVersion: 'coordination.k8s.io/v1',
       kind: 'Lease',
@@ -72,12 +72,12 @@ const rows: readonly { readonly what: string; readonly object: object; readonly 
       '120d 10 00 2209 08 80f2d6ca06 10 d00f',
   },
   {
-    what: 'negative numbers take ten bytes',
+    title: 'negative numbers take ten bytes',
     object: { apiVersion: 'scheduling.k8s.io/v1', kind: 'PriorityClass', metadata: {}, value: -1 },
     expectedHex: `${emptyMetadata} 10 ffffffffffffffffff01 18 00 2200`,
   },
   {
-    what: 'quantities are messages',
+    title: 'quantities are messages',
     object: {
       apiVersion: 'storage.k8s.io/v1',
       kind: 'CSIStorageCapacity',
@@ -90,8 +90,8 @@ const rows: readonly { readonly what: string; readonly object: object; readonly 
 ];
 
 t.test('objects are written as Go writes them', async (t) => {
-  for (const { what, object, expectedHex } of rows)
-    t.equal(hex(encodeMessage(object)), expectedHex.replaceAll(' ', ''), what);
+  for (const { title, object, expectedHex } of rows)
+    t.equal(hex(encodeMessage(object)), expectedHex.replaceAll(' ', ''), title);
 });
 
 t.test('a protobuf body is the k8s magic prefix followed by a runtime.Unknown envelope', async (t) => {

@@ -69,15 +69,15 @@ function mutated(
   changes: readonly { what: string; at: number; length: number; by: Uint8Array; bit: number }[],
 ): Uint8Array {
   let out = Buffer.from(bytes);
-  for (const { what, at, length, by, bit } of changes) {
+  for (const { what: operation, at, length, by, bit } of changes) {
     const offset = out.length === 0 ? 0 : at % out.length;
     const piece = out.subarray(offset, offset + length);
-    if (what === 'flip' && out.length > 0) out.writeUInt8((out[offset] ?? 0) ^ (1 << bit), offset);
-    if (what === 'zero') out.fill(0, offset, Math.min(offset + length, out.length));
-    if (what === 'end') out = Buffer.from(out.subarray(0, offset));
-    if (what === 'cut') out = Buffer.concat([out.subarray(0, offset), out.subarray(offset + length)]);
-    if (what === 'double') out = Buffer.concat([out.subarray(0, offset), piece, out.subarray(offset)]);
-    if (what === 'insert') out = Buffer.concat([out.subarray(0, offset), by, out.subarray(offset)]);
+    if (operation === 'flip' && out.length > 0) out.writeUInt8((out[offset] ?? 0) ^ (1 << bit), offset);
+    if (operation === 'zero') out.fill(0, offset, Math.min(offset + length, out.length));
+    if (operation === 'end') out = Buffer.from(out.subarray(0, offset));
+    if (operation === 'cut') out = Buffer.concat([out.subarray(0, offset), out.subarray(offset + length)]);
+    if (operation === 'double') out = Buffer.concat([out.subarray(0, offset), piece, out.subarray(offset)]);
+    if (operation === 'insert') out = Buffer.concat([out.subarray(0, offset), by, out.subarray(offset)]);
   }
   return new Uint8Array(out);
 }

@@ -57,18 +57,18 @@ type ConditionParser = (match: readonly string[], defaultNamespace: string) => C
 
 const forms: readonly (readonly [RegExp, ConditionParser])[] = [
   [/^ready$/, () => ({ is: 'ready' })],
-  [/^leader (changes|stays|is absent)$/, ([, what]) => leaderCondition(what)],
+  [/^leader (changes|stays|is absent)$/, ([, keyword]) => leaderCondition(keyword)],
   [
     /^writes (go on|stop)(?: through (former leader|[a-z][\w-]*))?$/,
-    ([, what, through]) => ({ is: 'writes', what: what === 'stop' ? 'stop' : 'go on', through }),
+    ([, keyword, through]) => ({ is: 'writes', what: keyword === 'stop' ? 'stop' : 'go on', through }),
   ],
   [
     /^pods (?:([a-z0-9-]+)\/)?(\S+) (ready|count) (\d+)(?: on (\S+))?$/,
-    ([, namespace, selector = '', what, count, node], defaultNamespace) => ({
+    ([, namespace, selector = '', keyword, count, node], defaultNamespace) => ({
       is: 'pods',
       namespace: namespace ?? defaultNamespace,
       selector: selectorOf(selector),
-      what: what === 'count' ? 'count' : 'ready',
+      what: keyword === 'count' ? 'count' : 'ready',
       node,
       count: Number(count),
     }),
@@ -84,11 +84,11 @@ const forms: readonly (readonly [RegExp, ConditionParser])[] = [
   ],
   [
     /^service (?:([a-z0-9-]+)\/)?([a-z0-9-]+) (answers|fails)$/,
-    ([, namespace, name = '', what], defaultNamespace) => ({
+    ([, namespace, name = '', keyword], defaultNamespace) => ({
       is: 'service',
       namespace: namespace ?? defaultNamespace,
       name,
-      answers: what === 'answers',
+      answers: keyword === 'answers',
     }),
   ],
   [
@@ -146,19 +146,19 @@ const forms: readonly (readonly [RegExp, ConditionParser])[] = [
   ],
   [
     /^api (serves|throttles) (?:([a-z0-9-]+)\/)?([a-z0-9.]+)$/,
-    ([, what, namespace, word = ''], defaultNamespace) => {
+    ([, keyword, namespace, word = ''], defaultNamespace) => {
       const kind = findResourceByName(word);
       return kind?.namespaced
-        ? { is: 'api', namespace: namespace ?? defaultNamespace, kind, serves: what === 'serves' }
+        ? { is: 'api', namespace: namespace ?? defaultNamespace, kind, serves: keyword === 'serves' }
         : undefined;
     },
   ],
   [
     /^policies (allow|allow only|deny) (?:([a-z0-9-]+)\/)?(\S+) to (?:([a-z0-9-]+)\/)?(\S+):(\d{1,5})$/,
-    ([, what, fromNamespace, from = '', toNamespace, to = '', port], defaultNamespace) => ({
+    ([, keyword, fromNamespace, from = '', toNamespace, to = '', port], defaultNamespace) => ({
       is: 'policies',
-      allow: what !== 'deny',
-      isExclusive: what === 'allow only',
+      allow: keyword !== 'deny',
+      isExclusive: keyword === 'allow only',
       from: { namespace: fromNamespace ?? defaultNamespace, selector: selectorOf(from) },
       to: { namespace: toNamespace ?? defaultNamespace, selector: selectorOf(to) },
       port: Number(port),
@@ -166,7 +166,7 @@ const forms: readonly (readonly [RegExp, ConditionParser])[] = [
   ],
   [
     /^account (?:([a-z0-9-]+)\/)?([a-z0-9.-]+) (may|may only|may not) ([a-z]+) ([a-z0-9.]+)$/,
-    ([, namespace, name = '', what, verb = '', word = ''], defaultNamespace) => {
+    ([, namespace, name = '', keyword, verb = '', word = ''], defaultNamespace) => {
       const kind = findResourceByName(word);
       if (kind === undefined) return undefined;
       const request = {
@@ -175,7 +175,7 @@ const forms: readonly (readonly [RegExp, ConditionParser])[] = [
         group: kind.group,
         resource: kind.resource,
       };
-      return { is: 'account', name, may: what !== 'may not', isExclusive: what === 'may only', request };
+      return { is: 'account', name, may: keyword !== 'may not', isExclusive: keyword === 'may only', request };
     },
   ],
   [/^verdict (clean|violated|watching|undecided)$/, ([, state = '']) => ({ is: 'verdict', state })],
@@ -203,8 +203,8 @@ function selectorOf(text: string): string {
   return /[=!()]/.test(text) ? text : `app=${text}`;
 }
 
-function leaderCondition(what: string | undefined): Condition | undefined {
-  const known = (['changes', 'stays', 'is absent'] as const).find((word) => word === what);
+function leaderCondition(keyword: string | undefined): Condition | undefined {
+  const known = (['changes', 'stays', 'is absent'] as const).find((word) => word === keyword);
   return known === undefined ? undefined : { is: 'leader', what: known };
 }
 

@@ -158,11 +158,11 @@ function addressesOf(pods: readonly Pod[], family: string): string[] {
     .filter((ip) => ipFamilyOf(ip) === family);
 }
 
-function describeMismatch(what: string, actualAddresses: readonly string[], expectedAddresses: readonly string[]): string[] {
+function describeMismatch(subject: string, actualAddresses: readonly string[], expectedAddresses: readonly string[]): string[] {
   const formatAddresses = (addresses: readonly string[]) => [...new Set(addresses)].sort().join(', ') || 'nothing';
   return formatAddresses(actualAddresses) === formatAddresses(expectedAddresses)
     ? []
-    : [`${what} list ${formatAddresses(actualAddresses)}, but the ready pods have ${formatAddresses(expectedAddresses)}`];
+    : [`${subject} list ${formatAddresses(actualAddresses)}, but the ready pods have ${formatAddresses(expectedAddresses)}`];
 }
 
 function isActive({ metadata, status }: Pod): boolean {

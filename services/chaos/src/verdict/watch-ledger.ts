@@ -216,8 +216,8 @@ export class WatchLedger {
     }
   }
 
-  #recordProblem(what: string): void {
-    this.#example ??= what;
+  #recordProblem(description: string): void {
+    this.#example ??= description;
   }
 }
 

@@ -215,6 +215,6 @@ function tokenKey(clusterId: ClusterId, digest: Buffer): Uint8Array {
   return createHash('sha256').update(writer.finish()).digest();
 }
 
-function throwIfRefused(error: StoreError | undefined, what: string): void {
-  if (error !== undefined) throw new BoltError(`${what} of the snapshot is refused: ${error.message}`);
+function throwIfRefused(error: StoreError | undefined, subject: string): void {
+  if (error !== undefined) throw new BoltError(`${subject} of the snapshot is refused: ${error.message}`);
 }

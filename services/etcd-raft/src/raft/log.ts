@@ -9,8 +9,8 @@ export interface LogBase {
 }
 
 /** Throws if an invariant of Raft is broken. The error is fatal: the process must exit. */
-export function assertRaft(holds: boolean, what: string): asserts holds {
-  if (!holds) throw new Error(`raft invariant broken: ${what}`);
+export function assertRaft(holds: boolean, message: string): asserts holds {
+  if (!holds) throw new Error(`raft invariant broken: ${message}`);
 }
 
 /**

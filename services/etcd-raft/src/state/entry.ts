@@ -316,8 +316,8 @@ export function readStrings(reader: ByteReader): readonly string[] {
   return Array.from({ length: reader.count() }, () => reader.text());
 }
 
-function pick<T>(options: readonly T[], index: number, what: string): T {
+function pick<T>(options: readonly T[], index: number, label: string): T {
   const value = options[index];
-  if (value === undefined) throw new BytesError(`${what} of unknown kind ${index}`);
+  if (value === undefined) throw new BytesError(`${label} of unknown kind ${index}`);
   return value;
 }

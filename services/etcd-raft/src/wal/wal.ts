@@ -50,9 +50,9 @@ export interface WalContents {
  */
 export class WalCorruptionError extends Error {
   override readonly name = 'WalCorruptionError';
-  constructor(path: string, offset: number, what: string) {
+  constructor(path: string, offset: number, reason: string) {
     super(
-      `${path} is damaged at byte ${offset}: ${what}. Acknowledged data is lost on this member; the other members have it. ` +
+      `${path} is damaged at byte ${offset}: ${reason}. Acknowledged data is lost on this member; the other members have it. ` +
         lostDataRemedy('NAME'),
     );
   }
@@ -61,9 +61,9 @@ export class WalCorruptionError extends Error {
 /** The log is undamaged, but in a format that this version cannot read. */
 export class WalFormatError extends Error {
   override readonly name = 'WalFormatError';
-  constructor(path: string, offset: number, what: string) {
+  constructor(path: string, offset: number, reason: string) {
     super(
-      `${path} cannot be read at byte ${offset}: ${what}. Start the version that wrote it, save a snapshot with it, and restore that`,
+      `${path} cannot be read at byte ${offset}: ${reason}. Start the version that wrote it, save a snapshot with it, and restore that`,
     );
   }
 }

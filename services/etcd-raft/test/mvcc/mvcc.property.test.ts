@@ -22,9 +22,9 @@ function normalize(value: unknown): unknown {
   return Object.fromEntries(entries.sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-function assertSame(actual: unknown, expected: unknown, what: string): void {
+function assertSame(actual: unknown, expected: unknown, label: string): void {
   const [a, b] = [actual, expected].map((value) => JSON.stringify(normalize(value)));
-  if (a !== b) throw new Error(`${what}:\n  found  ${a}\n  wanted ${b}`);
+  if (a !== b) throw new Error(`${label}:\n  found  ${a}\n  wanted ${b}`);
 }
 
 function readRange(store: MvccStore, request: RangeRequest) {

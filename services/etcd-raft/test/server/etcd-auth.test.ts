@@ -30,7 +30,7 @@ t.test('with authentication, users can only do what was granted, at any member',
     const denied = 'etcdserver: permission denied';
     for (const name of memberNames) {
       const server = group.of(name);
-      const write = (what: string) => rejectionMessage(server.txn(txnOf(put(what, '1')), caller(token)));
+      const write = (keyName: string) => rejectionMessage(server.txn(txnOf(put(keyName, '1')), caller(token)));
       t.equal(await write('app/1'), 'it was not refused');
       t.equal(await write('other'), denied);
       t.equal(await get(server, 'app/1', token), '1');

@@ -31,11 +31,11 @@ function setUp() {
   const simulation = createSimulation({ seed: 1 });
   const sent: string[] = [];
   const send = (message: RaftMessage) => {
-    const what =
+    const description =
       message.type === 'appendEntries'
         ? `entries ${message.entries.map(({ index }) => index).join()} after ${message.prevIndex}, commit ${message.commit}`
         : `${message.type}${message.type === 'heartbeat' ? ` ${message.round}` : ''}`;
-    sent.push(`${message.to}: ${what} at ${Math.round(simulation.nowMs)}`);
+    sent.push(`${message.to}: ${description} at ${Math.round(simulation.nowMs)}`);
   };
   const spares = new SpareFollowers(simulation.world('a'), { send }, (member) => member === 'c');
   const collectSentUntil = async (untilMs: number) => {

@@ -29,7 +29,7 @@ export async function diagnoseRejectedPods(
       : pods.some(({ metadata }) => timeOf(metadata.creationTimestamp) >= timeOf(warning?.lastTimestamp)) &&
         !(await stillExceedsQuota(evidence, { namespace: refOf(owner).namespace, message }));
     if (isOutdated) continue;
-    const diagnosis = await rejectionFinding(evidence, owner, { what: 'pods', message });
+    const diagnosis = await rejectionFinding(evidence, owner, { objectLabel: 'pods', message });
     // A Job that has some active pods still makes progress, so it does not count as broken.
     const isSlowed = owner.kind === 'Job' && active.length > 0 && diagnosis.state === 'broken';
     return isSlowed ? { ...diagnosis, state: 'doubtful' } : diagnosis;
@@ -45,7 +45,7 @@ export async function diagnoseRejectedReplicaSet(
   const { reason, message = '' } = conditionOf(workload, 'Progressing') ?? {};
   if (reason !== 'ReplicaSetCreateError') return undefined;
   return rejectionFinding(evidence, workload, {
-    what: 'its ReplicaSet',
+    objectLabel: 'its ReplicaSet',
     message: message.replace(/^Failed to [^:]*: /, ''),
   });
 }
@@ -60,19 +60,19 @@ export async function diagnoseRejectedClaim(
     (await warningOf(evidence, pod, /^FailedBinding$/, (event) =>
       `${event.message}`.includes(`"${claim}"`),
     )) ?? {};
-  return message === undefined ? undefined : rejectionFinding(evidence, pod, { what: 'its PVC', message });
+  return message === undefined ? undefined : rejectionFinding(evidence, pod, { objectLabel: 'its PVC', message });
 }
 
 async function rejectionFinding(
   evidence: Evidence,
   owner: KubeObject,
-  { what, message }: { readonly what: string; readonly message: string },
+  { objectLabel, message }: { readonly objectLabel: string; readonly message: string },
 ): Promise<Finding> {
   const changes = await blameRefusal(evidence, message, refOf(await sourceOf(evidence, owner)));
   const diagnosis = finding(
     changes ? 'broken' : 'waiting',
     refOf(owner),
-    `cannot create ${what}: ${message}`,
+    `cannot create ${objectLabel}: ${message}`,
     changes,
   );
   return owner.kind === 'Pod' ? diagnosis : { ...diagnosis, symptom: 'podsRejected' };

@@ -17,9 +17,9 @@ export function headerOf(path: string, { mode, uid, gid, mtimeMs }: Stats): Omit
   return { path, mode, uid, gid, mtimeSeconds: mtimeMs / 1_000 };
 }
 
-export const dataGapWarning = (path: string, what: string): BackupWarning => ({
+export const dataGapWarning = (path: string, problem: string): BackupWarning => ({
   isGap: true,
-  text: `${quoteTarName(path)} ${what}`,
+  text: `${quoteTarName(path)} ${problem}`,
 });
 
 const isUnchanged = (statsBefore: Stats, after: Stats) =>

@@ -22,4 +22,4 @@ export interface Behaviour {
   ) => { readonly events: () => string[]; until: TestPodUntil };
 }
 
-type TestPodUntil = <T>(what: string, check: () => T | undefined | false) => Promise<T>;
+type TestPodUntil = <T>(description: string, check: () => T | undefined | false) => Promise<T>;

@@ -214,14 +214,14 @@ export class TestPod {
       .map(({ body }) => `${String(body.reason)} ${String(body.message)}`);
   }
 
-  async until<T>(what: string, check: () => T | undefined | false): Promise<T> {
+  async until<T>(description: string, check: () => T | undefined | false): Promise<T> {
     const startedMs = world.clock.monotonicMs();
     for (;;) {
       const found = check();
       if (found !== undefined && found !== false) return found;
       if (world.clock.monotonicMs() - startedMs > timeoutMs) {
         const { status } = this.pod ?? {};
-        assert.fail(`${this.name}: never ${what}; ${JSON.stringify(status)}; ${this.events().join('; ')}`);
+        assert.fail(`${this.name}: never ${description}; ${JSON.stringify(status)}; ${this.events().join('; ')}`);
       }
       await world.timers.sleep(20);
     }

@@ -83,10 +83,10 @@ t.test('invalid archives are rejected', async (t) => {
     ['endless global headers', Array(3000).fill({ name: 'x', type: 'g' }), /global headers of/],
     ['a file that is cut off', [{ name: 'x', size: 1_000_000 }], /ends in the middle/],
   ];
-  for (const [what, members, message] of table) {
+  for (const [title, members, message] of table) {
     const error = await entriesOf(tarArchive(members)).catch((thrown: unknown) => thrown);
-    t.type(error, TarError, what);
-    t.match(error, { message }, what);
+    t.type(error, TarError, title);
+    t.match(error, { message }, title);
   }
   await t.rejects(entriesOf(Buffer.alloc(1024, '7')), /not a tar archive/);
 });

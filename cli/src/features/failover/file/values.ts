@@ -30,9 +30,9 @@ export function optionalItems(map: YamlMap, field: string): readonly YamlNode[] 
   return isEmpty ? [] : itemsOf(map, field, itemsMax);
 }
 
-export function stringOf(node: YamlNode, what: string): string {
+export function stringOf(node: YamlNode, fieldName: string): string {
   const value = plainValue(node);
-  if (typeof value !== 'string') throw errorAt(node, `${what} must be a string; put numbers in quotes`);
+  if (typeof value !== 'string') throw errorAt(node, `${fieldName} must be a string; put numbers in quotes`);
   return value;
 }
 

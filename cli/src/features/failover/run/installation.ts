@@ -197,9 +197,9 @@ export class Installation {
       }
       this.#created.push(target);
     }
-    const until = async (what: string, holds: () => Promise<boolean>) => {
+    const until = async (description: string, holds: () => Promise<boolean>) => {
       const obstacle = await pollUntilClear(this.#session, async () =>
-        (await holds()) ? undefined : `until ${what}`,
+        (await holds()) ? undefined : `until ${description}`,
       );
       if (obstacle !== undefined) throw new UsageError(`timed out waiting ${obstacle}`);
     };

@@ -44,8 +44,8 @@ export function uint(value: bigint): Uint {
   return new Uint(value);
 }
 
-function requireNonZero(value: bigint, what: string): bigint {
-  if (value === 0n) throw new EvaluationError(`${what} by zero`);
+function requireNonZero(value: bigint, operation: string): bigint {
+  if (value === 0n) throw new EvaluationError(`${operation} by zero`);
   return value;
 }
 

@@ -46,10 +46,10 @@ function policyError(
   const [paramKind, oldParamKind] = [object, old].map((policy: Policy | undefined) => policy?.spec?.paramKind);
   if (paramKind === undefined || deepEqual(paramKind, oldParamKind) || mayRead(dependencies, user, paramKind, {}))
     return undefined;
-  const what = `all objects of the referenced paramKind (kind=${paramKind.kind}, apiVersion=${paramKind.apiVersion})`;
+  const target = `all objects of the referenced paramKind (kind=${paramKind.kind}, apiVersion=${paramKind.apiVersion})`;
   return fieldErrors.forbidden(
     'spec.paramKind',
-    `user ${formatUser(user)} must have "get" permission on ${what}`,
+    `user ${formatUser(user)} must have "get" permission on ${target}`,
   );
 }
 

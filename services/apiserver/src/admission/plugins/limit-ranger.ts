@@ -76,7 +76,7 @@ function applyDefaultResources(pod: Pod, limits: readonly LimitRangeItem[]): voi
   metadata.annotations = { ...metadata.annotations, [annotation]: text };
 }
 
-function addDefaults(container: Container, requests: Resources, limits: Resources, what: string): string[] {
+function addDefaults(container: Container, requests: Resources, limits: Resources, containerType: string): string[] {
   const resources = { ...container.resources };
   const changes: string[] = [];
   for (const [list, singularName, defaults] of [
@@ -88,7 +88,7 @@ function addDefaults(container: Container, requests: Resources, limits: Resource
       .sort();
     if (absent.length === 0) continue;
     resources[list] = { ...defaults, ...resources[list] };
-    changes.push(`${absent.join(', ')} ${singularName} for ${what} ${container.name}`);
+    changes.push(`${absent.join(', ')} ${singularName} for ${containerType} ${container.name}`);
   }
   if (changes.length > 0) container.resources = resources;
   return changes;

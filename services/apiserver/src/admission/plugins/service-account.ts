@@ -90,8 +90,8 @@ function limitsSecrets({ metadata }: ServiceAccount): boolean {
   return ['true', 'True', 'TRUE', 't', 'T', '1'].includes(metadata.annotations?.[enforceAnnotation] ?? '');
 }
 
-const notAllowed = ({ metadata }: ServiceAccount, what = 'secret') =>
-  `is not allowed because service account ${metadata.name} does not reference that ${what}`;
+const notAllowed = ({ metadata }: ServiceAccount, secretType = 'secret') =>
+  `is not allowed because service account ${metadata.name} does not reference that ${secretType}`;
 
 /** Describes the secrets that the pod uses and the account does not list. */
 function* unlistedSecrets(spec: PodSpec, account: ServiceAccount): Iterable<string> {
@@ -108,7 +108,7 @@ function* unlistedSecrets(spec: PodSpec, account: ServiceAccount): Iterable<stri
 }
 
 function* unlistedInEnvironment(
-  what: string,
+  containerType: string,
   containers: readonly Container[] | undefined,
   account: ServiceAccount,
 ): Iterable<string> {
@@ -123,6 +123,6 @@ function* unlistedInEnvironment(
     ];
     for (const { place, secret } of uses)
       if (secret && !allowedSecrets.has(secret.name))
-        yield `${what} ${name} with ${place} referencing secret.secretName="${secret.name ?? ''}" ${notAllowed(account)}`;
+        yield `${containerType} ${name} with ${place} referencing secret.secretName="${secret.name ?? ''}" ${notAllowed(account)}`;
   }
 }

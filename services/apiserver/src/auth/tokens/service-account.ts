@@ -103,18 +103,18 @@ async function boundObjectError(
   { namespace, serviceAccount, pod, secret, node }: TokenClaims,
 ): Promise<string | undefined> {
   const checks = [
-    { what: 'service account', kind: serviceAccountKind, namespace, bound: serviceAccount },
-    { what: 'secret', kind: secretKind, namespace, bound: secret },
-    { what: 'pod', kind: podKind, namespace, bound: pod },
+    { label: 'service account', kind: serviceAccountKind, namespace, bound: serviceAccount },
+    { label: 'secret', kind: secretKind, namespace, bound: secret },
+    { label: 'pod', kind: podKind, namespace, bound: pod },
     // A pod-bound token also names the pod's node, which is not checked: such a token is valid as long as the
     // pod exists.
-    { what: 'node', kind: nodeKind, namespace: '', bound: pod === undefined ? node : undefined },
+    { label: 'node', kind: nodeKind, namespace: '', bound: pod === undefined ? node : undefined },
   ] as const;
-  for (const { what, kind, namespace: objectNamespace, bound } of checks) {
+  for (const { label, kind, namespace: objectNamespace, bound } of checks) {
     if (bound === undefined) continue;
     const currentObject = await dependencies.lookUp(kind, objectNamespace, bound.name);
     if (!stillExists(dependencies, currentObject, bound.uid))
-      return `the ${what} ${JSON.stringify(bound.name)} that it is bound to is gone`;
+      return `the ${label} ${JSON.stringify(bound.name)} that it is bound to is gone`;
   }
   return undefined;
 }

@@ -11,11 +11,11 @@ const reportedRulesMax = 4;
 const advice =
   '(try simplifying the rule, or adding maxItems, maxProperties, and maxLength where arrays, maps, and strings are declared)';
 
-function overBudgetMessage(what: string, cost: number, limit: number): string {
+function overBudgetMessage(subject: string, cost: number, limit: number): string {
   const factor = cost / limit;
   const shown =
     factor > 100 ? 'more than 100x' : factor < 1.5 ? `${factor.toFixed(6)}x` : `${factor.toFixed(1)}x`;
-  return `${what} exceeds budget by factor of ${shown} ${advice}`;
+  return `${subject} exceeds budget by factor of ${shown} ${advice}`;
 }
 
 /**
@@ -47,7 +47,7 @@ export class RuleCosts {
    * size gives the upper bound.
    */
   add(
-    what: 'rule' | 'messageExpression',
+    expressionField: 'rule' | 'messageExpression',
     {
       field,
       cost,
@@ -64,7 +64,7 @@ export class RuleCosts {
     const totalCost = Math.min(saturationLimit, cost * times);
     if (totalCost > expressionCostMax)
       this.errors.push(
-        fieldErrors.forbidden(field, overBudgetMessage(`estimated ${what} cost`, totalCost, expressionCostMax)),
+        fieldErrors.forbidden(field, overBudgetMessage(`estimated ${expressionField} cost`, totalCost, expressionCostMax)),
       );
     this.#total = Math.min(saturationLimit, this.#total + totalCost);
     if (totalCost >= schemaCostMax / 100) this.#costly.push({ field, cost: totalCost });
@@ -75,11 +75,11 @@ export class RuleCosts {
     if (this.#total <= schemaCostMax) return this.errors;
     const why = 'contributed to estimated rule cost total exceeding cost limit for entire OpenAPIv3 schema';
     const costly = [...this.#costly].sort((a, b) => b.cost - a.cost).slice(0, reportedRulesMax);
-    const what = 'x-kubernetes-validations estimated rule cost total for entire OpenAPIv3 schema';
+    const subject = 'x-kubernetes-validations estimated rule cost total for entire OpenAPIv3 schema';
     return [
       ...this.errors,
       ...costly.map((rule) => fieldErrors.forbidden(rule.field, why)),
-      fieldErrors.forbidden(field, overBudgetMessage(what, this.#total, schemaCostMax)),
+      fieldErrors.forbidden(field, overBudgetMessage(subject, this.#total, schemaCostMax)),
     ];
   }
 }

@@ -216,11 +216,11 @@ class Compiler {
   ): CompiledRule[] {
     const { path, occurrencesMax } = place;
     const errorCount = this.errors.length;
-    const compile = (what: 'rule' | 'messageExpression') => {
-      const field = `${path}.${what}`;
-      const program = this.#compile(environment, rule, what, field);
+    const compile = (expressionField: 'rule' | 'messageExpression') => {
+      const field = `${path}.${expressionField}`;
+      const program = this.#compile(environment, rule, expressionField, field);
       const cost = program?.estimate().max ?? 0;
-      this.costs.add(what, { field, cost, count: what === 'rule' ? occurrencesMax : 1, bytesMin: schemaType.bytesMin });
+      this.costs.add(expressionField, { field, cost, count: expressionField === 'rule' ? occurrencesMax : 1, bytesMin: schemaType.bytesMin });
       return program;
     };
     const program = compile('rule');
@@ -236,23 +236,23 @@ class Compiler {
   #compile(
     environment: CelEnvironment,
     rule: Rule,
-    what: 'rule' | 'messageExpression',
+    expressionField: 'rule' | 'messageExpression',
     field: string,
   ): CelProgram | undefined {
     const refuse = (why: string) =>
       void this.errors.push(fieldErrors.invalid(field, toCrdGoStruct('rule', rule), why));
     try {
-      const program = environment.compile(rule[what] ?? '');
-      const expectedType = what === 'rule' ? 'bool' : 'string';
+      const program = environment.compile(rule[expressionField] ?? '');
+      const expectedType = expressionField === 'rule' ? 'bool' : 'string';
       if (program.type.kind === expectedType) return program;
       refuse(
-        what === 'rule'
+        expressionField === 'rule'
           ? 'cel expression must evaluate to a bool'
           : 'messageExpression must evaluate to a string',
       );
     } catch (error) {
       if (!(error instanceof CompileError)) throw error;
-      refuse(`${what === 'rule' ? '' : 'messageExpression '}compilation failed: ${error.message}`);
+      refuse(`${expressionField === 'rule' ? '' : 'messageExpression '}compilation failed: ${error.message}`);
     }
     return undefined;
   }

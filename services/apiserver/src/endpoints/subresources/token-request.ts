@@ -209,10 +209,10 @@ function toBoundObject({ metadata }: KubeObject): BoundObject {
 }
 
 function uidConflict({ kind, name, uid }: NonNullable<Spec['bound']>) {
-  const what = `the UID in the bound object reference (${uid}) does not match the UID in record`;
+  const mismatch = `the UID in the bound object reference (${uid}) does not match the UID in record`;
   return statusErrors.conflict(
     { group: '', resource: kind },
     name,
-    `${what}. The object might have been deleted and then recreated`,
+    `${mismatch}. The object might have been deleted and then recreated`,
   );
 }

@@ -112,8 +112,8 @@ export const certificateApprover: Controller = {
       const kinds = [...(isSelf ? ['selfnodeclient'] : []), 'nodeclient'];
       for (const subresource of kinds) {
         if (!(await mayRequest(context, request, subresource, callContext))) continue;
-        const what = subresource === 'selfnodeclient' ? 'self kubelet client' : 'kubelet client';
-        const message = `Auto approving ${what} certificate after SubjectAccessReview.`;
+        const certificateType = subresource === 'selfnodeclient' ? 'self kubelet client' : 'kubelet client';
+        const message = `Auto approving ${certificateType} certificate after SubjectAccessReview.`;
         const condition = { type: 'Approved', status: 'True', reason: 'AutoApproved', message };
         const conditions = withCondition(request.status?.conditions, condition, context.world.clock.nowMs());
         const body = { ...request, status: { ...request.status, conditions } };

@@ -83,6 +83,6 @@ export function namespaceConditions(
 }
 
 function formatCounts(counts: ReadonlyMap<string, number>, verb: string): string {
-  const texts = [...counts].map(([what, count]) => `${what} ${verb} ${count} resource instances`);
+  const texts = [...counts].map(([name, count]) => `${name} ${verb} ${count} resource instances`);
   return texts.sort().join(', ');
 }

@@ -60,7 +60,7 @@ export interface Proposal {
   readonly replicas: number;
   readonly status: MetricStatus;
   /** Describes the metric in Events and conditions. */
-  readonly what: string;
+  readonly metricName: string;
 }
 
 export interface ScalingInput {
@@ -119,8 +119,8 @@ export function proposeReplicas(input: ScalingInput): Proposal | string {
     const target = milli(quantityValue(averageValue));
     const ratioOf = (total: number, pods: readonly Pod[]) => Math.floor(total / pods.length) / target;
     const replicas = replicasFor(input, groups, { used, ratioOf, busy: () => target });
-    const what = spec.pods === undefined ? `${source.name} resource` : `pods metric ${spec.pods.metric.name}`;
-    return { replicas, status: toMetricStatus({ averageValue: averageText }), what };
+    const metricName = spec.pods === undefined ? `${source.name} resource` : `pods metric ${spec.pods.metric.name}`;
+    return { replicas, status: toMetricStatus({ averageValue: averageText }), metricName };
   }
   const missing = missingRequest(input.pods, source.name, container);
   if (missing !== undefined) return missing;
@@ -136,7 +136,7 @@ export function proposeReplicas(input: ScalingInput): Proposal | string {
   });
   const status = toMetricStatus({ averageUtilization: utilization, averageValue: averageText });
   const scope = container === undefined ? 'resource' : 'container resource';
-  return { replicas, status, what: `${source.name} ${scope} utilization (percentage of request)` };
+  return { replicas, status, metricName: `${source.name} ${scope} utilization (percentage of request)` };
 }
 
 /** A metric of type Pods has no resource, so special rules such as those for cpu do not apply. */

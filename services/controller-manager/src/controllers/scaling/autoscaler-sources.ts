@@ -108,11 +108,11 @@ async function byCustomMetric(
       const [metricValue] = await readMetric(reader, 'custom', path, { metricLabelSelector: selectorOf(metric) });
       const { replicas, current } = byTotal(input, target, metricValue?.value ?? 0);
       const status = { type: 'Object', object: { metric, describedObject, current } };
-      const what =
+      const metricName =
         target.averageValue === undefined
           ? `${describedObject.kind} metric ${metric.name}`
           : describeExternalMetric(metric);
-      return { replicas, status, what };
+      return { replicas, status, metricName };
     }
     if (external !== undefined) {
       const { metric, target } = external;
@@ -121,7 +121,7 @@ async function byCustomMetric(
       const total = metricValues.reduce((sum, { value }) => sum + value, 0);
       const { replicas, current } = byTotal(input, target, total);
       const status = { type: 'External', external: { metric, current } };
-      return { replicas, status, what: describeExternalMetric(metric) };
+      return { replicas, status, metricName: describeExternalMetric(metric) };
     }
     return `unknown metric source type ${JSON.stringify(input.spec.type)}`;
   } catch (error) {

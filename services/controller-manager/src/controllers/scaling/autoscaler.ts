@@ -164,7 +164,7 @@ class Reconciliation {
       'ScalingActive',
       'True',
       'ValidMetricFound',
-      `the HPA was able to successfully calculate a replica count from ${best.what}`,
+      `the HPA was able to successfully calculate a replica count from ${best.metricName}`,
     );
     const currentReplicas = target.replicas;
     const { replicas, stabilized, limited } = decideReplicas(spec, this.#history, {
@@ -180,7 +180,7 @@ class Reconciliation {
     );
     return {
       replicas,
-      reason: best.replicas > currentReplicas ? `${best.what} above target` : 'All metrics below target',
+      reason: best.replicas > currentReplicas ? `${best.metricName} above target` : 'All metrics below target',
     };
   }
 

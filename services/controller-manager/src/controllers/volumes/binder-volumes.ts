@@ -43,11 +43,11 @@ function warnOnVolumeModeMismatch(
   claim: PersistentVolumeClaim,
 ): void {
   if ((volume.spec?.volumeMode ?? 'Filesystem') === (claim.spec?.volumeMode ?? 'Filesystem')) return;
-  const mismatch = (what: string) =>
+  const mismatch = (bindingText: string) =>
     ({
       type: 'Warning',
       reason: 'VolumeMismatch',
-      message: `Cannot bind PersistentVolume ${what} due to incompatible volumeMode.`,
+      message: `Cannot bind PersistentVolume ${bindingText} due to incompatible volumeMode.`,
     }) as const;
   events.record(volume, mismatch(`to requested PersistentVolumeClaim "${claim.metadata.name}"`));
   events.record(claim, mismatch(`"${volume.metadata.name}" to requested PersistentVolumeClaim`));

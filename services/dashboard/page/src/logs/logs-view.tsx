@@ -57,7 +57,7 @@ function Results({ address }: { readonly address: LogViewState }) {
   const { log, histogram, error, readOlder } = useLog(filter, followsLog(address));
   const [isReading, setReading] = useState(false);
   if (log === undefined)
-    return error === undefined ? <Spinner what="the logs" /> : <ErrorNotice error={error} what="The logs" />;
+    return error === undefined ? <Spinner subject="the logs" /> : <ErrorNotice error={error} subject="The logs" />;
   const showOlder = async () => {
     // The row limit has been reached, so switch to the time range before the first line instead of adding
     // rows.

@@ -96,7 +96,7 @@ export function ListView({ kind }: { readonly kind: Kind }) {
       </header>
       <KindLinks currentKind={kind} namespace={query.get('ns') ?? ''} />
       {feed === undefined ? (
-        <Spinner what={kind.resource} />
+        <Spinner subject={kind.resource} />
       ) : (
         <Rows
           feed={feed}
@@ -152,8 +152,8 @@ function Rows(props: {
   }, [version, columns, props.searchText, order]);
   const state = feed.state.value;
   const total = feed.items.size;
-  if (state.kind === 'loading') return <Spinner what={kind.resource} />;
-  if (state.kind === 'broken' && total === 0) return <ErrorNotice error={state.error} what={kind.resource} />;
+  if (state.kind === 'loading') return <Spinner subject={kind.resource} />;
+  if (state.kind === 'broken' && total === 0) return <ErrorNotice error={state.error} subject={kind.resource} />;
   return (
     <>
       <FeedBanner state={state} />
@@ -201,8 +201,8 @@ function Empty({ kind, filtered }: { readonly kind: Kind; readonly filtered: boo
 
 /** Shown while discovery has not responded, or if there is no such kind. */
 export function NoKind({ kindName }: { readonly kindName: string }) {
-  if (kindsError.value !== '') return <ErrorNotice error={new Error(kindsError.value)} what="The kinds" />;
-  if (kinds.value === undefined) return <Spinner what="kinds" />;
+  if (kindsError.value !== '') return <ErrorNotice error={new Error(kindsError.value)} subject="The kinds" />;
+  if (kinds.value === undefined) return <Spinner subject="kinds" />;
   return (
     <>
       <header class="view-head">

@@ -49,7 +49,7 @@ export default function NodesView() {
         {pods === undefined || pods.version.value < 0 ? null : <ToneLegend pods={pods.items.items()} />}
       </header>
       {nodes === undefined || pods === undefined ? (
-        <Spinner what="nodes" />
+        <Spinner subject="nodes" />
       ) : (
         <NodeGrid nodes={nodes} pods={pods} searchText={searchText.toLowerCase()} />
       )}
@@ -73,9 +73,9 @@ function NodeGrid(props: {
     [versions, byNode, searchText],
   );
   const state = nodes.state.value;
-  if (state.kind === 'loading' || pods.state.value.kind === 'loading') return <Spinner what="nodes" />;
+  if (state.kind === 'loading' || pods.state.value.kind === 'loading') return <Spinner subject="nodes" />;
   if (state.kind === 'broken' && nodes.items.size === 0)
-    return <ErrorNotice error={state.error} what="Nodes" />;
+    return <ErrorNotice error={state.error} subject="Nodes" />;
   if (loads.length === 0)
     return (
       <Notice title={searchText === '' ? 'The cluster has no nodes' : 'No node matches'}>

@@ -45,10 +45,10 @@ export function ObjectView(place: ObjectRef) {
     return (
       <>
         <ObjectHeader place={place} object={undefined} deleted={false} />
-        <ErrorNotice error={error} what={`${kind.kind} ${name}`} />
+        <ErrorNotice error={error} subject={`${kind.kind} ${name}`} />
       </>
     );
-  if (object === undefined) return <Spinner what={name} />;
+  if (object === undefined) return <Spinner subject={name} />;
   return (
     <div class="o-object">
       <ObjectHeader place={place} object={object} deleted={deleted} />

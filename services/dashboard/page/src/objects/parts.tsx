@@ -15,9 +15,9 @@ import { type PodCell, type PodTone, toneLabels, tones } from './model/pods.js';
 import { podLink } from './places.js';
 
 /** Shows an error and advice about it. */
-export function ErrorNotice({ error, what }: { readonly error: Error; readonly what: string }) {
+export function ErrorNotice({ error, subject }: { readonly error: Error; readonly subject: string }) {
   return (
-    <Notice tone="bad" title={`${what} could not be read`}>
+    <Notice tone="bad" title={`${subject} could not be read`}>
       {error.message}
       <br />
       {adviceFor(error)}
@@ -45,10 +45,10 @@ export function FeedBanner({ state }: { readonly state: FeedState }) {
   );
 }
 
-export function Spinner({ what }: { readonly what: string }) {
+export function Spinner({ subject }: { readonly subject: string }) {
   return (
     <div class="loading" role="status" aria-busy="true">
-      <span class="visually-hidden">{`Reading ${what}`}</span>
+      <span class="visually-hidden">{`Reading ${subject}`}</span>
     </div>
   );
 }

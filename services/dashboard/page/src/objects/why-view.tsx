@@ -71,13 +71,13 @@ function PodPicker({ namespace, name }: { readonly namespace: string; readonly n
 
 function Decisions({ pod }: { readonly pod: string }) {
   const [decisions, setDecisions] = useState<readonly Decision[] | undefined>(undefined);
-  const [whatIf, setWhatIf] = useState<Decision | undefined>(undefined);
+  const [dryRunDecision, setDryRunDecision] = useState<Decision | undefined>(undefined);
   const [error, setError] = useState('');
   const [attemptIndex, setAt] = useState(0);
   const schedulers = schedulerNames();
   const fail = (failure: unknown) => setError(messageOf(failure));
   useEffect(() => {
-    setWhatIf(undefined);
+    setDryRunDecision(undefined);
     setAt(0);
     setError('');
     readDecisions(schedulers, pod).then(setDecisions, fail);
@@ -93,7 +93,7 @@ function Decisions({ pod }: { readonly pod: string }) {
     const response = await callLeader(schedulers, 'debug.whatIf', {
       pod: { ...currentPod, spec, status: undefined },
     });
-    if (isDecision(response)) setWhatIf(response);
+    if (isDecision(response)) setDryRunDecision(response);
   };
   if (error !== '')
     return (
@@ -101,8 +101,8 @@ function Decisions({ pod }: { readonly pod: string }) {
         {error}
       </Notice>
     );
-  if (decisions === undefined) return <Spinner what="decisions" />;
-  const shown = whatIf ?? decisions[attemptIndex];
+  if (decisions === undefined) return <Spinner subject="decisions" />;
+  const shown = dryRunDecision ?? decisions[attemptIndex];
   return (
     <>
       <div class="o-bar">
@@ -114,7 +114,7 @@ function Decisions({ pod }: { readonly pod: string }) {
               value={attemptIndex}
               onChange={(event) => {
                 setAt(Number(event.currentTarget.value));
-                setWhatIf(undefined);
+                setDryRunDecision(undefined);
               }}
             >
               {decisions.map((decision, index) => (
@@ -137,7 +137,7 @@ function Decisions({ pod }: { readonly pod: string }) {
           decide now.
         </Notice>
       ) : (
-        <DecisionCard decision={shown} isQuestion={whatIf !== undefined} />
+        <DecisionCard decision={shown} isQuestion={dryRunDecision !== undefined} />
       )}
     </>
   );

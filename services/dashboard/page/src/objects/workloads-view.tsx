@@ -56,7 +56,7 @@ export default function WorkloadsView() {
       {isReady ? (
         <WorkloadList feeds={feeds} pods={pods} sets={sets} searchText={searchText} ofAll={namespace === ''} />
       ) : (
-        <Spinner what="workloads" />
+        <Spinner subject="workloads" />
       )}
     </div>
   );
@@ -84,9 +84,9 @@ function WorkloadList(props: {
   );
   const states = [...feeds, sets, pods].map(({ state }) => state.value);
   const broken = states.find((state) => state.kind === 'broken');
-  if (states.some(({ kind }) => kind === 'loading')) return <Spinner what="workloads" />;
+  if (states.some(({ kind }) => kind === 'loading')) return <Spinner subject="workloads" />;
   if (broken !== undefined && workloads.length === 0)
-    return <ErrorNotice error={broken.error} what="Workloads" />;
+    return <ErrorNotice error={broken.error} subject="Workloads" />;
   if (workloads.length === 0)
     return (
       <Notice title={searchText === '' ? 'There are no workloads yet' : 'No workload has this name'}>

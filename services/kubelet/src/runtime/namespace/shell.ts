@@ -14,13 +14,13 @@ export function scriptPath(name: string): string {
 
 /**
  * Runs a script of the kubelet's assets with /bin/sh, with `args` as $1, $2, ... Returns its output. Rejects
- * with RuntimeError, whose message begins with `what` and contains the script's error output.
+ * with RuntimeError, whose message begins with `errorPrefix` and contains the script's error output.
  */
 export async function runScriptFile(
   world: World,
   name: string,
   args: readonly string[],
-  what: string,
+  errorPrefix: string,
   timeoutMs = toolTimeoutMs,
 ): Promise<string> {
   const { exitCode, stdout, stderr, timedOut } = await world.processes.run({
@@ -34,5 +34,5 @@ export async function runScriptFile(
   const decoder = new TextDecoder();
   if (exitCode === 0) return decoder.decode(stdout);
   const reason = decoder.decode(stderr).trim() || `exit code ${exitCode ?? 'none'}`;
-  throw new RuntimeError(`${what}: ${timedOut ? `timed out after ${timeoutMs / 1000} s: ` : ''}${reason}`);
+  throw new RuntimeError(`${errorPrefix}: ${timedOut ? `timed out after ${timeoutMs / 1000} s: ` : ''}${reason}`);
 }

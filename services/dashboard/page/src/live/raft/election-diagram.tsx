@@ -27,7 +27,7 @@ type Boxes = ReadonlyMap<string, Box>;
  */
 export function ElectionDiagram(props: {
   readonly selected: string;
-  readonly select: (what: string) => void;
+  readonly select: (selection: string) => void;
   readonly showsMessages: boolean;
 }) {
   const frame = useRef<HTMLDivElement>(null);
@@ -75,7 +75,7 @@ export function ElectionDiagram(props: {
   );
 }
 
-function Links({ boxes, select }: { readonly boxes: Boxes; readonly select: (what: string) => void }) {
+function Links({ boxes, select }: { readonly boxes: Boxes; readonly select: (selection: string) => void }) {
   const broken = brokenLinks(
     activeFaults.value,
     components.value.map(({ name }) => name),

@@ -98,8 +98,8 @@ export function Player({ playback }: { readonly playback: Playback }) {
           links={links}
           hidden={nothingHidden}
           selected={selected.value}
-          select={(what) => {
-            selected.value = what;
+          select={(selection) => {
+            selected.value = selection;
             tab.value = 'Messages';
           }}
         />

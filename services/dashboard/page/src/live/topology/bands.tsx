@@ -23,7 +23,7 @@ const TrafficLayer = onDemand(async () => (await import('./traffic-layer.js')).T
 export function Bands(props: {
   readonly chart: Chart;
   readonly selected: string;
-  readonly select: (what: string) => void;
+  readonly select: (selection: string) => void;
 }) {
   const { chart, selected, select } = props;
   const { visitors } = chart.layout;

@@ -27,7 +27,7 @@ export function ComponentPanel(props: {
   readonly name: string;
   readonly members: readonly MemberMoment[];
   readonly links: readonly LinkRate[];
-  readonly select: (what: string) => void;
+  readonly select: (selection: string) => void;
 }) {
   const { name, members, links, select } = props;
   const state = components.value.find((component) => component.name === name);

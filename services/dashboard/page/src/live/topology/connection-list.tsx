@@ -31,7 +31,7 @@ export function ResultBadge({ connection }: { readonly connection: Connection })
  */
 export function ConnectionList(props: {
   readonly selected: string;
-  readonly select: (what: string) => void;
+  readonly select: (selection: string) => void;
 }) {
   const [searchText, onlyFailures] = [useSignal(''), useSignal(false)];
   const frozen = useSignal<readonly Connection[] | undefined>(undefined);

@@ -12,7 +12,7 @@ const pollMs = 1_000;
 /** The trace of one connection: its outcome, then each step from the DNS query to the pod. */
 export function ConnectionPanel(props: {
   readonly selected: string;
-  readonly select: (what: string) => void;
+  readonly select: (selection: string) => void;
 }) {
   const connection = connectionOf(props.selected);
   if (connection === undefined)

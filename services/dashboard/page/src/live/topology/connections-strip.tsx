@@ -12,7 +12,7 @@ const failureMs = 120_000;
  * The line below the diagram: the rate of all connections, and the latest failure or else the latest
  * connection.
  */
-export function ConnectionsStrip({ select }: { readonly select: (what: string) => void }) {
+export function ConnectionsStrip({ select }: { readonly select: (selection: string) => void }) {
   const [latest, failure] = [connections.value.at(-1), failures.value.at(-1)];
   if (latest === undefined) return null;
   const shown = failure && lastSeenMs(latest) - lastSeenMs(failure) < failureMs ? failure : latest;

@@ -22,7 +22,7 @@ const objectKinds = {
  */
 export function Details(props: {
   readonly selected: string;
-  readonly select: (what: string) => void;
+  readonly select: (selection: string) => void;
   readonly links: readonly LinkRate[];
   readonly members: readonly MemberMoment[];
 }) {

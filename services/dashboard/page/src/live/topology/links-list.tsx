@@ -8,7 +8,7 @@ import { SidePanelHeader } from './side-head.js';
  */
 export function LinksList(props: {
   readonly links: readonly LinkRate[];
-  readonly select: (what: string) => void;
+  readonly select: (selection: string) => void;
   readonly close: () => void;
 }) {
   const { links, select, close } = props;

@@ -9,7 +9,7 @@ export function ComponentCard(props: {
   readonly place: Placed;
   readonly card: Card;
   readonly selected: boolean;
-  readonly select: (what: string) => void;
+  readonly select: (selection: string) => void;
   readonly hover: (name: string) => void;
 }) {
   const { place, card, selected, select, hover } = props;

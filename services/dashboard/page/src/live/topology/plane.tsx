@@ -32,7 +32,7 @@ interface PlaneProps {
   readonly links: readonly LinkRate[];
   readonly hidden: ReadonlySet<MessageGroup>;
   readonly selected: string;
-  readonly select: (what: string) => void;
+  readonly select: (selection: string) => void;
 }
 
 /** Below this scale, the smallest labels get a larger font. */

@@ -32,7 +32,7 @@ export function PodLinks(props: {
   readonly chart: Chart;
   /** Includes the pods that are not drawn. */
   readonly pods: readonly PodCell[];
-  readonly select: (what: string) => void;
+  readonly select: (selection: string) => void;
 }) {
   const { chart, pods, select } = props;
   useEffect(followFlows, []);

@@ -68,7 +68,7 @@ export default function TopologyView() {
     if (main.current !== null) flyPods(main.current, placement.moves);
   }, [placement.moves]);
   const selected = query.get('select') ?? '';
-  const select = (what: string) => setQuery({ select: what === selected ? undefined : what });
+  const select = (selection: string) => setQuery({ select: selection === selected ? undefined : selection });
   const total = links.reduce((sum, { perSecond }) => sum + perSecond, 0);
   return (
     <div class="topology">

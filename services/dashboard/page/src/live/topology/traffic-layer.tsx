@@ -19,7 +19,7 @@ const cachedRoutesMax = 2_000;
 export function TrafficLayer(props: {
   readonly chart: Chart;
   readonly selected: string;
-  readonly select: (what: string) => void;
+  readonly select: (selection: string) => void;
 }) {
   const { chart, selected, select } = props;
   const ways = useMemo(() => memoizeRoutes(chart), [chart]);

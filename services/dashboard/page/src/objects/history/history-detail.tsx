@@ -113,8 +113,8 @@ export function ChangeDetail({ change }: { readonly change: Change }) {
           </fieldset>
         </p>
       </header>
-      {error !== undefined ? <ErrorNotice error={error} what={`Revision ${revision}`} /> : null}
-      {error === undefined && pair === undefined ? <Spinner what="the object" /> : null}
+      {error !== undefined ? <ErrorNotice error={error} subject={`Revision ${revision}`} /> : null}
+      {error === undefined && pair === undefined ? <Spinner subject="the object" /> : null}
       {change.changedKeys?.length ? (
         <p class="o-note">
           These keys changed, but their values are not stored: {change.changedKeys.join(', ')}
@@ -178,8 +178,8 @@ export function RevisionComparison(props: {
     );
     return () => unmounted.abort();
   }, [firstRevision, lastRevision]);
-  if (error !== undefined) return <ErrorNotice error={error} what="The difference" />;
-  if (changedObjects === undefined) return <Spinner what="two states of the cluster" />;
+  if (error !== undefined) return <ErrorNotice error={error} subject="The difference" />;
+  if (changedObjects === undefined) return <Spinner subject="two states of the cluster" />;
   const selectedDifference = changedObjects.find((difference) => changeKey(difference) === chosen) ?? changedObjects[0];
   if (selectedDifference === undefined)
     return (
@@ -225,7 +225,7 @@ function ObjectComparison(props: {
       stateAt(difference, { revision, isExact: false }, signal),
     ),
   );
-  if (error !== undefined) return <ErrorNotice error={error} what="The object" />;
-  if (pair === undefined) return <Spinner what="the object" />;
+  if (error !== undefined) return <ErrorNotice error={error} subject="The object" />;
+  if (pair === undefined) return <Spinner subject="the object" />;
   return <PairText pair={pair} whole={false} />;
 }

@@ -130,8 +130,8 @@ function Histogram({
 
 function describeChange({ kind, namespace, name, type, user, subresource }: Change): string {
   const where = namespace === '' ? name : `${namespace}/${name}`;
-  const what = subresource === '' ? '' : ` (${subresource})`;
-  return `${kind} ${where} ${type}${what} by ${user}`;
+  const subresourceSuffix = subresource === '' ? '' : ` (${subresource})`;
+  return `${kind} ${where} ${type}${subresourceSuffix} by ${user}`;
 }
 
 /** Lists the changes around the selected one, latest first. */

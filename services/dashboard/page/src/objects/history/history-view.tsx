@@ -79,7 +79,7 @@ export default function HistoryView() {
         </CollapsibleFilters>
       </header>
       {isKindUnresolved && kinds.value === undefined ? (
-        <Spinner what="kinds" />
+        <Spinner subject="kinds" />
       ) : (
         <ChangeBrowser key={JSON.stringify([scope, untilMs])} scope={{ ...scope, untilMs }} />
       )}
@@ -97,8 +97,8 @@ function ChangeBrowser({ scope }: { readonly scope: ChangeQuery }) {
   const { query } = route.value;
   const requested = Number(query.get('at') ?? 0);
   const pinned = Number(query.get('from') ?? 0);
-  if (error !== undefined && page === undefined) return <ErrorNotice error={error} what="The history" />;
-  if (page === undefined) return <Spinner what="the changes" />;
+  if (error !== undefined && page === undefined) return <ErrorNotice error={error} subject="The history" />;
+  if (page === undefined) return <Spinner subject="the changes" />;
   const changes = searchChanges(page.changes, query.get('q') ?? '');
   const isNow = scope.untilMs === undefined;
   const coverage = (

@@ -43,13 +43,13 @@ export function EventsTab({ object }: { readonly object: JsonObject }) {
   const { state, lines: live } = useEvents(object);
   const metadata = isObject(object.metadata) ? object.metadata : {};
   const recorded = useRecordedEvents(String(metadata.uid), metadata.namespace, live.length);
-  if (state === undefined || state.kind === 'loading') return <Spinner what="events" />;
+  if (state === undefined || state.kind === 'loading') return <Spinner subject="events" />;
   const liveKeys = new Set(live.map(({ key }) => key));
   // An Event that the API does not list counts as expired only if the list is up to date.
   const isExpired = state.kind === 'live';
   const earlier = recorded.lines.flatMap((line) => (liveKeys.has(line.key) ? [] : [{ ...line, isExpired }]));
   const lines = [...live, ...earlier].sort((a, b) => b.lastMs - a.lastMs);
-  if (state.kind === 'broken' && lines.length === 0) return <ErrorNotice error={state.error} what="Events" />;
+  if (state.kind === 'broken' && lines.length === 0) return <ErrorNotice error={state.error} subject="Events" />;
   if (lines.length === 0)
     return (
       <Notice title="There are no Events">

@@ -80,7 +80,7 @@ export function LogsTab({ pod }: { readonly pod: JsonObject }) {
           {follow ? 'New lines appear here.' : 'Turn on “Follow” to see new lines.'}
         </Notice>
       ) : null}
-      {error === undefined && state === 'opening' && lines.length === 0 ? <Spinner what="the log" /> : null}
+      {error === undefined && state === 'opening' && lines.length === 0 ? <Spinner subject="the log" /> : null}
       {lines.length === 0 ? null : (
         <Lines
           log={log}
@@ -97,7 +97,7 @@ export function LogsTab({ pod }: { readonly pod: JsonObject }) {
 function LogError({ error, previous }: { readonly error: Error; readonly previous: boolean }) {
   if (previous && error.message.includes('previous terminated container'))
     return <Notice title="The container was not restarted">{error.message}</Notice>;
-  return <ErrorNotice error={error} what="The log" />;
+  return <ErrorNotice error={error} subject="The log" />;
 }
 
 function Check(props: {

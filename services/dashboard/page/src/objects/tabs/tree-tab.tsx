@@ -52,8 +52,8 @@ export function TreeTab({ object }: { readonly object: JsonObject }) {
       stop();
     };
   }, [uid]);
-  if (error !== undefined) return <ErrorNotice error={error} what="The tree of owners" />;
-  if (trees === undefined) return <Spinner what="owners" />;
+  if (error !== undefined) return <ErrorNotice error={error} subject="The tree of owners" />;
+  if (trees === undefined) return <Spinner subject="owners" />;
   const [only] = trees;
   const hasNoRelations = trees.length === 1 && only?.isSubject === true && only.children.length === 0;
   return (

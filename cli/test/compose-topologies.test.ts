@@ -253,20 +253,20 @@ async function mockCliContainer(t: Test, variables: object = {}) {
     cluster,
     places,
     terminal,
-    open: () => dockerStepsFor({ world: { ...world, network, clock }, terminal, env }, knownCluster, places),
+    openDockerSteps: () => dockerStepsFor({ world: { ...world, network, clock }, terminal, env }, knownCluster, places),
     readCheckoutFile: (path: string) => readFileSync(`${places.checkout}/${path}`, 'utf8'),
   };
 }
 
 t.test('the steps for Docker are repeated until the wrapper has run them', async (t) => {
-  const { cluster, places, open, readCheckoutFile } = await mockCliContainer(t);
-  const docker = await open();
+  const { cluster, places, openDockerSteps, readCheckoutFile } = await mockCliContainer(t);
+  const docker = await openDockerSteps();
   await t.rejects(docker.noting(() => Promise.reject(new Error('refused'))));
   t.strictSame(readdirSync(places.machineCopy), ['pki'], 'a refused change leaves no file of pending work');
 
   await writeCluster(world, applyChanges(cluster, add('kubelet'), remove('node-1')));
   for (const attempt of ['first', 'second']) {
-    t.ok(await (await open()).accepted(attempt));
+    t.ok(await (await openDockerSteps()).accepted(attempt));
     t.strictSame(readCheckoutFile('.compose/steps').split('\n'), [
       'compose rm --stop --force machine-1 cloud-controller-manager-0 node-1 kube-proxy-1',
       'volume rm --force my_lab_node-1',
@@ -286,27 +286,27 @@ t.test('the steps for Docker are repeated until the wrapper has run them', async
 });
 
 t.test('a change continues if the response of the supervisor is lost', async (t) => {
-  const { cluster, open } = await mockCliContainer(t);
+  const { cluster, openDockerSteps } = await mockCliContainer(t);
   const request = async () => {
     await writeCluster(world, beginChange(cluster, add('etcd-raft')).cluster);
     throw new NoSupervisor(cluster);
   };
-  t.strictSame(await (await open()).noting(request), ['etcd-raft-3']);
+  t.strictSame(await (await openDockerSteps()).noting(request), ['etcd-raft-3']);
 });
 
 t.test('a node that Docker has failed to start can be removed without another attempt', async (t) => {
-  const { cluster, open } = await mockCliContainer(t);
+  const { cluster, openDockerSteps } = await mockCliContainer(t);
   const joining = beginChange(cluster, add('kubelet')).cluster;
   await writeCluster(world, joining);
-  t.ok(await (await open()).accepted('add'));
+  t.ok(await (await openDockerSteps()).accepted('add'));
   await writeCluster(world, beginChange(joining, remove('node-3')).cluster);
-  t.notOk(await (await open()).accepted('remove'));
+  t.notOk(await (await openDockerSteps()).accepted('remove'));
 });
 
 t.test('finishing a change starts a stopped cluster, without its removed containers', async (t) => {
-  const { cluster, open, readCheckoutFile } = await mockCliContainer(t);
+  const { cluster, openDockerSteps, readCheckoutFile } = await mockCliContainer(t);
   await writeCluster(world, applyChanges(cluster, remove('scheduler-0')));
-  const docker = await open();
+  const docker = await openDockerSteps();
   await docker.accepted('first');
   await docker.interrupted('again');
   t.equal(
@@ -316,12 +316,12 @@ t.test('finishing a change starts a stopped cluster, without its removed contain
 });
 
 t.test('a COMPOSE_FILE set in the shell is extended for the steps, and .env is unchanged', async (t) => {
-  const { cluster, open, readCheckoutFile } = await mockCliContainer(t, {
+  const { cluster, openDockerSteps, readCheckoutFile } = await mockCliContainer(t, {
     KUBELAB_COMPOSE_FILE: 'C:/lab/a.yml;b.yml',
     KUBELAB_HOST_DIRECTORY: 'C:/lab',
   });
   await writeCluster(world, beginChange(cluster, add('scheduler')).cluster);
-  await (await open()).accepted('x');
+  await (await openDockerSteps()).accepted('x');
   t.match(
     readCheckoutFile('.compose/steps'),
     /^files C:\/lab\/a.yml;C:\/lab\/.compose\/shape2.yml;b.yml\ncompose up .* scheduler-2\n/,
@@ -343,5 +343,5 @@ for (const [variables, message] of [
   [{ KUBELAB_PORT_PREFIX: '' }, /a different KUBELAB_PORT_PREFIX/],
 ] as const)
   t.test(`a change is refused: ${message.source}`, async (t) =>
-    t.rejects((await mockCliContainer(t, variables)).open(), message),
+    t.rejects((await mockCliContainer(t, variables)).openDockerSteps(), message),
   );

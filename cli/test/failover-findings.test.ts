@@ -73,12 +73,12 @@ t.test("a step's fault must not be healed immediately, and must not hit the test
   t.match(stepFaultDefect(record({ duration: '60s' }), [], 100), /healed at once/);
   t.equal(stepFaultDefect(record({ duration: '1s' }), [], 999), undefined);
   t.equal(stepFaultDefect(record({ kind: 'kill' }), [], 0), undefined);
-  const open = '{ fault: { kind: pause, target: pod/a }, as: a }';
+  const untimedFault = '{ fault: { kind: pause, target: pod/a }, as: a }';
   const timed = '{ fault: { kind: pause, target: pod/b, duration: 60s } }';
   t.strictSame(heldTimes(await stepsOf(`${timed}, { heal: all }`), [2_000, 5_000]), [0]);
-  t.strictSame(heldTimes(await stepsOf(`${open}, { expect: ready }`), [2_000, 2_050]), [50]);
+  t.strictSame(heldTimes(await stepsOf(`${untimedFault}, { expect: ready }`), [2_000, 2_050]), [50]);
   t.strictSame(
-    heldTimes(await stepsOf(`${open}, { sleep: 2s }, ${timed}, { heal: a }`), [0, 2_000, 3_000, 3_100]),
+    heldTimes(await stepsOf(`${untimedFault}, { sleep: 2s }, ${timed}, { heal: a }`), [0, 2_000, 3_000, 3_100]),
     [3_000, 60_000],
   );
 });

@@ -25,8 +25,8 @@ t.test("a pod's trace prints flow changes, and does not report unobserved flows 
       .changes({ timeMs, pods, cuts })
       .map(({ traffic: { subject, state, detail } }) => `${subject} ${state} ${detail}`.trim());
   };
-  const open = 'db-1 > db-0:5432 open 1 connection, 40 B/s sent, 300 B/s received';
-  t.strictSame(linesAt(0, [replication]), ['db-0 listening [::]:5432/tcp', open]);
+  const openLine = 'db-1 > db-0:5432 open 1 connection, 40 B/s sent, 300 B/s received';
+  t.strictSame(linesAt(0, [replication]), ['db-0 listening [::]:5432/tcp', openLine]);
   t.strictSame(linesAt(2_000, [{ ...replication, sentBytes: 9 }]), []);
   const cut = {
     id: 'f1',
@@ -40,6 +40,6 @@ t.test("a pod's trace prints flow changes, and does not report unobserved flows 
     'db-1 > db-0:5432 stalled 1 of 1 connection without a response for 3 s; fault f1',
   ]);
   t.strictSame(linesAt(8_000, []), ['db-1 > db-0:5432 closed', 'db-0 healed fault f1: isolate pod/db-0']);
-  t.strictSame(linesAt(10_000, [replication]), [open]);
+  t.strictSame(linesAt(10_000, [replication]), [openLine]);
   t.strictSame(linesAt(12_000, undefined), ['db-0 not observed its sockets are no longer reported']);
 });

@@ -179,10 +179,10 @@ testStep('the web page has a link, and the rules of "Access" close the ports to 
   const link = (await firstMachine.type(commandsWith('kubelab.mjs dashboard'))).trim();
   t.match(link, /^https:\/\/127.0.0.1:6498\/login\?token=/);
   const page = `https://${firstMachine.address}:6498/`;
-  const open = () => sendRequest(credentialsOf(kubeconfig), page, { servername: 'localhost' });
-  await t.resolves(open(), 'the dashboard responds');
+  const requestDashboard = () => sendRequest(credentialsOf(kubeconfig), page, { servername: 'localhost' });
+  await t.resolves(requestDashboard(), 'the dashboard responds');
   await firstMachine.type(commandsWith('DOCKER-USER'));
-  await Promise.all([t.rejects(open(), /no answer/), t.rejects(callApi(firstMachine, '/version'), /no answer/)]);
+  await Promise.all([t.rejects(requestDashboard(), /no answer/), t.rejects(callApi(firstMachine, '/version'), /no answer/)]);
   t.match(await firstMachine.type(commandsWith('kubectl get nodes')), /node-3 +Ready/, 'local access still works');
   await firstMachine.run('iptables', '--flush', 'DOCKER-USER');
 });

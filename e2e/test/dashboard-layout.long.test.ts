@@ -34,7 +34,7 @@ const press = (name: string) => page.getByRole('button', { name, exact: true }).
 const waitForVisible = (selector: string) => page.locator(selector).first().waitFor();
 const checkedViews = new Set<string>();
 
-async function open(path: string, selector: string): Promise<void> {
+async function openView(path: string, selector: string): Promise<void> {
   await page.evaluate(`location.hash = ${JSON.stringify(path)}`);
   await waitForVisible(selector);
 }
@@ -115,7 +115,7 @@ const views = {
 
 t.test('the text of every view is readable', waitOptions, async (t) => {
   for (const [name, [path, selector]] of Object.entries(views)) {
-    await open(path, selector);
+    await openView(path, selector);
     t.strictSame(await layoutProblemsOf(name), [], name);
   }
   await page.getByRole('link', { name: 'create Deployment default/web' }).click();
@@ -124,7 +124,7 @@ t.test('the text of every view is readable', waitOptions, async (t) => {
   await press('Sequence');
   await waitForVisible('.sequence-label');
   t.strictSame(await layoutProblemsOf('sequence'), [], 'sequence');
-  await open('/objects/pods', '.o-grid-row');
+  await openView('/objects/pods', '.o-grid-row');
   await page
     .getByRole('link', { name: /^payment-gateway-/ })
     .first()
@@ -137,15 +137,15 @@ t.test('the text of every view is readable', waitOptions, async (t) => {
 });
 
 t.test('after a reload, the Raft view lists the earlier election', waitOptions, async (t) => {
-  await open('/raft', '.raft-leader');
+  await openView('/raft', '.raft-leader');
   await page.reload();
   t.match(await page.locator('.raft-events a').first().textContent(), /raft-\d was elected in term \d/);
 });
 
 t.test('an election shows timers, votes and logs', waitOptions, async (t) => {
-  await open('/start/4', '.guide ~ main .pod');
+  await openView('/start/4', '.guide ~ main .pod');
   t.strictSame(await layoutProblemsOf('first-steps'), [], 'first steps');
-  await open('/start/10', '.elector-leader');
+  await openView('/start/10', '.elector-leader');
   await press('Kill the leader, and stop time');
   const stepDescription = page.locator('.stepper[aria-busy=false] .stepper-words');
   while (!(await stepDescription.textContent())?.includes('RequestVoteReply')) await press('Deliver it');

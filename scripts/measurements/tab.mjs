@@ -30,7 +30,7 @@ for (const name of Object.keys(results[0])) {
 async function measure(browser) {
   const system = await browser.newBrowserCDPSession();
   site.requests.length = 0;
-  const { page, readyMs } = await open(browser, '#/start?seed=1');
+  const { page, readyMs } = await openSite(browser, '#/start?seed=1');
   const started = await cpuTimesMs(system);
   await page.waitForTimeout(settleMs);
   const bytes = site.requests.reduce((sum, request) => sum + request.bytes, 0);
@@ -43,7 +43,7 @@ async function measure(browser) {
   await page.close();
   // Rewrites the saved replay position to a later time, in microseconds.
   const later = moment.split('~').toSpliced(4, 2, replayedMinutes * 60e6, '');
-  const replay = await open(browser, `#/?moment=${later.join('~')}`);
+  const replay = await openSite(browser, `#/?moment=${later.join('~')}`);
   const replayed = await cpuTimesMs(system);
   const { undoMs, reloadMs, megabytes } = await undoAndReload(replay.page, system);
   return {
@@ -91,7 +91,7 @@ async function undoAndReload(page, system) {
  * Opens the site and waits for the cluster to be ready, which is when the replay position appears in
  * sessionStorage. Animations are disabled, because this browser would render them without a GPU.
  */
-async function open(browser, hash) {
+async function openSite(browser, hash) {
   const page = await browser.newPage({ viewport: { width: 1280, height: 720 }, reducedMotion: 'reduce' });
   await page.goto(site.url + hash);
   const isReady = () => sessionStorage.getItem(`kubelab-moment:${location.pathname}`) && performance.now();

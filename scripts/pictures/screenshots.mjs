@@ -46,12 +46,12 @@ const objects = [
   { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'too-big' }, spec: buildPodSpec('true', '500') },
 ];
 
-const open = (hash, selector) => async (page) => {
+const createOpener = (hash, selector) => async (page) => {
   await page.goto(`${origin}/${hash}`);
   await page.locator(selector).first().waitFor();
 };
 const trace = async (page) => {
-  await open('#/traces', 'h1')(page);
+  await createOpener('#/traces', 'h1')(page);
   await page.getByRole('button', { name: 'Trace a Deployment' }).click();
   await page.locator('.tree-span', { hasText: 'container start' }).first().waitFor();
   await page.waitForTimeout(4_000);
@@ -59,7 +59,7 @@ const trace = async (page) => {
 
 async function showHealthyTopology(page) {
   kubelab(['chaos', 'heal']);
-  await open('#/', '.node-leads')(page);
+  await createOpener('#/', '.node-leads')(page);
   await page.locator('.health-good').waitFor();
   await page.locator('.machine-lost').waitFor({ state: 'detached' });
   // Spreads the pods again, because an earlier picture has moved them all to one node.
@@ -84,7 +84,7 @@ const views = {
   },
   pod: async (page) => {
     kubelab(['chaos', 'heal']);
-    await open('#/', '.pod')(page);
+    await createOpener('#/', '.pod')(page);
     await page.locator('.machine-lost').waitFor({ state: 'detached' });
     await page.locator('.pod-failed[aria-label^=crashing-]').click();
     await page.locator('.pod-last-lines').waitFor();
@@ -92,18 +92,18 @@ const views = {
   incident: async (page) => {
     const incidents = JSON.parse(kubelab(['incidents', '-o', 'json']));
     const { id } = incidents.find(({ subjects }) => subjects.includes('component/node-1'));
-    await open(`#/incidents/${id}`, '.story-facts')(page);
+    await createOpener(`#/incidents/${id}`, '.story-facts')(page);
   },
   usage: (page) => {
     const [{ startMs }] = JSON.parse(kubelab(['incidents', '-o', 'json']));
-    return open(
+    return createOpener(
       `#/usage?sinceMs=${Math.round(startMs) - 10_000}&untilMs=${Math.round(startMs) + 110_000}`,
       '.uplot',
     )(page);
   },
-  search: open('#/logs?namespace=default', '.l-bars'),
+  search: createOpener('#/logs?namespace=default', '.l-bars'),
   raft: async (page) => {
-    await open('#/raft', '.raft-leader')(page);
+    await createOpener('#/raft', '.raft-leader')(page);
     kubelab(['kill', 'leader']);
     await page.locator('.raft-events li').first().waitFor();
   },
@@ -114,7 +114,7 @@ const views = {
     await page.locator('.sequence-label').first().waitFor();
   },
   chaos: async (page) => {
-    await open('#/chaos', '.fault-kinds')(page);
+    await createOpener('#/chaos', '.fault-kinds')(page);
     const startButton = page.getByRole('button', { name: 'Start watching' });
     if (await startButton.isVisible()) await startButton.click();
     await page.getByText('Services respond').waitFor();
@@ -125,17 +125,17 @@ const views = {
     await page.locator('.fault-active').waitFor();
     await page.waitForTimeout(8_000);
   },
-  workloads: open('#/workloads?ns=default', '.o-cell'),
-  nodes: open('#/nodes', '.o-node'),
-  objects: open('#/objects/pods', '.o-grid-row'),
-  logs: open('#/objects/pods/default/db-0?tab=logs', '.o-log-line'),
+  workloads: createOpener('#/workloads?ns=default', '.o-cell'),
+  nodes: createOpener('#/nodes', '.o-node'),
+  objects: createOpener('#/objects/pods', '.o-grid-row'),
+  logs: createOpener('#/objects/pods/default/db-0?tab=logs', '.o-log-line'),
   history: async (page) => {
-    await open('#/history?ns=default', '.o-changes tbody tr')(page);
+    await createOpener('#/history?ns=default', '.o-changes tbody tr')(page);
     await page.locator('.o-detail .o-yaml').waitFor();
   },
-  why: open('#/why?pod=default%2Fdb-0', '.o-chosen'),
+  why: createOpener('#/why?pod=default%2Fdb-0', '.o-chosen'),
   lab: async (page) => {
-    await open('#/labs/leader-failover', '.slide')(page);
+    await createOpener('#/labs/leader-failover', '.slide')(page);
     await page.getByRole('button', { name: 'Step by step' }).click();
     await page.locator('.lab-question').waitFor();
   },

@@ -22,7 +22,7 @@ export async function watchBoundPods(
       resourceVersion = /"resourceVersion":"(\d+)"/.exec(line)?.[1] ?? '0';
     }
   };
-  const open = () => {
+  const openWatch = () => {
     if (resourceVersion === '0') bound = 0;
     isFinished = false;
     const selectors = { labelSelector: `app=${app}`, fieldSelector: 'spec.nodeName!=' };
@@ -31,12 +31,12 @@ export async function watchBoundPods(
       isFinished = true;
     });
   };
-  let close = await open();
+  let close = await openWatch();
   return {
     count: async () => {
       if (isFinished) {
         close();
-        close = await open();
+        close = await openWatch();
       }
       return bound;
     },

@@ -18,7 +18,7 @@ function respondingWith(value: unknown, code = 200) {
 
 async function watch(stream: ApiStream) {
   const { transport, pods } = respondingWith({});
-  transport.open = () => stream;
+  transport.onStream = () => stream;
   const events: unknown[] = [];
   for await (const { type, object } of pods.watch({}, new AbortController().signal))
     events.push({ type, object });

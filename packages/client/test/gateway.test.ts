@@ -102,7 +102,7 @@ t.test('a 403 is logged only if the request was for a Lease', async (t) => {
 
 t.test('watches and followed logs are streamed, and end when the upstream stream fails', async (t) => {
   const { api, transport } = await connectToGateway(t);
-  api.open = () => streamOf([jsonLine(1), jsonLine(2)]);
+  api.onStream = () => streamOf([jsonLine(1), jsonLine(2)]);
   const readStream = async (request: object) => (await readAll(transport.stream({ ...get, ...request }))).join('');
   for (const request of [
     { query: { watch: 'true' } },
@@ -111,7 +111,7 @@ t.test('watches and followed logs are streamed, and end when the upstream stream
   ])
     t.equal(await readStream(request), '1\n2\n');
   t.equal(await readStream({ query: { watch: 'false' } }), '{}\n');
-  api.open = () => streamOf([jsonLine(1), statusErrors.serviceUnavailable('gone')], 410);
+  api.onStream = () => streamOf([jsonLine(1), statusErrors.serviceUnavailable('gone')], 410);
   const { code, body } = await transport.request({ ...get, query: { watch: '1' } });
   t.strictSame([code, textOf(body)], [410, '1\n']);
 });

@@ -38,7 +38,7 @@ t.test('a watch resumes after its last event or bookmark, and lists again only a
     streamOf([], 500),
     streamOf([], 410),
   ];
-  transport.open = () => {
+  transport.onStream = () => {
     if (streams.length === 0) informer.stop();
     return streams.shift() ?? streamOf([]);
   };
@@ -60,7 +60,7 @@ t.test('a watch reopens within 50 ms if it ends normally, fails after an event, 
   const broken = [jsonLine({ type: 'ADDED', object: makePod('a') }), jsonLine(null)];
   for (const stream of [streamOf([]), streamOf(broken), streamOf([], 503)]) {
     const { transport, informer, pass } = setUpInformer();
-    transport.open = () => stream;
+    transport.onStream = () => stream;
     informer.start();
     await pass(1_000);
     // A retry every 25 to 50 ms makes about 20 to 40 requests per second.

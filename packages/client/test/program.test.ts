@@ -177,7 +177,7 @@ t.test('a program gets JSON if it accepts that, except for ControllerRevisions',
   const { api, hosted, transport, pass } = await hostScript(t, 'exec sleep 600');
   const [protobuf, json] = ['application/vnd.kubernetes.protobuf', 'application/json'];
   const both = `${protobuf},${json}`;
-  api.open = () => streamOf([jsonLine(1)]);
+  api.onStream = () => streamOf([jsonLine(1)]);
   for (const [path, accept, expected] of [
     ['/apis/apps/v1/deployments', both, json],
     ['/apis/apps/v1/deployments', protobuf, protobuf],

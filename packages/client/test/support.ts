@@ -31,7 +31,7 @@ export async function readAll(stream: Promise<ApiStream>): Promise<string[]> {
 export class ScriptedTransport implements ApiTransport {
   readonly requests: ApiRequest[] = [];
   answer: (request: ApiRequest) => ApiResponse | Promise<ApiResponse> = () => reply({});
-  open: (request: ApiRequest) => ApiStream = () => streamOf([]);
+  onStream: (request: ApiRequest) => ApiStream = () => streamOf([]);
 
   async request(request: ApiRequest): Promise<ApiResponse> {
     this.requests.push(request);
@@ -40,7 +40,7 @@ export class ScriptedTransport implements ApiTransport {
 
   async stream(request: ApiRequest): Promise<ApiStream> {
     this.requests.push(request);
-    return this.open(request);
+    return this.onStream(request);
   }
 
   async close(): Promise<void> {}

@@ -65,15 +65,15 @@ export function lanesOf(steps: readonly IncidentStep[]): Lanes {
   const tracks = tracksOf(steps, xOf);
   const rows = steps.map((step, row) => {
     const rowTrack = tracks.find(({ fromRow }) => fromRow === row);
-    const open = tracks.filter(({ fromRow, toRow }) => fromRow < row && row <= toRow);
+    const openTracks = tracks.filter(({ fromRow, toRow }) => fromRow < row && row <= toRow);
     return {
       x: xOf(step.instance),
-      arriving: open.flatMap(({ x, effects }) =>
+      arriving: openTracks.flatMap(({ x, effects }) =>
         effects
           .filter((effect) => effect.row === row)
           .map(({ isMain, inferred }) => ({ x, isMain, inferred })),
       ),
-      passing: distinct(open.filter(({ toRow }) => toRow > row).map((track) => strokeBelow(track, row))),
+      passing: distinct(openTracks.filter(({ toRow }) => toRow > row).map((track) => strokeBelow(track, row))),
       leaving: rowTrack === undefined ? undefined : strokeBelow(rowTrack, row),
     };
   });

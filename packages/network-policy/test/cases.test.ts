@@ -11,7 +11,7 @@ import { labelled, namespaces, pods, policy, query, selectNamespace, selectPod }
 interface Case {
   readonly title: string;
   readonly policies: readonly NetworkPolicy[];
-  readonly open?: readonly string[];
+  readonly permitted?: readonly string[];
   readonly closed?: readonly string[];
 }
 
@@ -23,36 +23,36 @@ const cases: readonly Case[] = [
   {
     title: 'without policies everything is allowed',
     policies: [],
-    open: ['x/b -> y/b:80', '198.51.100.7 -> x/b:80', 'x/b -> 198.51.100.7:443'],
+    permitted: ['x/b -> y/b:80', '198.51.100.7 -> x/b:80', 'x/b -> 198.51.100.7:443'],
   },
   {
     title: 'podSelector {} selects all pods in the namespace of the policy, and no others',
     policies: [denyIngress],
     closed: ['y/b -> x/a:80', 'y/b -> x/c:80', 'x/b -> x/a:80'],
-    open: ['x/b -> y/a:80', 'x/b -> z/a:80'],
+    permitted: ['x/b -> y/a:80', 'x/b -> z/a:80'],
   },
   {
     title: 'without policyTypes and egress rules, egress stays open',
     policies: [policy({ ...everything, ingress: [] })],
     closed: ['y/b -> x/b:80'],
-    open: ['x/b -> y/b:80'],
+    permitted: ['x/b -> y/b:80'],
   },
   {
     title: 'without policyTypes, egress rules isolate egress, and ingress as well',
     policies: [policy({ podSelector: selectPod('b'), egress: [{ to: [{ podSelector: selectPod('c') }] }] })],
     closed: ['x/b -> x/a:80', 'y/b -> x/b:80'],
-    open: ['x/b -> x/c:80'],
+    permitted: ['x/b -> x/c:80'],
   },
   {
     title: 'policyTypes without Ingress leaves ingress open',
     policies: [denyEgress],
     closed: ['x/b -> y/b:80', 'x/b -> 198.51.100.7:443'],
-    open: ['y/b -> x/b:80'],
+    permitted: ['y/b -> x/b:80'],
   },
   {
     title: 'egress rules without Egress in policyTypes have no effect',
     policies: [policy({ ...everything, policyTypes: ['Ingress'], ingress: [{}], egress: [] })],
-    open: ['x/b -> y/b:80', 'y/b -> x/b:80'],
+    permitted: ['x/b -> y/b:80', 'y/b -> x/b:80'],
   },
   {
     title: 'an empty list of rules allows nothing',
@@ -62,7 +62,7 @@ const cases: readonly Case[] = [
   {
     title: 'one empty rule allows everything',
     policies: [policy({ ...everything, ingress: [{}] })],
-    open: ['y/b -> x/c:80', '198.51.100.7 -> x/c:53/UDP'],
+    permitted: ['y/b -> x/c:80', '198.51.100.7 -> x/c:53/UDP'],
   },
   {
     title: 'a rule with a missing or empty `from` allows every source, even outside the cluster',
@@ -73,7 +73,7 @@ const cases: readonly Case[] = [
         { name: 'second' },
       ),
     ],
-    open: ['y/b -> x/b:80', '198.51.100.7 -> x/b:80', 'y/b -> x/c:80', '198.51.100.7 -> x/c:80'],
+    permitted: ['y/b -> x/b:80', '198.51.100.7 -> x/b:80', 'y/b -> x/c:80', '198.51.100.7 -> x/c:80'],
     closed: ['y/b -> x/b:81', '198.51.100.7 -> x/c:81'],
   },
   {
@@ -84,7 +84,7 @@ const cases: readonly Case[] = [
         ingress: [{ from: [{ namespaceSelector: selectNamespace('y'), podSelector: selectPod('b') }] }],
       }),
     ],
-    open: ['y/b -> x/a:80'],
+    permitted: ['y/b -> x/a:80'],
     closed: ['y/c -> x/a:80', 'x/b -> x/a:80', 'z/b -> x/a:80'],
   },
   {
@@ -95,19 +95,19 @@ const cases: readonly Case[] = [
         ingress: [{ from: [{ namespaceSelector: selectNamespace('y') }, { podSelector: selectPod('b') }] }],
       }),
     ],
-    open: ['y/b -> x/a:80', 'y/c -> x/a:80', 'x/b -> x/a:80'],
+    permitted: ['y/b -> x/a:80', 'y/c -> x/a:80', 'x/b -> x/a:80'],
     closed: ['z/b -> x/a:80', 'x/c -> x/a:80'],
   },
   {
     title: 'namespaceSelector {} matches all pods of all namespaces, but no external address',
     policies: [policy({ ...everything, ingress: [{ from: [{ namespaceSelector: {} }] }] })],
-    open: ['x/b -> x/a:80', 'y/c -> x/a:80'],
+    permitted: ['x/b -> x/a:80', 'y/c -> x/a:80'],
     closed: ['198.51.100.7 -> x/a:80'],
   },
   {
     title: 'a podSelector alone matches pods in the namespace of the policy',
     policies: [policy({ ...everything, ingress: [{ from: [{ podSelector: {} }] }] })],
-    open: ['x/b -> x/a:80'],
+    permitted: ['x/b -> x/a:80'],
     closed: ['y/b -> x/a:80'],
   },
   {
@@ -124,31 +124,31 @@ const cases: readonly Case[] = [
         ],
       }),
     ],
-    open: ['y/b -> x/a:80'],
+    permitted: ['y/b -> x/a:80'],
     closed: ['z/b -> x/a:80'],
   },
   {
     title: 'a port without protocol is a TCP port',
     policies: [policy({ ...everything, ingress: [{ ports: [{ port: 53 }] }] })],
-    open: ['y/b -> x/b:53'],
+    permitted: ['y/b -> x/b:53'],
     closed: ['y/b -> x/b:53/UDP', 'y/b -> x/b:53/SCTP'],
   },
   {
     title: 'a protocol without port stands for all its ports',
     policies: [policy({ ...everything, ingress: [{ ports: [{ protocol: 'UDP' }] }] })],
-    open: ['y/b -> x/b:53/UDP', 'y/b -> x/b:9999/UDP'],
+    permitted: ['y/b -> x/b:53/UDP', 'y/b -> x/b:9999/UDP'],
     closed: ['y/b -> x/b:53'],
   },
   {
     title: 'a named port is resolved for each target pod',
     policies: [policy({ ...everything, ingress: [{ ports: [{ port: 'http' }] }] })],
-    open: ['y/b -> x/b:80', 'y/b -> x/c:8080'],
+    permitted: ['y/b -> x/b:80', 'y/b -> x/c:8080'],
     closed: ['y/b -> x/b:8080', 'y/b -> x/c:80'],
   },
   {
     title: 'a named port also works for egress, but not for external addresses',
     policies: [policy({ ...everything, policyTypes: ['Egress'], egress: [{ ports: [{ port: 'http' }] }] })],
-    open: ['x/b -> y/b:80', 'x/b -> y/c:8080'],
+    permitted: ['x/b -> y/b:80', 'x/b -> y/c:8080'],
     closed: ['x/b -> y/c:80', 'x/b -> 198.51.100.7:80'],
   },
   {
@@ -159,7 +159,7 @@ const cases: readonly Case[] = [
   {
     title: 'a range of ports includes both ends',
     policies: [policy({ ...everything, ingress: [{ ports: [{ port: 80, endPort: 82 }] }] })],
-    open: ['y/b -> x/b:80', 'y/b -> x/b:81', 'y/b -> x/b:82'],
+    permitted: ['y/b -> x/b:80', 'y/b -> x/b:81', 'y/b -> x/b:82'],
     closed: ['y/b -> x/b:79', 'y/b -> x/b:83'],
   },
   {
@@ -168,7 +168,7 @@ const cases: readonly Case[] = [
       denyIngress,
       policy({ podSelector: selectPod('b'), ingress: [{ from: [{ podSelector: {} }] }] }),
     ],
-    open: ['x/a -> x/b:80'],
+    permitted: ['x/a -> x/b:80'],
     closed: ['x/a -> x/c:80', 'y/a -> x/b:80'],
   },
   {
@@ -177,7 +177,7 @@ const cases: readonly Case[] = [
       policy({ ...everything, policyTypes: ['Egress'], egress: [{}] }),
       policy({ ...everything, ingress: [] }, { namespace: 'y' }),
     ],
-    open: ['x/b -> z/b:80'],
+    permitted: ['x/b -> z/b:80'],
     closed: ['x/b -> y/b:80'],
   },
   {
@@ -202,7 +202,7 @@ const cases: readonly Case[] = [
         { name: 'second' },
       ),
     ],
-    open: ['198.51.100.8 -> x/b:80', '198.51.100.7 -> x/c:80'],
+    permitted: ['198.51.100.8 -> x/b:80', '198.51.100.7 -> x/c:80'],
     closed: ['198.51.100.7 -> x/b:80', '192.0.2.77 -> x/b:80', 'y/b -> x/b:80'],
   },
   {
@@ -211,27 +211,27 @@ const cases: readonly Case[] = [
       policy({ ...everything, ingress: [{ from: [{ ipBlock: { cidr: '10.244.0.0/16' } }] }] }),
       policy({ ...everything, ingress: [{ from: [{ ipBlock: { cidr: '::/0' } }] }] }, { namespace: 'y' }),
     ],
-    open: ['y/b -> x/b:80'],
+    permitted: ['y/b -> x/b:80'],
     closed: ['198.51.100.7 -> x/b:80', 'x/b -> y/b:80'],
   },
   {
     title: "a pod's own node always reaches it, and the pod its node; other nodes are like any address",
     policies: [denyIngress, denyEgress],
-    open: ['192.0.2.1 -> x/a:80', '192.0.2.2 -> x/b:80', 'x/a -> 192.0.2.1:6443'],
+    permitted: ['192.0.2.1 -> x/a:80', '192.0.2.2 -> x/b:80', 'x/a -> 192.0.2.1:6443'],
     closed: ['192.0.2.2 -> x/a:80', 'x/a -> 192.0.2.2:6443'],
   },
   {
     title: 'a pod always reaches itself',
     policies: [denyIngress, denyEgress],
-    open: ['x/a -> x/a:80'],
+    permitted: ['x/a -> x/a:80'],
   },
 ];
 
 t.test('connections that policies allow and refuse', async (t) => {
-  for (const { title, policies, open = [], closed = [] } of cases)
+  for (const { title, policies, permitted = [], closed = [] } of cases)
     t.test(title, async (t) => {
       for (const order of [policies, [...policies].reverse()]) {
-        for (const connection of open) t.equal(query(order, connection).allowed, true, connection);
+        for (const connection of permitted) t.equal(query(order, connection).allowed, true, connection);
         for (const connection of closed) t.equal(query(order, connection).allowed, false, connection);
       }
     });

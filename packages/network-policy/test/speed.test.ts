@@ -35,12 +35,12 @@ t.test('evaluating all pairs of 1,000 pods against 200 policies takes under 15 s
   );
   const cpuBefore = process.cpuUsage();
   const index = new PolicyIndex({ policies, pods, namespaces });
-  let open = 0;
+  let allowedCount = 0;
   for (const from of pods)
     for (const to of pods)
       if (allowed(index, { from: { pod: from }, to: { pod: to }, protocol: 'TCP', port: 80 }).allowed)
-        open += 1;
+        allowedCount += 1;
   const { user, system } = process.cpuUsage(cpuBefore);
-  t.ok(open > 0 && open < 1_000_000, `${open} of 1,000,000 connections are allowed`);
+  t.ok(allowedCount > 0 && allowedCount < 1_000_000, `${allowedCount} of 1,000,000 connections are allowed`);
   t.ok(user + system < 15_000_000, `${((user + system) / 1e6).toFixed(1)} s of CPU time`);
 });

@@ -21,10 +21,10 @@ import { setUp, world } from './pull-support.js';
 async function setUpCache(t: Test) {
   const { directory: folder, registry, pull } = await setUp(t);
   const directory = join(folder, 'cache');
-  const open = (bytesMax = 10_000) => openCache(world.disk, { directory, bytesMax }, world.disk.remove);
+  const openTestCache = (bytesMax = 10_000) => openCache(world.disk, { directory, bytesMax }, world.disk.remove);
   /** Pulls the image into a new store, as a test with a temporary cluster does. */
   const pullIntoNewStore = async () => {
-    const cache = await open();
+    const cache = await openTestCache();
     const store = new ImageStore(world, join(folder, world.random.id(8)));
     await store.bindCache(cache.binding);
     const image = await pull(`${registry.host}/app`, { store }).catch(async (error) => {
@@ -36,7 +36,7 @@ async function setUpCache(t: Test) {
   const layer = randomBytes(1_000);
   registry.addImage('app', 'latest', [layer]);
   const downloads = () => registry.countRequests(new RegExp(`GET .*${digestOf(layer)}`));
-  return { folder, directory, root: join(directory, 'layers-1'), registry, layer, open, run: pullIntoNewStore, downloads };
+  return { folder, directory, root: join(directory, 'layers-1'), registry, layer, open: openTestCache, run: pullIntoNewStore, downloads };
 }
 
 t.test('a later pull reuses cached layers, but notices a moved tag or revoked credentials', async (t) => {
@@ -61,12 +61,12 @@ t.test('a damaged blob is reported and replaced', async (t) => {
 });
 
 t.test('concurrent runs share entries, and emptying the cache does not affect their stores', async (t) => {
-  const { directory, root, layer, run: pullIntoNewStore, open } = await setUpCache(t);
+  const { directory, root, layer, run: pullIntoNewStore, open: openTestCache } = await setUpCache(t);
   const runs = await Promise.all([pullIntoNewStore(), pullIntoNewStore(), pullIntoNewStore()]);
   // The layer has 1,000 bytes, and the image configuration, "{}", has 2.
   t.strictSame(await cacheUsage(directory), { downloadedBytes: 1_002, unpackedBytes: 0 });
   writeFileSync(`${directory}/notes`, '');
-  await (await open(0)).close();
+  await (await openTestCache(0)).close();
   t.strictSame([readdirSync(`${root}/downloaded`), readdirSync(`${root}/runs`)], [[], []]);
   t.ok(existsSync(`${directory}/notes`), 'other files stay');
   for (const { store, warning } of runs)
@@ -74,8 +74,8 @@ t.test('concurrent runs share entries, and emptying the cache does not affect th
 });
 
 t.test('the least recently used entries are evicted, and a failed save is a warning', async (t) => {
-  const { root, open } = await setUpCache(t);
-  const cache = await open(250);
+  const { root, open: openTestCache } = await setUpCache(t);
+  const cache = await openTestCache(250);
   const entries = cacheEntries(cache.binding);
   for (const [lastUsedSeconds, name] of ['a', 'b', 'c'].entries()) {
     await entries.save(`unpacked/${name}`, 100, async () => {});
@@ -90,7 +90,7 @@ t.test('the least recently used entries are evicted, and a failed save is a warn
 });
 
 t.test('opening the cache removes the scratch folders of killed processes only', async (t) => {
-  const { directory, root, open } = await setUpCache(t);
+  const { directory, root, open: openTestCache } = await setUpCache(t);
   const script = `
     const { disk } = (await import('@kubelab/world')).createRealWorld({ host: 'test' });
     const { openCache } = await import('../src/cache/maintenance.adapter.js');
@@ -100,21 +100,21 @@ t.test('opening the cache removes the scratch folders of killed processes only',
   const args = ['--input-type=module', '--eval', script, directory];
   t.equal(spawnSync(process.execPath, args, { cwd: import.meta.dirname }).signal, 'SIGKILL');
   t.strictSame([readdirSync(`${root}/unpacked`), readdirSync(`${root}/runs`).length], [[], 1]);
-  const liveCache = await open();
-  await (await open()).close();
+  const liveCache = await openTestCache();
+  await (await openTestCache()).close();
   t.strictSame(readdirSync(`${root}/runs`), liveCache.binding.scratch.split('/').slice(-1));
   await liveCache.close();
 });
 
 t.test('the cache is private, and discards unpacked layers that other users could modify', async (t) => {
-  const { folder, root, open } = await setUpCache(t);
-  const cache = await open();
+  const { folder, root, open: openTestCache } = await setUpCache(t);
+  const cache = await openTestCache();
   await cacheEntries(cache.binding).save('unpacked/a', 1, async () => {});
   await cache.close();
   chmodSync(root, 0o777);
-  await (await open()).close();
+  await (await openTestCache()).close();
   t.strictSame([statSync(root).mode & 0o777, readdirSync(`${root}/unpacked`)], [0o700, []]);
   await world.disk.remove(root);
   symlinkSync(folder, root);
-  await t.rejects(open(), /is a link, or belongs to another user/);
+  await t.rejects(openTestCache(), /is a link, or belongs to another user/);
 });

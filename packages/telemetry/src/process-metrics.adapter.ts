@@ -38,7 +38,7 @@ export function processMetrics(metrics: Metrics): { stop(): void } {
 }
 
 function linuxMetrics(metrics: Metrics): void {
-  const open = metrics.gauge('process_open_fds', 'Open file descriptors.');
+  const openFds = metrics.gauge('process_open_fds', 'Open file descriptors.');
   const openMax = metrics.gauge('process_max_fds', 'Limit of open file descriptors.');
   const virtual = metrics.gauge('process_virtual_memory_bytes', 'Size of the address space.');
   const virtualMax = metrics.gauge('process_virtual_memory_max_bytes', 'Limit of the address space.');
@@ -59,7 +59,7 @@ function linuxMetrics(metrics: Metrics): void {
   const limit = (name: string) => Number(rows('limits', name)[0]?.[0]) || 2 ** 64;
   metrics.collect((isScrape) => {
     if (!isScrape) return;
-    open.set({}, readdirSync('/proc/self/fd').length);
+    openFds.set({}, readdirSync('/proc/self/fd').length);
     openMax.set({}, limit('Max open files'));
     virtual.set({}, Number(rows('status', 'VmSize:')[0]?.[0] ?? 0) * 1024);
     virtualMax.set({}, limit('Max address space'));

@@ -68,7 +68,7 @@ t.test('watches are opened for an added apiserver and closed for a removed apise
   const simulation = createSimulation({ seed: 1 });
   const listOf = (...hosts: string[]) => Object.fromEntries(hosts.map((host) => [host, { host, port: 1 }]));
   const apiservers = new Changing(listOf('a'));
-  const open = new Set<string>();
+  const connectedHosts = new Set<string>();
   const verdict = new WatchVerdict({
     world: simulation.world('chaos-0'),
     namespace: 'verdict',
@@ -76,18 +76,18 @@ t.test('watches are opened for an added apiserver and closed for a removed apise
     transport: fakeApiserver(simulation, () => true),
     apiservers,
     connect: ({ host }) => {
-      open.add(host);
-      return { ...fakeApiserver(simulation, () => true), close: async () => void open.delete(host) };
+      connectedHosts.add(host);
+      return { ...fakeApiserver(simulation, () => true), close: async () => void connectedHosts.delete(host) };
     },
   });
   verdict.start();
   await simulation.run({ untilMs: 1_000 });
   apiservers.set(listOf('b', 'c'));
   await simulation.run({ untilMs: 2_000 });
-  t.strictSame([...open], ['b', 'c']);
+  t.strictSame([...connectedHosts], ['b', 'c']);
   t.match(verdict.status(), { watches: 5, gaps: 0, backwards: 0 });
   const stopped = verdict.stop();
   await simulation.run({ untilMs: 3_000 });
   await stopped;
-  t.strictSame([...open], []);
+  t.strictSame([...connectedHosts], []);
 });

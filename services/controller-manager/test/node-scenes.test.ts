@@ -115,20 +115,20 @@ t.test('user-defined taints are preserved, and beta labels are synced with stabl
 });
 
 function setUpHeartbeats({ isPortClosed = true } = {}) {
-  const state = { nowMs: 1_000, open: new Map<number, () => void>(), reported: new Set<string>() };
+  const state = { nowMs: 1_000, exitCallbacksByPort: new Map<number, () => void>(), reported: new Set<string>() };
   const world = {
     ...createSimulation({ seed: 1 }).world('a'),
     clock: { nowMs: () => 0, monotonicMs: () => state.nowMs },
   };
   /** Only the kubelet at port 1 has responded. All kubelets exit at 2 s. */
   const watchProcess: WatchProcess = ({ address: { port }, ended }) => {
-    state.open.set(port, () => ended?.());
+    state.exitCallbacksByPort.set(port, () => ended?.());
     return {
       endedAtMs: 2_000,
       hasResponded: port === 1,
       isConnected: false,
       confirmExited: async () => isPortClosed,
-      close: () => state.open.delete(port),
+      close: () => state.exitCallbacksByPort.delete(port),
     };
   };
   const limits = nodeLimits({ nodeMonitorGraceMs: 40_000, caPem: '', localVolumeDir: '' });
@@ -185,10 +185,10 @@ t.test('a heartbeat in flight when its kubelet exited does not delay failure det
 
 t.test('a kubelet is watched as long as one of its nodes has its address', async (t) => {
   const { state, silence, look } = setUpHeartbeats();
-  const ports = () => [...state.open.keys()];
+  const ports = () => [...state.exitCallbacksByPort.keys()];
   for (const [name, port] of Object.entries({ a: 1, b: 1, c: 2, d: 0, e: 65_536 })) look(name, port);
   look('f', 9, 'Hostname');
-  for (const simulateExit of state.open.values()) simulateExit();
+  for (const simulateExit of state.exitCallbacksByPort.values()) simulateExit();
   t.strictSame([...state.reported], ['a', 'b']);
   silence.forget('a');
   look('b', 1);

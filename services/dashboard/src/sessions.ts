@@ -17,7 +17,7 @@ export interface Sessions {
   /** Creates the signed session of a client, which contains the identity and an expiry time. */
   seal(identity: Identity): string;
   /** Returns the session's identity, or undefined if the session is forged, expired or revoked. */
-  open(sealed: string): Identity | undefined;
+  verifySession(sealed: string): Identity | undefined;
   revoke(sealed: string): void;
 }
 
@@ -58,7 +58,7 @@ export function createSessions(
       const encodedPayload = Buffer.from(JSON.stringify({ commonName, organizations, untilMs })).toString('base64url');
       return `${encodedPayload}.${signature(encodedPayload)}`;
     },
-    open: (sealed) => {
+    verifySession: (sealed) => {
       const [encodedPayload = '', signed = ''] = sealed.split('.', 2);
       const [givenBytes, expectedBytes] = [Buffer.from(signed), Buffer.from(signature(encodedPayload))];
       if (givenBytes.length !== expectedBytes.length || !timingSafeEqual(givenBytes, expectedBytes) || revoked.has(signed))

@@ -10,7 +10,7 @@ const traceId = '0af7651916cd43dd8448eb211c80319c';
 const login = { group: '', resource: 'secrets', namespace: 'default', name: 'login' };
 
 /** Creates a single-member etcd store and a fake history service, which returns `responses[method]`. */
-function open(t: Test, responses: Readonly<Record<string, object>>) {
+function createSources(t: Test, responses: Readonly<Record<string, object>>) {
   const world = createRealWorld({ host: 'history' });
   const store = openSoloStore(world, silentTelemetry(world, 'etcd-raft', 'solo'));
   t.teardown(() => store.close());
@@ -29,7 +29,7 @@ function open(t: Test, responses: Readonly<Record<string, object>>) {
 
 t.test('an object revision is read from etcd, or from the history service after compaction', async (t) => {
   const responses = { object: {} };
-  const { sources, store, put } = open(t, responses);
+  const { sources, store, put } = createSources(t, responses);
   const revision = await put({ data: { password: 'aHVudGVy' } });
   const objectAt = (requestedRevision: unknown) => handleHistory(sources, 'object', { ...login, revision: requestedRevision });
   t.has(await objectAt(revision), { modRevision: revision, object: { data: { password: '(not kept)' } } });
@@ -42,7 +42,7 @@ t.test('an object revision is read from etcd, or from the history service after 
 
 t.test('change and trace lists include their backward-compatible fields', async (t) => {
   const firstSpan = { name: 'PUT pods', instance: 'apiserver-0', about: '/api/v1/pods', user: 'ada' };
-  const { sources, requests } = open(t, {
+  const { sources, requests } = createSources(t, {
     changes: { changes: [{ revision: 9, trace: `00-${traceId}-b7ad6b7169203331-01` }], more: 0 },
     traces: { traces: [{ traceId, spans: 3, first: firstSpan }] },
   });
@@ -58,7 +58,7 @@ t.test('change and trace lists include their backward-compatible fields', async 
 });
 
 t.test('revisions are compared using etcd, or the history service after compaction', async (t) => {
-  const { sources, store, put } = open(t, { differences: { differences: [] } });
+  const { sources, store, put } = createSources(t, { differences: { differences: [] } });
   const [from, to] = [await put({}), await put({ type: 'Opaque' })];
   t.strictSame(await handleHistory(sources, 'between', { from, to }), {
     differences: [{ ...login, type: 'updated' }],
@@ -76,7 +76,7 @@ t.test('last known objects have the columns and selectors of the API', async (t)
     spec: { nodeName: 'node-1', containers: [{ name }] },
     status: { phase: 'Running' },
   });
-  const { sources, requests } = open(t, {
+  const { sources, requests } = createSources(t, {
     objects: { items: [buildPod('db'), buildPod('web')], asOfMs: 7, isComplete: true },
   });
   const readTable = (overrides: object) =>

@@ -47,20 +47,20 @@ t.test('a session survives a restart, but not expiry, tampering or a key change'
   const world = worldAt(0);
   const sealed = createSessions(world, 'key').seal(admin);
   const later = createSessions(world, 'key');
-  t.strictSame(later.open(sealed), admin);
-  t.equal(createSessions(world, 'another').open(sealed), undefined);
+  t.strictSame(later.verifySession(sealed), admin);
+  t.equal(createSessions(world, 'another').verifySession(sealed), undefined);
   const [payload = '', signature = ''] = sealed.split('.');
   const forged = JSON.stringify({ ...admin, commonName: 'somebody', untilMs: 1e15 });
-  t.equal(later.open(`${Buffer.from(forged).toString('base64url')}.${signature}`), undefined);
-  t.equal(later.open(`${payload}.`), undefined);
-  t.equal(later.open('nonsense'), undefined);
+  t.equal(later.verifySession(`${Buffer.from(forged).toString('base64url')}.${signature}`), undefined);
+  t.equal(later.verifySession(`${payload}.`), undefined);
+  t.equal(later.verifySession('nonsense'), undefined);
   world.pass(12 * 3_600_000);
-  t.equal(later.open(sealed), undefined);
+  t.equal(later.verifySession(sealed), undefined);
 });
 
 t.test('signing out ends the session', async (t) => {
   const sessions = createSessions(worldAt(0), 'key');
   const sealed = sessions.seal(admin);
   sessions.revoke(sealed);
-  t.equal(sessions.open(sealed), undefined);
+  t.equal(sessions.verifySession(sealed), undefined);
 });

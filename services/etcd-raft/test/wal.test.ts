@@ -38,11 +38,11 @@ async function simulated<T>(
   return result.value;
 }
 
-const open = (world: World) => Wal.open(world.disk, '/wal', silentTelemetry(world, 'etcd-raft', 'test').log);
+const openWal = (world: World) => Wal.open(world.disk, '/wal', silentTelemetry(world, 'etcd-raft', 'test').log);
 const segment = '/wal/0000000000000001.wal';
 
 async function fill(world: World, count: number): Promise<void> {
-  const { wal } = await open(world);
+  const { wal } = await openWal(world);
   for (let index = 1; index <= count; index += 1) await wal.append({ hardState, entries: [entry(index)] });
   await wal.close();
 }
@@ -50,9 +50,9 @@ async function fill(world: World, count: number): Promise<void> {
 t.test('appended entries survive a restart; a later entry replaces those from its index on', async (t) => {
   const contents = await simulated(1, async (world) => {
     await fill(world, 5);
-    const { wal } = await open(world);
+    const { wal } = await openWal(world);
     await wal.append({ hardState: { ...hardState, term: 2 }, entries: [entry(4, 2)] });
-    return (await open(world)).contents;
+    return (await openWal(world)).contents;
   });
   t.strictSame(
     contents.entries.map(({ index, term }) => [index, term]),
@@ -77,9 +77,9 @@ t.test('the incomplete end of a log after a crash is removed, and appending cont
       await fill(world, 3);
       const file = await world.disk.open(segment);
       await file.truncate((await writtenBytes(world)) - cut);
-      const { wal } = await open(world);
+      const { wal } = await openWal(world);
       await wal.append({ entries: [entry(3, 2)] });
-      return (await open(world)).contents;
+      return (await openWal(world)).contents;
     });
     t.strictSame(
       contents.entries.map(({ index, term }) => [index, term]),
@@ -95,7 +95,7 @@ t.test('the incomplete end of a log after a crash is removed, and appending cont
 
 t.test('segments are preallocated, and a full segment is truncated after its last frame', async (t) => {
   const { sizes, full, written, count } = await simulated(1, async (world) => {
-    const { wal } = await open(world);
+    const { wal } = await openWal(world);
     const file = await world.disk.open(segment);
     const sizes = new Set<number>();
     for (let index = 1; index <= 100; index += 1) {
@@ -105,7 +105,7 @@ t.test('segments are preallocated, and a full segment is truncated after its las
     const large = { ...entry(101), data: new Uint8Array(17 * 2 ** 20).fill(1) };
     await wal.append({ entries: [large] });
     await wal.append({ entries: [entry(102)] });
-    const { contents } = await open(world);
+    const { contents } = await openWal(world);
     return {
       sizes,
       full: await file.size(),
@@ -123,7 +123,7 @@ t.test('a damaged record before an intact one is refused, with file, offset and 
     await fill(world, 5);
     const file = await world.disk.open(segment);
     await file.write(300, [new Uint8Array([1, 2, 3, 4])]);
-    return open(world);
+    return openWal(world);
   });
   await t.rejects(damaged, WalCorruptionError);
   await t.rejects(damaged, /0000000000000001\.wal is damaged at byte \d+.*kubelab replace/);
@@ -134,7 +134,7 @@ t.test('after a crash during an unsynced write, all acknowledged data are found'
     const simulation = createSimulation({ seed });
     let acknowledged = 0;
     const write = async () => {
-      const { wal } = await open(simulation.world('host'));
+      const { wal } = await openWal(simulation.world('host'));
       for (let index = 1; ; index += 1) {
         await wal.append({ hardState, entries: [entry(index), entry(index + 1)].slice(0, 1) });
         acknowledged = index;
@@ -144,7 +144,7 @@ t.test('after a crash during an unsynced write, all acknowledged data are found'
     await simulation.run({ untilMs: 5 + (seed % 20) });
     simulation.crash('host');
     let recoveredCount = -1;
-    void open(simulation.world('host')).then(({ contents }) => {
+    void openWal(simulation.world('host')).then(({ contents }) => {
       recoveredCount = contents.entries.length;
     });
     await simulation.run({ untilMs: 10_000, until: () => recoveredCount >= 0 });
@@ -154,7 +154,7 @@ t.test('after a crash during an unsynced write, all acknowledged data are found'
 
 t.test('after a full disk has failed one append, all further ones fail', async (t) => {
   await simulated(1, async (world, simulation) => {
-    const { wal } = await open(world);
+    const { wal } = await openWal(world);
     await wal.append({ hardState, entries: [entry(1)] });
     simulation.diskFaults('host').full = true;
     await t.rejects(wal.append({ entries: [entry(2)] }), /no space left/);
@@ -165,16 +165,16 @@ t.test('after a full disk has failed one append, all further ones fail', async (
 
 t.test('a vote survives the removal of old segments, even after a crash during rotation', async (t) => {
   const result = await simulated(1, async (world) => {
-    const { wal } = await open(world);
+    const { wal } = await openWal(world);
     await wal.append({ hardState: { term: 7, votedFor: 'b', commit: 0 }, entries: [entry(1)] });
     await wal.close();
     // A segment without a header: the process crashed right after it created the file.
     await (await world.disk.open(segment)).truncate(await writtenBytes(world));
     await (await world.disk.open('/wal/0000000000000002.wal', { create: true })).close();
-    const again = (await open(world)).wal;
+    const again = (await openWal(world)).wal;
     await again.append({ entries: [entry(2)] });
     await again.releaseTo(1);
-    return { fileNames: await world.disk.list('/wal'), contents: (await open(world)).contents };
+    return { fileNames: await world.disk.list('/wal'), contents: (await openWal(world)).contents };
   });
   t.strictSame(result.fileNames, ['0000000000000002.wal']);
   t.strictSame(result.contents.hardState, { term: 7, votedFor: 'b', commit: 0 });
@@ -182,7 +182,7 @@ t.test('a vote survives the removal of old segments, even after a crash during r
 
 t.test('a log of another format is refused with instructions', async (t) => {
   const opened = simulated(1, async (world) => {
-    const { wal } = await open(world);
+    const { wal } = await openWal(world);
     await wal.append({ entries: [entry(1)] });
     await wal.close();
     const bytes = await world.disk.readFile(segment);
@@ -197,14 +197,14 @@ t.test('a log of another format is refused with instructions', async (t) => {
     header.writeUInt32LE(crc32(plain), 16);
     header.writeUInt32LE(crc32(header.subarray(0, 20)), 20);
     await world.disk.writeFileAtomic(segment, Buffer.concat([header, plain]));
-    return open(world);
+    return openWal(world);
   });
   await t.rejects(opened, /format 1.*Start the version that wrote it/);
 });
 
 t.test('a log of a newer version is not reported as damaged, and stays unchanged', async (t) => {
   const { openError, bytesBefore, after } = await simulated(1, async (world) => {
-    const { wal } = await open(world);
+    const { wal } = await openWal(world);
     await wal.append({ entries: [entry(1)] });
     await wal.close();
     const bytes = Buffer.from(await world.disk.readFile(segment));
@@ -215,7 +215,7 @@ t.test('a log of a newer version is not reported as damaged, and stays unchanged
     bytes.writeUInt32LE(crc32(payload), 16);
     bytes.writeUInt32LE(crc32(bytes.subarray(0, 20)), 20);
     await world.disk.writeFileAtomic(segment, bytes);
-    const openError = await open(world).then(
+    const openError = await openWal(world).then(
       () => undefined,
       (error: unknown) => error,
     );

@@ -256,7 +256,7 @@ t.test('a node that recovers before it is tainted resolves its incident', async 
 });
 
 t.test('a scheduling failure is ignored for a bound pod, but counts if the pod was recreated', async (t) => {
-  const open = (...kinds: StepKind[]) =>
+  const openProblems = (...kinds: StepKind[]) =>
     reports([
       createStep(0, 'node-1', 'component.ended'),
       ...(['node.lost', 'node.tainted'] as const).map((kind) =>
@@ -266,8 +266,8 @@ t.test('a scheduling failure is ignored for a bound pod, but counts if the pod w
         createStep(index + 1, 'scheduler-0', kind, { subject: 'pod/default/web-0', ...suspects('node-1') }),
       ),
     ])[0]?.open.join();
-  t.equal(open('pod.bound', 'pod.ready', 'pod.unschedulable'), 'node-1 is down');
-  t.match(open('pod.bound', 'pod.created', 'pod.unschedulable'), 'fits on no node');
+  t.equal(openProblems('pod.bound', 'pod.ready', 'pod.unschedulable'), 'node-1 is down');
+  t.match(openProblems('pod.bound', 'pod.created', 'pod.unschedulable'), 'fits on no node');
 });
 
 t.test('a stall just after a quick failover does not change the recovery time', async (t) => {

@@ -177,8 +177,8 @@ function openDataPlane(world: World, config: KubeProxyConfig, dependencies: Plan
       if (plane.reportsShared) dependencies.events.record(service, event);
     },
   });
-  const open = config.simulatedPlane ?? ((options) => new DataPlane(options));
-  const plane: ServicePlane = open({
+  const createPlane = config.simulatedPlane ?? ((options) => new DataPlane(options));
+  const plane: ServicePlane = createPlane({
     world,
     telemetry,
     meetingAddress,

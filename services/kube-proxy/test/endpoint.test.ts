@@ -65,14 +65,14 @@ t.test(
       if (step.kind === 'api.hung')
         waits.push([step.subject, Math.round((step.untilMs ?? 0) - (step.timeMs ?? 0))]);
     };
-    const open = async (): Promise<{ client: Socket; backend: Socket }> => {
+    const openConnection = async (): Promise<{ client: Socket; backend: Socket }> => {
       const client = connect(front.address);
       client.write('hello');
       const [backend] = await once(server, 'connection');
       await once(backend, 'data');
       return { client, backend };
     };
-    const [abandoned, waitingConnection, laterConnection] = [await open(), await open(), await open()];
+    const [abandoned, waitingConnection, laterConnection] = [await openConnection(), await openConnection(), await openConnection()];
     abandoned.client.end();
     await once(abandoned.backend, 'end');
     for (const [{ client, backend }, afterMs] of [

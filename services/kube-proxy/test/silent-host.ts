@@ -137,11 +137,11 @@ async function observe(socket: Socket, writes: string | undefined): Promise<Resu
 
 const report: SilenceReport = {};
 const observers: (() => Promise<void>)[] = [];
-for (const [path, open] of Object.entries(paths)) {
+for (const [path, openConnection] of Object.entries(paths)) {
   const results: Record<string, Result> = {};
   report[path] = results;
   for (const [name, { keepAlive = false, userTimeoutMs = 0, writes }] of Object.entries(clients)) {
-    const socket = await open();
+    const socket = await openConnection();
     socket.write('a');
     await once(socket, 'data');
     socket.setKeepAlive(keepAlive, 1_000);

@@ -15,11 +15,11 @@ interface Test {
 
 function bind(t: Test, address: string, port = 0): Promise<Socket> {
   const socket = createSocket('udp4');
-  let open = true;
+  let isOpen = true;
   socket.on('close', () => {
-    open = false;
+    isOpen = false;
   });
-  t.teardown(() => open && socket.close());
+  t.teardown(() => isOpen && socket.close());
   return new Promise((resolve, reject) => {
     socket.on('error', reject);
     socket.bind(port, address, () => resolve(socket));

@@ -64,13 +64,13 @@ export function startKubelet(directory: string, api: PodApi): Promise<TestKubele
 }
 
 export async function startKubeletOn<R extends ContainerRuntime>(
-  open: (directory: string) => Promise<R>,
+  openRuntime: (directory: string) => Promise<R>,
   directory: string,
   api: PodApi,
   restartBackoffMs = 10_000,
 ): Promise<TestKubelet<R>> {
   await writeImageCatalogue(world, `${directory}/images`);
-  const runtime = await open(directory);
+  const runtime = await openRuntime(directory);
   const client = new Client(api);
   const events = new EventRecorder({ world, log, client, component: 'kubelet', host: 'node-1' });
   const shared = { world, log, client, runtime, events };

@@ -15,7 +15,7 @@ export function apiTransport(
   addresses: readonly Address[],
   tls: TlsMaterial,
 ): ApiTransport {
-  const open = async () => {
+  const openTransport = async () => {
     const reasons: string[] = [];
     for (const address of addresses) {
       try {
@@ -36,7 +36,7 @@ export function apiTransport(
   };
   let opened: Promise<ApiTransport> | undefined;
   const transport = () => {
-    opened ??= open();
+    opened ??= openTransport();
     return opened;
   };
   return {

@@ -55,7 +55,7 @@ export class DashboardServer {
   /** Handles a message from the dashboard. Handling is deferred until the cluster is ready. */
   receive(message: DashboardMessage): void {
     const isFollowUp = message.type === 'send' || message.type === 'close';
-    const exchange = isFollowUp ? this.#exchanges.get(message.id) : this.#open(message.id);
+    const exchange = isFollowUp ? this.#exchanges.get(message.id) : this.#openExchange(message.id);
     if (exchange === undefined) return;
     this.#serve(message, exchange).catch((error: unknown) =>
       exchange.reply({ type: 'end', error: errorText(error) }),
@@ -69,7 +69,7 @@ export class DashboardServer {
     await viewer.stop();
   }
 
-  #open(id: number): Exchange {
+  #openExchange(id: number): Exchange {
     const over = new AbortController();
     const exchange: OpenExchange = {
       over,

@@ -48,7 +48,7 @@ export class ComponentCaller {
 
   async *download(name: string, method: string, head: object): AsyncGenerator<Message> {
     try {
-      yield* await this.#open(name, method, head);
+      yield* await this.#openStream(name, method, head);
     } catch (error) {
       throw toCallError(name, error);
     }
@@ -62,7 +62,7 @@ export class ComponentCaller {
     chunks: AsyncIterable<Uint8Array>,
   ): Promise<unknown> {
     try {
-      const stream = await this.#open(name, method, head);
+      const stream = await this.#openStream(name, method, head);
       for await (const payload of chunks) {
         await stream.writable();
         if (!stream.send({ head: null, payload })) break;
@@ -81,7 +81,7 @@ export class ComponentCaller {
     await Promise.all([...this.#clients.values()].map((client) => client.close()));
   }
 
-  async #open(name: string, method: string, head: object) {
+  async #openStream(name: string, method: string, head: object) {
     const options = { deadlineMs: Number.POSITIVE_INFINITY };
     return (await this.#connected(name)).openStream(method, { head, payload: noBytes }, options);
   }

@@ -16,7 +16,7 @@ export interface ProgramFile {
   /** Whether the user of this process may execute the file. */
   readonly isExecutable: boolean;
   /** Whether the file mode grants this permission to "others". */
-  isOpenToOthers(use: 'read' | 'execute'): boolean;
+  allowsOthers(use: 'read' | 'execute'): boolean;
 }
 
 const isAllowed = (path: string, mode: number) =>
@@ -35,6 +35,6 @@ export async function inspectFile(path: string): Promise<ProgramFile | 'missing'
   return {
     format: formats.find(([, magicPattern]) => magicPattern.test(buffer.toString('hex')))?.[0],
     isExecutable: await isAllowed(path, constants.X_OK),
-    isOpenToOthers: (use) => (status.mode & (use === 'read' ? constants.S_IROTH : constants.S_IXOTH)) !== 0,
+    allowsOthers: (use) => (status.mode & (use === 'read' ? constants.S_IROTH : constants.S_IXOTH)) !== 0,
   };
 }

@@ -58,7 +58,7 @@ async function fileProblem(path: string, inContainer: boolean): Promise<string |
     return `${path} cannot be mounted: copy it into the directory that contains docker-compose.yml, using a path without : or $`;
   // The component's container has no capabilities, so it can use the file only if the mode bits for "others"
   // allow that.
-  if (inContainer && !file.isOpenToOthers(isNodeScript(path) ? 'read' : 'execute'))
+  if (inContainer && !file.allowsOthers(isNodeScript(path) ? 'read' : 'execute'))
     return `the container is not allowed to run ${path}; run 'chmod a+rx' on it`;
   if (isNodeScript(path)) return undefined;
   if (!file.isExecutable) return `${path} is not executable; run 'chmod +x' on it`;

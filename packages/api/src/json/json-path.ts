@@ -55,10 +55,10 @@ const keywordOf = ([first]: Path) => (first?.is === 'word' ? first.name : undefi
 
 /** Returns the position of the `{end}` of the range at `start`, or -1. */
 function endOf(paths: readonly Path[], start: number): number {
-  let open = 0;
+  let openRanges = 0;
   return paths.findIndex((path, at) => {
-    if (at >= start) open += Number(keywordOf(path) === 'range') - Number(keywordOf(path) === 'end');
-    return at > start && open === 0;
+    if (at >= start) openRanges += Number(keywordOf(path) === 'range') - Number(keywordOf(path) === 'end');
+    return at > start && openRanges === 0;
   });
 }
 

@@ -116,8 +116,8 @@ class Parser {
   }
 
   #values(): string[] {
-    const open = this.take();
-    if (open.type !== '(') throw parseError(`${foundText(open)} expected: '('`);
+    const openingToken = this.take();
+    if (openingToken.type !== '(') throw parseError(`${foundText(openingToken)} expected: '('`);
     const firstToken = this.peek();
     if (![')', ',', 'identifier'].includes(firstToken.type))
       throw parseError(`${foundText(firstToken)}, expected: ',', ')' or identifier`);

@@ -40,7 +40,7 @@ function openAnonymous(content: Uint8Array): number {
   let cause: unknown;
   for (const parent of parents) {
     try {
-      return openIn(mkdtempSync(`${parent}/kubelab-launcher-`), content);
+      return writeAndUnlink(mkdtempSync(`${parent}/kubelab-launcher-`), content);
     } catch (error) {
       cause = error;
     }
@@ -48,7 +48,7 @@ function openAnonymous(content: Uint8Array): number {
   throw new Error(`none of ${parents.join(', ')} is writable and allows executables; set TMPDIR`, { cause });
 }
 
-function openIn(directory: string, content: Uint8Array): number {
+function writeAndUnlink(directory: string, content: Uint8Array): number {
   const path = `${directory}/file`;
   try {
     writeFileSync(path, content, { mode: 0o500 });

@@ -40,7 +40,7 @@ export class GrpcChannel {
   #send(path: string, request: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       const fail = (code: number, message: string) => reject(new GrpcError(code, message));
-      const stream = this.#open(fail).request({
+      const stream = this.#ensureSession(fail).request({
         ':method': 'POST',
         ':path': path,
         'content-type': 'application/grpc',
@@ -88,7 +88,7 @@ export class GrpcChannel {
   }
 
   /** Connects on first use, and again after the connection has closed. */
-  #open(fail: (code: number, message: string) => void): ClientHttp2Session {
+  #ensureSession(fail: (code: number, message: string) => void): ClientHttp2Session {
     if (this.#session !== undefined && !this.#session.closed && !this.#session.destroyed)
       return this.#session;
     const target = this.#target;

@@ -73,37 +73,37 @@ export async function anonymousPipes(shellPath: string): Promise<ChildPipes> {
 async function namedPipes(): Promise<ChildPipes> {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-pipes-'));
   const paths = ['0', '1', '2'].map((name) => join(folder, name));
-  const open: number[] = [];
+  const heldDescriptors: number[] = [];
   try {
     await execFileAsync('mkfifo', ['-m', '600', ...paths]);
     // Opening a FIFO for both reading and writing never blocks, and while it is open,
     // other opens do not block either.
-    for (const path of paths) open.push(openSync(path, O_RDWR | O_NONBLOCK));
+    for (const path of paths) heldDescriptors.push(openSync(path, O_RDWR | O_NONBLOCK));
     return openPipeEnds(paths);
   } finally {
-    for (const descriptor of open) closeSync(descriptor);
+    for (const descriptor of heldDescriptors) closeSync(descriptor);
     await rm(folder, { recursive: true, force: true });
   }
 }
 
 function openPipeEnds([input = '', output = '', errors = '']: readonly string[]): ChildPipes {
   const opened: number[] = [];
-  const open = (path: string, flags: number): number => {
+  const openTracked = (path: string, flags: number): number => {
     const descriptor = openSync(path, flags);
     opened.push(descriptor);
     return descriptor;
   };
   try {
     const descriptors: [number, number, number] = [
-      open(input, O_RDONLY),
-      open(output, O_WRONLY),
-      open(errors, O_WRONLY),
+      openTracked(input, O_RDONLY),
+      openTracked(output, O_WRONLY),
+      openTracked(errors, O_WRONLY),
     ];
     const reader = (path: string) =>
-      new Socket({ fd: open(path, O_RDONLY | O_NONBLOCK), readable: true, writable: false });
+      new Socket({ fd: openTracked(path, O_RDONLY | O_NONBLOCK), readable: true, writable: false });
     return {
       descriptors,
-      stdin: new Socket({ fd: open(input, O_WRONLY | O_NONBLOCK), readable: false, writable: true }),
+      stdin: new Socket({ fd: openTracked(input, O_WRONLY | O_NONBLOCK), readable: false, writable: true }),
       stdout: reader(output),
       stderr: reader(errors),
       closeDescriptors: () => {

@@ -51,7 +51,7 @@ interface HostListener {
   readonly host: string;
   /** Connections refer to this instead of the listener, whose options keep its whole process in memory. */
   readonly id: symbol;
-  open: boolean;
+  isOpen: boolean;
 }
 
 /** All connections between simulated hosts. Host names are addresses. */
@@ -128,13 +128,13 @@ export class SimulatedNetwork {
         }
         if (signal?.aborted === true) throw new NetworkError('aborted', 'given up');
         const listener = this.#listeners.get(keyOf(address));
-        if (listener === undefined || !listener.open || !kernel.isUp(listener.host)) {
+        if (listener === undefined || !listener.isOpen || !kernel.isUp(listener.host)) {
           throw new NetworkError('refused', `nobody listens on ${address.host}:${address.port}`);
         }
         const pipe = new Pipe(kernel, this, { host, identity: tls.identity, messageBytesMax }, listener);
         this.#pipes.add(pipe);
         kernel.scheduleOn(listener.host, this.delayMs(host, listener.host), () => {
-          if (listener.open) listener.options.accept(pipe.server);
+          if (listener.isOpen) listener.options.accept(pipe.server);
           else pipe.server.close(1001, 'not listening');
         });
         await kernel.delayOn(host, 2 * this.delayMs(host, address.host));
@@ -150,12 +150,12 @@ export class SimulatedNetwork {
     await this.#kernel.delayOn(host, 0.05);
     if (this.#listeners.has(keyOf(address)))
       throw new NetworkError('addressInUse', `${host}:${port} is in use`);
-    const listener: HostListener = { options, host, id: Symbol(), open: true };
+    const listener: HostListener = { options, host, id: Symbol(), isOpen: true };
     this.#listeners.set(keyOf(address), listener);
     return {
       address,
       close: async () => {
-        listener.open = false;
+        listener.isOpen = false;
         if (this.#listeners.get(keyOf(address)) === listener) this.#listeners.delete(keyOf(address));
         for (const pipe of [...this.#pipes])
           if (pipe.listenerId === listener.id) pipe.server.close(1001, 'the listener closed');

@@ -9,17 +9,17 @@ import { type KubeletLink, type LinkOptions, responseDeadlineMs } from './contra
 export function wireLink({ context, tls, nodeName, address, call }: LinkOptions): KubeletLink {
   const client = dialWire(context, { addresses: [address], tls, to: nodeName });
   const ofCall = call === undefined ? {} : { signal: call.signal, trace: call.trace };
-  const open = (method: string, head: object, deadlineMs = Number.POSITIVE_INFINITY) =>
+  const openStream = (method: string, head: object, deadlineMs = Number.POSITIVE_INFINITY) =>
     client.openStream(method, { head, payload: noBytes }, { deadlineMs, ...ofCall });
   return {
     logs: (container, options) =>
-      open(
+      openStream(
         'kubelet.containerLogs',
         { ...container, ...options },
         options.follow === undefined ? responseDeadlineMs : Number.POSITIVE_INFINITY,
       ),
-    command: (type, request) => open(type === 'exec' ? 'kubelet.exec' : 'kubelet.attach', request),
-    port: ({ uid }, port) => open('kubelet.portForward', { uid, port }),
+    command: (type, request) => openStream(type === 'exec' ? 'kubelet.exec' : 'kubelet.attach', request),
+    port: ({ uid }, port) => openStream('kubelet.portForward', { uid, port }),
     page: async (path) => {
       const { head, payload } = await client.request(
         'kubelet.page',

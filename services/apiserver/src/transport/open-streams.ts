@@ -7,7 +7,7 @@ import { type Query, readBoolean } from '../request/request-info.js';
  * not cut off, because clients would mistake a truncated response for a complete one.
  */
 export class OpenStreams {
-  readonly #open = new Set<AbortController>();
+  readonly #controllers = new Set<AbortController>();
   #isStopping = false;
 
   /**
@@ -18,12 +18,12 @@ export class OpenStreams {
     const isEndless = messages === 'events' || (messages === 'bytes' && readBoolean(query, 'follow'));
     if (body instanceof Uint8Array || !isEndless) return () => {};
     if (this.#isStopping) controller.abort();
-    this.#open.add(controller);
-    return () => this.#open.delete(controller);
+    this.#controllers.add(controller);
+    return () => this.#controllers.delete(controller);
   }
 
   abortAll(): void {
     this.#isStopping = true;
-    for (const controller of this.#open) controller.abort();
+    for (const controller of this.#controllers) controller.abort();
   }
 }

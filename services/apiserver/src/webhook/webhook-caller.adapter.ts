@@ -41,13 +41,13 @@ class StaleConnectionError extends Error {}
 /** Calls webhooks by HTTPS. Calls share connections if their server, endpoints and CA bundle are the same. */
 export class WebhookConnections {
   readonly #pools = new Set<Pool>();
-  readonly #open: OpenConnection;
+  readonly #openConnection: OpenConnection;
   /** Resumes API requests in one batch if their webhook responses arrive at the same time. */
   readonly #cohorts: RequestBatcher;
 
-  constructor(timers: Timers, open = openDirectly) {
+  constructor(timers: Timers, openConnection = openDirectly) {
     this.#cohorts = new RequestBatcher(timers);
-    this.#open = open;
+    this.#openConnection = openConnection;
   }
 
   readonly call: WebhookCaller = async (target, body) => {
@@ -79,7 +79,7 @@ export class WebhookConnections {
       else if (pool.origin === origin && pool.target.caPem === target.caPem) return pool;
     const secureContext = secureContextOf(target);
     const pool = {
-      agent: new DialingAgent(() => dial(this.#open, url, target, secureContext)),
+      agent: new DialingAgent(() => dial(this.#openConnection, url, target, secureContext)),
       target,
       origin,
       expiresAtMs: nowMs + poolAgeMaxMs,
@@ -105,13 +105,13 @@ function secureContextOf({ caPem }: WebhookTarget): SecureContext {
 
 /** The certificate must match the URL's host, even if `connectTo` names a different host. */
 async function dial(
-  open: OpenConnection,
+  openConnection: OpenConnection,
   { hostname, port }: URL,
   { connectTo, caPem }: WebhookTarget,
   secureContext: SecureContext,
 ): Promise<TLSSocket> {
   const name = hostname.replace(/^\[|\]$/g, '');
-  const plain = await open(connectTo ?? { host: name, port: Number(port || 443) });
+  const plain = await openConnection(connectTo ?? { host: name, port: Number(port || 443) });
   return new Promise((resolve, reject) => {
     const socket = connect({
       socket: plain,

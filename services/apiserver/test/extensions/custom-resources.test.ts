@@ -239,8 +239,8 @@ t.test('the metadata of an embedded object may only have fields of ObjectMeta', 
     type: 'object',
     properties: { spec: { type: 'object', properties: { template } } },
   };
-  const open = { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema } };
-  await createCrd(server, crdOf(cronTabs, [open]));
+  const embeddedVersion = { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema } };
+  await createCrd(server, crdOf(cronTabs, [embeddedVersion]));
   const spec = {
     template: { apiVersion: 'v1', kind: 'Any', metadata: { name: 'inner', bogus: 1 }, free: 1 },
   };
@@ -387,12 +387,12 @@ t.test('objects are deleted before their CRD', async (t) => {
 
 t.test('custom kinds with the name of a built-in one are not confused with it', async (t) => {
   const [server] = await twoServers(t);
-  const open = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
+  const freeFormSchema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
   const any = {
     name: 'v1',
     served: true,
     storage: true,
-    schema: { openAPIV3Schema: { type: 'object', properties: { spec: open } } },
+    schema: { openAPIV3Schema: { type: 'object', properties: { spec: freeFormSchema } } },
   };
   for (const kind of ['Node', 'Namespace']) {
     const plural = `${kind.toLowerCase()}s`;

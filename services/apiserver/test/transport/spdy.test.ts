@@ -44,7 +44,7 @@ class Client {
     },
   };
 
-  async open(stream: number, headers: Readonly<Record<string, string>>, fin = false): Promise<void> {
+  async openStream(stream: number, headers: Readonly<Record<string, string>>, fin = false): Promise<void> {
     this.up.put(synStreamFrame(stream, await this.#codec.encode(new Map(Object.entries(headers))), fin));
     await this.waitForFrame((frame) => frame.type === 'synReply' && frame.stream === stream);
   }
@@ -148,11 +148,11 @@ t.test('exec: each channel is a stream, and the last message a Status', async (t
   };
   incoming.put({ head: { channel: channels.stdout }, payload: bytes('early ') });
   const served = commandOverSpdy(world, client.transport, { type: 'command', requestedStreams, stream, close });
-  await client.open(1, { streamtype: 'error' }, true);
-  await client.open(3, { streamtype: 'stdin' });
+  await client.openStream(1, { streamtype: 'error' }, true);
+  await client.openStream(3, { streamtype: 'stdin' });
   t.equal(client.received(5), '', 'nothing is sent before every stream is open');
-  await client.open(5, { streamtype: 'stdout' });
-  await client.open(7, { streamType: 'stderr' });
+  await client.openStream(5, { streamtype: 'stdout' });
+  await client.openStream(7, { streamType: 'stderr' });
   client.sendFrames(dataFrames(3, bytes('hello')), finFrame(3), pingFrame(1));
   t.match(await sent.next(), { value: { head: { channel: 0 }, payload: bytes('hello') } });
   t.match(await sent.next(), { value: { head: { channel: 0, end: true } } });
@@ -176,8 +176,8 @@ t.test('a lost kubelet connection is reported on the error stream', async (t) =>
   const requestedStreams = { stdin: false, stdout: true, stderr: false, tty: false };
   const close = () => {};
   const served = commandOverSpdy(world, client.transport, { type: 'command', requestedStreams, stream, close });
-  await client.open(1, { streamtype: 'error' });
-  await client.open(3, { streamtype: 'stdout' });
+  await client.openStream(1, { streamtype: 'error' });
+  await client.openStream(3, { streamtype: 'stdout' });
   incoming.end(new WireError('unavailable', 'the connection closed'));
   await client.ended(1);
   t.match(client.received(1), /"status":"Failure".*the connection closed/);
@@ -197,10 +197,10 @@ t.test('forwarded connections are separate pairs of streams', async (t) => {
     closed = true;
   };
   const served = portForwardOverSpdy(client.transport, { type: 'portForward', ports: [], dial, close });
-  await client.open(1, { streamtype: 'error', port: '80', requestid: '0' }, true);
-  await client.open(3, { streamtype: 'data', port: '80', requestid: '0' });
-  await client.open(5, { streamtype: 'error', port: '81', requestid: '1' }, true);
-  await client.open(7, { streamtype: 'data', port: '81', requestid: '1' });
+  await client.openStream(1, { streamtype: 'error', port: '80', requestid: '0' }, true);
+  await client.openStream(3, { streamtype: 'data', port: '80', requestid: '0' });
+  await client.openStream(5, { streamtype: 'error', port: '81', requestid: '1' }, true);
+  await client.openStream(7, { streamtype: 'data', port: '81', requestid: '1' });
   const [workingStream, refusedStream] = [wires.get(80), wires.get(81)];
   if (workingStream === undefined || refusedStream === undefined) throw new Error('not dialled');
   refusedStream.incoming.end(new WireError('failedPrecondition', 'connection refused'));

@@ -128,7 +128,7 @@ export class StoreVerdict {
     this.#checkedToMs = world.clock.nowMs();
     const revision = await this.#revision(maintenanceStore);
     if (revision === undefined || this.#stopping.signal.aborted) return;
-    this.#window = this.#open(1, revision + 1);
+    this.#window = this.#openWindow(1, revision + 1);
     for (let index = 0; index < clients; index += 1) this.#startClient(`client-${index}`);
     // One client for each member, to catch stale responses: such a client keeps querying a partitioned leader
     // after the other members have elected a new leader.
@@ -155,10 +155,10 @@ export class StoreVerdict {
   }
 
   status(): StoreStatus {
-    const open = this.#unjudged();
+    const uncheckedWindows = this.#unjudged();
     return {
-      operations: this.#operations + open.reduce((sum, { recorder }) => sum + recorder.answered, 0),
-      unknown: this.#unknown + open.reduce((sum, { recorder }) => sum + recorder.unknown, 0),
+      operations: this.#operations + uncheckedWindows.reduce((sum, { recorder }) => sum + recorder.answered, 0),
+      unknown: this.#unknown + uncheckedWindows.reduce((sum, { recorder }) => sum + recorder.unknown, 0),
       checkedTo: Math.round(this.#checkedToMs),
       linearizable: this.#finding !== undefined ? false : this.#judgedWindows > 0 ? true : null,
       undecided: this.#undecided,
@@ -193,7 +193,7 @@ export class StoreVerdict {
     return undefined;
   }
 
-  #open(number: number, startRevision: number): Window {
+  #openWindow(number: number, startRevision: number): Window {
     const { world } = this.#dependencies;
     const prefix = `${this.#root}${String(number).padStart(8, '0')}/`;
     const recorder = new Recorder();
@@ -219,7 +219,7 @@ export class StoreVerdict {
     const seen = previousWindow.recorder.revisions.reduce((most, { revision }) => Math.max(most, revision), 0);
     // The new prefix has no history, so the watches can start at any revision that the store has reached.
     const startRevision = Math.max(seen, this.#latest?.revision ?? 0, 1);
-    this.#window = this.#open(previousWindow.number + 1, startRevision);
+    this.#window = this.#openWindow(previousWindow.number + 1, startRevision);
     this.#close(previousWindow);
   }
 

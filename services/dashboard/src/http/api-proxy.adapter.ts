@@ -170,7 +170,7 @@ class UpstreamPool {
 
   attempt(request: IncomingMessage, response: ServerResponse, target: Target, body: Buffer): void {
     const { log } = this.#options;
-    const upstream = this.#open(request, target);
+    const upstream = this.#createRequest(request, target);
     const dial = watchDial(upstream);
     const limit = isStream(target.path) || request.method !== 'GET' ? undefined : startReadTimeout(upstream);
     upstream.on('close', () => clearTimeout(limit));
@@ -203,7 +203,7 @@ class UpstreamPool {
 
   /** Forwards an upgrade request, then pipes the two sockets together. */
   join(request: IncomingMessage, socket: Duplex, head: Buffer, target: Target): void {
-    const upstream = this.#open(request, target, request.headers.upgrade ?? '');
+    const upstream = this.#createRequest(request, target, request.headers.upgrade ?? '');
     watchDial(upstream);
     upstream.on('upgrade', (response, upstreamSocket, upstreamHead) => {
       this.#lastResponsive = target.address;
@@ -228,7 +228,7 @@ class UpstreamPool {
     upstream.end();
   }
 
-  #open(
+  #createRequest(
     request: IncomingMessage,
     { path, visitor, address, accept }: Target,
     upgrade?: string,

@@ -143,7 +143,7 @@ function authenticate(
     return { secure, url, cookieName, certificate: true, visitor, sealed: undefined };
   }
   const sealed = bearer ?? cookie(request, cookieName);
-  const visitor = sealed === undefined ? undefined : sessions.open(sealed);
+  const visitor = sealed === undefined ? undefined : sessions.verifySession(sealed);
   return { secure, url, cookieName, certificate: false, visitor, sealed };
 }
 
@@ -173,7 +173,7 @@ async function serve(
   if (why !== undefined) return sendText(response, 403, `${why}\n`);
   if (url.pathname === '/login')
     return isBrowser(request)
-      ? openPage(options, request, response, url)
+      ? serveSignInPage(options, request, response, url)
       : signInWithCookie(options, context, response);
   const isApi = apiPaths.test(url.pathname);
   if (!isApi && !url.pathname.startsWith('/dashboard/'))
@@ -219,7 +219,7 @@ const usedLinkMessage =
  * Serves the page itself when a browser opens a sign-in link. The page exchanges the token for a session
  * (`signIn`) and stores it.
  */
-function openPage(options: WebServerOptions, request: IncomingMessage, response: ServerResponse, url: URL) {
+function serveSignInPage(options: WebServerOptions, request: IncomingMessage, response: ServerResponse, url: URL) {
   if (!options.sessions.isOpen(url.searchParams.get('token') ?? ''))
     return sendText(response, 403, `${usedLinkMessage}\n`);
   return serveAsset(options, request, response, '/');

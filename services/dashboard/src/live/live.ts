@@ -27,7 +27,7 @@ export interface LiveData {
    * the request parameters.
    */
   relay(component: string, method: string, visitor?: Identity): SocketHandler;
-  readonly openMessage: MessageFeed['open'];
+  readonly openMessage: MessageFeed['getDetails'];
   stop(): void;
 }
 
@@ -57,7 +57,7 @@ export function createLiveData(
     join: () => viewers.join(),
     joinApiHealth: () => api.join(),
     relay: (component, method, visitor) => relay(clients, component, method, visitor),
-    openMessage: (messageRef) => feed.open(messageRef),
+    openMessage: (messageRef) => feed.getDetails(messageRef),
     stop: () => {
       polls.stop();
       viewers.stop();

@@ -61,7 +61,7 @@ export class MessageFeed {
    * Returns the details of the archived message that matches `{ from, to, kind, key, timeMs, id? }`. The ID
    * distinguishes identical messages within the same millisecond.
    */
-  open(messageRef: unknown): OpenedMessage {
+  getDetails(messageRef: unknown): OpenedMessage {
     if (!isRecord(messageRef)) throw new WireError('invalidArgument', 'expected { from, to, kind, key, timeMs }');
     const [matchingMessage] = this.archive.select(
       (message) =>

@@ -6,23 +6,23 @@ import type { Listener, ListenOptions, Network, World } from '@kubelab/world';
  * crash.
  */
 export function withRetainedPort(world: World): World {
-  let open: { readonly listener: Listener; options: ListenOptions } | undefined;
+  let openPort: { readonly listener: Listener; options: ListenOptions } | undefined;
   const network: Network = {
     connect: (options) => world.network.connect(options),
     listen: async (options) => {
-      open ??= {
+      openPort ??= {
         options,
         listener: await world.network.listen({
           ...options,
-          accept: (connection) => (open?.options ?? options).accept(connection),
+          accept: (connection) => (openPort?.options ?? options).accept(connection),
         }),
       };
-      open.options = options;
-      const port = open;
+      openPort.options = options;
+      const port = openPort;
       const close = async () => {
         // A later listen() call has taken over the port, so the socket stays open.
         if (port.options !== options) return;
-        open = undefined;
+        openPort = undefined;
         await port.listener.close();
       };
       return { address: port.listener.address, close };

@@ -90,10 +90,10 @@ export class WatchSession {
       this.#refuse(`more than ${watchesMax} watches on one stream`);
       return;
     }
-    const open: OpenWatch = { watch: undefined };
-    this.#watches.set(id, open);
+    const openWatch: OpenWatch = { watch: undefined };
+    this.#watches.set(id, openWatch);
     try {
-      open.watch = this.#register(id, request);
+      openWatch.watch = this.#register(id, request);
     } catch (error) {
       this.#watches.delete(id);
       if (!(error instanceof StoreError)) throw error;
@@ -152,10 +152,10 @@ export class WatchSession {
   }
 
   #cancel(id: WatchId): void {
-    const open = this.#watches.get(id);
-    if (open === undefined) return;
+    const openWatch = this.#watches.get(id);
+    if (openWatch === undefined) return;
     this.#watches.delete(id);
-    open.watch?.cancel();
+    openWatch.watch?.cancel();
     this.#output.send({ header: this.#header, watchId: id, canceled: true });
     this.#recordProgress(id, undefined);
   }

@@ -118,7 +118,7 @@ export async function startMember(
   const { record, knownMembers } = await resolveIdentity(context, config);
   const backend = (await config.openBackend?.(`${config.dataDirectory}/state`)) ?? new MemoryBackend();
   const { state, header, follow, leader } = openState(world, record, backend);
-  const { transport, peers } = openLinks(context, tls, record, state, knownMembers);
+  const { transport, peers } = connectToPeers(context, tls, record, state, knownMembers);
   let onDiskFailure: (error: Error) => void = () => undefined;
   const failed = new Promise<Error>((resolve) => {
     onDiskFailure = resolve;
@@ -254,7 +254,7 @@ function memberNameResolver(
  * Opens the connections to the other members. Their addresses come from this member's state, or from other
  * members if that state is out of date.
  */
-function openLinks(
+function connectToPeers(
   context: WireContext,
   tls: ComponentConfig['tls'],
   record: MemberRecord,

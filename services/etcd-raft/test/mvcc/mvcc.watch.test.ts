@@ -19,20 +19,20 @@ type Response = Parameters<WatchSink['deliver']>[0];
 class Reader implements WatchSink {
   readonly responses: Response[] = [];
   readonly canceledWith: { readonly compactRevision: number; readonly message: string }[] = [];
-  open = true;
+  isOpen = true;
   /** How many more responses the reader accepts before it applies backpressure. */
   room = Number.POSITIVE_INFINITY;
   #waiters: (() => void)[] = [];
 
   deliver(response: Response): boolean {
-    if (!this.open || this.room <= 0) return false;
+    if (!this.isOpen || this.room <= 0) return false;
     this.room -= 1;
     this.responses.push(response);
     return true;
   }
 
   writable(): Promise<void> {
-    if (this.open && this.room > 0) return Promise.resolve();
+    if (this.isOpen && this.room > 0) return Promise.resolve();
     return new Promise((resolve) => this.#waiters.push(resolve));
   }
 
@@ -41,7 +41,7 @@ class Reader implements WatchSink {
   }
 
   goOn(room = Number.POSITIVE_INFINITY): void {
-    this.open = true;
+    this.isOpen = true;
     this.room = room;
     const waiters = this.#waiters;
     this.#waiters = [];

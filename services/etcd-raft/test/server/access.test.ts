@@ -46,8 +46,8 @@ t.test('certificates of nodes, proxies, schedulers and members give no access ov
     const client = await member.as(commonName, ...organizations);
     await t.rejects(client.request(kvMethods.range, everything), denied, commonName);
     await t.rejects(client.request(kvMethods.deleteRange, everything), denied);
-    t.match(await streamError(client.open(watchMethod)), denied);
-    t.match(await streamError(client.open(leaseKeepAliveMethod)), denied);
+    t.match(await streamError(client.openStream(watchMethod)), denied);
+    t.match(await streamError(client.openStream(leaseKeepAliveMethod)), denied);
     t.strictSame(
       (await client.request(healthMethods.check, {})).status,
       'serving',

@@ -55,7 +55,7 @@ t.test('a lock has one holder, and passes to the next client on unlock or loss o
 t.test('an election has one leader, and observers see every change of leader or value', async (t) => {
   const name = bytes('office');
   const campaign = (value: string) => member.request(electionMethods.campaign, { name, value: bytes(value) });
-  const observer = member.open(observeMethod);
+  const observer = member.openStream(observeMethod);
   observer.write({ name });
   const received: (string | undefined)[] = [];
   observer.on('data', ({ kv }) => received.push(text(kv?.value)));
@@ -83,7 +83,7 @@ t.test('an election has one leader, and observers see every change of leader or 
 
 t.test('after its last keep-alive, a client gets the response before the stream closes', async (t) => {
   const id = await grantLease();
-  const stream = member.open(leaseKeepAliveMethod);
+  const stream = member.openStream(leaseKeepAliveMethod);
   const responses: number[] = [];
   stream.on('data', ({ ttl }) => responses.push(ttl));
   const closed = once(stream, 'status');
@@ -94,7 +94,7 @@ t.test('after its last keep-alive, a client gets the response before the stream 
 });
 
 t.test('watches continue when their client sends no further requests', async (t) => {
-  const stream = member.open(watchMethod);
+  const stream = member.openStream(watchMethod);
   stream.write({ create: { key: bytes('watched') } });
   stream.end();
   t.match(await once(stream, 'data'), [{ created: true }]);
@@ -143,7 +143,7 @@ t.test('integers above 2^53 are handled, and unknown enum values are rejected', 
 });
 
 t.test('watches handle an int64 id and a negative start revision, and ignore unknown filters', async (t) => {
-  const stream = member.open(watchMethod);
+  const stream = member.openStream(watchMethod);
   const received: unknown[] = [];
   stream.on('data', (response) => received.push(response));
   const responses = async (count: number) => {

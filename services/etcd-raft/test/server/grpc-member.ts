@@ -26,7 +26,7 @@ export interface GrpcClient {
     method: Method<Request, RequestInput, Response, ResponseInput>,
     request: RequestInput,
   ): Promise<Response>;
-  open<Request, RequestInput, Response, ResponseInput>(
+  openStream<Request, RequestInput, Response, ResponseInput>(
     method: Method<Request, RequestInput, Response, ResponseInput>,
   ): ClientDuplexStream<RequestInput, Response>;
 }
@@ -83,7 +83,7 @@ function clientOver(client: Client): GrpcClient {
           else reject(error ?? new Error('no answer'));
         });
       }),
-    open: ({ path, request: { encode }, response: { decode } }) =>
+    openStream: ({ path, request: { encode }, response: { decode } }) =>
       client.makeBidiStreamRequest(path, encode, decode),
   };
 }

@@ -26,7 +26,7 @@ const memberInfo = encodeMemberInfo(
   ids.map((id, offset) => ({ id, name: `m${offset}`, peerUrls: [`https://m${offset}:1`] })),
 );
 
-function open(backend: Backend = new MemoryBackend()): StoreState {
+function openState(backend: Backend = new MemoryBackend()): StoreState {
   const header = (revision: number) => ({ clusterId: '', memberId: '', revision, raftTerm: 1 });
   return new StoreState({
     openStore: (leases) => new MvccStore({ backend, leases, timers, header }),
@@ -102,14 +102,14 @@ function applyAll(state: StoreState, commands: readonly Command[], firstIndex: n
 t.test('the same entries give the same state, whatever the batch sizes and snapshot restores', async (t) => {
   for (let seed = 1; seed <= 12; seed += 1) {
     const commands = commandsOf(seed * 7_919, 300);
-    const uninterrupted = open();
+    const uninterrupted = openState();
     bootstrap(uninterrupted);
     applyAll(uninterrupted, commands, 2, 300);
-    const interrupted = open();
+    const interrupted = openState();
     bootstrap(interrupted);
     applyAll(interrupted, commands.slice(0, 150), 2, 7);
     const chunks = [...interrupted.snapshot()].map((chunk) => new Uint8Array(chunk));
-    const restored = open();
+    const restored = openState();
     // The restore must remove everything that the target contained.
     bootstrap(restored);
     applyAll(restored, commandsOf(seed, 50), 2, 10);
@@ -128,7 +128,7 @@ t.test('a reopened LMDB state reports its applied index and the configuration at
   t.teardown(() => rmSync(directory, { recursive: true, force: true }));
   const path = join(directory, 'state.mdb');
   const commands = commandsOf(77, 200);
-  const state = open(new LmdbBackend({ path }));
+  const state = openState(new LmdbBackend({ path }));
   t.equal(state.durable, undefined, 'nothing is durable yet');
   bootstrap(state);
   applyAll(state, commands, 2, 20);
@@ -137,7 +137,7 @@ t.test('a reopened LMDB state reports its applied index and the configuration at
   state.finishBatch(202);
   const fingerprint = state.fingerprint();
   await state.store.close('over');
-  const reopened = open(new LmdbBackend({ path }));
+  const reopened = openState(new LmdbBackend({ path }));
   t.strictSame(reopened.durable, { index: 202, configuration: { ...configuration, voters } });
   t.equal(reopened.appliedIndex, 202);
   t.equal(reopened.fingerprint(), fingerprint);
@@ -149,7 +149,7 @@ t.test('a reopened LMDB state reports its applied index and the configuration at
 });
 
 t.test('alarms block the affected operations until they are deactivated', async (t) => {
-  const state = open();
+  const state = openState();
   bootstrap(state);
   const applyCommand = (index: number, command: Command) => {
     const result = state.apply(index, encodeEntry(command, anonymous));

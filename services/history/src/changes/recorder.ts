@@ -23,12 +23,12 @@ export async function recordChanges({
   folder,
   gaps,
 }: RecorderContext): Promise<Recorder & { readonly changes: ChangeLog }> {
-  const open = async <Head extends TaggedHead>(name: string, share: number) =>
+  const openLog = async <Head extends TaggedHead>(name: string, share: number) =>
     new TaggedLog(world, await folder.openLog<Head>(name, share));
-  const changes = new ChangeLog(await open<ChangeHead>('changes', changesShare));
+  const changes = new ChangeLog(await openLog<ChangeHead>('changes', changesShare));
   const spans = new SpanLog({
-    notable: await open<SpanHead>('spans', notableSpansShare),
-    routine: await open<SpanHead>('routine-spans', routineSpansShare),
+    notable: await openLog<SpanHead>('spans', notableSpansShare),
+    routine: await openLog<SpanHead>('routine-spans', routineSpansShare),
   });
   return {
     changes,

@@ -26,10 +26,10 @@ const parse = (line: string): MessageRecord => JSON.parse(line);
  * Raft elections (packages/telemetry/src/saved-messages.ts).
  */
 export async function recordMessages({ world, folder }: RecorderContext): Promise<Recorder> {
-  const open = async (name: string, share: number) =>
+  const openLog = async (name: string, share: number) =>
     new TaggedLog(world, await folder.openLog<MessagesHead>(name, share));
-  const elections = await open('elections', electionsShare);
-  const lastMessages = await open('last-messages', lastMessagesShare);
+  const elections = await openLog('elections', electionsShare);
+  const lastMessages = await openLog('last-messages', lastMessagesShare);
   return {
     lanes: { elections: sinkOf(elections), lastMessages: sinkOf(lastMessages) },
     methods: {

@@ -56,13 +56,13 @@ export class UsageStore implements LaneSink {
   }
 
   static async open(clock: Clock, folder: DataFolder): Promise<UsageStore> {
-    const open = async ({ name, stepMs, share }: (typeof layout)[number]): Promise<Tier> => ({
+    const openTier = async ({ name, stepMs, share }: (typeof layout)[number]): Promise<Tier> => ({
       stepMs,
       log: await folder.openLog(name, share),
       updatedIn: 0,
     });
     const [samples, ...summaries] = layout;
-    const store = new UsageStore(clock, await open(samples), await Promise.all(summaries.map(open)));
+    const store = new UsageStore(clock, await openTier(samples), await Promise.all(summaries.map(openTier)));
     await folder.attempt(() => store.#rewind());
     return store;
   }

@@ -34,10 +34,10 @@ export function connectionMetrics(metrics: Metrics): ConnectionCounts {
     'kubelab_proxy_connections_total',
     'TCP connections that the proxy accepted.',
   );
-  const open = metrics.gauge('kubelab_proxy_open_connections', 'TCP connections that are open.');
+  const openGauge = metrics.gauge('kubelab_proxy_open_connections', 'TCP connections that are open.');
   metrics.collect(() => {
     total.set({}, counts.accepted);
-    open.set({}, counts.accepted - counts.closed);
+    openGauge.set({}, counts.accepted - counts.closed);
   });
   return counts;
 }

@@ -1,7 +1,7 @@
 import type { Timer } from '@kubelab/world';
 import { watchOnce } from '../log/watch.adapter.js';
 import type { CsiRequest, CsiVolumes } from '../pod/volumes/csi-contract.js';
-import type { CsiOptions, OpenVolumes } from './open.js';
+import type { CsiOptions, RunningVolumeManager } from './open.js';
 import { csiPaths } from './paths.js';
 
 /** The polling interval, for systems on which a folder cannot be watched. */
@@ -13,7 +13,7 @@ const pollIntervalMs = 5_000;
  */
 export class LazyVolumes implements CsiVolumes {
   readonly #options: CsiOptions;
-  #loaded: Promise<OpenVolumes> | undefined;
+  #loaded: Promise<RunningVolumeManager> | undefined;
   #watch: Timer | undefined;
 
   constructor(options: CsiOptions) {
@@ -46,7 +46,7 @@ export class LazyVolumes implements CsiVolumes {
     return (await this.#loaded)?.volumes.areIntact(uid);
   }
 
-  #load(): Promise<OpenVolumes> {
+  #load(): Promise<RunningVolumeManager> {
     this.#loaded ??= import('./open.js')
       .then(({ openVolumes }) => openVolumes(this.#options))
       .catch((error: unknown) => {

@@ -14,7 +14,7 @@ export interface CsiOptions extends Omit<VolumeManagerOptions, 'sockets' | 'star
   readonly diskDirectory?: string | undefined;
 }
 
-export interface OpenVolumes {
+export interface RunningVolumeManager {
   readonly volumes: CsiVolumes;
   /** Scans `plugins_registry` again. Call it when that folder changes. */
   rescan(): void;
@@ -25,7 +25,7 @@ export interface OpenVolumes {
  * Starts the CSI volume manager. The built-in disk plugin starts in this process on first use, and registers
  * through a socket like an external CSI plugin.
  */
-export async function openVolumes(options: CsiOptions): Promise<OpenVolumes> {
+export async function openVolumes(options: CsiOptions): Promise<RunningVolumeManager> {
   const { world, dataDirectory, diskDirectory, nodeName } = options;
   const { registry } = csiPaths(dataDirectory);
   const socket = `${registry}/disk.sock`;

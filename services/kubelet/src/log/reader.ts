@@ -27,7 +27,7 @@ export class LogReader {
       // Read the current file once more: it may have grown just before the log was rotated.
       const lateEntries = await this.#readEntries();
       if (lateEntries.length > 0) return lateEntries;
-      await this.#open(later, 0);
+      await this.#openPart(later, 0);
     }
   }
 
@@ -36,7 +36,7 @@ export class LogReader {
     const parts = await partsOf(this.#world, this.#logPath);
     let left = count;
     for (const part of [...parts].reverse()) {
-      await this.#open(part, 0);
+      await this.#openPart(part, 0);
       const size = (await this.#file?.size()) ?? 0;
       const data = (await this.#file?.read(0, size)) ?? new Uint8Array();
       const whole = data.subarray(0, data.lastIndexOf(10) + 1);
@@ -62,7 +62,7 @@ export class LogReader {
     return entries;
   }
 
-  async #open(part: number, offset: number): Promise<void> {
+  async #openPart(part: number, offset: number): Promise<void> {
     await this.close();
     this.#file = await this.#world.disk.open(`${this.#logPath}/${part}`);
     this.#part = part;

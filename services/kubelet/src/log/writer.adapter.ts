@@ -170,7 +170,7 @@ export class LogWriter {
   }
 
   #follow(pipes: readonly Pipe[], log: RotatingLog): void {
-    let open = pipes.length;
+    let openPipeCount = pipes.length;
     for (const { stream, path, key, fd } of pipes) {
       this.#openPipeKeys.add(key);
       const socket = new Socket({ fd, readable: true, writable: false });
@@ -180,8 +180,8 @@ export class LogWriter {
         const ino = statSync(path, { throwIfNoEntry: false })?.ino;
         if (key === `${path} ${ino}`) rmSync(path, { force: true });
         this.#openPipeKeys.delete(key);
-        open -= 1;
-        if (open === 0) log.close();
+        openPipeCount -= 1;
+        if (openPipeCount === 0) log.close();
       });
     }
   }

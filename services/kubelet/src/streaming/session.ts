@@ -29,14 +29,14 @@ export type SessionKind = 'command' | 'attachment';
 export async function serveSession(
   world: World,
   stream: WireStream,
-  open: () => Promise<CommandStreams>,
+  openSession: () => Promise<CommandStreams>,
   options: SessionOptions,
   kind: SessionKind,
 ): Promise<void> {
   stream.send({ head: { code: 101 }, payload: noBytes });
   let session: CommandStreams;
   try {
-    session = await open();
+    session = await openSession();
   } catch (error) {
     return sendFailure(stream, error);
   }

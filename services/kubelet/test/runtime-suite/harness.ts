@@ -101,8 +101,8 @@ export class TestNode {
     }
     if (runtimeName !== 'process') writeAppImage(`${directory}/images/app`);
     const octet = 1 + world.random.int(250);
-    const open = (nodeDirectory: string) => openers[runtimeName](nodeDirectory, octet, ociRuntime);
-    const kubelet = await startKubeletOn(open, directory, api, restartBackoffMs);
+    const openRuntime = (nodeDirectory: string) => openers[runtimeName](nodeDirectory, octet, ociRuntime);
+    const kubelet = await startKubeletOn(openRuntime, directory, api, restartBackoffMs);
     return new TestNode({ runtimeName, directory, api, kubelet }, octet);
   }
 
@@ -137,8 +137,8 @@ export class TestNode {
   /** Restarts the kubelet as if its process had exited. */
   async restart(ociRuntime = this.ociRuntime): Promise<void> {
     await this.kubelet.stop();
-    const open = (nodeDirectory: string) => openers[this.runtimeName](nodeDirectory, this.#octet, ociRuntime);
-    this.kubelet = await startKubeletOn(open, this.directory, this.api, restartBackoffMs);
+    const openRuntime = (nodeDirectory: string) => openers[this.runtimeName](nodeDirectory, this.#octet, ociRuntime);
+    this.kubelet = await startKubeletOn(openRuntime, this.directory, this.api, restartBackoffMs);
   }
 
   async destroy(): Promise<void> {

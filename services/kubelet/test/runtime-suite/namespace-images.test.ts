@@ -152,7 +152,7 @@ t.test('all nodes of a machine share images', async (t) => {
     const certs = join(directory, 'certs.d');
     const setHosts = (text: string) => writeFileSync(join(certs, 'docker.io/hosts.toml'), text);
     mkdirSync(join(certs, 'docker.io'), { recursive: true });
-    const [closed, open] = ['"http://127.0.0.1:1"', `"http://${registry.host}"`];
+    const [closed, registryUrl] = ['"http://127.0.0.1:1"', `"http://${registry.host}"`];
     const dockerHubImages = (answerMs = 6_000) =>
       new NamespaceImages({
         ...options,
@@ -171,11 +171,11 @@ t.test('all nodes of a machine share images', async (t) => {
     await t.rejects(pull('nginx'), /connection refused/);
     t.notOk((await pull('kubelab/echo')).unreachable, 'a built-in image needs no registry');
 
-    setHosts(`server = ${closed}\n[host.${open}]`);
+    setHosts(`server = ${closed}\n[host.${registryUrl}]`);
     t.strictSame(readdirSync((await pull('busybox:1.36')).rootfs ?? ''), ['real'], 'from a mirror');
     t.match(await pull('busybox:2'), { isStandIn: true, unreachable: /not found; .*connection refused/ });
 
-    setHosts(`server = ${open}`);
+    setHosts(`server = ${registryUrl}`);
     t.match(await pull(`busybox@${digest}`), { imageRef: `docker.io/library/busybox@${digest}` });
     await t.rejects(pull('busybox:2'), /not found/);
     registry.instead = (_, response) => response.writeHead(403).end() !== undefined;

@@ -26,7 +26,7 @@ const octet = 1 + world.random.int(250);
  * Returns a function that opens a node's runtime as the kubelet does, and records its RuntimeClass handlers
  * in `handlers` and `recursiveHandlers`.
  */
-const open = (runtime: RuntimeName) => async (directory: string) => {
+const runtimeOpener = (runtime: RuntimeName) => async (directory: string) => {
   const network = runtime === 'process' ? '127.94' : '10.94';
   const nodeDirectories = { dataDirectory: `${directory}/node`, imageDirectory: `${directory}/images` };
   const opened = await openRuntime({
@@ -71,7 +71,7 @@ t.test(
   'a pod whose RuntimeClass has an unknown handler waits, with the same Event as in Kubernetes',
   async (t) => {
     const api = apiWith('process', 'runc', 'kata');
-    const kubelet = await startKubeletOn(open('process'), freshDirectory(), api);
+    const kubelet = await startKubeletOn(runtimeOpener('process'), freshDirectory(), api);
     t.teardown(() => kubelet.destroy());
     t.strictSame(handlers, ['', 'process', 'runc']);
     for (const runtimeClassName of ['process', 'runc', 'kata', 'gone'])
@@ -114,7 +114,7 @@ t.test('a namespace runtime node runs pods with the handler `process` as host pr
   if (missing.length > 0) return void t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
   const directory = freshDirectory();
   const api = apiWith('process', 'namespace');
-  let kubelet = await startKubeletOn(open('namespace'), directory, api);
+  let kubelet = await startKubeletOn(runtimeOpener('namespace'), directory, api);
   t.teardown(async () => {
     await kubelet.stop();
     await stopAllPods(world, { dataDirectory: `${directory}/node` });
@@ -134,7 +134,7 @@ t.test('a namespace runtime node runs pods with the handler `process` as host pr
   t.equal(new Set(podNames.map((name) => api.pod(name)?.status?.podIP)).size, 3, 'each pod has a distinct IP');
 
   await kubelet.stop();
-  kubelet = await startKubeletOn(open('namespace'), directory, api);
+  kubelet = await startKubeletOn(runtimeOpener('namespace'), directory, api);
   await checkPodAccess(t, kubelet.runtime);
   api.putPod(shellPod('later', 'exec sleep 600', { runtimeClassName: 'process' }));
   await eventually('a later pod runs', isRunning(api, 'later'));

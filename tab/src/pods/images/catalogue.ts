@@ -6,7 +6,7 @@ import { kill } from '../programs/basic.js';
 import { commonPrograms } from '../programs/index.js';
 import type { Program } from '../system/contract.js';
 import { findProgram, runProgram } from '../system/task.js';
-import { mysqld, openPort, pgIsReady, postgres, redisCli, redisServer } from './databases.js';
+import { mysqld, acceptOnlyServer, pgIsReady, postgres, redisCli, redisServer } from './databases.js';
 import { appServer, echoGet, echoServer, nodeWith, webServer } from './kubelab.js';
 import { nginx } from './nginx.js';
 import { nginxFiles } from './nginx-config.js';
@@ -84,7 +84,7 @@ const curl: Entry = {
       runProgram(task, findProgram(task, args[0] ?? '') ? args : ['curl', ...args]),
   },
 };
-const logAgent = serverImage('fluentd', openPort(24_224));
+const logAgent = serverImage('fluentd', acceptOnlyServer(24_224));
 
 const entries: ReadonlyMap<string, Entry> = new Map(
   Object.entries<Entry>({
@@ -121,8 +121,8 @@ const entries: ReadonlyMap<string, Entry> = new Map(
     'hello-world': { cmd: ['echo', 'Hello from Docker!'] },
     mysql: serverImage('mysqld', mysqld),
     mariadb: serverImage('mysqld', mysqld),
-    mongo: serverImage('mongod', openPort(27_017)),
-    memcached: serverImage('memcached', openPort(11_211)),
+    mongo: serverImage('mongod', acceptOnlyServer(27_017)),
+    memcached: serverImage('memcached', acceptOnlyServer(11_211)),
     fluentd: logAgent,
     'quay.io/fluentd_elasticsearch/fluentd': logAgent,
     perl: { ...shellImage, programs: { perl } },

@@ -100,7 +100,7 @@ export const redisCli: Program = async (task, args) => {
 };
 
 /** A server that only accepts connections. */
-export const openPort =
+export const acceptOnlyServer =
   (port: number): Program =>
   (task) => {
     listen(task, port, {});
@@ -114,7 +114,7 @@ export const mysqld: Program = (task, args) => {
       ([name, value]) => value && /^(MYSQL|MARIADB)_(ROOT|RANDOM_ROOT|ALLOW_EMPTY\w*)_PASSWORD/.test(name),
     )
   )
-    return openPort(3306)(task, args);
+    return acceptOnlyServer(3306)(task, args);
   throw new ProgramError(
     'Database is uninitialized and password option is not specified. Set MYSQL_ROOT_PASSWORD.',
   );

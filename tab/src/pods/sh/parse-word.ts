@@ -70,10 +70,10 @@ export class WordParser {
   arithmeticText(): string {
     const source = this.#source;
     const start = source.position;
-    for (let open = 2; open > 1; ) {
+    for (let openParentheses = 2; openParentheses > 1; ) {
       const piece = source.take(/[^()]*[()]/y);
       if (piece === undefined) throw new EarlyEnd('syntax error: unexpected end of file (expecting "))")', 2);
-      open += piece.endsWith('(') ? 1 : -1;
+      openParentheses += piece.endsWith('(') ? 1 : -1;
     }
     if (!source.accept(/\)/y))
       throw new UnsupportedError('a subshell directly after "("; separate them with a space');

@@ -69,15 +69,15 @@ export class Targets {
       };
       this.#coverage.set(currentSelection.workload, { ...previousCoverage, currentSelection });
     }
-    const open = [...this.#coverage.values()].filter(({ remaining }) => remaining > 0);
-    const untested = open.flatMap(untestedPods);
+    const incompleteCoverage = [...this.#coverage.values()].filter(({ remaining }) => remaining > 0);
+    const untested = incompleteCoverage.flatMap(untestedPods);
     const holders = this.#session.test.isStrict ? await this.#leaseHolders() : [];
     const weight = ({ metadata, spec }: Pod): number =>
       countPodsOnNode(untested, spec?.nodeName) + (holders.includes(metadata.name) ? untested.length : 0);
     const [victim] = untested
       .filter(({ spec }) => spec?.nodeName !== sparedNode)
       .sort((a, b) => weight(b) - weight(a));
-    const [missed] = open
+    const [missed] = incompleteCoverage
       .filter((coverage) => coverage.tested.size === 0 || isStateful(coverage))
       .flatMap(untestedPods);
     if (victim !== undefined || missed === undefined) return victim;

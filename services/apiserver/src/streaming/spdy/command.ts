@@ -22,7 +22,7 @@ export async function commandOverSpdy(
   upgrade: Extract<Upgrade, { type: 'command' }>,
 ): Promise<void> {
   const { stream: kubelet, requestedStreams } = upgrade;
-  const open = new Map<number, SpdyStream>();
+  const streamsByChannel = new Map<number, SpdyStream>();
   const channelByStreamId = new Map<number, number>();
   const expected = ['error', ...(['stdin', 'stdout', 'stderr'] as const).filter((name) => requestedStreams[name])]
     .map((name) => channelOf[name])
@@ -35,9 +35,9 @@ export async function commandOverSpdy(
     opened: (stream) => {
       const channel = getField(channelOf, stream.headers.get('streamtype') ?? '');
       if (channel === undefined) return;
-      open.set(channel, stream);
+      streamsByChannel.set(channel, stream);
       channelByStreamId.set(stream.id, channel);
-      if (expected.every((streamType) => streamType !== undefined && open.has(streamType))) complete();
+      if (expected.every((streamType) => streamType !== undefined && streamsByChannel.has(streamType))) complete();
     },
     data: async ({ id }, payload) => {
       const channel = channelByStreamId.get(id);
@@ -55,8 +55,8 @@ export async function commandOverSpdy(
   try {
     await Promise.race([allOpen, connectionDone]);
     timer.cancel();
-    await relay(kubelet, open);
-    for (const stream of open.values()) await stream.end();
+    await relay(kubelet, streamsByChannel);
+    for (const stream of streamsByChannel.values()) await stream.end();
   } finally {
     timer.cancel();
     transport.close();
@@ -66,16 +66,16 @@ export async function commandOverSpdy(
 
 async function relay(
   kubelet: Extract<Upgrade, { type: 'command' }>['stream'],
-  open: ReadonlyMap<number, SpdyStream>,
+  streamsByChannel: ReadonlyMap<number, SpdyStream>,
 ): Promise<void> {
   try {
     for await (const { head, payload } of kubelet) {
       const channel = parseChannelHeader(head)?.channel;
-      if (channel !== undefined) await open.get(channel)?.write(payload);
+      if (channel !== undefined) await streamsByChannel.get(channel)?.write(payload);
     }
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     const { status } = apiError('InternalError', `the kubelet's stream broke: ${error.message}`);
-    await open.get(channels.error)?.write(new TextEncoder().encode(JSON.stringify(status)));
+    await streamsByChannel.get(channels.error)?.write(new TextEncoder().encode(JSON.stringify(status)));
   }
 }

@@ -76,7 +76,7 @@ export class SpdyConnection {
   async #handle(frame: Frame): Promise<void> {
     switch (frame.type) {
       case 'synStream':
-        return this.#open(frame.stream, frame.block, frame.fin);
+        return this.#acceptStream(frame.stream, frame.block, frame.fin);
       case 'data': {
         const stream = this.#streams.get(frame.stream);
         // The stream was reset while this frame was in flight.
@@ -104,7 +104,7 @@ export class SpdyConnection {
     }
   }
 
-  async #open(id: number, block: Uint8Array, fin: boolean): Promise<void> {
+  async #acceptStream(id: number, block: Uint8Array, fin: boolean): Promise<void> {
     const headers = await this.#codec.decode(block);
     if (id % 2 === 0 || this.#streams.has(id)) throw new SpdyError(`stream ${id} cannot be opened`);
     if (this.#streams.size >= streamsMax)
@@ -129,9 +129,9 @@ export class SpdyConnection {
       end: async () => {
         if (closed) return;
         closed = true;
-        const open = this.#streams.get(id);
-        if (open === undefined) return;
-        if (open.remoteClosed) this.#streams.delete(id);
+        const openStream = this.#streams.get(id);
+        if (openStream === undefined) return;
+        if (openStream.remoteClosed) this.#streams.delete(id);
         await this.#transport.write(finFrame(id));
       },
     };

@@ -74,9 +74,9 @@ function pendingIndexes(job: Job, { status }: PodAccounting, busy: readonly Pod[
     ...parseIndexes(status.failedIndexes, indexCount),
     ...busy.map(indexOf),
   ]);
-  const open: number[] = [];
-  for (let index = 0; index < indexCount && open.length < count; index += 1) if (!taken.has(index)) open.push(index);
-  return open;
+  const freeIndexes: number[] = [];
+  for (let index = 0; index < indexCount && freeIndexes.length < count; index += 1) if (!taken.has(index)) freeIndexes.push(index);
+  return freeIndexes;
 }
 
 function newPod(job: Job, index?: number, predecessor?: Pod): Pod {

@@ -61,7 +61,7 @@ export function IncidentTable() {
 }
 
 function Row({ incident }: { readonly incident: IncidentSummary }) {
-  const { id, title, state, open, stepCount, startMs } = incident;
+  const { id, title, state, open: openProblems, stepCount, startMs } = incident;
   const impact = incident.effect && impactSummary(incident.effect);
   return (
     <tr>
@@ -69,10 +69,10 @@ function Row({ incident }: { readonly incident: IncidentSummary }) {
       <td class="incident-title">
         <a href={link('/incidents', String(id))}>{title}</a>
         {impact === undefined ? null : <p>{impact}</p>}
-        {open.length === 0 ? null : (
+        {openProblems.length === 0 ? null : (
           <p class="muted">
-            Still open: {open[0]}
-            {open.length > 1 ? `, and ${open.length - 1} more` : ''}
+            Still open: {openProblems[0]}
+            {openProblems.length > 1 ? `, and ${openProblems.length - 1} more` : ''}
           </p>
         )}
       </td>

@@ -21,7 +21,7 @@ import {
   easiestFirst,
   failure,
   followExercises,
-  openExercise,
+  activeExercise,
   perform,
   whyUnavailable,
 } from './exercises.js';
@@ -44,8 +44,8 @@ export default function ExerciseGuide() {
         const exercises = easiestFirst(list.exercises);
         const index = exercises.findIndex((exercise) => exercise.name === name);
         const nextExercise = exercises.slice(index + 1).find((exercise) => whyUnavailable(exercise) === undefined);
-        if (openExercise.value?.name === name)
-          return <StartedExercise exercise={openExercise.value} nextExercise={nextExercise} />;
+        if (activeExercise.value?.name === name)
+          return <StartedExercise exercise={activeExercise.value} nextExercise={nextExercise} />;
         const exercise = exercises[index];
         return exercise === undefined ? (
           <Notice title={`There is no exercise '${name}'`} />
@@ -111,7 +111,7 @@ function ActionButton(props: {
 
 function ExerciseIntro({ exercise }: { readonly exercise: ExerciseSummary }) {
   const obstacle = whyUnavailable(exercise);
-  const currentExercise = openExercise.value;
+  const currentExercise = activeExercise.value;
   const foot = (
     <ActionButton action="start" class="button-primary slide-place" disabled={obstacle !== undefined}>
       Start the exercise

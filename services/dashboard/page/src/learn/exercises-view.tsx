@@ -4,7 +4,7 @@ import { link } from '../router.js';
 import { Notice } from '../ui/notice.js';
 import { Catalog, Entries, type Entry } from './catalog.js';
 import { formatTopicAndLevel, WithCode } from './exercise-text.js';
-import { easiestFirst, followExercises, openExercise, whyUnavailable } from './exercises.js';
+import { easiestFirst, followExercises, activeExercise, whyUnavailable } from './exercises.js';
 import { MaterialLoader } from './material.js';
 import { isCompleted, resetProgress } from './progress.js';
 
@@ -46,7 +46,7 @@ function entryOf(exercise: ExerciseSummary): Entry {
     badges: (
       <>
         <span class="badge">{formatTopicAndLevel(exercise)}</span>
-        {openExercise.value?.name === name ? <span class="badge badge-accent">started</span> : null}
+        {activeExercise.value?.name === name ? <span class="badge badge-accent">started</span> : null}
         {obstacle === undefined ? null : <span class="badge badge-warn">{obstacle}</span>}
       </>
     ),

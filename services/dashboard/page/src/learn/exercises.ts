@@ -17,7 +17,7 @@ const engine = 'chaos-0';
 const retryMs = 2_000;
 
 /** The exercise that is set up in the cluster, even if it was started from the command line. */
-export const openExercise = signal<OpenExercise | undefined>(undefined);
+export const activeExercise = signal<OpenExercise | undefined>(undefined);
 /** The label of the action in progress, or '' when idle. */
 export const activity = signal('');
 export const checking = 'Checking';
@@ -35,7 +35,7 @@ export function followExercises(): void {
     {},
     {
       message: ({ open, solved }) => {
-        openExercise.value = open;
+        activeExercise.value = open;
         for (const name of solved) markCompleted('exercise', name);
       },
       closed: () => {
@@ -78,7 +78,7 @@ const actions = {
 
 export type ExerciseAction = keyof typeof actions;
 
-/** Runs an action on the named exercise. The result is published in `openExercise` or `failure`. */
+/** Runs an action on the named exercise. The result is published in `activeExercise` or `failure`. */
 export async function perform(action: ExerciseAction, name: string): Promise<void> {
   activity.value = actions[action].text;
   failure.value = undefined;
@@ -124,7 +124,7 @@ async function* latestMessages<Message>(method: string, params: object): AsyncGe
 }
 
 onRewind(() => {
-  openExercise.value = undefined;
+  activeExercise.value = undefined;
   failure.value = undefined;
   followExercises();
 });

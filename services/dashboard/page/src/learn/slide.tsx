@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { useKeys } from '../ui/use-keys.js';
-import { openSteps } from './steps.js';
+import { pendingSteps } from './steps.js';
 
 /** One page of a guide. Its text scrolls, and its buttons stay visible. */
 export function Slide(props: {
@@ -30,7 +30,7 @@ export function Slide(props: {
 
 /** Shows the page number, and how many of the page's commands are not done yet. */
 export function PageIndicator({ page, pages }: { readonly page: number; readonly pages: number }) {
-  const { length } = openSteps.value;
+  const { length } = pendingSteps.value;
   return (
     <>
       {page} / {pages}

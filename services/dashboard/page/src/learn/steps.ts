@@ -56,7 +56,7 @@ export function stateOf(step: Step): StepState {
   return states.includes('done') ? 'done' : (states.at(-1) ?? 'open');
 }
 
-export const openSteps = computed(() => shownSteps.value.filter((step) => stateOf(step) !== 'done'));
+export const pendingSteps = computed(() => shownSteps.value.filter((step) => stateOf(step) !== 'done'));
 
 function stateAfter(step: Step, run: CommandRun): StepState {
   // A watch command runs until it is interrupted, so treat it as successful once it has written to stdout.
@@ -79,7 +79,7 @@ export function registerTools(offered: Tools): () => void {
     const run = runs.at(-1);
     if (run === undefined || run.id <= lastId) return;
     lastId = run.id;
-    const candidates = [...clickedSteps, ...openSteps.value];
+    const candidates = [...clickedSteps, ...pendingSteps.value];
     const step = candidates.find(({ text }) => splitComment(text).line === run.line);
     if (step === undefined) return;
     clickedSteps.delete(step);

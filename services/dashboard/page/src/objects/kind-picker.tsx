@@ -13,10 +13,10 @@ export function KindPicker(props: {
 }) {
   const id = useId();
   const input = useRef<HTMLInputElement>(null);
-  const [open, setOpen] = useState(false);
+  const [isOpen, setOpen] = useState(false);
   const [searchText, setText] = useState('');
   const [activeIndex, setAt] = useState(0);
-  const matches = open ? searchKinds(props.kinds, searchText) : [];
+  const matches = isOpen ? searchKinds(props.kinds, searchText) : [];
   const show = () => {
     setText('');
     setAt(0);
@@ -45,14 +45,14 @@ export function KindPicker(props: {
         class="input"
         role="combobox"
         aria-label="Kind of objects"
-        aria-expanded={open}
+        aria-expanded={isOpen}
         aria-controls={`${id}-list`}
         aria-autocomplete="list"
-        aria-activedescendant={open && matches.length > 0 ? `${id}-${activeIndex}` : undefined}
+        aria-activedescendant={isOpen && matches.length > 0 ? `${id}-${activeIndex}` : undefined}
         autocomplete="off"
         spellcheck={false}
         placeholder={title}
-        value={open ? searchText : title}
+        value={isOpen ? searchText : title}
         onFocus={show}
         onBlur={() => setOpen(false)}
         onInput={(event) => {
@@ -61,7 +61,7 @@ export function KindPicker(props: {
         }}
         onKeyDown={onKeyDown}
       />
-      {open ? (
+      {isOpen ? (
         <div class="o-picker-list" role="listbox" id={`${id}-list`} aria-label="Kinds">
           {matches.map((kind, index) => (
             <div

@@ -22,7 +22,7 @@ export function WorkloadActions(props: {
 }) {
   const { workload } = props;
   const { kind, paused } = workload;
-  const [open, setOpen] = useState<OpenDialog>('none');
+  const [openDialog, setOpen] = useState<OpenDialog>('none');
   const [error, setError] = useState('');
   const [traceId, setTraceId] = useState('');
   const send = async (patch: Patch, subresource = '') => {
@@ -67,14 +67,14 @@ export function WorkloadActions(props: {
           onClick={() => sendNow(pausePatch(kind, !paused))}
         />
       ) : null}
-      {open === 'scale' ? (
+      {openDialog === 'scale' ? (
         <ScaleDialog
           workload={workload}
           onClose={close}
           send={(count) => send(scalePatch(count), '/scale')}
         />
       ) : null}
-      {open === 'restart' ? (
+      {openDialog === 'restart' ? (
         <Dialog
           title={`Restart ${workload.name}?`}
           action="Restart"
@@ -84,7 +84,7 @@ export function WorkloadActions(props: {
           <p>All pods are replaced by new ones, a few at a time, as in a rollout.</p>
         </Dialog>
       ) : null}
-      {open === 'undo' ? <UndoDialog workload={workload} onClose={close} send={send} /> : null}
+      {openDialog === 'undo' ? <UndoDialog workload={workload} onClose={close} send={send} /> : null}
     </div>
   );
 }

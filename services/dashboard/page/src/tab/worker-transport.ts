@@ -13,7 +13,7 @@ export class WorkerTransport implements Transport {
   }
 
   /** Registers the reply handler of a new call, request or socket, and returns its ID. */
-  open(reader: (reply: Reply) => void): number {
+  registerHandler(reader: (reply: Reply) => void): number {
     this.#lastId += 1;
     this.#readers.set(this.#lastId, reader);
     return this.#lastId;
@@ -34,7 +34,7 @@ export class WorkerTransport implements Transport {
   remote<Name extends keyof WorkerCalls>(name: Name) {
     return (...args: Parameters<WorkerCalls[Name]>) =>
       new Promise<Awaited<ReturnType<WorkerCalls[Name]>>>((resolve, reject) => {
-        const id = this.open((reply) => {
+        const id = this.registerHandler((reply) => {
           const { value, error } = propertiesOf(reply);
           if (error === undefined) resolve(value as Awaited<ReturnType<WorkerCalls[Name]>>);
           else reject(new Error(String(error)));
@@ -57,7 +57,7 @@ export class WorkerTransport implements Transport {
       const start = (controller: ReadableStreamDefaultController<Uint8Array>) => {
         writer = controller;
       };
-      const id = this.open((reply) => {
+      const id = this.registerHandler((reply) => {
         if (reply.type === 'head')
           return resolve(new Response(new ReadableStream({ start, cancel: fail }), { status: reply.status }));
         if (reply.type === 'data') return writer?.enqueue(new TextEncoder().encode(reply.text));
@@ -83,7 +83,7 @@ class WorkerSocket extends EventTarget implements Socket {
   constructor(transport: WorkerTransport, url: string) {
     super();
     this.#transport = transport;
-    this.#id = transport.open((reply) => this.#receive(reply));
+    this.#id = transport.registerHandler((reply) => this.#receive(reply));
     transport.post({ type: 'socket', id: this.#id, url });
   }
 

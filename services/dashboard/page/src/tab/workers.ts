@@ -21,7 +21,7 @@ interface Spare {
  */
 export class Workers {
   active: ClusterWorker;
-  readonly #open: (name?: string) => ClusterWorker;
+  readonly #openWorker: (name?: string) => ClusterWorker;
   readonly #failedWorkers = new WeakSet<ClusterWorker>();
   #spares: Spare[];
 
@@ -29,10 +29,10 @@ export class Workers {
     // A spare worker sends a message only to report its failure. A rewind then starts from the beginning.
     const route = (message: FromWorker, sender: ClusterWorker) =>
       sender === this.active ? receive(message) : this.#failedWorkers.add(sender);
-    this.#open = (name) => openWorker(url, route, name);
-    this.active = this.#open(handover?.active);
+    this.#openWorker = (name) => openWorker(url, route, name);
+    this.active = this.#openWorker(handover?.active);
     this.#spares = (handover?.spares ?? []).map(({ name, atMs }) => ({
-      worker: this.#open(name),
+      worker: this.#openWorker(name),
       atMs,
       isInherited: true,
     }));
@@ -45,7 +45,7 @@ export class Workers {
   trail(site: Site, moment: string, timesMs: readonly number[]): void {
     const placed = timesMs.map((atMs) => {
       const spare = this.#takeSpare(atMs);
-      const worker = spare?.worker ?? this.#open();
+      const worker = spare?.worker ?? this.#openWorker();
       if (spare?.atMs !== atMs || spare.isInherited) worker.post({ type: 'trail', site, moment, atMs });
       return { worker, atMs };
     });
@@ -60,7 +60,7 @@ export class Workers {
     if (spare !== undefined && !this.#failedWorkers.has(spare)) this.active = spare;
     else {
       spare?.terminate();
-      this.active = this.#open();
+      this.active = this.#openWorker();
     }
   }
 

@@ -88,7 +88,7 @@ function FileEditor() {
     await save();
     runCommand(`kubectl apply -f ${name}`);
   };
-  const open = (fileSelect: HTMLSelectElement) => {
+  const openSelectedFile = (fileSelect: HTMLSelectElement) => {
     const content = files.get(fileSelect.value) ?? '';
     if (text === original || confirm(`Discard the changes to ${name}?`))
       draft.value = [fileSelect.value, content, content];
@@ -101,7 +101,7 @@ function FileEditor() {
           class="input"
           aria-label="Open a file"
           disabled={files.size === 0}
-          onChange={(event) => open(event.currentTarget)}
+          onChange={(event) => openSelectedFile(event.currentTarget)}
         >
           <option value="">Open …</option>
           {[...files.keys()].map((file) => (

@@ -28,20 +28,20 @@ export function TimeBar() {
   });
   const toggle = () => attempt(isPaused.value ? cluster().resume() : cluster().pause());
   const setSpeed = (newSpeed = speed) => attempt(cluster().setSpeed(newSpeed));
-  const open = (name: typeof dialog.value) => () => (dialog.value = name);
+  const dialogOpener = (name: typeof dialog.value) => () => (dialog.value = name);
   useKeys({
     p: toggle,
     n: stepToNextMessage,
     d: dropNext,
     '-': () => setSpeed(speeds.findLast((other) => other < speed)),
     '+': () => setSpeed(speeds.find((other) => other > speed)),
-    r: open('rewind'),
-    l: open('link'),
-    '?': open('about'),
+    r: dialogOpener('rewind'),
+    l: dialogOpener('link'),
+    '?': dialogOpener('about'),
   });
   return (
     <section class={`time-bar ${isPaused.value ? 'time-bar-paused' : ''}`} aria-label="The cluster's time">
-      <Tool icon={icons.rewind} label="Rewind" shortcut="R" press={open('rewind')} />
+      <Tool icon={icons.rewind} label="Rewind" shortcut="R" press={dialogOpener('rewind')} />
       <Tool
         icon={isPaused.value ? icons.resume : icons.pause}
         label={isPaused.value ? 'Resume' : 'Pause'}
@@ -81,10 +81,10 @@ export function TimeBar() {
         label="What is simulated?"
         class="button-quiet"
         shortcut="?"
-        press={open('about')}
+        press={dialogOpener('about')}
       />
-      <Tool icon={icons.startOver} label="Start over" class="button-quiet" press={open('startOver')} />
-      <Tool icon={icons.link} label="Copy a link" shortcut="L" press={open('link')} />
+      <Tool icon={icons.startOver} label="Start over" class="button-quiet" press={dialogOpener('startOver')} />
+      <Tool icon={icons.link} label="Copy a link" shortcut="L" press={dialogOpener('link')} />
     </section>
   );
 }

@@ -65,10 +65,10 @@ class Grouping {
       this.#closeIncidents(event.timeMs);
       if (is(event, 'component.started')) this.#startedMs.set(event.instance, event.timeMs);
       if (this.#model.shutdowns.includes(event)) {
-        const open = this.#openGraphs.filter(({ conditions }) =>
+        const unresolvedGraphs = this.#openGraphs.filter(({ conditions }) =>
           conditions.some(({ closedBy }) => !closedBy),
         );
-        for (const graph of open) graph.mention(event, []);
+        for (const graph of unresolvedGraphs) graph.mention(event, []);
       } else {
         this.#place(event, links);
       }

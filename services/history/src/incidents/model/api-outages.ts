@@ -107,17 +107,17 @@ export function apiOutagesIn(
 function stallsOf(events: readonly Event[], server: string, requestKind: string): Outage[] {
   const meter = `${server}/${requestKind}`;
   const stalls: Outage[] = [];
-  let open: Outage | undefined;
+  let openStall: Outage | undefined;
   for (const event of events) {
     if (event.name !== meter && !(event.name === server && isAbout(event, 'component'))) continue;
     if (is(event, 'api.stalled')) {
-      open ??= { earliestMs: event.earliestMs, fromMs: event.timeMs, toMs: forever };
-    } else if (open !== undefined && (is(event, 'api.served', 'component.started') || isExit(event))) {
-      stalls.push({ ...open, toMs: event.timeMs });
-      open = undefined;
+      openStall ??= { earliestMs: event.earliestMs, fromMs: event.timeMs, toMs: forever };
+    } else if (openStall !== undefined && (is(event, 'api.served', 'component.started') || isExit(event))) {
+      stalls.push({ ...openStall, toMs: event.timeMs });
+      openStall = undefined;
     }
   }
-  return open === undefined ? stalls : [...stalls, open];
+  return openStall === undefined ? stalls : [...stalls, openStall];
 }
 
 /** Returns the periods in which no server had a success, from the moment at which a request waited. */

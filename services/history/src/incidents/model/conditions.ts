@@ -137,13 +137,13 @@ function componentKeys(name: string): ConditionKey[] {
 
 /** Tracks which conditions are open. Events must be passed in chronological order. */
 export class ConditionLedger {
-  readonly #open = new Multimap<string, Condition>();
+  readonly #openConditions = new Multimap<string, Condition>();
   /** The keys of removed components. They are never opened, because nothing could close them. */
   readonly #retired = new Set<string>();
 
   /** Returns the open conditions with these keys. Several incidents can wait for the same key. */
   find(...keys: readonly ConditionKey[]): Condition[] {
-    return keys.flatMap((key) => this.#open.list(key.join()));
+    return keys.flatMap((key) => this.#openConditions.list(key.join()));
   }
 
   /** Returns the keys of the conditions that an event resolves. */
@@ -169,7 +169,7 @@ export class ConditionLedger {
     const vanished = isNewProcess || event.kind === 'component.ended' ? processKeys(event.name) : [];
     for (const key of [...repaired, ...vanished]) {
       for (const condition of this.find(key)) condition.closedBy = event;
-      this.#open.delete(key.join());
+      this.#openConditions.delete(key.join());
     }
     for (const key of removedBy(event).flatMap(componentKeys)) this.#retired.add(key.join());
     for (const key of isNewProcess ? componentKeys(event.name) : []) this.#retired.delete(key.join());
@@ -184,7 +184,7 @@ export class ConditionLedger {
       .map((key) => {
         const [type, name] = key;
         const condition = { type, name, blocks: blocksRecovery[type], openedBy: event };
-        this.#open.add(key.join(), condition);
+        this.#openConditions.add(key.join(), condition);
         return condition;
       });
   }

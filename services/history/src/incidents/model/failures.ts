@@ -46,24 +46,24 @@ const transitions: Readonly<Record<State, Partial<Record<Event['kind'], State>>>
 /** Runs the state machine of each component. Returns the failures sorted by start time. */
 export function failuresIn(events: readonly Event[]): Failure[] {
   const finished: Failure[] = [];
-  const open = new Map<string, Failure>();
+  const openFailures = new Map<string, Failure>();
   for (const event of events) {
     if (!isAbout(event, 'component')) continue;
     const { name: component, timeMs } = event;
-    const currentFailure = open.get(component);
+    const currentFailure = openFailures.get(component);
     const nextState = transitions[currentFailure?.mode ?? 'serving'][event.kind];
     if (currentFailure !== undefined && is(event, 'component.started')) {
-      open.set(component, { ...currentFailure, restart: event });
+      openFailures.set(component, { ...currentFailure, restart: event });
     } else if (currentFailure !== undefined && nextState === currentFailure.mode) {
-      open.set(component, { ...currentFailure, sightings: [...currentFailure.sightings, event], restart: undefined });
+      openFailures.set(component, { ...currentFailure, sightings: [...currentFailure.sightings, event], restart: undefined });
     } else if (nextState !== undefined) {
       if (currentFailure !== undefined) finished.push({ ...currentFailure, toMs: timeMs, end: event });
       const begun = { component, onset: event, sightings: [event], fromMs: timeMs, toMs: forever };
-      if (nextState === 'serving') open.delete(component);
-      else open.set(component, { ...begun, mode: nextState });
+      if (nextState === 'serving') openFailures.delete(component);
+      else openFailures.set(component, { ...begun, mode: nextState });
     }
   }
-  return [...finished, ...open.values()].sort((a, b) => a.fromMs - b.fromMs);
+  return [...finished, ...openFailures.values()].sort((a, b) => a.fromMs - b.fromMs);
 }
 
 /**
@@ -77,11 +77,11 @@ export interface Action extends Disturbance {
 /** A fault lasts until its ID is healed, and a command until its target is resumed, ready or removed. */
 export function actionsIn(events: readonly Event[]): Action[] {
   const finished: Action[] = [];
-  const open = new Multimap<string, Action>();
+  const openActions = new Multimap<string, Action>();
   const close = (key: string, toMs: number, shouldClose: (action: Action) => boolean = () => true) => {
-    const actions = open.list(key);
+    const actions = openActions.list(key);
     finished.push(...actions.filter(shouldClose).map((action) => ({ ...action, toMs })));
-    open.set(
+    openActions.set(
       key,
       actions.filter((action) => !shouldClose(action)),
     );
@@ -89,15 +89,15 @@ export function actionsIn(events: readonly Event[]): Action[] {
   for (const event of events) {
     const { subject, name, targets, timeMs } = event;
     const begun = { onset: event, fromMs: timeMs, toMs: forever };
-    if (is(event, 'fault.injected')) open.add(subject, { ...begun, targets });
+    if (is(event, 'fault.injected')) openActions.add(subject, { ...begun, targets });
     if (is(event, 'fault.healed')) close(subject, timeMs);
     if (is(event, 'component.ready', 'component.removed')) close(name, timeMs);
     for (const target of targets) {
-      if (is(event, 'command.given')) open.add(target, { ...begun, targets: [target] });
+      if (is(event, 'command.given')) openActions.add(target, { ...begun, targets: [target] });
       if (is(event, 'command.mended')) close(target, timeMs, ({ onset }) => isPauseCommand(onset));
     }
   }
-  return [...finished, ...[...open.values()].flat()].sort((a, b) => a.fromMs - b.fromMs);
+  return [...finished, ...[...openActions.values()].flat()].sort((a, b) => a.fromMs - b.fromMs);
 }
 
 /**

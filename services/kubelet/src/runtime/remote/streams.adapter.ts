@@ -13,13 +13,13 @@ export async function openCommand(
   options: { readonly stdin: boolean; readonly tty: boolean },
 ): Promise<CommandStreams> {
   const connection = await connect(url, 'v4.channel.k8s.io');
-  const open = (streamtype: string) => connection.open(new Map([['streamtype', streamtype]]));
-  const error = await open('error');
-  const stdin = options.stdin ? await open('stdin') : undefined;
-  const stdout = await open('stdout');
+  const openStream = (streamtype: string) => connection.open(new Map([['streamtype', streamtype]]));
+  const error = await openStream('error');
+  const stdin = options.stdin ? await openStream('stdin') : undefined;
+  const stdout = await openStream('stdout');
   // With a TTY, stderr is merged into stdout.
-  const stderr = options.tty ? undefined : await open('stderr');
-  const resize = options.tty ? await open('resize') : undefined;
+  const stderr = options.tty ? undefined : await openStream('stderr');
+  const resize = options.tty ? await openStream('resize') : undefined;
   const exited = exitCodeOf(error.data).finally(() => connection.close());
   return {
     stdout: stdout.data,
@@ -37,10 +37,10 @@ export async function openCommand(
 export async function openPort(url: string, port: number): Promise<TcpStreams> {
   const connection = await connect(url, 'portforward.k8s.io');
   const headers = { port: String(port), requestid: '0' };
-  const open = (streamtype: string) => connection.open(new Map(Object.entries({ ...headers, streamtype })));
-  const error = await open('error');
+  const openStream = (streamtype: string) => connection.open(new Map(Object.entries({ ...headers, streamtype })));
+  const error = await openStream('error');
   await error.end();
-  const data = await open('data');
+  const data = await openStream('data');
   const failure = readAllText(error.data);
   const received = async function* (): AsyncGenerator<Uint8Array> {
     try {

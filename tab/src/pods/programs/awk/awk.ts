@@ -56,7 +56,7 @@ async function processInput(
   rules: readonly Rule[],
 ): Promise<void> {
   const { memory } = interpreter;
-  const openRanges = new Set<Rule>();
+  const activeRangeRules = new Set<Rule>();
   for (const name of fileNames.length > 0 ? fileNames : ['-']) {
     if (name !== '-' && !task.system.files.exists(pathOf(task, name))) {
       throw new ProgramError(`can't open '${name}': No such file or directory`, 2);
@@ -65,17 +65,17 @@ async function processInput(
     memory.variable('FNR').set(0);
     for await (const line of linesOf(inputOf(task, [name]))) {
       memory.readRecord(line);
-      if (applyRules(interpreter, rules, openRanges) === 'exit') return;
+      if (applyRules(interpreter, rules, activeRangeRules) === 'exit') return;
     }
   }
 }
 
-function applyRules(interpreter: Machine, rules: readonly Rule[], openRanges: Set<Rule>): Jump {
+function applyRules(interpreter: Machine, rules: readonly Rule[], activeRangeRules: Set<Rule>): Jump {
   for (const rule of rules) {
     const { pattern, endPattern, action } = rule;
-    if (pattern !== undefined && !openRanges.has(rule) && !interpreter.holds(pattern)) continue;
-    if (endPattern === undefined || interpreter.holds(endPattern)) openRanges.delete(rule);
-    else openRanges.add(rule);
+    if (pattern !== undefined && !activeRangeRules.has(rule) && !interpreter.holds(pattern)) continue;
+    if (endPattern === undefined || interpreter.holds(endPattern)) activeRangeRules.delete(rule);
+    else activeRangeRules.add(rule);
     const jump = interpreter.run(action);
     if (jump !== undefined) return jump;
   }

@@ -136,12 +136,12 @@ export function prematureEndpoint(row: Row, workload: WorkloadRecord): Finding[]
   return podsOf(row, workload).flatMap((pod) =>
     firstReadyTimes(row, pod).flatMap((readyMs): Finding[] => {
       const burst = burstAfter(row, readyMs);
-      const open = pod.sockets.find(
+      const firstOpenSample = pod.sockets.find(
         ({ timeMs, listening }) => timeMs > readyMs && listening.includes(port ?? 0),
       );
-      const isClosed = open && stateAt(pod.sockets, open.timeMs - 1)?.listening.includes(port ?? 0) === false;
+      const isClosed = firstOpenSample && stateAt(pod.sockets, firstOpenSample.timeMs - 1)?.listening.includes(port ?? 0) === false;
       // Samples are taken at intervals, so the port was still closed one interval before it was seen open.
-      const closedMs = isClosed ? open.timeMs - socketSampleMs - readyMs : 0;
+      const closedMs = isClosed ? firstOpenSample.timeMs - socketSampleMs - readyMs : 0;
       const period = { fromMs: readyMs, toMs: burst.at(-1)?.toMs ?? readyMs };
       // Errors that never stop, or that began before the pod became ready, have another cause.
       if (!row.attempts.some(({ result, fromMs }) => result === 'ok' && fromMs > period.toMs + propagationMs))

@@ -54,7 +54,7 @@ const origins: Readonly<Record<FaultRecord['origin'], string>> = {
 
 /** Lists past faults with their failover reports. Also used for recordings. */
 export function FaultHistory({ past }: { readonly past: readonly FaultRecord[] }) {
-  const open = useSignal('');
+  const expandedId = useSignal('');
   return (
     <section class="card" aria-label="Past faults">
       <div class="card-head">
@@ -70,8 +70,8 @@ export function FaultHistory({ past }: { readonly past: readonly FaultRecord[] }
               <button
                 type="button"
                 class="fault fault-past"
-                aria-expanded={open.value === record.id}
-                onClick={() => (open.value = open.value === record.id ? '' : record.id)}
+                aria-expanded={expandedId.value === record.id}
+                onClick={() => (expandedId.value = expandedId.value === record.id ? '' : record.id)}
               >
                 <span
                   class={`dot ${record.state === 'failed' ? 'dot-bad' : 'dot-good'}`}
@@ -90,7 +90,7 @@ export function FaultHistory({ past }: { readonly past: readonly FaultRecord[] }
                 <Hits record={record} />
                 {record.report === undefined ? null : <ReportBadge report={record.report} />}
               </button>
-              {open.value === record.id ? <Details record={record} /> : null}
+              {expandedId.value === record.id ? <Details record={record} /> : null}
             </li>
           ))}
         </ul>

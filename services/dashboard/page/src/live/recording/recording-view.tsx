@@ -41,7 +41,7 @@ export default function RecordingView() {
   const error = useSignal('');
   const isDraggingOver = useSignal(false);
   const busy = useSignal(false);
-  const open = async (file: File | undefined) => {
+  const openFile = async (file: File | undefined) => {
     if (file === undefined) return;
     busy.value = true;
     try {
@@ -65,7 +65,7 @@ export default function RecordingView() {
       onDrop={(event) => {
         event.preventDefault();
         isDraggingOver.value = false;
-        void open(event.dataTransfer?.files[0]);
+        void openFile(event.dataTransfer?.files[0]);
       }}
     >
       <header class="view-head">
@@ -78,7 +78,7 @@ export default function RecordingView() {
             class="visually-hidden"
             type="file"
             accept=".ndjson,.jsonl,.json,.gz,.rec"
-            onChange={(event) => void open(event.currentTarget.files?.[0])}
+            onChange={(event) => void openFile(event.currentTarget.files?.[0])}
           />
         </label>
       </header>

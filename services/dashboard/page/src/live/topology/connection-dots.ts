@@ -25,14 +25,14 @@ interface Dot {
  */
 export class ConnectionDots {
   readonly #parent: HTMLElement;
-  readonly #open: (connection: Connection) => void;
+  readonly #onOpen: (connection: Connection) => void;
   readonly #dots = new Set<Dot>();
   readonly #stopClock: () => void;
   #frame: number | undefined;
 
-  constructor(parent: HTMLElement, open: (connection: Connection) => void) {
+  constructor(parent: HTMLElement, onOpen: (connection: Connection) => void) {
     this.#parent = parent;
-    this.#open = open;
+    this.#onOpen = onOpen;
     this.#stopClock = clockSpeed.subscribe(() => this.#animate());
   }
 
@@ -48,7 +48,7 @@ export class ConnectionDots {
         .entries()) {
         const element = this.#parent.appendChild(document.createElement('span'));
         element.className = `way-dot ${isFailed ? 'way-failed' : 'way-good'}`;
-        element.addEventListener('pointerdown', () => this.#open(connection));
+        element.addEventListener('pointerdown', () => this.#onOpen(connection));
         const startMs = animationNowMs() + (index / sample.length) * spreadMs + order * retryMs;
         this.#dots.add({ element, track: trackOf(route), startMs });
       }

@@ -91,7 +91,7 @@ export function LinkPanel({ link, close }: { readonly link: string; readonly clo
           <li class="muted">{records.length === 0 ? 'There are no messages yet.' : 'No message matches.'}</li>
         ) : null}
         {shown.map((record) => (
-          <Message key={record.id} record={record} ends={[a, b]} open={() => (opened.value = record)} />
+          <Message key={record.id} record={record} ends={[a, b]} onOpen={() => (opened.value = record)} />
         ))}
       </ul>
       {b === '*' ? null : <LinkFaults a={a} b={b} />}
@@ -103,7 +103,7 @@ export function LinkPanel({ link, close }: { readonly link: string; readonly clo
 function Message(props: {
   readonly record: ListedMessage;
   readonly ends: readonly [string, string];
-  readonly open: () => void;
+  readonly onOpen: () => void;
 }) {
   const { from, to, kind, timeMs, bytes } = props.record;
   const [a, b] = props.ends;
@@ -114,7 +114,7 @@ function Message(props: {
         type="button"
         class={`message message-${groupOf(kind)}`}
         title={`${kind} from ${from} to ${to}. Click to open it`}
-        onClick={props.open}
+        onClick={props.onOpen}
       >
         <span class="message-kind">
           <span class="muted">{from === a ? '→' : '←'}</span> {title}

@@ -23,10 +23,10 @@ export function TrafficLayer(props: {
 }) {
   const { chart, selected, select } = props;
   const ways = useMemo(() => memoizeRoutes(chart), [chart]);
-  const open = ({ id }: Connection) => select(`connection/${id}`);
+  const openConnection = ({ id }: Connection) => select(`connection/${id}`);
   const frame = useRef<HTMLDivElement>(null);
-  const latest = useRef({ ways, selected, open });
-  latest.current = { ways, selected, open };
+  const latest = useRef({ ways, selected, open: openConnection });
+  latest.current = { ways, selected, open: openConnection };
   useEffect(() => {
     if (frame.current === null) return;
     const dots = new ConnectionDots(frame.current, (connection) => latest.current.open(connection));
@@ -84,7 +84,7 @@ export function TrafficLayer(props: {
           style={{ left: `${x}px`, top: `${y}px` }}
           title={remarkOn(connection)}
           aria-label={`Failure: ${remarkOn(connection)}`}
-          onClick={() => open(connection)}
+          onClick={() => openConnection(connection)}
         >
           ✕
         </button>

@@ -1,10 +1,10 @@
 /**
  * Lets xterm.js set its styles. When a terminal opens, xterm.js writes CSS rules into `<style>` elements,
- * which the page's Content-Security-Policy forbids. While `open` runs, style elements are replaced by plain
+ * which the page's Content-Security-Policy forbids. While `openTerminal` runs, style elements are replaced by plain
  * elements. The text written into them, then or later, is copied to a constructed style sheet. The policy
  * allows constructed style sheets, because only the page's own scripts can create them.
  */
-export function withConstructedStyles(open: () => void): { dispose(): void } {
+export function withConstructedStyles(openTerminal: () => void): { dispose(): void } {
   const sheets: { readonly sheet: CSSStyleSheet; readonly observer: MutationObserver }[] = [];
   const styleElement = (): HTMLElement => {
     const element = create('kubelab-style');
@@ -20,7 +20,7 @@ export function withConstructedStyles(open: () => void): { dispose(): void } {
   const replaced = (name: string) => (name === 'style' ? styleElement() : create(name));
   Object.defineProperty(document, 'createElement', { value: replaced, configurable: true });
   try {
-    open();
+    openTerminal();
   } finally {
     Reflect.deleteProperty(document, 'createElement');
   }

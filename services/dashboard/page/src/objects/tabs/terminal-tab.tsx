@@ -93,7 +93,7 @@ function Screen(props: {
   const path = `/api/v1/namespaces/${String(metadata.namespace)}/pods/${String(metadata.name)}`;
   useEffect(() => {
     let isUnmounted = false;
-    const open = async () => {
+    const loadAndOpen = async () => {
       const { openTerminal } = await import('./terminal.js');
       if (isUnmounted || box.current === null) return;
       const command = execRequest.command.trim().split(/\s+/);
@@ -104,7 +104,7 @@ function Screen(props: {
         onEnd: props.onEnd,
       });
     };
-    open().catch((error: unknown) => props.onEnd(`The terminal could not be loaded: ${String(error)}`));
+    loadAndOpen().catch((error: unknown) => props.onEnd(`The terminal could not be loaded: ${String(error)}`));
     return () => {
       isUnmounted = true;
       terminal.current?.close();

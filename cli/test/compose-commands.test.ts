@@ -107,15 +107,15 @@ t.test('env prints values for the machine, also in a container', async (t) => {
   );
   t.match(output, 'ETCDCTL_KEY="$PWD"/.kubelab/compose/pki/admin.key\n');
   const { cluster } = await loadCluster(state);
-  const path = (checkout: string, data: string) =>
+  const kubeconfigPathFor = (checkout: string, data: string) =>
     shellPathOnHost(
       { env: { KUBELAB_HOST_DIRECTORY: checkout } },
       { ...cluster, published: { prefix: '', ports: {}, address: '', folder: data } },
       'kubeconfig',
     );
-  t.equal(path('/home/ada/my lab', './.kubelab'), "'/home/ada/my lab/.kubelab/compose/kubeconfig'");
-  t.equal(path('C:\\lab', '.\\data'), 'C:/lab/data/compose/kubeconfig');
-  t.equal(path('/lab', '/srv/$data'), "'/srv/$data/compose/kubeconfig'");
+  t.equal(kubeconfigPathFor('/home/ada/my lab', './.kubelab'), "'/home/ada/my lab/.kubelab/compose/kubeconfig'");
+  t.equal(kubeconfigPathFor('C:\\lab', '.\\data'), 'C:/lab/data/compose/kubeconfig');
+  t.equal(kubeconfigPathFor('/lab', '/srv/$data'), "'/srv/$data/compose/kubeconfig'");
 });
 
 t.test('`kubelab env prometheus` prints host ports and paths, even in a container', async (t) => {

@@ -41,12 +41,12 @@ t.test('custom labs and exercises change the build id, and unused files are not 
   t.ok(existsSync(join(folder, 'assets/slides.pdf')));
   t.equal(statSync(join(folder, 'index.html')).mode & 0o044, 0o044 & ~process.umask(), 'world-readable');
   const files = JSON.parse(readFileSync(join(folder, `assets/material-${buildOf(folder)}.json`), 'utf8'));
-  const paths = [...new Map<string, string>(files).keys()];
+  const publishedPaths = [...new Map<string, string>(files).keys()];
   t.strictSame(
-    paths.filter((path) => path.includes('/mine/')),
+    publishedPaths.filter((path) => path.includes('/mine/')),
     ['examples/labs/mine/lab.yaml', 'examples/labs/mine/ns.yaml'],
   );
-  t.ok(paths.some((path) => path.startsWith('own/exercises/manifests/')));
+  t.ok(publishedPaths.some((path) => path.startsWith('own/exercises/manifests/')));
 });
 
 t.test('mistakes are reported before anything is written', async (t) => {

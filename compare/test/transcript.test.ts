@@ -37,16 +37,16 @@ t.test(
   async (t) => {
     const expected = rollout(['5d8f7c9b4', '66b6c48dd5'], ['web-66b6c48dd5-x7k2p']);
     const hashes = ['kkkhwkttpp', 'cfhkmprtw'];
-    const paths = (actual: Transcript) => differences(expected, actual).map(({ path }) => path.join(' '));
-    t.strictSame(paths(rollout(hashes, ['web-cfhkmprtw-bq9zd'])), []);
-    t.strictSame(paths(rollout(hashes, ['web-kkkhwkttpp-bq9zd'])), [
+    const differingPaths = (actual: Transcript) => differences(expected, actual).map(({ path }) => path.join(' '));
+    t.strictSame(differingPaths(rollout(hashes, ['web-cfhkmprtw-bq9zd'])), []);
+    t.strictSame(differingPaths(rollout(hashes, ['web-kkkhwkttpp-bq9zd'])), [
       'Pod/web-<hash 2>-*****',
       'Pod/web-<hash 1>-*****',
     ]);
-    t.strictSame(paths(rollout(hashes, ['web-cfhkmprtw-bq9zd', 'web-cfhkmprtw-22bcd'])), [
+    t.strictSame(differingPaths(rollout(hashes, ['web-cfhkmprtw-bq9zd', 'web-cfhkmprtw-22bcd'])), [
       'Pod/web-<hash 2>-***** (2)',
     ]);
-    t.strictSame(paths(rollout(hashes, ['web-cfhkmprtw-bq9zd'], { status: null })), [
+    t.strictSame(differingPaths(rollout(hashes, ['web-cfhkmprtw-bq9zd'], { status: null })), [
       'Pod/web-<hash 2>-***** status',
     ]);
   },

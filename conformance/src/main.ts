@@ -153,8 +153,8 @@ async function runInContainers(selected: readonly Behaviour[]): Promise<readonly
   return (await check(cluster.kubeconfig, selected).finally(() => cluster.remove())).outcomes;
 }
 
-async function check(path: string, selected: readonly Behaviour[]): Promise<Result> {
-  const connection = await Connection.open(path);
+async function check(kubeconfigPath: string, selected: readonly Behaviour[]): Promise<Result> {
+  const connection = await Connection.open(kubeconfigPath);
   const facts = await detectClusterFacts(connection, values);
   if (!json) print(`${selected.length} checks, ${connection.server.href} (${facts.version})`);
   const previousOutcomes = recordedOutcomes();
@@ -174,8 +174,8 @@ async function check(path: string, selected: readonly Behaviour[]): Promise<Resu
  * Validates the checks themselves by running them on real Kubernetes, where none should fail. Returns the
  * exit code.
  */
-async function checkKubernetes(path: string): Promise<number> {
-  const { version, outcomes } = await check(path, chosen);
+async function checkKubernetes(kubeconfigPath: string): Promise<number> {
+  const { version, outcomes } = await check(kubeconfigPath, chosen);
   if (chosen.length === behaviours.length)
     writeFileSync(
       join(root, 'docs/design/conformance-kubernetes.md'),

@@ -29,7 +29,7 @@ export interface DashboardPage {
 
 export function launchChromium(): Promise<Browser> {
   return chromium.launch({
-    executablePath: chromiumPath(),
+    executablePath: findChromium(),
     args: ['--no-sandbox', '--disable-gpu', '--disable-background-networking'],
   });
 }
@@ -70,7 +70,7 @@ export async function openDashboard(cluster: Pick<TestCluster, 'kubelab'>): Prom
 }
 
 /** Path of Chromium: KUBELAB_CHROMIUM, or the one that `apt-get install chromium` installs. */
-function chromiumPath(): string {
+function findChromium(): string {
   const path = process.env.KUBELAB_CHROMIUM ?? chromiumPaths.find((candidate) => existsSync(candidate));
   if (path === undefined)
     throw new Error('no Chromium is on this machine; install one (apt-get install chromium)');

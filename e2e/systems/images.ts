@@ -8,7 +8,7 @@ import type { MachineImage } from '../src/machine-images.js';
 const busybox = '/bin/busybox';
 const applets = ['sh', 'cat', 'chown', 'id', 'mkdir', 'readlink', 'sleep', 'stat', 'tty'];
 const shell = Object.fromEntries(applets.map((name) => [`bin/${name}`, 'busybox']));
-const path = 'PATH=/usr/sbin:/usr/bin:/bin';
+const pathVariable = 'PATH=/usr/sbin:/usr/bin:/bin';
 
 const accounts = (name: string, id: number) => ({
   'etc/passwd': `root:x:0:0::/:/bin/sh\n${name}:x:${id}:${id}::/:/bin/sh\n`,
@@ -21,7 +21,7 @@ export const greeterImage: MachineImage = {
   links: shell,
   config: {
     User: 'app',
-    Env: [path],
+    Env: [pathVariable],
     Cmd: ['sh', '-c', 'trap exit TERM; cat /etc/greeting; sleep 3600 & wait'],
   },
 };
@@ -42,14 +42,14 @@ export const nginxImage: MachineImage = {
     'var/lib/nginx/.keep': '',
     'run/.keep': '',
   },
-  config: { Env: [path], Cmd: ['nginx', '-g', 'daemon off;'], StopSignal: 'SIGQUIT' },
+  config: { Env: [pathVariable], Cmd: ['nginx', '-g', 'daemon off;'], StopSignal: 'SIGQUIT' },
 };
 
 const curl: MachineImage = {
   programs: [busybox, '/usr/bin/curl'],
   files: accounts('curl', 100),
   links: shell,
-  config: { User: '100:100', Env: [path], Entrypoint: ['curl'] },
+  config: { User: '100:100', Env: [pathVariable], Entrypoint: ['curl'] },
 };
 
 const postgresEntrypoint = `set -e
@@ -79,7 +79,7 @@ function postgres(): MachineImage {
     files: { ...accounts('postgres', 999), 'entrypoint.sh': postgresEntrypoint },
     links: shell,
     config: {
-      Env: [`${path}:${versions}/${version}/bin`, `PGDATA=${data}/pgdata`],
+      Env: [`${pathVariable}:${versions}/${version}/bin`, `PGDATA=${data}/pgdata`],
       Entrypoint: ['sh', '/entrypoint.sh'],
       Volumes: { [data]: {} },
       StopSignal: 'SIGINT',

@@ -50,12 +50,12 @@ if (user.uid !== undefined) chownSync(copy, user.uid, user.gid);
 const [programs, stock] = [join(copy, 'programs'), join(copy, 'stock')];
 for (const folder of [programs, stock]) mkdirSync(folder);
 const searched = [dirname(process.execPath), ...(process.env.PATH ?? '').split(':')].filter(existsSync);
-const paths = new Map(
+const programPaths = new Map(
   searched
     .reverse()
     .flatMap((folder) => readdirSync(folder).map((name) => [name, join(folder, name)] as const)),
 );
-for (const [name, path] of paths) if (name !== 'kubectl') symlinkSync(path, join(programs, name));
+for (const [name, path] of programPaths) if (name !== 'kubectl') symlinkSync(path, join(programs, name));
 
 const shell = guideShell('/bin/sh', [], { cwd: copy, env: { PATH: programs, HOME: copy }, ...user });
 const servers: Server[] = [];

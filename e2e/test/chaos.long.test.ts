@@ -105,8 +105,8 @@ t.test('disk faults replace the leader or crash a member, and clock faults shift
   await cluster.untilReady();
   await injectAndHeal(['clock', 'apiserver', '--skew', '1h'], async () => {
     const { name } = await subject.write();
-    const path = 'jsonpath={.metadata.creationTimestamp}';
-    const createdAt = await cluster.kubectl()('get', 'configmap', name, '-o', path);
+    const outputFormat = 'jsonpath={.metadata.creationTimestamp}';
+    const createdAt = await cluster.kubectl()('get', 'configmap', name, '-o', outputFormat);
     return Date.parse(createdAt) > Date.now() + 1_800_000;
   });
 });

@@ -38,7 +38,7 @@ const cluster = testCluster({
 const config = new KubeConfig();
 const namespace = 'default';
 const waitTimeoutMs = 60_000;
-const path = `/api/v1/namespaces/${namespace}/configmaps`;
+const configMapsPath = `/api/v1/namespaces/${namespace}/configmaps`;
 
 t.teardown(() => cluster.remove());
 
@@ -242,7 +242,7 @@ const killApiserverInRound = async (round: number) => {
 
 t.test('an informer continues when its apiserver exits: no event is missing or repeated', async (t) => {
   const listConfigMaps = () => core().listNamespacedConfigMap({ namespace, labelSelector: 'set=seen' });
-  const informer = makeInformer<V1ConfigMap>(config, path, listConfigMaps, 'set=seen');
+  const informer = makeInformer<V1ConfigMap>(config, configMapsPath, listConfigMaps, 'set=seen');
   const added: string[] = [];
   const removed: string[] = [];
   let disconnects = 0;
@@ -293,7 +293,7 @@ function watchOnce(
     };
     const onEnd = (error: unknown) =>
       done({ expired: expired || (error instanceof Error && propertiesOf(error).statusCode === 410) });
-    new Watch(config).watch(path, query, onEvent, onEnd).then(onController, onEnd);
+    new Watch(config).watch(configMapsPath, query, onEvent, onEnd).then(onController, onEnd);
   });
 }
 

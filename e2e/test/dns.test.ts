@@ -35,8 +35,8 @@ const fullName = (name: string) => `${name}.default.svc.cluster.local`;
 /** Returns a resolver that queries the endpoint of the built-in `kube-dns` Service. */
 async function createResolver(): Promise<Resolver> {
   const kubectl = cluster.kubectl();
-  const path = '{.items[0].endpoints[0].addresses[0]}:{.items[0].ports[0].port}';
-  const slices = ['get', 'endpointslices', '-n', 'kube-system', `-o=jsonpath=${path}`];
+  const jsonPath = '{.items[0].endpoints[0].addresses[0]}:{.items[0].ports[0].port}';
+  const slices = ['get', 'endpointslices', '-n', 'kube-system', `-o=jsonpath=${jsonPath}`];
   const server = await until(
     'the server is an endpoint of kube-dns',
     async () => {

@@ -22,13 +22,13 @@ import { run } from '../src/run.js';
  * tests the quota, and `etcdctl check perf`.
  */
 const scratch = mkdtempSync(join(tmpdir(), 'kubelab-snapshot-'));
-const path = (name: string): string => join(scratch, name);
-const pki = pkiFiles(path('pki'));
+const tempPath = (name: string): string => join(scratch, name);
+const pki = pkiFiles(tempPath('pki'));
 const offlineEtcdctl = createEtcdctl({});
 const runningStores: StoreProcess[] = [];
 
 async function memberOptions(name: string): Promise<MemberOptions> {
-  return { name, dataDirectory: path(name), pki, ports: await freePorts() };
+  return { name, dataDirectory: tempPath(name), pki, ports: await freePorts() };
 }
 
 async function stopAtTeardown(starting: Promise<StoreProcess>): Promise<StoreProcess> {
@@ -39,7 +39,7 @@ async function stopAtTeardown(starting: Promise<StoreProcess>): Promise<StorePro
 
 t.before(async () => {
   await requireEtcd();
-  await memberPki(path('pki'));
+  await memberPki(tempPath('pki'));
 });
 
 t.teardown(async () => {
@@ -140,13 +140,13 @@ async function verifyTestData(
 t.test('etcdctl and etcd can use a snapshot that kubelab saved', async (t) => {
   const kubelabMember = await stopAtTeardown(startMember(await memberOptions('etcd-raft-0')));
   const testData = await writeTestData(kubelabMember);
-  const saved = await kubelabMember.etcdctl('snapshot', 'save', path('own.db'));
+  const saved = await kubelabMember.etcdctl('snapshot', 'save', tempPath('own.db'));
   t.match(saved, /Snapshot saved at/);
-  const status = await statusOf(path('own.db'));
+  const status = await statusOf(tempPath('own.db'));
   t.equal(status.revision, testData.revision);
   t.ok(status.totalKey > 1_005 && status.totalKey < 1_030, `${status.totalKey} entries in all buckets`);
   t.match(
-    await offlineEtcdctl('snapshot', 'status', path('own.db'), '-w', 'table'),
+    await offlineEtcdctl('snapshot', 'status', tempPath('own.db'), '-w', 'table'),
     /REVISION \| TOTAL KEYS/,
   );
 
@@ -154,7 +154,7 @@ t.test('etcdctl and etcd can use a snapshot that kubelab saved', async (t) => {
   await offlineEtcdctl(
     'snapshot',
     'restore',
-    path('own.db'),
+    tempPath('own.db'),
     '--name',
     etcdOptions.name,
     '--data-dir',
@@ -167,13 +167,13 @@ t.test('etcdctl and etcd can use a snapshot that kubelab saved', async (t) => {
   await verifyTestData(t, await stopAtTeardown(startEtcd(etcdOptions)), testData);
 
   const again = { ...(await memberOptions('again')), flags: ['--backend', 'lmdb'] };
-  const { stdout, stderr } = await restoreMember({ ...again, snapshot: path('own.db') });
+  const { stdout, stderr } = await restoreMember({ ...again, snapshot: tempPath('own.db') });
   t.match(stdout, /^restored revision \d+ for again/);
   t.equal(stderr, '');
-  await t.rejects(restoreMember({ ...again, snapshot: path('own.db') }), /has a member in it already/);
+  await t.rejects(restoreMember({ ...again, snapshot: tempPath('own.db') }), /has a member in it already/);
   const restored = await stopAtTeardown(startMember(again));
-  await restored.etcdctl('snapshot', 'save', path('again.db'));
-  t.match(await statusOf(path('again.db')), { revision: status.revision, totalKey: status.totalKey });
+  await restored.etcdctl('snapshot', 'save', tempPath('again.db'));
+  t.match(await statusOf(tempPath('again.db')), { revision: status.revision, totalKey: status.totalKey });
   await verifyTestData(t, restored, testData);
   await enableAuth(restored);
   const reader = ['--user', 'reader:word'];
@@ -185,10 +185,10 @@ t.test('kubelab can use a snapshot that etcd saved', async (t) => {
   const options = await memberOptions('etcd');
   const etcd = await stopAtTeardown(startEtcd(options));
   const testData = await writeTestData(etcd);
-  await etcd.etcdctl('snapshot', 'save', path('real.db'));
+  await etcd.etcdctl('snapshot', 'save', tempPath('real.db'));
   await etcd.stop();
   const restored = await memberOptions('restored');
-  const { stderr } = await restoreMember({ ...restored, snapshot: path('real.db') });
+  const { stderr } = await restoreMember({ ...restored, snapshot: tempPath('real.db') });
   t.match(stderr, /passwords of these users were hashed by etcd and do not work here.*: reader\n/);
   const kubelabMember = await stopAtTeardown(startMember(restored));
   await verifyTestData(t, kubelabMember, testData);
@@ -201,45 +201,45 @@ t.test('kubelab can use a snapshot that etcd saved', async (t) => {
   );
 
   t.comment('a copy of the member directory has no trailing hash');
-  copyFileSync(join(options.dataDirectory, 'member/snap/db'), path('copy.db'));
-  const copied = { ...(await memberOptions('copied')), snapshot: path('copy.db') };
+  copyFileSync(join(options.dataDirectory, 'member/snap/db'), tempPath('copy.db'));
+  const copied = { ...(await memberOptions('copied')), snapshot: tempPath('copy.db') };
   await t.rejects(restoreMember(copied), /it has no hash at its end/);
   await restoreMember({ ...copied, restoreFlags: ['--skip-hash-check'] });
   await verifyTestData(t, await stopAtTeardown(startMember(copied)), testData);
 
   t.comment('a corrupt snapshot is refused');
-  const bytes = readFileSync(path('real.db'));
+  const bytes = readFileSync(tempPath('real.db'));
   bytes.writeUInt8(bytes.readUInt8(30_000) ^ 1, 30_000);
-  writeFileSync(path('spoilt.db'), bytes);
-  const corrupt = { ...(await memberOptions('spoilt')), snapshot: path('spoilt.db') };
+  writeFileSync(tempPath('spoilt.db'), bytes);
+  const corrupt = { ...(await memberOptions('spoilt')), snapshot: tempPath('spoilt.db') };
   await t.rejects(restoreMember(corrupt), /spoilt\.db is damaged/);
 });
 
 t.test('a bumped revision is compacted, and survives another snapshot', async (t) => {
-  const bumped = { ...(await memberOptions('bumped')), snapshot: path('own.db') };
+  const bumped = { ...(await memberOptions('bumped')), snapshot: tempPath('own.db') };
   const bump = ['--bump-revision', '5000000000'];
   for (const restoreFlags of [bump, ['--mark-compacted']])
     await t.rejects(restoreMember({ ...bumped, restoreFlags }), /give both --mark-compacted and/);
   await restoreMember({ ...bumped, restoreFlags: [...bump, '--mark-compacted'] });
   const store = await stopAtTeardown(startMember(bumped));
-  const { revision } = await statusOf(path('own.db'));
+  const { revision } = await statusOf(tempPath('own.db'));
   t.equal(await revisionOf(store), revision + 5e9);
   t.equal(await store.etcdctl('get', 'changed', '--print-value-only'), 'second\n');
   t.match((await store.etcdctl.result('get', 'changed', `--rev=${revision}`)).stderr, /has been compacted/);
-  await store.etcdctl('snapshot', 'save', path('bumped.db'));
+  await store.etcdctl('snapshot', 'save', tempPath('bumped.db'));
   const { stdout } = await restoreMember({
     ...(await memberOptions('bumped-again')),
-    snapshot: path('bumped.db'),
+    snapshot: tempPath('bumped.db'),
   });
   t.match(stdout, `restored revision ${revision + 5e9} `);
 });
 
 t.test('a snapshot of an empty store is valid', async (t) => {
   const kubelabMember = await stopAtTeardown(startMember(await memberOptions('empty')));
-  await kubelabMember.etcdctl('snapshot', 'save', path('empty.db'));
-  t.equal((await statusOf(path('empty.db'))).revision, 0, 'as in etcd, the revision is 0 without keys');
+  await kubelabMember.etcdctl('snapshot', 'save', tempPath('empty.db'));
+  t.equal((await statusOf(tempPath('empty.db'))).revision, 0, 'as in etcd, the revision is 0 without keys');
   const restored = await memberOptions('empty-again');
-  const { stdout } = await restoreMember({ ...restored, snapshot: path('empty.db') });
+  const { stdout } = await restoreMember({ ...restored, snapshot: tempPath('empty.db') });
   t.match(stdout, /^restored revision 1 /);
 });
 

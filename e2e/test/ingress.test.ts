@@ -46,13 +46,13 @@ t.before(async () => {
     ingress('web', {
       tls: [{ hosts: ['web.example.com'], secretName: 'web' }],
       rules: [
-        { host: 'web.example.com', http: { paths: [path('/', 'web'), path('/empty', 'empty')] } },
-        { host: '*.wild.example.com', http: { paths: [path('/', 'web')] } },
+        { host: 'web.example.com', http: { paths: [pathRule('/', 'web'), pathRule('/empty', 'empty')] } },
+        { host: '*.wild.example.com', http: { paths: [pathRule('/', 'web')] } },
       ],
     }),
     ingress('other', {
       ingressClassName: 'nginx',
-      rules: [{ host: 'other.example.com', http: { paths: [path('/', 'web')] } }],
+      rules: [{ host: 'other.example.com', http: { paths: [pathRule('/', 'web')] } }],
     }),
   );
   ports = await until('the controller has its ports', findPorts, { timeoutMs: 20_000 });
@@ -68,7 +68,7 @@ async function findPorts(): Promise<Ports | false> {
 }
 
 const meta = (name: string) => ({ name, namespace: 'default' });
-const path = (text: string, name: string) => ({
+const pathRule = (text: string, name: string) => ({
   path: text,
   pathType: 'Prefix',
   backend: { service: { name, port: { number: 80 } } },

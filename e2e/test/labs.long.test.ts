@@ -49,18 +49,18 @@ t.test(
   'a scenario with a wrong expectation fails, and reports the observed value',
   { timeout: 120_000 },
   async (t) => {
-    const path = `${cluster.dataDirectory}/wrong.yaml`;
+    const scenarioPath = `${cluster.dataDirectory}/wrong.yaml`;
     writeFileSync(
-      path,
+      scenarioPath,
       'title: too much\nsteps:\n  - wait: ready\n  - expect: pods nobody ready 3\n  - sleep: 1s\n',
     );
-    const { code, stdout } = await cluster.kubelabResult('scenario', 'run', path);
+    const { code, stdout } = await cluster.kubelabResult('scenario', 'run', scenarioPath);
     t.equal(code, 1);
     t.match(stdout, /FAILED {2}line 4: expect pods nobody ready 3: seen: no ready pods\n/);
     t.notMatch(stdout, /sleep 1s/, 'steps after the failure do not run');
     t.match(stdout, /1 passed, 1 failed/);
-    writeFileSync(path, 'title: wrong\nsteps:\n  - expect: pods are fine\n');
-    const wrong = await cluster.kubelabResult('scenario', 'run', path);
+    writeFileSync(scenarioPath, 'title: wrong\nsteps:\n  - expect: pods are fine\n');
+    const wrong = await cluster.kubelabResult('scenario', 'run', scenarioPath);
     t.equal(wrong.code, 2);
     t.match(wrong.stderr, /line 3: 'pods are fine' is not a condition; write 'pods /);
   },

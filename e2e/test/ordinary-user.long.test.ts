@@ -193,9 +193,9 @@ t.test('an ordinary user can run real containers', async (t) => {
   if (/--runtime namespace needs|--ip-families ipv4,ipv6 needs|EACCES/.test(started.stderr))
     return void t.pass(t.name, { skip: `needs namespaces without root: ${started.stderr.trim()}` });
   t.equal(started.code, 0, started.stderr);
-  const path = findKubectls().at(-1);
-  assert.ok(path !== undefined, 'kubectl is installed');
-  const kubectl = createKubectl(path, { kubeconfig: join(data, 'kubeconfig'), cacheDirectory: directory });
+  const kubectlPath = findKubectls().at(-1);
+  assert.ok(kubectlPath !== undefined, 'kubectl is installed');
+  const kubectl = createKubectl(kubectlPath, { kubeconfig: join(data, 'kubeconfig'), cacheDirectory: directory });
 
   assert.equal((await kubectl.result(['apply', '-f', '-'], manifest)).code, 0);
   await kubectl('wait', '--for=condition=Ready', 'pod/web', '--timeout=40s');

@@ -50,12 +50,12 @@ export function readStructs(binary) {
   // The fields of a named struct follow its header directly.
   for (let type = data.offset; type < data.offset + data.size - 96; type += 8) {
     if (kindOf(type) !== goKinds.struct || follow(type + 56) !== type + 96) continue;
-    const path = nameAt(type + 80)
+    const packagePath = nameAt(type + 80)
       .replace('k8s.io', 'io.k8s')
       .replaceAll('/', '.');
-    if (path.startsWith('io.k8s'))
+    if (packagePath.startsWith('io.k8s'))
       structs.set(
-        `${path}.${nameAt(type + 40)
+        `${packagePath}.${nameAt(type + 40)
           .split('.')
           .at(-1)}`,
         fieldsOf(type),

@@ -6,7 +6,7 @@ import { largeCrds } from './definitions.js';
 const definitionCount = 60;
 const definitionsBytes = 5_800_000;
 const rounds = 8;
-const path = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
+const crdsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 
 export const churnTitle = `${definitionCount} CustomResourceDefinitions, ${definitionsBytes / 1e6} MB, created and deleted ${rounds} times`;
 
@@ -25,7 +25,7 @@ async function createAndDelete(
   definitions: readonly CustomResourceDefinition[],
 ): Promise<void> {
   for (const definition of definitions) {
-    const { code, body } = await cluster.call('POST', path, definition);
+    const { code, body } = await cluster.call('POST', crdsPath, definition);
     if (code !== 201) throw new Error(`a definition was refused: ${body.toString().slice(0, 500)}`);
   }
   await waitForCrds(cluster, definitions.length, ({ status }) =>
@@ -33,7 +33,7 @@ async function createAndDelete(
       (condition) => condition.type === 'Established' && condition.status === 'True',
     ),
   );
-  for (const { metadata } of definitions) await cluster.call('DELETE', `${path}/${metadata.name}`);
+  for (const { metadata } of definitions) await cluster.call('DELETE', `${crdsPath}/${metadata.name}`);
   await waitForCrds(cluster, 0, () => true);
 }
 
@@ -44,7 +44,7 @@ async function waitForCrds(
   predicate: (definition: CustomResourceDefinition) => boolean,
 ): Promise<void> {
   for (;;) {
-    const { body } = await cluster.call('GET', path);
+    const { body } = await cluster.call('GET', crdsPath);
     const { items }: { items: CustomResourceDefinition[] } = JSON.parse(body.toString());
     if (items.length === count && items.every(predicate)) return;
     await sleep(500);

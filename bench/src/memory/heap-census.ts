@@ -50,14 +50,14 @@ export function censusOf(snapshot: HeapSnapshot): Census {
   const graph = new HeapGraph(snapshot);
   const census = new Map<string, number>();
   // A breadth-first search: the loop also visits the entries that it adds.
-  const paths = new Map<number, readonly string[]>([[0, []]]);
-  for (const [node, path] of paths) {
+  const pathsByNode = new Map<number, readonly string[]>([[0, []]]);
+  for (const [node, path] of pathsByNode) {
     const retainer = graph.typeOf(node) === 'code' ? '(compiled code)' : path.join(' > ') || '(runtime)';
     census.set(retainer, (census.get(retainer) ?? 0) + graph.bytesOf(node));
     graph.forEachEdge(node, (type, name, target) => {
-      if (type === 'weak' || paths.has(target)) return;
+      if (type === 'weak' || pathsByNode.has(target)) return;
       const pathSegment = type === 'context' ? name : type === 'property' && graph.fieldName(node, name);
-      paths.set(target, pathSegment && !path.includes(pathSegment) ? [...path, pathSegment].slice(-pathLengthMax) : path);
+      pathsByNode.set(target, pathSegment && !path.includes(pathSegment) ? [...path, pathSegment].slice(-pathLengthMax) : path);
     });
   }
   return census;

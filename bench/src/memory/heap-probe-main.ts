@@ -5,12 +5,12 @@
 const { existsSync, renameSync, rmSync, writeFileSync } = process.getBuiltinModule('node:fs');
 
 const reportEveryMs = 2_000;
-const path = `${new URL(import.meta.url).searchParams.get('directory')}/${process.pid}`;
+const pathPrefix = `${new URL(import.meta.url).searchParams.get('directory')}/${process.pid}`;
 
 setInterval(() => {
-  writeFileSync(`${path}.new`, JSON.stringify(process.memoryUsage()));
-  renameSync(`${path}.new`, `${path}.json`);
-  if (!existsSync(`${path}.request`)) return;
-  process.getBuiltinModule('node:v8').writeHeapSnapshot(`${path}.heapsnapshot`);
-  rmSync(`${path}.request`);
+  writeFileSync(`${pathPrefix}.new`, JSON.stringify(process.memoryUsage()));
+  renameSync(`${pathPrefix}.new`, `${pathPrefix}.json`);
+  if (!existsSync(`${pathPrefix}.request`)) return;
+  process.getBuiltinModule('node:v8').writeHeapSnapshot(`${pathPrefix}.heapsnapshot`);
+  rmSync(`${pathPrefix}.request`);
 }, reportEveryMs).unref();

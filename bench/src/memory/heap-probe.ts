@@ -37,12 +37,12 @@ export class HeapProbe {
   }
 
   async writeSnapshot(pid: number, destination: string): Promise<void> {
-    const path = `${this.#directory}/${pid}`;
-    writeFileSync(`${path}.request`, '');
-    const isWritten = async () => !existsSync(`${path}.request`);
+    const pathPrefix = `${this.#directory}/${pid}`;
+    writeFileSync(`${pathPrefix}.request`, '');
+    const isWritten = async () => !existsSync(`${pathPrefix}.request`);
     await until(`process ${pid} has written a heap snapshot`, isWritten, { timeoutMs: snapshotTimeoutMs });
-    copyFileSync(`${path}.heapsnapshot`, destination);
-    rmSync(`${path}.heapsnapshot`);
+    copyFileSync(`${pathPrefix}.heapsnapshot`, destination);
+    rmSync(`${pathPrefix}.heapsnapshot`);
   }
 
   /** Deletes the shared directory. Call this after the cluster has stopped. */

@@ -145,18 +145,18 @@ function traceparentOf(flags: '00' | '01'): string {
 
 type Headers = Readonly<Record<string, string>>;
 
-const path = '/api/v1/namespaces/default/configmaps';
+const configMapsPath = '/api/v1/namespaces/default/configmaps';
 let createdCount = 0;
 
 async function createConfigMap(cluster: ApiCluster, headers: Headers): Promise<void> {
   createdCount += 1;
   const metadata = { name: `c-${createdCount}` };
   const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { a: 'b' } };
-  expectCode((await cluster.call('POST', path, body, headers)).code, 201);
+  expectCode((await cluster.call('POST', configMapsPath, body, headers)).code, 201);
 }
 
 async function getConfigMap(cluster: ApiCluster, headers: Headers): Promise<void> {
-  expectCode((await cluster.call('GET', `${path}/c-1`, undefined, headers)).code, 200);
+  expectCode((await cluster.call('GET', `${configMapsPath}/c-1`, undefined, headers)).code, 200);
 }
 
 function expectCode(code: number, expectedCode: number): void {

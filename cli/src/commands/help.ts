@@ -68,9 +68,9 @@ export function addHelp(program: Command, host: CommandHost, allCommands: readon
     .argument('[command...]', 'a command, such as chaos inject')
     .option('--all', 'list all commands')
     .addHelpText('after', examples('kubelab help --all', 'kubelab help chaos inject'))
-    .action((path: string[], options: { all?: boolean }) => {
+    .action((commandPath: string[], options: { all?: boolean }) => {
       if (options.all) show(allCommands);
-      path.reduce(subcommand, program).outputHelp();
+      commandPath.reduce(subcommand, program).outputHelp();
     });
   show(overview(host.env.KUBELAB_SHARED_DIRECTORY !== undefined));
 }

@@ -13,8 +13,8 @@ export function commandName({ env, cliEntry = '' }: InvocationHost): string | un
   if (env.KUBELAB_COMMAND !== undefined) return env.KUBELAB_COMMAND;
   if (env.npm_package_name === 'kubelab' && env.npm_lifecycle_event === 'start') return npxCommand;
   const folder = dirname(cliEntry);
-  const path = env.PATH?.split(':') ?? [];
-  if (!path.includes(folder) && !path.includes(`${folder}/`)) return undefined;
+  const pathFolders = env.PATH?.split(':') ?? [];
+  if (!pathFolders.includes(folder) && !pathFolders.includes(`${folder}/`)) return undefined;
   // node_modules/.bin is on PATH only while npm or npx runs, so plain `kubelab` would not work in the user's
   // shell.
   return folder.endsWith('/node_modules/.bin') ? npxCommand : shellQuote(basename(cliEntry));

@@ -89,12 +89,12 @@ export async function compareFailover(args: string[], print: (...lines: string[]
   const { KUBELAB_COMPARE_SIDE } = process.env;
   if (KUBELAB_COMPARE_SIDE !== undefined && Object.keys(networkInterfaces()).length === 0) {
     const name = oneOf(sideNames, KUBELAB_COMPARE_SIDE);
-    const path = join(folder, `${name}-${Date.now()}.json`);
+    const runFile = join(folder, `${name}-${Date.now()}.json`);
     const side: Side = await (name === 'kubernetes' ? startKubernetes(programs) : startKubelab(mode));
     process.once('SIGINT', () => side.stop().then(() => process.exit(130)));
     try {
       for await (const run of runFaults(side, applicationNames, faults)) {
-        writeFileSync(path, JSON.stringify({ side: name, ...run }));
+        writeFileSync(runFile, JSON.stringify({ side: name, ...run }));
         print(`${name}: ${run.rows.at(-1)?.fault} recorded after ${Math.round(process.uptime())} s`);
       }
     } finally {

@@ -13,15 +13,15 @@ const repeat = <T>(count: number, make: () => T) => Array.from({ length: count }
 export function patchScript(pick: RandomChoice): string {
   const key = () =>
     pick('a', 'b', 'none', 'a~1b', '~', '~0', '', '0', '1', '-', '-1', '-3', '-4', '3', '01', '+1');
-  const path = () =>
+  const pickPath = () =>
     pick('/spec/d', '/spec/d', '/spec/d', 'x/spec/d', 'spec/d') +
     pick('', '/list', '/list', '/map', '/list/-1') +
     pick('', `/${key()}`, `/${key()}`, `/${key()}`);
   const value = () => pick<unknown>(1, 2, 'a', {}, [], { a: 1 }, [{ a: null }], { a: { b: null } });
   const operation = () => ({
     op: pick('add', 'add', 'remove', 'replace', 'move', 'copy', 'test', pick('add', 'Add')),
-    path: path(),
-    from: path(),
+    path: pickPath(),
+    from: pickPath(),
     value: value(),
   });
   const patch = () =>

@@ -23,11 +23,11 @@ export function snapshotOf(
     const isWarning = kind === 'Event' && object.type === 'Warning';
     if (random.includes(kind) || random.includes(`${kind}:${object.reason}`)) continue;
     if (isWarning && transientWarning.test(String(object.message))) continue;
-    const paths = [...alwaysRandom, ...random]
+    const ignoredPaths = [...alwaysRandom, ...random]
       .filter((path) => path.startsWith(`${kind}.`))
       .map((path) => path.slice(kind.length + 1));
     const copy = structuredClone(object);
-    for (const path of isWarning ? [...paths, ...repetitions] : paths) remove(copy, path);
+    for (const path of isWarning ? [...ignoredPaths, ...repetitions] : ignoredPaths) remove(copy, path);
     const masked = mask.value(copy);
     const title = mask.maskText(titleOf(object));
     const group = groups.get(title) ?? [];

@@ -77,21 +77,21 @@ export const aggregation: readonly Behaviour[] = [
       const available = including({ type: 'Available', status: 'True' });
       await lab.until('apiservices', `v1.${group}`, { status: { conditions: available } });
       expect(fieldAt(await lab.request('GET', '/apis'), 'groups'), including({ name: group }));
-      const path = `/apis/${group}/v1/namespaces/${lab.id}/flunders`;
+      const flundersPath = `/apis/${group}/v1/namespaces/${lab.id}/flunders`;
       const selfReview = await lab.request('POST', '/apis/authentication.k8s.io/v1/selfsubjectreviews', {
         body: {},
       });
       const user = fieldAt(selfReview, 'status.userInfo.username');
       for (const name of ['one', 'two'])
-        expect(await lab.request('POST', path, { body: { metadata: { name } } }), {
+        expect(await lab.request('POST', flundersPath, { body: { metadata: { name } } }), {
           metadata: { name },
           user,
         });
-      expect(await lab.request('GET', `${path}/one`), { kind: 'Flunder' });
-      await lab.request('DELETE', `${path}/one`);
-      expect(fieldAt(await lab.request('GET', path), 'items'), [{ metadata: { name: 'two' } }]);
-      await lab.request('DELETE', path);
-      expect(fieldAt(await lab.request('GET', path), 'items'), []);
+      expect(await lab.request('GET', `${flundersPath}/one`), { kind: 'Flunder' });
+      await lab.request('DELETE', `${flundersPath}/one`);
+      expect(fieldAt(await lab.request('GET', flundersPath), 'items'), [{ metadata: { name: 'two' } }]);
+      await lab.request('DELETE', flundersPath);
+      expect(fieldAt(await lab.request('GET', flundersPath), 'items'), []);
     },
     { needs: ['nodes'] },
   ),

@@ -69,8 +69,8 @@ export async function startServer(
   ];
   await kubectl.applyText(JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
   await kubectl('wait', '--for=condition=Ready', `pod/${name}`, '--timeout=55s');
-  const path = 'jsonpath={.items[0].status.podIP} {.items[1].spec.clusterIP}';
-  return (await kubectl('get', `pod/${name}`, `service/${name}`, '-o', path)).split(' ');
+  const outputFormat = 'jsonpath={.items[0].status.podIP} {.items[1].spec.clusterIP}';
+  return (await kubectl('get', `pod/${name}`, `service/${name}`, '-o', outputFormat)).split(' ');
 }
 
 export async function removeServers({ kubectl }: FaultCluster): Promise<void> {

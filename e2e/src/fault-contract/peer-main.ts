@@ -74,20 +74,20 @@ async function connectWithRetry(host: string): Promise<Connection> {
  */
 async function client(hosts: string[]): Promise<void> {
   const input = createInterface({ input: process.stdin }).on('close', () => process.exit());
-  const paths = await Promise.all(
+  const connectionPairs = await Promise.all(
     hosts.map(async (host) => ({
       host,
       busy: await connectWithRetry(host),
       idle: await connectWithRetry(host),
     })),
   );
-  for (const { busy, idle } of paths) {
+  for (const { busy, idle } of connectionPairs) {
     idle.socket.setKeepAlive(true, 1_000);
     setInterval(() => busy.closeReason ?? busy.socket.write('x'), 500);
   }
   print('ready');
   await once(input, 'line');
-  const observe = async ({ host, busy, idle }: (typeof paths)[number]) => {
+  const observe = async ({ host, busy, idle }: (typeof connectionPairs)[number]) => {
     await sleep(observeMs / 4);
     busy.replies = 0;
     const fresh = new Connection(host);
@@ -99,12 +99,12 @@ async function client(hosts: string[]): Promise<void> {
       idle: idle.closeReason ?? 'open',
     };
   };
-  print(await Promise.all(paths.map(observe)));
+  print(await Promise.all(connectionPairs.map(observe)));
   await once(input, 'line');
-  for (const { busy } of paths) busy.replies = 0;
+  for (const { busy } of connectionPairs) busy.replies = 0;
   const deadlineMs = performance.now() + recoverMs;
-  while (paths.some(({ busy }) => busy.state === 'hangs') && performance.now() < deadlineMs) await sleep(100);
-  print(paths.map(({ busy }) => busy.state));
+  while (connectionPairs.some(({ busy }) => busy.state === 'hangs') && performance.now() < deadlineMs) await sleep(100);
+  print(connectionPairs.map(({ busy }) => busy.state));
 }
 
 /**

@@ -58,13 +58,13 @@ export function rename({ object: { metadata }, previousNames }: Resource, name: 
 export function updateNameReferences(resources: readonly Resource[]): void {
   const namespaceOf = ({ metadata }: KubeObject) => metadata.namespace ?? 'default';
   for (const { object } of resources)
-    for (const [kind, paths] of Object.entries(references)) {
+    for (const [kind, pathPattern] of Object.entries(references)) {
       const candidates = resources.filter(
         (candidate) => candidate.object.kind === kind && namespaceOf(candidate.object) === namespaceOf(object),
       );
       rewrite(
         object,
-        paths,
+        pathPattern,
         (name) => candidates.find(({ previousNames }) => previousNames.includes(name))?.object.metadata.name ?? name,
       );
     }

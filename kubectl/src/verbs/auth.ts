@@ -4,7 +4,7 @@ import { KubectlError } from '../contract.js';
 import { ruleRows, ruleTitles } from '../describe/access.js';
 import { resolveKind } from '../discovery.js';
 import type { Session, Verb } from '../session.js';
-import { pathVerbs, resourceVerbs } from './create-access.js';
+import { nonResourceVerbs, resourceVerbs } from './create-access.js';
 
 const encoder = new TextEncoder();
 
@@ -18,13 +18,13 @@ export const canI: Verb = {
     const [verb, target, ...extraArgs] = args.positionals;
     if (verb === undefined || target === undefined || extraArgs.length > 0)
       throw new KubectlError('you must specify two arguments: verb resource or verb resource/resourceName.');
-    const isPath = target.startsWith('/');
-    if (isPath && args.text('subresource'))
+    const isNonResourceUrl = target.startsWith('/');
+    if (isNonResourceUrl && args.text('subresource'))
       throw new KubectlError('--subresource can not be used with NonResourceURL');
-    const spec = isPath
+    const spec = isNonResourceUrl
       ? { nonResourceAttributes: { verb, path: target } }
       : { resourceAttributes: { verb, ...(await resourceOf(session, target)) } };
-    if (isPath ? !pathVerbs.test(verb) : !resourceVerbs.test(verb) && !args.has('all-namespaces'))
+    if (isNonResourceUrl ? !nonResourceVerbs.test(verb) : !resourceVerbs.test(verb) && !args.has('all-namespaces'))
       session.warn(`Warning: verb '${verb}' is not a known verb\n`);
     const { allowed, reason, evaluationError } = await review(session, 'SelfSubjectAccessReview', spec);
     if (!args.has('quiet'))

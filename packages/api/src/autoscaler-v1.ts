@@ -16,7 +16,7 @@ const prefix = 'autoscaling.alpha.kubernetes.io/';
 type Side = 'target' | 'current';
 
 /** A field's name in v1 and its path in v2. `*` stands for "target" or "current". */
-const paths = {
+const v2PathByV1Field = {
   target: 'describedObject',
   metricName: 'metric.name',
   selector: 'metric.selector',
@@ -29,7 +29,7 @@ const paths = {
   '*AverageUtilization': '*.averageUtilization',
 };
 
-const sources = Object.entries<readonly (keyof typeof paths)[]>({
+const sources = Object.entries<readonly (keyof typeof v2PathByV1Field)[]>({
   object: ['target', 'metricName', '*Value', 'selector', 'averageValue'],
   pods: ['metricName', '*AverageValue', 'selector'],
   resource: ['name', '*AverageUtilization', '*AverageValue'],
@@ -50,7 +50,7 @@ function metricToV1(metric: JsonObject, side: Side): JsonObject {
     v1Metric[source] = Object.fromEntries(
       v1FieldNames.map((name) => {
         const value =
-          valueAt(metric[source], paths[name].replace('*', side)) ?? (name === required ? '0' : undefined);
+          valueAt(metric[source], v2PathByV1Field[name].replace('*', side)) ?? (name === required ? '0' : undefined);
         return [
           name.replace('*', side),
           name === 'target' ? { kind: '', name: '', ...fieldsOf(value) } : value,
@@ -70,7 +70,7 @@ function metricFromV1(v1Metric: JsonObject, side: Side): JsonObject {
     const fields: JsonObject = {};
     for (const name of v1FieldNames) {
       const value = v1Fields[name.replace('*', side)];
-      const [outer = '', innerKey] = paths[name].replace('*', side).split('.');
+      const [outer = '', innerKey] = v2PathByV1Field[name].replace('*', side).split('.');
       if (value !== undefined)
         fields[outer] = innerKey === undefined ? value : { ...fieldsOf(fields[outer]), [innerKey]: value };
     }

@@ -43,7 +43,7 @@ export class FieldReader {
     this.#kind = kind;
   }
 
-  path(field: string): string {
+  pathOf(field: string): string {
     return `${this.#basePath}.${field}`;
   }
 
@@ -58,7 +58,7 @@ export class FieldReader {
     if (unknownField === undefined) return;
     const validFields = [...this.#knownFields].sort().join(', ');
     throw new FaultError(
-      this.path(unknownField),
+      this.pathOf(unknownField),
       `unknown field for a fault of kind ${this.#kind}; valid fields: ${validFields}`,
     );
   }
@@ -67,7 +67,7 @@ export class FieldReader {
     const value = this.take(field);
     if (value === undefined || value === '') return undefined;
     if (typeof value === 'string') return value;
-    throw new FaultError(this.path(field), `must be a string, not ${show(value)}`);
+    throw new FaultError(this.pathOf(field), `must be a string, not ${show(value)}`);
   }
 
   /**
@@ -78,9 +78,9 @@ export class FieldReader {
     const value = this.take(field);
     if (value === undefined) return {};
     if (typeof value === 'string' && value.length > faultLimits.textLengthMax)
-      throw new FaultError(this.path(field), `must have at most ${faultLimits.textLengthMax} characters`);
+      throw new FaultError(this.pathOf(field), `must have at most ${faultLimits.textLengthMax} characters`);
     if (typeof value !== 'string' || /\p{Cc}/u.test(value) || !pattern.test(value))
-      throw new FaultError(this.path(field), `must be ${expectedText}, not ${show(value)}`);
+      throw new FaultError(this.pathOf(field), `must be ${expectedText}, not ${show(value)}`);
     const result: { [name in F]?: string } = {};
     result[field] = value;
     return result;
@@ -95,7 +95,7 @@ export class FieldReader {
     if (value === undefined) return {};
     if (!isInteger(value) || value < least || value > most)
       throw new FaultError(
-        this.path(field),
+        this.pathOf(field),
         `must be a whole number from ${least} to ${most}, not ${show(value)}`,
       );
     const result: { [name in F]?: number } = {};
@@ -108,23 +108,23 @@ export class FieldReader {
     const value = this.take(field);
     const chosen = choices.find((choice) => choice === value);
     if (chosen !== undefined) return chosen;
-    throw new FaultError(this.path(field), `must be one of ${choices.join(', ')}, not ${show(value)}`);
+    throw new FaultError(this.pathOf(field), `must be one of ${choices.join(', ')}, not ${show(value)}`);
   }
 
   flag(field: string): boolean {
     const value = this.take(field);
     if (value === undefined || typeof value === 'boolean') return value === true;
-    throw new FaultError(this.path(field), `must be true or false, not ${show(value)}`);
+    throw new FaultError(this.pathOf(field), `must be true or false, not ${show(value)}`);
   }
 
   target(field: string): string {
-    return requireTarget(this.take(field), this.path(field));
+    return requireTarget(this.take(field), this.pathOf(field));
   }
 
   /** Reads one end of a link: a target or `*`. */
   readLinkEndpoint(field: string): string {
     const value = this.take(field);
-    return value === '*' ? '*' : requireTarget(value, this.path(field), ", or '*' for every component");
+    return value === '*' ? '*' : requireTarget(value, this.pathOf(field), ", or '*' for every component");
   }
 
   readNames(
@@ -138,7 +138,7 @@ export class FieldReader {
     const items: unknown[] = isList ? value : [];
     const validNames = items.filter((name) => typeof name === 'string' && name !== '').map(String);
     if (validNames.length > 0 && validNames.length === items.length) return validNames;
-    throw new FaultError(this.path(field), `must be a list of 1 to ${most} ${expectedText}`);
+    throw new FaultError(this.pathOf(field), `must be a list of 1 to ${most} ${expectedText}`);
   }
 
   /** Reads a duration in either of two forms, for example `delayMs: 100` or `delay: 100ms`. */
@@ -155,9 +155,9 @@ export class FieldReader {
     const givenField = number === undefined ? field : msField;
     const expectedText = number === undefined ? 'a duration such as 500ms, 30s or 5m' : 'a number of milliseconds';
     if (ms === undefined || !Number.isFinite(ms) || (number !== undefined && text !== undefined))
-      throw new FaultError(this.path(givenField), `must be ${expectedText}, not ${show(number ?? text)}`);
+      throw new FaultError(this.pathOf(givenField), `must be ${expectedText}, not ${show(number ?? text)}`);
     if (ms < least || ms > most)
-      throw new FaultError(this.path(givenField), `must be at least ${least} ms and at most ${most} ms`);
+      throw new FaultError(this.pathOf(givenField), `must be at least ${least} ms and at most ${most} ms`);
     const result: { [name in `${F}Ms`]?: number } = {};
     result[msField] = ms;
     return result;
@@ -169,7 +169,7 @@ export class FieldReader {
     const rate = typeof value === 'string' ? parseRate(value) : value;
     if (typeof rate !== 'number' || !(rate >= 0 && rate <= 1))
       throw new FaultError(
-        this.path(field),
+        this.pathOf(field),
         `must be a rate from 0 to 1, or from 0% to 100%, not ${show(value)}`,
       );
     const result: { [name in F]?: number } = {};
@@ -185,7 +185,7 @@ export class FieldReader {
     if (typeof rate === 'number' && rate >= 1 && Number.isFinite(rate))
       return { bandwidthBytesPerSecond: rate };
     const field = text === undefined ? 'bandwidthBytesPerSecond' : 'bandwidth';
-    throw new FaultError(this.path(field), `must be at least 1 byte per second, such as 64KB/s or 1MiB/s`);
+    throw new FaultError(this.pathOf(field), `must be at least 1 byte per second, such as 64KB/s or 1MiB/s`);
   }
 }
 

@@ -21,7 +21,7 @@ export function parsePodSet(input: unknown, path: string): PodSet {
     ...fields.filter('name', 'the name of a pod', podNamePattern),
   };
   if (podSet.name !== undefined && podSet.selector !== undefined)
-    throw new FaultError(fields.path('selector'), 'set either a selector (app=db) or a name');
+    throw new FaultError(fields.pathOf('selector'), 'set either a selector (app=db) or a name');
   return podSet;
 }
 

@@ -5,7 +5,7 @@ import type { CpuTimes } from './stall-steps.js';
  * This file has the nanoseconds that the process has spent on a CPU and in the run queue:
  * https://docs.kernel.org/scheduler/sched-stats.html
  */
-const path = '/proc/self/schedstat';
+const schedstatPath = '/proc/self/schedstat';
 const cgroupRoot = '/sys/fs/cgroup';
 /** The CPU controller's files in cgroup v2 and v1. The limit files hold a quota and a period. */
 const cgroupLayouts = [
@@ -18,12 +18,12 @@ const cgroupLayouts = [
  * Linux's scheduler statistics, the wait time is reported as 0.
  */
 export function cpuTimes(): CpuTimes {
-  if (!existsSync(path))
+  if (!existsSync(schedstatPath))
     return () => {
       const { user, system } = process.cpuUsage();
       return { ranMs: (user + system) / 1e3, waitedMs: 0 };
     };
-  const schedstat = reader(path);
+  const schedstat = reader(schedstatPath);
   const throttling = throttlingReader();
   return () => {
     const [ran, waited] = schedstat().split(' ');

@@ -122,12 +122,12 @@ export async function runComponent<S extends Readonly<Record<string, FlagSpec>>>
   }
   try {
     const common = parseFlags(commonFlags, selectArgs(args, specs, commonFlags));
-    const path = common['peers-file'];
+    const peersPath = common['peers-file'];
     const implied =
       readBehaviour(common).timings === 'kubernetes' ? (definition.kubernetesTimings ?? []) : [];
     const componentArgs = [...implied, ...selectArgs(args, specs, definition.flags)];
     const knownFlags = [...Object.keys(definition.flags), 'kubernetes-version'];
-    const readFileFlags = () => (path === '' ? undefined : readPeersFile(path, knownFlags));
+    const readFileFlags = () => (peersPath === '' ? undefined : readPeersFile(peersPath, knownFlags));
     const readVersion = () => versionOf(readFileFlags()?.['kubernetes-version'] ?? common['kubernetes-version']);
     const readFlags = () => parseFlags(definition.flags, componentArgs, readFileFlags());
     await startAndServe(definition, common, readFlags, readVersion);
@@ -302,9 +302,9 @@ function createComponentWorld(host: string): World {
 }
 
 /** Call this before the component starts: the start may wait for a peer that is added to the file later. */
-function followPeers(path: string, { log }: Telemetry, update: () => readonly string[]): void {
-  if (path === '') return;
-  followPeersFile(path, log, () => {
+function followPeers(peersPath: string, { log }: Telemetry, update: () => readonly string[]): void {
+  if (peersPath === '') return;
+  followPeersFile(peersPath, log, () => {
     const changed = update();
     if (changed.length > 0) log.info({ flags: changed }, 'the peers have changed');
   });

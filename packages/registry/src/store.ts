@@ -401,8 +401,8 @@ export class ImageStore {
       throw error;
     },
   ): Promise<(readonly [path: string, record: T])[]> {
-    const paths = (await this.#listFolder(folder)).filter((name) => name.endsWith('.json'));
-    const reads = paths.map(async (name) => {
+    const fileNames = (await this.#listFolder(folder)).filter((name) => name.endsWith('.json'));
+    const reads = fileNames.map(async (name) => {
       const path = `${this.directory}/${folder}/${name}`;
       const record = await this.#readRecord<T>(path).catch(onReadError);
       return record === undefined ? [] : [[path, record] as const];

@@ -19,8 +19,8 @@ t.test('imagePullSecrets match images as in Kubernetes', async (t) => {
   t.strictSame(credentialsFor(parseReference('nginx'), [hub]), [{ username: 'hub', password: 'a:b' }]);
   t.strictSame(usersFor('docker.io/team/x', hub), ['hub']);
   t.strictSame(usersFor('ghcr.io/team/x', hub), []);
-  const paths = secret({ 'r.io': auth('all'), 'r.io/team': auth('team'), 'r.io/other': auth('other') });
-  t.strictSame(usersFor('r.io/teams/x', paths), ['team', 'all'], 'a path matches as a string prefix');
+  const pathSecret = secret({ 'r.io': auth('all'), 'r.io/team': auth('team'), 'r.io/other': auth('other') });
+  t.strictSame(usersFor('r.io/teams/x', pathSecret), ['team', 'all'], 'a path matches as a string prefix');
   const wild = secret({ '*.example.com': auth('wild'), 'https://r.example.com:5000': auth('port') });
   t.strictSame(usersFor('a.example.com/x', wild), ['wild']);
   t.strictSame(usersFor('example.com/x', wild), []);

@@ -242,7 +242,7 @@ t.test('Pods, Object and External metrics are read from the custom and external 
   const queue = { name: 'queue', selector: { matchLabels: { name: 'a' } } };
   const ingress = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', name: 'main' };
   const api = '/apis/custom.metrics.k8s.io';
-  const paths: string[] = [];
+  const requestedPaths: string[] = [];
   let installed = true;
   const values = (items: readonly (readonly [name: string, value: string])[]) => ({
     items: items.map(([name, value]) => ({ describedObject: { name }, value })),
@@ -252,7 +252,7 @@ t.test('Pods, Object and External metrics are read from the custom and external 
     if (!path.includes('.metrics.k8s.io') || !installed) return undefined;
     if (path === api) return { preferredVersion: { version: 'v1beta2' } };
     if (path.endsWith('.metrics.k8s.io')) return { preferredVersion: { version: 'v1beta1' } };
-    paths.push(`${path}?${Object.entries(query).join('&')}`);
+    requestedPaths.push(`${path}?${Object.entries(query).join('&')}`);
     const podNames = new Set(cluster?.podHistory.map(({ metadata }) => metadata.name));
     if (path.includes('/pods/')) return values([...podNames].map((name) => [name, '1500m']));
     return path.startsWith(api) ? values([['main', '10']]) : { items: [{ value: '7' }, { value: '2' }] };
@@ -279,7 +279,7 @@ t.test('Pods, Object and External metrics are read from the custom and external 
   await lab.create(autoscalerKind, { ...rest, spec: { ...spec, maxReplicas: 3, metrics } });
   const replicas = async () => (await lab.get<Deployment>(deploymentKind, 'web')).spec?.replicas;
   await lab.waitUntil('three', async () => (await replicas()) === 3, 60_000);
-  t.strictSame(paths.slice(0, 3), [
+  t.strictSame(requestedPaths.slice(0, 3), [
     `${api}/v1beta2/namespaces/default/pods/*/requests?labelSelector,app=web`,
     `${api}/v1beta2/namespaces/default/ingresses.networking.k8s.io/main/hits?`,
     '/apis/external.metrics.k8s.io/v1beta1/namespaces/default/queue?labelSelector,name=a',

@@ -51,14 +51,14 @@ async function startCluster(t: Test, controllerNames: readonly string[], overrid
 }
 
 t.test('feature-gated controllers send no requests in the oldest Kubernetes version', async (t) => {
-  const paths: string[] = [];
+  const requestedPaths: string[] = [];
   const later = controllers.filter(({ feature }) => feature).map(({ name }) => name);
   const { lab } = await startCluster(t, later, {
     kubernetesVersion: undefined,
-    answer: ({ path }) => void paths.push(path),
+    answer: ({ path }) => void requestedPaths.push(path),
   });
   await lab.advance(1_000);
-  t.strictSame(paths, []);
+  t.strictSame(requestedPaths, []);
 });
 
 t.test('workload statuses follow the rules of later Kubernetes versions', async (t) => {

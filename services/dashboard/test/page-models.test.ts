@@ -150,8 +150,8 @@ t.test('a trace is laid out as a tree, a sequence diagram and a main path', asyn
       'controller-manager-0 > apiserver-1',
     ],
   );
-  const path = rowsOf(mainPath(essentialSpans(tree)), new Set()).map((row) => row.span.spanId);
-  t.strictSame(path, ['1', '6', '7', '8'], 'the longest chain');
+  const mainPathIds = rowsOf(mainPath(essentialSpans(tree)), new Set()).map((row) => row.span.spanId);
+  t.strictSame(mainPathIds, ['1', '6', '7', '8'], 'the longest chain');
 });
 
 t.test("a span's subject is derived from its URL path or etcd key", async (t) => {

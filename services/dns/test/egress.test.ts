@@ -23,7 +23,7 @@ t.test('with an egress socket, upstream queries go through that socket', async (
   // Not in testdir(), whose path may be too long for a socket.
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-egress-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
-  const path = join(folder, 'egress');
+  const socketPath = join(folder, 'egress');
   const queries: string[] = [];
   // A fake egress proxy: an HTTP CONNECT server on a Unix socket that only allows 127.0.0.1.
   const proxy = createServer();
@@ -39,9 +39,9 @@ t.test('with an egress socket, upstream queries go through that socket', async (
     server.on('error', () => client.destroy());
     client.on('error', () => server.destroy());
   });
-  await new Promise<void>((resolve) => proxy.listen(path, resolve));
+  await new Promise<void>((resolve) => proxy.listen(socketPath, resolve));
   t.teardown(() => proxy.close());
-  const exchange = new NetworkExchange(world, { egressSocket: path });
+  const exchange = new NetworkExchange(world, { egressSocket: socketPath });
   const answer = await exchange.query(upstream.address, query('example.com'), 'udp');
   t.match(decode(answer.message).answers, [{ data: '192.0.2.7' }]);
   await exchange.query(upstream.address, query('example.com'), 'tcp');

@@ -15,12 +15,12 @@ const createPod = (name: string, namespace = 'shop', spec: object = {}): KubeObj
 });
 
 /** Lists one pod per page, at revision 10, and denies every access review. */
-function apiWith(listed: readonly KubeObject[], paths: unknown[]): WireService {
+function apiWith(listed: readonly KubeObject[], requestedPaths: unknown[]): WireService {
   return {
     unary: {
       'api.request': ({ head }) => {
         const path = valueAt(head, 'path');
-        paths.push(path);
+        requestedPaths.push(path);
         const offset = Number(valueAt(head, 'query', 'continue') ?? 0);
         const remainingPods = path === '/api/v1/pods' ? listed.slice(offset) : [];
         const metadata = { resourceVersion: '10', continue: remainingPods.length > 1 ? `${offset + 1}` : undefined };
@@ -36,14 +36,14 @@ t.test('the last known objects combine the last list with the changes recorded a
   const run = runner(history.simulation);
   const { clock, timers } = history.simulation.world('test');
   const containers = [{ name: 'db', env: [{ name: 'PASSWORD', value: 'Zebra4' }] }];
-  const paths: unknown[] = [];
+  const requestedPaths: unknown[] = [];
   const listed = [createPod('old', 'shop', { containers }), createPod('edited'), createPod('deleted'), createPod('far', 'other')];
-  const { journal } = await run(history.startSource('apiserver-0', [apiWith(listed, paths)]));
+  const { journal } = await run(history.startSource('apiserver-0', [apiWith(listed, requestedPaths)]));
   const { running } = await run(history.startHistory());
   await run(timers.sleep(10_000));
-  paths.length = 0;
+  requestedPaths.length = 0;
   await run(timers.sleep(320_000));
-  t.strictSame(paths, [], 'an idle cluster is not listed again');
+  t.strictSame(requestedPaths, [], 'an idle cluster is not listed again');
 
   for (const [name, type, revision] of [
     ['edited', 'updated', 13],

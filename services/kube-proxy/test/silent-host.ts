@@ -23,7 +23,7 @@ interface Result {
   readonly afterMs: number;
 }
 
-/** The result of each connection, keyed by its entry in `paths` and then by its entry in `clients`. */
+/** The result of each connection, keyed by its entry in `connectionPaths` and then by its entry in `clients`. */
 export type SilenceReport = Record<string, Record<string, Result>>;
 
 /** How long the link stays down: longer than Node.js needs to send its ten keepalive probes. */
@@ -108,7 +108,7 @@ proxy.apply([
 await proxy.settled();
 const server = createServer().listen(7000, localIp);
 
-const paths: Record<string, () => Promise<Socket>> = {
+const connectionPaths: Record<string, () => Promise<Socket>> = {
   direct: async () => connect(7000, remoteIp),
   'lost backend': async () => connect(7001, localIp),
   'lost IPv6 backend': async () => connect(7002, 'fd09::1'),
@@ -137,7 +137,7 @@ async function observe(socket: Socket, writes: string | undefined): Promise<Resu
 
 const report: SilenceReport = {};
 const observers: (() => Promise<void>)[] = [];
-for (const [path, openConnection] of Object.entries(paths)) {
+for (const [path, openConnection] of Object.entries(connectionPaths)) {
   const results: Record<string, Result> = {};
   report[path] = results;
   for (const [name, { keepAlive = false, userTimeoutMs = 0, writes }] of Object.entries(clients)) {

@@ -19,20 +19,20 @@ void runComponent({
     ...clientFlags,
   },
   start: async (world, config, flags) => {
-    const path = flags.config;
+    const configPath = flags.config;
     const common = { ...config, apiservers: flags.apiserver };
     const program = programOf(flags);
     if (program !== undefined) {
       const { startProgram } = await import('./program.js');
-      return startProgram(world, common, { program, configPath: path });
+      return startProgram(world, common, { program, configPath: configPath });
     }
-    const configuration = path === '' ? undefined : await readUserFile(world.disk, path);
+    const configuration = configPath === '' ? undefined : await readUserFile(world.disk, configPath);
     return startScheduler(world, {
       ...common,
       configuration,
       kubeconfig: flags.kubeconfig || undefined,
     }).catch((error: unknown) => {
-      throw withFileName(path, error);
+      throw withFileName(configPath, error);
     });
   },
 });

@@ -34,7 +34,7 @@ export interface Egress {
  *
  * Addresses in `ranges` belong to the cluster, so they are refused.
  */
-export async function serveEgress(path: string, ranges: readonly string[] = []): Promise<Egress> {
+export async function serveEgress(socketPath: string, ranges: readonly string[] = []): Promise<Egress> {
   const server = createServer({
     maxHeaderSize: requestBytesMax,
     headersTimeout: requestTimeoutMs,
@@ -49,12 +49,12 @@ export async function serveEgress(path: string, ranges: readonly string[] = []):
   });
   server.on('request', (request, response) => void handleTryPort(request, response));
   server.on('connect', (request, client: Socket, head) => handleConnect(request, client, head, ranges));
-  await rm(path, { force: true });
+  await rm(socketPath, { force: true });
   // The umask makes the socket private from the start, because listen() creates it synchronously.
   const mask = process.umask(0o177);
   const listening = new Promise<void>((resolve, reject) => {
     server.once('error', reject);
-    server.listen(path, resolve);
+    server.listen(socketPath, resolve);
   });
   process.umask(mask);
   await listening;
@@ -63,7 +63,7 @@ export async function serveEgress(path: string, ranges: readonly string[] = []):
     close: async () => {
       for (const socket of sockets) socket.destroy();
       await new Promise<void>((resolve) => void server.close(() => resolve()));
-      await rm(path, { force: true });
+      await rm(socketPath, { force: true });
     },
   };
 }

@@ -11,16 +11,16 @@ export async function env(
   tool: 'kubectl' | 'etcdctl',
 ): Promise<void> {
   const { cluster } = await requireCluster(host.world, dataDirectory);
-  const path = (file: string) => shellPathOnHost(host, cluster, file);
+  const hostPathOf = (file: string) => shellPathOnHost(host, cluster, file);
   const variables =
     tool === 'kubectl'
-      ? { KUBECONFIG: path('kubeconfig') }
+      ? { KUBECONFIG: hostPathOf('kubeconfig') }
       : {
           ETCDCTL_API: '3',
           ETCDCTL_ENDPOINTS: memberUrls(cluster).join(','),
-          ETCDCTL_CACERT: path('pki/ca.crt'),
-          ETCDCTL_CERT: path('pki/admin.crt'),
-          ETCDCTL_KEY: path('pki/admin.key'),
+          ETCDCTL_CACERT: hostPathOf('pki/ca.crt'),
+          ETCDCTL_CERT: hostPathOf('pki/admin.crt'),
+          ETCDCTL_KEY: hostPathOf('pki/admin.key'),
         };
   for (const [name, value] of Object.entries(variables)) host.terminal.print(`export ${name}=${value}`);
 }

@@ -127,11 +127,11 @@ async function startTimeMs(
   supervisorStartMs: number,
 ) {
   const { startedAtMs = supervisorStartMs, dataDirectory } = cluster;
-  const path = `${dataDirectory}/reported-start`;
-  const reported = (await disk.exists(path)) ? new TextDecoder().decode(await disk.readFile(path)) : '';
+  const markerPath = `${dataDirectory}/reported-start`;
+  const reported = (await disk.exists(markerPath)) ? new TextDecoder().decode(await disk.readFile(markerPath)) : '';
   if (reported === String(startedAtMs) || supervisorStartMs - startedAtMs > setUpAgeMsMax)
     return supervisorStartMs;
-  await disk.writeFileAtomic(path, String(startedAtMs));
+  await disk.writeFileAtomic(markerPath, String(startedAtMs));
   return startedAtMs;
 }
 

@@ -11,14 +11,14 @@ export async function suiteKubectl(host: CommandHost, args: readonly string[]): 
   const remainingArgs = [...args];
   // Also matches "--", so that arguments after that separator are left alone.
   const flagIndex = remainingArgs.findIndex((word) => /^--(kubeconfig(=.*)?)?$/s.test(word));
-  let path = host.env.KUBECONFIG;
-  if (remainingArgs[flagIndex] === '--kubeconfig') path = remainingArgs.splice(flagIndex, 2)[1];
-  else if (remainingArgs[flagIndex]?.includes('=')) path = remainingArgs.splice(flagIndex, 1)[0]?.slice('--kubeconfig='.length);
-  if (path === undefined || path === '') throw new UsageError('kubectl needs --kubeconfig or KUBECONFIG', 2);
-  const { server, tls, contexts } = await readKubeconfig(host, path);
+  let kubeconfigPath = host.env.KUBECONFIG;
+  if (remainingArgs[flagIndex] === '--kubeconfig') kubeconfigPath = remainingArgs.splice(flagIndex, 2)[1];
+  else if (remainingArgs[flagIndex]?.includes('=')) kubeconfigPath = remainingArgs.splice(flagIndex, 1)[0]?.slice('--kubeconfig='.length);
+  if (kubeconfigPath === undefined || kubeconfigPath === '') throw new UsageError('kubectl needs --kubeconfig or KUBECONFIG', 2);
+  const { server, tls, contexts } = await readKubeconfig(host, kubeconfigPath);
   if (contexts > 1)
     throw new UsageError(
-      `${path} has several contexts, which the built-in kubectl does not support; install kubectl`,
+      `${kubeconfigPath} has several contexts, which the built-in kubectl does not support; install kubectl`,
     );
   return runBuiltInKubectl(host, { url: server.origin, tls, verifiesUrlHost: true }, remainingArgs);
 }

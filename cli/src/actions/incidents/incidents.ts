@@ -38,9 +38,9 @@ export async function incidents(
   const { id, follow, all, output } = options;
   if (options.save !== undefined && id === undefined && !follow)
     throw new UsageError('--save needs an incident: kubelab incidents last --save FILE', 2);
-  const path = options.save === undefined ? undefined : host.resolvePath(options.save);
-  if (path !== undefined && !(await host.world.disk.exists(dirname(path))))
-    throw new UsageError(`cannot save ${path}: there is no folder ${dirname(path)}`);
+  const savePath = options.save === undefined ? undefined : host.resolvePath(options.save);
+  if (savePath !== undefined && !(await host.world.disk.exists(dirname(savePath))))
+    throw new UsageError(`cannot save ${savePath}: there is no folder ${dirname(savePath)}`);
   const print = async (history: HistoryClient): Promise<void> => {
     if (id === undefined && !follow) return listIncidents(host, history, output);
     const initialIncident = await history.query<Incident>('incident', {
@@ -51,17 +51,17 @@ export async function incidents(
     if (requestedId !== undefined)
       terminal.progress(`incident ${requestedId} was merged into incident ${incident.id}`);
     printWarnings(terminal, incident.freshness, output);
-    if (path !== undefined) {
-      await host.world.disk.writeFileAtomic(path, renderIncidentHtml(incident, { all }), { mode: 0o644 });
+    if (savePath !== undefined) {
+      await host.world.disk.writeFileAtomic(savePath, renderIncidentHtml(incident, { all }), { mode: 0o644 });
       terminal.progress(
-        `incident ${incident.id} is saved in ${path}; it opens in a browser, without a cluster`,
+        `incident ${incident.id} is saved in ${savePath}; it opens in a browser, without a cluster`,
       );
     }
     if (output === 'json') {
       if (!follow) terminal.print(JSON.stringify(incident, null, 2));
       return;
     }
-    if (path !== undefined && !follow) return;
+    if (savePath !== undefined && !follow) return;
     const command = (args: string) => adaptQuotedCommands(host, dataDirectory, `'kubelab ${args}`).slice(1);
     const summary = ['', ...summaryLines(terminal, incident, command)];
     const report = follow

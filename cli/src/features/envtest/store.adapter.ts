@@ -62,16 +62,16 @@ async function openPersistentStore(
       "kubelab's etcd serves one apiserver at a time; for several, set TEST_ASSET_ETCD to a real etcd",
     );
   });
-  const path = join(directory, 'kubelab.snapshot');
+  const snapshotPath = join(directory, 'kubelab.snapshot');
   const store = openSoloStore(world, telemetry);
-  if (await disk.exists(path))
-    await store.restore(await disk.readFile(path)).catch((error: unknown) => {
-      throw new UsageError(`${path} cannot be read; delete it to start without objects (${error})`);
+  if (await disk.exists(snapshotPath))
+    await store.restore(await disk.readFile(snapshotPath)).catch((error: unknown) => {
+      throw new UsageError(`${snapshotPath} cannot be read; delete it to start without objects (${error})`);
     });
   const close = store.close.bind(store);
   store.close = async () => {
     // The folder is gone if the suite stopped etcd first, because envtest then deletes it.
-    if (await disk.exists(directory)) await disk.writeFileAtomic(path, store.snapshot());
+    if (await disk.exists(directory)) await disk.writeFileAtomic(snapshotPath, store.snapshot());
     await close();
     await lock.release();
   };

@@ -121,8 +121,8 @@ async function disruptionsOf(
 async function ingressDisruptions(evidence: LiveEvidence, target: Ref): Promise<Finding[]> {
   const ingress = await get(evidence, 'Ingress', target);
   if (ingress === undefined) return [];
-  const path = ['load-balancer', ...(hasOtherController(ingress) ? [] : ['cloud-controller-manager'])];
-  const findings = path
+  const requiredComponents = ['load-balancer', ...(hasOtherController(ingress) ? [] : ['cloud-controller-manager'])];
+  const findings = requiredComponents
     .flatMap((kind) => kindFailure(evidence, kind) ?? [])
     .map((cause) => because(target, 'cannot be reached', cause));
   for (const backend of backendsOf(ingress)) {

@@ -20,7 +20,7 @@ import { dnsDisruption } from './service-disruptions.js';
 /** A failed connection attempt is used as evidence only if it is more recent than this. */
 const recentMs = 10_000;
 
-interface Path {
+interface ConnectionPath {
   /** Undefined for the built-in ingress controller. */
   readonly from: Pod | undefined;
   /** `NAMESPACE/NAME`, if the connection goes through a Service. */
@@ -86,7 +86,7 @@ async function lookupFailure(evidence: LiveEvidence, from: Pod, to: Service): Pr
 
 async function findConnectionProblem(
   evidence: LiveEvidence,
-  { from, service }: Path,
+  { from, service }: ConnectionPath,
   result: DestinationResult,
 ): Promise<string | undefined> {
   // The endpoints of a Service without a selector may have only an address.

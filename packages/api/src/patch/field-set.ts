@@ -230,7 +230,7 @@ export function intersection(a: FieldSet, b: FieldSet): FieldSet {
 }
 
 /** Returns the paths of all members, such as [`f:spec`, `f:replicas`]. */
-export function paths(set: FieldSet, prefix: readonly string[] = []): string[][] {
+export function memberPaths(set: FieldSet, prefix: readonly string[] = []): string[][] {
   const collectedPaths: string[][] = [];
   const visit = (node: FieldSet, path: readonly string[]) => {
     for (const [key, childSet] of Object.entries(node))

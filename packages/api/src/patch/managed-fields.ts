@@ -23,7 +23,7 @@ import {
   intersection,
   isEmpty,
   isLeaf,
-  paths,
+  memberPaths,
   pathText,
   union,
 } from './field-set.js';
@@ -294,7 +294,7 @@ function withoutOmitted(kind: KindInfo, live: KubeObject, intent: KubeObject, co
 function throwConflicts(conflicts: readonly Conflict[]): void {
   const byManager = conflicts.toSorted((a, b) => (a.entry.manager < b.entry.manager ? -1 : 1));
   const causes = byManager.flatMap(({ entry, set }) =>
-    paths(set)
+    memberPaths(set)
       .sort(inWalkOrder)
       .map(
         (path): Required<Pick<StatusCause, 'message' | 'field'>> => ({

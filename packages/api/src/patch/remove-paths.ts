@@ -2,7 +2,7 @@ import { parseExact } from '../json/exact-json.js';
 import { isObject, type JsonObject, setField } from '../json/json.js';
 import { deducedType, type Field, type FieldType, objectType } from '../schema.js';
 import { isAtomicItem } from './atomic.js';
-import { type FieldSet, itemAt, type ItemCache, paths, subtree, union } from './field-set.js';
+import { type FieldSet, itemAt, type ItemCache, memberPaths, subtree, union } from './field-set.js';
 
 interface RemovalOptions {
   /** The fields that other managers own. */
@@ -32,7 +32,7 @@ export function removePaths(
   const retained = union(owned, intentFields);
   const isKept = (outer: readonly string[]) => subtree(retained, outer) !== undefined;
   const removal: Removal = { typeName, itemCache: new Map(), sizes: new Map(), isKept, isCustom };
-  for (const path of paths(abandoned).sort((a, b) => a.length - b.length)) {
+  for (const path of memberPaths(abandoned).sort((a, b) => a.length - b.length)) {
     const isItem = path.at(-1)?.startsWith('k:') === true;
     const isApplied = (subtree(applied, path) ?? subtree(intentFields, path)) !== undefined;
     const shouldKeep = isKept(path) ? isApplied || !isMapEntry(root, path) : isKeyOfRetained(owned, path);

@@ -12,7 +12,7 @@ import {
   podKind,
   trackUpdate,
 } from '../../src/index.js';
-import { type FieldSet, paths, pathText } from '../../src/patch/field-set.js';
+import { type FieldSet, memberPaths, pathText } from '../../src/patch/field-set.js';
 import { leafRows } from './apply-leaf-rows.js';
 import { listRows } from './apply-list-rows.js';
 import { apply, finalizers, withContainerNames, type Row, type Step, update } from './apply-steps.js';
@@ -79,7 +79,7 @@ function runCase(t: Test, row: Row): void {
     const entryName = [manager, operation, subresource].filter((part) => part !== undefined).join(' ');
     return [
       entryName,
-      paths(fieldsV1 as FieldSet)
+      memberPaths(fieldsV1 as FieldSet)
         .map(pathText)
         .sort()
         .join(' '),

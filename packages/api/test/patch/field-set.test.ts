@@ -5,7 +5,7 @@ import {
   difference,
   type FieldSet,
   intersection,
-  paths,
+  memberPaths,
   pathText,
   union,
 } from '../../src/patch/field-set.js';
@@ -28,7 +28,7 @@ function randomMembers(int: (max: number) => number): string[][] {
 
 const uniqueSortedPaths = (fieldPaths: readonly (readonly string[])[]) =>
   [...new Set(fieldPaths.map((path) => path.join('')))].sort();
-const members = (set: FieldSet) => uniqueSortedPaths(paths(set));
+const members = (set: FieldSet) => uniqueSortedPaths(memberPaths(set));
 
 function setOf(members: readonly (readonly string[])[]): FieldSet {
   const single = (path: readonly string[]) =>
@@ -76,16 +76,16 @@ t.test('differences between two objects are listed by item and field', async (t)
   const oldPod = podWith({ name: 'a', image: '1', args: ['x'] }, { name: 'b', image: '1' });
   const after = podWith({ name: 'b', image: '2' }, { name: 'a', image: '1', args: ['x', 'y'] }, { name: 'c' });
   const { changed, removed } = compareObjects(podKind.schema, oldPod, after);
-  t.strictSame(uniqueSortedPaths(paths(changed).map((path) => [pathText(path)])), [
+  t.strictSame(uniqueSortedPaths(memberPaths(changed).map((path) => [pathText(path)])), [
     '.spec.containers[name="a"].args',
     '.spec.containers[name="b"].image',
     '.spec.containers[name="c"]',
     '.spec.containers[name="c"].name',
   ]);
-  t.strictSame(paths(removed), []);
+  t.strictSame(memberPaths(removed), []);
   t.strictSame(
     uniqueSortedPaths(
-      paths(compareObjects(podKind.schema, oldPod, podWith({ name: 'a', image: '1' })).removed).map((p) => [
+      memberPaths(compareObjects(podKind.schema, oldPod, podWith({ name: 'a', image: '1' })).removed).map((p) => [
         pathText(p),
       ]),
     ),

@@ -246,8 +246,8 @@ const autoscalers: readonly Row[] = [
 ];
 
 const backend = { service: { name: 's', port: { number: 1 } } };
-const ingressSpec = (path: object, rule: object = {}) => ({
-  rules: [{ ...rule, http: { paths: [{ path: '/', pathType: 'Prefix', backend, ...path }] } }],
+const ingressSpec = (pathOverrides: object, rule: object = {}) => ({
+  rules: [{ ...rule, http: { paths: [{ path: '/', pathType: 'Prefix', backend, ...pathOverrides }] } }],
 });
 const ingressPath = 'spec.rules[0].http.paths[0].path';
 const ingresses: readonly Row[] = [

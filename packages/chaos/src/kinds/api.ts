@@ -144,20 +144,20 @@ function parseApiFault(fields: FieldReader): ApiFault {
   };
   const { user, serviceAccount, resource = '' } = fault;
   if (user !== undefined && serviceAccount !== undefined)
-    throw new FaultError(fields.path('serviceAccount'), 'set either a user or a service account');
+    throw new FaultError(fields.pathOf('serviceAccount'), 'set either a user or a service account');
   if (user !== undefined && apiFaultExemptions.users.includes(user))
     throw new FaultError(
-      fields.path('user'),
+      fields.pathOf('user'),
       `${user} is exempt from faults, so that they can always be healed`,
     );
   if (/\.([^/]+)/.exec(resource)?.[1] === apiFaultExemptions.apiGroup)
     throw new FaultError(
-      fields.path('resource'),
+      fields.pathOf('resource'),
       `${resource} is exempt from faults, so that they can always be healed`,
     );
   if (/\/[a-z]/.test(resource) && !possibleVerbs(effect).includes('update'))
     throw new FaultError(
-      fields.path('resource'),
+      fields.pathOf('resource'),
       `${fault.effect} is for watches and lists, which subresources do not have`,
     );
   return fault;
@@ -173,7 +173,7 @@ function parseEffect(fields: FieldReader): EffectSettings {
     ...fields.whole('revision', { least: 1, most: Number.MAX_SAFE_INTEGER }),
     ...(fields.flag('anyVersion') ? { anyVersion: true as const } : {}),
   };
-  const onlyFor = (field: string, use: string) => new FaultError(fields.path(field), `is only for ${use}`);
+  const onlyFor = (field: string, use: string) => new FaultError(fields.pathOf(field), `is only for ${use}`);
   const needsDelay = effect === 'delay' || effect === 'lagWatch';
   if (effect !== 'fail' && fields.take('code') !== undefined) throw onlyFor('code', 'the effect fail');
   if (parsed.code !== 429 && parsed.retryAfterSeconds !== undefined)
@@ -184,7 +184,7 @@ function parseEffect(fields: FieldReader): EffectSettings {
   if (!needsDelay && effect !== 'holdWatch' && parsed.delayMs !== undefined)
     throw onlyFor('delay', 'the effects delay, lagWatch and holdWatch');
   if (needsDelay && parsed.delayMs === undefined)
-    throw new FaultError(fields.path('delay'), `the effect ${effect} needs a duration, such as 2s`);
+    throw new FaultError(fields.pathOf('delay'), `the effect ${effect} needs a duration, such as 2s`);
   return parsed;
 }
 
@@ -195,7 +195,7 @@ function parseVerbs(fields: FieldReader, effect: EffectSettings): Pick<ApiFault,
     if (verb !== undefined) return verb;
     const cause = effect.code === undefined ? `the effect ${effect.effect}` : `the code ${effect.code}`;
     throw new FaultError(
-      fields.path('verbs'),
+      fields.pathOf('verbs'),
       `${cause} is possible for ${possible.join(', ')}, not for ${show(givenVerb)}`,
     );
   });

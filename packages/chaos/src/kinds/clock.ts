@@ -25,7 +25,7 @@ export const clock: FaultType<ClockFault> = {
     });
     if (skewMs === undefined || skewMs === 0)
       throw new FaultError(
-        fields.path('skew'),
+        fields.pathOf('skew'),
         'must be a duration: 10s sets the clock ahead, -10s sets it back',
       );
     return { kind: 'clock', target, skewMs };

@@ -20,7 +20,7 @@ export const disk: FaultType<DiskFault> = {
     const slow = fields.duration('fsyncDelay', { most: faultLimits.delayMsMax });
     if (!full && slow.fsyncDelayMs === undefined)
       throw new FaultError(
-        fields.path('fsyncDelay'),
+        fields.pathOf('fsyncDelay'),
         'must be a duration such as 200ms, unless you set full: true',
       );
     return { kind: 'disk', target, ...slow, ...(full ? { full } : {}) };

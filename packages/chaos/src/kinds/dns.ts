@@ -27,7 +27,7 @@ export const dns: FaultType<DnsFault> = {
     const target = fields.target('target');
     if (target !== 'dns' && kindOf(target) !== 'dns')
       throw new FaultError(
-        fields.path('target'),
+        fields.pathOf('target'),
         `must be a DNS server (dns-0), or dns for all of them, not ${target}`,
       );
     const delay = fields.duration('delay', { most: faultLimits.delayMsMax });
@@ -36,12 +36,12 @@ export const dns: FaultType<DnsFault> = {
     const answer = dnsAnswers.find((candidate) => candidate === answerText);
     if (answerText !== undefined && answer === undefined)
       throw new FaultError(
-        fields.path('answer'),
+        fields.pathOf('answer'),
         `must be one of ${dnsAnswers.join(', ')}, not ${show(answerText)}`,
       );
     if (answer === undefined && delay.delayMs === undefined)
       throw new FaultError(
-        fields.path('answer'),
+        fields.pathOf('answer'),
         `must be one of ${dnsAnswers.join(', ')}, unless there is a delay`,
       );
     return {

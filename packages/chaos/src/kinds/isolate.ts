@@ -31,7 +31,7 @@ export const isolate: FaultType<IsolateFault> = {
   kind: 'isolate',
   parse: (fields) => ({
     kind: 'isolate',
-    target: requireTargetOf(fields.take('target'), fields.path('target'), ['nodes', 'pods']),
+    target: requireTargetOf(fields.take('target'), fields.pathOf('target'), ['nodes', 'pods']),
     ...(fields.take('from') === undefined ? {} : { from: fields.choice('from', ['api'] as const) }),
     ...(fields.flag('oneWay') ? { oneWay: true } : {}),
   }),

@@ -38,10 +38,10 @@ export const link: FaultType<LinkFault> = {
     };
     const from = fields.readLinkEndpoint('from');
     const to = fields.readLinkEndpoint('to');
-    if (from === to && from !== '*') throw new FaultError(fields.path('to'), `${to} has no link to itself`);
+    if (from === to && from !== '*') throw new FaultError(fields.pathOf('to'), `${to} has no link to itself`);
     if (Object.keys(effects).length === 0)
       throw new FaultError(
-        fields.path('blocked'),
+        fields.pathOf('blocked'),
         'this fault has no effect: set delay, jitter, lossRate, duplicateRate, reorderRate, bandwidth or blocked',
       );
     return { kind: 'link', from, to, ...effects, ...(messages === undefined ? {} : { messages }) };

@@ -22,7 +22,7 @@ export interface PartitionFault extends WithDuration {
 export const partition: FaultType<PartitionFault> = {
   kind: 'partition',
   parse(fields) {
-    const path = fields.path('groups');
+    const path = fields.pathOf('groups');
     const groups = fields.take('groups');
     const formatError = `must be 2 to ${faultLimits.groupsMax} lists of components: [[etcd-raft-0], [etcd-raft-1, etcd-raft-2]]`;
     if (!Array.isArray(groups) || groups.length < 2 || groups.length > faultLimits.groupsMax)

@@ -19,7 +19,7 @@ export const podKill: FaultType<PodFault> = {
     const selector = fields.readString('selector');
     const name = fields.readString('name');
     if ((name === undefined) === (selector === undefined))
-      throw new FaultError(fields.path('selector'), 'set either a selector (app=web) or a name');
+      throw new FaultError(fields.pathOf('selector'), 'set either a selector (app=web) or a name');
     return {
       kind: 'podKill',
       namespace,

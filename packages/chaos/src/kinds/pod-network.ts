@@ -58,7 +58,7 @@ export const podDelay: FaultType<PodNetworkFault> = {
   parse(fields) {
     const sides = parseSides(fields);
     const { delayMs } = fields.duration('delay', { least: 1, most: faultLimits.delayMsMax });
-    if (delayMs === undefined) throw new FaultError(fields.path('delay'), 'must be a duration such as 200ms');
+    if (delayMs === undefined) throw new FaultError(fields.pathOf('delay'), 'must be a duration such as 200ms');
     return { kind: 'podDelay', ...sides, delayMs };
   },
   rules: [
@@ -98,7 +98,7 @@ export const podLink: FaultType<PodNetworkFault> = {
     };
     if (Object.values(disturbance).some(Boolean)) return { kind: 'podLink', ...sides, ...disturbance };
     throw new FaultError(
-      fields.path('lossRate'),
+      fields.pathOf('lossRate'),
       'this fault has no effect: set delay, jitter, lossRate, bandwidth or reset',
     );
   },
@@ -152,10 +152,10 @@ function argumentFields(command: string, positionals: readonly string[], options
 }
 
 function parseSides(fields: FieldReader): Pick<PodNetworkFault, 'from' | 'to' | 'oneWay'> {
-  const from = parsePodSet(fields.take('from'), fields.path('from'));
-  const to = parsePodSet(fields.take('to'), fields.path('to'));
+  const from = parsePodSet(fields.take('from'), fields.pathOf('from'));
+  const to = parsePodSet(fields.take('to'), fields.pathOf('to'));
   if (from.name !== undefined && from.name === to.name && from.namespace === to.namespace)
-    throw new FaultError(fields.path('to'), `must select different pods than ${describePodSet(from)}`);
+    throw new FaultError(fields.pathOf('to'), `must select different pods than ${describePodSet(from)}`);
   return { from, to, ...(fields.flag('oneWay') ? { oneWay: true } : {}) };
 }
 

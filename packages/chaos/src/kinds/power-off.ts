@@ -25,7 +25,7 @@ export const powerOff: FaultType<PowerOffFault> = {
   kind: 'powerOff',
   parse: (fields) => ({
     kind: 'powerOff',
-    target: requireTargetOf(fields.take('target'), fields.path('target'), ['nodes']),
+    target: requireTargetOf(fields.take('target'), fields.pathOf('target'), ['nodes']),
   }),
   describe: ({ target }) => `power off ${target}`,
   lookups: ({ target }) => ({ targets: [target], inspects: true }),

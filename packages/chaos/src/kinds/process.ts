@@ -75,13 +75,13 @@ export const processType = (kind: ProcessFault['kind']): FaultType<ProcessFault>
         ? fields.target('target')
         : requireTargetOf(
             fields.take('target'),
-            fields.path('target'),
+            fields.pathOf('target'),
             takesPods ? ['components', 'nodes', 'pods'] : ['components', 'nodes'],
           );
     const isWholeNode =
       fields.flag('wholeNode') || (parsePlacementTarget(target) !== undefined && selectsNodes(target));
     if (isWholeNode && !selectsNodes(target))
-      throw new FaultError(fields.path('wholeNode'), `is only for a node (node-1), not for ${target}`);
+      throw new FaultError(fields.pathOf('wholeNode'), `is only for a node (node-1), not for ${target}`);
     return { kind, target, ...(isWholeNode ? { wholeNode: true } : {}) };
   },
   describe: ({ target, wholeNode }) => `${kind} ${target}${wholeNode === true ? ' (whole node)' : ''}`,

@@ -18,11 +18,11 @@ export const startInteractive: Processes['interactive'] = async (options) => {
   const terminal = options.terminal === true;
   if (terminal && process.platform !== 'linux')
     throw new Error(`a terminal needs util-linux's script, which ${process.platform} does not have`);
-  const { SHELL: shell, PATH: path } = options.env;
+  const { SHELL: shell, PATH: searchPath } = options.env;
   const disk = { exists: async (file: string) => existsSync(file) };
   const argv = [options.command, ...options.args];
   const [command = '', ...args] = terminal
-    ? terminalCommand(argv, { report: reportDescriptor, shell, script: await findScript(disk, path) })
+    ? terminalCommand(argv, { report: reportDescriptor, shell, script: await findScript(disk, searchPath) })
     : argv;
   const pipes = await openPipes();
   try {

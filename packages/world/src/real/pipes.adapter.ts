@@ -42,11 +42,11 @@ export async function anonymousPipes(shellPath: string): Promise<ChildPipes> {
   const exited = once(shell, 'close');
   let output = '';
   let errors = '';
-  const paths = () => output.split('\n').slice(0, -1);
+  const reportedPaths = () => output.split('\n').slice(0, -1);
   const responded = new Promise<void>((resolve) => {
     shell.stdout.on('data', (chunk: Buffer) => {
       output += chunk.toString();
-      if (paths().length === 3) resolve();
+      if (reportedPaths().length === 3) resolve();
     });
     // Stops waiting at any error output, because a shell whose pipeline partly failed does not exit.
     shell.stderr.on('data', (chunk: Buffer) => {
@@ -56,9 +56,9 @@ export async function anonymousPipes(shellPath: string): Promise<ChildPipes> {
   });
   await Promise.race([responded, exited]);
   try {
-    if (paths().length < 3)
+    if (reportedPaths().length < 3)
       throw new Error(`${shellPath} cannot create pipes: ${errors.trim() || 'it ended'}`);
-    return openPipeEnds(paths());
+    return openPipeEnds(reportedPaths());
   } finally {
     // Wait for the shell to exit: until then it also holds the pipes.
     shell.stdin.destroy();

@@ -109,7 +109,7 @@ export function uncovered(held: readonly PolicyRule[], requestedRules: readonly 
 
 /** Splits a rule into rules with one verb, group, resource and name (or path) each. */
 function splitRule(rule: PolicyRule): PolicyRule[] {
-  const paths = (rule.nonResourceURLs ?? []).flatMap((url) =>
+  const urlRules = (rule.nonResourceURLs ?? []).flatMap((url) =>
     rule.verbs.map((verb): PolicyRule => ({ nonResourceURLs: [url], verbs: [verb] })),
   );
   const resourceNames = (rule.resourceNames ?? []).length === 0 ? [undefined] : (rule.resourceNames ?? []);
@@ -123,7 +123,7 @@ function splitRule(rule: PolicyRule): PolicyRule[] {
       ),
     ),
   );
-  return [...paths, ...resources];
+  return [...urlRules, ...resources];
 }
 
 function covers(held: PolicyRule, needed: PolicyRule): boolean {

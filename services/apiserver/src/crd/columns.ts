@@ -17,7 +17,7 @@ export function customColumns({ additionalPrinterColumns = [] }: CustomResourceD
 }
 
 function columnOf({ name, type, jsonPath, priority, description, format }: ColumnDefinition): Column {
-  const path = parseJsonPath(jsonPath, 'kubernetes');
+  const selectValues = parseJsonPath(jsonPath, 'kubernetes');
   const columnType = types.find((candidate) => candidate === type);
   return {
     name,
@@ -26,7 +26,7 @@ function columnOf({ name, type, jsonPath, priority, description, format }: Colum
     description: description ?? '',
     format: format ?? '',
     cell: (object: KubeObject, nowMs: number) => {
-      const [value] = path?.(object) ?? [];
+      const [value] = selectValues?.(object) ?? [];
       return value === undefined || value === null ? null : cellOf(value, type, nowMs);
     },
   };

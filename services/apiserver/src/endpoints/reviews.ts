@@ -163,8 +163,8 @@ function assertValid(errors: readonly FieldError[]): void {
 }
 
 function attributeErrors(spec: Spec): FieldError[] {
-  const { resourceAttributes: resource, nonResourceAttributes: path } = spec;
-  if (isObject(resource) && isObject(path))
+  const { resourceAttributes: resource, nonResourceAttributes: nonResource } = spec;
+  if (isObject(resource) && isObject(nonResource))
     return [
       fieldErrors.invalid(
         'spec.nonResourceAttributes',
@@ -173,7 +173,7 @@ function attributeErrors(spec: Spec): FieldError[] {
       ),
     ];
   if (isObject(resource)) return reviewSelectorErrors(resource);
-  if (isObject(path)) return [];
+  if (isObject(nonResource)) return [];
   return [
     fieldErrors.invalid(
       'spec.resourceAttributes',
@@ -232,8 +232,8 @@ function localErrors(spec: Spec, namespace: string): FieldError[] {
 
 function attributesOf(spec: Spec): Attributes {
   const resource = isObject(spec.resourceAttributes) ? spec.resourceAttributes : undefined;
-  const path = isObject(spec.nonResourceAttributes) ? spec.nonResourceAttributes : {};
-  if (resource === undefined) return { verb: stringField(path, 'verb'), path: stringField(path, 'path') };
+  const nonResource = isObject(spec.nonResourceAttributes) ? spec.nonResourceAttributes : {};
+  if (resource === undefined) return { verb: stringField(nonResource, 'verb'), path: stringField(nonResource, 'path') };
   return {
     verb: stringField(resource, 'verb'),
     group: stringField(resource, 'group'),

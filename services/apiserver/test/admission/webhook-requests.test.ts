@@ -48,7 +48,7 @@ t.test('webhooks receive CONNECT requests with their options', async (t) => {
     hooks.calls.length = 0;
     hooks.answers.set('/connects', () => ({ allowed: true }));
     t.equal((await call('GET', path, { query })).code, 404, 'allowed, but there is no such target');
-    t.strictSame(hooks.paths(), ['/connects'], 'connect options have no labels to select by');
+    t.strictSame(hooks.calledPaths(), ['/connects'], 'connect options have no labels to select by');
     const { request } = hooks.calls[0] ?? {};
     t.strictSame(request?.object, options);
     t.match(request, {
@@ -113,7 +113,7 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
   await eventually('both webhooks are called', async () => {
     hooks.calls.length = 0;
     await call('PUT', `${deployments}/web/scale`, { body: scale, query: { dryRun: 'All' } });
-    return hooks.paths().join() === '/changes,/sees';
+    return hooks.calledPaths().join() === '/changes,/sees';
   });
   const annotations = { seen: 'yes' };
   const cases: readonly (readonly ['POST' | 'PUT', string, object, object])[] = [
@@ -171,7 +171,7 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
     hooks.calls.length = 0;
     const response = await call(method, path, { body });
     t.ok(response.code < 300, `${path}: ${codeAndMessage(response)}`);
-    t.strictSame(hooks.paths(), ['/changes', '/sees'], `${path}: each webhook is called once`);
+    t.strictSame(hooks.calledPaths(), ['/changes', '/sees'], `${path}: each webhook is called once`);
     t.match(hooks.calls[1]?.request, request, path);
   }
   t.equal((await call('GET', `${deployments}/web`)).at('spec.replicas'), 4);
@@ -241,7 +241,7 @@ t.test('matchPolicy Equivalent converts to the version of the rule', async (t) =
   };
   await eventually('both webhooks are called', async () => {
     await create();
-    return hooks.paths().join() === '/mutates,/equivalent';
+    return hooks.calledPaths().join() === '/mutates,/equivalent';
   });
   const created = await create();
   t.equal(created.at('apiVersion'), 'autoscaling/v2');

@@ -35,7 +35,7 @@ export class FakeWebhooks {
     return { code: 200, text: JSON.stringify({ apiVersion, kind: 'AdmissionReview', response }) };
   };
 
-  paths(): string[] {
+  calledPaths(): string[] {
     return this.calls.map(({ target }) => new URL(target.url).pathname);
   }
 }
@@ -90,7 +90,7 @@ async function waitForProbe(
   await eventually('the server has seen the webhook configuration', async () => {
     hooks.calls.length = 0;
     await call('POST', maps, { body, query: { dryRun: 'All' } });
-    return isExpected(hooks.paths().includes('/heard'));
+    return isExpected(hooks.calledPaths().includes('/heard'));
   });
   hooks.calls.length = 0;
 }

@@ -120,7 +120,7 @@ t.test('webhooks are selected by rules, selectors and matchConditions', async (t
       body: { metadata: { name: `m-${Math.trunc(server.world.clock.monotonicMs() * 1000)}` }, ...extraFields },
     });
     t.equal(response.code, 201, codeAndMessage(response));
-    return hooks.paths().sort();
+    return hooks.calledPaths().sort();
   };
   t.strictSame(await calledWebhooks('outside', {}), ['/creates', '/everything']);
   t.strictSame(await calledWebhooks('inside', {}), ['/creates', '/everything', '/team']);
@@ -131,17 +131,17 @@ t.test('webhooks are selected by rules, selectors and matchConditions', async (t
   ]);
   hooks.calls.length = 0;
   await call('POST', maps, { body: { metadata: { name: 'seen', labels: { look: 'yes' } } } });
-  t.strictSame(hooks.paths().sort(), ['/creates', '/everything', '/labelled']);
+  t.strictSame(hooks.calledPaths().sort(), ['/creates', '/everything', '/labelled']);
   hooks.calls.length = 0;
   await call('PATCH', `${maps}/seen`, {
     body: { metadata: { labels: { look: null } } },
     headers: { 'content-type': 'application/merge-patch+json' },
   });
-  t.strictSame(hooks.paths().sort(), ['/everything', '/labelled'], 'the old labels match too');
+  t.strictSame(hooks.calledPaths().sort(), ['/everything', '/labelled'], 'the old labels match too');
   hooks.calls.length = 0;
   const nothing = { body: { metadata: { name: 'other' }, webhooks: [] } };
   t.equal((await call('POST', validating, nothing)).code, 201);
-  t.strictSame(hooks.paths(), [], 'webhook configurations are exempt');
+  t.strictSame(hooks.calledPaths(), [], 'webhook configurations are exempt');
 });
 
 t.test('failurePolicy applies if a match condition fails', async (t) => {
@@ -157,7 +157,7 @@ t.test('failurePolicy applies if a match condition fails', async (t) => {
     codeAndMessage(await createConfigMap('b')),
     `403 configmaps "b" is forbidden: expression 'object.metadata.name == "b" && object.none' resulted in error: no such key: none`,
   );
-  t.strictSame(hooks.paths(), []);
+  t.strictSame(hooks.calledPaths(), []);
 });
 
 t.test('failurePolicy applies if a webhook does not respond', async (t) => {
@@ -231,7 +231,7 @@ t.test('mutating webhooks run in order, and are called again after later changes
     body: { metadata: { name: 'web' }, spec: { containers: [{ name: 'c', image: 'i:1' }] } },
   });
   t.equal(created.code, 201, codeAndMessage(created));
-  t.strictSame(hooks.paths(), ['/first', '/second', '/first'], 'the first webhook is called again');
+  t.strictSame(hooks.calledPaths(), ['/first', '/second', '/first'], 'the first webhook is called again');
   t.match(hooks.calls[1]?.request, { object: { metadata: { labels: { first: 'yes' } } } });
   t.not(created.at('metadata.name'), 'web', 'a new object can be renamed');
   t.match(created.at('spec.containers.1'), {

@@ -67,8 +67,8 @@ t.test('authorization', async (t) => {
       clusterScoped.at('message'),
       'nodes is forbidden: User "somebody" cannot list resource "nodes" in API group "" at the cluster scope',
     );
-    const path = await call('GET', '/metrics', { user: somebody });
-    t.equal(path.at('message'), 'forbidden: User "somebody" cannot get path "/metrics"');
+    const metricsResponse = await call('GET', '/metrics', { user: somebody });
+    t.equal(metricsResponse.at('message'), 'forbidden: User "somebody" cannot get path "/metrics"');
     const command = await call('POST', '/api/v1/namespaces/default/pods/x/exec', { user: somebody });
     t.equal(
       command.at('message'),

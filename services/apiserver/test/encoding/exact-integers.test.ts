@@ -25,7 +25,7 @@ t.test('custom resources keep 64-bit integers', async (t) => {
     metadata: { name: 'things.e.com' },
     spec: { group: 'e.com', scope: 'Namespaced', names, versions: [version] },
   };
-  const path = '/apis/e.com/v1/namespaces/default/things';
+  const thingsPath = '/apis/e.com/v1/namespaces/default/things';
   const send = (
     method: 'POST' | 'PUT' | 'PATCH',
     to: string,
@@ -37,10 +37,10 @@ t.test('custom resources keep 64-bit integers', async (t) => {
   const definition = JSON.stringify(body).replaceAll('"LARGE"', large);
   const made = await send('POST', definitions, 'application/json', definition);
   t.equal(made.code, 201, made.text);
-  await eventually('served', async () => (await server.call('GET', path)).code === 200);
+  await eventually('served', async () => (await server.call('GET', thingsPath)).code === 200);
 
   const text = `{"apiVersion":"e.com/v1","kind":"Thing","metadata":{"name":"a"},"spec":{"id":${large},"set":[${large},${largeIntPlusOne}]}}`;
-  const created = await send('POST', path, 'application/json', text);
+  const created = await send('POST', thingsPath, 'application/json', text);
   t.equal(created.code, 201, created.text);
   t.match(created.text, `"byDefault":${large}`);
   for (const document of ['/openapi/v2', '/openapi/v3/apis/e.com/v1', definitions])
@@ -50,15 +50,15 @@ t.test('custom resources keep 64-bit integers', async (t) => {
       document,
     );
   const yaml = `apiVersion: e.com/v1\nkind: Thing\nmetadata: {name: b}\nspec: {id: ${large}}\n`;
-  t.equal((await send('POST', path, 'application/yaml', yaml)).code, 201);
+  t.equal((await send('POST', thingsPath, 'application/yaml', yaml)).code, 201);
   const forms = ['application/json', 'application/yaml', 'application/json;as=Table;v=v1;g=meta.k8s.io'];
   for (const accept of forms)
-    for (const url of [`${path}/a`, path])
+    for (const url of [`${thingsPath}/a`, thingsPath])
       t.match((await server.call('GET', url, { headers: { accept } })).text, large, `${url} as ${accept}`);
   const fieldSelector = 'metadata.name=a';
   const query = { watch: 'true', resourceVersion: '0', timeoutSeconds: '1', fieldSelector };
   t.match(
-    (await server.call('GET', path, { query })).text,
+    (await server.call('GET', thingsPath, { query })).text,
     `"id":${large}`,
     'watch events have the exact value',
   );
@@ -78,14 +78,14 @@ t.test('custom resources keep 64-bit integers', async (t) => {
     [merge, '{"spec":{"id":-1234567890123456780}}', 422, large],
     [merge, `{"spec":{"set":[${large},${large}]}}`, 422, large],
   ] as const) {
-    const response = await send('PATCH', `${path}/a`, type, patch);
+    const response = await send('PATCH', `${thingsPath}/a`, type, patch);
     t.equal(response.code, code, `${patch} ${response.text}`);
-    t.match((await server.call('GET', `${path}/a`)).text, `"id":${expected}`, patch);
+    t.match((await server.call('GET', `${thingsPath}/a`)).text, `"id":${expected}`, patch);
   }
   const apply = { query: { fieldManager: 'm', force: 'true' } };
   const applied = await send(
     'PATCH',
-    `${path}/b`,
+    `${thingsPath}/b`,
     'application/apply-patch+yaml',
     yaml.replace(large, largeIntPlusOne),
     apply,
@@ -94,7 +94,7 @@ t.test('custom resources keep 64-bit integers', async (t) => {
   const revision = applied.at('metadata.resourceVersion');
   const again = await send(
     'PATCH',
-    `${path}/b`,
+    `${thingsPath}/b`,
     'application/apply-patch+yaml',
     yaml.replace(large, largeIntPlusOne),
     apply,
@@ -104,7 +104,7 @@ t.test('custom resources keep 64-bit integers', async (t) => {
   const secondServer = await readyServer(server.store, 'apiserver-1', server.tokens);
   t.teardown(() => secondServer.stop());
   t.match(
-    (await secondServer.call('GET', `${path}/a`)).text,
+    (await secondServer.call('GET', `${thingsPath}/a`)).text,
     `"id":${large}`,
     'a second apiserver reads the exact value from the store',
   );

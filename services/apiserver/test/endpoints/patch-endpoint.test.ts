@@ -4,7 +4,7 @@ import { pick, readyServer } from '../harness.js';
 const server = await readyServer();
 t.teardown(() => server.stop());
 const { call } = server;
-const path = '/api/v1/namespaces/default/configmaps';
+const configMapsPath = '/api/v1/namespaces/default/configmaps';
 const bytes = (value: unknown) =>
   new TextEncoder().encode(typeof value === 'string' ? value : JSON.stringify(value));
 
@@ -256,9 +256,9 @@ const rows: readonly Row[] = [
 
 for (const row of rows) {
   t.test(row.name, async (t) => {
-    await call('DELETE', `${path}/a`);
-    await call('POST', path, { body: { metadata: { name: 'a' }, data: { k: '1' } } });
-    const response = await call('PATCH', `${path}/${row.of ?? 'a'}`, {
+    await call('DELETE', `${configMapsPath}/a`);
+    await call('POST', configMapsPath, { body: { metadata: { name: 'a' }, data: { k: '1' } } });
+    const response = await call('PATCH', `${configMapsPath}/${row.of ?? 'a'}`, {
       body: bytes(row.body),
       headers: { 'content-type': types[row.type] },
       ...(row.query === undefined ? {} : { query: row.query }),
@@ -266,7 +266,7 @@ for (const row of rows) {
     t.equal(response.code, row.code, response.text);
     if (row.message !== undefined) t.match(response.at('message'), row.message);
     if (row.code >= 400) t.equal(response.at('code'), row.code);
-    const after = await call('GET', `${path}/a`);
+    const after = await call('GET', `${configMapsPath}/a`);
     t.strictSame(after.at('data') ?? {}, row.data ?? { k: '1' }, 'the stored data');
   });
 }

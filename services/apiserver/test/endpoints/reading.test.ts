@@ -5,7 +5,7 @@ import t from 'tap';
 import { createInProcessTransport } from '../../src/index.js';
 import { type ApiResult, admin, pick, readyServer, type TestServer } from '../harness.js';
 
-const path = '/api/v1/namespaces/reading/configmaps';
+const configMapsPath = '/api/v1/namespaces/reading/configmaps';
 const tableOf = (version: string) => `application/json;as=Table;v=${version};g=meta.k8s.io`;
 const partialOf = (as: string) => `application/json;as=${as};v=v1;g=meta.k8s.io`;
 
@@ -253,7 +253,7 @@ async function collectWatch(
   const transport = createInProcessTransport(server.world, server.apiserver.handler, admin);
   const stream = await transport.stream({
     method: 'GET',
-    path,
+    path: configMapsPath,
     query: { watch: '1', timeoutSeconds: '1', ...query },
   });
   let text = '';
@@ -277,14 +277,14 @@ t.test('reading', async (t) => {
   t.teardown(() => server.stop());
   const { call } = server;
   const create = (name: string, labels: object) =>
-    call('POST', path, { body: { metadata: { name, labels }, data: { a: 'b' } } });
+    call('POST', configMapsPath, { body: { metadata: { name, labels }, data: { a: 'b' } } });
   await call('POST', '/api/v1/namespaces', { body: { metadata: { name: 'reading' } } });
-  await call('GET', path); // The first request for a kind starts its cache, which then keeps events.
+  await call('GET', configMapsPath); // The first request for a kind starts its cache, which then keeps events.
   await create('c1', { odd: 'yes' });
   await create('c2', {});
-  const old = String((await call('GET', path)).at('metadata.resourceVersion'));
+  const old = String((await call('GET', configMapsPath)).at('metadata.resourceVersion'));
   await create('c3', { odd: 'yes' });
-  const firstPage = await call('GET', path, { query: { limit: '1' } });
+  const firstPage = await call('GET', configMapsPath, { query: { limit: '1' } });
   const now = String(firstPage.at('metadata.resourceVersion'));
   const revisions = {
     old,
@@ -295,7 +295,7 @@ t.test('reading', async (t) => {
 
   for (const [name, query, expected] of listCases) {
     t.test(`list: ${name}`, async (t) => {
-      const response = await call('GET', path, { query: query(revisions) });
+      const response = await call('GET', configMapsPath, { query: query(revisions) });
       if (isFailure(expected)) {
         t.equal(response.code, expected[0]);
         t.match(response.at('message'), expected[1]);
@@ -309,7 +309,7 @@ t.test('reading', async (t) => {
 
   for (const [name, query, expected] of gets) {
     t.test(`get: ${name}`, async (t) => {
-      const response = await call('GET', `${path}/c1`, { query: query(revisions) });
+      const response = await call('GET', `${configMapsPath}/c1`, { query: query(revisions) });
       t.equal(response.code, typeof expected === 'number' ? expected : expected[0]);
       if (typeof expected !== 'number') t.match(response.at('message'), expected[1]);
     });
@@ -327,7 +327,7 @@ t.test('reading', async (t) => {
   });
 
   t.test('after the error for a future revision, the client can retry', async (t) => {
-    const response = await call('GET', `${path}/c1`, { query: { resourceVersion: revisions.future } });
+    const response = await call('GET', `${configMapsPath}/c1`, { query: { resourceVersion: revisions.future } });
     t.match(response.json, {
       reason: 'Timeout',
       details: {
@@ -340,11 +340,11 @@ t.test('reading', async (t) => {
   });
 
   t.test('remainingItemCount is set, except with selectors', async (t) => {
-    t.equal((await call('GET', path, { query: { limit: '1' } })).at('metadata.remainingItemCount'), 2);
-    const selected = await call('GET', path, { query: { limit: '1', labelSelector: 'odd' } });
+    t.equal((await call('GET', configMapsPath, { query: { limit: '1' } })).at('metadata.remainingItemCount'), 2);
+    const selected = await call('GET', configMapsPath, { query: { limit: '1', labelSelector: 'odd' } });
     t.equal(selected.at('metadata.remainingItemCount'), undefined);
     t.type(selected.at('metadata.continue'), 'string');
-    const secondPage = await call('GET', path, { query: { limit: '1', continue: revisions.continue } });
+    const secondPage = await call('GET', configMapsPath, { query: { limit: '1', continue: revisions.continue } });
     t.equal(secondPage.at('metadata.remainingItemCount'), 1);
     t.equal(secondPage.at('metadata.resourceVersion'), now);
   });
@@ -354,7 +354,7 @@ t.test('reading', async (t) => {
     await call('POST', secrets, { body: { metadata: { name: 's' } } });
     const start = '../../secrets/reading/';
     for (const rv of [-1, Number(revisions.now)]) {
-      const response = await call('GET', path, {
+      const response = await call('GET', configMapsPath, {
         query: { continue: token({ v: 'meta.k8s.io/v1', rv, start }) },
       });
       t.notMatch(response.text, '"Secret"');
@@ -363,52 +363,52 @@ t.test('reading', async (t) => {
 
   t.test('formats: tables with or without objects, metadata only, YAML, indented', async (t) => {
     const kindsOf = async (includeObject: string, accept = tableOf('v1')) =>
-      items(await call('GET', path, { headers: { accept }, query: { includeObject } }), 'rows').map((row) =>
+      items(await call('GET', configMapsPath, { headers: { accept }, query: { includeObject } }), 'rows').map((row) =>
         pick(row, 'object.kind'),
       );
     t.strictSame(await kindsOf('None'), [undefined, undefined, undefined]);
     t.strictSame(await kindsOf(''), Array(3).fill('PartialObjectMetadata'));
     t.strictSame(await kindsOf('Metadata'), Array(3).fill('PartialObjectMetadata'));
     t.strictSame(await kindsOf('Object'), Array(3).fill('ConfigMap'));
-    const wrong = await call('GET', path, {
+    const wrong = await call('GET', configMapsPath, {
       headers: { accept: tableOf('v1') },
       query: { includeObject: 'All' },
     });
     t.match([wrong.code, wrong.at('message')], [400, /must be 'Metadata', 'Object', 'None', or empty/]);
-    const beta = await call('GET', path, { headers: { accept: tableOf('v1beta1') } });
+    const beta = await call('GET', configMapsPath, { headers: { accept: tableOf('v1beta1') } });
     t.equal(beta.at('apiVersion'), 'meta.k8s.io/v1beta1');
-    t.equal((await call('GET', path, { headers: { accept: tableOf('v9') } })).code, 406);
-    const partial = await call('GET', path, { headers: { accept: partialOf('PartialObjectMetadataList') } });
+    t.equal((await call('GET', configMapsPath, { headers: { accept: tableOf('v9') } })).code, 406);
+    const partial = await call('GET', configMapsPath, { headers: { accept: partialOf('PartialObjectMetadataList') } });
     t.match(partial.json, {
       kind: 'PartialObjectMetadataList',
       items: [{ kind: 'PartialObjectMetadata', metadata: { name: 'c1' } }],
     });
     t.notMatch(partial.text, '"data"');
-    const single = await call('GET', `${path}/c1`, {
+    const single = await call('GET', `${configMapsPath}/c1`, {
       headers: { accept: partialOf('PartialObjectMetadata') },
     });
     t.match(single.json, { kind: 'PartialObjectMetadata', apiVersion: 'meta.k8s.io/v1' });
-    const preferred = await call('GET', path, {
+    const preferred = await call('GET', configMapsPath, {
       headers: { accept: 'application/json;q=0.5, application/yaml' },
     });
     t.match(
       preferred.text,
       /^apiVersion: v1\nitems:\n- data:\n[\s\S]*\nkind: ConfigMapList\nmetadata:\n {2}resourceVersion: "\d+"\n$/,
     );
-    const none = await call('GET', path, {
+    const none = await call('GET', configMapsPath, {
       headers: { accept: 'application/yaml' },
       query: { labelSelector: 'none' },
     });
     t.match(none.text, /^apiVersion: v1\nitems: \[\]\nkind: ConfigMapList\n/);
     const both: readonly Query[] = [{}, { labelSelector: 'none' }];
     for (const query of both) {
-      const plain = await call('GET', path, { query });
-      const curl = await call('GET', path, { query, headers: { 'user-agent': 'curl/8.0' } });
+      const plain = await call('GET', configMapsPath, { query });
+      const curl = await call('GET', configMapsPath, { query, headers: { 'user-agent': 'curl/8.0' } });
       t.strictSame(curl.json, plain.json);
       t.equal(curl.text.trimEnd(), JSON.stringify(curl.json, null, 2), 'curl gets indented JSON');
       t.equal(
         (
-          await call('GET', path, {
+          await call('GET', configMapsPath, {
             query: { ...query, pretty: 'false' },
             headers: { 'user-agent': 'curl/8.0' },
           })

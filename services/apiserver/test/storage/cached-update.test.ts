@@ -4,20 +4,20 @@ import { readyServer, type TestServer } from '../harness.js';
 
 // Updates use the object in the watch cache, which may be older than the one in the store.
 
-const path = '/api/v1/namespaces/default/configmaps';
+const configMapsPath = '/api/v1/namespaces/default/configmaps';
 const merge = { 'content-type': 'application/merge-patch+json' };
 
 /** Returns the resourceVersion of the new ConfigMap. */
 async function create(server: TestServer, name: string): Promise<string> {
   const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { a: '1' } };
-  return String((await server.call('POST', path, { body })).at('metadata.resourceVersion'));
+  return String((await server.call('POST', configMapsPath, { body })).at('metadata.resourceVersion'));
 }
 
 t.test('an update of a cached object reads nothing from the store', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   await create(server, 'known');
-  await server.call('GET', path); // The list waits until the cache contains the object.
+  await server.call('GET', configMapsPath); // The list waits until the cache contains the object.
   const { store } = server;
   const readKeys: string[] = [];
   const range = store.range.bind(store);
@@ -25,7 +25,7 @@ t.test('an update of a cached object reads nothing from the store', async (t) =>
     readKeys.push(Buffer.from(request.key).toString());
     return range(request, options);
   };
-  const patched = await server.call('PATCH', `${path}/known`, { body: { data: { b: '2' } }, headers: merge });
+  const patched = await server.call('PATCH', `${configMapsPath}/known`, { body: { data: { b: '2' } }, headers: merge });
   t.strictSame(patched.at('data'), { a: '1', b: '2' });
   t.strictSame(
     readKeys.filter((key) => key.includes('known')),
@@ -39,10 +39,10 @@ t.test('writes through an apiserver with a stale cache apply to the latest store
   const otherServer = await readyServer(stale.store, 'apiserver-1');
   t.teardown(() => otherServer.stop());
   const firstVersion = await create(stale, 'shared');
-  await stale.call('GET', path);
+  await stale.call('GET', configMapsPath);
   stale.store.watchDelayMs = 4_000;
   const change = (server: TestServer, data: object) =>
-    server.call('PATCH', `${path}/shared`, { body: { data }, headers: merge });
+    server.call('PATCH', `${configMapsPath}/shared`, { body: { data }, headers: merge });
   const secondVersion = (await change(otherServer, { b: '2' })).at('metadata.resourceVersion');
   t.strictSame(
     (await change(stale, { a: '1' })).at('data'),
@@ -52,7 +52,7 @@ t.test('writes through an apiserver with a stale cache apply to the latest store
   t.strictSame((await change(stale, { c: '3' })).at('data'), { a: '1', b: '2', c: '3' });
   const put = (resourceVersion: unknown) => {
     const metadata = { name: 'shared', resourceVersion };
-    return stale.call('PUT', `${path}/shared`, { body: { apiVersion: 'v1', kind: 'ConfigMap', metadata } });
+    return stale.call('PUT', `${configMapsPath}/shared`, { body: { apiVersion: 'v1', kind: 'ConfigMap', metadata } });
   };
   t.equal(
     (await put(firstVersion)).code,
@@ -60,13 +60,13 @@ t.test('writes through an apiserver with a stale cache apply to the latest store
     'a PUT conflicts even if its resourceVersion matches the stale cache',
   );
   t.equal((await put(secondVersion)).code, 409);
-  const now = (await otherServer.call('GET', `${path}/shared`)).at('metadata.resourceVersion');
+  const now = (await otherServer.call('GET', `${configMapsPath}/shared`)).at('metadata.resourceVersion');
   t.equal(
     (await put(now)).code,
     200,
     'a PUT with the latest resourceVersion succeeds, although the cache is behind',
   );
-  await otherServer.call('DELETE', `${path}/shared`);
+  await otherServer.call('DELETE', `${configMapsPath}/shared`);
   t.equal((await change(stale, { d: '4' })).code, 404);
 });
 

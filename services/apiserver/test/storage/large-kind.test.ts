@@ -10,13 +10,13 @@ import t from 'tap';
 import { commonName, organization, createCsr, tlv } from '../auth/certificate-requests.js';
 import { readyServer } from '../harness.js';
 
-const path = '/api/v1/namespaces/default/configmaps';
+const configMapsPath = '/api/v1/namespaces/default/configmaps';
 
 t.test("the watch cache loads a kind whose objects exceed the store's response size limit", async (t) => {
   const firstServer = await readyServer();
   t.teardown(() => firstServer.stop());
   const configMapNames = ['a', 'b', 'c', 'd', 'e'];
-  for (const name of configMapNames) await firstServer.call('POST', path, { body: { metadata: { name } } });
+  for (const name of configMapNames) await firstServer.call('POST', configMapsPath, { body: { metadata: { name } } });
   const { store } = firstServer;
   const range = store.range.bind(store);
   store.range = async (request: RangeRequest, options) => {
@@ -28,11 +28,11 @@ t.test("the watch cache loads a kind whose objects exceed the store's response s
   const secondServer = await readyServer(store, 'apiserver-1');
   t.teardown(() => secondServer.stop());
   const items = configMapNames.map((name) => ({ metadata: { name } }));
-  const list = await secondServer.call('GET', path);
+  const list = await secondServer.call('GET', configMapsPath);
   t.match(list.at('items'), items);
   const revision = Number(list.at('metadata.resourceVersion')) - 1;
   const query = { resourceVersion: String(revision), resourceVersionMatch: 'Exact' };
-  const past = await secondServer.call('GET', path, { query });
+  const past = await secondServer.call('GET', configMapsPath, { query });
   t.match(past.at('items'), items.slice(0, 4), 'a list at a past revision also works');
 });
 
@@ -42,7 +42,7 @@ t.test('a wire client receives a list that exceeds the message size limit', asyn
   const { world, caPem, apiserver } = server;
   const largeValues = [...'abcdefghi'].map((letter) => letter.repeat(1_000_000));
   for (const text of largeValues)
-    await server.call('POST', path, { body: { metadata: { name: text[0] }, data: { text } } });
+    await server.call('POST', configMapsPath, { body: { metadata: { name: text[0] }, data: { text } } });
   const { pem, keyPem } = createCsr([
     [commonName('ann')],
     [organization(tlv(0x0c, Buffer.from('system:masters')))],

@@ -4,7 +4,7 @@ import { type ApiResult, readyServer, type TestServer } from '../harness.js';
 
 // Lists at an earlier revision come from the watch cache, which undoes the events after it.
 
-const path = '/api/v1/namespaces/default/configmaps';
+const configMapsPath = '/api/v1/namespaces/default/configmaps';
 
 function summarizeItems(response: ApiResult): string[] {
   const items = response.at('items');
@@ -20,10 +20,10 @@ async function writeHistory(server: TestServer): Promise<{ revision: string; ite
   const states: { revision: string; items: string[] }[] = [];
   for (const [step, name] of ['b', 'd', 'a', 'b', 'c', '-d', 'd', '-a', 'b', '-b', 'e'].entries()) {
     const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { v: String(step) } };
-    if (name.startsWith('-')) await server.call('DELETE', `${path}/${name.slice(1)}`);
-    else if ((await server.call('PUT', `${path}/${name}`, { body })).code === 404)
-      await server.call('POST', path, { body });
-    const list = await server.call('GET', path);
+    if (name.startsWith('-')) await server.call('DELETE', `${configMapsPath}/${name.slice(1)}`);
+    else if ((await server.call('PUT', `${configMapsPath}/${name}`, { body })).code === 404)
+      await server.call('POST', configMapsPath, { body });
+    const list = await server.call('GET', configMapsPath);
     states.push({ revision: String(list.at('metadata.resourceVersion')), items: summarizeItems(list) });
   }
   return states;
@@ -41,11 +41,11 @@ t.test('a list at a past revision has the objects of that time, without reading 
   };
   for (const { revision, items } of states) {
     const exact = { resourceVersion: revision, resourceVersionMatch: 'Exact' };
-    t.strictSame(summarizeItems(await server.call('GET', path, { query: exact })), items, `at ${revision}`);
-    const firstPage = await server.call('GET', path, { query: { ...exact, limit: '1' } });
+    t.strictSame(summarizeItems(await server.call('GET', configMapsPath, { query: exact })), items, `at ${revision}`);
+    const firstPage = await server.call('GET', configMapsPath, { query: { ...exact, limit: '1' } });
     const token = firstPage.at('metadata.continue');
     const remainingPage =
-      token === undefined ? [] : await server.call('GET', path, { query: { continue: `${token}` } });
+      token === undefined ? [] : await server.call('GET', configMapsPath, { query: { continue: `${token}` } });
     t.strictSame(
       [...summarizeItems(firstPage), ...(Array.isArray(remainingPage) ? remainingPage : summarizeItems(remainingPage))],
       items,
@@ -65,5 +65,5 @@ t.test('a revision that the store has compacted is refused', async (t) => {
     await writeHistory(server);
   await server.store.compact(Number(later));
   const exact = { resourceVersion: revision, resourceVersionMatch: 'Exact' };
-  t.equal((await server.call('GET', path, { query: exact })).code, 410);
+  t.equal((await server.call('GET', configMapsPath, { query: exact })).code, 410);
 });

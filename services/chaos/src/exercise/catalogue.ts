@@ -26,7 +26,7 @@ export async function listExercises(
 ): Promise<Pick<ExerciseList, 'exercises' | 'invalid'>> {
   const exercises: ExerciseSummary[] = [];
   const invalid: string[] = [];
-  const paths = [...(await pathsByName(disk, folders))];
+  const paths = [...(await findExerciseFiles(disk, folders))];
   if (paths.length > exercisesMax)
     invalid.push(`only the first ${exercisesMax} of ${paths.length} exercises are listed`);
   for (const [name, path] of paths.slice(0, exercisesMax)) {
@@ -48,13 +48,13 @@ export async function findExercise(
   folders: readonly string[],
   name: string,
 ): Promise<Required<ExerciseSource> | undefined> {
-  const path = (await pathsByName(disk, folders)).get(name);
+  const path = (await findExerciseFiles(disk, folders)).get(name);
   if (path === undefined) return undefined;
   const { text, files } = await readExerciseFile(disk, path);
   return { name, text, files };
 }
 
-async function pathsByName(disk: Disk, folders: readonly string[]): Promise<Map<string, string>> {
+async function findExerciseFiles(disk: Disk, folders: readonly string[]): Promise<Map<string, string>> {
   const paths = new Map<string, string>();
   for (const folder of folders) {
     for (const fileName of (await disk.exists(folder)) ? await disk.list(folder) : []) {

@@ -15,14 +15,14 @@ export interface Target {
   readonly rule: string;
 }
 
-interface Path {
+interface PathRule {
   readonly path: string;
   readonly isExact: boolean;
   readonly target: Target;
 }
 
 interface Host {
-  readonly paths: Path[];
+  readonly paths: PathRule[];
   /** For requests that match none of the paths. */
   fallback?: Target;
 }
@@ -106,6 +106,6 @@ function byAge(a: Ingress, b: Ingress): number {
   return time(a) - time(b) || (keyOf(a) < keyOf(b) ? -1 : 1);
 }
 
-function bySpecificity(a: Path, b: Path): number {
+function bySpecificity(a: PathRule, b: PathRule): number {
   return b.path.length - a.path.length || Number(b.isExact) - Number(a.isExact);
 }

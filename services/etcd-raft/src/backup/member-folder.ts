@@ -40,8 +40,8 @@ export class MemberFolder implements RestorableMember {
     const { disk } = this.#world;
     const { directory } = this.#options;
     await disk.makeDirectory(directory, { private: true });
-    for (const name of (await disk.list(directory)).filter(isStaged)) await disk.remove(this.#path(name));
-    const file = await disk.open(this.#path(stagedName(id)), { create: true });
+    for (const name of (await disk.list(directory)).filter(isStaged)) await disk.remove(this.#pathOf(name));
+    const file = await disk.open(this.#pathOf(stagedName(id)), { create: true });
     try {
       let position = 0;
       const damaged = () => new Error('the copy of the backup is damaged');
@@ -57,24 +57,24 @@ export class MemberFolder implements RestorableMember {
   }
 
   unstage(id: string): Promise<void> {
-    return this.#world.disk.remove(this.#path(stagedName(id)));
+    return this.#world.disk.remove(this.#pathOf(stagedName(id)));
   }
 
   async fence(id: string): Promise<void> {
     await this.#world.disk.makeDirectory(this.#options.directory, { private: true });
-    await this.#world.disk.writeFileAtomic(this.#path(fenceName), id);
+    await this.#world.disk.writeFileAtomic(this.#pathOf(fenceName), id);
   }
 
   async install(id: string, { members, revision }: NewStore): Promise<void> {
     const { disk } = this.#world;
     const { name, directory, log } = this.#options;
     await this.#requireFence(id);
-    for (const entry of dataEntries) await disk.remove(this.#path(entry));
+    for (const entry of dataEntries) await disk.remove(this.#pathOf(entry));
     if (Object.hasOwn(members, name))
       await restoreSnapshot(this.#world, {
         name,
         log,
-        snapshotPath: this.#path(stagedName(id)),
+        snapshotPath: this.#pathOf(stagedName(id)),
         dataDirectory: directory,
         initialCluster: members,
         // New ids, so that no message of the old store reaches a member of the new one.
@@ -84,18 +84,18 @@ export class MemberFolder implements RestorableMember {
     await this.#requireFence(id);
     await this.unstage(id);
     await disk.syncDirectory(directory);
-    await disk.remove(this.#path(fenceName));
+    await disk.remove(this.#pathOf(fenceName));
     await disk.syncDirectory(directory);
   }
 
   async #requireFence(id: string): Promise<void> {
     const { name, directory } = this.#options;
     const isHeld = await isFenced(this.#world, directory);
-    const holder = isHeld ? await this.#world.disk.readFile(this.#path(fenceName)) : undefined;
+    const holder = isHeld ? await this.#world.disk.readFile(this.#pathOf(fenceName)) : undefined;
     if (new TextDecoder().decode(holder) !== id) throw new Error(`another restore has taken over ${name}`);
   }
 
-  #path(name: string): string {
+  #pathOf(name: string): string {
     return `${this.#options.directory}/${name}`;
   }
 }

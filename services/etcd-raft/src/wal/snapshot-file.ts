@@ -65,7 +65,7 @@ export class SnapshotStore {
   /** Writes a snapshot, which is durable when the promise resolves. Other work can run between two chunks. */
   async write(metadata: SnapshotMetadata, chunks: Iterable<Uint8Array>): Promise<SnapshotFile> {
     await this.#disk.makeDirectory(this.#directory);
-    const path = this.#path(metadata.index);
+    const path = this.#pathOf(metadata.index);
     const temporary = `${path}.tmp`;
     const file = await this.#disk.open(temporary, { create: true, truncate: true });
     const writer = new FrameWriter(file);
@@ -154,7 +154,7 @@ export class SnapshotStore {
       await this.#disk.remove(partialPath);
       throw new BytesError('the snapshot that arrived does not match its checksum');
     }
-    const path = this.#path(offer.index);
+    const path = this.#pathOf(offer.index);
     await this.#publish(partialPath, path);
     return this.#noteLatest({ ...whole, path });
   }
@@ -172,7 +172,7 @@ export class SnapshotStore {
       await this.#disk.remove(`${this.#directory}/${name}`);
   }
 
-  #path(index: number): string {
+  #pathOf(index: number): string {
     return `${this.#directory}/${hexadecimal(index)}.snap`;
   }
 

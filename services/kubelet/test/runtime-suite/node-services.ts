@@ -69,12 +69,12 @@ export const nodeFacilities: readonly Behaviour[] = [
         '/var/log/pods/default_talker_*/main/0.log',
         '/containers/talker_default_main-*.log',
       ];
-      const paths = {
+      const hostPathsByMount = {
         '/host': '/var/log/',
         '/var/log/pods': '/var/log/pods',
         '/containers': '/var/log/containers',
       };
-      const mounts = Object.entries(paths).map(([mountPath, path], index) => ({
+      const mounts = Object.entries(hostPathsByMount).map(([mountPath, path], index) => ({
         name: `v${index}`,
         mountPath,
         path,

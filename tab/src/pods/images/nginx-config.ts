@@ -47,10 +47,10 @@ http {
 `,
 });
 
-/** Parses a file with its includes, and adds their paths to `paths`. Throws ProgramError. */
-export function readConfig(task: Task, path: string, paths: string[]): Directive[] {
+/** Parses a file with its includes, and adds their paths to `loadedPaths`. Throws ProgramError. */
+export function readConfig(task: Task, path: string, loadedPaths: string[]): Directive[] {
   const invalid = (text: string) => new ProgramError(`[emerg] ${text} in ${path}`);
-  if (paths.push(path) > filesMax) throw invalid(`more than ${filesMax} files are included`);
+  if (loadedPaths.push(path) > filesMax) throw invalid(`more than ${filesMax} files are included`);
   const top: Directive[] = [];
   const openBlocks = [top];
   const pendingWords: string[] = [];
@@ -62,7 +62,7 @@ export function readConfig(task: Task, path: string, paths: string[]): Directive
     const directive: Directive = { name, args, block: [] };
     const added =
       name === 'include'
-        ? resolveInclude(task, args[0]).flatMap((file) => readConfig(task, file, paths))
+        ? resolveInclude(task, args[0]).flatMap((file) => readConfig(task, file, loadedPaths))
         : [directive];
     for (const item of added) openBlocks.at(-1)?.push(item);
     if (delimiter === '{') openBlocks.push(directive.block);

@@ -24,9 +24,9 @@ export const nginx: Program = (task, args) => {
   const report = (text: string) => printLines({ ...task, stdout: task.stderr }, [text]);
   if (options.has('v')) return report(`nginx version: ${name}`);
   const path = options.text('c') ?? mainConfigPath;
-  const paths: string[] = [];
-  readConfig(task, path, paths);
-  const dump = paths.map((file) => `# configuration file ${file}:\n${readFile(task, file)}`);
+  const configPaths: string[] = [];
+  readConfig(task, path, configPaths);
+  const dump = configPaths.map((file) => `# configuration file ${file}:\n${readFile(task, file)}`);
   if (options.has('T')) printLines(task, dump);
   if (options.has('t') || options.has('T'))
     return report(`nginx: configuration file ${path} test is successful`);

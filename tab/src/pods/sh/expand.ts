@@ -17,7 +17,7 @@ export interface Expansions {
   /** Returns undefined if the variable is not set. */
   readonly get: (name: string) => string | undefined;
   readonly set: (name: string, value: string) => void;
-  readonly paths: (pattern: string) => string[];
+  readonly matchPaths: (pattern: string) => string[];
   /** Runs `$(...)`, and returns its output. */
   readonly output: (command: Command) => Promise<string>;
   /** Runs `<(...)`, and returns the path of a temporary file with its output. */
@@ -61,7 +61,7 @@ export async function expandFields(words: readonly Word[], shell: Expansions): P
       const separators = shell.get('IFS') ?? defaultSeparators;
       refuseSplitBeforeDollar(pieces, separators);
       for (const field of splitFields(pieces, separators)) {
-        const paths = shell.paths(piecesToPattern(field.pieces));
+        const paths = shell.matchPaths(piecesToPattern(field.pieces));
         fields.push(...(paths.length > 0 ? paths : [joinPieces(field.pieces)]));
         checkArgumentCount(fields.length);
       }

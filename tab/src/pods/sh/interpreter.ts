@@ -388,7 +388,7 @@ export class Interpreter implements RunningShell {
       requiresVariables: state.options.has('nounset'),
       get: (name) => readVariable(task, state, name),
       set: (name, value) => define(task.env, name, value),
-      paths: (pattern) => matchingPaths(task, pattern),
+      matchPaths: (pattern) => matchingPaths(task, pattern),
       output: async (command) => {
         const { text, code } = await this.#capture(task, command);
         this.#substitutions += 1;

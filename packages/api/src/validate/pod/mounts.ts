@@ -10,14 +10,14 @@ export function checkMounts(container: Cursor<Container>, volumes: Volumes): voi
   if (volumeMounts === undefined) return;
   const deviceNames = new Set(volumeDevices.map(({ name }) => name));
   const devicePaths = new Set(volumeDevices.map(({ devicePath }) => devicePath));
-  const paths = new Set<string>();
+  const seenPaths = new Set<string>();
   const mountList = container.at('volumeMounts');
   for (const mount of mountList.items()) {
     const [name, path] = [mount.at('name'), mount.at('mountPath')];
     if (name.text === '') name.required();
     if (!volumes.has(name.text)) name.notFound();
     if (path.text === '') path.required();
-    if (repeats(paths, path.text)) path.invalid('must be unique');
+    if (repeats(seenPaths, path.text)) path.invalid('must be unique');
     if (deviceNames.has(name.text)) name.invalid('must not already exist in volumeDevices');
     if (devicePaths.has(path.text)) path.invalid('must not already exist as a path in volumeDevices');
     // Kubernetes omits the mount's index from the error paths of the following options.
@@ -48,7 +48,7 @@ export function checkBlockDevices(container: Cursor<Container>, volumes: Volumes
   if (volumeDevices === undefined) return;
   const mounts = new Map(volumeMounts.map(({ name, mountPath }) => [name, mountPath]));
   const mountPaths = new Set(mounts.values());
-  const [seenNames, paths] = [new Set<string>(), new Set<string>()];
+  const [seenNames, seenPaths] = [new Set<string>(), new Set<string>()];
   for (const device of container.each('volumeDevices')) {
     const [name, path] = [device.at('name'), device.at('devicePath')];
     const volume = volumes.get(name.text);
@@ -58,7 +58,7 @@ export function checkBlockDevices(container: Cursor<Container>, volumes: Volumes
     else if ((volume.persistentVolumeClaim ?? volume.ephemeral) === undefined)
       name.invalid('can only use volume source type of PersistentVolumeClaim or Ephemeral for block mode');
     if (path.text === '') path.required();
-    if (repeats(paths, path.text)) path.invalid('must be unique');
+    if (repeats(seenPaths, path.text)) path.invalid('must be unique');
     if (withoutBacksteps(path.text).length > 0) path.invalid("can not contain backsteps ('..')");
     if (mounts.has(name.text)) name.invalid('must not already exist in volumeMounts');
     if (mountPaths.has(path.text)) path.invalid('must not already exist as a path in volumeMounts');

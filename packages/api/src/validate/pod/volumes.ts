@@ -150,9 +150,9 @@ const certificatePathFields = ['credentialBundlePath', 'keyPath', 'certificateCh
 
 function checkProjected(projected: Cursor<ProjectedVolumeSource>): void {
   projected.ifSet('defaultMode')?.check(checkMode);
-  const paths = new Set<string>();
+  const seenPaths = new Set<string>();
   const checkUniquePath = ({ path = '' }, shown = path) => {
-    if (path !== '' && repeats(paths, path)) projected.invalid('conflicting duplicate paths', shown);
+    if (path !== '' && repeats(seenPaths, path)) projected.invalid('conflicting duplicate paths', shown);
   };
   for (const source of projected.each('sources')) {
     for (const keys of [source.ifSet('secret'), source.ifSet('configMap')]) {

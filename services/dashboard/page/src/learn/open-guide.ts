@@ -7,8 +7,8 @@ import { storedList } from '../ui/stored.js';
  * next to the topology diagram. The guide stays open when the reader switches views, because guides refer to
  * other views.
  */
-const guidePaths = /^\/(start(\/|$)|(labs|course|exercises)\/.)/;
-const listPaths = /^\/(labs|course|exercises)\/?$/;
+const guideRoutePattern = /^\/(start(\/|$)|(labs|course|exercises)\/.)/;
+const listRoutePattern = /^\/(labs|course|exercises)\/?$/;
 
 /** `kubelab site --only-own` adds this element. Such a site has neither the course nor the first steps. */
 export const hasOnlyCustomMaterial = document.querySelector('meta[name=kubelab-only-own]') !== null;
@@ -18,11 +18,11 @@ const opened = storedList(sessionStorage, 'kubelab-guide');
 /** The path of the open guide, such as `/course/scheduler/2`. */
 export const guidePath = computed(() => opened.value[0]);
 export const guidePathSegments = computed(() => guidePath.value?.split('/').slice(1) ?? []);
-export const isAtGuide = computed(() => guidePaths.test(route.value.path));
+export const isAtGuide = computed(() => guideRoutePattern.test(route.value.path));
 
 route.subscribe(({ path }) => {
-  if (guidePaths.test(path)) opened.value = [path];
-  else if (listPaths.test(path)) opened.value = [];
+  if (guideRoutePattern.test(path)) opened.value = [path];
+  else if (listRoutePattern.test(path)) opened.value = [];
 });
 
 /** Shows another page of a guide. `target` is a result of link(). */

@@ -152,8 +152,8 @@ function outageEndMs(
   const outages = [...stalls, ...failedChecks, ...proxyOutages, ...services.flatMap(({ down }) => down)];
   if (outages.length === 0) return undefined;
   // Running pods serve no clients until the network path to them has also recovered.
-  const paths = totalFailures.filter(({ componentKind }) => isOnServicePath(componentKind, model));
-  return Math.max(graph.startMs, ...[...outages, ...paths].map(({ toMs }) => toMs));
+  const networkPathFailures = totalFailures.filter(({ componentKind }) => isOnServicePath(componentKind, model));
+  return Math.max(graph.startMs, ...[...outages, ...networkPathFailures].map(({ toMs }) => toMs));
 }
 
 function stateOf({ graph, progress, api }: Impact, endMs: number | undefined, nowMs: number): IncidentState {

@@ -13,18 +13,18 @@ export function inCausalOrder(
   const entered = new Map<Event, readonly Link[]>();
   const placed = new Map<Event, { readonly links: readonly Link[]; readonly atMs: number }>();
   for (const startEvent of events) {
-    const path = placed.has(startEvent) ? [] : [startEvent];
-    for (let event = path.at(-1); event !== undefined; event = path.at(-1)) {
+    const stack = placed.has(startEvent) ? [] : [startEvent];
+    for (let event = stack.at(-1); event !== undefined; event = stack.at(-1)) {
       const links = entered.get(event) ?? linksOf(event);
       entered.set(event, links);
       const unvisitedLink = links.find(({ cause }) => !entered.has(cause));
       if (unvisitedLink !== undefined) {
-        path.push(unvisitedLink.cause);
+        stack.push(unvisitedLink.cause);
         continue;
       }
       const atMs = Math.max(event.timeMs, ...links.flatMap(({ cause }) => placed.get(cause)?.atMs ?? []));
       placed.set(event, { links: links.filter(({ cause }) => placed.has(cause)), atMs });
-      path.pop();
+      stack.pop();
     }
   }
   return new Map(

@@ -46,7 +46,7 @@ export function impactOf(
   const sentence = (text: string) => `${text}.`;
   const api = describeApiImpact(assessment, model);
   const impact = worstFirst([
-    ...pathLines(assessment, model),
+    ...componentOutageLines(assessment, model),
     // Do not say that the API stayed up if a scenario's check failed, because the check may have been an API
     // request.
     ...(api.severity === 'up' && assessment.failedChecks.length > 0 ? [] : [api]),
@@ -75,7 +75,7 @@ function withDuration(line: ImpactLine, spans: readonly Span[], nowMs: number): 
 }
 
 /** Describes the failed components that clients depend on. */
-function pathLines(
+function componentOutageLines(
   { graph, services, totalFailures, proxyOutages }: Assessment,
   { evidence }: ClusterModel,
 ): ImpactLine[] {

@@ -37,20 +37,20 @@ export async function startExport(
 ): Promise<{ readonly ended: Promise<void> } | undefined> {
   const { world, telemetry, folder, otel } = context;
   const { log } = telemetry;
-  const path = `${folder.path}/logs-exported`;
+  const positionPath = `${folder.path}/logs-exported`;
   const settings = exportSettings('logs', otel, log);
-  const hasPosition = await world.disk.exists(path);
+  const hasPosition = await world.disk.exists(positionPath);
   if (settings === undefined) {
     // Forget the position, so that enabling the export later does not send old lines.
-    if (hasPosition) await folder.attempt(() => world.disk.remove(path));
+    if (hasPosition) await folder.attempt(() => world.disk.remove(positionPath));
     return undefined;
   }
   const { url, headers, protocol } = settings;
   const encoding = encodings[protocol];
   const post = connect({ url, headers, contentType: encoding.contentType, deadlineMs, log });
-  const saved = hasPosition ? new TextDecoder().decode(await world.disk.readFile(path)) : '';
+  const saved = hasPosition ? new TextDecoder().decode(await world.disk.readFile(positionPath)) : '';
   const places = parsePosition(store, saved) ?? store.endOffsets();
-  return { ended: new Exporter({ ...context, store, post, encoding, path }, places).run() };
+  return { ended: new Exporter({ ...context, store, post, encoding, positionPath }, places).run() };
 }
 
 interface ExporterDependencies extends Context {
@@ -58,7 +58,7 @@ interface ExporterDependencies extends Context {
   readonly post: OtlpPost;
   readonly encoding: Encoding;
   /** The file with the position after the last exported line. */
-  readonly path: string;
+  readonly positionPath: string;
 }
 
 class Exporter {
@@ -161,9 +161,9 @@ class Exporter {
   }
 
   async #save(): Promise<void> {
-    const { world, folder, path } = this.#dependencies;
+    const { world, folder, positionPath } = this.#dependencies;
     this.#savedMs = world.clock.monotonicMs();
-    await folder.attempt(() => world.disk.writeFileAtomic(path, formatPosition(this.#places)));
+    await folder.attempt(() => world.disk.writeFileAtomic(positionPath, formatPosition(this.#places)));
   }
 
   #sleep(delayMs: number): Promise<void> {

@@ -90,12 +90,12 @@ export async function startExec(
     .catch((error: unknown) => {
       throw new RuntimeError(`exec: "${command}": ${messageOf(error)}`);
     });
-  const path = `${directory}/execs/${child.pid}`;
+  const recordPath = `${directory}/execs/${child.pid}`;
   const reference = await world.processes.reference(child.pid);
   try {
     if (reference !== undefined) {
       await world.disk.makeDirectory(`${directory}/execs`);
-      await writeRecord(world, path, reference);
+      await writeRecord(world, recordPath, reference);
     }
   } catch (error) {
     child.kill(killSignal);
@@ -105,7 +105,7 @@ export async function startExec(
   const exited = child.exited.then(async (status) => {
     hasExited = true;
     try {
-      if (reference !== undefined) await world.disk.remove(path);
+      if (reference !== undefined) await world.disk.remove(recordPath);
     } catch (error) {
       // A leftover record is harmless: `killExecs` removes it later.
       if (!(error instanceof DiskError)) throw error;

@@ -22,17 +22,17 @@ const udpRequests = [udpListenersRequest('INET'), udpListenersRequest('INET6')];
  */
 export class NetworkReader {
   readonly #table: SocketTable;
-  readonly #path: string;
+  readonly #namespacePath: string;
   #connections: readonly KernelSocket[] = [];
   #lookups: readonly Uint8Array[] | undefined;
   #udp: SocketLists['udp'];
   #readings = 0;
   readingsSinceScan = 0;
 
-  /** An empty `path` selects the kubelet's own namespace. */
-  constructor(table: SocketTable, path: string) {
+  /** An empty `namespacePath` selects the kubelet's own namespace. */
+  constructor(table: SocketTable, namespacePath: string) {
     this.#table = table;
-    this.#path = path;
+    this.#namespacePath = namespacePath;
   }
 
   async read({ scan }: { readonly scan: boolean }): Promise<SocketLists> {
@@ -49,7 +49,7 @@ export class NetworkReader {
   }
 
   async #scan(): Promise<KernelSocket[]> {
-    const sockets = await this.#table.list(allTcpRequest, this.#path);
+    const sockets = await this.#table.list(allTcpRequest, this.#namespacePath);
     this.#connections = sockets.filter(({ state, inode }) => state !== 'listening' && inode !== 0);
     this.#lookups = undefined;
     return sockets;
@@ -58,15 +58,15 @@ export class NetworkReader {
   async #refresh(): Promise<KernelSocket[]> {
     this.#lookups ??= this.#connections.map(tcpLookupRequest);
     const [listeners, connections] = await Promise.all([
-      this.#table.list(tcpListenersRequest, this.#path),
-      this.#table.lookUp(this.#lookups, this.#path),
+      this.#table.list(tcpListenersRequest, this.#namespacePath),
+      this.#table.lookUp(this.#lookups, this.#namespacePath),
     ]);
     return listeners.concat(connections.filter((socket) => socket !== undefined));
   }
 
   async #readUdp(): Promise<SocketLists['udp']> {
     try {
-      return (await Promise.all(udpRequests.map((request) => this.#table.list(request, this.#path)))).flat();
+      return (await Promise.all(udpRequests.map((request) => this.#table.list(request, this.#namespacePath)))).flat();
     } catch (error) {
       if (codeOf(error) === 'ENOENT') return undefined;
       throw error;

@@ -43,27 +43,27 @@ export function ownerTrees(allObjects: readonly Owned[], subject: Owned): TreeNo
       if (dependents === undefined) children.set(uid, [object]);
       else dependents.push(object);
     }
-  const withDependents = (object: Owned, path: ReadonlySet<string>): TreeNode => ({
+  const withDependents = (object: Owned, visitedUids: ReadonlySet<string>): TreeNode => ({
     object,
     missing: false,
     isSubject: object.uid === subject.uid,
     children:
-      path.size >= depthMax
+      visitedUids.size >= depthMax
         ? []
         : (children.get(object.uid) ?? [])
-            .filter((child) => !path.has(child.uid))
+            .filter((child) => !visitedUids.has(child.uid))
             .sort(byKindAndName)
-            .map((child) => withDependents(child, new Set([...path, child.uid]))),
+            .map((child) => withDependents(child, new Set([...visitedUids, child.uid]))),
   });
-  const withOwners = (node: TreeNode, path: ReadonlySet<string>): TreeNode[] => {
+  const withOwners = (node: TreeNode, visitedUids: ReadonlySet<string>): TreeNode[] => {
     const { owners } = node.object;
-    if (owners.length === 0 || path.size >= depthMax) return [node];
+    if (owners.length === 0 || visitedUids.size >= depthMax) return [node];
     return owners.flatMap((owner) => {
-      if (path.has(owner.uid)) return [node];
+      if (visitedUids.has(owner.uid)) return [node];
       const ownerObject = byUid.get(owner.uid);
       const object = ownerObject ?? { ...owner, namespace: node.object.namespace, owners: [] };
       const parent: TreeNode = { object, missing: ownerObject === undefined, isSubject: false, children: [node] };
-      return withOwners(parent, new Set([...path, owner.uid]));
+      return withOwners(parent, new Set([...visitedUids, owner.uid]));
     });
   };
   return withOwners(withDependents(subject, new Set([subject.uid])), new Set([subject.uid]));

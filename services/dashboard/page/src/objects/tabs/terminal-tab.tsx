@@ -90,7 +90,7 @@ function Screen(props: {
   const box = useRef<HTMLDivElement>(null);
   const terminal = useRef<TerminalHandle | undefined>(undefined);
   const metadata = isObject(pod.metadata) ? pod.metadata : {};
-  const path = `/api/v1/namespaces/${String(metadata.namespace)}/pods/${String(metadata.name)}`;
+  const podPath = `/api/v1/namespaces/${String(metadata.namespace)}/pods/${String(metadata.name)}`;
   useEffect(() => {
     let isUnmounted = false;
     const loadAndOpen = async () => {
@@ -98,7 +98,7 @@ function Screen(props: {
       if (isUnmounted || box.current === null) return;
       const command = execRequest.command.trim().split(/\s+/);
       terminal.current = openTerminal(box.current, {
-        path,
+        podPath,
         container: execRequest.container,
         command,
         onEnd: props.onEnd,

@@ -8,7 +8,7 @@ const scrollbackLines = 5_000;
 
 export interface TerminalOptions {
   /** The path of the pod. */
-  readonly path: string;
+  readonly podPath: string;
   readonly container: string;
   readonly command: readonly string[];
   readonly onEnd: (message: string) => void;
@@ -33,10 +33,10 @@ export function openTerminal(
   const fit = new FitAddon();
   terminal.loadAddon(fit);
   const styles = withConstructedStyles(() => terminal.open(element));
-  const { path, container, command } = options;
+  const { podPath, container, command } = options;
   let isClosed = false;
   const session = exec(
-    path,
+    podPath,
     { container, command, terminal: true },
     {
       output: (bytes) => terminal.write(bytes),

@@ -43,9 +43,9 @@ const antiAffinity = (key: string, app?: string) => ({
 const spread = (key: string, overrides: object = {}) => ({
   topologySpreadConstraints: [{ ...term(key), maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule', ...overrides }],
 });
-const withNodeAffinity = (key: string, operator: string, values: readonly string[] = []) => ({
+const withNodeAffinity = (key: string, operator: string, nodeLabelValues: readonly string[] = []) => ({
   affinity: {
-    nodeAffinity: required({ nodeSelectorTerms: [{ matchExpressions: [{ key, operator, values }] }] }),
+    nodeAffinity: required({ nodeSelectorTerms: [{ matchExpressions: [{ key, operator, values: nodeLabelValues }] }] }),
   },
 });
 /** Returns the planned nodes, without the last node, which is reserved for the test client. */
@@ -86,18 +86,18 @@ t.test('a temporary cluster has the nodes that the placement rules need, and a s
 
 t.test('nodes get the labels and the capacity that the workloads need', async (t) => {
   // Concatenates each planned node's value for the label `key`, with `-` for a node that lacks the label.
-  const values = async (key: string, ...manifests: object[]) =>
+  const nodeLabelValues = async (key: string, ...manifests: object[]) =>
     (await workersOf(...manifests)).map((node) => valueAt(node, 'labels', key) ?? '-').join('');
   const inPool = (pool: string) => workload(1, { nodeSelector: { pool } }, { name: pool });
-  t.equal(await values(zone, workload(3, antiAffinity(zone))), 'abcd');
-  t.equal(await values(zone, workload(2, { affinity: { podAffinity: required([term(zone)]) } })), 'aaa');
+  t.equal(await nodeLabelValues(zone, workload(3, antiAffinity(zone))), 'abcd');
+  t.equal(await nodeLabelValues(zone, workload(2, { affinity: { podAffinity: required([term(zone)]) } })), 'aaa');
   t.equal(
-    await values(zone, workload(2, { ...spread(zone), ...withNodeAffinity(zone, 'In', ['x', 'y']) })),
+    await nodeLabelValues(zone, workload(2, { ...spread(zone), ...withNodeAffinity(zone, 'In', ['x', 'y']) })),
     'xyxy',
   );
-  t.equal(await values('pool', inPool('a'), inPool('b'), workload(2)), 'aabb');
-  t.equal(await values('pool', workload(1, withNodeAffinity('pool', 'DoesNotExist')), inPool('a')), '--aa');
-  t.equal(await values('cores', workload(1, withNodeAffinity('cores', 'Gt', ['4']))), '55');
+  t.equal(await nodeLabelValues('pool', inPool('a'), inPool('b'), workload(2)), 'aabb');
+  t.equal(await nodeLabelValues('pool', workload(1, withNodeAffinity('pool', 'DoesNotExist')), inPool('a')), '--aa');
+  t.equal(await nodeLabelValues('cores', workload(1, withNodeAffinity('cores', 'Gt', ['4']))), '55');
   const containers = [{ name: 'web', resources: { requests: { cpu: 4 }, limits: { memory: '8Gi' } } }];
   t.strictSame((await workersOf(workload(1, { containers })))[0], { labels: {}, cpu: '8', memory: '16Gi' });
 });

@@ -80,7 +80,7 @@ export class RecordingSession implements Session {
 
   record(label: string, value: unknown): void {
     const copy = structuredClone(value);
-    this.#records.push({ label, masked: () => this.#mask.value(copy) });
+    this.#records.push({ label, masked: () => this.#mask.maskValue(copy) });
   }
 
   auditEvents(): Record<string, unknown>[] {

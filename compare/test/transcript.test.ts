@@ -56,7 +56,7 @@ t.test('ages are masked, but quantities, fixed times and the order of conditions
   const mask = new Mask();
   t.strictSame(mask.output('NAME   CPU   AGE\nweb    5m    5m'), ['NAME  CPU  AGE', 'web  5m  <age>']);
   const fixed = { since: '2020-01-01T00:00:00Z', conditions: [{ type: 'b' }, { type: 'a' }] };
-  t.strictSame(mask.value(fixed), fixed);
+  t.strictSame(mask.maskValue(fixed), fixed);
 });
 
 t.test(

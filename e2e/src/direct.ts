@@ -13,10 +13,10 @@ export interface Credentials {
 /** Reads a kubeconfig with one cluster and one user, as kubelab writes it. */
 export function credentialsOf(kubeconfigPath: string): Credentials {
   const text = readFileSync(kubeconfigPath, 'utf8');
-  const value = (name: string) => new RegExp(`^\\s*${name}: (.*)$`, 'm').exec(text)?.[1] ?? '';
-  const pem = (name: string) => Buffer.from(value(name), 'base64').toString();
+  const readField = (name: string) => new RegExp(`^\\s*${name}: (.*)$`, 'm').exec(text)?.[1] ?? '';
+  const pem = (name: string) => Buffer.from(readField(name), 'base64').toString();
   return {
-    server: value('server'),
+    server: readField('server'),
     ca: pem('certificate-authority-data'),
     cert: pem('client-certificate-data'),
     key: pem('client-key-data'),

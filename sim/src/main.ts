@@ -112,10 +112,10 @@ function wholeNumber(name: string, text: string): number {
   return Number(text);
 }
 
-const values = parseOptions();
-if (values.output !== 'text' && values.output !== 'json') fail(`-o is text or json, not '${values.output}'`);
-const json = values.output === 'json';
-const jobs = wholeNumber('jobs', values.jobs ?? String(availableParallelism()));
+const flags = parseOptions();
+if (flags.output !== 'text' && flags.output !== 'json') fail(`-o is text or json, not '${flags.output}'`);
+const json = flags.output === 'json';
+const jobs = wholeNumber('jobs', flags.jobs ?? String(availableParallelism()));
 const print = (line: string) => void process.stdout.write(`${line}\n`);
 
 function progress(text: string): void {
@@ -144,7 +144,7 @@ async function shrinkFailure(result: RunResult, planted: StoreBug | undefined): 
   await shrinkSchedule(
     result.schedule,
     async (schedule) => {
-      const rerun = await runSeed({ seed, plantedBug: planted, schedule, withLogs: values.logs });
+      const rerun = await runSeed({ seed, plantedBug: planted, schedule, withLogs: flags.logs });
       if (rerun.violation?.property !== violation?.property) return false;
       best = rerun;
       return true;
@@ -167,15 +167,15 @@ function printTimeline({ violation, story, schedule }: RunResult): void {
 }
 
 async function runAndReport(seed: number, planted: StoreBug | undefined): Promise<boolean> {
-  const result = await runSeed({ seed, plantedBug: planted, withLogs: values.logs });
+  const result = await runSeed({ seed, plantedBug: planted, withLogs: flags.logs });
   const shown =
-    result.violation === undefined || values['no-shrink'] ? result : await shrinkFailure(result, planted);
-  if (values.record !== undefined) {
-    const { record, save } = createRecording(values.record);
+    result.violation === undefined || flags['no-shrink'] ? result : await shrinkFailure(result, planted);
+  if (flags.record !== undefined) {
+    const { record, save } = createRecording(flags.record);
     await runSeed({ seed, plantedBug: planted, schedule: shown.schedule, record });
     save();
   }
-  if (values.page !== undefined && shown.page !== undefined) writeFileSync(values.page, shown.page);
+  if (flags.page !== undefined && shown.page !== undefined) writeFileSync(flags.page, shown.page);
   if (json) print(JSON.stringify(shown));
   else {
     printTimeline(shown);
@@ -228,7 +228,7 @@ async function runManySeeds(from: number, count: number): Promise<boolean> {
   const failureCount = failed + crashed.length;
   if (json) return failureCount === 0;
   const [firstFailure] = failures;
-  if (firstFailure !== undefined && !values['no-shrink']) {
+  if (firstFailure !== undefined && !flags['no-shrink']) {
     print(`\nthe shortest schedule with which seed ${firstFailure.seed} fails:\n`);
     printTimeline(await shrinkFailure(await runSeed({ seed: firstFailure.seed }), undefined));
   }
@@ -264,13 +264,13 @@ async function runPlantedBugs(bugs: readonly StoreBug[], from: number, count: nu
 }
 
 async function simulateCluster(): Promise<boolean> {
-  const { planted, seed, seeds, minutes, logs, worker: isWorker } = values;
-  const recorded = values.record === undefined ? undefined : createRecording(values.record);
+  const { planted, seed, seeds, minutes, logs, worker: isWorker } = flags;
+  const recorded = flags.record === undefined ? undefined : createRecording(flags.record);
   if (planted !== undefined && planted !== 'all' && !isControllerBug(planted))
     fail(`--planted is all, or one of ${Object.keys(controllerBugs).join(', ')}`);
   const optional = (name: string, text: string | undefined) =>
     text === undefined ? undefined : wholeNumber(name, text);
-  const shrinks = !values['no-shrink'];
+  const shrinks = !flags['no-shrink'];
   const passed = await runClusterCommand(
     {
       planted,
@@ -279,9 +279,9 @@ async function simulateCluster(): Promise<boolean> {
       jobs,
       shrinks,
       isWorker,
-      step: wholeNumber('step', values.step),
+      step: wholeNumber('step', flags.step),
       seed: optional('seed', seed),
-      from: wholeNumber('from', values.from),
+      from: wholeNumber('from', flags.from),
       seeds: optional('seeds', seeds),
       minutes: optional('minutes', minutes),
       record: recorded?.record,
@@ -293,15 +293,15 @@ async function simulateCluster(): Promise<boolean> {
 }
 
 async function simulateIncidents(): Promise<boolean> {
-  const { planted: bugName, seed } = values;
+  const { planted: bugName, seed } = flags;
   const bugs = Object.keys(historyBugs).filter(isHistoryBug);
   if (bugName !== undefined && bugName !== 'all' && !isHistoryBug(bugName))
     fail(`with --stories, --planted is all, or one of ${bugs.join(', ')}`);
   const command = {
-    mode: values.worker ? 'worker' : seed === undefined ? 'many' : 'print',
-    from: seed === undefined ? wholeNumber('from', values.from) : wholeNumber('seed', seed),
-    count: wholeNumber('seeds', values.seeds ?? String(incidentSeeds)),
-    step: wholeNumber('step', values.step),
+    mode: flags.worker ? 'worker' : seed === undefined ? 'many' : 'print',
+    from: seed === undefined ? wholeNumber('from', flags.from) : wholeNumber('seed', seed),
+    count: wholeNumber('seeds', flags.seeds ?? String(incidentSeeds)),
+    step: wholeNumber('step', flags.step),
   } as const;
   let passed = true;
   for (const planted of bugName === 'all' ? bugs : [bugName])
@@ -315,36 +315,36 @@ process.on('unhandledRejection', (error) => {
 });
 
 async function main(): Promise<boolean> {
-  if (values.record !== undefined && values.seed === undefined) fail('--record needs a seed: --seed N');
-  const isSingleRun = values.seed !== undefined || values.explore;
-  if (values.planted === 'all' && isSingleRun && (values.cluster || !values.stories))
+  if (flags.record !== undefined && flags.seed === undefined) fail('--record needs a seed: --seed N');
+  const isSingleRun = flags.seed !== undefined || flags.explore;
+  if (flags.planted === 'all' && isSingleRun && (flags.cluster || !flags.stories))
     fail("with --seed or --explore, --planted needs the name of one bug, not 'all'");
-  if (values.cluster) return simulateCluster();
-  if (values.stories) return simulateIncidents();
-  const bugName = values.planted;
+  if (flags.cluster) return simulateCluster();
+  if (flags.stories) return simulateIncidents();
+  const bugName = flags.planted;
   if (bugName !== undefined && bugName !== 'all' && !isStoreBug(bugName))
     fail(`--planted is all, or one of ${Object.keys(storeBugs).join(', ')}`);
   const planted = bugName === undefined || bugName === 'all' ? undefined : bugName;
-  if (values.explore)
+  if (flags.explore)
     return runExplore({
-      statesMax: wholeNumber('states', values.states),
+      statesMax: wholeNumber('states', flags.states),
       plantedBug: planted,
       json,
       print,
       progress,
     });
-  const from = wholeNumber('from', values.from);
-  const count = values.seeds === undefined ? undefined : wholeNumber('seeds', values.seeds);
-  if (values.worker) {
-    await runWorker(from, count ?? 1, wholeNumber('step', values.step), planted);
+  const from = wholeNumber('from', flags.from);
+  const count = flags.seeds === undefined ? undefined : wholeNumber('seeds', flags.seeds);
+  if (flags.worker) {
+    await runWorker(from, count ?? 1, wholeNumber('step', flags.step), planted);
     return true;
   }
-  if (values.seed !== undefined) return runAndReport(wholeNumber('seed', values.seed), planted);
+  if (flags.seed !== undefined) return runAndReport(wholeNumber('seed', flags.seed), planted);
   if (planted !== undefined) return runPlantedBugs([planted], from, count ?? plantedSeedsMax);
   if (bugName === 'all')
     return runPlantedBugs(Object.keys(storeBugs).filter(isStoreBug), from, count ?? plantedSeedsMax);
-  return runManySeeds(from, count ?? (values.nightly ? nightlySeeds : 100));
+  return runManySeeds(from, count ?? (flags.nightly ? nightlySeeds : 100));
 }
 
-if (values.help) process.stdout.write(help);
+if (flags.help) process.stdout.write(help);
 else process.exit((await main()) ? 0 : 1);

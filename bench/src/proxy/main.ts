@@ -57,7 +57,7 @@ export async function benchProxy(options: ProxyBenchOptions): Promise<void> {
     for (const row of rows) {
       if (options.only !== undefined && !row.name.includes(options.only)) continue;
       const pairs = await measureAlternately(servers.proxies, row, options.rounds * options.seconds);
-      const medianOf = (value: (turn: SamplePair) => number) => median(pairs.map(value));
+      const medianOf = (selectValue: (turn: SamplePair) => number) => median(pairs.map(selectValue));
       results.push({
         name: row.name,
         unit: row.unit,

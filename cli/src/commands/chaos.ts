@@ -68,9 +68,9 @@ function addInject(command: Command, host: ActionHost, getDataDirectory: () => s
       'the fault kind, then its targets: a component (etcd-raft-0), a component kind (apiserver), leader, active scheduler, pods (pod/db-0, role=primary) or nodes (node-of/role=primary, zone=a). An api fault takes an effect instead of targets: fail, lose-answer, delay, hold-watch, lag-watch or stale-list',
     )
     .option('--duration <time>', 'heal the fault after this time, such as 500ms, 30s or 5m');
-  for (const [flags, help, value] of commands.flatMap(({ options = [] }) => options)) {
-    if (value === undefined) inject.option(flags, help);
-    else inject.option<unknown>(flags, help, value === 'list' ? parseCommaList : wholeNumber);
+  for (const [flags, help, valueType] of commands.flatMap(({ options = [] }) => options)) {
+    if (valueType === undefined) inject.option(flags, help);
+    else inject.option<unknown>(flags, help, valueType === 'list' ? parseCommaList : wholeNumber);
   }
   inject.option('--reason <text>', 'note to store with the fault');
   withEngineOptions(inject)

@@ -17,17 +17,17 @@ export function patchScript(pick: RandomChoice): string {
     pick('/spec/d', '/spec/d', '/spec/d', 'x/spec/d', 'spec/d') +
     pick('', '/list', '/list', '/map', '/list/-1') +
     pick('', `/${key()}`, `/${key()}`, `/${key()}`);
-  const value = () => pick<unknown>(1, 2, 'a', {}, [], { a: 1 }, [{ a: null }], { a: { b: null } });
+  const pickValue = () => pick<unknown>(1, 2, 'a', {}, [], { a: 1 }, [{ a: null }], { a: { b: null } });
   const operation = () => ({
     op: pick('add', 'add', 'remove', 'replace', 'move', 'copy', 'test', pick('add', 'Add')),
     path: pickPath(),
     from: pickPath(),
-    value: value(),
+    value: pickValue(),
   });
   const patch = () =>
     pick(true, true, true, false)
       ? `JSON ${things}/a?dryRun=All ${JSON.stringify(repeat(pick(1, 1, 2), operation))}`
-      : `MERGE ${things}/a?dryRun=All ${JSON.stringify({ spec: { d: { [pick('a', 'b', 'list', 'map')]: pick(null, value(), value()) } } })}`;
+      : `MERGE ${things}/a?dryRun=All ${JSON.stringify({ spec: { d: { [pick('a', 'b', 'list', 'map')]: pick(null, pickValue(), pickValue()) } } })}`;
   return `
     ${define(version('v1', `d: {${anyFields}}`))}
     POST ${things} {${thing('a')}, spec: {d: {a: 1, list: [1, 2, {a: 1}], map: {a: 1, a/b: 2, '~': a, b: null}}}}

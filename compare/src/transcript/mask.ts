@@ -64,7 +64,7 @@ export class Mask {
     this.#placeholders.set(hash, `<hash ${number}>`);
   }
 
-  value(value: unknown, field = ''): unknown {
+  maskValue(value: unknown, field = ''): unknown {
     if (typeof value === 'string') {
       if (randomFields.has(field) && value !== '') return `<${field}>`;
       return this.maskText(field === 'cells' ? value.replace(ages, '<age>') : value);
@@ -72,7 +72,7 @@ export class Mask {
     if (typeof value === 'number' && /nodePort$/i.test(field) && value >= 30_000 && value < 32_768)
       return '<node port>';
     if (Array.isArray(value)) {
-      const items = value.map((item) => this.value(item, field));
+      const items = value.map((item) => this.maskValue(item, field));
       const isSortedByRandomNames =
         (field === 'items' || field === 'rows') && hasRandomName(JSON.stringify(items));
       // The conflicts of an apply are listed by manager, in the order of a Go map.
@@ -83,7 +83,7 @@ export class Mask {
     }
     if (!isObject(value)) return value;
     return Object.fromEntries(
-      Object.entries(value).map(([name, fieldValue]) => [this.maskText(name), this.value(fieldValue, name)]),
+      Object.entries(value).map(([name, fieldValue]) => [this.maskText(name), this.maskValue(fieldValue, name)]),
     );
   }
 
@@ -99,7 +99,7 @@ export class Mask {
   /** Returns kubectl's output as objects if it is YAML or JSON, and otherwise as lines. */
   output(text: string): unknown {
     if (/^(apiVersion: |\{\n {4}"apiVersion")/.test(text))
-      return this.value(parseDocuments(text.replaceAll('\n}\n{', '\n}\n---\n{')));
+      return this.maskValue(parseDocuments(text.replaceAll('\n}\n{', '\n}\n---\n{')));
     // Collapses the padding, because column widths depend on random names.
     const lines = this.maskText(withoutAges(text))
       .replace(/(?<=\S) {2,}/g, '  ')

@@ -28,7 +28,7 @@ export function snapshotOf(
       .map((path) => path.slice(kind.length + 1));
     const copy = structuredClone(object);
     for (const path of isWarning ? [...ignoredPaths, ...repetitions] : ignoredPaths) remove(copy, path);
-    const masked = mask.value(copy);
+    const masked = mask.maskValue(copy);
     const title = mask.maskText(titleOf(object));
     const group = groups.get(title) ?? [];
     if (!isWarning || !group.some((other) => deepEqual(other, masked))) groups.set(title, [...group, masked]);

@@ -55,7 +55,7 @@ const verbArguments: readonly (readonly [verb: RegExp, line: string])[] = [
  * Space-separated test values, keyed by `VERB FLAG` or `FLAG`. The value `odd` is deliberately invalid. Cases
  * with two flags use only the first value of each, except that both --dry-run values are used.
  */
-const values: Readonly<Record<string, string>> = {
+const flagValues: Readonly<Record<string, string>> = {
   namespace: 'other',
   as: 'ada',
   'dry-run': 'client server',
@@ -191,7 +191,7 @@ const sharedFlags = /--(server=|help|as-group|v=|request-timeout)/;
 function flagVariants(title: string, flag: string): string[] {
   const [, name = '', placeholder] = /--([\w-]+)(.*)/.exec(flag) ?? [];
   if (placeholder === '') return [`--${name}`, `--${name}=false`];
-  const testValues = values[`${title} ${name}`] ?? values[name];
+  const testValues = flagValues[`${title} ${name}`] ?? flagValues[name];
   if (testValues === undefined) throw new Error(`the comparison has no values for '${title} --${name}'`);
   return testValues.split(' ').map((value) => `--${name}=${value}`);
 }

@@ -51,7 +51,7 @@ function subjectLines(request: string): Lines {
     entries
       .map(childrenOf)
       .flatMap((parts) => (parts[0]?.bytes.toString('hex') === oid ? parts.slice(-1) : []));
-  const values = (number: number) =>
+  const subjectValues = (number: number) =>
     withOid(childrenOf(subject).flatMap(childrenOf), `5504${number.toString(16).padStart(2, '0')}`).map(
       nameText,
     );
@@ -62,8 +62,8 @@ function subjectLines(request: string): Lines {
   const alternativeNames = withOid(extensions, alternativeNamesOid).flatMap(childrenOf).flatMap(childrenOf);
   const fieldLine = (title: string, texts: readonly string[]) => optional(`\t${title}`, texts.join('\n\t\t'));
   return [
-    `Subject:\n\tCommon Name:\t${values(3)}\n\tSerial Number:\t${values(5)}`,
-    Object.entries(attributes).map(([title, number]) => fieldLine(title, values(number))),
+    `Subject:\n\tCommon Name:\t${subjectValues(3)}\n\tSerial Number:\t${subjectValues(5)}`,
+    Object.entries(attributes).map(([title, number]) => fieldLine(title, subjectValues(number))),
     alternativeNames.length > 0 && 'Subject Alternative Names:',
     Object.entries(nameTags).map(([title, nameTag]) =>
       fieldLine(title, alternativeNames.filter(({ tag }) => tag === nameTag).map(nameText)),

@@ -97,7 +97,7 @@ function evaluateCommand(
     );
   const templateFunction = typeof head === 'string' ? functions.get(head) : undefined;
   if (templateFunction !== undefined) return templateFunction(...args.map((argument) => argument()));
-  const value = typeof head === 'string' ? wordValue(head, scope) : evaluatePipeline(head, scope);
+  const value = typeof head === 'string' ? evaluateWord(head, scope) : evaluatePipeline(head, scope);
   if (args.length > 0) throw badTemplate('only functions take arguments; for a key such as a-b, use index');
   return fields.reduce((parent, name) => {
     if (parent === undefined || isObject(parent)) return parent && getField(parent, name);
@@ -105,7 +105,7 @@ function evaluateCommand(
   }, value);
 }
 
-function wordValue(word: string, scope: Scope): unknown {
+function evaluateWord(word: string, scope: Scope): unknown {
   if (/^-?\d/.test(word)) return Number(word);
   if (word.startsWith('`')) return word.slice(1, -1);
   if (!word.startsWith('"')) return cellOf(word, scope).value;

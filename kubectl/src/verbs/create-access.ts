@@ -77,11 +77,11 @@ export const createRoles: readonly Verb[] = [
 /** Returns one rule for each API group. */
 async function rulesOf(session: Session) {
   const { args } = session;
-  const values = (flag: string) => {
+  const requireFlagValues = (flag: string) => {
     if (args.allValues(flag).length === 0) throw new KubectlError(`at least one ${flag} must be specified`);
     return args.list(flag).includes('*') ? ['*'] : [...new Set(args.list(flag))];
   };
-  const verbs = values('verb');
+  const verbs = requireFlagValues('verb');
   const nonResourceURLs = [...new Set(args.list('non-resource-url'))];
   if (nonResourceURLs.length > 0) {
     const isValid =
@@ -93,7 +93,7 @@ async function rulesOf(session: Session) {
   for (const verb of verbs)
     if (!resourceVerbs.test(verb)) session.warn(`Warning: '${verb}' is not a standard resource verb`);
   const byGroup = new Map<string, string[]>();
-  for (const resourceArg of values('resource')) {
+  for (const resourceArg of requireFlagValues('resource')) {
     const [type = '', ...subresource] = resourceArg.split('/');
     const kinds = /^(\*($|\.)|users$|groups$)/.test(type)
       ? [{ group: type.replace(/^[^.]*\.?/, ''), resource: type.replace(/\..*/, '') }]

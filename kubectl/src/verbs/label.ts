@@ -92,16 +92,16 @@ function parseChanges(session: Session, metadataKind: string): { words: string[]
   const [words, changeArgs] = splitObjectsAndChanges(session.args.positionals, metadataKind);
   refuseAllWithSelector(session);
   if (changeArgs.length === 0) throw new KubectlError(`at least one ${metadataKind} update is required`);
-  const values = new Map(changeArgs.filter((text) => text.includes('=')).map((text) => splitKeyValue(text, metadataKind)));
+  const newValues = new Map(changeArgs.filter((text) => text.includes('=')).map((text) => splitKeyValue(text, metadataKind)));
   const removed = changeArgs.filter((text) => !text.includes('=')).map((text) => text.slice(0, -1));
-  const both = removed.filter((key) => values.has(key)).join(', ');
+  const both = removed.filter((key) => newValues.has(key)).join(', ');
   if (both !== '')
     throw new KubectlError(
       metadataKind === 'label'
         ? 'can not both modify and remove a label in the same command'
         : `can not both modify and remove the following annotation(s) in the same command: ${both}`,
     );
-  return { words, changes: [...values, ...removed.map((key): Change => [key, null])] };
+  return { words, changes: [...newValues, ...removed.map((key): Change => [key, null])] };
 }
 
 /** Names the keys that already have another value, unless `--overwrite` allows replacing it. */

@@ -26,11 +26,11 @@ export const setEnv: Verb = {
       throw new KubectlError('--list and --output may not be specified together');
     const changes = [...args.allValues('env'), ...changeArgs];
     const isRemoval = (change: string) => /^[^=]+-$/.test(change);
-    const values = changes
+    const assignments = changes
       .filter((change) => !isRemoval(change))
       .map((change) => splitKeyValue(change, 'environment variable'));
     const added = [
-      ...values.map(([name, value]) => (value === '' ? { name } : { name, value })),
+      ...assignments.map(([name, value]) => (value === '' ? { name } : { name, value })),
       ...(await variablesFromSource(session)),
     ];
     if (changes.length + added.length === 0 && !args.has('list'))

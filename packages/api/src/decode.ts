@@ -142,7 +142,7 @@ class Decoder {
   #field(typeName: string, field: Field, value: unknown, path: string): unknown {
     try {
       const isUnion = typeName === schemaOfSchemas && schemaUnions.has(field.name);
-      return isUnion ? this.#union(field, value, path) : this.#value(field.type, value, path);
+      return isUnion ? this.#union(field, value, path) : this.#decodeValue(field.type, value, path);
     } catch (error) {
       if (error instanceof MismatchError) error.addField(typeName, field);
       throw error;
@@ -174,7 +174,7 @@ class Decoder {
     return value.map((item, at) => this.object(schemaOfSchemas, item, `${path}[${at}]`));
   }
 
-  #value(type: FieldType, value: unknown, path: string): unknown {
+  #decodeValue(type: FieldType, value: unknown, path: string): unknown {
     switch (type.is) {
       case 'scalar':
         return this.#scalar(type.scalar, value);
@@ -196,7 +196,7 @@ class Decoder {
 
   /** A null in a list or map becomes the zero value of its type: `data: {a: }` contains an empty string. */
   #item(type: FieldType, value: unknown, path: string): unknown {
-    return this.#value(type, value ?? zeroOf(type), path);
+    return this.#decodeValue(type, value ?? zeroOf(type), path);
   }
 
   #scalar(type: ScalarType, rawValue: unknown): unknown {

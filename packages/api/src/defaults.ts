@@ -65,16 +65,16 @@ function defaultType(typeName: string, object: JsonObject): void {
   }
   for (const name of structFields(typeName)) object[name] ??= {};
   conditionalDefaults[short]?.(object);
-  for (const { name, type } of defaultableFields(typeName)) defaultValue(type, object[name]);
+  for (const { name, type } of defaultableFields(typeName)) applyNestedDefaults(type, object[name]);
 }
 
-function defaultValue(type: FieldType, value: unknown): void {
+function applyNestedDefaults(type: FieldType, value: unknown): void {
   if (type.is === 'object') {
     if (isObject(value)) defaultType(type.name, value);
   } else if (type.is === 'list') {
-    for (const item of Array.isArray(value) ? value : []) defaultValue(type.of, item);
+    for (const item of Array.isArray(value) ? value : []) applyNestedDefaults(type.of, item);
   } else if (type.is === 'map') {
-    for (const item of isObject(value) ? Object.values(value) : []) defaultValue(type.of, item);
+    for (const item of isObject(value) ? Object.values(value) : []) applyNestedDefaults(type.of, item);
   }
 }
 

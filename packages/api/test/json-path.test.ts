@@ -13,10 +13,10 @@ t.test('recursive descent (..) finds fields at any depth, and stays fast when it
   t.ok(user + system < 1_000_000, `${user + system} µs`);
 });
 
-const value = { a: [{ n: 1 }, { n: 'x' }, { n: 3 }], 'k.y': '<' };
+const sampleDocument = { a: [{ n: 1 }, { n: 'x' }, { n: 3 }], 'k.y': '<' };
 
 t.test("templates have Kubernetes' slices, unions, ranges and errors", async (t) => {
-  const find = (text: string) => parseJsonPathTemplate(text)(value);
+  const find = (text: string) => parseJsonPathTemplate(text)(sampleDocument);
   t.strictSame(find(String.raw`{.a[::2].n}{.a[-1,0].n}{.k\.y}{['k.y']}`), [[1, 3], [3, 1], ['<'], []]);
   t.strictSame(find('{range .a[:2]}{.n},{end}').flat(), [1, ',', 'x', ',']);
   t.throws(() => find('{.a[3]}'), /out of bounds: index 3, length 3/);
@@ -27,7 +27,7 @@ t.test(
   'the JSONPath dialect of scenario files takes quoted keys literally, and skips values of other types',
   async (t) => {
     const results = ['["k.y"]', '.a[?(@.n==x)].n', '.a[?(@.n>1.5)].n', '.a[9]'].map((path) =>
-      parseJsonPath(path)?.(value),
+      parseJsonPath(path)?.(sampleDocument),
     );
     t.strictSame(results, [['<'], ['x'], [3], []]);
   },

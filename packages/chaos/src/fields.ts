@@ -32,13 +32,13 @@ export const faultLimits = {
  * `rejectUnknownFields` can reject the rest.
  */
 export class FieldReader {
-  readonly #value: Readonly<Record<string, unknown>>;
+  readonly #spec: Readonly<Record<string, unknown>>;
   readonly #basePath: string;
   readonly #kind: string;
   readonly #knownFields = new Set(['kind']);
 
   constructor(value: Readonly<Record<string, unknown>>, basePath: string, kind: string) {
-    this.#value = value;
+    this.#spec = value;
     this.#basePath = basePath;
     this.#kind = kind;
   }
@@ -50,11 +50,11 @@ export class FieldReader {
   /** Returns a field's raw value, and marks the field as known. */
   take(field: string): unknown {
     this.#knownFields.add(field);
-    return this.#value[field] ?? undefined;
+    return this.#spec[field] ?? undefined;
   }
 
   rejectUnknownFields(): void {
-    const unknownField = Object.keys(this.#value).find((field) => !this.#knownFields.has(field));
+    const unknownField = Object.keys(this.#spec).find((field) => !this.#knownFields.has(field));
     if (unknownField === undefined) return;
     const validFields = [...this.#knownFields].sort().join(', ');
     throw new FaultError(

@@ -291,16 +291,16 @@ t.test(
     const write = history.findIndex(
       (entry, position) => position > 15_000 && operationOf(entry).type === 'write' && entry.returnedAtMs !== lost,
     );
-    const value = operationOf(history[write] ?? timed(0, 0, read('')));
+    const staleWrite = operationOf(history[write] ?? timed(0, 0, read('')));
     const victim = history.findIndex(
       (entry) =>
         operationOf(entry).type === 'read' &&
-        operationOf(entry).key === value.key &&
+        operationOf(entry).key === staleWrite.key &&
         entry.calledAtMs > (history[write]?.returnedAtMs ?? 0) + 200,
     );
     const broken = history.map((entry, index) =>
-      index === victim && value.type === 'write'
-        ? { ...entry, operation: read(value.value, value.key) }
+      index === victim && staleWrite.type === 'write'
+        ? { ...entry, operation: read(staleWrite.value, staleWrite.key) }
         : entry,
     );
     const started = performance.now();
@@ -311,7 +311,7 @@ t.test(
     t.ok(
       counterexample?.history.some(
         (entry) =>
-          entry.operation.type === 'write' && value.type === 'write' && entry.operation.value === value.value,
+          entry.operation.type === 'write' && staleWrite.type === 'write' && entry.operation.value === staleWrite.value,
       ),
     );
   },

@@ -10,9 +10,9 @@ t.test("a watch event is labelled with its object's kind and name, not with nest
     key: 'Pod/web-1',
   });
   // Nested `name` and `kind` fields with the value "planted", which the label must not pick up.
-  const values = { name: 'planted', kind: 'planted', long: '}"name":"planted"\\'.repeat(100) };
+  const decoyFields = { name: 'planted', kind: 'planted', long: '}"name":"planted"\\'.repeat(100) };
   t.equal(
-    labelOf({ data: values, kind: 'Secret', metadata: { annotations: values, name: 'db' } })?.key,
+    labelOf({ data: decoyFields, kind: 'Secret', metadata: { annotations: decoyFields, name: 'db' } })?.key,
     'Secret/db',
   );
 });

@@ -20,7 +20,7 @@ t.test(
       }, ms);
       await simulation.run({ untilMs: simulation.nowMs + 2 * ms, until: () => hasElapsed });
     };
-    const value = (series: string) =>
+    const metricValue = (series: string) =>
       Number(
         metrics
           .text()
@@ -35,22 +35,22 @@ t.test(
     }, 10);
     await advance(3_010);
     const label = '{name="deployment"}';
-    t.equal(value(`workqueue_adds_total${label}`), 2, 'a key that is already queued is not counted again');
-    t.equal(value(`workqueue_depth${label}`), 2);
+    t.equal(metricValue(`workqueue_adds_total${label}`), 2, 'a key that is already queued is not counted again');
+    t.equal(metricValue(`workqueue_depth${label}`), 2);
     const key = await queue.take();
     world.timers.setTimeout(() => queue.add('a'), 1_000);
     await advance(2_000);
-    t.equal(value(`workqueue_depth${label}`), 2, 'a key that is added during its reconcile waits');
-    t.equal(value(`workqueue_queue_duration_seconds_sum${label}`), 3);
-    t.equal(value(`workqueue_longest_running_processor_seconds${label}`), 2);
-    t.equal(value(`workqueue_unfinished_work_seconds${label}`), 2);
+    t.equal(metricValue(`workqueue_depth${label}`), 2, 'a key that is added during its reconcile waits');
+    t.equal(metricValue(`workqueue_queue_duration_seconds_sum${label}`), 3);
+    t.equal(metricValue(`workqueue_longest_running_processor_seconds${label}`), 2);
+    t.equal(metricValue(`workqueue_unfinished_work_seconds${label}`), 2);
     queue.retry(String(key));
     queue.done(String(key));
-    t.equal(value(`workqueue_work_duration_seconds_sum${label}`), 2);
-    t.equal(value(`workqueue_work_duration_seconds_bucket{name="deployment",le="1"}`), 0);
-    t.equal(value(`workqueue_work_duration_seconds_bucket{name="deployment",le="10"}`), 1);
-    t.equal(value(`workqueue_retries_total${label}`), 1);
-    t.equal(value(`workqueue_unfinished_work_seconds${label}`), 0);
+    t.equal(metricValue(`workqueue_work_duration_seconds_sum${label}`), 2);
+    t.equal(metricValue(`workqueue_work_duration_seconds_bucket{name="deployment",le="1"}`), 0);
+    t.equal(metricValue(`workqueue_work_duration_seconds_bucket{name="deployment",le="10"}`), 1);
+    t.equal(metricValue(`workqueue_retries_total${label}`), 1);
+    t.equal(metricValue(`workqueue_unfinished_work_seconds${label}`), 0);
     queue.stop();
   },
 );

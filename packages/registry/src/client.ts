@@ -208,7 +208,7 @@ export class RegistryClient {
     const redirected = isSameOrigin
       ? undefined
       : /^\/v2\/(.+)\/(?:manifests|blobs)\//.exec(server.pathname)?.[1];
-    const value = await authorize({
+    const authHeader = await authorize({
       challenges: parseChallenges(headers['www-authenticate'] ?? ''),
       server,
       scope: `repository:${redirected ?? reference.repository}:pull`,
@@ -222,8 +222,8 @@ export class RegistryClient {
           throw connectionFailure(error, realm, host);
         }),
     });
-    if (value !== undefined) this.#authorizations.set(authorizationKey(host, server), value);
-    return value !== undefined;
+    if (authHeader !== undefined) this.#authorizations.set(authorizationKey(host, server), authHeader);
+    return authHeader !== undefined;
   }
 
   #withScheme(host: RegistryHost, url: URL): URL {

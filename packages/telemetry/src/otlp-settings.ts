@@ -22,15 +22,15 @@ export function exportSettings(
   env: Readonly<Record<string, string | undefined>>,
   log: Logger,
 ): ExportSettings | undefined {
-  const value = (name: string) => env[name]?.trim() || undefined;
+  const readVariable = (name: string) => env[name]?.trim() || undefined;
   const refuse = (message: string) => void log.error({}, `${message}; ${signal} are not exported`);
-  if (value('OTEL_SDK_DISABLED')?.toLowerCase() === 'true') return undefined;
+  if (readVariable('OTEL_SDK_DISABLED')?.toLowerCase() === 'true') return undefined;
   const prefix = `OTEL_EXPORTER_OTLP_${signal.toUpperCase()}`;
   const selector = `OTEL_${signal.toUpperCase()}_EXPORTER`;
-  const endpoint = value(`${prefix}_ENDPOINT`);
-  const base = value('OTEL_EXPORTER_OTLP_ENDPOINT');
+  const endpoint = readVariable(`${prefix}_ENDPOINT`);
+  const base = readVariable('OTEL_EXPORTER_OTLP_ENDPOINT');
   const hasEndpoint = endpoint !== undefined || (signal === 'traces' && base !== undefined);
-  const exporters = value(selector)?.toLowerCase() ?? (hasEndpoint ? 'otlp' : 'none');
+  const exporters = readVariable(selector)?.toLowerCase() ?? (hasEndpoint ? 'otlp' : 'none');
   if (exporters === 'none') return undefined;
   if (!exporters.split(/\s*,\s*/).includes('otlp')) return refuse(`${selector} must be otlp or none`);
   const url = endpoint ?? `${(base ?? defaultEndpoint).replace(/\/+$/, '')}/v1/${signal}`;
@@ -38,12 +38,12 @@ export function exportSettings(
   if (!isHttpUrlWithoutLogin(url))
     return refuse('the OTLP endpoint must be an http or https URL without a password');
   const protocol =
-    signal === 'traces' ? 'http/json' : (value(`${prefix}_PROTOCOL`)?.toLowerCase() ?? 'http/protobuf');
+    signal === 'traces' ? 'http/json' : (readVariable(`${prefix}_PROTOCOL`)?.toLowerCase() ?? 'http/protobuf');
   if (protocol !== 'http/protobuf' && protocol !== 'http/json')
     return refuse(`${prefix}_PROTOCOL must be http/protobuf or http/json`);
   const variable =
-    value(`${prefix}_HEADERS`) === undefined ? 'OTEL_EXPORTER_OTLP_HEADERS' : `${prefix}_HEADERS`;
-  return { url, protocol, headers: { variable, value: value(variable) ?? '' } };
+    readVariable(`${prefix}_HEADERS`) === undefined ? 'OTEL_EXPORTER_OTLP_HEADERS' : `${prefix}_HEADERS`;
+  return { url, protocol, headers: { variable, value: readVariable(variable) ?? '' } };
 }
 
 function isHttpUrlWithoutLogin(text: string): boolean {

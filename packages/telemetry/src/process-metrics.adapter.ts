@@ -63,8 +63,8 @@ function linuxMetrics(metrics: Metrics): void {
     openMax.set({}, limit('Max open files'));
     virtual.set({}, Number(rows('status', 'VmSize:')[0]?.[0] ?? 0) * 1024);
     virtualMax.set({}, limit('Max address space'));
-    const [counterNames = [], values = []] = rows('net/netstat', 'IpExt:');
-    received.set({}, Number(values[counterNames.indexOf('InOctets')] ?? 0));
-    sent.set({}, Number(values[counterNames.indexOf('OutOctets')] ?? 0));
+    const [counterNames = [], counterValues = []] = rows('net/netstat', 'IpExt:');
+    received.set({}, Number(counterValues[counterNames.indexOf('InOctets')] ?? 0));
+    sent.set({}, Number(counterValues[counterNames.indexOf('OutOctets')] ?? 0));
   });
 }

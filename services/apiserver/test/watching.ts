@@ -32,10 +32,10 @@ export async function startWatch(
   const ended = (async () => {
     for await (const { bytes, trace } of stream) {
       for (const line of Buffer.from(bytes).toString().split('\n').filter(Boolean)) {
-        const value: unknown = JSON.parse(line);
-        const object = pick(value, 'object');
+        const event: unknown = JSON.parse(line);
+        const object = pick(event, 'object');
         events.push({
-          type: String(pick(value, 'type')),
+          type: String(pick(event, 'type')),
           name: String(pick(object, 'metadata.name')),
           object,
         });

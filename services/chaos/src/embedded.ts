@@ -61,8 +61,8 @@ export class EmbeddedEngine implements FaultEngine {
     return () => void this.#listeners.delete(listener);
   }
 
-  async inject(value: unknown, options: InjectOptions): Promise<FaultRecord> {
-    const fault = parseFault(value);
+  async inject(faultInput: unknown, options: InjectOptions): Promise<FaultRecord> {
+    const fault = parseFault(faultInput);
     if (!isTrafficFault(fault) || fault.kind === 'podLink')
       throw new WireError(
         'unimplemented',

@@ -128,9 +128,9 @@ export class ChaosEngine {
    * Resolves when the fault is active. Rejects with WireError if it cannot be applied, and with DiskError if
    * it cannot be stored. A rejected fault is undone, and no later engine applies it.
    */
-  async inject(value: unknown, options: InjectOptions): Promise<FaultRecord> {
+  async inject(faultInput: unknown, options: InjectOptions): Promise<FaultRecord> {
     const { origin, reason, object, ignoredFlags = [] } = options;
-    const fault = readFault(value);
+    const fault = readFault(faultInput);
     const { effects, selected, ...resolved } = await resolveFault(this.#dependencies, fault);
     const ignored = ignoredFlags.map((flag) => `${flag} does not apply to ${fault.kind} and was ignored`);
     const warnings = [...ignored, ...resolved.warnings];

@@ -244,7 +244,7 @@ t.test('Pods, Object and External metrics are read from the custom and external 
   const api = '/apis/custom.metrics.k8s.io';
   const requestedPaths: string[] = [];
   let installed = true;
-  const values = (items: readonly (readonly [name: string, value: string])[]) => ({
+  const makeValueList = (items: readonly (readonly [name: string, value: string])[]) => ({
     items: items.map(([name, value]) => ({ describedObject: { name }, value })),
   });
   let cluster: TestCluster | undefined;
@@ -254,8 +254,8 @@ t.test('Pods, Object and External metrics are read from the custom and external 
     if (path.endsWith('.metrics.k8s.io')) return { preferredVersion: { version: 'v1beta1' } };
     requestedPaths.push(`${path}?${Object.entries(query).join('&')}`);
     const podNames = new Set(cluster?.podHistory.map(({ metadata }) => metadata.name));
-    if (path.includes('/pods/')) return values([...podNames].map((name) => [name, '1500m']));
-    return path.startsWith(api) ? values([['main', '10']]) : { items: [{ value: '7' }, { value: '2' }] };
+    if (path.includes('/pods/')) return makeValueList([...podNames].map((name) => [name, '1500m']));
+    return path.startsWith(api) ? makeValueList([['main', '10']]) : { items: [{ value: '7' }, { value: '2' }] };
   };
   cluster = await TestCluster.start(t, {
     controllers: ['deployment', 'replicaset', 'horizontalpodautoscaling'],

@@ -8,8 +8,8 @@ import t from 'tap';
 import { gatherEvidence, noRecordedEvidence } from '../src/diagnosis/evidence.js';
 import { changedFields } from '../src/diagnosis/fields.js';
 
-const value = 'Zebra4';
-const longValue = `${value} "x"/&horse-battery-staple`;
+const secretValue = 'Zebra4';
+const longValue = `${secretValue} "x"/&horse-battery-staple`;
 /** Matches either secret value, also in base64. */
 const leak = /Zebra|battery|WmVicm/;
 const metadata = { name: 'web', namespace: 'shop', uid: '1', creationTimestamp: '2026-01-01T00:00:10Z' };
@@ -22,8 +22,8 @@ const object = (kind: string, fields: object): KubeObject => ({
 });
 const podWith = (container: object, spec: object = {}) =>
   object('Pod', { spec: { containers: [{ name: 'auth', ...container }], ...spec } });
-const variable = (name: string, text = value) => podWith({ env: [{ name, value: text }] });
-const setting = (key: string, text = value) => object('ConfigMap', { data: { [key]: text } });
+const variable = (name: string, text = secretValue) => podWith({ env: [{ name, value: text }] });
+const setting = (key: string, text = secretValue) => object('ConfigMap', { data: { [key]: text } });
 const resourceOf = ({ kind }: KubeObject) => ({ group: '', resource: `${kind.toLowerCase()}s` });
 
 const destinations = {
@@ -35,35 +35,35 @@ const destinations = {
 
 /** Each object, with the destinations that show its value. */
 const fields: readonly (readonly [KubeObject, ...(keyof typeof destinations)[]])[] = [
-  [object('Secret', { data: { colour: value } })],
+  [object('Secret', { data: { colour: secretValue } })],
   ...['DB_PW', 'JWT', 'KEY', 'DB_PASS', 'PGPASSWORD', 'apiKey', 'SENTRY_DSN'].map(
     (name) => [variable(name)] as const,
   ),
-  [variable('DATABASE', `postgres://u:${value}@db`)],
-  [variable('DATABASE', `redis://:p@/${value}@db`)],
-  [variable('DATABASE', `u:${value}@tcp(db:3306)/shop`)],
-  [variable('DATABASE', `host=db password=${value}`)],
-  [variable('SESSION', `eyJhbGciOiJub25lIn0.${value}.x`)],
+  [variable('DATABASE', `postgres://u:${secretValue}@db`)],
+  [variable('DATABASE', `redis://:p@/${secretValue}@db`)],
+  [variable('DATABASE', `u:${secretValue}@tcp(db:3306)/shop`)],
+  [variable('DATABASE', `host=db password=${secretValue}`)],
+  [variable('SESSION', `eyJhbGciOiJub25lIn0.${secretValue}.x`)],
   [setting('signing-key')],
-  [setting('app.yaml', `db:\n  password: "a ${value}"`)],
-  [setting('app.json', `{"token":"${value}"}`)],
-  [setting('tls', `-----BEGIN EC PRIVATE KEY-----\n${value}`)],
-  [podWith({ args: ['--password', value] })],
-  [podWith({ args: [`--db-password=${value}`] })],
-  [podWith({ command: ['sh', '-c', `curl -H "Authorization: Bearer ${value}"`] })],
-  [podWith({ livenessProbe: { httpGet: { path: `/health?api-key=${value}` } } })],
-  [podWith({ livenessProbe: { httpGet: { httpHeaders: [{ name: 'X-Auth', value }] } } })],
-  [podWith({}, { volumes: [{ name: 'code', gitRepo: { repository: `https://${value}@git/a` } }] })],
+  [setting('app.yaml', `db:\n  password: "a ${secretValue}"`)],
+  [setting('app.json', `{"token":"${secretValue}"}`)],
+  [setting('tls', `-----BEGIN EC PRIVATE KEY-----\n${secretValue}`)],
+  [podWith({ args: ['--password', secretValue] })],
+  [podWith({ args: [`--db-password=${secretValue}`] })],
+  [podWith({ command: ['sh', '-c', `curl -H "Authorization: Bearer ${secretValue}"`] })],
+  [podWith({ livenessProbe: { httpGet: { path: `/health?api-key=${secretValue}` } } })],
+  [podWith({ livenessProbe: { httpGet: { httpHeaders: [{ name: 'X-Auth', value: secretValue }] } } })],
+  [podWith({}, { volumes: [{ name: 'code', gitRepo: { repository: `https://${secretValue}@git/a` } }] })],
   [variable('TOKEN_PATH'), 'history'],
-  [setting('id', value.repeat(4)), 'history'],
+  [setting('id', secretValue.repeat(4)), 'history'],
   [variable('COLOUR'), 'history', 'report'],
-  [podWith({ args: ['--colour', value] }), 'history', 'report'],
+  [podWith({ args: ['--colour', secretValue] }), 'history', 'report'],
   [setting('colour'), 'live', 'history', 'report'],
-  [object('Pod', { metadata: { labels: { env: value } } }), 'live', 'history', 'report'],
-  [object('Service', { spec: { selector: { env: value } } }), 'live', 'history', 'report'],
-  [podWith({ image: `auth:${value}@sha256:ab` }), 'live', 'history', 'report'],
+  [object('Pod', { metadata: { labels: { env: secretValue } } }), 'live', 'history', 'report'],
+  [object('Service', { spec: { selector: { env: secretValue } } }), 'live', 'history', 'report'],
+  [podWith({ image: `auth:${secretValue}@sha256:ab` }), 'live', 'history', 'report'],
   [
-    podWith({ env: [{ name: 'DB_PW', valueFrom: { secretKeyRef: { key: value } } }] }),
+    podWith({ env: [{ name: 'DB_PW', valueFrom: { secretKeyRef: { key: secretValue } } }] }),
     'live',
     'history',
     'report',
@@ -85,7 +85,7 @@ t.test('each destination shows only the fields that its policy allows', async (t
   }
 });
 
-const secret = object('Secret', { data: { short: btoa(value), long: btoa(longValue) } });
+const secret = object('Secret', { data: { short: btoa(secretValue), long: btoa(longValue) } });
 const podWithSecret = podWith({ command: ['servr'], envFrom: [{ secretRef: { name: 'web' } }] });
 
 function createEvidence(objects: readonly KubeObject[], readsSecrets: boolean) {
@@ -106,16 +106,16 @@ function createEvidence(objects: readonly KubeObject[], readsSecrets: boolean) {
 
 /** A reason, a message, and the part of it that must survive. */
 const messages = [
-  ['RunContainerError', `exec: "server ${value}": executable file not found in $PATH`, 'file not found'],
+  ['RunContainerError', `exec: "server ${secretValue}": executable file not found in $PATH`, 'file not found'],
   ['RunContainerError', 'exec: "servr": executable file not found in $PATH', 'servr'],
   ['Failed', `Error: exec: ${JSON.stringify(longValue)}: permission denied`, 'permission denied'],
-  ['CreateContainerConfigError', `subPath "../${value}" of volume "a" leaves the volume`, 'not kept'],
+  ['CreateContainerConfigError', `subPath "../${secretValue}" of volume "a" leaves the volume`, 'not kept'],
   ['CreateContainerConfigError', "couldn't find key password in Secret shop/web", 'key password in Secret'],
-  ['PostStartHookError', `command 'login' exited with 1: ${btoa(value)}`, 'exited with 1'],
+  ['PostStartHookError', `command 'login' exited with 1: ${btoa(secretValue)}`, 'exited with 1'],
   ['Unhealthy', `Readiness probe failed: wrong ${encodeURIComponent(longValue)}`, 'Readiness probe failed: '],
   ['Unhealthy', `Liveness probe failed: ${longValue.slice(-15, -2)}`, 'Liveness probe failed: '],
   ['Unhealthy', 'Startup probe failed: HTTP probe failed with statuscode: 500', 'statuscode: 500'],
-  ['FailedMount', `cannot mount smb://u:${value}@files/a`, '@files/a'],
+  ['FailedMount', `cannot mount smb://u:${secretValue}@files/a`, '@files/a'],
 ] as const;
 
 t.test('no destination shows a Secret that a runtime, hook, probe or Event quotes', async (t) => {
@@ -148,13 +148,13 @@ t.test('no destination shows a Secret that a runtime, hook, probe or Event quote
 
 t.test('a log line is shown only if every credential of its pod is known', async (t) => {
   const shown = (pod: KubeObject, ...secrets: KubeObject[]) =>
-    createEvidence(secrets, true).redactOutput(pod as Pod, `login with ${value} failed`);
+    createEvidence(secrets, true).redactOutput(pod as Pod, `login with ${secretValue} failed`);
   const managedFields = [{ time: '2026-01-01T00:00:11Z' }];
   const rotated = object('Secret', {
     metadata: { ...metadata, managedFields },
     data: { short: btoa('new') },
   });
-  t.equal(await shown(podWith({})), `login with ${value} failed`);
+  t.equal(await shown(podWith({})), `login with ${secretValue} failed`);
   t.equal(await shown(variable('DB_PW')), 'login with (not kept) failed');
   for (const pod of [
     podWithSecret,
@@ -172,7 +172,7 @@ t.test('redactText masks credentials, but keeps names that only resemble them', 
   const sentence = 'pod shop/auth: image token:1.2, selector auth=on, non-existent secret key: password';
   t.equal(redactText(sentence), sentence);
   t.equal(
-    redactText(`exec: "server --password ${value}": failed`),
+    redactText(`exec: "server --password ${secretValue}": failed`),
     'exec: "server --password (not kept)": failed',
   );
 });

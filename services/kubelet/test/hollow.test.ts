@@ -82,8 +82,8 @@ function startFleet(
       const creationTimestamp = new Date(world.clock.nowMs()).toISOString();
       const metadata = { name, namespace: 'default', uid: `uid-${name}`, annotations, creationTimestamp };
       const containers = [{ name: 'main', image: 'web', livenessProbe: { tcpSocket: { port: 80 } } }];
-      const value = { apiVersion: 'v1', kind: 'Pod', metadata };
-      api.putPod({ ...value, spec: { nodeName: `hollow-${node}`, containers, ...spec } });
+      const basePod = { apiVersion: 'v1', kind: 'Pod', metadata };
+      api.putPod({ ...basePod, spec: { nodeName: `hollow-${node}`, containers, ...spec } });
     },
     remove: (name) => api.deletePod(name, world.clock.nowMs()),
     pass: async (ms) => {

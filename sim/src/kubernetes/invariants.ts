@@ -21,17 +21,17 @@ const staleMs = 60_000;
 
 /** Tracks the maximum that a value has had during the last `staleMs`. */
 class SlidingMax {
-  readonly #values: { readonly untilMs: number; readonly value: number }[] = [];
+  readonly #pastValues: { readonly untilMs: number; readonly value: number }[] = [];
   #current = 0;
 
   set(value: number, nowMs: number): void {
-    this.#values.push({ untilMs: nowMs + staleMs, value: this.#current });
+    this.#pastValues.push({ untilMs: nowMs + staleMs, value: this.#current });
     this.#current = value;
   }
 
   max(nowMs: number): number {
-    while ((this.#values[0]?.untilMs ?? Number.POSITIVE_INFINITY) < nowMs) this.#values.shift();
-    return Math.max(this.#current, ...this.#values.map(({ value }) => value));
+    while ((this.#pastValues[0]?.untilMs ?? Number.POSITIVE_INFINITY) < nowMs) this.#pastValues.shift();
+    return Math.max(this.#current, ...this.#pastValues.map(({ value }) => value));
   }
 }
 

@@ -38,7 +38,7 @@ class AwkGrammar {
 
   #statement(depth: number, jumps: string): string {
     const choose = this.#choose;
-    const value = () => this.#value(2);
+    const value = () => this.#randomValue(2);
     const print = () => `print ${choose.many(0, 3, value, ', ')}`;
     const target = () => choose.one('x', 'y', '$1', '$2', '$5', '$0', () => `list[${this.#key()}]`);
     const simple = [
@@ -108,7 +108,7 @@ class AwkGrammar {
     );
   }
 
-  #value(depth: number): string {
+  #randomValue(depth: number): string {
     const choose = this.#choose;
     const leaf = () =>
       choose.one(
@@ -116,7 +116,7 @@ class AwkGrammar {
         () => choose.word('x y unset NR 1.10 "a" "" "10" "1.1" "a\\tb" list[1]'),
       );
     if (depth === 0) return leaf();
-    const operand = () => this.#value(depth - 1);
+    const operand = () => this.#randomValue(depth - 1);
     return choose.one(
       leaf,
       leaf,
@@ -132,7 +132,7 @@ class AwkGrammar {
   #condition(depth: number): string {
     const choose = this.#choose;
     const simple = [
-      () => `${this.#value(depth)} ${choose.word('== != < <= > >=')} ${this.#value(0)}`,
+      () => `${this.#randomValue(depth)} ${choose.word('== != < <= > >=')} ${this.#randomValue(0)}`,
       () => `${this.#field()} ${choose.word('~ !~')} ${choose.one(() => this.#regex(), '"^a"')}`,
       () =>
         `${choose.maybe('!')}${choose.one(

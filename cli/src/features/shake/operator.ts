@@ -31,12 +31,12 @@ export class Operator {
   readonly #partialLines = { stdout: '', stderr: '' };
 
   constructor(options: OperatorOptions, kubeconfig: string, { placeholders, env }: OperatorEnvironment) {
-    const values: OperatorEnvironment['placeholders'] = { '{kubeconfig}': kubeconfig, ...placeholders };
+    const placeholderValues: OperatorEnvironment['placeholders'] = { '{kubeconfig}': kubeconfig, ...placeholders };
     // Unsets these variables. If kubelab runs in a pod, clients would otherwise use that pod's cluster.
     const inCluster = { KUBERNETES_SERVICE_HOST: undefined, KUBERNETES_SERVICE_PORT: undefined };
     this.#options = {
       ...options,
-      command: options.command.map((word) => word.replace(/\{[a-z-]+\}/g, (name) => values[name] ?? name)),
+      command: options.command.map((word) => word.replace(/\{[a-z-]+\}/g, (name) => placeholderValues[name] ?? name)),
       env: { PYTHONUNBUFFERED: '1', ...options.env, ...inCluster, ...env, KUBECONFIG: kubeconfig },
     };
   }

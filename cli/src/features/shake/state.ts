@@ -95,11 +95,11 @@ export class State {
     if (ignored === 'all') return [];
     return leavesOf(object, ignored).map((leaf) => [
       this.#withPlaceholders(leaf[0]),
-      this.#value(target, object, leaf),
+      this.#normalizeValue(target, object, leaf),
     ]);
   }
 
-  #value({ resource }: ObjectIdentity, object: KubeObject, [path, value]: Leaf): unknown {
+  #normalizeValue({ resource }: ObjectIdentity, object: KubeObject, [path, value]: Leaf): unknown {
     if (path.endsWith('.observedGeneration'))
       return value === object.metadata.generation ? '<current generation>' : '<another generation>';
     if (typeof value !== 'string') return value;

@@ -40,7 +40,7 @@ export interface ApiState {
 }
 
 /** Resolves with the first value, without waiting for the other queries. Undefined if none has one. */
-export function firstValue<T>(
+export function firstSuccess<T>(
   results: readonly Promise<QueryValue<T> | MissingComponent>[],
 ): Promise<QueryValue<T> | undefined> {
   const finalValue = Promise.all(results).then((settled) => settled.find((result) => 'value' in result));
@@ -59,7 +59,7 @@ export async function probeApi(
   const apiservers = specs.filter(({ kind }) => kind === 'apiserver');
   const members = specs.filter(({ kind }) => kind === 'etcd-raft');
   const findApiserver = (wanted: string | undefined) => apiservers.find(({ name }) => name === wanted);
-  const consistentRead = firstValue(apiservers.map((spec) => queries.one(spec, createRenewalQuery({}))));
+  const consistentRead = firstSuccess(apiservers.map((spec) => queries.one(spec, createRenewalQuery({}))));
   const queryTimeout = withQueryTimeout(world, () => consistentRead);
   const early = await Promise.race([consistentRead, world.timers.sleep(headStartMs)]);
   if (early) return { apiserver: findApiserver(early.name) };

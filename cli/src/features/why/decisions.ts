@@ -5,7 +5,7 @@ import { isObject, type KubeObject, objectPath, podKind } from '@kubelab/api';
 import type { DecisionRecord, DecisionsResponse } from '@kubelab/scheduler';
 import { type Terminal, UsageError } from '@kubelab/terminal';
 import { describeMissing, noBytes, type QueryWork } from '@kubelab/wire';
-import { firstValue } from './api-outage.js';
+import { firstSuccess } from './api-outage.js';
 import type { WhySession } from './read-evidence.js';
 
 /** Admission webhooks may take this long. */
@@ -128,7 +128,7 @@ async function querySchedulers<T>(
     async (client, callOptions) =>
       (await client.request(method, { head: { ...head, allowsStandby }, payload: noBytes }, callOptions)).head as T;
   const results = schedulers.map((spec) => queries.one(spec, createQuery(false)));
-  const active = await firstValue(results);
+  const active = await firstSuccess(results);
   if (active !== undefined) return [active.value];
 
   const failures = (await Promise.all(results)).filter((result) => 'reason' in result);

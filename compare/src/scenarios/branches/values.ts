@@ -48,10 +48,10 @@ function duration(random: Random): string {
 }
 
 function schedule(random: Random): string {
-  const value = () =>
+  const pickValue = () =>
     pickWeighted(random, '1|2|3|5|6', '0|7|13|24|32|60|jan|DEC|sun|Fri|L|+1|01||*|1#2|99999999999999999999');
   const range = () =>
-    pickWeighted(random, `*|*|?|${value()}|1-${value()}`, `${value()}-${value()}|*-2|1-2-3|`);
+    pickWeighted(random, `*|*|?|${pickValue()}|1-${pickValue()}`, `${pickValue()}-${pickValue()}|*-2|1-2-3|`);
   const pickPart = () => range() + pickWeighted(random, '|||/2', '/0|/|/-1|/+2|/100|/jan|/1/2');
   const field = () => pickWeighted(random, `*|${pickPart()}`, `${pickPart()},${pickPart()}|,`);
   const fields = repeat(Number(pickWeighted(random, '5', '0|4|6')), field).join(

@@ -124,7 +124,7 @@ const formatValues = Object.entries(formats).flatMap(([name, texts]) =>
   `|${texts}`.split('|').map((text) => `${name}: '${text}'`),
 );
 
-const values = `
+const specValues = `
   date: 1
   date: true
   size: -1
@@ -199,7 +199,7 @@ export const crdScenarios: readonly Scenario[] = [
         'subresources: {scale: {specReplicasPath: .spec.size, statusReplicasPath: .status.size}}',
       ),
     )}
-    ${stepPerLine(formatValues.join('\n') + values, (value) => `POST ${things}?dryRun=All {spec: {${value}}, ${thing('a')}}`)}
+    ${stepPerLine(formatValues.join('\n') + specValues, (value) => `POST ${things}?dryRun=All {spec: {${value}}, ${thing('a')}}`)}
     POST ${things} {apiVersion: $NS.io/v1, kind: Other, metadata: {name: a}}
     POST ${things} {apiVersion: $NS.io/v1, kind: Thing, metadata: {name: a, labels: {a: 1}}}
     POST ${things} {${thing('a')}}

@@ -250,7 +250,7 @@ class Planner {
         locals[slot + 1] = element;
         if (variable2 !== undefined) locals[slot + 2] = element2;
         if (condition(evaluation) !== true) break;
-        locals[slot] = valueOrFailure(() => loopStep(evaluation));
+        locals[slot] = deferErrors(() => loopStep(evaluation));
       }
       const value = locals[slot];
       if (value instanceof Failure) throw value.error;
@@ -275,7 +275,7 @@ class Failure extends Opaque {
   }
 }
 
-function valueOrFailure(step: () => Value): Value {
+function deferErrors(step: () => Value): Value {
   try {
     return step();
   } catch (error) {
@@ -318,7 +318,7 @@ function append(list: Evaluator, item: Evaluator): Evaluator {
 /** `false && error` and `error && false` are false. `deciding` is the value that decides the result alone. */
 function logical(left: Evaluator, right: Evaluator, deciding: boolean): Evaluator {
   return (evaluation) => {
-    const leftValue = valueOrFailure(() => left(evaluation));
+    const leftValue = deferErrors(() => left(evaluation));
     if (leftValue === deciding) return deciding;
     const rightValue = right(evaluation);
     if (rightValue === deciding) return deciding;
@@ -337,19 +337,19 @@ function conditional(condition: Evaluator, yes: Evaluator, no: Evaluator): Evalu
 }
 
 /** Implements `or` and `orValue`. `fallback` is evaluated only if the optional is absent. */
-function alternative(optional: Evaluator, fallback: Evaluator, isValue: boolean): Evaluator {
+function alternative(optional: Evaluator, fallback: Evaluator, shouldUnwrap: boolean): Evaluator {
   return (evaluation) => {
     const receiver = optional(evaluation);
     evaluation.charge(1);
     if (!(receiver instanceof Optional)) throw noOverload();
     if (receiver.value === undefined) return fallback(evaluation);
-    return isValue ? receiver.value : receiver;
+    return shouldUnwrap ? receiver.value : receiver;
   };
 }
 
 function notStrictlyFalse(operand: Evaluator): Evaluator {
   return (evaluation) => {
-    const value = valueOrFailure(() => operand(evaluation));
+    const value = deferErrors(() => operand(evaluation));
     evaluation.charge(1);
     return value !== false;
   };

@@ -62,7 +62,7 @@ export function tokenize(source: string): Token[] {
       const value = decodeStringLiteral(parts[0] ?? '', parts[1] ?? '', start);
       tokens.push({ type: 'literal', text: literal[0], at: start, value });
     } else if (digits !== null)
-      tokens.push({ type: 'literal', text: digits[0], at: start, value: numberValue(digits[0], start) });
+      tokens.push({ type: 'literal', text: digits[0], at: start, value: decodeNumberLiteral(digits[0], start) });
     else tokens.push(wordOrSymbol(match, start, source));
   }
 }
@@ -85,7 +85,7 @@ function wordOrSymbol(match: (pattern: RegExp) => RegExpExecArray | null, at: nu
   throw new SyntaxProblem(at, `Syntax error: token recognition error at: '${letter}'`);
 }
 
-function numberValue(written: string, at: number): Value {
+function decodeNumberLiteral(written: string, at: number): Value {
   if (/^0[xX]/.test(written) || !/[.eE]/.test(written)) {
     const isUint = /[uU]$/.test(written);
     const value = BigInt(isUint ? written.slice(0, -1) : written);

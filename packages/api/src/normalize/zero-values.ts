@@ -23,8 +23,8 @@ function strip(typeName: string, object: JsonObject, skipped = none): JsonObject
     if ((!isContainer && !isZero(value)) || skipped.has(name)) continue;
     const field = types.get(name);
     if (field === undefined) continue;
-    const isValue = field.omitsZero || (field.unset === 'zero' && !field.required);
-    if (!isContainer && !isValue) continue;
+    const isNonPointer = field.omitsZero || (field.unset === 'zero' && !field.required);
+    if (!isContainer && !isNonPointer) continue;
     const strippedValue = isContainer ? stripValue(field.type, value) : undefined;
     if (strippedValue === value) continue;
     if (result === object) result = { ...object };

@@ -11,7 +11,7 @@ import {
   self,
   untracked,
   untrackedMetadata,
-  valueSet,
+  fieldSetOf,
   without,
 } from './field-set.js';
 
@@ -29,7 +29,7 @@ export function compareObjects(typeName: string, before: JsonObject, after: Json
   const metadataOf = ({ metadata }: JsonObject) =>
     isObject(metadata) ? without(metadata, untrackedMetadata) : {};
   const comparison = new Comparison();
-  comparison.value('f:metadata', { is: 'object', name: metadataType }, undefined, {
+  comparison.compareValue('f:metadata', { is: 'object', name: metadataType }, undefined, {
     was: metadataOf(before),
     is: metadataOf(after),
   });
@@ -61,16 +61,16 @@ class Comparison implements Changes {
     const compare = (name: string, was: unknown, is: unknown) => {
       if (was === is) return;
       const declaredField = fields?.get(name);
-      this.value(declaredField?.element ?? `f:${name}`, declaredField?.field.type ?? defaultType, declaredField?.field, { was, is });
+      this.compareValue(declaredField?.element ?? `f:${name}`, declaredField?.field.type ?? defaultType, declaredField?.field, { was, is });
     };
     for (const name in after) compare(name, getField(before, name), after[name]);
     for (const name in before) if (!Object.hasOwn(after, name)) compare(name, before[name], undefined);
   }
 
-  value(element: string, type: FieldType, field: Field | undefined, { was, is }: BeforeAndAfter): void {
+  compareValue(element: string, type: FieldType, field: Field | undefined, { was, is }: BeforeAndAfter): void {
     if (was === undefined || is === undefined) {
       const set = was === undefined ? this.changed : this.removed;
-      set[element] = valueSet(type, field, was === undefined ? is : was, 'all') ?? emptySet;
+      set[element] = fieldSetOf(type, field, was === undefined ? is : was, 'all') ?? emptySet;
       return;
     }
     if (deepEqual(was, is)) return;
@@ -95,11 +95,11 @@ class Comparison implements Changes {
     const is = itemsByElement(field, lists.is);
     const type: FieldType = field.listType === 'set' ? { is: 'scalar', scalar: 'any' } : itemType;
     const whole = (items: readonly unknown[]) =>
-      (items.length > 1 ? undefined : valueSet(type, undefined, items[0], 'all')) ?? emptySet;
+      (items.length > 1 ? undefined : fieldSetOf(type, undefined, items[0], 'all')) ?? emptySet;
     for (const [element, items] of is) {
       const old = was.get(element) ?? [];
       if (items.length === 1 && old.length <= 1)
-        this.value(element, type, undefined, { was: old[0], is: items[0] });
+        this.compareValue(element, type, undefined, { was: old[0], is: items[0] });
       // Items with the same key are owned together, and replaced together.
       else if (!deepEqual(old, items)) {
         this.changed[element] = whole(items);

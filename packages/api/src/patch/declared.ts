@@ -63,11 +63,11 @@ function undeclaredFields(typeName: string, object: JsonObject, path: string, cl
     const fieldPath = `${path}.${name}`;
     const field = fields.get(name);
     if (field === undefined || (cluster && !knowsField(cluster, typeName, field))) return [fieldPath];
-    return undeclaredInValue(field.type, field, value, fieldPath, cluster);
+    return undeclaredFieldsIn(field.type, field, value, fieldPath, cluster);
   });
 }
 
-function undeclaredInValue(
+function undeclaredFieldsIn(
   type: FieldType,
   field: Field | undefined,
   value: unknown,
@@ -77,13 +77,13 @@ function undeclaredInValue(
   if (type.is === 'object') return isObject(value) ? undeclaredFields(type.name, value, path, cluster) : [];
   if (type.is === 'map' && isObject(value))
     return Object.entries(value).flatMap(([key, item]) =>
-      undeclaredInValue(type.of, undefined, item, `${path}.${key}`, cluster),
+      undeclaredFieldsIn(type.of, undefined, item, `${path}.${key}`, cluster),
     );
   if (type.is !== 'list' || !Array.isArray(value)) return [];
   return value.flatMap((item, at) => {
     const isKeyed = field?.listType === 'map' && isObject(item);
     const element = isKeyed ? pathText([itemKey(field, item)]) : `[${at}]`;
-    return undeclaredInValue(type.of, undefined, item, `${path}${element}`, cluster);
+    return undeclaredFieldsIn(type.of, undefined, item, `${path}${element}`, cluster);
   });
 }
 

@@ -86,7 +86,7 @@ function objectSet(
     const value = object[name];
     if (value === undefined) continue;
     const declaredField = fields.get(name);
-    const childSet = valueSet(declaredField?.field.type ?? deducedType, declaredField?.field, value, members);
+    const childSet = fieldSetOf(declaredField?.field.type ?? deducedType, declaredField?.field, value, members);
     if (childSet !== undefined) set[declaredField?.element ?? `f:${name}`] = childSet;
   }
   return set;
@@ -103,7 +103,7 @@ export function isLeaf(type: FieldType, field: Field | undefined, value: unknown
  * Returns the field set of one value, or undefined if the value contributes no path, as for an applied `env:
  * []`.
  */
-export function valueSet(
+export function fieldSetOf(
   type: FieldType,
   field: Field | undefined,
   value: unknown,
@@ -119,10 +119,10 @@ export function valueSet(
       const element = elementOf(field, item);
       // Items with the same key are owned together.
       set[element] =
-        set[element] !== undefined ? emptySet : (valueSet(of, undefined, item, members) ?? emptySet);
+        set[element] !== undefined ? emptySet : (fieldSetOf(of, undefined, item, members) ?? emptySet);
     }
   } else if (type.is === 'map' && isObject(value)) {
-    for (const key in value) set[`f:${key}`] = valueSet(type.of, undefined, value[key], members) ?? emptySet;
+    for (const key in value) set[`f:${key}`] = fieldSetOf(type.of, undefined, value[key], members) ?? emptySet;
   } else if (type.is === 'object' && isObject(value)) objectSet(type.name, value, members, set);
   if (hasChildren(set)) return set;
   return isMember || (isObject(value) && Object.keys(value).length === 0) ? emptySet : undefined;

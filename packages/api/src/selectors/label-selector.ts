@@ -102,12 +102,12 @@ class Parser {
     const operator = operators[token.type];
     if (operator === undefined)
       throw parseError(`${foundText(token)}, expected: in, notin, =, ==, !=, gt, lt`);
-    const values = token.type === 'in' || token.type === 'notin' ? this.#values() : [this.#value()];
+    const values = token.type === 'in' || token.type === 'notin' ? this.#parseValueList() : [this.#parseValue()];
     assertValues(key, operator, values);
     return { key, operator, values };
   }
 
-  #value(): string {
+  #parseValue(): string {
     const nextToken = this.peek();
     if (nextToken.type === 'end' || nextToken.type === ',') return '';
     this.#tokenIndex += 1;
@@ -115,7 +115,7 @@ class Parser {
     return nextToken.text;
   }
 
-  #values(): string[] {
+  #parseValueList(): string[] {
     const openingToken = this.take();
     if (openingToken.type !== '(') throw parseError(`${foundText(openingToken)} expected: '('`);
     const firstToken = this.peek();

@@ -68,7 +68,7 @@ export class YamlEditor {
    * alias or a merge key.
    */
   #writtenList(key: string): Collection | undefined {
-    const span = this.#outline.value(key);
+    const span = this.#outline.valueSpan(key);
     const isList =
       span !== undefined && /^(-|\[[^\]])/.test(this.#outline.syntax.slice(span.start, span.end));
     return isList ? this.#outline.collection(span) : undefined;
@@ -107,7 +107,7 @@ function withField(outline: YamlOutline, key: string, value: string | readonly u
       source.slice(0, syntax.length).trimEnd().length,
       linesOf(outline, 0, { [key]: value }),
     );
-  const span = outline.value(key);
+  const span = outline.valueSpan(key);
   if (span === undefined) return withEntry(outline, root, { [key]: value });
   const textBefore = source.slice(0, span.start);
   if (root.isFlow || typeof value === 'string' || value.length === 0) {

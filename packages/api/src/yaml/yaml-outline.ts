@@ -49,7 +49,7 @@ export class YamlOutline {
   }
 
   /** Returns the value of a field of the root, without its anchor. A missing value is an empty span. */
-  value(key: string): Span | undefined {
+  valueSpan(key: string): Span | undefined {
     for (const { start, end } of this.root?.entries ?? []) {
       const [keyAndAnchor = '', name = ''] = /^([^:]*):(\s*[&!]\S*)*/.exec(this.syntax.slice(start, end)) ?? [];
       const written = this.source.slice(start, start + name.length).trim();

@@ -36,7 +36,7 @@ const shouldError = (value: unknown, detail: string) =>
 const compositeError = (detail: string) => `<nil>: Invalid value: "": "x" must ${detail}`;
 
 /** The schema of the field `x`, its value, and all expected errors. */
-const values: readonly (readonly [schema: Schema, value: unknown, findings: readonly string[]])[] = [
+const validationCases: readonly (readonly [schema: Schema, value: unknown, findings: readonly string[]])[] = [
   [stringType, 'a', []],
   [stringType, 1, [wrongType('string', 'integer')]],
   [stringType, 1.5, [wrongType('string', 'number')]],
@@ -157,7 +157,7 @@ const values: readonly (readonly [schema: Schema, value: unknown, findings: read
 ];
 
 t.test("values are validated with Kubernetes' error messages", async (t) => {
-  for (const [schema, value, expectedErrors] of values) {
+  for (const [schema, value, expectedErrors] of validationCases) {
     const errors = schemaValueErrors(object({ x: schema }), { x: value });
     t.strictSame(
       errors.map(({ field, message }) => `${field}: ${message}`),

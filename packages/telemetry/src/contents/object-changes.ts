@@ -46,12 +46,12 @@ export function changesOf(before: unknown, after: unknown, hideValues = false): 
 
 function taintChanges(before: unknown, after: unknown): string[] {
   const textOf = ({ key, value, effect }: Fields) => `${key}${value ? `=${value}` : ''}:${effect}`;
-  const [oldValue = [], newValue = []] = [before, after].map((taints) =>
+  const [oldTaints = [], newTaints = []] = [before, after].map((taints) =>
     Array.isArray(taints) ? taints.map(textOf) : [],
   );
   return [
-    ...newValue.filter((taint) => !oldValue.includes(taint)).map((taint) => `taint ${taint} added`),
-    ...oldValue.filter((taint) => !newValue.includes(taint)).map((taint) => `taint ${taint} removed`),
+    ...newTaints.filter((taint) => !oldTaints.includes(taint)).map((taint) => `taint ${taint} added`),
+    ...oldTaints.filter((taint) => !newTaints.includes(taint)).map((taint) => `taint ${taint} removed`),
   ];
 }
 

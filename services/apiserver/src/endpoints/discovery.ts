@@ -32,7 +32,7 @@ export function discovery(call: ApiCall, path: string, servedVersions: readonly 
 }
 
 function topLevel(call: ApiCall, root: 'api' | 'apis', servedVersions: readonly ServedVersion[]): ApiReply {
-  const requested = preferences(call.headers.accept).map(({ values }) => values);
+  const requested = preferences(call.headers.accept).map(({ parameters }) => parameters);
   const requestedVersion = aggregated.find((version) =>
     requested.some(
       ({ g, v, as }) => g === 'apidiscovery.k8s.io' && v === version && as === 'APIGroupDiscoveryList',

@@ -31,14 +31,14 @@ interface Writer {
  * whole list is created.
  */
 export async function listReply(context: ListContext, page: readonly StoredObject[]): Promise<ApiReply> {
-  return { value: () => listValue(context, page), ...(await encodedList(context, page)) };
+  return { value: () => listForAudit(context, page), ...(await encodedList(context, page)) };
 }
 
-const valueBytesMax = 10 * 2 ** 20;
+const auditedListBytesMax = 10 * 2 ** 20;
 
 /** Returns the list as a value for the audit log, or undefined if it is too large. */
-function listValue(context: ListContext, page: readonly StoredObject[]): unknown {
-  if (bytesOf(page) > valueBytesMax) return undefined;
+function listForAudit(context: ListContext, page: readonly StoredObject[]): unknown {
+  if (bytesOf(page) > auditedListBytesMax) return undefined;
   const form = { ...context.form, type: jsonForm.type };
   return parseExact(encodeWhole(writerFor({ ...context, form }, page.length === 0), page).toString());
 }

@@ -55,8 +55,8 @@ export function acceptedForm(accept: string | undefined, kind?: KindInfo, hasTab
   if (accept === jsonType) return jsonForm;
   const acceptedRanges = preferences(accept);
   if (acceptedRanges.length === 0) return jsonForm;
-  for (const { type, values } of acceptedRanges) {
-    const { as = '', v = 'v1', g } = values;
+  for (const { type, parameters } of acceptedRanges) {
+    const { as = '', v = 'v1', g } = parameters;
     if (type === '*/*' || type === 'application/*') return jsonForm;
     if (type === yamlType && as === '') return { ...jsonForm, type: yamlType };
     if (type !== jsonType && type !== protobufType) continue;
@@ -106,7 +106,7 @@ interface Preference {
   readonly type: string;
   readonly quality: number;
   /** Parameters of the media type. */
-  readonly values: Readonly<Record<string, string>>;
+  readonly parameters: Readonly<Record<string, string>>;
 }
 
 /** Parses an Accept header and sorts it by quality. */
@@ -129,7 +129,7 @@ function parsedPreference(text: string): Preference {
     }),
   );
   const quality = Number(values.q ?? 1);
-  return { type, values, quality: Number.isNaN(quality) ? 1 : quality };
+  return { type, parameters: values, quality: Number.isNaN(quality) ? 1 : quality };
 }
 
 /**

@@ -84,7 +84,7 @@ const extensions = 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.';
  * Fields that take any JSON value, by type, and the names of their schemas. Those schemas have no `type`.
  * Other fields of the scalar type `any` take objects.
  */
-const anyValues: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+const anyJsonSchemas: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   [`${extensions}JSONSchemaProps`]: {
     additionalItems: `${extensions}JSONSchemaPropsOrBool`,
     additionalProperties: `${extensions}JSONSchemaPropsOrBool`,
@@ -97,6 +97,6 @@ const anyValues: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 };
 
 /** Returns the name of the schema that a field's values have if they may be any JSON. */
-export function anyValueOf(typeName: string, field: string): string | undefined {
-  return anyValues[typeName]?.[field];
+export function anyJsonSchemaOf(typeName: string, field: string): string | undefined {
+  return anyJsonSchemas[typeName]?.[field];
 }

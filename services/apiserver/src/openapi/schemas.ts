@@ -11,7 +11,7 @@ import {
   typeDescription,
   type Versioned,
 } from '@kubelab/api';
-import { anyValueOf, namedScalars, publishedEnums } from './named-scalars.js';
+import { anyJsonSchemaOf, namedScalars, publishedEnums } from './named-scalars.js';
 
 /** OpenAPI v2 and v3 differ in the form of references and in the schemas of some scalar types. */
 export type Dialect = 'v2' | 'v3';
@@ -47,7 +47,7 @@ export function collectSchemas(
         field.name,
         {
           ...described(fieldDescription(name, field.name)),
-          ...property(dialect, field, enums[field.name], anyValueOf(name, field.name)),
+          ...property(dialect, field, enums[field.name], anyJsonSchemaOf(name, field.name)),
         },
       ]),
     ),
@@ -58,8 +58,8 @@ export function collectSchemas(
     for (const typeName of namesIn(field.type)) collectSchemas(cluster, dialect, typeName, schemas);
   for (const field of fields) {
     collectScalar(dialect, field.type, schemas);
-    const anyValue = anyValueOf(name, field.name);
-    if (anyValue !== undefined) schemas[anyValue] ??= {};
+    const anyJsonSchema = anyJsonSchemaOf(name, field.name);
+    if (anyJsonSchema !== undefined) schemas[anyJsonSchema] ??= {};
   }
 }
 
@@ -82,12 +82,12 @@ function described(description: string | undefined): object {
 function property(
   dialect: Dialect,
   field: Field,
-  values: readonly string[] | undefined,
-  anyValue: string | undefined,
+  enumValues: readonly string[] | undefined,
+  anyJsonSchema: string | undefined,
 ): object {
   return {
-    ...schemaOf(dialect, field.type, anyValue),
-    ...(values === undefined || field.type.is !== 'scalar' ? {} : { enum: values }),
+    ...schemaOf(dialect, field.type, anyJsonSchema),
+    ...(enumValues === undefined || field.type.is !== 'scalar' ? {} : { enum: enumValues }),
     ...(field.listType === undefined || field.type.is !== 'list'
       ? {}
       : { 'x-kubernetes-list-type': field.listType }),
@@ -120,18 +120,18 @@ const scalarSchemasV2: Readonly<Record<string, object>> = {
 
 const tableOf = (dialect: Dialect) => (dialect === 'v2' ? scalarSchemasV2 : scalarSchemas);
 
-/** `anyValue`: the name of the schema for the scalar type `any`, if it is not an object. */
-function schemaOf(dialect: Dialect, type: FieldType, anyValue?: string): object {
+/** `anyJsonSchema`: the name of the schema for the scalar type `any`, if it is not an object. */
+function schemaOf(dialect: Dialect, type: FieldType, anyJsonSchema?: string): object {
   switch (type.is) {
     case 'scalar': {
-      const name = type.scalar === 'any' ? anyValue : namedScalars[type.scalar];
+      const name = type.scalar === 'any' ? anyJsonSchema : namedScalars[type.scalar];
       if (name === undefined) return tableOf(dialect)[type.scalar] ?? { type: 'object' };
       return dialect === 'v2' ? reference(dialect, name) : { allOf: [reference(dialect, name)] };
     }
     case 'list':
-      return { type: 'array', items: wrapped(dialect, type.of, anyValue) };
+      return { type: 'array', items: wrapped(dialect, type.of, anyJsonSchema) };
     case 'map':
-      return { type: 'object', additionalProperties: wrapped(dialect, type.of, anyValue) };
+      return { type: 'object', additionalProperties: wrapped(dialect, type.of, anyJsonSchema) };
     case 'object':
       return wrapped(dialect, type);
     default:
@@ -140,8 +140,8 @@ function schemaOf(dialect: Dialect, type: FieldType, anyValue?: string): object 
 }
 
 /** In OpenAPI v3, a reference with further attributes must be inside allOf. */
-function wrapped(dialect: Dialect, type: FieldType, anyValue?: string): object {
-  if (type.is !== 'object') return schemaOf(dialect, type, anyValue);
+function wrapped(dialect: Dialect, type: FieldType, anyJsonSchema?: string): object {
+  if (type.is !== 'object') return schemaOf(dialect, type, anyJsonSchema);
   const target = reference(dialect, type.name);
   return dialect === 'v2' ? target : { default: {}, allOf: [target] };
 }

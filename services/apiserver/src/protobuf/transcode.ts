@@ -84,14 +84,14 @@ function layoutOf(spec: MessageSpec): Layout {
 const startOfNull = 0x6e;
 
 function writeObject(layout: Layout, json: Buffer, object: Token): void {
-  const values = new Array<Token | undefined>(layout.members.length);
+  const valueTokens = new Array<Token | undefined>(layout.members.length);
   for (let value = object.lastChild; value?.previous !== undefined; value = value.previous.previous) {
     const member = memberOf(layout, json, value.previous);
-    if (member !== undefined && json[value.start] !== startOfNull) values[member.index] = value;
+    if (member !== undefined && json[value.start] !== startOfNull) valueTokens[member.index] = value;
   }
   for (const member of layout.members) {
     const { field, zero } = member;
-    const value = field.embedded ? object : values[member.index];
+    const value = field.embedded ? object : valueTokens[member.index];
     if (value === undefined) {
       if (zero !== undefined) writer.range(zero, 0, zero.length);
     } else if (field.shape === 'one') {

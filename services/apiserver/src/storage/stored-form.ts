@@ -3,7 +3,7 @@ import type { KeyValue } from '@kubelab/store';
 import { convertToStored, convertValues } from './converted.js';
 import { isUnprunedValue } from './earlier-values.js';
 import { bytesOf, textOf } from './keys.js';
-import { isCurrentValue } from './stored-json.js';
+import { hasCurrentFormat } from './stored-json.js';
 import { decodeStored, encodeStored, storedText } from './stored-object.js';
 
 /*
@@ -22,7 +22,7 @@ export async function isStoredAs(
   { value, version }: KeyValue,
 ): Promise<boolean> {
   // Kubernetes stores a new PVC without its phase, so the first update is always a write.
-  if (kind.custom === undefined) return version > 1 || !isCurrentValue(value);
+  if (kind.custom === undefined) return version > 1 || !hasCurrentFormat(value);
   const text = storedText(kind, isUnprunedValue(kind, value) ? object : await convertToStored(kind, object));
   return deepEqual(parseExact(text), parseExact(textOf(value)));
 }

@@ -13,7 +13,7 @@ const prefixBytesMax = 300;
 const lineFeed = 0x0a;
 
 /** Values end with a line feed, except those of earlier releases (earlier-values.ts). */
-export function isCurrentValue(value: Uint8Array): boolean {
+export function hasCurrentFormat(value: Uint8Array): boolean {
   return value[value.byteLength - 1] === lineFeed;
 }
 

@@ -21,7 +21,7 @@ import type { ConvertedValue } from './converted.js';
 import { isUnprunedValue, prunedMark, upgradeObject } from './earlier-values.js';
 import { bytesOf, textOf } from './keys.js';
 import type { Pace } from './pace.js';
-import { isCurrentValue, jsonOfValue } from './stored-json.js';
+import { hasCurrentFormat, jsonOfValue } from './stored-json.js';
 
 /**
  * A value in the store is not an object: it is not JSON, or has another structure. The other objects of its
@@ -55,7 +55,7 @@ export class StoredObject {
   /** At least one of the decoded object and its JSON is set, unless the object is packed. */
   #object: KubeObject | undefined;
   #json: Uint8Array | undefined;
-  #value: Uint8Array | undefined;
+  #rawValue: Uint8Array | undefined;
   #message: Uint8Array | undefined;
   /** Encoded watch events by form. Undefined unless a change of this object is being delivered. */
   #events: Map<string, Uint8Array> | undefined;
@@ -125,7 +125,7 @@ export class StoredObject {
     const packed = this.#packed;
     if (packed !== undefined) return packed.block.unpack().subarray(packed.start, packed.end);
     this.#json ??=
-      (this.#value && jsonOfValue(this.#value, this.revision)) ??
+      (this.#rawValue && jsonOfValue(this.#rawValue, this.revision)) ??
       bytesOf(jsonText(servedForm(this.#kind, this.object)));
     return this.#json;
   }
@@ -140,12 +140,12 @@ export class StoredObject {
    * the object.
    */
   withValue(value: Uint8Array, work: () => void): void {
-    this.#value = value;
+    this.#rawValue = value;
     try {
       work();
     } finally {
       // Drop the value. Keeping it would double the cache's memory.
-      this.#value = undefined;
+      this.#rawValue = undefined;
     }
   }
 
@@ -197,7 +197,7 @@ export function decodeStored(kind: KindInfo, kv: ConvertedValue): KubeObject {
   value.metadata.resourceVersion = String(kv.modRevision);
   if (isUnprunedValue(kind, kv.value)) value.apiVersion = groupVersionOf(kind);
   const object = fromStored(kind, withoutNulls(storedKind(kind), value));
-  if (!isCurrentValue(kv.value)) upgradeObject(kind, object);
+  if (!hasCurrentFormat(kv.value)) upgradeObject(kind, object);
   else if (kind.storedAs !== undefined) normalizeObject(kind, object);
   return object;
 }

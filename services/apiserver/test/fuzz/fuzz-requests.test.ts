@@ -47,17 +47,17 @@ const key = fc.constantFrom(
   'spec.nodeName',
   'x',
 );
-const value = fc.oneof(fc.constantFrom('b', '1', 'c3', ''), parameterValue);
+const selectorValue = fc.oneof(fc.constantFrom('b', '1', 'c3', ''), parameterValue);
 
 const labelSelector = fc.oneof(
   fc
     .array(
       fc.oneof(
         fc
-          .tuple(key, fc.constantFrom('=', '==', '!=', '>', '<', '=!', '!'), value)
+          .tuple(key, fc.constantFrom('=', '==', '!=', '>', '<', '=!', '!'), selectorValue)
           .map((parts) => parts.join('')),
         fc
-          .tuple(key, fc.constantFrom(' in ', ' notin ', ' IN '), fc.array(value, { maxLength: 3 }))
+          .tuple(key, fc.constantFrom(' in ', ' notin ', ' IN '), fc.array(selectorValue, { maxLength: 3 }))
           .map(([name, op, values]) => `${name}${op}(${values.join(',')})`),
         fc.tuple(fc.constantFrom('', '!', '!!', ' '), key).map((parts) => parts.join('')),
       ),
@@ -72,7 +72,7 @@ const labelSelector = fc.oneof(
 const fieldSelector = fc.oneof(
   fc
     .array(
-      fc.tuple(key, fc.constantFrom('=', '==', '!=', ''), value).map((parts) => parts.join('')),
+      fc.tuple(key, fc.constantFrom('=', '==', '!=', ''), selectorValue).map((parts) => parts.join('')),
       { maxLength: 3 },
     )
     .map((parts) => parts.join(',')),

@@ -11,7 +11,7 @@ import { Pace } from '../../src/storage/pace.js';
 import { decodeAll } from '../../src/storage/stored-object.js';
 
 const podCount = 1_000;
-const values = Array.from({ length: podCount }, (_, index) => ({
+const storedPods = Array.from({ length: podCount }, (_, index) => ({
   key: bytesOf(`/registry/core/pods/default/p-${String(index).padStart(4, '0')}`),
   value: bytesOf(
     JSON.stringify({
@@ -53,14 +53,14 @@ function countingClock() {
 
 t.test('a long range is decoded in several event loop turns', async (t) => {
   const clock = countingClock();
-  const { objects } = await decodeAll(podKind, values, new Pace(clock));
+  const { objects } = await decodeAll(podKind, storedPods, new Pace(clock));
   t.equal(objects.length, podCount);
   t.ok(clock.turns() >= podCount / 10, `${clock.turns()} turns`);
   t.ok(clock.longestMs() <= 10, `${clock.longestMs()} pieces in one turn`);
 });
 
 t.test('a long list of any format is sent in pieces of limited size', async (t) => {
-  const { objects } = await decodeAll(podKind, values, new Pace(countingClock()));
+  const { objects } = await decodeAll(podKind, storedPods, new Pace(countingClock()));
   const forms = [
     'application/yaml',
     'application/vnd.kubernetes.protobuf',

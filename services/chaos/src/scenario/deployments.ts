@@ -59,7 +59,7 @@ export async function checkVariable(
           key
         ]
       : undefined;
-  const valueIn = async ({ env = [], envFrom = [] }: Container) => {
+  const resolveVariable = async ({ env = [], envFrom = [] }: Container) => {
     const envEntry = env.findLast((entry) => entry.name === variable);
     const reference = envEntry?.valueFrom?.configMapKeyRef;
     if (envEntry !== undefined) return envEntry.value ?? readConfigMapKey(reference?.name, reference?.key);
@@ -69,7 +69,7 @@ export async function checkVariable(
     );
     return values.findLast((value) => value !== undefined);
   };
-  const values = await Promise.all((spec?.template.spec?.containers ?? []).map(valueIn));
+  const values = await Promise.all((spec?.template.spec?.containers ?? []).map(resolveVariable));
   const holds = values.some((value) => value !== undefined && new RegExp(`^(?:${pattern})$`).test(value));
   return {
     holds,

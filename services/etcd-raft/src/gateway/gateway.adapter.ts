@@ -201,8 +201,8 @@ function identityOf(incoming: AnyCall): Identity | undefined {
   const subject = incoming.getAuthContext().sslPeerCertificate?.subject;
   if (subject === undefined) return undefined;
   // Despite Node's types, several values of one kind are returned as a list.
-  const values: Readonly<Record<string, string | readonly string[] | undefined>> = { ...subject };
-  return { commonName: [values.CN ?? ''].flat()[0] ?? '', organizations: [values.O ?? []].flat() };
+  const subjectFields: Readonly<Record<string, string | readonly string[] | undefined>> = { ...subject };
+  return { commonName: [subjectFields.CN ?? ''].flat()[0] ?? '', organizations: [subjectFields.O ?? []].flat() };
 }
 
 function recordMessage(path: string, bytes: number, caller: Caller, { telemetry, world }: Context): void {

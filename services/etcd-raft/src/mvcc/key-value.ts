@@ -42,8 +42,8 @@ export function keyValueBytes(version: Version): number {
   const key = 1 + fieldBytes(name.length);
   if (version.deleted) return key;
   const numbers = 3 + varintBytes(createRevision) + varintBytes(main) + varintBytes(version.version);
-  const value = valueLength === 0 ? 0 : 1 + fieldBytes(valueLength);
-  return key + numbers + value + (lease === 0n ? 0 : 1 + bigVarintBytes(unsigned(lease)));
+  const valueBytes = valueLength === 0 ? 0 : 1 + fieldBytes(valueLength);
+  return key + numbers + valueBytes + (lease === 0n ? 0 : 1 + bigVarintBytes(unsigned(lease)));
 }
 
 /** `body` begins with the key, then the value. Returns the position after the message. */

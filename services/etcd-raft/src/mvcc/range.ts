@@ -89,9 +89,9 @@ function sorted(
     case 'modRevision':
       return matches.toSorted((a, b) => sign * (a.main - b.main));
     case 'value': {
-      const withValues = matches.map((version) => ({ version, value: toKv(version).value }));
-      withValues.sort((a, b) => sign * compareKeys(a.value, b.value));
-      return withValues.map(({ version }) => version);
+      const entries = matches.map((version) => ({ version, value: toKv(version).value }));
+      entries.sort((a, b) => sign * compareKeys(a.value, b.value));
+      return entries.map(({ version }) => version);
     }
     default:
       return matches.toReversed();

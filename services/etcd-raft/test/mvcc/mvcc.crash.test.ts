@@ -30,12 +30,12 @@ t.test('after a crash, an LMDB store contains no partial or duplicated commits',
     t.ok(index >= durable, `${index} of at least ${durable} commits`);
     t.ok(index > applied);
     t.equal(store.durableIndex, index);
-    const value = (key: string): number => {
+    const readNumber = (key: string): number => {
       const result = store.range({ key: bytes(key) });
       return 'kvs' in result ? Number(text(result.kvs[0]?.value ?? bytes(''))) : Number.NaN;
     };
-    t.equal(value('n'), index);
-    t.equal(value('sum'), (index * (index + 1)) / 2);
+    t.equal(readNumber('n'), index);
+    t.equal(readNumber('sum'), (index * (index + 1)) / 2);
     t.equal(Number(text(store.meta.get('n') ?? bytes(''))), index, 'the metadata is from the same commit');
     t.equal(store.revision, 1 + 2 * index);
     await store.physicallyCompacted();

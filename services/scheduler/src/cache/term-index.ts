@@ -48,16 +48,16 @@ export class TermIndex {
   }
 
   #add(terms: TermsByText, term: AffinityTerm, { node }: NodeInfo, sign: 1 | -1): void {
-    const value = getField(node.metadata.labels, term.topologyKey);
-    if (value === undefined) return;
+    const domain = getField(node.metadata.labels, term.topologyKey);
+    if (domain === undefined) return;
     let entry = terms.get(term.text);
     if (entry === undefined) {
       entry = { term, domains: new Map() };
       terms.set(term.text, entry);
     }
-    const count = (entry.domains.get(value) ?? 0) + sign;
-    if (count !== 0) entry.domains.set(value, count);
-    else entry.domains.delete(value);
+    const count = (entry.domains.get(domain) ?? 0) + sign;
+    if (count !== 0) entry.domains.set(domain, count);
+    else entry.domains.delete(domain);
     if (entry.domains.size === 0) terms.delete(term.text);
   }
 }

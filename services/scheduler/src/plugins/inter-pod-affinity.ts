@@ -117,7 +117,7 @@ function countMatching(
  */
 interface TopologyCounts {
   readonly topologyKey: string;
-  in(value: string): number;
+  in(domain: string): number;
   readonly added: Map<string, number>;
   /** Whether tentatively adding or removing this pod changes the counts. */
   matchesPod(otherPod: PodInfo): boolean;
@@ -145,7 +145,7 @@ class AffinityFilter implements NodeFilter {
     const matchesAffinity = (otherPod: PodInfo) => required.every((term) => termMatches(term, otherPod, labelsOf));
     this.#affinity = affinity.map(({ topologyKey, counts, added }) => ({
       topologyKey,
-      in: (value) => counts.in(value),
+      in: (domain) => counts.in(domain),
       added,
       matchesPod: matchesAffinity,
     }));
@@ -161,7 +161,7 @@ class AffinityFilter implements NodeFilter {
       const matches = (otherPod: PodInfo) => termMatches(term, otherPod, labelsOf);
       return {
         topologyKey: term.topologyKey,
-        in: (value) => counts.in(value),
+        in: (domain) => counts.in(domain),
         added: new Map(),
         matchesPod: matches,
       };
@@ -174,7 +174,7 @@ class AffinityFilter implements NodeFilter {
       const { topologyKey } = term;
       existingAntiAffinity.push({
         topologyKey,
-        in: (value) => domains.get(value) ?? 0,
+        in: (domain) => domains.get(domain) ?? 0,
         added: new Map(),
         matchesPod: hasTerm,
       });
@@ -190,19 +190,19 @@ class AffinityFilter implements NodeFilter {
     if (this.#affinity.length > 0) {
       let lacksMatch = false;
       for (const topology of this.#affinity) {
-        const value = getField(labels, topology.topologyKey);
-        if (value === undefined) return affinityMismatch;
-        if (podsInDomain(topology, value) <= 0) lacksMatch = true;
+        const domain = getField(labels, topology.topologyKey);
+        if (domain === undefined) return affinityMismatch;
+        if (podsInDomain(topology, domain) <= 0) lacksMatch = true;
       }
       if (lacksMatch && !this.#isFirstOfGroup()) return affinityMismatch;
     }
     for (const topology of this.#antiAffinity) {
-      const value = getField(labels, topology.topologyKey);
-      if (value !== undefined && podsInDomain(topology, value) > 0) return antiAffinityConflict;
+      const domain = getField(labels, topology.topologyKey);
+      if (domain !== undefined && podsInDomain(topology, domain) > 0) return antiAffinityConflict;
     }
     for (const topology of this.#existingAntiAffinity) {
-      const value = getField(labels, topology.topologyKey);
-      if (value !== undefined && podsInDomain(topology, value) > 0) return existingPodConflict;
+      const domain = getField(labels, topology.topologyKey);
+      if (domain !== undefined && podsInDomain(topology, domain) > 0) return existingPodConflict;
     }
     return undefined;
   }
@@ -218,18 +218,18 @@ class AffinityFilter implements NodeFilter {
   #adjustCounts(otherPod: PodInfo, { labels }: NodeInfo, sign: 1 | -1): void {
     for (const list of [this.#affinity, this.#antiAffinity, this.#existingAntiAffinity]) {
       for (const topology of list) {
-        const value = getField(labels, topology.topologyKey);
-        if (value === undefined || !topology.matchesPod(otherPod)) continue;
-        const sum = (topology.added.get(value) ?? 0) + sign;
-        if (sum === 0) topology.added.delete(value);
-        else topology.added.set(value, sum);
+        const domain = getField(labels, topology.topologyKey);
+        if (domain === undefined || !topology.matchesPod(otherPod)) continue;
+        const sum = (topology.added.get(domain) ?? 0) + sign;
+        if (sum === 0) topology.added.delete(domain);
+        else topology.added.set(domain, sum);
       }
     }
   }
 }
 
-function podsInDomain({ in: counted, added }: TopologyCounts, value: string): number {
-  return counted(value) + (added.size === 0 ? 0 : (added.get(value) ?? 0));
+function podsInDomain({ in: counted, added }: TopologyCounts, domain: string): number {
+  return counted(domain) + (added.size === 0 ? 0 : (added.get(domain) ?? 0));
 }
 
 /**
@@ -244,7 +244,7 @@ function affinityScorer(
 ): NodeScorer | undefined {
   const { preferred, preferredAnti } = info.affinities;
   const hardWeight = args.hardPodAffinityWeight ?? 1;
-  const weightedTerms: { topologyKey: string; weight: number; in: (value: string) => number }[] = [];
+  const weightedTerms: { topologyKey: string; weight: number; in: (domain: string) => number }[] = [];
   const addOwnTerms = (terms: readonly AffinityTerm[], sign: 1 | -1) => {
     for (const term of terms) {
       const counts = countMatching([term], term.topologyKey, snapshot, lookup);
@@ -252,7 +252,7 @@ function affinityScorer(
         weightedTerms.push({
           topologyKey: term.topologyKey,
           weight: sign * term.weight,
-          in: (value) => counts.in(value),
+          in: (domain) => counts.in(domain),
         });
     }
   };
@@ -264,7 +264,7 @@ function affinityScorer(
     for (const { term, domains } of held[kind].values()) {
       const weight = weightOf(term);
       if (weight !== 0 && termMatches(term, info, lookup.labelsOf))
-        weightedTerms.push({ topologyKey: term.topologyKey, weight, in: (value) => domains.get(value) ?? 0 });
+        weightedTerms.push({ topologyKey: term.topologyKey, weight, in: (domain) => domains.get(domain) ?? 0 });
     }
   };
   if (hasPreferredTerms || args.ignorePreferredTermsOfExistingPods !== true) {
@@ -277,8 +277,8 @@ function affinityScorer(
     score: ({ labels }) => {
       let sum = 0;
       for (const weightedTerm of weightedTerms) {
-        const value = getField(labels, weightedTerm.topologyKey);
-        if (value !== undefined) sum += weightedTerm.weight * weightedTerm.in(value);
+        const domain = getField(labels, weightedTerm.topologyKey);
+        if (domain !== undefined) sum += weightedTerm.weight * weightedTerm.in(domain);
       }
       return sum;
     },

@@ -118,11 +118,11 @@ class SpreadFilter implements NodeFilter {
 
   filter({ labels }: NodeInfo): Status | undefined {
     for (const { constraint, counts, self, added } of this.#hard) {
-      const value = getField(labels, constraint.topologyKey);
-      if (value === undefined) return noLabel;
-      const pods = counts.in(value) + (added.size === 0 ? 0 : (added.get(value) ?? 0));
+      const domain = getField(labels, constraint.topologyKey);
+      if (domain === undefined) return noLabel;
+      const pods = counts.in(domain) + (added.size === 0 ? 0 : (added.get(domain) ?? 0));
       const hasMinDomains = counts.domains >= constraint.minDomains;
-      const lowest = hasMinDomains ? (added.size === 0 ? counts.lowest() : counts.lowest(value, pods)) : 0;
+      const lowest = hasMinDomains ? (added.size === 0 ? counts.lowest() : counts.lowest(domain, pods)) : 0;
       if (pods + self - lowest > constraint.maxSkew) return tooSkewed;
     }
     return undefined;
@@ -143,10 +143,10 @@ class SpreadFilter implements NodeFilter {
     for (const { constraint, added } of this.#hard) {
       if (constraint.selector.isEmpty || !constraint.selector.matches(other.labels)) continue;
       if (!includesNode(constraint, this.#info, node)) continue;
-      const value = getField(node.labels, constraint.topologyKey) ?? '';
-      const sum = (added.get(value) ?? 0) + sign;
-      if (sum === 0) added.delete(value);
-      else added.set(value, sum);
+      const domain = getField(node.labels, constraint.topologyKey) ?? '';
+      const sum = (added.get(domain) ?? 0) + sign;
+      if (sum === 0) added.delete(domain);
+      else added.set(domain, sum);
     }
   }
 }
@@ -177,9 +177,9 @@ function spreadScorer(
       if (isIgnored(node)) return 0;
       let sum = 0;
       for (const { constraint, counts, weight } of soft) {
-        const value = getField(node.labels, constraint.topologyKey);
-        if (value === undefined) continue;
-        sum += counts.in(value) * weight + (constraint.maxSkew - 1);
+        const domain = getField(node.labels, constraint.topologyKey);
+        if (domain === undefined) continue;
+        sum += counts.in(domain) * weight + (constraint.maxSkew - 1);
       }
       return Math.round(sum);
     },

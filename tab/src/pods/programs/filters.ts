@@ -107,9 +107,9 @@ const diff: Program = async (task, args) => {
 };
 
 const envsubst: Program = async (task, [shellFormat]) => {
-  const value = (reference: string, braced?: string, name = braced ?? '') =>
+  const expandVariable = (reference: string, braced?: string, name = braced ?? '') =>
     shellFormat === undefined || shellFormat.split(/\W+/).includes(name) ? (task.env.get(name) ?? '') : reference;
-  for await (const text of task.stdin) task.stdout(text.replace(/\$\{(\w+)\}|\$([A-Za-z_]\w*)/g, value));
+  for await (const text of task.stdin) task.stdout(text.replace(/\$\{(\w+)\}|\$([A-Za-z_]\w*)/g, expandVariable));
   return 0;
 };
 

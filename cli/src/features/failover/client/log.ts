@@ -106,18 +106,18 @@ export class ClientLog {
     const latencyMs =
       latency && Number(latency) >= 0 && Number.isFinite(Number(latency)) ? Number(latency) : undefined;
     this.operations.push({ timeMs, outcome, latencyMs, message });
-    const value = fieldOf('write=');
+    const writtenValue = fieldOf('write=');
     if (outcome !== 'ok') {
-      if (value !== undefined) this.unacknowledged[outcome].add(value);
+      if (writtenValue !== undefined) this.unacknowledged[outcome].add(writtenValue);
       else if (outcome === 'unknown') this.unnamedWrites += 1;
       return;
     }
     // A misspelled write= would otherwise turn off the check for lost writes.
     if (message !== '') this.#reject("'kubelab ok' takes only write=VALUE and ms=NUMBER");
     if (latency !== undefined && latencyMs === undefined) this.#reject('ms= must be a number');
-    if (value === undefined) return;
-    if (value === '' || this.acknowledged.has(value)) this.#reject('each write needs a unique value');
-    this.acknowledged.add(value);
+    if (writtenValue === undefined) return;
+    if (writtenValue === '' || this.acknowledged.has(writtenValue)) this.#reject('each write needs a unique value');
+    this.acknowledged.add(writtenValue);
     this.readBack = undefined;
     this.firstReadMs = undefined;
   }

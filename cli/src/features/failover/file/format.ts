@@ -38,7 +38,7 @@ import {
 import { requestFields } from './http-request.js';
 import { mapOf, optionalItems, stringOf } from './values.js';
 
-const valueCounts = { min: 0, max: 1_000_000 };
+const countRange = { min: 0, max: 1_000_000 };
 const limitFields = {
   outage: duration('The longest time without a successful operation. Default: 30s.'),
   errorRate: optional(
@@ -50,8 +50,8 @@ const limitFields = {
   ),
   latency: duration('The 99th percentile latency of successful operations.'),
   recovery: duration('The time from the start of a fault until errors and stalls stop.', { minMs: 0 }),
-  lostWrites: count('Acknowledged writes that are not read back. Default: 0.', valueCounts),
-  duplicates: count('Extra copies of values in the final read.', valueCounts),
+  lostWrites: count('Acknowledged writes that are not read back. Default: 0.', countRange),
+  duplicates: count('Extra copies of values in the final read.', countRange),
 };
 export const limitsFormat = section(limitFields);
 export const faultLimits = nested('Limits for this fault only.', limitsFormat);

@@ -116,9 +116,9 @@ function checkDevice(device: Cursor<Device>): void {
     if (version !== undefined && !semanticVersion.test(version.text))
       version.invalid('must be a string compatible with semver.org spec 2.0.0');
     version?.maxBytes(64);
-    const values = Object.keys(attribute.fields).length;
-    if (values === 0) attribute.required('exactly one value must be specified');
-    if (values > 1) attribute.invalid('exactly one value must be specified');
+    const valueCount = Object.keys(attribute.fields).length;
+    if (valueCount === 0) attribute.required('exactly one value must be specified');
+    if (valueCount > 1) attribute.invalid('exactly one value must be specified');
   }
   for (const [name] of capacities.entries())
     checkAttributeName(name.reportedAt(capacities, `[${shortened(name.text)}]`));

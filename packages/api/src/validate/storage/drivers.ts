@@ -72,8 +72,8 @@ function checkTopologies(terms: Cursor<TopologySelectorTerm[]>): void {
   for (const term of terms.items()) {
     const [expressions, keys] = [term.at('matchLabelExpressions'), new Set()];
     for (const expression of expressions.items()) {
-      const values = new Set();
-      for (const value of expression.need('values')?.items() ?? []) value.unique(values);
+      const seenValues = new Set();
+      for (const value of expression.need('values')?.items() ?? []) value.unique(seenValues);
       expression.at('key').format(qualifiedName);
       expression.at('key').unique(keys);
     }

@@ -3,9 +3,9 @@ import { omittedValue } from '../../status-errors.js';
 import type { Cursor } from '../cursor.js';
 import { checkIndexes } from './job-indexes.js';
 
-function hasCondition(status: JobStatus | undefined, type: string, value = 'True'): boolean {
+function hasCondition(status: JobStatus | undefined, type: string, conditionStatus = 'True'): boolean {
   return (status?.conditions ?? []).some(
-    (condition) => condition.type === type && condition.status === value,
+    (condition) => condition.type === type && condition.status === conditionStatus,
   );
 }
 

@@ -87,7 +87,7 @@ export class BoundPolicies<P extends Policy, B extends Binding> {
   }
 
   /** Returns the values of all CEL variables except `object`, `oldObject`, `params` and `variables`. */
-  async values(attributes: ReviewedAttributes, as: KindInfo): Promise<CelVariables> {
+  async celVariables(attributes: ReviewedAttributes, as: KindInfo): Promise<CelVariables> {
     const { kind, object } = attributes;
     const { namespace } = object.metadata;
     const isInNamespace = kind.namespaced && namespace !== undefined;

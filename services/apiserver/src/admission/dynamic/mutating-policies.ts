@@ -70,7 +70,7 @@ export function mutatingPolicies(dependencies: PluginDependencies): AdmissionPlu
       for (const invocation of invocations) {
         const snapshot = previousSnapshots?.get(invocation.key);
         if (again === true && (snapshot === undefined || snapshot === jsonText(object))) continue;
-        const values = await bound.values(attributes, invocation.as);
+        const values = await bound.celVariables(attributes, invocation.as);
         const isInvoked = await invoke(attributes, invocation, { values, failures });
         if (isInvoked && invocation.policy.spec?.reinvocationPolicy === 'IfNeeded')
           snapshots.set(invocation.key, jsonText(object));

@@ -139,7 +139,7 @@ class Policies {
     }
     const { object, oldObject } = await objectsOf(attributes, as);
     const values = {
-      ...(await this.#bound.values(attributes, as)),
+      ...(await this.#bound.celVariables(attributes, as)),
       object: fromJson(object),
       oldObject: fromJson(oldObject),
     };

@@ -117,9 +117,9 @@ const logSwitches = ['follow', 'previous', 'timestamps'] as const;
  */
 function checkLogOptions({ call, name }: ObjectCall): void {
   const findings: FieldError[] = [];
-  const value = (field: string): string => call.query[field]?.[0] ?? '';
+  const queryValue = (field: string): string => call.query[field]?.[0] ?? '';
   const atLeast = (field: string, least: number, text: string) => {
-    const rawValue = value(field);
+    const rawValue = queryValue(field);
     if (rawValue === '') return;
     if (!/^-?\d+$/.test(rawValue)) throw statusErrors.badRequest(`${field}: "${rawValue}" is not a whole number`);
     if (Number(rawValue) < least) findings.push(fieldErrors.invalid(field, Number(rawValue), text));
@@ -127,10 +127,10 @@ function checkLogOptions({ call, name }: ObjectCall): void {
   atLeast('tailLines', 0, 'must be greater than or equal to 0');
   atLeast('limitBytes', 1, 'must be greater than 0');
   atLeast('sinceSeconds', 1, 'must be greater than 0');
-  if (value('sinceSeconds') !== '' && value('sinceTime') !== '')
+  if (queryValue('sinceSeconds') !== '' && queryValue('sinceTime') !== '')
     findings.push(fieldErrors.forbidden('', 'at most one of `sinceTime` or `sinceSeconds` may be specified'));
-  if (value('sinceTime') !== '' && Number.isNaN(Date.parse(value('sinceTime'))))
-    throw statusErrors.badRequest(`sinceTime: "${value('sinceTime')}" is not a time`);
+  if (queryValue('sinceTime') !== '' && Number.isNaN(Date.parse(queryValue('sinceTime'))))
+    throw statusErrors.badRequest(`sinceTime: "${queryValue('sinceTime')}" is not a time`);
   if (findings.length > 0) throw statusErrors.invalid({ group: '', kind: 'PodLogOptions' }, name, findings);
 }
 

@@ -44,10 +44,10 @@ export const faultGroupOf: Readonly<Record<FaultKind, (typeof faultGroups)[numbe
 /** A fault in any of the formats that parseFault reads. */
 export type FaultInput = Fault | { readonly kind: FaultKind; readonly [field: string]: unknown };
 
-type Values = Readonly<Record<string, string>>;
+type FormValues = Readonly<Record<string, string>>;
 
 /** Returns the fault that the form describes. The chaos service validates it. */
-export function faultOf(kind: FaultKind, values: Values): FaultInput {
+export function faultOf(kind: FaultKind, values: FormValues): FaultInput {
   const filled = {};
   for (const { name, type, toFaultFields } of [...faultTypeOf(kind).form.fields, duration]) {
     const typed = (values[name] ?? '').trim();

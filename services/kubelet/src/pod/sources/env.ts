@@ -123,10 +123,10 @@ async function resolveValueFrom(
   envSource: NonNullable<NonNullable<Container['env']>[number]['valueFrom']>,
   sources: EnvSources,
 ): Promise<string | undefined> {
-  if (envSource.fieldRef !== undefined) return fieldValue(pod, envSource.fieldRef.fieldPath, sources);
+  if (envSource.fieldRef !== undefined) return resolveFieldRef(pod, envSource.fieldRef.fieldPath, sources);
   if (envSource.resourceFieldRef !== undefined)
-    return resourceValue(pod, envSource.resourceFieldRef, sources.allocatable, container);
-  if (envSource.fileKeyRef !== undefined) return fileValue(envSource.fileKeyRef, sources);
+    return resolveResourceFieldRef(pod, envSource.resourceFieldRef, sources.allocatable, container);
+  if (envSource.fileKeyRef !== undefined) return resolveFileKeyRef(envSource.fileKeyRef, sources);
   const ref = envSource.configMapKeyRef ?? envSource.secretKeyRef;
   if (ref === undefined) return undefined;
   const isConfigMap = envSource.configMapKeyRef !== undefined;
@@ -143,7 +143,7 @@ async function resolveValueFrom(
   return value;
 }
 
-async function fileValue(
+async function resolveFileKeyRef(
   { volumeName, path, key, optional }: FileKeySelector,
   { readVolumeFile }: EnvSources,
 ): Promise<string | undefined> {
@@ -157,7 +157,7 @@ async function fileValue(
 }
 
 /** Returns the value of a downward API field. */
-export function fieldValue(
+export function resolveFieldRef(
   pod: Pod,
   path: string,
   addresses: Pick<EnvSources, 'podIp' | 'podIps' | 'hostIp' | 'hostIps'>,
@@ -194,7 +194,7 @@ export function fieldValue(
  * set defaults to that of the pod or to the node's allocatable amount, as in Kubernetes' downward API.
  * `currentContainer` is used if the selector has no containerName. Throws ConfigError.
  */
-export function resourceValue(
+export function resolveResourceFieldRef(
   pod: Pod,
   { containerName = '', resource, divisor }: ResourceFieldSelector,
   allocatable: Allocatable,

@@ -72,9 +72,9 @@ export function envSources(
   };
 }
 
-async function ignoreNotFound<T>(value: Promise<T>): Promise<T | undefined> {
+async function ignoreNotFound<T>(request: Promise<T>): Promise<T | undefined> {
   try {
-    return await value;
+    return await request;
   } catch (error) {
     if (isNotFound(error)) return undefined;
     throw error;

@@ -1,5 +1,5 @@
 import { ApiError, type Pod, type Volume, type VolumeProjection } from '@kubelab/api';
-import { type ConfigError, type EnvSources, fieldValue, resourceValue } from '../sources/env.js';
+import { type ConfigError, type EnvSources, resolveFieldRef, resolveResourceFieldRef } from '../sources/env.js';
 import { credentialFiles, trustAnchors } from './certificate-files.js';
 import { effectiveOwner, volumeOwnerOf } from './volume-owner.adapter.js';
 
@@ -104,9 +104,9 @@ function addDownwardApiFiles(
   for (const { path, fieldRef, resourceFieldRef, mode } of items ?? []) {
     const text =
       fieldRef !== undefined
-        ? fieldValue(pod, fieldRef.fieldPath, sources)
+        ? resolveFieldRef(pod, fieldRef.fieldPath, sources)
         : resourceFieldRef !== undefined
-          ? resourceValue(pod, resourceFieldRef, sources.allocatable)
+          ? resolveResourceFieldRef(pod, resourceFieldRef, sources.allocatable)
           : '';
     files.set(path, { data: new TextEncoder().encode(text), mode: mode ?? defaultMode });
   }

@@ -90,10 +90,10 @@ export const limits: readonly Behaviour[] = [
         `${((await cpuUsedNs()) - startCpuNs) / 1e6} of ${tookMs} ms`,
       );
       if (node.runtimeName === 'namespace') {
-        const value = await scrapeCadvisor(node, 'cpu');
-        assert.deepEqual([value('spec_cpu_quota'), value('spec_cpu_period')], [5_000, 100_000]);
+        const metricValue = await scrapeCadvisor(node, 'cpu');
+        assert.deepEqual([metricValue('spec_cpu_quota'), metricValue('spec_cpu_period')], [5_000, 100_000]);
         assert.ok(
-          value('cpu_cfs_throttled_periods_total') > 0 && value('cpu_cfs_throttled_seconds_total') > 0,
+          metricValue('cpu_cfs_throttled_periods_total') > 0 && metricValue('cpu_cfs_throttled_seconds_total') > 0,
         );
       }
       await pod.delete(0);

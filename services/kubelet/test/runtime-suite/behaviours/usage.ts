@@ -42,12 +42,12 @@ export const usage: readonly Behaviour[] = [
         while (process.cpuUsage().user < 3e5);
         console.log('done'); setInterval(() => {}, 1e3)`;
       await TestPod.create(node, 'known-load', nodeScriptSpec(source)).untilLogged('done');
-      const value = await scrapeCadvisor(node, 'known-load');
-      assertWithin(value('cpu_usage_seconds_total'), 0.28, 5);
+      const metricValue = await scrapeCadvisor(node, 'known-load');
+      assertWithin(metricValue('cpu_usage_seconds_total'), 0.28, 5);
       for (const name of ['memory_working_set_bytes', 'memory_usage_bytes', 'memory_rss'])
-        assertWithin(value(name), 64 * mebibyte, 256 * mebibyte);
-      assertWithin(value('fs_usage_bytes'), 1, value('fs_limit_bytes'));
-      assert.ok(Number.isNaN(value('cpu_cfs_periods_total')), 'the container has no CPU limit');
+        assertWithin(metricValue(name), 64 * mebibyte, 256 * mebibyte);
+      assertWithin(metricValue('fs_usage_bytes'), 1, metricValue('fs_limit_bytes'));
+      assert.ok(Number.isNaN(metricValue('cpu_cfs_periods_total')), 'the container has no CPU limit');
     },
   },
   {
@@ -60,9 +60,9 @@ export const usage: readonly Behaviour[] = [
       await pod.untilLogged('listening');
       const host = await pod.until('has an address', () => pod.pod?.status?.podIP);
       assert.equal((await text(connect({ host, port: 8080 }))).length, 4 * mebibyte);
-      const value = await scrapeCadvisor(node, 'known-traffic');
-      assertWithin(value('network_transmit_bytes_total'), 4 * mebibyte, 6 * mebibyte);
-      assertWithin(value('network_receive_bytes_total'), 1, mebibyte);
+      const metricValue = await scrapeCadvisor(node, 'known-traffic');
+      assertWithin(metricValue('network_transmit_bytes_total'), 4 * mebibyte, 6 * mebibyte);
+      assertWithin(metricValue('network_receive_bytes_total'), 1, mebibyte);
     },
   },
 ];

@@ -29,17 +29,17 @@ export function FaultForm() {
   if (choice === undefined) return null;
   const componentNames = components.value.map(({ name }) => name);
   const key = (name: string) => `${choice.kind}.${name}`;
-  const value = ({ name, initial }: FaultField) => typed.value[key(name)] ?? withPresentNames(initial, componentNames);
+  const getFieldValue = ({ name, initial }: FaultField) => typed.value[key(name)] ?? withPresentNames(initial, componentNames);
   const set = (name: string, text: string) => {
     typed.value = { ...typed.value, [key(name)]: text };
   };
-  const [effect = ''] = choice.fields.filter(({ name }) => name === 'effect').map(value);
+  const [effect = ''] = choice.fields.filter(({ name }) => name === 'effect').map(getFieldValue);
   const fields = choice.fields.filter(({ effects }) => effects?.includes(effect) ?? true);
-  const values = () => Object.fromEntries(fields.map((field) => [field.name, value(field)]));
+  const collectValues = () => Object.fromEntries(fields.map((field) => [field.name, getFieldValue(field)]));
   const submit = async (event: Event) => {
     event.preventDefault();
     busy.value = true;
-    await inject(faultOf(choice.kind, values()), choice.submitText(values()));
+    await inject(faultOf(choice.kind, collectValues()), choice.submitText(collectValues()));
     busy.value = false;
   };
   return (
@@ -55,7 +55,7 @@ export function FaultForm() {
             <Field
               key={key(field.name)}
               field={field}
-              value={value(field)}
+              value={getFieldValue(field)}
               set={(text) => set(field.name, text)}
             />
           ))}
@@ -65,7 +65,7 @@ export function FaultForm() {
           class="button button-primary button-danger fault-submit"
           disabled={busy.value || chaosError.value !== ''}
         >
-          {choice.submitText(values())}
+          {choice.submitText(collectValues())}
         </button>
       </form>
     </section>

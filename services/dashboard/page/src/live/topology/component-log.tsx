@@ -76,10 +76,10 @@ function formatLogLine(text: string): string {
   try {
     const fields: Record<string, unknown> = JSON.parse(text);
     const extraFields = Object.entries(fields).filter(([key]) => !commonFields.has(key));
-    const values = extraFields.map(
+    const keyValuePairs = extraFields.map(
       ([key, value]) => `${key}=${typeof value === 'string' ? value : JSON.stringify(value)}`,
     );
-    return typeof fields.msg === 'string' ? [fields.msg, ...values].join(' ') : text;
+    return typeof fields.msg === 'string' ? [fields.msg, ...keyValuePairs].join(' ') : text;
   } catch (error) {
     if (error instanceof SyntaxError || error instanceof TypeError) return text;
     throw error;

@@ -292,17 +292,17 @@ export class FlowCanvas {
 
 function coloursOf(element: Element): Colours {
   const style = getComputedStyle(element);
-  const value = (name: string) => style.getPropertyValue(name).trim();
+  const readCssVariable = (name: string) => style.getPropertyValue(name).trim();
   return {
-    links: { faulty: value('--bad'), quiet: value('--line'), busy: value('--line-strong') },
-    accent: value('--accent'),
+    links: { faulty: readCssVariable('--bad'), quiet: readCssVariable('--line'), busy: readCssVariable('--line-strong') },
+    accent: readCssVariable('--accent'),
     groups: {
-      raft: value('--kind-raft'),
-      store: value('--kind-store'),
-      request: value('--kind-request'),
-      watch: value('--kind-watch'),
-      node: value('--kind-node'),
-      other: value('--kind-other'),
+      raft: readCssVariable('--kind-raft'),
+      store: readCssVariable('--kind-store'),
+      request: readCssVariable('--kind-request'),
+      watch: readCssVariable('--kind-watch'),
+      node: readCssVariable('--kind-node'),
+      other: readCssVariable('--kind-other'),
     },
   };
 }

@@ -11,13 +11,13 @@ import { belongsTo, isWorkload, stateOf, whyNoImages } from '../src/features/add
 
 const world = createRealWorld({ host: 'test' });
 const root = fileURLToPath(new URL('../../..', import.meta.url));
-const objects = (name: AddonName) => readAddonObjects(world.disk, root, name);
+const readObjects = (name: AddonName) => readAddonObjects(world.disk, root, name);
 
 t.test(
   'add-on objects have the add-on label, exact image tags, and the ConfigMap keys that they mount',
   async (t) => {
     for (const name of addonNames) {
-      const addonObjects = await objects(name);
+      const addonObjects = await readObjects(name);
       t.ok(addonObjects.every((object) => belongsTo(name, object)));
       for (const { spec } of addonObjects.filter(isWorkload)) {
         const { containers = [], volumes = [] } = spec?.template.spec ?? {};
@@ -33,7 +33,7 @@ t.test(
 );
 
 t.test('the state says why an add-on is not ready', async (t) => {
-  const addonObjects = (await objects('logs')).filter(isWorkload);
+  const addonObjects = (await readObjects('logs')).filter(isWorkload);
   const [store, collector] = addonObjects;
   const deploymentStatus = { observedGeneration: 1, replicas: 1, updatedReplicas: 1, readyReplicas: 1 };
   const daemonSetStatus = {

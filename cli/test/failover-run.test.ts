@@ -6,7 +6,7 @@ import t from 'tap';
 import { findService } from '../src/features/failover/client/evidence.js';
 import { SetupJobs } from '../src/features/failover/run/jobs.js';
 import { Targets } from '../src/features/failover/run/targets.js';
-import { inSession, labels, object, makePod, runCase, shop } from './failover-session.js';
+import { inSession, labels, makeObject, makePod, runCase, shop } from './failover-session.js';
 
 const killStepYaml = 'steps: [{ fault: { kind: kill, target: pod/any } }]';
 
@@ -63,7 +63,7 @@ t.test('continuing errors yield no recovery time, whichever operation is last', 
 t.test("a headless Service is chosen as the client's Service only if no other one matches", async (t) => {
   const chosen = async (...clusterIps: string[]) => {
     const objects = clusterIps.map((clusterIP, index) =>
-      object(`Service/s${index}`, { spec: { clusterIP, selector: labels } }),
+      makeObject(`Service/s${index}`, { spec: { clusterIP, selector: labels } }),
     );
     return (await inSession({ objects }, (session) => findService(session, makePod('web-0', 'web') as Pod)))
       ?.service;
@@ -75,10 +75,10 @@ t.test("a headless Service is chosen as the client's Service only if no other on
 
 t.test('a setup Job counts as successful only if its completion was observed', async (t) => {
   const outcome = (...objects: KubeObject[]) =>
-    inSession({ objects: [object('Job/slow'), ...objects] }, async (session, writes) => {
+    inSession({ objects: [makeObject('Job/slow'), ...objects] }, async (session, writes) => {
       const jobs = new SetupJobs(session);
-      jobs.track(object('Job/slow'));
-      t.strictSame(jobs.track(object('Job/migrate', { spec: { ttlSecondsAfterFinished: 0 } })).spec, {});
+      jobs.track(makeObject('Job/slow'));
+      t.strictSame(jobs.track(makeObject('Job/migrate', { spec: { ttlSecondsAfterFinished: 0 } })).spec, {});
       const result = await jobs.obstacle().catch((error: Error) => error.message);
       await jobs.restoreTtls();
       t.match(writes.join(), 'migrate {"spec":{"ttlSecondsAfterFinished":0}}');
@@ -86,12 +86,12 @@ t.test('a setup Job counts as successful only if its completion was observed', a
     });
   const conditions = [{ type: 'Failed', status: 'True', reason: 'BackoffLimitExceeded' }];
   t.equal(
-    await outcome(object('Job/migrate', { status: { conditions } })),
+    await outcome(makeObject('Job/migrate', { status: { conditions } })),
     'Job migrate failed: BackoffLimitExceeded',
   );
   t.equal(await outcome(), 'Job migrate was deleted, so its result is unknown');
   t.equal(
-    await outcome(object('Job/migrate', { status: { completionTime: 'now' } })),
+    await outcome(makeObject('Job/migrate', { status: { completionTime: 'now' } })),
     'Job slow: it has not completed',
   );
 });

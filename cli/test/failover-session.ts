@@ -24,7 +24,7 @@ export const labels = { app: 'shop' };
 export const ready = { conditions: [{ type: 'Ready', status: 'True' }] };
 
 /** `id` and `owner` are KIND/NAME. */
-export function object(id: string, fields: object = {}, owner?: string): KubeObject {
+export function makeObject(id: string, fields: object = {}, owner?: string): KubeObject {
   const reference = (uid: string) => {
     const [kind = '', name = ''] = uid.split('/');
     return { apiVersion: kind === 'Job' ? 'batch/v1' : 'v1', kind, name, uid, controller: true };
@@ -40,20 +40,20 @@ export function object(id: string, fields: object = {}, owner?: string): KubeObj
 }
 
 export const makePod = (name: string, owner: string): KubeObject =>
-  object(`Pod/${name}`, { spec: { nodeName: 'node-1' }, status: ready }, `ReplicaSet/${owner}-abc`);
+  makeObject(`Pod/${name}`, { spec: { nodeName: 'node-1' }, status: ready }, `ReplicaSet/${owner}-abc`);
 
 /**
  * A node with two workloads, `web` and `mailer`. Their pods have the same labels, so web's selector also
  * matches mailer's pod.
  */
 export const shop = (readyReplicas = 1): KubeObject[] => [
-  object('Node/node-1', { status: ready }),
-  object('Deployment/web', {
+  makeObject('Node/node-1', { status: ready }),
+  makeObject('Deployment/web', {
     spec: { replicas: 1, selector: { matchLabels: labels } },
     status: { readyReplicas, updatedReplicas: 1 },
   }),
   ...['mailer', 'web'].flatMap((name) => [
-    object(`ReplicaSet/${name}-abc`, {}, `Deployment/${name}`),
+    makeObject(`ReplicaSet/${name}-abc`, {}, `Deployment/${name}`),
     makePod(`${name}-0`, name),
   ]),
 ];
@@ -140,13 +140,13 @@ export async function inSession<T>(
   const writes: string[] = [];
   const respond = (method: string, path: string): [number, object] => {
     if (path.endsWith('/eviction')) return [429, { kind: 'Status', code: 429, message: 'budget' }];
-    if (method === 'POST') return [200, object('Pod/any')];
+    if (method === 'POST') return [200, makeObject('Pod/any')];
     if (path.includes('kubelab-client')) {
       const state = writes.join().includes('{"activeDeadlineSeconds":1}')
         ? { terminated: { exitCode: 0 } }
         : { running: {} };
       const spec = { nodeName: /"nodeName":"(.*?)"/.exec(writes.join())?.[1], containers: [] };
-      return [200, object('Pod/kubelab-client', { spec, status: { containerStatuses: [{ state }] } })];
+      return [200, makeObject('Pod/kubelab-client', { spec, status: { containerStatuses: [{ state }] } })];
     }
     const [resource, name] = path.replace(/^.*v1\/(namespaces\/\w+\/)?/, '').split('/');
     const currentObjects = setup.objectsAt?.((world.clock.nowMs() - startMs) / 100) ?? objects;

@@ -2,7 +2,7 @@
 // fault.
 import t from 'tap';
 import { cellsOf } from '../src/features/failover/report/summary.js';
-import { type Injection, inSession, labels, object, ready, runCase } from './failover-session.js';
+import { type Injection, inSession, labels, makeObject, ready, runCase } from './failover-session.js';
 
 /** The latest fault, at one moment. Times are in seconds. */
 interface FaultState {
@@ -42,8 +42,8 @@ async function runStrictCase(fault: string, model: ApplicationModel = {}) {
     'updatedNumberScheduled',
   ];
   const objectsAt = (tick: number) => [
-    object('Lease/db', { spec: { holderIdentity: model.leaseHolder } }),
-    object(`${kind}/db`, {
+    makeObject('Lease/db', { spec: { holderIdentity: model.leaseHolder } }),
+    makeObject(`${kind}/db`, {
       spec: { replicas: 3, selector: { matchLabels: labels } },
       status: Object.fromEntries(statusFields.map((name) => [name, 3])),
     }),
@@ -52,13 +52,13 @@ async function runStrictCase(fault: string, model: ApplicationModel = {}) {
         ({ target, isActive, age }) => target === `node-${index}` && isActive && age > 50,
         tick,
       );
-      return object(`Node/node-${index}`, { status: isLost ? {} : ready });
+      return makeObject(`Node/node-${index}`, { status: isLost ? {} : ready });
     }),
     ...[0, 1, 2].map((index) => {
       const hasCrashed = fault === 'crash' && injections.some(({ target }) => target.endsWith(`db-${index}`));
       const containerStatuses = [{ restartCount: Number(hasCrashed) + Number(holds(restartsAgain, tick)) }];
       const spec = { nodeName: `node-${index}`, containers: [container] };
-      return object(`Pod/db-${index}`, { spec, status: { ...ready, containerStatuses } }, `${kind}/db`);
+      return makeObject(`Pod/db-${index}`, { spec, status: { ...ready, containerStatuses } }, `${kind}/db`);
     }),
   ];
   const fields = {

@@ -149,9 +149,9 @@ t.test('lines of components are readable, and control characters are escaped', a
   const [pod, component] = await run({}, { output: 'text' });
   t.equal(pod?.slice(12), ' shop/web-1 main a^[[2J\\u009b\\r\ufdd2b');
   t.match(component, /^12:00:00.000 W dns-0 +slow ms=7$/);
-  const [object = ''] = await run({}, { output: 'json' });
-  t.notMatch(object, /\p{Cc}/u);
-  t.equal(JSON.parse(object).text, text);
+  const [jsonLine = ''] = await run({}, { output: 'json' });
+  t.notMatch(jsonLine, /\p{Cc}/u);
+  t.equal(JSON.parse(jsonLine).text, text);
 });
 
 t.test('--trace takes a prefix of a trace id', async (t) => {

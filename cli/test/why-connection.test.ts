@@ -60,7 +60,7 @@ const makeIngressClass = (name: string, controller: string): IngressClass => ({
   spec: { controller },
 });
 /** The default cluster state: a NetworkPolicy lets only pods with the label app=api connect to db-0. */
-const objects: ConnectionObjects = {
+const defaultObjects: ConnectionObjects = {
   ingresses: [shop],
   ingressClasses: [makeIngressClass('kubelab', 'kubelab.dev/ingress'), makeIngressClass('nginx', 'k8s.io/ingress-nginx')],
   pods: [makePod('web-0', 1), makePod('db-0', 2), makePod('old-0', 3, 'Succeeded')],
@@ -83,7 +83,7 @@ const objects: ConnectionObjects = {
 
 function explain(to: string | undefined, changed: Partial<ConnectionObjects> = {}, from = 'web-0'): string[] {
   const options = { from, to, namespace: 'default', output: 'text' } as const;
-  return formatConnectionReport(terminal, explainConnection({ ...objects, ...changed }, options));
+  return formatConnectionReport(terminal, explainConnection({ ...defaultObjects, ...changed }, options));
 }
 
 t.test('for a blocked connection, the policy is named', async (t) => {
@@ -103,7 +103,7 @@ t.test('an endpoint with both IP families is listed once', async (t) => {
 
 t.test('an open connection names the rule that allows it', async (t) => {
   const api = makePod('api-0', 1);
-  t.strictSame(explain('pod/db-0:http', { pods: [...objects.pods, api] }, 'pod/api-0'), [
+  t.strictSame(explain('pod/db-0:http', { pods: [...defaultObjects.pods, api] }, 'pod/api-0'), [
     'default/api-0 can connect to pod/db-0:http in default',
     '  default/db-0 port 8080/TCP: open',
     '    egress of default/api-0: allowed, because no NetworkPolicy selects it',
@@ -122,7 +122,7 @@ t.test('for an Ingress, connections from the ingress controller to the backends 
   const kubeSystem = { matchLabels: { 'kubernetes.io/metadata.name': 'kube-system' } };
   const controller = { matchLabels: { 'app.kubernetes.io/name': 'kubelab-ingress' } };
   const from = [{ namespaceSelector: kubeSystem, podSelector: controller }];
-  const policies = objects.policies.map((policy) => ({
+  const policies = defaultObjects.policies.map((policy) => ({
     ...policy,
     spec: { podSelector: {}, ingress: [{ from }] },
   }));
@@ -146,7 +146,7 @@ t.test('the class of an Ingress may be an annotation', async (t) => {
 
 t.test('a pod of a namespace called ingress is not mistaken for an Ingress', async (t) => {
   const web = makePod('shop', 1);
-  const pods = [...objects.pods, { ...web, metadata: { ...web.metadata, namespace: 'ingress' } }];
+  const pods = [...defaultObjects.pods, { ...web, metadata: { ...web.metadata, namespace: 'ingress' } }];
   t.match(explain('10.244.2.7:8080', { pods }, 'ingress/shop')[0], /^ingress\/shop cannot connect to /);
 });
 

@@ -81,6 +81,6 @@ export async function untilEstablished(lab: Lab, name: string): Promise<void> {
   await lab.until('customresourcedefinitions', name, { status: { conditions: isEstablished } });
 }
 
-export function object(properties: object, extraFields: object = {}): object {
+export function objectSchema(properties: object, extraFields: object = {}): object {
   return { type: 'object', properties, ...extraFields };
 }

@@ -133,8 +133,8 @@ async function connect(
   await node.shell(`tar -cC ${plane.directory}/images . | ctr -n k8s.io images import -`);
   const kubeconfig = join(plane.directory, `${name}.conf`);
   writeFileSync(kubeconfig, readFileSync(plane.kubeconfig('admin'), 'utf8').replace('127.0.0.1', planeIp));
-  const objects = plane.client.for<Node>(nodeKind);
-  await objects.create({ apiVersion: 'v1', kind: 'Node', metadata: { name }, spec: { podCIDR } });
+  const nodeClient = plane.client.for<Node>(nodeKind);
+  await nodeClient.create({ apiVersion: 'v1', kind: 'Node', metadata: { name }, spec: { podCIDR } });
   const boot = () => {
     node.daemon(
       'kubelet',
@@ -148,7 +148,7 @@ async function connect(
   };
   boot();
   const isSchedulable = async () => {
-    const { spec, status } = await objects.get(undefined, name);
+    const { spec, status } = await nodeClient.get(undefined, name);
     if (
       spec?.taints === undefined &&
       status?.conditions?.some((condition) => condition.type === 'Ready' && condition.status === 'True')

@@ -146,15 +146,15 @@ t.test('all four kinds of patch', async (t) => {
 });
 
 t.test('the generic object client finds a resource through discovery', async (t) => {
-  const objects = KubernetesObjectApi.makeApiClient(config);
+  const objectApi = KubernetesObjectApi.makeApiClient(config);
   const lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name: 'any', namespace } };
-  await objects.create(lease);
-  const leaseList = await objects.list<V1Lease>('coordination.k8s.io/v1', 'Lease', namespace);
+  await objectApi.create(lease);
+  const leaseList = await objectApi.list<V1Lease>('coordination.k8s.io/v1', 'Lease', namespace);
   t.ok(leaseList.items.some(({ metadata }) => metadata?.name === 'any'));
-  t.match(await objects.patch({ ...lease, metadata: { ...lease.metadata, labels: { a: 'b' } } }), {
+  t.match(await objectApi.patch({ ...lease, metadata: { ...lease.metadata, labels: { a: 'b' } } }), {
     metadata: { labels: { a: 'b' } },
   });
-  await objects.delete(lease);
+  await objectApi.delete(lease);
 });
 
 t.test('errors are Status objects with reason, code and causes', async (t) => {

@@ -20,14 +20,14 @@ const claim = {
   spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
 };
 const securityContext = { runAsNonRoot: true, fsGroup: 999, seccompProfile: { type: 'RuntimeDefault' } };
-const object = (apiVersion: string, kind: string, name: string, spec: object) => ({
+const buildObject = (apiVersion: string, kind: string, name: string, spec: object) => ({
   apiVersion,
   kind,
   metadata: { name, namespace: 'shop' },
   spec,
 });
 const job = (name: string) =>
-  object('batch/v1', 'Job', name, {
+  buildObject('batch/v1', 'Job', name, {
     backoffLimit: 0,
     template: { spec: { restartPolicy: 'Never', containers: [{ name, image: name }] } },
   });
@@ -38,8 +38,8 @@ const cluster = await startCluster({
   podRules: [{ match: { image: 'restore' }, exitCode: 4, log: 'reading\nno such backup' }],
   manifests: [
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop' } },
-    object('v1', 'Service', 'db', { selector: labels, ports: [{ port: 5432, targetPort: 'sql' }] }),
-    object('apps/v1', 'StatefulSet', 'db', {
+    buildObject('v1', 'Service', 'db', { selector: labels, ports: [{ port: 5432, targetPort: 'sql' }] }),
+    buildObject('apps/v1', 'StatefulSet', 'db', {
       replicas: 2,
       serviceName: 'db',
       selector: { matchLabels: labels },

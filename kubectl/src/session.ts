@@ -212,7 +212,7 @@ export class Session {
   }
 
   /** Like send(), for a response that is an object or a list. */
-  async object(request: ApiRequest): Promise<KubeObject> {
+  async requestObject(request: ApiRequest): Promise<KubeObject> {
     const response = await this.send(request);
     if (isKubeObject(response)) return response;
     throw new KubectlError('the server responded with something other than an object');
@@ -226,7 +226,7 @@ export class Session {
     const body = encoder.encode(goJson(method === 'PUT' ? object : { ...object, metadata }));
     return {
       kind,
-      object: await this.object({ method, path, query: { fieldValidation: this.fieldValidation }, body }),
+      object: await this.requestObject({ method, path, query: { fieldValidation: this.fieldValidation }, body }),
     };
   }
 
@@ -238,7 +238,7 @@ export class Session {
     fieldValidation?: string,
   ): Promise<ObjectWithKind> {
     if (this.dryRun === 'client') return { kind, object: patchedLocally({ kind, object }, type, patch) };
-    const patched = await this.object({
+    const patched = await this.requestObject({
       method: 'PATCH',
       path: this.pathOf(kind, object.metadata.namespace, object.metadata.name),
       query: { fieldValidation },

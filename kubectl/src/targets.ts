@@ -170,7 +170,7 @@ export function readTarget(
   const path = session.pathOf(kind, namespace, name);
   const query = { labelSelector, fieldSelector, includeObject: table?.includeObject };
   return session
-    .object({ method: 'GET', path, query, headers: table ? { accept: table.accept } : {} })
+    .requestObject({ method: 'GET', path, query, headers: table ? { accept: table.accept } : {} })
     .catch(async (error: unknown) => {
       if (!(error instanceof ApiError)) throw error;
       // If the namespace does not exist either, report that error instead.

@@ -13,7 +13,7 @@ const unstoredKinds = [
 ];
 /** contract.ts defines ObjectMeta and its parts. */
 const byHand = ['ObjectMeta', 'OwnerReference', 'ManagedFieldsEntry'];
-const objectFields = ['apiVersion', 'kind', 'metadata'];
+const inheritedFields = ['apiVersion', 'kind', 'metadata'];
 const nonStrings = {
   boolean: 'boolean',
   number: 'number',
@@ -34,7 +34,7 @@ export function interfacesOf(schema, resources) {
   const declare = ([type, name]) => {
     const isKind = kinds.includes(type);
     const fields = sortedFields(schema.get(type)).filter(
-      ({ name }) => !(isKind && objectFields.includes(name)),
+      ({ name }) => !(isKind && inheritedFields.includes(name)),
     );
     const lines = fields.map((field) => {
       const key = /^[\w$]+$/.test(field.name) ? field.name : `'${field.name}'`;

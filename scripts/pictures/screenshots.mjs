@@ -39,7 +39,7 @@ const workload = (kind, name, replicas, script) => ({
   },
 });
 const requestLogScript = 'while true; do i=$((i + 1)); echo "$(date +%T) GET /cart/$i 200"; sleep 0.5; done';
-const objects = [
+const sampleObjects = [
   workload('Deployment', 'web', 3, 'sleep 10000'),
   workload('Deployment', 'crashing', 1, 'echo "no DATABASE_URL"; exit 3'),
   workload('StatefulSet', 'db', 2, requestLogScript),
@@ -174,7 +174,7 @@ mkdirSync(folder, { recursive: true });
 if (needsCluster)
   kubelab(
     ['kubectl', 'apply', '-f', '-'],
-    JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }),
+    JSON.stringify({ apiVersion: 'v1', kind: 'List', items: sampleObjects }),
   );
 const browser = await launchChromium();
 const page = await browser.newPage({ viewport: { width: 1280, height: 720 } });

@@ -61,13 +61,13 @@ t.test('a frozen program makes no progress, and a killed one restarts in place',
 
 t.test('a Fault object records its pods, and ignores later label changes', async (t) => {
   const apply = (name: string, target: string) => {
-    const object = {
+    const fault = {
       apiVersion: 'chaos.kubelab.dev/v1',
       kind: 'Fault',
       metadata: { name },
       spec: { kind: 'isolate', target },
     };
-    return sh(`echo '${JSON.stringify(object)}' | kubectl apply -f -; sleep 1`);
+    return sh(`echo '${JSON.stringify(fault)}' | kubectl apply -f -; sleep 1`);
   };
   const status = async (name: string) => JSON.parse(await sh(`kubectl get fault ${name} -o json`)).status;
   await apply('primary', 'role=primary');

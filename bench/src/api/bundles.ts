@@ -108,7 +108,7 @@ function generateCrd(size: CrdSize, group: string): CustomResourceDefinition {
               apiVersion: { type: 'string' },
               kind: { type: 'string' },
               metadata: { type: 'object' },
-              spec: isDescribed ? objectSchema(nodeCount) : withoutDescriptions(objectSchema(nodeCount)),
+              spec: isDescribed ? generateSchema(nodeCount) : withoutDescriptions(generateSchema(nodeCount)),
               status: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },
             },
           },
@@ -122,7 +122,7 @@ function generateCrd(size: CrdSize, group: string): CustomResourceDefinition {
  * Generates an object schema with about `nodes` schema nodes. It is nested as deeply as CRDs that embed a pod
  * template.
  */
-function objectSchema(nodes: number): Schema {
+function generateSchema(nodes: number): Schema {
   const properties: Record<string, Schema> = {};
   let remainingNodes = nodes;
   for (let index = 0; remainingNodes > 0; index += 1) {
@@ -135,8 +135,8 @@ function objectSchema(nodes: number): Schema {
     const nestedNodes = Math.ceil(remainingNodes / 3);
     properties[`section${index}`] =
       index % 2 === 0
-        ? objectSchema(nestedNodes)
-        : { type: 'array', maxItems: 16, items: objectSchema(nestedNodes) };
+        ? generateSchema(nestedNodes)
+        : { type: 'array', maxItems: 16, items: generateSchema(nestedNodes) };
     remainingNodes -= nestedNodes;
   }
   return {

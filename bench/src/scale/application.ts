@@ -7,7 +7,7 @@ const waitOptions = { timeoutMs: 180_000, everyMs: 1_000 };
 const settleMs = 3_000;
 
 /** Returns a Deployment for hollow nodes, and its Service. */
-function objectsOf(name: string): object[] {
+function buildDeploymentAndService(name: string): object[] {
   const labels = { app: name };
   const spec = {
     containers: [{ name: 'main', image: 'shop:1' }],
@@ -53,7 +53,7 @@ export class Application {
   async deploy(): Promise<void> {
     await this.#cluster.kubectl()('create', 'service', 'clusterip', 'lost', '--tcp=80', '-n', 'kube-public');
     for (const name of this.#appNames) {
-      const items = objectsOf(name);
+      const items = buildDeploymentAndService(name);
       await this.#cluster.kubectl().applyText(JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
     }
     await this.untilReady();

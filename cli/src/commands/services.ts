@@ -18,9 +18,9 @@ export const addServices: AddCommand = (program, host, getDataDirectory, withExi
         options: Omit<ServicesOptions, 'name' | 'namespace'> & { namespace?: string },
       ) => {
         const { services } = await import('../actions/access/services.js');
-        const objects =
+        const objectNames =
           name === undefined || options.allNamespaces ? [] : [`service/${name}`, `ingress/${name}`];
-        const namespace = await namespaceOfObject(host, getDataDirectory(), options.namespace, objects);
+        const namespace = await namespaceOfObject(host, getDataDirectory(), options.namespace, objectNames);
         await withExitCode(services(host, getDataDirectory(), { ...options, name, namespace }));
       },
     );

@@ -14,7 +14,7 @@ export interface Operation {
 /** Generates a random object of one kind, and random patches of its spec. */
 interface Subject {
   readonly target: string;
-  object(pick: RandomChoice): object;
+  makeObject(pick: RandomChoice): object;
   change(pick: RandomChoice): object;
 }
 
@@ -36,7 +36,7 @@ const scaled = (pick: RandomChoice) => ({ replicas: pick(0, 1, 2, 3) });
 const workloads: readonly [Subject, ...Subject[]] = [
   {
     target: 'deployments/app',
-    object: (pick) =>
+    makeObject: (pick) =>
       workload('Deployment', 'app', {
         replicas: pick(1, 2),
         strategy: { type: pick('Recreate', 'RollingUpdate') },
@@ -52,7 +52,7 @@ const workloads: readonly [Subject, ...Subject[]] = [
   },
   {
     target: 'statefulsets/app',
-    object: (pick) =>
+    makeObject: (pick) =>
       workload('StatefulSet', 'app', {
         replicas: pick(1, 2),
         serviceName: 'front',
@@ -68,7 +68,7 @@ const workloads: readonly [Subject, ...Subject[]] = [
   },
   {
     target: 'daemonsets/app',
-    object: (pick) =>
+    makeObject: (pick) =>
       workload('DaemonSet', 'app', {
         updateStrategy: pick<object>(
           {},
@@ -81,7 +81,7 @@ const workloads: readonly [Subject, ...Subject[]] = [
   },
   {
     target: 'jobs/app',
-    object: (pick) => ({
+    makeObject: (pick) => ({
       apiVersion: 'batch/v1',
       kind: 'Job',
       metadata: { name: 'app' },
@@ -102,7 +102,7 @@ const workloads: readonly [Subject, ...Subject[]] = [
 const companions: readonly [Subject, ...Subject[]] = [
   {
     target: 'services/front',
-    object: (pick) => ({
+    makeObject: (pick) => ({
       apiVersion: 'v1',
       kind: 'Service',
       metadata: { name: 'front' },
@@ -118,7 +118,7 @@ const companions: readonly [Subject, ...Subject[]] = [
   },
   {
     target: 'poddisruptionbudgets/budget',
-    object: () => ({
+    makeObject: () => ({
       apiVersion: 'policy/v1',
       kind: 'PodDisruptionBudget',
       metadata: { name: 'budget' },
@@ -139,10 +139,10 @@ export function randomOperations(pick: RandomChoice, length: number): Operation[
   };
   const replace = () => {
     const subject = pick(main, companion);
-    return [remove(subject.target, pick('Background', 'Orphan')), create(subject.object(pick))];
+    return [remove(subject.target, pick('Background', 'Orphan')), create(subject.makeObject(pick))];
   };
   const changePod = () => podOperation(pick('delete', 'unready', 'ready', 'succeeded', 'failed'));
-  const operations = [create(main.object(pick)), create(companion.object(pick))];
+  const operations = [create(main.makeObject(pick)), create(companion.makeObject(pick))];
   while (operations.length < length) {
     const makeNextOperation = pick<() => Operation | Operation[]>(
       change(main),

@@ -3,7 +3,7 @@
 
 import { listOf, propertiesOf } from '@kubelab/world/helpers';
 import { areaOf, type Behaviour } from '../contract.js';
-import { anySchema, crdManifest, define, groupOf, object, untilEstablished } from '../custom.js';
+import { anySchema, crdManifest, define, groupOf, objectSchema, untilEstablished } from '../custom.js';
 import type { Lab } from '../lab.js';
 import { absent, expect, including } from '../match.js';
 import type { ApiObject } from '../thing.js';
@@ -68,7 +68,7 @@ export const customResources: readonly Behaviour[] = [
     await lab.untilList(crds, `lab=${lab.id}`, [{ metadata: { name: `cups.${groupOf(lab)}` } }]);
   }),
   check('defaults of a schema show in old objects and are stored in new ones', async (lab) => {
-    const schema = (fields: object) => object({ ...fields, b: { type: 'string' } });
+    const schema = (fields: object) => objectSchema({ ...fields, b: { type: 'string' } });
     const withDefault = schema({ a: { type: 'string', default: 'A' } });
     await define(lab, [{ name: 'v1', schema: schema({ a: { type: 'string' } }) }]);
     await lab.create('labs', { metadata: { name: 'old' } });
@@ -80,7 +80,7 @@ export const customResources: readonly Behaviour[] = [
     expect(await lab.read('labs', 'new'), { a: 'A', c: 'C' });
   }),
   check('custom resources are selected by their fields', async (lab) => {
-    const schema = object({ color: { type: 'string' } });
+    const schema = objectSchema({ color: { type: 'string' } });
     await define(lab, [{ name: 'v1', schema, selectableFields: [{ jsonPath: '.color' }] }]);
     const fieldSelector = 'color=red';
     const watch = await lab.watch('labs', { fieldSelector });
@@ -122,11 +122,11 @@ export const strictness: readonly Behaviour[] = [
     expect(await applyStrictly(lab, 'one', { spec: { any: 'thing' } }), { spec: { any: 'thing' } });
   }),
   check('strict apply takes what the schema has', async (lab) => {
-    await define(lab, [{ name: 'v1', schema: object({ size: { type: 'integer' } }) }]);
+    await define(lab, [{ name: 'v1', schema: objectSchema({ size: { type: 'integer' } }) }]);
     expect(await applyStrictly(lab, 'one', { size: 1 }), { size: 1 });
   }),
   check('strict apply refuses an unknown field', async (lab) => {
-    await define(lab, [{ name: 'v1', schema: object({ size: { type: 'integer' } }) }]);
+    await define(lab, [{ name: 'v1', schema: objectSchema({ size: { type: 'integer' } }) }]);
     const request = applyStrictly(lab, 'one', { size: 1, unknownField: 'a' });
     // Kubernetes returns 500 without a reason.
     const isRefusal = (code: unknown) => code === 400 || code === 500;
@@ -149,7 +149,7 @@ export const strictness: readonly Behaviour[] = [
   }),
   check('strict apply refuses unknown metadata, also of an embedded object', async (lab) => {
     const embedded = { ...anySchema, 'x-kubernetes-embedded-resource': true };
-    await define(lab, [{ name: 'v1', schema: object({ template: embedded }) }]);
+    await define(lab, [{ name: 'v1', schema: objectSchema({ template: embedded }) }]);
     const template = (metadata: object) => ({ template: { apiVersion: 'v1', kind: 'Any', metadata } });
     await applyStrictly(lab, 'one', template({ name: 'inner' }));
     const expectRejected = async (body: object) => {

@@ -2,7 +2,7 @@
 // custom resource.
 
 import { areaOf, type Behaviour } from '../contract.js';
-import { anySchema, define, groupOf, object } from '../custom.js';
+import { anySchema, define, groupOf, objectSchema } from '../custom.js';
 import { kubectl, kubectlOutput } from '../kubectl.js';
 import type { Lab } from '../lab.js';
 import { expect, formatValue } from '../match.js';
@@ -86,7 +86,7 @@ export const openapi: readonly Behaviour[] = [
   check(
     'kubectl takes any field of an object that preserves them',
     async (lab) => {
-      const schema = object({ spec: { ...anySchema, description: 'Holds a recipe' } });
+      const schema = objectSchema({ spec: { ...anySchema, description: 'Holds a recipe' } });
       await define(lab, [{ name: 'v1', schema }]);
       await expectAccepted(lab, { spec: { any: { thing: 1 } } });
       await untilExplained(lab, `labs.${groupOf(lab)}.spec`, [/Holds a recipe/]);
@@ -98,11 +98,11 @@ export const openapi: readonly Behaviour[] = [
     async (lab) => {
       const bars = {
         type: 'array',
-        items: object({ name: { type: 'string' }, age: { type: 'string' } }, { required: ['name'] }),
+        items: objectSchema({ name: { type: 'string' }, age: { type: 'string' } }, { required: ['name'] }),
       };
       const level = { type: 'string', enum: ['low', 'high'] };
-      const spec = object({ bars: { ...bars, description: 'Bars of the lab' }, level });
-      await define(lab, [{ name: 'v1', schema: object({ spec }) }]);
+      const spec = objectSchema({ bars: { ...bars, description: 'Bars of the lab' }, level });
+      await define(lab, [{ name: 'v1', schema: objectSchema({ spec }) }]);
       await expectAccepted(lab, { spec: { bars: [{ name: 'a' }], level: 'low' } });
       await expectRefused(lab, { spec: { unknown: 1 } }, /unknown field "spec\.unknown"/);
       await expectRefused(lab, { spec: { bars: [{ age: '1' }] } }, /[Rr]equired|missing/);

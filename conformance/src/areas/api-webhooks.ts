@@ -13,7 +13,7 @@ import {
   type Verdict,
 } from '../admission.js';
 import { areaOf, type Behaviour } from '../contract.js';
-import { crdManifest, define, groupOf, object, useVersion } from '../custom.js';
+import { crdManifest, define, groupOf, objectSchema, useVersion } from '../custom.js';
 import { kubectl } from '../kubectl.js';
 import type { Lab } from '../lab.js';
 import { absent, expect, including } from '../match.js';
@@ -258,7 +258,7 @@ const mutationChecks: readonly Behaviour[] = [
     expect(await lab.read('labs', 'old'), { apiVersion: `${groupOf(lab)}/v2`, size: 1, hooked: 'yes' });
   }),
   check('fields that webhooks add are pruned by the schema', async (lab) => {
-    await define(lab, [{ name: 'v1', schema: object({ known: string }) }]);
+    await define(lab, [{ name: 'v1', schema: objectSchema({ known: string }) }]);
     const resources = [`${groupOf(lab)}/v1/labs`];
     await install(lab, 'mutating', [
       { name: 'first', answer: () => add('/known', 'yes'), resources },
@@ -311,8 +311,8 @@ function conversion(lab: Lab): object {
 }
 
 function twoVersions(more: object = {}, v2Fields: object = {}) {
-  const v1Version = { name: 'v1', schema: object({ size: string }), ...more };
-  return [v1Version, { name: 'v2', schema: object({ spec: object({ size: string }) }), ...v2Fields }];
+  const v1Version = { name: 'v1', schema: objectSchema({ size: string }), ...more };
+  return [v1Version, { name: 'v2', schema: objectSchema({ spec: objectSchema({ size: string }) }), ...v2Fields }];
 }
 
 const conversions: readonly Behaviour[] = [

@@ -15,7 +15,7 @@ const check = (title: string, run: (lab: Lab) => Promise<void>) => area(title, r
 const checkOnNodes = (title: string, run: (lab: Lab) => Promise<void>) =>
   area(title, run, { needs: ['nodes'] });
 
-const objects: readonly Behaviour[] = [
+const podApiChecks: readonly Behaviour[] = [
   checkOnNodes('a watch tells a pod from creation to deletion', async (lab) => {
     const labelSelector = 'app=pod';
     const watch = await lab.watch('pods', { labelSelector });
@@ -461,7 +461,7 @@ const otherChecks: readonly Behaviour[] = [
 ];
 
 export const pods: readonly Behaviour[] = [
-  ...objects,
+  ...podApiChecks,
   ...generations,
   ...runtimeClasses,
   ...evictions,

@@ -155,8 +155,8 @@ async function apiView(
   kubectl: Kubectl,
   { node, pod, injectedAtMs }: { node: string; pod: string; injectedAtMs: number },
 ): Promise<ContractRow['api']> {
-  const object: Node = JSON.parse(await kubectl('get', 'node', node, '-o', 'json'));
-  const ready = object.status?.conditions?.find(({ type }) => type === 'Ready');
+  const nodeObject: Node = JSON.parse(await kubectl('get', 'node', node, '-o', 'json'));
+  const ready = nodeObject.status?.conditions?.find(({ type }) => type === 'Ready');
   const noticedMs = Date.parse(ready?.lastTransitionTime ?? '') - injectedAtMs;
   if (ready?.status !== 'True') return noticedMs > heartbeatTimeoutMsMin ? 'nodeLost' : 'nodeDown';
   const { status }: Pod = JSON.parse(await kubectl('get', 'pod', pod, '-o', 'json'));

@@ -2,7 +2,7 @@
  * Fixtures for comparing `describe` between the stock and the built-in kubectl. Objects named `rich` set many
  * optional fields, and objects named `plain` set few.
  */
-import { object, signingRequest } from './objects.js';
+import { objectYaml, signingRequest } from './objects.js';
 
 const requirement = '{ key: zone, operator: In, values: [a, b] }';
 const claim = 'accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } }';
@@ -29,7 +29,7 @@ const podSpec = `automountServiceAccountToken: false, nodeSelector: { a: b, c: d
     { name: f, projected: { sources: [{ secret: { name: a } }, { configMap: { name: a } }] } },
     { name: g, ephemeral: { volumeClaimTemplate: { spec: { ${claim} } } } }]`;
 const volume = (name: string, spec: string) =>
-  object(
+  objectYaml(
     'v1 PersistentVolume',
     name,
     `spec: { capacity: { storage: 1Gi }, accessModes: [ReadWriteMany, ReadWriteOnce], ${spec} }`,
@@ -37,16 +37,16 @@ const volume = (name: string, spec: string) =>
 const average = 'target: { type: AverageValue, averageValue: 5 }';
 const cpuUtilization = 'name: cpu, target: { type: Utilization, averageUtilization: 50 }';
 const autoscaler = (name: string, spec: string, status = '') =>
-  object(
+  objectYaml(
     'autoscaling/v2 HorizontalPodAutoscaler',
     name,
     `spec: { scaleTargetRef: { apiVersion: apps/v1, kind: Deployment, name: a }, maxReplicas: 3, ${spec} }, ${status}`,
   );
 
 export const describedObjects = [
-  object('v1 ServiceAccount', 'default'),
-  object('v1 Pod', 'rich', `spec: { ${podSpec} }`),
-  object(
+  objectYaml('v1 ServiceAccount', 'default'),
+  objectYaml('v1 Pod', 'rich', `spec: { ${podSpec} }`),
+  objectYaml(
     'v1 ReplicationController',
     'rich',
     `spec: { template: { metadata: { labels: { a: b, c: d } }, spec: { ${podSpec} } } }`,
@@ -71,62 +71,62 @@ export const describedObjects = [
     `local: { path: /a }, nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [${requirement}, ${requirement}] }] } }`,
   ),
   volume('csi', 'csi: { driver: a, volumeHandle: b, volumeAttributes: { a: b, c: d } }'),
-  object(
+  objectYaml(
     'v1 PersistentVolumeClaim',
     'rich',
     `spec: { ${claim}, dataSource: { kind: PersistentVolumeClaim, name: a } }`,
   ),
-  object('storage.k8s.io/v1 StorageClass', 'plain', 'provisioner: a'),
-  object(
+  objectYaml('storage.k8s.io/v1 StorageClass', 'plain', 'provisioner: a'),
+  objectYaml(
     'storage.k8s.io/v1 StorageClass',
     'rich',
     `provisioner: a, parameters: { a: b }, mountOptions: [ro], allowVolumeExpansion: true,
       allowedTopologies: [{ matchLabelExpressions: [{ key: zone, values: [a] }] }]`,
     'annotations: { storageclass.kubernetes.io/is-default-class: "true" }',
   ),
-  object('storage.k8s.io/v1 VolumeAttributesClass', 'rich', 'driverName: a, parameters: { a: b }'),
-  object(
+  objectYaml('storage.k8s.io/v1 VolumeAttributesClass', 'rich', 'driverName: a, parameters: { a: b }'),
+  objectYaml(
     'storage.k8s.io/v1 CSINode',
     'rich',
     'spec: { drivers: [{ name: a, nodeID: b, allocatable: { count: 2 }, topologyKeys: [zone] }] }',
   ),
-  object(
+  objectYaml(
     'v1 Service',
     'rich',
     `spec: { type: LoadBalancer, ports: [{ name: a, port: 80, nodePort: 30080 }], loadBalancerSourceRanges: [192.0.2.0/24],
       trafficDistribution: PreferClose }, status: { loadBalancer: { ingress: [{ ip: 192.0.2.9 }] } }`,
   ),
-  object(
+  objectYaml(
     'v1 Endpoints',
     'rich',
     'subsets: [{ addresses: [{ ip: 192.0.2.1 }, { ip: 192.0.2.2 }], ports: [{ port: 80 }] }]',
   ),
-  object('discovery.k8s.io/v1 EndpointSlice', 'plain', 'addressType: IPv4'),
-  object(
+  objectYaml('discovery.k8s.io/v1 EndpointSlice', 'plain', 'addressType: IPv4'),
+  objectYaml(
     'discovery.k8s.io/v1 EndpointSlice',
     'rich',
     'addressType: IPv4, ports: [{ port: 80 }], endpoints: [{ addresses: [192.0.2.1], targetRef: { kind: Pod, name: a } }]',
   ),
-  object(
+  objectYaml(
     'networking.k8s.io/v1 IngressClass',
     'rich',
     'spec: { controller: a.example/b, parameters: { kind: A, name: b } }',
   ),
-  object(
+  objectYaml(
     'networking.k8s.io/v1 NetworkPolicy',
     'rich',
     `spec: { podSelector: { matchExpressions: [${requirement}] }, egress: [{}], ingress: [{ ports: [{ port: 80 }],
       from: [{ podSelector: {}, namespaceSelector: {} }, { ipBlock: { cidr: 192.0.2.0/24 } }] }] }`,
   ),
-  object('scheduling.k8s.io/v1 PriorityClass', 'rich', 'value: 5, description: a text'),
+  objectYaml('scheduling.k8s.io/v1 PriorityClass', 'rich', 'value: 5, description: a text'),
   signingRequest,
-  object('v1 LimitRange', 'rich', 'spec: { limits: [{ type: Container, max: { cpu: 2 } }] }'),
-  object(
+  objectYaml('v1 LimitRange', 'rich', 'spec: { limits: [{ type: Container, max: { cpu: 2 } }] }'),
+  objectYaml(
     'v1 ResourceQuota',
     'rich',
     'spec: { hard: { pods: 2 }, scopes: [NotTerminating, BestEffort] }, status: { hard: { pods: 2 } }',
   ),
-  object('coordination.k8s.io/v1 Lease', 'rich', 'spec: { holderIdentity: a }'),
+  objectYaml('coordination.k8s.io/v1 Lease', 'rich', 'spec: { holderIdentity: a }'),
 ];
 
 /** The comparison runs `describe TYPE` for each of these types. */

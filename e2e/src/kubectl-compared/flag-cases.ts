@@ -201,13 +201,13 @@ function lineOf(title: string, flags: readonly string[]): string {
   if (subject === undefined) throw new Error(`the comparison has no arguments for '${title}'`);
   const has = (pattern: RegExp) => flags.some((flag) => pattern.test(flag));
   const isCanI = title === 'auth can-i';
-  const objects = (targets: string) => {
+  const adaptTargets = (targets: string) => {
     if (has(isCanI ? /^--list$/ : /^--(filename|kustomize|raw)=/)) return '';
     if (title === 'expose') return targets;
     return has(/^--(.*selector=|all$)/) ? targets.replace(/ \S+$/, '') : targets;
   };
   const defaultArguments = subject
-    .replace(/<(.*)>/, (_all, targets: string) => objects(targets))
+    .replace(/<(.*)>/, (_all, targets: string) => adaptTargets(targets))
     .replace(/(--[\w-]+)\S*/g, (whole, name: string) => (has(new RegExp(`^${name}(=|$)`)) ? '' : whole));
   return [title, ...flags, defaultArguments].join(' ').replace(/ +/g, ' ').trim();
 }

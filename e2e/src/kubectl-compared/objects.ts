@@ -2,7 +2,7 @@
 
 const meta = (name: string, extraMetadata = '') =>
   `metadata: { name: ${name}, labels: { app: ${name.split('-')[0]} }, ${extraMetadata} }`;
-export const object = (type: string, name: string, fields = '', extraMetadata = '') =>
+export const objectYaml = (type: string, name: string, fields = '', extraMetadata = '') =>
   `{ apiVersion: ${type.split(' ')[0]}, kind: ${type.split(' ')[1]}, ${meta(name, extraMetadata)}, ${fields} }`;
 /** `ResettableCluster` replaces the placeholder uid with the owner's real uid. */
 const owner = (kind: string, name: string) =>
@@ -14,25 +14,25 @@ const workload = (app: string, image?: string) =>
 const available =
   'status: { observedGeneration: 1, replicas: 1, updatedReplicas: 1, readyReplicas: 1, availableReplicas: 1, conditions: [{ type: Available, status: "True" }] }';
 const deployment = (name: string, extraMetadata = '') =>
-  object(
+  objectYaml(
     'apps/v1 Deployment',
     name,
     `spec: { ${workload(name)} }, ${available}`,
     `annotations: { note: old, deployment.kubernetes.io/revision: "3" }, ${extraMetadata}`,
   );
 const revision = (image: string, index: number) =>
-  object(
+  objectYaml(
     'apps/v1 ReplicaSet',
     `web-${index + 1}`,
     `spec: { ${workload('web', image)} }`,
     `annotations: { deployment.kubernetes.io/revision: "${index + 1}", kubernetes.io/change-cause: ${image} }, ${owner('Deployment', 'web')}`,
   );
 const makePod = (name: string, spec: string, extraMetadata = '') =>
-  object('v1 Pod', name, `spec: { ${containers()}, automountServiceAccountToken: false, ${spec} }`, extraMetadata);
+  objectYaml('v1 Pod', name, `spec: { ${containers()}, automountServiceAccountToken: false, ${spec} }`, extraMetadata);
 const evictable = 'nodeName: web, terminationGracePeriodSeconds: 0';
 /** lastTimestamp is far in the future, so that the Event does not expire. */
 const event = (name: string, type: string, day: number, namespace = 'default') =>
-  object(
+  objectYaml(
     'v1 Event',
     name,
     `type: ${type}, reason: Seen, message: a text, count: ${day}, firstTimestamp: "2020-01-01T00:00:00Z", lastTimestamp: "2999-01-0${day}T00:00:00Z", involvedObject: { apiVersion: v1, kind: Pod, name: ${name}, namespace: ${namespace} }`,
@@ -40,7 +40,7 @@ const event = (name: string, type: string, day: number, namespace = 'default') =
   );
 const job = `template: { spec: { restartPolicy: Never, ${containers()} } }`;
 const widget = (name: string, spec: unknown) =>
-  object('example.com/v1 Widget', name, `spec: ${JSON.stringify(spec)}`);
+  objectYaml('example.com/v1 Widget', name, `spec: ${JSON.stringify(spec)}`);
 const rbac = 'rbac.authorization.k8s.io/v1';
 
 /** The document against which the JSONPath cases are evaluated. */
@@ -77,7 +77,7 @@ cQXNnXrHpyCrFMjwSGhaENnJoQDtDA==
 -----END CERTIFICATE REQUEST-----
 `;
 
-export const signingRequest = object(
+export const signingRequest = objectYaml(
   'certificates.k8s.io/v1 CertificateSigningRequest',
   'web',
   `spec: { request: ${btoa(requestPem)}, signerName: a.example/b, usages: [client auth], expirationSeconds: 86400 }`,
@@ -88,50 +88,50 @@ export const signingRequest = object(
  * must precede their dependents.
  */
 export const staticObjects = [
-  object('v1 Namespace', 'other'),
-  object('v1 ServiceAccount', 'default'),
-  object('v1 ServiceAccount', 'default', '', 'namespace: other'),
-  object(
+  objectYaml('v1 Namespace', 'other'),
+  objectYaml('v1 ServiceAccount', 'default'),
+  objectYaml('v1 ServiceAccount', 'default', '', 'namespace: other'),
+  objectYaml(
     'v1 Node',
     'web',
     'spec: { taints: [{ key: old, value: a, effect: NoSchedule }] }, status: { capacity: { cpu: 2, memory: 1Gi } }',
   ),
-  object('v1 Node', 'db', 'spec: { unschedulable: true }'),
+  objectYaml('v1 Node', 'db', 'spec: { unschedulable: true }'),
   deployment('web'),
   deployment('db'),
   deployment('web', 'namespace: other'),
-  object('apps/v1 Deployment', 'paused', `spec: { paused: true, ${workload('paused')} }`),
+  objectYaml('apps/v1 Deployment', 'paused', `spec: { paused: true, ${workload('paused')} }`),
   ...['first', 'second', 'old'].map(revision),
-  object('apps/v1 DaemonSet', 'agent', `spec: { ${workload('agent')} }`),
-  object('apps/v1 StatefulSet', 'store', `spec: { ${workload('store')} }`),
-  object('batch/v1 CronJob', 'web', `spec: { schedule: "0 0 * * *", jobTemplate: { spec: { ${job} } } }`),
-  object('batch/v1 Job', 'web', `spec: { ${job} }`),
+  objectYaml('apps/v1 DaemonSet', 'agent', `spec: { ${workload('agent')} }`),
+  objectYaml('apps/v1 StatefulSet', 'store', `spec: { ${workload('store')} }`),
+  objectYaml('batch/v1 CronJob', 'web', `spec: { schedule: "0 0 * * *", jobTemplate: { spec: { ${job} } } }`),
+  objectYaml('batch/v1 Job', 'web', `spec: { ${job} }`),
   makePod('web', 'nodeName: db'),
   makePod('web', 'nodeName: db', 'namespace: other'),
   makePod('db', `${evictable}, volumes: [{ name: v, emptyDir: {} }]`),
   makePod('agent', evictable, owner('DaemonSet', 'agent')),
-  object('v1 Service', 'front', 'spec: { selector: { app: web }, ports: [{ port: 80 }] }'),
-  object(
+  objectYaml('v1 Service', 'front', 'spec: { selector: { app: web }, ports: [{ port: 80 }] }'),
+  objectYaml(
     'networking.k8s.io/v1 Ingress',
     'web',
     'spec: { tls: [{ secretName: web, hosts: [a.example] }], rules: [{ http: { paths: [{ path: /, pathType: Prefix, backend: { service: { name: front, port: { number: 80 } } } }] } }] }',
   ),
-  object(
+  objectYaml(
     'policy/v1 PodDisruptionBudget',
     'store',
     'spec: { minAvailable: 1, selector: { matchLabels: { app: store } } }',
   ),
-  object('v1 ConfigMap', 'web', 'data: { a-key: old }', 'annotations: { lines: "a\\nb" }'),
-  object('v1 Secret', 'web', 'data: { KEY: b2xk }'),
+  objectYaml('v1 ConfigMap', 'web', 'data: { a-key: old }', 'annotations: { lines: "a\\nb" }'),
+  objectYaml('v1 Secret', 'web', 'data: { KEY: b2xk }'),
   event('web', 'Normal', 1),
   event('db', 'Warning', 2),
   event('web', 'Normal', 3, 'other'),
-  object(
+  objectYaml(
     `${rbac} Role`,
     'reader',
     'rules: [{ apiGroups: ["", apps], resources: [pods, deployments, replicasets, events], verbs: [get, list, watch] }]',
   ),
-  object(
+  objectYaml(
     `${rbac} RoleBinding`,
     'reader',
     'roleRef: { kind: Role, name: reader }, subjects: [{ kind: User, name: ada }]',
@@ -149,40 +149,40 @@ const loggingPodSpec = (lastCommand: string) =>
 
 /** The pods of the cluster that has a kubelet. */
 export const runningObjects = [
-  object('v1 Pod', 'web', loggingPodSpec('true')),
-  object('v1 Pod', 'db', loggingPodSpec('exec sleep 7200')),
+  objectYaml('v1 Pod', 'web', loggingPodSpec('true')),
+  objectYaml('v1 Pod', 'db', loggingPodSpec('exec sleep 7200')),
 ];
 
 const joined = (...documents: string[]) => documents.map((text) => `---\n${text}\n`).join('');
-const manifest = (name: string) => object('apps/v1 Deployment', name, `spec: { ${workload(name, 'new')} }`);
+const manifest = (name: string) => objectYaml('apps/v1 Deployment', name, `spec: { ${workload(name, 'new')} }`);
 const configMapWithBom = (name: string) => `\ufeffapiVersion: v1\nkind: ConfigMap\n${meta(name)}\n`;
 
 export const fixtureFiles: Readonly<Record<string, string>> = {
   'two.yaml': joined(manifest('web'), manifest('db')),
   'one.yaml': joined(manifest('web')),
-  'new.yaml': joined(manifest('new'), object('v1 ConfigMap', 'new', 'data: { a: "<b>", c: null }')),
+  'new.yaml': joined(manifest('new'), objectYaml('v1 ConfigMap', 'new', 'data: { a: "<b>", c: null }')),
   'relabelled.yaml': joined(manifest('db').replace('app: db', 'app: web')),
-  'placed.yaml': joined(object('v1 ConfigMap', 'new', '', 'namespace: other, resourceVersion: "1"')),
+  'placed.yaml': joined(objectYaml('v1 ConfigMap', 'new', '', 'namespace: other, resourceVersion: "1"')),
   'invalid.yaml': joined(
     manifest('web').replace('spec: {', 'spec: { replicas: -1,'),
-    object('v1 ConfigMap', 'new', 'odd: 1'),
+    objectYaml('v1 ConfigMap', 'new', 'odd: 1'),
   ),
   'marks.yaml': `${configMapWithBom('new')}---\n${configMapWithBom('web')}`,
-  'folder/new.yml': joined(object('v1 ConfigMap', 'new')),
+  'folder/new.yml': joined(objectYaml('v1 ConfigMap', 'new')),
   'tree/inner/one.yaml': joined(manifest('web')),
-  'secret.yaml': joined(object('v1 Secret', 'web', 'stringData: { KEY: new, MORE: x }')),
+  'secret.yaml': joined(objectYaml('v1 Secret', 'web', 'stringData: { KEY: new, MORE: x }')),
   'patch.yaml': 'spec: { replicas: 4 }',
   'template.txt': '{{.kind}}\n',
   'settings.env': '\ufeffA=1\r\n# a comment\n\n  B="x y"=z\n',
   'base/kustomization.yaml': 'resources: [two.yaml]\nimages: [{ name: side, newTag: "2" }]\n',
   'base/two.yaml': joined(manifest('web'), manifest('db')),
   'overlay/more.yaml': joined(
-    object('v1 Service', 'front', 'spec: { ports: [{ port: 80 }] }'),
-    object('batch/v1 CronJob', 'web', `spec: { schedule: "@daily", jobTemplate: { spec: { ${job} } } }`),
+    objectYaml('v1 Service', 'front', 'spec: { ports: [{ port: 80 }] }'),
+    objectYaml('batch/v1 CronJob', 'web', `spec: { schedule: "@daily", jobTemplate: { spec: { ${job} } } }`),
     makePod('web', 'volumes: [{ name: a, configMap: { name: a } }, { name: b, secret: { secretName: b } }]'),
   ),
   'overlay/patch.yaml': joined(
-    object(
+    objectYaml(
       'apps/v1 Deployment',
       'web',
       'spec: { template: { spec: { containers: [{ name: app, env: [{ name: B, value: b }] }] } } }',

@@ -176,12 +176,12 @@ function volumeLines(source: Omit<Volume, 'name'>): Lines {
 }
 
 function projectionLines({ serviceAccountToken, configMap, secret, downwardAPI }: VolumeProjection): Lines {
-  const object = configMap ?? secret;
+  const objectReference = configMap ?? secret;
   return [
     optional('TokenExpirationSeconds', serviceAccountToken?.expirationSeconds),
     optional('ConfigMapName', configMap?.name),
     optional('SecretName', secret?.name),
-    object && `Optional:\t${object.optional ?? false}`,
+    objectReference && `Optional:\t${objectReference.optional ?? false}`,
     downwardAPI && 'DownwardAPI:\ttrue',
   ];
 }

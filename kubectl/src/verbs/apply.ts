@@ -47,7 +47,7 @@ export const apply: Verb = {
       requireName(name);
       const [result, outcome] = await (args.has('server-side')
         ? applyOnServer(session, manifest)
-        : applyObject(session, manifest, file));
+        : applyOnClient(session, manifest, file));
       if (result.object.metadata.deletionTimestamp !== undefined && session.dryRun !== 'client')
         session.warn(`Warning: Detected changes to resource ${name} which is currently being deleted.`);
       if (printer === undefined) session.report(result, outcome);
@@ -86,13 +86,13 @@ async function applyOnServer(
 ): Promise<[ObjectWithKind, outcome: string]> {
   const { namespace, name } = object.metadata;
   const path = objectPath(kind, namespace, name);
-  const live = await session.object({ method: 'GET', path }).catch(ignoreNotFound);
+  const live = await session.requestObject({ method: 'GET', path }).catch(ignoreNotFound);
   // Stock kubectl would migrate field ownership from client-side to server-side apply. The built-in kubectl
   // does not support that.
   if (live?.metadata.managedFields?.some(({ manager }) => manager === applyManager))
     throw new RefusedError(`--server-side for ${kind.resource}/${name}, which was applied without it`);
   const applied = await session
-    .object({
+    .requestObject({
       method: 'PATCH',
       path,
       query: {
@@ -112,7 +112,7 @@ async function applyOnServer(
   return [{ kind, object: applied }, 'serverside-applied'];
 }
 
-async function applyObject(
+async function applyOnClient(
   session: Session,
   { kind, object }: ObjectWithKind,
   file: string,
@@ -122,7 +122,7 @@ async function applyObject(
   const subject = `Resource: "${version}, Resource=${kind.resource}", GroupVersionKind: "${version}, Kind=${kind.kind}"\nName: "${name}", Namespace: "${namespace ?? ''}"`;
   const desired = withLastApplied(object);
   const live = await session
-    .object({ method: 'GET', path: objectPath(kind, namespace, name) })
+    .requestObject({ method: 'GET', path: objectPath(kind, namespace, name) })
     .catch(ignoreNotFound)
     .catch(when(`retrieving current configuration of:\n${subject}\nfrom server for:`, file));
   if (live === undefined)

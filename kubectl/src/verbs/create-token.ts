@@ -15,7 +15,7 @@ export const createToken: Verb = {
       expirationSeconds: (args.durationMs('duration') ?? 0) / 1000 || undefined,
     };
     const { status } = await session
-      .object({
+      .requestObject({
         method: 'POST',
         path: `${objectPath(serviceAccountKind, namespace, session.newName())}/token`,
         body: Buffer.from(

@@ -54,7 +54,7 @@ async function diffObject(
   const { namespace, name } = object.metadata;
   requireName(name);
   const live = await session
-    .object({ method: 'GET', path: objectPath(kind, namespace, name) })
+    .requestObject({ method: 'GET', path: objectPath(kind, namespace, name) })
     .catch(ignoreNotFound);
   if (live === undefined)
     return unifiedHunks({

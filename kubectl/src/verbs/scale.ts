@@ -48,7 +48,7 @@ async function setReplicas(session: Session, workload: ObjectWithKind, replicas:
       body: encoder.encode(jsonText({ spec: { replicas } })),
     });
   } else {
-    const currentScale = await session.object({ method: 'GET', path });
+    const currentScale = await session.requestObject({ method: 'GET', path });
     const actual = (isObject(currentScale.spec) && currentScale.spec.replicas) || 0;
     if (actual !== expected) throw new KubectlError(`Expected replicas to be ${expected}, was ${actual}`);
     await session.send({

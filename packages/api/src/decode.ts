@@ -36,7 +36,7 @@ export function decodeAs(
 ): Decoded<JsonObject> {
   const decoder = new Decoder(label, cluster);
   try {
-    return { object: decoder.object(typeName, value, ''), unknownFields: decoder.unknownFields };
+    return { object: decoder.decodeStruct(typeName, value, ''), unknownFields: decoder.unknownFields };
   } catch (error) {
     throw error instanceof MismatchError ? statusErrors.badRequest(`${label}: ${error.text}`) : error;
   }
@@ -116,7 +116,7 @@ class Decoder {
     this.#label = label;
   }
 
-  object(typeName: string, value: unknown, path: string): JsonObject {
+  decodeStruct(typeName: string, value: unknown, path: string): JsonObject {
     if (!isObject(value)) throw new MismatchError({ is: 'object', name: typeName }, value);
     const fields = objectType(typeName);
     const result: JsonObject = {};
@@ -160,18 +160,18 @@ class Decoder {
       const entries = Object.entries(value).map(([key, item]) => {
         const fieldPath = `${path}.${key}`;
         if (!Array.isArray(item))
-          return [key, isObject(item) ? this.object(schemaOfSchemas, item, fieldPath) : undefined];
+          return [key, isObject(item) ? this.decodeStruct(schemaOfSchemas, item, fieldPath) : undefined];
         return [key, item.map((entry) => this.#scalar('string', entry))];
       });
       return Object.fromEntries(entries.filter(([, item]) => item !== undefined));
     }
-    if (isObject(value)) return this.object(schemaOfSchemas, value, path);
+    if (isObject(value)) return this.decodeStruct(schemaOfSchemas, value, path);
     if (name !== 'items') {
       if (typeof value === 'boolean') return value;
       throw this.#badRequest('boolean or JSON schema expected');
     }
     if (!Array.isArray(value)) return undefined;
-    return value.map((item, at) => this.object(schemaOfSchemas, item, `${path}[${at}]`));
+    return value.map((item, at) => this.decodeStruct(schemaOfSchemas, item, `${path}[${at}]`));
   }
 
   #decodeValue(type: FieldType, value: unknown, path: string): unknown {
@@ -188,7 +188,7 @@ class Decoder {
         return map;
       }
       case 'object':
-        return this.object(type.name, value, path);
+        return this.decodeStruct(type.name, value, path);
       default:
         return type satisfies never;
     }

@@ -7,10 +7,10 @@ const objectOf = (name: string, spec: string): KubeObject =>
 t.test('shareParts makes two objects with equal specs refer to the same spec in memory', async (t) => {
   const spec = '{"containers":[{"name":"main"}]}';
   const similar = objectOf('a', spec);
-  const object = objectOf('b', spec);
-  shareParts(object, similar);
-  t.equal(object.spec, similar.spec);
-  t.equal(object.metadata.name, 'b');
+  const pod = objectOf('b', spec);
+  shareParts(pod, similar);
+  t.equal(pod.spec, similar.spec);
+  t.equal(pod.metadata.name, 'b');
 });
 
 t.test('shareParts leaves the JSON of both objects unchanged', async (t) => {

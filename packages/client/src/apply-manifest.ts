@@ -19,7 +19,7 @@ import type { CallContext, KindClient } from './client.js';
  *   that, so such an object is created or merged.
  */
 export async function applyManifest(
-  objects: KindClient<KubeObject>,
+  client: KindClient<KubeObject>,
   target: { readonly namespace?: string | undefined; readonly name: string },
   object: KubeObject,
   context: CallContext & { readonly fieldManager: string },
@@ -28,13 +28,13 @@ export async function applyManifest(
   const isBuiltIn = findKind({ group, version, kind: object.kind }) !== undefined;
   const intent = isBuiltIn ? withoutNullFields(object) : object;
   try {
-    return await objects.patch(target, 'apply', intent, { force: true, ...context });
+    return await client.patch(target, 'apply', intent, { force: true, ...context });
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     if (isUntypedIntent(error) && error.message.includes('duplicate entries for key')) {
       const namespaced = { ...intent, metadata: { ...intent.metadata, namespace: target.namespace } };
-      return objects.patch(target, 'merge', namespaced, context).catch((cause: unknown) => {
-        if (cause instanceof ApiError && cause.code === 404) return objects.create(namespaced, context);
+      return client.patch(target, 'merge', namespaced, context).catch((cause: unknown) => {
+        if (cause instanceof ApiError && cause.code === 404) return client.create(namespaced, context);
         throw cause;
       });
     }
@@ -43,7 +43,7 @@ export async function applyManifest(
     const invalidPaths = new Set(error.status.details?.causes?.map(({ field }) => field));
     const corrected = structuredClone(object);
     if (removeNulls(corrected, '', invalidPaths) === 0) throw error;
-    return applyManifest(objects, target, corrected, context);
+    return applyManifest(client, target, corrected, context);
   }
 }
 

@@ -85,14 +85,14 @@ async function fetchToken(
       `failed to fetch a token from ${url.host}: ${why}`,
     );
   }
-  const reply: unknown = parseObject(await readText(response, tokenBytesMax));
+  const reply: unknown = tryParseJson(await readText(response, tokenBytesMax));
   const token = propertiesOf(reply).token ?? propertiesOf(reply).access_token;
   if (typeof token !== 'string' || !/^[\x21-\x7e]+$/.test(token))
     throw new RegistryError('unavailable', `the token server ${url.host} returned no token`);
   return token;
 }
 
-function parseObject(text: string): unknown {
+function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

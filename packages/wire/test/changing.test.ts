@@ -22,13 +22,13 @@ t.test('listeners are notified only of changed values, also through a derived va
 t.test("an entry's resource is reused until its entry changes or is removed", async (t) => {
   const entries = new Changing<Record<string, number>>({ a: 1, b: 2, c: 3 });
   const closed: string[] = [];
-  const objects = new PerEntry(entries, (name, value) => ({ name, end: () => closed.push(name + value) }));
-  const cached = objects.get('a');
+  const resources = new PerEntry(entries, (name, value) => ({ name, end: () => closed.push(name + value) }));
+  const cached = resources.get('a');
   entries.set({ d: 4, a: 1, b: 5 });
   t.strictSame(closed, ['b2', 'c3']);
-  t.equal(objects.get('a'), cached);
+  t.equal(resources.get('a'), cached);
   t.strictSame(
-    objects.values().map(({ name }) => name),
+    resources.values().map(({ name }) => name),
     ['d', 'a', 'b'],
   );
 });

@@ -236,9 +236,9 @@ export async function serveApiserver(
   const gates = new GateMetrics(world, metrics);
   const authorizer = new Authorizer(storage, (by) => gates.allowed(by), config.authorizationModes);
   const tokens = new Tokens(world, storage, config.tokens ?? defaultTokenConfig());
-  const { checks, ...objects } = createObjectLayer(world, config, { storage, authorizer, services, gates });
-  const { apiObjects, custom } = objects;
-  const apiServices = new ApiServices({ context, tls, clientCaPem: secureTls.caPem, frontProxy, ...objects });
+  const { checks, ...objectLayer } = createObjectLayer(world, config, { storage, authorizer, services, gates });
+  const { apiObjects, custom } = objectLayer;
+  const apiServices = new ApiServices({ context, tls, clientCaPem: secureTls.caPem, frontProxy, ...objectLayer });
   const boundAddress = () => https.address;
   const bootstrap = createBootstrap(world, config, { apiObjects, services, apiServices }, boundAddress);
   let stopping = false;
@@ -297,7 +297,7 @@ export async function serveApiserver(
     for (const part of [faults, ...background]) part.stop();
     await bootstrap.stop();
     await Promise.all([https.close(), wire.close()]);
-    objects.webhooks.close();
+    objectLayer.webhooks.close();
     storage.stop();
     await store.close();
   };

@@ -1,9 +1,9 @@
 import type { Answer as ResourceRecord } from 'dns-packet';
 import t from 'tap';
 import { answerOf } from '../src/zone/answer.js';
-import { objectsOf, shop } from './cluster.js';
+import { createClusterObjects, shop } from './cluster.js';
 
-const objects = objectsOf(shop);
+const objects = createClusterObjects(shop);
 
 /**
  * Resolves a name against the `shop` fixture of cluster.ts, and returns one record per line. `ZONE` stands

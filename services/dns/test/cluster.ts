@@ -10,7 +10,7 @@ export interface Cluster {
 }
 
 /** Implements `ClusterObjects` with plain arrays instead of informers. */
-export function objectsOf({ namespaces, services, slices }: Cluster): ClusterObjects {
+export function createClusterObjects({ namespaces, services, slices }: Cluster): ClusterObjects {
   return {
     hasNamespace: (name) => namespaces.includes(name),
     service: (namespace, name) =>

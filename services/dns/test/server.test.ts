@@ -12,7 +12,7 @@ import { listenForQueries } from '../src/server/listener.adapter.js';
 import { Responder } from '../src/server/responder.js';
 import { FrameDecoder, framed } from '../src/wire/frames.js';
 import type { ClusterObjects } from '../src/zone/objects.js';
-import { objectsOf, service, shop, slice } from './cluster.js';
+import { createClusterObjects, service, shop, slice } from './cluster.js';
 import { startUpstream } from './upstream.js';
 
 fc.configureGlobal({ seed: 1 });
@@ -32,7 +32,7 @@ interface Test {
 async function startServer(
   t: Test,
   servers: readonly Address[] = [],
-  objects: () => ClusterObjects | undefined = () => objectsOf(cluster),
+  objects: () => ClusterObjects | undefined = () => createClusterObjects(cluster),
   faults: readonly DnsFault[] = [],
 ) {
   const telemetry = silentTelemetry(world, 'dns', 'dns-0');
@@ -196,7 +196,7 @@ t.test('the next upstream server is used if the first is unreachable', async (t)
 
 t.test('DNS faults affect only the selected names', async (t) => {
   const startWithFault = (fault: DnsFault) =>
-    startServer(t, [], () => objectsOf(cluster), [{ ...fault, names: ['web'] }]);
+    startServer(t, [], () => createClusterObjects(cluster), [{ ...fault, names: ['web'] }]);
   const message = query('web.shop.svc.ZONE');
   const wrong = await startWithFault({ answer: 'wrong' });
   t.strictSame(dataOf(await queryUdp(wrong.address, message)), ['127.255.255.254']);

@@ -1,6 +1,6 @@
 import type { KubeObject } from '@kubelab/api';
 import type { ChangeRecord, Edit } from '@kubelab/history/changes';
-import type { Evidence, Objects } from '../src/diagnosis/contract.js';
+import type { Evidence, ObjectsByKind } from '../src/diagnosis/contract.js';
 import { toEdits } from '../src/diagnosis/edits.js';
 import { lookUpKind, noRecordedEvidence } from '../src/diagnosis/evidence.js';
 import { refOf } from '../src/diagnosis/findings.js';
@@ -10,8 +10,8 @@ export function evidenceOf(objects: readonly KubeObject[], overrides: Partial<Ev
   return {
     ...noRecordedEvidence,
     nowMs: 0,
-    list: async <Kind extends keyof Objects>(kind: Kind) =>
-      objects.filter((object) => object.kind === kind) as Objects[Kind][],
+    list: async <Kind extends keyof ObjectsByKind>(kind: Kind) =>
+      objects.filter((object) => object.kind === kind) as ObjectsByKind[Kind][],
     redactOutput: async (_pod, text) => text,
     secretType: async () => undefined,
     ...overrides,

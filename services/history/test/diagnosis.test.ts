@@ -12,20 +12,20 @@ const metadata = {
   uid: '1',
   labels: { app: 'web', 'kubernetes.io/service-name': 'web' },
 };
-const object = (kind: string, fields: object): KubeObject => ({
+const createObject = (kind: string, fields: object): KubeObject => ({
   apiVersion: 'v1',
   kind,
   metadata,
   ...fields,
 });
 const service = (spec: object = {}) =>
-  object('Service', { spec: { selector: { app: 'web' }, ports: [{ port: 80 }], ...spec } });
+  createObject('Service', { spec: { selector: { app: 'web' }, ports: [{ port: 80 }], ...spec } });
 const backend = [
-  object('Pod', {
+  createObject('Pod', {
     spec: { containers: [] },
     status: { conditions: [{ type: 'Ready', status: 'True', lastTransitionTime: '1970-01-01T00:00:01Z' }] },
   }),
-  object('EndpointSlice', { ports: [{ port: 80 }], endpoints: [{ addresses: ['10.0.0.1'] }] }),
+  createObject('EndpointSlice', { ports: [{ port: 80 }], endpoints: [{ addresses: ['10.0.0.1'] }] }),
 ];
 
 /** Returns the state and the root cause of each finding. */
@@ -81,15 +81,15 @@ t.test('a Service is broken if its pod does not listen on the port, unless traff
 });
 
 t.test('a pod eviction is reported as the cause of a Service without endpoints', async (t) => {
-  const pod = object('Pod', { status: { phase: 'Failed', reason: 'Evicted', message: 'The disk is full.' } });
+  const pod = createObject('Pod', { status: { phase: 'Failed', reason: 'Evicted', message: 'The disk is full.' } });
   t.equal(await causes('Service', [service(), pod]), 'broken: Pod was evicted: The disk is full');
 });
 
 t.test('an autoscaler is reported as the cause of zero replicas unless scaling is disabled', async (t) => {
   const withCondition = (status: string, reason: string) =>
     causes('Deployment', [
-      object('Deployment', { spec: { replicas: 0 } }),
-      object('HorizontalPodAutoscaler', {
+      createObject('Deployment', { spec: { replicas: 0 } }),
+      createObject('HorizontalPodAutoscaler', {
         spec: { minReplicas: 0, scaleTargetRef: { kind: 'Deployment', name: 'web' } },
         status: { conditions: [{ type: 'ScalingActive', status, reason, message: 'no metrics' }] },
       }),

@@ -14,21 +14,21 @@ const nowMs = 600_000;
 const ago = (seconds: number) => new Date(nowMs - seconds * 1_000).toISOString();
 const labels = { app: 'web' };
 const metadata = { namespace: 'shop', name: 'web', uid: 'owner', creationTimestamp: ago(500) };
-const object = (kind: string, fields: object): KubeObject => ({
+const createObject = (kind: string, fields: object): KubeObject => ({
   apiVersion: 'v1',
   kind,
   metadata,
   ...fields,
 });
 const workload = (kind: string, spec: object, status: object = {}) =>
-  object(kind, { spec: { template: { metadata: { labels } }, ...spec }, status });
-const service = object('Service', { spec: { selector: labels, ports: [] } });
+  createObject(kind, { spec: { template: { metadata: { labels } }, ...spec }, status });
+const service = createObject('Service', { spec: { selector: labels, ports: [] } });
 const statefulSet = workload('StatefulSet', { replicas: 2 });
 
 /** Returns a pod whose only container has run since the pod was created, but is not ready. */
 function podOf(name: string, ageSeconds: number, overrides: { container?: object; status?: object } = {}) {
   const state = { running: { startedAt: ago(ageSeconds) } };
-  return object('Pod', {
+  return createObject('Pod', {
     metadata: {
       ...metadata,
       name,
@@ -45,9 +45,9 @@ function podOf(name: string, ageSeconds: number, overrides: { container?: object
   });
 }
 
-const node = object('Node', { status: { conditions: [{ type: 'Ready', status: 'True' }] } });
+const node = createObject('Node', { status: { conditions: [{ type: 'Ready', status: 'True' }] } });
 const warning = (message: string) =>
-  object('Event', { involvedObject: { uid: 'a' }, reason: 'Unhealthy', message });
+  createObject('Event', { involvedObject: { uid: 'a' }, reason: 'Unhealthy', message });
 
 async function findingOf(kind: Target['kind'], objects: readonly KubeObject[], traffic: Traffic = {}) {
   const evidence = evidenceOf([node, ...objects], { nowMs, traffic: async () => traffic });

@@ -14,16 +14,16 @@ const longValue = `${secretValue} "x"/&horse-battery-staple`;
 const leak = /Zebra|battery|WmVicm/;
 const metadata = { name: 'web', namespace: 'shop', uid: '1', creationTimestamp: '2026-01-01T00:00:10Z' };
 
-const object = (kind: string, fields: object): KubeObject => ({
+const createObject = (kind: string, fields: object): KubeObject => ({
   apiVersion: 'v1',
   kind,
   metadata,
   ...fields,
 });
 const podWith = (container: object, spec: object = {}) =>
-  object('Pod', { spec: { containers: [{ name: 'auth', ...container }], ...spec } });
+  createObject('Pod', { spec: { containers: [{ name: 'auth', ...container }], ...spec } });
 const variable = (name: string, text = secretValue) => podWith({ env: [{ name, value: text }] });
-const setting = (key: string, text = secretValue) => object('ConfigMap', { data: { [key]: text } });
+const setting = (key: string, text = secretValue) => createObject('ConfigMap', { data: { [key]: text } });
 const resourceOf = ({ kind }: KubeObject) => ({ group: '', resource: `${kind.toLowerCase()}s` });
 
 const destinations = {
@@ -35,7 +35,7 @@ const destinations = {
 
 /** Each object, with the destinations that show its value. */
 const fields: readonly (readonly [KubeObject, ...(keyof typeof destinations)[]])[] = [
-  [object('Secret', { data: { colour: secretValue } })],
+  [createObject('Secret', { data: { colour: secretValue } })],
   ...['DB_PW', 'JWT', 'KEY', 'DB_PASS', 'PGPASSWORD', 'apiKey', 'SENTRY_DSN'].map(
     (name) => [variable(name)] as const,
   ),
@@ -59,8 +59,8 @@ const fields: readonly (readonly [KubeObject, ...(keyof typeof destinations)[]])
   [variable('COLOUR'), 'history', 'report'],
   [podWith({ args: ['--colour', secretValue] }), 'history', 'report'],
   [setting('colour'), 'live', 'history', 'report'],
-  [object('Pod', { metadata: { labels: { env: secretValue } } }), 'live', 'history', 'report'],
-  [object('Service', { spec: { selector: { env: secretValue } } }), 'live', 'history', 'report'],
+  [createObject('Pod', { metadata: { labels: { env: secretValue } } }), 'live', 'history', 'report'],
+  [createObject('Service', { spec: { selector: { env: secretValue } } }), 'live', 'history', 'report'],
   [podWith({ image: `auth:${secretValue}@sha256:ab` }), 'live', 'history', 'report'],
   [
     podWith({ env: [{ name: 'DB_PW', valueFrom: { secretKeyRef: { key: secretValue } } }] }),
@@ -85,7 +85,7 @@ t.test('each destination shows only the fields that its policy allows', async (t
   }
 });
 
-const secret = object('Secret', { data: { short: btoa(secretValue), long: btoa(longValue) } });
+const secret = createObject('Secret', { data: { short: btoa(secretValue), long: btoa(longValue) } });
 const podWithSecret = podWith({ command: ['servr'], envFrom: [{ secretRef: { name: 'web' } }] });
 
 function createEvidence(objects: readonly KubeObject[], readsSecrets: boolean) {
@@ -122,7 +122,7 @@ t.test('no destination shows a Secret that a runtime, hook, probe or Event quote
   for (const [reason, message, retained] of messages) {
     const status = { state: { waiting: { reason, message } }, lastState: { terminated: { message } } };
     const pod = { ...podWithSecret, status: { containerStatuses: [status] } };
-    const event = object('Event', {
+    const event = createObject('Event', {
       type: 'Warning',
       reason,
       message,
@@ -150,7 +150,7 @@ t.test('a log line is shown only if every credential of its pod is known', async
   const shown = (pod: KubeObject, ...secrets: KubeObject[]) =>
     createEvidence(secrets, true).redactOutput(pod as Pod, `login with ${secretValue} failed`);
   const managedFields = [{ time: '2026-01-01T00:00:11Z' }];
-  const rotated = object('Secret', {
+  const rotated = createObject('Secret', {
     metadata: { ...metadata, managedFields },
     data: { short: btoa('new') },
   });

@@ -30,9 +30,9 @@ export class DeniedPorts {
     this.#reported.add(key);
     const [oldest = ''] = this.#reported;
     if (this.#reported.size > reportedMax) this.#reported.delete(oldest);
-    const object = find(key);
-    if (object !== undefined)
-      record(object, { type: 'Warning', reason: 'PortDenied', message: lowPortsAdvice });
+    const serviceObject = find(key);
+    if (serviceObject !== undefined)
+      record(serviceObject, { type: 'Warning', reason: 'PortDenied', message: lowPortsAdvice });
   }
 }
 

@@ -50,10 +50,10 @@ export class SteadyWriter {
         const transport = idleConnection ?? connect();
         idleConnection = undefined;
         this.#pendingSinceMs ??= clock.nowMs();
-        const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: `write-${tickCount}` } };
+        const configMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: `write-${tickCount}` } };
         const request = {
           path: '/api/v1/namespaces/default/configmaps',
-          body: Buffer.from(JSON.stringify(object)),
+          body: Buffer.from(JSON.stringify(configMap)),
         };
         try {
           await transport.request({

@@ -7,16 +7,16 @@ import type { Task } from '../pods/system/contract.js';
 
 type Labels = Readonly<Record<string, string>>;
 
-const object = (type: string, name: string, spec: object, labels?: Labels) => {
+const makeObject = (type: string, name: string, spec: object, labels?: Labels) => {
   const [apiVersion, kind] = type.split(' ');
   return { apiVersion, kind, metadata: { name, labels }, spec };
 };
 const makePod = (name: string, container: object, spec: object = {}) =>
-  object('v1 Pod', name, { containers: [{ name, ...container }], ...spec });
+  makeObject('v1 Pod', name, { containers: [{ name, ...container }], ...spec });
 const service = (name: string, selector: Labels, spec: object = {}) =>
-  object('v1 Service', name, { selector, ports: [{ port: 80 }], ...spec }, selector);
+  makeObject('v1 Service', name, { selector, ports: [{ port: 80 }], ...spec }, selector);
 const workload = (kind: string, name: string, labels: Labels, container: object, spec: object = {}) =>
-  object(
+  makeObject(
     `apps/v1 ${kind}`,
     name,
     {
@@ -68,13 +68,13 @@ const examples = new Map(
       { image: 'redis', volumeMounts: [{ name: 'data', mountPath: '/data/redis' }] },
       { volumes: [{ name: 'data' }] },
     ),
-    'pods/storage/pv-volume': object('v1 PersistentVolume', 'task-pv-volume', {
+    'pods/storage/pv-volume': makeObject('v1 PersistentVolume', 'task-pv-volume', {
       storageClassName: 'manual',
       capacity: { storage: '10Gi' },
       accessModes: ['ReadWriteOnce'],
       hostPath: { path: '/mnt/data' },
     }),
-    'pods/storage/pv-claim': object('v1 PersistentVolumeClaim', 'task-pv-claim', {
+    'pods/storage/pv-claim': makeObject('v1 PersistentVolumeClaim', 'task-pv-claim', {
       storageClassName: 'manual',
       ...pvcSpec('3Gi'),
     }),
@@ -94,7 +94,7 @@ const examples = new Map(
     'controllers/frontend': workload('ReplicaSet', 'frontend', { tier: 'frontend' }, nginx(), {
       replicas: 3,
     }),
-    'controllers/job': object(
+    'controllers/job': makeObject(
       'batch/v1 Job',
       'pi',
       job(
@@ -106,7 +106,7 @@ const examples = new Map(
         'Never',
       ),
     ),
-    'application/job/cronjob': object('batch/v1 CronJob', 'hello', {
+    'application/job/cronjob': makeObject('batch/v1 CronJob', 'hello', {
       schedule: '* * * * *',
       jobTemplate: {
         spec: job({ name: 'hello', ...script('echo "Hello, $HOSTNAME ran on schedule"') }, 'OnFailure'),
@@ -136,7 +136,7 @@ const examples = new Map(
       replicas: 2,
     }),
     'service/networking/nginx-svc': service('my-nginx', { run: 'my-nginx' }),
-    'service/networking/nginx-policy': object('networking.k8s.io/v1 NetworkPolicy', 'access-nginx', {
+    'service/networking/nginx-policy': makeObject('networking.k8s.io/v1 NetworkPolicy', 'access-nginx', {
       podSelector: { matchLabels: { app: 'nginx' } },
       ingress: [{ from: [{ podSelector: { matchLabels: { access: 'true' } } }] }],
     }),

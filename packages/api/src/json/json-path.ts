@@ -7,7 +7,7 @@ import { fail, JsonPathError, type Path, parseTemplate, type Step } from './json
 export type JsonPath = (value: unknown) => unknown[];
 
 /** Steps such as `..a..a` and `[0,0]` multiply their results. A search fails after this many values. */
-const objectValuesMax = 200_000;
+const pathValuesMax = 200_000;
 const templateValuesMax = 20_000_000;
 const rangeDepthMax = 100;
 
@@ -33,7 +33,7 @@ export function parseJsonPath(
   const [path] = emptyOnError(() => parseTemplate(`{${text}}`, isForgiving));
   if (path === undefined || path.some(({ is }) => is === 'word' || (isForgiving && is === 'constant')))
     return undefined;
-  return (value) => emptyOnError(() => new Search(isForgiving, objectValuesMax).follow(path, [value]));
+  return (value) => emptyOnError(() => new Search(isForgiving, pathValuesMax).follow(path, [value]));
 }
 
 /** Prints a result as `kubectl get -o jsonpath` does. */

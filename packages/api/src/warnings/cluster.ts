@@ -9,16 +9,16 @@ import { labelWarnings } from './node-labels.js';
 const mountableKey = 'kubernetes.io/enforce-mountable-secrets';
 
 export const nodeWarner: Warner<Node> = {
-  *warnings(object) {
-    if (object.fields.spec?.externalID)
+  *warnings(node) {
+    if (node.fields.spec?.externalID)
       yield 'spec.externalID: this field is deprecated, and is unused by Kubernetes';
-    yield* object.at('spec').each('podCIDRs').flatMap(cidrWarnings);
+    yield* node.at('spec').each('podCIDRs').flatMap(cidrWarnings);
   },
 };
 
 export const serviceAccountWarner: Warner<ServiceAccount> = {
-  *warnings(object, old) {
-    const annotation = object.at('metadata').at('annotations').ifSet(mountableKey);
+  *warnings(serviceAccount, old) {
+    const annotation = serviceAccount.at('metadata').at('annotations').ifSet(mountableKey);
     if (annotation && old?.metadata.annotations?.[mountableKey] === undefined)
       yield `${annotation.path}: deprecated in v1.32+; prefer separate namespaces to isolate access to mounted secrets`;
   },
@@ -54,8 +54,8 @@ function missingKey(types: readonly string[]): string | undefined {
 }
 
 export const runtimeClassWarner: Warner<RuntimeClass> = {
-  warnings(object) {
-    const selector = object.at('scheduling').at('nodeSelector');
+  warnings(runtimeClass) {
+    const selector = runtimeClass.at('scheduling').at('nodeSelector');
     return selector.entries().flatMap(([key]) => labelWarnings(key.reportedAt(selector), ''));
   },
 };

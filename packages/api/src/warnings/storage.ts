@@ -61,13 +61,13 @@ function classWarnings({ fields }: Cursor<KubeObject>): string[] {
 }
 
 export const claimWarner: Warner<PersistentVolumeClaim> = {
-  warnings: (object) => [...classWarnings(object), ...claimWarnings(object.at('spec'))],
+  warnings: (pvc) => [...classWarnings(pvc), ...claimWarnings(pvc.at('spec'))],
 };
 
 export const volumeWarner: Warner<PersistentVolume> = {
-  *warnings(object) {
-    const spec = object.at('spec');
-    yield* classWarnings(object);
+  *warnings(volume) {
+    const spec = volume.at('spec');
+    yield* classWarnings(volume);
     if (spec.fields.persistentVolumeReclaimPolicy === 'Recycle')
       yield 'spec.persistentVolumeReclaimPolicy: The Recycle reclaim policy is deprecated. ' +
         'Instead, the recommended approach is to use dynamic provisioning.';
@@ -78,8 +78,8 @@ export const volumeWarner: Warner<PersistentVolume> = {
 };
 
 export const storageClassWarner: Warner<StorageClass> = {
-  warnings: (object) =>
-    object
+  warnings: (storageClass) =>
+    storageClass
       .each('allowedTopologies')
       .flatMap((term) => term.each('matchLabelExpressions'))
       .flatMap((expression) => labelWarnings(expression.at('key'), '')),

@@ -4,7 +4,7 @@ import { type CustomResourceDefinition, crdKind, type Schema, validate } from '.
 const stringSchema = { type: 'string' };
 const root = 'spec.validation.openAPIV3Schema';
 const spec = `${root}.properties[spec]`;
-const object = (properties: Record<string, Schema>, overrides: Schema = {}): Schema => ({
+const objectSchema = (properties: Record<string, Schema>, overrides: Schema = {}): Schema => ({
   type: 'object',
   properties,
   ...overrides,
@@ -18,7 +18,7 @@ function crdWith(overrides: Partial<Spec> = {}, version: Partial<Version> = {}, 
     name: 'v1',
     served: true,
     storage: true,
-    schema: { openAPIV3Schema: object({ spec: { type: 'object' } }) },
+    schema: { openAPIV3Schema: objectSchema({ spec: { type: 'object' } }) },
     ...version,
   };
   return {
@@ -47,7 +47,7 @@ const version = (name: string, overrides: Partial<Version> = {}): Version => ({
   name,
   served: true,
   storage: false,
-  schema: { openAPIV3Schema: object({ spec: { type: 'object' } }) },
+  schema: { openAPIV3Schema: objectSchema({ spec: { type: 'object' } }) },
   ...overrides,
 });
 
@@ -231,8 +231,8 @@ const schemas: readonly (readonly [schema: Schema, findings: readonly string[]])
     { type: 'string', oneOf: [{ nullable: true }] },
     [`${spec}.oneOf[0].nullable: Forbidden: must be false to be structural`],
   ],
-  [object({ a: stringSchema }, { anyOf: [{ properties: { a: { minLength: 1 } } }] }), []],
-  [object({ a: stringSchema }, { anyOf: [{ properties: { b: { minLength: 1 } } }] }), []],
+  [objectSchema({ a: stringSchema }, { anyOf: [{ properties: { a: { minLength: 1 } } }] }), []],
+  [objectSchema({ a: stringSchema }, { anyOf: [{ properties: { b: { minLength: 1 } } }] }), []],
   [{ type: 'object', additionalProperties: false }, []],
   [
     { type: 'array', items: stringSchema, uniqueItems: true },
@@ -241,7 +241,7 @@ const schemas: readonly (readonly [schema: Schema, findings: readonly string[]])
     ],
   ],
   [
-    object({ a: stringSchema }, { additionalProperties: { type: 'string' } }),
+    objectSchema({ a: stringSchema }, { additionalProperties: { type: 'string' } }),
     [`${spec}.additionalProperties: Forbidden: additionalProperties and properties are mutual exclusive`],
   ],
   [
@@ -269,7 +269,7 @@ const schemas: readonly (readonly [schema: Schema, findings: readonly string[]])
     ],
   ],
   [
-    { type: 'array', items: object({}), 'x-kubernetes-list-type': 'map' },
+    { type: 'array', items: objectSchema({}), 'x-kubernetes-list-type': 'map' },
     [
       `${spec}.x-kubernetes-list-map-keys: Required value: must not be empty if x-kubernetes-list-type is map`,
     ],
@@ -277,7 +277,7 @@ const schemas: readonly (readonly [schema: Schema, findings: readonly string[]])
   [
     {
       type: 'array',
-      items: object({ a: stringSchema }),
+      items: objectSchema({ a: stringSchema }),
       'x-kubernetes-list-type': 'map',
       'x-kubernetes-list-map-keys': ['a'],
     },
@@ -288,7 +288,7 @@ const schemas: readonly (readonly [schema: Schema, findings: readonly string[]])
   [
     {
       type: 'array',
-      items: object({ a: stringSchema }, { required: ['a'] }),
+      items: objectSchema({ a: stringSchema }, { required: ['a'] }),
       'x-kubernetes-list-type': 'map',
       'x-kubernetes-list-map-keys': ['a', 'b'],
     },
@@ -297,7 +297,7 @@ const schemas: readonly (readonly [schema: Schema, findings: readonly string[]])
     ],
   ],
   [
-    { type: 'array', items: object({}), 'x-kubernetes-list-type': 'set' },
+    { type: 'array', items: objectSchema({}), 'x-kubernetes-list-type': 'set' },
     [
       `${spec}.items.x-kubernetes-map-type: Invalid value: null: must be atomic as item of a list with x-kubernetes-list-type=set`,
     ],
@@ -341,31 +341,31 @@ const schemas: readonly (readonly [schema: Schema, findings: readonly string[]])
     [`${spec}.default: Invalid value: "string":  in body must be of type integer: "string"`],
   ],
   [
-    object({ a: stringSchema }, { default: { b: 1 } }),
+    objectSchema({ a: stringSchema }, { default: { b: 1 } }),
     [`${spec}.default: Invalid value: {"b":1}: must not have unknown fields`],
   ],
 ];
 
 t.test('schemas must be structural', async (t) => {
   for (const [schema, expectedErrors] of schemas) {
-    const crd = crdWith({}, { schema: { openAPIV3Schema: object({ spec: schema }) } });
+    const crd = crdWith({}, { schema: { openAPIV3Schema: objectSchema({ spec: schema }) } });
     t.strictSame(validationErrors(crd), expectedErrors, JSON.stringify(schema));
   }
   const roots: readonly (readonly [Schema, readonly string[]])[] = [
     [{ type: 'string' }, [`${root}.type: Invalid value: "string": must be object at the root`]],
     [{ properties: {} }, [`${root}.type: Required value: must not be empty at the root`]],
-    [object({ metadata: object({ name: { type: 'string', pattern: '^a' } }) }), []],
+    [objectSchema({ metadata: objectSchema({ name: { type: 'string', pattern: '^a' } }) }), []],
     [
-      object({ metadata: object({ labels: { type: 'object' } }) }),
+      objectSchema({ metadata: objectSchema({ labels: { type: 'object' } }) }),
       [
         `${root}.properties[metadata]: Forbidden: must not specify anything other than name and generateName, but metadata is implicitly specified`,
       ],
     ],
     [
-      object({ kind: { type: 'integer' } }),
+      objectSchema({ kind: { type: 'integer' } }),
       [`${root}.properties[kind].type: Invalid value: "integer": must be string`],
     ],
-    [{ ...object({}), nullable: true }, [`${root}.nullable: Forbidden: nullable cannot be true at the root`]],
+    [{ ...objectSchema({}), nullable: true }, [`${root}.nullable: Forbidden: nullable cannot be true at the root`]],
   ];
   for (const [schema, expectedErrors] of roots)
     t.strictSame(
@@ -378,7 +378,7 @@ t.test('schemas must be structural', async (t) => {
 t.test('errors name the version if the schemas of the versions differ', async (t) => {
   const versions = [
     version('v1', { storage: true }),
-    version('v2', { schema: { openAPIV3Schema: object({ spec: {} }) } }),
+    version('v2', { schema: { openAPIV3Schema: objectSchema({ spec: {} }) } }),
   ];
   t.strictSame(validationErrors(crdWith({ versions })), [
     'spec.versions[1].schema.openAPIV3Schema.properties[spec].type: Required value: must not be empty for specified object fields',
@@ -393,7 +393,7 @@ t.test('a webhook path with thousands of invalid segments produces only ten erro
 });
 
 t.test('fields in anyOf at the root must also be described outside of it', async (t) => {
-  const openAPIV3Schema = object({ a: stringSchema }, { anyOf: [{ properties: { b: { minLength: 1 } } }] });
+  const openAPIV3Schema = objectSchema({ a: stringSchema }, { anyOf: [{ properties: { b: { minLength: 1 } } }] });
   t.strictSame(validationErrors(crdWith({}, { schema: { openAPIV3Schema } })), [
     `${root}.properties[b]: Required value: because it is defined in ${root}.anyOf[0].properties[b]`,
   ]);

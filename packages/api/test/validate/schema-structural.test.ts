@@ -16,7 +16,7 @@ const stringType = { type: 'string' };
 const integer = { type: 'integer' };
 const number = { type: 'number' };
 const bool = { type: 'boolean' };
-const object = (properties: Record<string, Schema>, overrides: Schema = {}): Schema => ({
+const objectSchema = (properties: Record<string, Schema>, overrides: Schema = {}): Schema => ({
   type: 'object',
   properties,
   ...overrides,
@@ -52,7 +52,7 @@ const validationCases: readonly (readonly [schema: Schema, value: unknown, findi
   [number, 1.5, []],
   [bool, false, []],
   [bool, 'true', [wrongType('boolean', 'string')]],
-  [object({}), [], [wrongType('object', 'array')]],
+  [objectSchema({}), [], [wrongType('object', 'array')]],
   [listSchema(stringType), {}, [wrongType('array', 'object')]],
   [intOrString, 5, []],
   [intOrString, '50%', []],
@@ -90,10 +90,10 @@ const validationCases: readonly (readonly [schema: Schema, value: unknown, findi
   [map(stringType, { minProperties: 1 }), {}, [shouldError(0, 'have at least 1 properties')]],
   [map(stringType, { maxProperties: 1 }), { a: 'a', b: 'b' }, ['x: Too many: 2: must have at most 1 item']],
   [map(integer), { a: 'b' }, ['x.a: Invalid value: "string": x.a in body must be of type integer: "string"']],
-  [object({ a: stringType }, { required: ['a', 'b'] }), {}, ['x.a: Required value', 'x.b: Required value']],
-  [object({ a: { ...stringType, default: 'd' } }, { required: ['a'] }), {}, ['x.a: Required value']],
+  [objectSchema({ a: stringType }, { required: ['a', 'b'] }), {}, ['x.a: Required value', 'x.b: Required value']],
+  [objectSchema({ a: { ...stringType, default: 'd' } }, { required: ['a'] }), {}, ['x.a: Required value']],
   [
-    object({ a: object({ b: integer }) }),
+    objectSchema({ a: objectSchema({ b: integer }) }),
     { a: { b: 'c' } },
     ['x.a.b: Invalid value: "string": x.a.b in body must be of type integer: "string"'],
   ],
@@ -131,11 +131,11 @@ const validationCases: readonly (readonly [schema: Schema, value: unknown, findi
     [compositeError('validate one and only one schema (oneOf). Found 2 valid alternatives')],
   ],
   [
-    object({ a: stringType, b: stringType }, { oneOf: [{ required: ['a'] }, { required: ['b'] }] }),
+    objectSchema({ a: stringType, b: stringType }, { oneOf: [{ required: ['a'] }, { required: ['b'] }] }),
     {},
     [compositeError('validate one and only one schema (oneOf). Found none valid'), 'x.a: Required value'],
   ],
-  [object({ a: stringType, b: stringType }, { oneOf: [{ required: ['a'] }, { required: ['b'] }] }), { b: 'b' }, []],
+  [objectSchema({ a: stringType, b: stringType }, { oneOf: [{ required: ['a'] }, { required: ['b'] }] }), { b: 'b' }, []],
   [
     { ...integer, allOf: [{ minimum: 3 }, { multipleOf: 2 }] },
     1,
@@ -153,12 +153,12 @@ const validationCases: readonly (readonly [schema: Schema, value: unknown, findi
   [{ ...integer, not: { enum: [4] } }, 4, [compositeError('not validate the schema (not)')]],
   [{ ...integer, not: { enum: [4] } }, 5, []],
   [preserveUnknown, { any: ['thing'] }, []],
-  [object({ constructor: stringType }), { toString: 1 }, []],
+  [objectSchema({ constructor: stringType }), { toString: 1 }, []],
 ];
 
 t.test("values are validated with Kubernetes' error messages", async (t) => {
   for (const [schema, value, expectedErrors] of validationCases) {
-    const errors = schemaValueErrors(object({ x: schema }), { x: value });
+    const errors = schemaValueErrors(objectSchema({ x: schema }), { x: value });
     t.strictSame(
       errors.map(({ field, message }) => `${field}: ${message}`),
       expectedErrors,
@@ -168,11 +168,11 @@ t.test("values are validated with Kubernetes' error messages", async (t) => {
 });
 
 t.test('unchanged invalid values do not prevent an update', async (t) => {
-  const schema = object({
-    spec: object({
+  const schema = objectSchema({
+    spec: objectSchema({
       a: { ...stringType, pattern: '^a$' },
       b: integer,
-      items: listSchema(object({ name: stringType, v: { ...integer, minimum: 5 } }), {
+      items: listSchema(objectSchema({ name: stringType, v: { ...integer, minimum: 5 } }), {
         'x-kubernetes-list-type': 'map',
         'x-kubernetes-list-map-keys': ['name'],
       }),
@@ -215,63 +215,63 @@ const prunings: readonly (readonly [
   left: unknown,
   paths: readonly string[],
 ])[] = [
-  [object({ a: stringType }), { a: 'a', b: 'b' }, { a: 'a' }, ['b']],
-  [object({ a: object({ b: stringType }) }), { a: { b: 'b', c: 1 } }, { a: { b: 'b' } }, ['a.c']],
+  [objectSchema({ a: stringType }), { a: 'a', b: 'b' }, { a: 'a' }, ['b']],
+  [objectSchema({ a: objectSchema({ b: stringType }) }), { a: { b: 'b', c: 1 } }, { a: { b: 'b' } }, ['a.c']],
   [
-    object({ a: listSchema(object({ b: stringType })) }),
+    objectSchema({ a: listSchema(objectSchema({ b: stringType })) }),
     { a: [{ b: 'b', c: 1 }, { c: 1 }] },
     { a: [{ b: 'b' }, {}] },
     ['a[0].c', 'a[1].c'],
   ],
   [
-    object({ a: map(object({ b: stringType })) }),
+    objectSchema({ a: map(objectSchema({ b: stringType })) }),
     { a: { k: { b: 'b', c: 1 } } },
     { a: { k: { b: 'b' } } },
     ['a.k.c'],
   ],
-  [object({ a: { type: 'object' } }), { a: { b: 1 } }, { a: {} }, ['a.b']],
-  [object({ a: preserveUnknown }), { a: { b: { c: [1] } } }, { a: { b: { c: [1] } } }, []],
+  [objectSchema({ a: { type: 'object' } }), { a: { b: 1 } }, { a: {} }, ['a.b']],
+  [objectSchema({ a: preserveUnknown }), { a: { b: { c: [1] } } }, { a: { b: { c: [1] } } }, []],
   [
-    object({ a: { ...preserveUnknown, properties: { b: object({ c: stringType }) } } }),
+    objectSchema({ a: { ...preserveUnknown, properties: { b: objectSchema({ c: stringType }) } } }),
     { a: { x: 1, b: { c: 'c', d: 1 } } },
     { a: { x: 1, b: { c: 'c' } } },
     ['a.b.d'],
   ],
   [
-    object({ a: { type: 'object', additionalProperties: true } }),
+    objectSchema({ a: { type: 'object', additionalProperties: true } }),
     { a: { b: { c: 1 } } },
     { a: { b: { c: 1 } } },
     [],
   ],
   [
-    object({ a: embedded }),
+    objectSchema({ a: embedded }),
     { a: { apiVersion: 'v1', kind: 'K', metadata: { name: 'n' }, spec: {} } },
     { a: { apiVersion: 'v1', kind: 'K', metadata: { name: 'n' }, spec: {} } },
     [],
   ],
   [
-    object({ a: object({ spec: object({}) }, { 'x-kubernetes-embedded-resource': true }) }),
+    objectSchema({ a: objectSchema({ spec: objectSchema({}) }, { 'x-kubernetes-embedded-resource': true }) }),
     { a: { apiVersion: 'v1', kind: 'K', metadata: { labels: { a: 'b' } }, spec: { x: 1 }, other: 1 } },
     { a: { apiVersion: 'v1', kind: 'K', metadata: { labels: { a: 'b' } }, spec: {} } },
     ['a.other', 'a.spec.x'],
   ],
   [
-    object({}),
+    objectSchema({}),
     { apiVersion: 'v1', kind: 'K', metadata: { name: 'n' }, spec: 1 },
     { apiVersion: 'v1', kind: 'K', metadata: { name: 'n' } },
     ['spec'],
   ],
-  [object({ a: stringType }), { a: { b: 1 } }, { a: {} }, ['a.b']],
-  [object({ a: stringType }), { constructor: 1, __proto__x: 2 }, {}, ['__proto__x', 'constructor']],
-  [object({ a: intOrString }), { a: 5 }, { a: 5 }, []],
+  [objectSchema({ a: stringType }), { a: { b: 1 } }, { a: {} }, ['a.b']],
+  [objectSchema({ a: stringType }), { constructor: 1, __proto__x: 2 }, {}, ['__proto__x', 'constructor']],
+  [objectSchema({ a: intOrString }), { a: 5 }, { a: 5 }, []],
   [
-    object({ a: listSchema(object({ b: object({}) }), { 'x-kubernetes-preserve-unknown-fields': true }) }),
+    objectSchema({ a: listSchema(objectSchema({ b: objectSchema({}) }), { 'x-kubernetes-preserve-unknown-fields': true }) }),
     { a: [{ b: { c: 1 }, d: 1 }] },
     { a: [{ b: {}, d: 1 }] },
     ['a[0].b.c'],
   ],
   [
-    object({ a: { ...preserveUnknown, 'x-kubernetes-embedded-resource': true } }),
+    objectSchema({ a: { ...preserveUnknown, 'x-kubernetes-embedded-resource': true } }),
     {
       a: {
         kind: 'Any',
@@ -296,47 +296,47 @@ const prunings: readonly (readonly [
 
 t.test('unknown fields are pruned', async (t) => {
   for (const [schema, value, pruned, paths] of prunings) {
-    const object = deepClone(value);
-    t.strictSame(prune(schema, object, true), paths, JSON.stringify(value));
-    t.strictSame(object, pruned);
+    const copy = deepClone(value);
+    t.strictSame(prune(schema, copy, true), paths, JSON.stringify(value));
+    t.strictSame(copy, pruned);
   }
 });
 
 /** A schema, a value, and the value with defaults. */
 const defaults: readonly (readonly [schema: Schema, value: unknown, filled: unknown])[] = [
-  [object({ a: { ...stringType, default: 'd' } }), {}, { a: 'd' }],
-  [object({ a: { ...stringType, default: 'd' } }), { a: 'x' }, { a: 'x' }],
-  [object({ a: { ...stringType, default: 'd' } }), { a: '' }, { a: '' }],
-  [object({ a: { ...stringType, default: 'd' } }), { a: null }, { a: 'd' }],
-  [object({ a: { ...stringType, default: 'd', nullable: true } }), { a: null }, { a: null }],
-  [object({ a: stringType }), { a: null }, {}],
-  [object({ a: { ...stringType, nullable: true } }), { a: null }, { a: null }],
-  [object({ a: { ...bool, default: false } }), {}, { a: false }],
-  [object({ a: { ...integer, default: 0 } }), {}, { a: 0 }],
-  [object({ a: object({ b: { ...stringType, default: 'd' } }) }), {}, {}],
-  [object({ a: object({ b: { ...stringType, default: 'd' } }) }), { a: {} }, { a: { b: 'd' } }],
-  [object({ a: object({ b: { ...stringType, default: 'd' } }, { default: {} }) }), {}, { a: { b: 'd' } }],
+  [objectSchema({ a: { ...stringType, default: 'd' } }), {}, { a: 'd' }],
+  [objectSchema({ a: { ...stringType, default: 'd' } }), { a: 'x' }, { a: 'x' }],
+  [objectSchema({ a: { ...stringType, default: 'd' } }), { a: '' }, { a: '' }],
+  [objectSchema({ a: { ...stringType, default: 'd' } }), { a: null }, { a: 'd' }],
+  [objectSchema({ a: { ...stringType, default: 'd', nullable: true } }), { a: null }, { a: null }],
+  [objectSchema({ a: stringType }), { a: null }, {}],
+  [objectSchema({ a: { ...stringType, nullable: true } }), { a: null }, { a: null }],
+  [objectSchema({ a: { ...bool, default: false } }), {}, { a: false }],
+  [objectSchema({ a: { ...integer, default: 0 } }), {}, { a: 0 }],
+  [objectSchema({ a: objectSchema({ b: { ...stringType, default: 'd' } }) }), {}, {}],
+  [objectSchema({ a: objectSchema({ b: { ...stringType, default: 'd' } }) }), { a: {} }, { a: { b: 'd' } }],
+  [objectSchema({ a: objectSchema({ b: { ...stringType, default: 'd' } }, { default: {} }) }), {}, { a: { b: 'd' } }],
   [
-    object({ a: listSchema(object({ b: { ...stringType, default: 'd' } })) }),
+    objectSchema({ a: listSchema(objectSchema({ b: { ...stringType, default: 'd' } })) }),
     { a: [{}, { b: 'x' }] },
     { a: [{ b: 'd' }, { b: 'x' }] },
   ],
-  [object({ a: listSchema({ ...stringType, default: 'd' }) }), { a: [null, 'x'] }, { a: ['d', 'x'] }],
-  [object({ a: listSchema(stringType) }), { a: [null] }, { a: [null] }],
-  [object({ a: map({ ...stringType, default: 'd' }) }), { a: { k: null } }, { a: { k: 'd' } }],
-  [object({ a: map(stringType) }), { a: { k: null } }, { a: {} }],
-  [object({ a: map(object({ b: { ...stringType, default: 'd' } })) }), { a: { k: {} } }, { a: { k: { b: 'd' } } }],
-  [object({ a: { ...preserveUnknown, default: { x: [1] } } }), {}, { a: { x: [1] } }],
-  [object({ constructor: { ...stringType, default: 'd' } }), {}, { constructor: 'd' }],
+  [objectSchema({ a: listSchema({ ...stringType, default: 'd' }) }), { a: [null, 'x'] }, { a: ['d', 'x'] }],
+  [objectSchema({ a: listSchema(stringType) }), { a: [null] }, { a: [null] }],
+  [objectSchema({ a: map({ ...stringType, default: 'd' }) }), { a: { k: null } }, { a: { k: 'd' } }],
+  [objectSchema({ a: map(stringType) }), { a: { k: null } }, { a: {} }],
+  [objectSchema({ a: map(objectSchema({ b: { ...stringType, default: 'd' } })) }), { a: { k: {} } }, { a: { k: { b: 'd' } } }],
+  [objectSchema({ a: { ...preserveUnknown, default: { x: [1] } } }), {}, { a: { x: [1] } }],
+  [objectSchema({ constructor: { ...stringType, default: 'd' } }), {}, { constructor: 'd' }],
 ];
 
 t.test('defaults are set', async (t) => {
   for (const [schema, value, filled] of defaults) {
-    const object = deepClone(value);
-    applySchemaDefaults(schema, object);
-    t.strictSame(object, filled, JSON.stringify([schema, value]));
+    const copy = deepClone(value);
+    applySchemaDefaults(schema, copy);
+    t.strictSame(copy, filled, JSON.stringify([schema, value]));
   }
-  const schema = object({ a: { ...preserveUnknown, default: { x: [1] } } });
+  const schema = objectSchema({ a: { ...preserveUnknown, default: { x: [1] } } });
   const [firstObject, secondObject] = [{}, {}];
   applySchemaDefaults(schema, firstObject);
   applySchemaDefaults(schema, secondObject);
@@ -350,7 +350,7 @@ const byPort: Schema = {
   'x-kubernetes-list-type': 'map',
   'x-kubernetes-list-map-keys': ['port', 'protocol'],
 };
-const port = object({ port: integer, protocol: { ...stringType, default: 'TCP' } });
+const port = objectSchema({ port: integer, protocol: { ...stringType, default: 'TCP' } });
 
 t.test('items of sets and map lists are unique', async (t) => {
   const cases: readonly (readonly [Schema, unknown, readonly string[]])[] = [
@@ -358,9 +358,9 @@ t.test('items of sets and map lists are unique', async (t) => {
     [listSchema(stringType, { 'x-kubernetes-list-type': 'set' }), ['a', 'b', 'a'], ['x[2]: Duplicate value: "a"']],
     [listSchema(stringType, { 'x-kubernetes-list-type': 'atomic' }), ['a', 'a'], []],
     [listSchema(stringType), ['a', 'a'], []],
-    [listSchema(object({ name: stringType }), byName), [namedItem('a'), namedItem('b')], []],
+    [listSchema(objectSchema({ name: stringType }), byName), [namedItem('a'), namedItem('b')], []],
     [
-      listSchema(object({ name: stringType }), byName),
+      listSchema(objectSchema({ name: stringType }), byName),
       [namedItem('a'), namedItem('a', { v: 1 })],
       ['x[1]: Duplicate value: {"name":"a"}'],
     ],
@@ -378,7 +378,7 @@ t.test('items of sets and map lists are unique', async (t) => {
   ];
   for (const [schema, value, expectedErrors] of cases)
     t.strictSame(
-      listTypeErrors(object({ x: schema }), { x: value }, '').map(
+      listTypeErrors(objectSchema({ x: schema }), { x: value }, '').map(
         ({ field, message }) => `${field}: ${message}`,
       ),
       expectedErrors,
@@ -386,7 +386,7 @@ t.test('items of sets and map lists are unique', async (t) => {
 });
 
 t.test('embedded objects must have a kind and an apiVersion', async (t) => {
-  const schema = object({ one: embedded, many: listSchema(embedded) });
+  const schema = objectSchema({ one: embedded, many: listSchema(embedded) });
   const complete = { apiVersion: 'v1', kind: 'Pod' };
   t.strictSame(embeddedErrors(schema, { one: complete, many: [complete] }, ''), []);
   t.strictSame(

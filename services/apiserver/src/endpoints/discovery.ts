@@ -44,12 +44,12 @@ function topLevel(call: ApiCall, root: 'api' | 'apis', servedVersions: readonly 
     return reply(call, 200, { kind: 'APIVersions', versions: ['v1'], serverAddressByClientCIDRs }, jsonForm);
   }
   const groupNames = [...new Set(servedVersions.map(({ group }) => group))].filter((group) => group !== '');
-  const groups = groupNames.map((name) => groupObject(name, servedVersions));
+  const groups = groupNames.map((name) => buildApiGroup(name, servedVersions));
   return reply(call, 200, { kind: 'APIGroupList', apiVersion: 'v1', groups }, jsonForm);
 }
 
 /** The first version is the preferred one. */
-function groupObject(group: string, servedVersions: readonly ServedVersion[]) {
+function buildApiGroup(group: string, servedVersions: readonly ServedVersion[]) {
   const versions = servedVersions
     .filter((served) => served.group === group)
     .map(({ version }) => ({ groupVersion: `${group}/${version}`, version }));
@@ -58,7 +58,7 @@ function groupObject(group: string, servedVersions: readonly ServedVersion[]) {
 
 function oneGroup(call: ApiCall, group: string, servedVersions: readonly ServedVersion[]): ApiReply | undefined {
   if (group === '' || !servedVersions.some((served) => served.group === group)) return undefined;
-  return reply(call, 200, { kind: 'APIGroup', apiVersion: 'v1', ...groupObject(group, servedVersions) }, jsonForm);
+  return reply(call, 200, { kind: 'APIGroup', apiVersion: 'v1', ...buildApiGroup(group, servedVersions) }, jsonForm);
 }
 
 function resourceList(

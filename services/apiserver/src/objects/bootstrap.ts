@@ -82,7 +82,7 @@ export interface BootstrapDependencies {
  */
 export class Bootstrap {
   readonly #dependencies: BootstrapDependencies;
-  readonly #objects: SystemObjects;
+  readonly #systemObjects: SystemObjects;
   readonly #instances: Instances;
   /** Caches when each Event last occurred, to avoid decoding all Events every minute. */
   readonly #eventTimesMs = new WeakMap<StoredObject, number>();
@@ -101,8 +101,8 @@ export class Bootstrap {
 
   constructor(dependencies: BootstrapDependencies) {
     this.#dependencies = dependencies;
-    this.#objects = new SystemObjects(dependencies);
-    this.#instances = new Instances(dependencies, this.#objects);
+    this.#systemObjects = new SystemObjects(dependencies);
+    this.#instances = new Instances(dependencies, this.#systemObjects);
   }
 
   /**
@@ -238,9 +238,9 @@ export class Bootstrap {
     // A cluster without its first namespace is new. The default StorageClass is created before that
     // namespace, so that a crash cannot omit it.
     const [firstNamespace = ''] = systemNamespaces;
-    if (extraObjects === 'all' && (await this.#objects.find(namespaceKind, '', firstNamespace)) === undefined)
-      await this.#objects.createMissing(defaultStorageClass);
-    await this.#objects.createMissing(namespaces);
+    if (extraObjects === 'all' && (await this.#systemObjects.find(namespaceKind, '', firstNamespace)) === undefined)
+      await this.#systemObjects.createMissing(defaultStorageClass);
+    await this.#systemObjects.createMissing(namespaces);
     const roles = [
       [clusterRoleKind, bootstrapRoles(world)],
       [roleKind, bootstrapNamespaceRoles],
@@ -249,13 +249,13 @@ export class Bootstrap {
       // permissions too.
       [clusterRoleBindingKind, bootstrapBindings(world)],
     ] as const;
-    for (const [kind, desiredObjects] of roles) await this.#objects.ensureAll(kind, desiredObjects.filter(isWanted));
-    await this.#objects.withdrawSubjects();
-    await this.#objects.createMissing([
+    for (const [kind, desiredObjects] of roles) await this.#systemObjects.ensureAll(kind, desiredObjects.filter(isWanted));
+    await this.#systemObjects.withdrawSubjects();
+    await this.#systemObjects.createMissing([
       ...admissionObjects,
       ...(extraObjects === 'all' ? objectsForPods : []),
     ]);
-    await this.#objects.ensure(serviceKind, this.#service());
+    await this.#systemObjects.ensure(serviceKind, this.#service());
     const { storage } = this.#dependencies.apiObjects;
     await Promise.all([namespaceKind, ...roles.map(([kind]) => kind)].map((kind) => storage.fresh(kind)));
   }
@@ -293,13 +293,13 @@ export class Bootstrap {
     if ([...flowControlObjects, ...defaultServiceCidr(serviceCidrs)].some(isMissing))
       await this.#createDeferredObjects();
     const desiredObjects: DesiredObjects = [...namespaces, ...admissionObjects, [serviceKind, this.#service()]];
-    await this.#objects.createMissing(desiredObjects.filter(isMissing));
+    await this.#systemObjects.createMissing(desiredObjects.filter(isMissing));
   }
 
   /** Creates the objects that are not needed for the apiserver to become ready. */
   async #createDeferredObjects(): Promise<void> {
     const { apiObjects, world, serviceCidrs: cidrs } = this.#dependencies;
-    await this.#objects.createMissing([...flowControlObjects, ...defaultServiceCidr(cidrs)]);
+    await this.#systemObjects.createMissing([...flowControlObjects, ...defaultServiceCidr(cidrs)]);
     const ref = { kind: serviceCidrKind, namespace: '', name: 'kubernetes' };
     const status = readyStatus(await apiObjects.get(ref), { cidrs, now: timestamp(world.clock.nowMs()) });
     if (status !== undefined)
@@ -315,7 +315,7 @@ export class Bootstrap {
       this.#eventTimesMs.set(stored, seenMs);
       if (seenMs >= cutoffMs) continue;
       const { namespace = '', name } = stored.peek().metadata;
-      await this.#objects.delete({ kind: eventKind, namespace, name });
+      await this.#systemObjects.delete({ kind: eventKind, namespace, name });
     }
   }
 }

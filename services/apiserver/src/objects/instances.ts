@@ -25,11 +25,11 @@ interface Dependencies {
  */
 export class Instances {
   readonly #dependencies: Dependencies;
-  readonly #objects: SystemObjects;
+  readonly #systemObjects: SystemObjects;
 
   constructor(dependencies: Dependencies, objects: SystemObjects) {
     this.#dependencies = dependencies;
-    this.#objects = objects;
+    this.#systemObjects = objects;
   }
 
   get #store() {
@@ -80,7 +80,7 @@ export class Instances {
         ports: [{ name: 'https', port, protocol: 'TCP' }],
       }));
     const endpoints: Endpoints = { apiVersion: 'v1', kind: 'Endpoints', metadata, subsets };
-    await this.#objects.keep(endpointsKind, endpoints);
+    await this.#systemObjects.keep(endpointsKind, endpoints);
     // Instances on one machine have different ports, but all endpoints of a slice share its ports.
     // So each port has its own slice.
     for (const { addresses, ports } of subsets) {
@@ -97,7 +97,7 @@ export class Instances {
         endpoints: addresses.map(({ ip }) => ({ addresses: [ip], conditions: { ready: true } })),
         ports: [{ name: 'https', port, protocol: 'TCP' }],
       };
-      await this.#objects.keep(endpointSliceKind, slice);
+      await this.#systemObjects.keep(endpointSliceKind, slice);
     }
     await this.#dropDeadSlices(new Set([...byPort.keys()].map((port) => `kubernetes-${port}`)));
   }
@@ -112,7 +112,7 @@ export class Instances {
       ({ namespace, name }) => namespace === 'default' && /^kubernetes-\d+$/.test(name) && !liveNames.has(name),
     );
     for (const { name } of dead)
-      await this.#objects.delete({ kind: endpointSliceKind, namespace: 'default', name });
+      await this.#systemObjects.delete({ kind: endpointSliceKind, namespace: 'default', name });
   }
 }
 

@@ -37,7 +37,7 @@ const queries: Readonly<Record<string, Readonly<Record<string, QueryType>>>> = {
   deletecollection: { ...listParameters, ...deleteParameters },
 };
 
-const objectTypes = ['application/json', 'application/yaml', 'application/vnd.kubernetes.protobuf'];
+const bodyMediaTypes = ['application/json', 'application/yaml', 'application/vnd.kubernetes.protobuf'];
 const responseTypes = ['application/json', 'application/yaml'];
 const patchTypes = [
   'application/json-patch+json',
@@ -188,13 +188,13 @@ function bodyOf(
   schema: string,
   kind: KindInfo,
 ): { schema: string; types: readonly string[]; required: boolean } | undefined {
-  if (action === 'post' || action === 'put') return { schema, types: objectTypes, required: true };
+  if (action === 'post' || action === 'put') return { schema, types: bodyMediaTypes, required: true };
   // kubectl uses this list to decide whether a kind supports strategic merge patches.
   const patches =
     kind.custom === undefined ? patchTypes : patchTypes.filter((type) => !/strategic/.test(type));
   if (action === 'patch') return { schema: `${meta}.Patch`, types: patches, required: true };
   if (action === 'delete' || action === 'deletecollection')
-    return { schema: `${meta}.DeleteOptions`, types: objectTypes, required: false };
+    return { schema: `${meta}.DeleteOptions`, types: bodyMediaTypes, required: false };
   return undefined;
 }
 

@@ -96,9 +96,9 @@ export async function startExtension(
       setTimeout(() => response.write('the first part'), 200);
       return;
     }
-    const isObject = path.includes('/flunders');
-    response.writeHead(isObject ? 201 : code, { 'content-type': 'application/json', 'x-flunder': 'yes' });
-    response.end(JSON.stringify(isObject ? { kind: 'Flunder' } : (document ?? {})));
+    const isFlunderRequest = path.includes('/flunders');
+    response.writeHead(isFlunderRequest ? 201 : code, { 'content-type': 'application/json', 'x-flunder': 'yes' });
+    response.end(JSON.stringify(isFlunderRequest ? { kind: 'Flunder' } : (document ?? {})));
   };
   const server = createServer(
     {

@@ -19,7 +19,7 @@ import t from 'tap';
 import { encodeMessage } from '../../src/protobuf/encode.js';
 import { transcodeMessage } from '../../src/protobuf/transcode.js';
 import { servedForm } from '../../src/storage/stored-object.js';
-import { object } from './random-objects.js';
+import { randomObject } from './random-objects.js';
 
 function randomObjects(kind: KindInfo): KubeObject[] {
   const arbitraryText = fc.string({ unit: fc.constantFrom(...'a"\\,:{}[]\né😀'), size: 'medium' });
@@ -34,7 +34,7 @@ function randomObjects(kind: KindInfo): KubeObject[] {
     apiVersion: groupVersionOf(kind),
     kind: kind.kind,
     metadata,
-    ...object(draw, kind.schema, 0),
+    ...randomObject(draw, kind.schema, 0),
   }));
 }
 

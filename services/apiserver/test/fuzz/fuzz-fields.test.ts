@@ -16,7 +16,7 @@ import { encodeProtobuf } from '../../src/protobuf/encode.js';
 import { readyServerWithVersion } from '../harness.js';
 import { samples } from '../samples.js';
 import { checkProperty, send } from './fuzz-support.js';
-import { object } from './random-objects.js';
+import { randomObject } from './random-objects.js';
 
 const runCount = 12;
 const server = await readyServerWithVersion();
@@ -77,7 +77,7 @@ for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) 
     const sample = sampleOf(kind);
     const samplePath = `${path}/${sample.metadata.name}`;
     const property = fc.asyncProperty(fc.gen(), async (draw) => {
-      const random = object(draw, kind.schema, 0);
+      const random = randomObject(draw, kind.schema, 0);
       const name = draw(fc.constantFrom, ...Object.keys(random), '');
       const body = { ...sample, ...(name === '' ? {} : { [name]: random[name] }) };
       const { object: decoded } = tryDecode(kind, body);
@@ -124,7 +124,7 @@ for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) 
     };
     assertRoundTrip(sampleOf(kind));
     const property = fc.asyncProperty(fc.gen(), async (draw) => {
-      assertRoundTrip(bodyOf(kind, object(draw, kind.schema, 0)));
+      assertRoundTrip(bodyOf(kind, randomObject(draw, kind.schema, 0)));
     });
     await checkProperty(t, 'a field', property, runCount);
   });

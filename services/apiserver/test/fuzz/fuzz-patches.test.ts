@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import t from 'tap';
 import { readyServer } from '../harness.js';
 import { checkProperty, send } from './fuzz-support.js';
-import { object } from './random-objects.js';
+import { randomObject } from './random-objects.js';
 
 const runCount = 60;
 const server = await readyServer();
@@ -177,7 +177,7 @@ for (const { kind, path, body } of targets) {
       fc.constantFrom(...Object.keys(types)),
       async (draw, type) => {
         await ensureObjectExists();
-        const fragment = object(draw, kind.schema, 0);
+        const fragment = randomObject(draw, kind.schema, 0);
         const whole = {
           apiVersion: kind.group === '' ? 'v1' : `${kind.group}/${kind.version}`,
           kind: kind.kind,

@@ -2,7 +2,7 @@ import { groupVersionOf, type KindInfo, kinds, objectPath, viewKinds } from '@ku
 import fc from 'fast-check';
 import t from 'tap';
 import { readyServerWithVersion } from '../harness.js';
-import { object } from './random-objects.js';
+import { randomObject } from './random-objects.js';
 
 const runsPerKind = 40;
 const table = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
@@ -38,7 +38,7 @@ t.test('a random object is rejected, or can be written back, shown as a Table an
   };
 
   for (const kind of [...kinds, ...viewKinds].filter((candidate) => candidate.kind !== 'Namespace')) {
-    const property = fc.asyncProperty(fc.gen(), (draw) => checkLifecycle(kind, object(draw, kind.schema, 0)));
+    const property = fc.asyncProperty(fc.gen(), (draw) => checkLifecycle(kind, randomObject(draw, kind.schema, 0)));
     const { failed, counterexample, errorInstance, seed } = await fc.check(property, {
       numRuns: runsPerKind,
       endOnFailure: true,

@@ -70,14 +70,14 @@ function randomValue(draw: Draw, type: FieldType, depth: number, allowed: readon
     case 'map':
       return { [draw(() => sampleStrings)]: randomValue(draw, type.of, depth + 1, allowed) };
     case 'object':
-      return depth > depthMax ? {} : object(draw, type.name, depth);
+      return depth > depthMax ? {} : randomObject(draw, type.name, depth);
     default:
       return type satisfies never;
   }
 }
 
 /** Returns a random object of this type, with most of its required fields and some optional fields. */
-export function object(draw: Draw, typeName: string, depth: number): Record<string, unknown> {
+export function randomObject(draw: Draw, typeName: string, depth: number): Record<string, unknown> {
   const { enums } = rulesOf(typeName);
   const result: Record<string, unknown> = {};
   for (const [name, field] of objectType(typeName)) {

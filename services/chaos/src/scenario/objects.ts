@@ -37,8 +37,8 @@ export class ObjectWriter {
   async apply(object: KubeObject): Promise<void> {
     const { client, world } = this.#dependencies;
     const target = objectNameOf(object);
-    const objects = client.for<KubeObject>(kindInfoOf(target));
-    const send = () => applyManifest(objects, target, object, { fieldManager });
+    const kindClient = client.for<KubeObject>(kindInfoOf(target));
+    const send = () => applyManifest(kindClient, target, object, { fieldManager });
     // A `lentObject` is an object that is written with a temporary grant.
     const write = async (is: 'object' | 'lentObject') => {
       const isRetryable = is === 'object' ? isTransient : isRetryableAfterGrant;
@@ -153,9 +153,9 @@ export async function deleteObject(
   target: ObjectName,
   uid?: string,
 ): Promise<void> {
-  const objects = client.for(kindInfoOf(target));
+  const kindClient = client.for(kindInfoOf(target));
   const options = { propagationPolicy: 'Background', ...(uid !== undefined && { preconditions: { uid } }) };
-  await withRetry(world, () => objects.delete(target, options)).catch((error: unknown) => {
+  await withRetry(world, () => kindClient.delete(target, options)).catch((error: unknown) => {
     // A namespace that is already being deleted gives a conflict, too.
     if (!isConflict(error)) ignoreNotFound(error);
   });

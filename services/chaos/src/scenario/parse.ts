@@ -204,7 +204,7 @@ export class StepParser {
     switch (kind) {
       case 'apply': {
         const objects =
-          typeof value === 'string' ? this.#manifests(value, valueNode) : this.#objects(valueNode);
+          typeof value === 'string' ? this.#manifests(value, valueNode) : this.#parseObjects(valueNode);
         const objectNames = objects.map((object) => `${object.kind} ${object.metadata.name}`);
         return { do: kind, objects, text: `apply ${objectNames.join(', ')}` };
       }
@@ -413,7 +413,7 @@ export class StepParser {
     }
   }
 
-  #objects(valueNode: YamlNode): readonly KubeObject[] {
+  #parseObjects(valueNode: YamlNode): readonly KubeObject[] {
     return (valueNode.is === 'list' ? valueNode.items : [valueNode]).map((node) => {
       const object = objectOf(node);
       if (isKubeObject(object)) return withNamespace(object, this.#namespace);

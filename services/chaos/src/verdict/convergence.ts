@@ -44,13 +44,13 @@ export function describeUnconverged(objects: ClusterObjects): string[] {
   ];
 }
 
-function checkDeployment(object: Deployment): string[] {
-  const { metadata, spec, status } = object;
+function checkDeployment(deployment: Deployment): string[] {
+  const { metadata, spec, status } = deployment;
   if (spec?.paused === true) return [];
   const desiredReplicas = spec?.replicas ?? 1;
   const { updatedReplicas = 0, availableReplicas = 0, replicas = 0 } = status ?? {};
   if (!isObserved(metadata, status)) return [`Deployment ${nameOf(metadata)} is not reconciled yet`];
-  if (isDeploymentSettled(object)) return [];
+  if (isDeploymentSettled(deployment)) return [];
   const counts = `${availableReplicas} of ${desiredReplicas} available, ${updatedReplicas} updated, ${replicas} total`;
   return [`Deployment ${nameOf(metadata)}: ${counts}${stallReason(status?.conditions)}`];
 }

@@ -74,7 +74,7 @@ export class ServiceVerdict {
     const { namespace, client } = this.#dependencies;
     const { signal } = this.#stopping;
     await this.#createWithRetry(() =>
-      client.for<Namespace>(namespaceKind).create(namespaceObject(namespace), { signal }),
+      client.for<Namespace>(namespaceKind).create(buildNamespace(namespace), { signal }),
     );
     this.#deploying = this.#deploy();
     if (this.#missing().length === 0) await this.#deploying;
@@ -202,7 +202,7 @@ export class ServiceVerdict {
 
 const labels = { app: appName };
 
-function namespaceObject(namespace: string): KubeObject {
+function buildNamespace(namespace: string): KubeObject {
   return { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } };
 }
 

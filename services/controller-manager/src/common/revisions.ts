@@ -121,7 +121,7 @@ async function createRevision(
   const name = `${owner.metadata.name}-${hash}`;
   const client = context.client.for<ControllerRevision>(controllerRevisionKind);
   const label = ownerKind === daemonSetKind ? revisionHashLabel : statefulSetHashLabel;
-  const object: ControllerRevision = {
+  const newRevision: ControllerRevision = {
     apiVersion: 'apps/v1',
     kind: 'ControllerRevision',
     metadata: {
@@ -135,7 +135,7 @@ async function createRevision(
     revision,
   };
   try {
-    return await client.create(object, callContext);
+    return await client.create(newRevision, callContext);
   } catch (error) {
     if (!(error instanceof ApiError) || error.reason !== 'AlreadyExists') throw error;
     const taken = await client.get(namespace, name, callContext);

@@ -7,7 +7,7 @@ import type { ObservedPod } from '@kubelab/history/sockets';
 import type { Attempt } from '@kubelab/telemetry/connections';
 
 /** The kinds whose current objects a diagnosis reads. Secrets and ConfigMaps are not among them. */
-export interface Objects {
+export interface ObjectsByKind {
   CronJob: api.CronJob;
   DaemonSet: api.DaemonSet;
   Deployment: api.Deployment;
@@ -102,7 +102,7 @@ export interface Evidence {
   /** Redacts a log line of the pod. The messages in lists of Pods and Events are already redacted. */
   redactOutput(pod: api.Pod, text: string): Promise<string>;
   /** Without a namespace, lists all namespaces. For Events, returns only warnings. */
-  list<Kind extends keyof Objects>(kind: Kind, namespace?: string): Promise<readonly Objects[Kind][]>;
+  list<Kind extends keyof ObjectsByKind>(kind: Kind, namespace?: string): Promise<readonly ObjectsByKind[Kind][]>;
   /** Oldest first, without credentials. Empty if the history has none. */
   edits(scope: Scope): Promise<readonly Edit[]>;
   traffic(service: string): Promise<Traffic>;

@@ -1,7 +1,7 @@
 import { ApiError, findResourceByName, type KindInfo, type Secret, secretKind } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
 import type { Edit, ObjectLocation } from '@kubelab/history/changes';
-import type { Evidence, Objects } from './contract.js';
+import type { Evidence, ObjectsByKind } from './contract.js';
 import { redactEvidence } from './redaction.js';
 
 const deadlineMs = 10_000;
@@ -56,7 +56,7 @@ export const listedKinds: readonly KindInfo[] = (
     'StatefulSet',
     'StorageClass',
     'VolumeAttachment',
-  ] satisfies (keyof Objects)[]
+  ] satisfies (keyof ObjectsByKind)[]
 ).map(lookUpKind);
 
 /**
@@ -76,13 +76,13 @@ export function gatherEvidence(
   };
   const raw: Omit<Evidence, 'redactOutput'> = {
     nowMs,
-    list: <Kind extends keyof Objects>(kind: Kind, namespace = '') =>
+    list: <Kind extends keyof ObjectsByKind>(kind: Kind, namespace = '') =>
       cached(`list ${kind} ${namespace}`, async () => {
         const options = {
           namespace: namespace || undefined,
           fieldSelector: kind === 'Event' ? 'type=Warning' : undefined,
         };
-        const { items } = await client.for<Objects[Kind]>(lookUpKind(kind)).list(options, { deadlineMs });
+        const { items } = await client.for<ObjectsByKind[Kind]>(lookUpKind(kind)).list(options, { deadlineMs });
         return items;
       }),
     edits: ({ kind, namespace, name }) => {

@@ -3,7 +3,7 @@
 
 import type { Event, KubeObject } from '@kubelab/api';
 import { redactText } from '@kubelab/telemetry/redaction';
-import type { Evidence, Finding, ObjectChange, Objects, Ref } from './contract.js';
+import type { Evidence, Finding, ObjectChange, ObjectsByKind, Ref } from './contract.js';
 
 const textLengthMax = 400;
 const worstFirst: readonly Finding['state'][] = ['broken', 'doubtful', 'waiting', 'off', 'works'];
@@ -81,11 +81,11 @@ export function worst(findings: readonly Finding[]): Finding | undefined {
   )[0];
 }
 
-export async function get<Kind extends keyof Objects>(
+export async function get<Kind extends keyof ObjectsByKind>(
   evidence: Evidence,
   kind: Kind,
   { namespace, name }: Omit<Ref, 'kind'>,
-): Promise<Objects[Kind] | undefined> {
+): Promise<ObjectsByKind[Kind] | undefined> {
   return (await evidence.list(kind, namespace)).find(({ metadata }) => metadata.name === name);
 }
 

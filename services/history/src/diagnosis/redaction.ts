@@ -1,7 +1,7 @@
 import { ApiError, type Event, type Pod, type Secret, secretKind } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
 import { type OutputSource, redactMessages, redactOutput, secretNames } from '@kubelab/telemetry/redaction';
-import type { Evidence, Objects } from './contract.js';
+import type { Evidence, ObjectsByKind } from './contract.js';
 
 const deadlineMs = 10_000;
 
@@ -47,11 +47,11 @@ export function redactEvidence(raw: RawEvidence, secretClient: Client | undefine
 
   return {
     ...raw,
-    list: <Kind extends keyof Objects>(kind: Kind, namespace?: string) => {
+    list: <Kind extends keyof ObjectsByKind>(kind: Kind, namespace?: string) => {
       if (kind !== 'Pod' && kind !== 'Event') return raw.list(kind, namespace);
       const key = `${kind} ${namespace ?? ''}`;
       if (!listCache.has(key)) listCache.set(key, kind === 'Pod' ? redactPods(namespace) : redactEvents(namespace));
-      return listCache.get(key) as Promise<readonly Objects[Kind][]>;
+      return listCache.get(key) as Promise<readonly ObjectsByKind[Kind][]>;
     },
     redactOutput: async (pod, text) => redactOutput(text, await sourceOf(pod)),
   };

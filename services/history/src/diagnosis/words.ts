@@ -47,16 +47,16 @@ export function remedyOf({ changes, remedy, fix }: Finding): string | undefined 
 function formatUndoAdvice(change: ObjectChange): string {
   const { kind, type, fields } = change;
   const [{ field, old } = { field: '', old: undefined }] = fields;
-  const object = kubectlArgsOf(change);
+  const kubectlArgs = kubectlArgsOf(change);
   if (type === 'deleted' || field.endsWith('deletionTimestamp'))
-    return `Create ${nameOf(change)} again; 'kubelab trace ${object}' shows its history.`;
+    return `Create ${nameOf(change)} again; 'kubelab trace ${kubectlArgs}' shows its history.`;
   const isImmutable =
     /^(Pod|Job|PersistentVolumeClaim)$/.test(kind) || field.startsWith('spec.volumeClaimTemplates');
   if (isImmutable && type === 'created')
     return `Correct the manifest of ${nameOf(change)}, and create it again.`;
-  if (type === 'created') return `To fix it, run 'kubectl edit ${object}'.`;
+  if (type === 'created') return `To fix it, run 'kubectl edit ${kubectlArgs}'.`;
   if (field === 'spec.unschedulable') return `To undo the change, run 'kubectl uncordon ${change.name}'.`;
   if (field === 'spec.replicas' && fields.length === 1)
-    return `To undo the change, run 'kubectl scale ${object} --replicas=${old}'.`;
-  return `To undo the change, restore the old value with 'kubectl edit ${object}'.`;
+    return `To undo the change, run 'kubectl scale ${kubectlArgs} --replicas=${old}'.`;
+  return `To undo the change, restore the old value with 'kubectl edit ${kubectlArgs}'.`;
 }

@@ -1,7 +1,7 @@
 // Reads replica counts, rollout state, owners and pod labels in the same way for all workload kinds.
 
 import { type KubeObject, matchesSelector, type Pod, type PodTemplateSpec } from '@kubelab/api';
-import type { Evidence, Objects } from './contract.js';
+import type { Evidence, ObjectsByKind } from './contract.js';
 import { conditionOf, get } from './findings.js';
 
 export const workloadKinds = [
@@ -31,7 +31,7 @@ export interface Workload extends KubeObject {
     readonly suspend?: boolean;
   };
   readonly status?: Partial<
-    Omit<NonNullable<Objects['StatefulSet']['status'] & Objects['DaemonSet']['status']>, 'conditions'>
+    Omit<NonNullable<ObjectsByKind['StatefulSet']['status'] & ObjectsByKind['DaemonSet']['status']>, 'conditions'>
   > & { readonly ready?: number } & Parameters<typeof conditionOf>[0]['status'];
 }
 
@@ -39,10 +39,10 @@ export function isWorkload(object: KubeObject): object is Workload {
   return workloadKinds.some((kind) => kind === object.kind);
 }
 
-export function is<Kind extends keyof Objects>(
+export function is<Kind extends keyof ObjectsByKind>(
   kind: Kind,
   object: KubeObject | undefined,
-): object is Objects[Kind] {
+): object is ObjectsByKind[Kind] {
   return object?.kind === kind;
 }
 

@@ -86,7 +86,7 @@ export class PodManager {
   readonly #options: PodManagerOptions;
   readonly #memory = new Map<string, PodMemory>();
   readonly #tokens: ServiceAccountTokens;
-  readonly #objects: ObjectCache;
+  readonly #objectCache: ObjectCache;
   readonly #allocations: Allocations;
   readonly #admission: Admission;
   readonly #stopper: PodStopper;
@@ -97,7 +97,7 @@ export class PodManager {
   constructor(options: PodManagerOptions) {
     this.#options = options;
     this.#tokens = new ServiceAccountTokens(options.world, options.client);
-    this.#objects = new ObjectCache(options.world, options.client);
+    this.#objectCache = new ObjectCache(options.world, options.client);
     this.#allocations = new Allocations(options.allocatable, (key) => options.queue.add(key));
     const resizePending = (uid: string) => this.#allocations.pendingOf(uid);
     this.#reporter = new StatusReporter({ ...options, resizePending });
@@ -251,7 +251,7 @@ export class PodManager {
       const directory = mounted?.directories.get(volume);
       return directory === undefined ? undefined : readVolumeFile(directory, path);
     };
-    const dependencies = { ...this.#options, tokens: this.#tokens, objects: this.#objects, lastKnown, knownSinceMs };
+    const dependencies = { ...this.#options, tokens: this.#tokens, objects: this.#objectCache, lastKnown, knownSinceMs };
     return {
       readVolumeFile: hasFeature(world, 'EnvFiles') ? volumeText : undefined,
       ...envSources(dependencies, pod, sandbox),
@@ -272,7 +272,7 @@ export class PodManager {
     let sandbox: PodSandbox;
     if (existingSandbox === undefined && this.#options.simulatedVolumes === undefined)
       prefetchVolumeSources(withUsedVolumes(pod), {
-        objects: this.#objects,
+        objects: this.#objectCache,
         tokens: this.#tokens,
         ...memory,
       });
@@ -281,7 +281,7 @@ export class PodManager {
       const { annotations = {} } = pod.metadata;
       memory.dns ??= await this.#dnsOf(pod);
       const linux = linuxSandbox(pod, memory.dns);
-      const handler = await runtimeHandlerOf(pod, existingSandbox, this.#objects, memory.knownSinceMs);
+      const handler = await runtimeHandlerOf(pod, existingSandbox, this.#objectCache, memory.knownSinceMs);
       const runtimeHandler = handler === '' ? {} : { runtimeHandler: handler };
       const config = { name, namespace, uid, hostNetwork, annotations, linux, ...runtimeHandler };
       sandbox = await this.#operations.run(() => runtime.RunPodSandbox(config));

@@ -37,11 +37,11 @@ class FakeSources implements EnvSources {
   configMap = async () => undefined;
   secret = async () => undefined;
   trustBundles = async () => [];
-  claim = async (name: string) => this.#object(this.claims.get(name), name);
-  persistentVolume = async (name: string) => this.#object(this.volumes.get(name), name);
+  claim = async (name: string) => this.#toApiObject(this.claims.get(name), name);
+  persistentVolume = async (name: string) => this.#toApiObject(this.volumes.get(name), name);
   serviceAccountToken = async ({ audience }: { audience?: string | undefined }) => `token for ${audience}`;
 
-  #object(fields: object | undefined, name: string) {
+  #toApiObject(fields: object | undefined, name: string) {
     return fields === undefined ? undefined : { apiVersion: 'v1', kind: 'X', metadata: { name }, ...fields };
   }
 }

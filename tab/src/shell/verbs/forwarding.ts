@@ -22,7 +22,7 @@ async function requireAccess(
     spec: { resourceAttributes: attributes },
   };
   const path = `/apis/${review.apiVersion}/selfsubjectaccessreviews`;
-  const { status } = await kubectl.object({
+  const { status } = await kubectl.requestObject({
     method: 'POST',
     path,
     body: Buffer.from(JSON.stringify(review)),

@@ -18,8 +18,8 @@ export const ipAddressValidator: Validator<IPAddress> = {
 
 export const serviceCidrValidator: Validator<ServiceCIDR> = {
   strictFinalizers: true,
-  check(object, old) {
-    const spec = object.at('spec');
+  check(serviceCidr, old) {
+    const spec = serviceCidr.at('spec');
     const [cidrs, oldCidrs] = [spec.at('cidrs'), old?.spec?.cidrs ?? []];
     spec.need('cidrs', 'at least one CIDR required');
     if (cidrs.length > 2) cidrs.invalid('may only hold up to 2 values', spec.shown);

@@ -88,5 +88,5 @@ function checkActualPodSpec(pod: Cursor<Pod>): void {
 
 export const podTemplateValidator: Validator<PodTemplate> = {
   strictFinalizers: true,
-  check: (object) => checkPodTemplate(object.at('template')),
+  check: (podTemplate) => checkPodTemplate(podTemplate.at('template')),
 };

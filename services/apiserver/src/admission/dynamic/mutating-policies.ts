@@ -20,7 +20,7 @@ import { type CelVariables, ExpressionError } from './expressions.js';
 import { applyMutation } from './mutations.js';
 import { meetsConditions, type VariablesFactory, withVariables } from './policy-expressions.js';
 import { replaceContent } from './replace-content.js';
-import { objectsOf } from './review.js';
+import { convertRequestObjects } from './review.js';
 
 type BoundPolicy = Bound<MutatingAdmissionPolicy, MutatingAdmissionPolicyBinding>;
 
@@ -130,7 +130,7 @@ async function invoke(
   const { policy, params } = invocation;
   const [kind, as] = [bodyKind ?? attributes.kind, bodyKind ?? invocation.as];
   const { matchConditions = [], variables = [], mutations = [] } = policy.spec ?? {};
-  const shown = await objectsOf(attributes, as);
+  const shown = await convertRequestObjects(attributes, as);
   let currentObject = decodeObject(as, deepClone(shown.object)).object;
   const variablesFor = (currentObject: KubeObject): VariablesFactory => {
     const celVariables = {

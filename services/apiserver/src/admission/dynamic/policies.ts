@@ -25,7 +25,7 @@ import {
   policyExpressions,
   withVariables,
 } from './policy-expressions.js';
-import { objectsOf } from './review.js';
+import { convertRequestObjects } from './review.js';
 
 type Reason = 'Forbidden' | 'Invalid' | 'RequestEntityTooLarge' | 'Unauthorized';
 const reasons: readonly Reason[] = ['Forbidden', 'Invalid', 'RequestEntityTooLarge', 'Unauthorized'];
@@ -137,7 +137,7 @@ class Policies {
       const message = `failed to configure binding: ${params}`;
       return policy.spec?.failurePolicy === 'Ignore' ? [] : [{ reason: 'Invalid', message, isFault: true }];
     }
-    const { object, oldObject } = await objectsOf(attributes, as);
+    const { object, oldObject } = await convertRequestObjects(attributes, as);
     const values = {
       ...(await this.#bound.celVariables(attributes, as)),
       object: fromJson(object),

@@ -67,7 +67,7 @@ function isNamespace({ group, kind }: KindInfo): boolean {
 }
 
 /** Returns the request's new and old objects, converted to `as`. */
-export async function objectsOf(
+export async function convertRequestObjects(
   { operation, object, old, kind, bodyKind }: ReviewedAttributes,
   as: KindInfo,
 ): Promise<{ readonly object: object | null; readonly oldObject: object | null }> {
@@ -93,7 +93,7 @@ export async function reviewOf(
   as: KindInfo,
   { uid, version }: { readonly uid: string; readonly version: string },
 ): Promise<string> {
-  const { object, oldObject } = await objectsOf(attributes, as);
+  const { object, oldObject } = await convertRequestObjects(attributes, as);
   const request = {
     uid,
     ...requestOf(attributes, as),

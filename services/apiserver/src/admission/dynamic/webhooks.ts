@@ -33,7 +33,7 @@ import { selectedKind } from './match.js';
 import { meetsConditions } from './policy-expressions.js';
 import { replaceContent } from './replace-content.js';
 import { type ReviewResponse, refusal, verifyResponse } from './response.js';
-import { objectsOf, requestOf, reviewGroup, reviewOf } from './review.js';
+import { convertRequestObjects, requestOf, reviewGroup, reviewOf } from './review.js';
 
 type Webhook = ValidatingWebhook | MutatingWebhook;
 type Configuration = KubeObject & { readonly webhooks?: readonly Webhook[] };
@@ -101,7 +101,7 @@ class Webhooks {
     const as = await selectedKind(attributes, criteria, { labelsOf, equivalents: this.#equivalents });
     const conditions = hook.matchConditions ?? [];
     if (as === undefined || conditions.length === 0) return as;
-    const { object, oldObject } = await objectsOf(attributes, as);
+    const { object, oldObject } = await convertRequestObjects(attributes, as);
     const values = {
       ...authorizerValues(this.#authorizer, attributes, as),
       object: fromJson(object),

@@ -12,7 +12,7 @@ import { type Column, parseTable, type RawRow, type Table } from './model/table.
 /** Limit of objects that the dashboard stores per list. Further ones are only counted. */
 const itemsMax = 20_000;
 /** The number of objects per page of the list. */
-const pageObjects = 500;
+const pageSize = 500;
 const retryMinMs = 500;
 const retryMaxMs = 10_000;
 /** The interval for resources that cannot be watched (metrics). */
@@ -168,7 +168,7 @@ export class Feed<Item extends { readonly key: string }> {
     const items: Item[] = [];
     let continueToken: string | undefined;
     do {
-      const query = { ...this.#query(), resourceVersion, limit: pageObjects, continue: continueToken };
+      const query = { ...this.#query(), resourceVersion, limit: pageSize, continue: continueToken };
       const table = this.#collect(
         await listSlots.run(() => json(this.#options.path, { query, accept: tableMediaType, signal })),
         items,

@@ -9,13 +9,13 @@ import type { ObjectCache } from './object-cache.js';
 export async function runtimeHandlerOf(
   pod: Pod,
   sandbox: PodSandbox | undefined,
-  objects: Pick<ObjectCache, 'runtimeClass'>,
+  objectCache: Pick<ObjectCache, 'runtimeClass'>,
   knownSinceMs: number,
 ): Promise<string> {
   const name = pod.spec?.runtimeClassName ?? '';
   if (sandbox !== undefined) return sandbox.runtimeHandler ?? '';
   if (name === '') return '';
-  const runtimeClass = await objects.runtimeClass(name, knownSinceMs);
+  const runtimeClass = await objectCache.runtimeClass(name, knownSinceMs);
   if (runtimeClass !== undefined) return runtimeClass.handler;
   const why = `runtimeclass.node.k8s.io "${name}" not found`;
   throw new RuntimeError(`failed to get RuntimeClass ${name}: ${why}`);

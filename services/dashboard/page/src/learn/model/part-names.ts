@@ -26,8 +26,8 @@ const partNamePattern = new RegExp(`\\b(${instances.source}|(?:${[...partsByWord
 
 /** Returns the part of the diagram that a word names, if that part is currently shown. */
 export function findDiagramPart(word: string, { show, highlight = [] }: Scene): string | undefined {
-  const object = [...highlight, ...(show ?? [])].find((part) => part.endsWith(`/${word}`));
-  if (object !== undefined || partNamePattern.exec(word)?.[0] !== word) return object;
+  const objectPart = [...highlight, ...(show ?? [])].find((part) => part.endsWith(`/${word}`));
+  if (objectPart !== undefined || partNamePattern.exec(word)?.[0] !== word) return objectPart;
   const part = word.startsWith('node-') ? `node/${word}` : (partsByWord.get(word.replace(/s$/, '')) ?? word);
   const candidateParts = part.startsWith('node') ? ['nodes', 'kubelet', 'kube-proxy'] : partsOfComponent(part);
   const isShown = (shown: string) => candidateParts.includes(shown) || partsOfComponent(shown).includes(part);

@@ -25,22 +25,22 @@ const noisyResources = ['leases.coordination.k8s.io', 'events'];
 export default function HistoryView() {
   useKinds();
   const { query } = route.value;
-  const object = query.get('object') ?? '';
+  const objectPath = query.get('object') ?? '';
   const namespace = query.get('ns') ?? '';
   const showsNoisyResources = query.get('all') === '1';
-  const [kindName = '', namespaceSegment = '', name = ''] = object.split('/');
+  const [kindName = '', namespaceSegment = '', name = ''] = objectPath.split('/');
   const kind = findKind(kinds.value ?? [], kindName);
   const untilMs = Number(query.get('until')) || undefined;
-  const isKindUnresolved = object !== '' && kind === undefined;
+  const isKindUnresolved = objectPath !== '' && kind === undefined;
   const scope: ChangeQuery =
-    kind !== undefined && object !== ''
+    kind !== undefined && objectPath !== ''
       ? { group: storedGroup(kind), resource: kind.resource, namespace: namespaceOf(namespaceSegment), name }
       : { ...(namespace === '' ? {} : { namespace }), ...(showsNoisyResources ? {} : { without: noisyResources }) };
   return (
     <div class="o-page">
       <header class="view-head">
         <h1>Time travel</h1>
-        <CollapsibleFilters values={[query.get('q'), object, namespace, showsNoisyResources, untilMs]}>
+        <CollapsibleFilters values={[query.get('q'), objectPath, namespace, showsNoisyResources, untilMs]}>
           <label class="o-inline">
             <span>Find</span>
             <input
@@ -51,7 +51,7 @@ export default function HistoryView() {
               onInput={(event) => setQuery({ q: event.currentTarget.value, at: '' })}
             />
           </label>
-          {object === '' ? (
+          {objectPath === '' ? (
             <>
               <NamespaceField allowsAll value={namespace} onChange={(ns) => setQuery({ ns, at: '', from: '' })} />
               <label class="o-inline o-check">

@@ -1,5 +1,5 @@
 import { type LabSummary, splitComment } from '@kubelab/chaos';
-import { callComponent, pass, runUntilSettled, shell, startRun, advanceUntil } from '@kubelab/tab/testing';
+import { callComponent, advanceTime, runUntilSettled, shell, startRun, advanceUntil } from '@kubelab/tab/testing';
 import { dialWire, noBytes } from '@kubelab/wire';
 import t from 'tap';
 import { mustRunLine, type RunLine } from '../src/course.js';
@@ -57,7 +57,7 @@ for (const { name, look, show } of labs)
   });
 
 t.test("the labs' faults are recorded as resolved incidents", async (t) => {
-  await pass(simulation, 10_000);
+  await advanceTime(simulation, 10_000);
   const output = await mustSucceed('kubelab incidents');
   t.match(output, /resolved .* disk of leader: full$/m);
   t.notMatch(output, /ongoing/);
@@ -108,7 +108,7 @@ for (const abortCause of ['an interruption', 'a crash of chaos-0'])
       t.notOk(await isAllowed(request), request);
     if (abortCause === 'an interruption') await simulation.apply({ type: 'cancel', of: scenario.id });
     else await mustSucceed('kubelab kill chaos-0');
-    await pass(simulation, 12_000);
+    await advanceTime(simulation, 12_000);
     await expectNoTemporaryGrant(t, runCommand);
     t.notMatch(await mustSucceed('kubectl get secrets,nodes --show-labels'), /own/);
     t.match(await runCommand(customScenario('wait: ready', 'expect: writes go on through etcd-raft-0')), {
@@ -157,7 +157,7 @@ async function runAs(commonName: string, method: string, head: object): Promise<
 t.test('a scenario file gets no permissions that its user lacks', options, async (t) => {
   await mustSucceed('kubectl create rolebinding learner --clusterrole=admin --user=learner');
   // Each apiserver learns of the binding through its watch.
-  await pass(simulation, 2_000);
+  await advanceTime(simulation, 2_000);
   const runStep = (step: string, user = 'learner', as?: object) =>
     runAs(user, 'scenario.run', { scenario: `verdict: false\nsteps: [{ ${step} }]`, as });
   const apply = (type: string, namespace: string) =>

@@ -2,7 +2,7 @@
 // the same state in Chromium and Firefox.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { callComponent, linkOf, pass, shell, startRun } from '@kubelab/tab/testing';
+import { callComponent, linkOf, advanceTime, shell, startRun } from '@kubelab/tab/testing';
 import type { Page } from 'playwright-core';
 import t from 'tap';
 import { launchChromium } from '../src/browser.js';
@@ -47,7 +47,7 @@ async function recordRunInNodeJs(): Promise<string> {
   await callComponent(simulation, 'chaos-0', 'verdict.start');
   const [heartbeat] = (await simulation.step('all')).pending;
   await simulation.apply({ type: 'drop', message: heartbeat?.id ?? 0 });
-  await pass(simulation, 2_000);
+  await advanceTime(simulation, 2_000);
   return linkOf(simulation);
 }
 

@@ -44,19 +44,19 @@ class Scene {
   async calm(): Promise<void> {
     await this.secondsUntil('the cluster is ready', () => this.cluster.ready());
     await this.secondsUntil('all nodes are Ready', async () => (await this.lost()).length === 0);
-    await this.pass(15);
+    await this.advanceSeconds(15);
   }
 
   async loseNobody(t: Test, seconds: number): Promise<void> {
     const lost = new Set<string>();
     for (let second = 0; second < seconds; second += 2) {
       for (const name of await this.lost()) lost.add(name);
-      await this.pass(2);
+      await this.advanceSeconds(2);
     }
     t.strictSame([...lost], []);
   }
 
-  pass(seconds: number): Promise<boolean> {
+  advanceSeconds(seconds: number): Promise<boolean> {
     return this.simulation.run({ untilMs: this.simulation.nowMs + seconds * 1000 });
   }
 
@@ -81,7 +81,7 @@ class Scene {
     const startedAtMs = this.simulation.nowMs;
     while (this.simulation.nowMs < startedAtMs + 120_000) {
       if (await holds()) return (this.simulation.nowMs - startedAtMs) / 1000;
-      await this.pass(0.1);
+      await this.advanceSeconds(0.1);
     }
     throw new Error(`not within two minutes: ${description}`);
   }
@@ -107,7 +107,7 @@ t.test('a machine failure is detected within 7 s, and other nodes stay Ready', a
 t.test('a kubelet that restarts immediately does not make its node NotReady', async (t) => {
   for (let round = 0; round < 3; round += 1) {
     scene.cluster.crash('node-1');
-    await scene.pass(3);
+    await scene.advanceSeconds(3);
     scene.cluster.restart('node-1');
     await scene.loseNobody(t, 10);
   }
@@ -137,14 +137,14 @@ t.test('a paused or partitioned node is detected after 30 to 55 s', async (t) =>
 
 t.test('controller managers that were paused for 100 s mark no node NotReady', async (t) => {
   for (const name of managers) scene.simulation.pause(name);
-  await scene.pass(100);
+  await scene.advanceSeconds(100);
   for (const name of managers) scene.simulation.resume(name);
   await scene.loseNobody(t, 50);
 });
 
 t.test('no node becomes NotReady after an etcd outage', async (t) => {
   scene.cluster.crash('etcd-raft-0');
-  await scene.pass(100);
+  await scene.advanceSeconds(100);
   scene.cluster.restart('etcd-raft-0');
   await scene.secondsUntil('the cluster is ready again', () => scene.cluster.ready());
   await scene.loseNobody(t, 50);
@@ -157,7 +157,7 @@ t.test('a crashed leader is replaced immediately, a paused leader within 20 s', 
   const killed = await scene.secondsUntil('another instance leads', replaced);
   t.ok(killed < 1, `killed: after ${killed} s`);
   scene.cluster.restart(firstLeader);
-  await scene.pass(20);
+  await scene.advanceSeconds(20);
   const secondLeader = scene.active;
   scene.simulation.pause(secondLeader);
   const pausedSeconds = await scene.secondsUntil(
@@ -166,7 +166,7 @@ t.test('a crashed leader is replaced immediately, a paused leader within 20 s', 
   );
   t.ok(pausedSeconds > 10 && pausedSeconds <= 20, `paused: after ${pausedSeconds} s`);
   scene.simulation.resume(secondLeader);
-  await scene.pass(5);
+  await scene.advanceSeconds(5);
   t.not(scene.cluster.role(secondLeader), 'active', 'the resumed leader steps down');
 });
 
@@ -175,7 +175,7 @@ t.test("with Kubernetes' timings, an exited process is detected as late as a hun
   slow.cluster.crash(slow.active);
   const takeover = await slow.secondsUntil('the standby leads', () => slow.active !== '');
   t.ok(takeover >= 13 && takeover <= 18, `the standby leads after ${takeover} s`);
-  await slow.pass(15);
+  await slow.advanceSeconds(15);
   slow.cluster.crash('node-1');
   await slow.loseNobody(t, 28);
   await t.resolves(slow.secondsUntil('node-1 is lost', async () => (await slow.lost()).length > 0));

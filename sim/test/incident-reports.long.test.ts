@@ -132,7 +132,7 @@ for (const seed of seeds)
         t,
         await play(t, scene, async () => {
           scene.crash(leader);
-          await scene.pass(5);
+          await scene.advanceSeconds(5);
         }),
       );
       t.match(incident, {
@@ -150,7 +150,7 @@ for (const seed of seeds)
       t.strictSame(
         await play(t, scene, async () => {
           scene.restart(leader);
-          await scene.pass(10);
+          await scene.advanceSeconds(10);
         }),
         [],
       );
@@ -165,9 +165,9 @@ for (const seed of seeds)
         t,
         await play(t, scene, async () => {
           simulation.pause(leader);
-          await scene.pass(9);
+          await scene.advanceSeconds(9);
           simulation.resume(leader);
-          await scene.pass(12);
+          await scene.advanceSeconds(12);
         }),
       );
       t.match(incident, { title: `${leader} (the leader) stopped responding`, state: 'resolved' });
@@ -184,12 +184,12 @@ for (const seed of seeds)
         await play(t, scene, async () => {
           scene.crash('node-1');
           cluster.machines.get('node-1')?.powerOff();
-          await scene.pass(3);
+          await scene.advanceSeconds(3);
           t.match((await scene.incidents()).at(-1), {
             state: 'ongoing',
             open: ['node-1 is down', 'node-1 still counts as Ready'],
           });
-          await scene.pass(42);
+          await scene.advanceSeconds(42);
         }),
       );
       t.equal(incident.state, 'recovered');
@@ -204,7 +204,7 @@ for (const seed of seeds)
       t.equal(traces.size, 1, 'the trace continues across timers');
       await play(t, scene, async () => {
         scene.restart('node-1');
-        await scene.pass(15);
+        await scene.advanceSeconds(15);
       });
       t.equal((await scene.incidents()).at(-1)?.state, 'resolved');
     });
@@ -212,9 +212,9 @@ for (const seed of seeds)
     await t.test('history-0 is disconnected', async (t) => {
       const incidents = await play(t, scene, async () => {
         scene.isolate('history-0');
-        await scene.pass(10);
+        await scene.advanceSeconds(10);
         simulation.network.heal();
-        await scene.pass(15);
+        await scene.advanceSeconds(15);
       });
       t.match(only(t, incidents), {
         title: 'history-0 stopped responding',
@@ -227,16 +227,16 @@ for (const seed of seeds)
       const active = scene.active('controller-manager');
       const incidents = await play(t, scene, async () => {
         scene.isolate('node-2');
-        await scene.pass(22);
+        await scene.advanceSeconds(22);
         scene.crash('history-0');
-        await scene.pass(27);
+        await scene.advanceSeconds(27);
         scene.restart('history-0');
-        await scene.pass(3);
+        await scene.advanceSeconds(3);
         scene.crash(active);
-        await scene.pass(35);
+        await scene.advanceSeconds(35);
         simulation.network.heal();
         scene.restart(active);
-        await scene.pass(20);
+        await scene.advanceSeconds(20);
       });
       t.strictSame(
         incidents.map(({ title, state }) => `${title}: ${state}`),
@@ -265,9 +265,9 @@ for (const seed of seeds)
         t,
         await play(t, scene, async () => {
           simulation.pause(active);
-          await scene.pass(22);
+          await scene.advanceSeconds(22);
           simulation.resume(active);
-          await scene.pass(10);
+          await scene.advanceSeconds(10);
         }),
       );
       t.strictSame(mainChain(incident), ['component.silent', 'lease.holderLost', 'lease.acquired']);
@@ -282,10 +282,10 @@ for (const seed of seeds)
         t,
         await play(t, scene, async () => {
           for (const name of followers) scene.crash(name);
-          await scene.pass(20);
+          await scene.advanceSeconds(20);
           t.match((await scene.incidents()).at(-1), { state: 'ongoing', recoveredMs: undefined });
           for (const name of followers) scene.restart(name);
-          await scene.pass(25);
+          await scene.advanceSeconds(25);
         }),
       );
       t.equal(incident.state, 'resolved');
@@ -299,10 +299,10 @@ for (const seed of seeds)
         t,
         await play(t, scene, async () => {
           for (const name of ['apiserver-0', 'apiserver-1']) scene.crash(name);
-          await scene.pass(3);
+          await scene.advanceSeconds(3);
           t.equal((await scene.incidents()).at(-1)?.state, 'ongoing');
           for (const name of ['apiserver-0', 'apiserver-1']) scene.restart(name);
-          await scene.pass(10);
+          await scene.advanceSeconds(10);
         }),
       );
       t.match(incident, { title: /^apiserver-\d and apiserver-\d went down$/, state: 'resolved' });

@@ -63,7 +63,7 @@ await t.test('the incidents of a dead node and a paused leader agree with the cl
     ['failuresAsSuccesses', /^noFalseHealth/m],
     ['faultsShareStory', /^oneStory/m],
   ];
-  await trial.scene.pass(10);
+  await trial.scene.advanceSeconds(10);
   t.strictSame(
     disagreements(truth, await trial.retold(incidents, undefined)),
     [],

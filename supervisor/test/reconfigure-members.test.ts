@@ -14,7 +14,7 @@ const memberNames = (...numbers: number[]) => numbers.map((number) => `etcd-raft
 async function startStore(seed: number): Promise<SimulatedStore> {
   const store = new SimulatedStore(seed);
   store.up();
-  await store.pass(3_000);
+  await store.advanceTime(3_000);
   return store;
 }
 
@@ -57,14 +57,14 @@ t.test(
         // Mix short and long delays, so that kills happen both during steps (milliseconds) and between them
         // (up to a second).
         for (let kills = 0; kills < 3; kills += 1) {
-          await store.pass(
+          await store.advanceTime(
             (change === add || kills > 0 ? 0 : 500) + random.int(random.int(2) === 0 ? 40 : 1_500),
           );
           for (const name of ['supervisor', ...(random.int(3) === 0 ? store.memberNames : [])]) store.kill(name);
           store.up();
         }
         await store.waitForChanges();
-        await store.pass(3_000);
+        await store.advanceTime(3_000);
       }
       t.strictSame(
         [store.memberNames, await store.members()],
@@ -81,7 +81,7 @@ t.test(
 t.test('a removal that would lose the quorum is refused, but the dead member can be removed', async (t) => {
   const store = await startStore(1);
   store.kill('etcd-raft-2');
-  await store.pass(3_000);
+  await store.advanceTime(3_000);
   const optionsBefore = store.stored;
   for (const change of [remove(0), replace(0)])
     await t.rejects(
@@ -104,7 +104,7 @@ t.test('a removal waits if a member fails after it was accepted', async (t) => {
   const store = await startStore(2);
   await store.run(store.reconfigurer.accept(remove(0)));
   store.kill('etcd-raft-1');
-  await store.pass(10_000);
+  await store.advanceTime(10_000);
   t.match(store.reconfigurer.progress('etcd-raft-0'), { done: false, waitsFor: /would lose quorum/ });
   t.strictSame(await store.members(), memberNames(0, 1, 2));
   await store.run(store.reconfigurer.accept(replace(1)));
@@ -115,7 +115,7 @@ t.test('a removal waits if a member fails after it was accepted', async (t) => {
 t.test('without a quorum, all membership changes are refused', async (t) => {
   const store = await startStore(3);
   for (const name of memberNames(1, 2)) store.kill(name);
-  await store.pass(5_000);
+  await store.advanceTime(5_000);
   for (const change of [add, remove(1), replace(1)])
     await t.rejects(store.run(store.reconfigurer.accept(change)), /change only while there is a quorum/);
 });
@@ -124,7 +124,7 @@ t.test('a member that cannot start stays a learner, blocks further joins, and ca
   const store = await startStore(4);
   store.broken.add('etcd-raft-3');
   await store.run(store.reconfigurer.accept(add));
-  await store.pass(10_000);
+  await store.advanceTime(10_000);
   t.strictSame(await store.members(), [...memberNames(0, 1, 2), 'etcd-raft-3?']);
   await t.rejects(store.run(store.reconfigurer.accept(add)), /etcd-raft-3 is still joining/);
   await store.run(store.reconfigurer.accept(remove(3)));

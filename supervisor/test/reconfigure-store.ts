@@ -67,7 +67,7 @@ export class SimulatedStore {
   }
 
   /** Advances virtual time. */
-  async pass(ms: number): Promise<void> {
+  async advanceTime(ms: number): Promise<void> {
     await this.simulation.run({ untilMs: this.simulation.nowMs + ms });
   }
 

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { pass, shell, startRun } from './support.js';
+import { advanceTime, shell, startRun } from './support.js';
 
 const run = await startRun();
 const sh = async (line: string) => (await shell(run, line)).output;
@@ -12,7 +12,7 @@ await sh(
 await sh(
   `kubectl run client --image=busybox ${onNode('node-2')} -- sh -c 'while true; do echo tick; sleep 1; done'`,
 );
-await pass(run, 4_000);
+await advanceTime(run, 4_000);
 const podIp = (await sh('kubectl get pod web -o jsonpath={.status.podIP}')).trim();
 const get = (host: string) => sh(`kubectl exec client -- wget -qO- -T 1 ${host}`);
 
@@ -28,17 +28,17 @@ for (const [command, losesNode] of [
     t.match(await sh(`kubelab chaos inject ${command}`), /^f\d+: /);
     for (const host of ['web', podIp]) t.match(await get(host), /timed out/, host);
     if (losesNode) {
-      await pass(run, 20_000);
+      await advanceTime(run, 20_000);
       t.match(
         await sh('kubectl get node node-1'),
         ' Ready',
         'the node stays Ready until the heartbeat timeout',
       );
-      await pass(run, 25_000);
+      await advanceTime(run, 25_000);
       t.match(await sh('kubectl get node node-1'), 'NotReady');
     }
     t.match(await shell(run, 'kubelab chaos heal'), { code: 0 });
-    await pass(run, losesNode ? 12_000 : 500);
+    await advanceTime(run, losesNode ? 12_000 : 500);
     for (const host of ['web', podIp]) t.match(await get(host), 'Welcome to nginx', host);
   });
 }
@@ -46,7 +46,7 @@ for (const [command, losesNode] of [
 t.test('a frozen program makes no progress, and a killed one restarts in place', async (t) => {
   await sh('kubelab chaos inject pause pod/client');
   const logsBefore = await sh('kubectl logs client');
-  await pass(run, 2_000);
+  await advanceTime(run, 2_000);
   t.equal(await sh('kubectl logs client'), logsBefore);
   await sh('kubelab chaos heal; sleep 1');
   t.ok((await sh('kubectl logs client')).length > logsBefore.length);

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { application, otherKinds, outageCases } from './outage-cases.js';
-import { pass, shell, startRun } from './support.js';
+import { advanceTime, shell, startRun } from './support.js';
 
 const run = await startRun();
 /** Runs a command in the simulated cluster's terminal. `K` stands for `kubectl -n NAMESPACE`. */
@@ -36,9 +36,9 @@ t.test(
           name,
         );
     }
-    await pass(run, 3_000);
+    await advanceTime(run, 3_000);
     for (const [name, { change }] of cases) await sh(change, name);
-    await pass(run, cases.length > sample.length ? 18_000 : 7_000);
+    await advanceTime(run, cases.length > sample.length ? 18_000 : 7_000);
     for (const [name, { tells, ask = 'service/web' }] of cases) {
       const why = await sh(`kubelab why ${ask} -n ${name}`);
       const report = await reportsIn(name);
@@ -81,7 +81,7 @@ t.test('an incident is resolved when its cause is fixed, even after history-0 re
     'selector',
   );
   await sh('K delete service,deployment web', 'webhook');
-  await pass(run, 6_000);
+  await advanceTime(run, 6_000);
   for (const [name, state] of Object.entries({
     selector: 'resolved',
     webhook: 'resolved',

@@ -2,7 +2,7 @@ import type { PendingMessage } from '@kubelab/dashboard/tab';
 import t from 'tap';
 import { limits } from '../src/run/inputs.js';
 import { decodeMoment, encodeMoment } from '../src/run/moment.js';
-import { pass, shell, startRun } from './support.js';
+import { advanceTime, shell, startRun } from './support.js';
 
 const run = await startRun(3);
 const leaders = () => run.cluster.processes.filter((member) => member.status().role === 'leader');
@@ -16,7 +16,7 @@ async function stepTo(kind: string): Promise<PendingMessage> {
 }
 
 t.test('an election advances message by message, and a dropped vote forces another term', async (t) => {
-  await pass(run, 3_000);
+  await advanceTime(run, 3_000);
   const fault = { kind: 'pause', target: 'leader' };
   await run.apply({ type: 'call', component: 'chaos-0', method: 'chaos.inject', head: { fault } });
   const vote = await stepTo('RequestVoteReply');
@@ -34,7 +34,7 @@ t.test('an election advances message by message, and a dropped vote forces anoth
     [nextVote.to],
   );
   await run.apply({ type: 'call', component: 'chaos-0', method: 'chaos.heal', head: {} });
-  await pass(run, 3_000);
+  await advanceTime(run, 3_000);
 
   const rewound = await startRun(3);
   await rewound.replay(decodeMoment(encodeMoment(run.momentAt(momentBefore.atUs))));
@@ -61,7 +61,7 @@ t.test('a dropped request breaks its connection, and never arrives', async (t) =
   const request = run.messages.pending('all').find(({ from }) => from === 'kubectl');
   t.match(request, { kind: 'POST', key: '/api/v1/namespaces', isDatagram: false });
   await run.apply({ type: 'drop', message: request?.id ?? 0 });
-  await pass(run, 500);
+  await advanceTime(run, 500);
   t.match(replies[0], { status: 503 });
   t.match(await shell(run, 'kubectl get namespace lost'), { code: 1, output: 'NotFound' });
 });

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { pass, runUntilSettled, shell, startRun } from './support.js';
+import { advanceTime, runUntilSettled, shell, startRun } from './support.js';
 
 const run = await startRun();
 const sh = async (line: string) => (await shell(run, line)).output;
@@ -96,7 +96,7 @@ t.test("kubelab runs the user's scenario, and heals its faults after Ctrl+C", as
   const steps = '[{ fault: { kind: pause, target: dns-0 } }, { expect: writes go on for 60s }]';
   await startCommand('edit mine.yaml', [() => `title: Mine\nsteps: ${steps}\n`]).ended();
   const scenario = startCommand('kubelab scenario run ./mine.yaml');
-  await pass(run, 1_000);
+  await advanceTime(run, 1_000);
   t.match(await sh('kubelab status | grep dns-0'), /paused/);
   scenario.interrupt.abort();
   t.equal(await scenario.ended(), 130);

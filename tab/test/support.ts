@@ -30,7 +30,7 @@ export function linkOf(run: Run): string {
   return encodeMoment(run.moment());
 }
 
-export async function pass(run: Run, durationMs: number): Promise<void> {
+export async function advanceTime(run: Run, durationMs: number): Promise<void> {
   await run.advanceTo(run.nowUs + durationMs * 1_000);
 }
 

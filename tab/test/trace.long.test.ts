@@ -3,7 +3,7 @@ import type { TraceList } from '@kubelab/history/changes';
 import type { OpenedMessage } from '@kubelab/telemetry/contents';
 import { noBytes } from '@kubelab/wire';
 import t from 'tap';
-import { pass, runUntilSettled, shell, startRun } from './support.js';
+import { advanceTime, runUntilSettled, shell, startRun } from './support.js';
 
 const run = await startRun();
 const sh = async (line: string) => (await shell(run, line)).output;
@@ -19,9 +19,9 @@ async function traced(flags: string, work: () => Promise<unknown>): Promise<stri
     signal: interrupt.signal,
     edit: async () => undefined,
   });
-  await pass(run, 200);
+  await advanceTime(run, 200);
   await work();
-  await pass(run, 2_000);
+  await advanceTime(run, 2_000);
   interrupt.abort();
   await runUntilSettled(run, finished);
   return pieces.join('');
@@ -42,7 +42,7 @@ t.test('a traced binding request shows its purpose, body, response and pod chang
     /POST {2}\S+\/binding.*\n {2}The scheduler binds.*kind: Binding.*Response after \d+ ms\n +code: 201/s,
   );
   t.match(output, /Changes to Pod default\/web-\S+, revision \d+\n.*spec.nodeName = node-\d/s);
-  await pass(run, 200);
+  await advanceTime(run, 200);
   t.equal(run.cluster.telemetryOf('apiserver-0')?.messages.isCapturing(), false, 'the capture has ended');
   t.notMatch(
     await sh('kubelab trace --kind POST -o json'),
@@ -178,7 +178,7 @@ t.test('elections and the last messages of a component can still be traced after
   const leader = (await sh('kubelab which leader')).trim();
   const firstElection = await linesOf('--kind RequestVote');
   await sh(`kubectl create configmap last; kubelab stop ${leader}`);
-  await pass(run, 3_000);
+  await advanceTime(run, 3_000);
   const elections = await linesOf('--kind RequestVote');
   t.strictSame(elections.slice(0, firstElection.length), firstElection);
   t.match(elections[firstElection.length], / RequestVote {2}term/, 'the new election begins with a request');
@@ -186,7 +186,7 @@ t.test('elections and the last messages of a component can still be traced after
   const lastMessage = await linesOf(`--from ${leader} --to etcd-raft --kind AppendEntries --limit 1`);
   t.match(lastMessage[0], `${leader} > etcd-raft`);
   await sh('kubelab stop etcd-raft apiserver');
-  await pass(run, 1_000);
+  await advanceTime(run, 1_000);
   t.strictSame((await linesOf('--kind RequestVote')).slice(0, elections.length), elections);
   t.strictSame(await linesOf(`--from ${leader} --to etcd-raft --kind AppendEntries --limit 1`), lastMessage);
   t.match(await sh('kubelab trace --from apiserver --kind "watch pods"'), / watch pods MODIFIED {2}Pod\//);

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { exampleUrls } from '../src/shell/documented-examples.js';
-import { pass, shell, startRun, advanceUntil } from './support.js';
+import { advanceTime, shell, startRun, advanceUntil } from './support.js';
 
 const run = await startRun();
 let screen = '';
@@ -24,7 +24,7 @@ async function runInteractive(line: string, typed: readonly string[]): Promise<s
   for (const text of [...typed.map((entry) => `${entry}\n`), '\x04']) {
     await advanceUntil(run, () => /[#>] $/.test(screen.slice(outputStart)));
     await run.apply({ type: 'typed', of, text });
-    await pass(run, 50);
+    await advanceTime(run, 50);
     if (text.startsWith('sleep')) await run.apply({ type: 'cancel', of });
   }
   await advanceUntil(run, () => !run.user.isRunning(of));

@@ -1,7 +1,7 @@
 import type { IncidentSummary } from '@kubelab/history/incidents';
 import t, { type Test } from 'tap';
 import { apply } from './outage-cases.js';
-import { pass, shell, startRun } from './support.js';
+import { advanceTime, shell, startRun } from './support.js';
 import { callChain, server, whyCases } from './why-cases.js';
 
 const run = await startRun();
@@ -96,9 +96,9 @@ t.test('`kubelab why` names the cause, and healthy setups raise no alarm', async
   const cases = Object.entries(whyCases);
   for (const [name, { setUp }] of cases)
     await mustSucceed([`kubectl create namespace ${name}`, 'sleep 0.1', ...setUp].join(' && '), name);
-  await pass(run, 13_000);
+  await advanceTime(run, 13_000);
   for (const [name, { change = ['true'] }] of cases) await mustSucceed(change.join(' && '), name);
-  await pass(run, 20_000);
+  await advanceTime(run, 20_000);
   for (const [name, { ask = 'service/web', shows, hides, incident, isHealthy }] of cases) {
     const { code, output } = await sh(`kubelab why ${ask} -n ${name}`);
     t.match(output, shows, name);
@@ -121,7 +121,7 @@ async function checkNoTraffic(t: Test): Promise<void> {
     `kubectl delete namespace --wait=false ${otherNamespaces.join(' ')}; K delete pod client --now`,
     'refusing',
   );
-  await pass(run, 35_000);
+  await advanceTime(run, 35_000);
   t.match(await sh('kubelab why service/web -n refusing'), { code: 1, output: /last observed connection/ });
   await mustSucceed('K set env deployment/web PORT-; sleep 10', 'refusing');
   t.strictSame(await states(), ['ongoing']);
@@ -166,7 +166,7 @@ t.test('`kubelab why` names the failed node behind a Service, with or without a 
     ].join(' && '),
   );
   for (const waitMs of [1_000, 15_000]) {
-    await pass(run, waitMs);
+    await advanceTime(run, waitMs);
     for (const name of ['primary', 'manual']) {
       const result = await sh(`kubelab why service/${name}`);
       t.match(result, { code: 1, output: `because Node ${node}` }, name);

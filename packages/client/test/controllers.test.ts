@@ -69,12 +69,12 @@ t.test('controllers share informers and wait for them to sync, and an abort stop
   for (const name of 'ab') put(name);
   const stopping = new AbortController();
   const controllersDone = runControllers([controller], base, stopping.signal);
-  await host.pass(1);
+  await host.advanceTime(1);
   api.remove('pods', 'a');
-  await host.pass(1);
+  await host.advanceTime(1);
   stopping.abort();
   await host.finish(Promise.all([controllersDone, runControllers([controller], base, stopping.signal)]));
   api.remove('pods', 'b');
-  await host.pass(1);
+  await host.advanceTime(1);
   t.strictSame([seen, host.logged], [['2 pods', 'deleted'], []]);
 });

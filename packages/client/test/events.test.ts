@@ -83,12 +83,12 @@ function setUpRecorder() {
 const pulled = { type: 'Normal', reason: 'Pulled', message: 'done' } as const;
 
 t.test('an Event names its object and its source, and has the time in its name', async (t) => {
-  const { api, recorder, world, pass } = setUpRecorder();
+  const { api, recorder, world, advanceTime } = setUpRecorder();
   const metadata = { resourceVersion: '7', ...pod.metadata };
   const nowMs = Math.floor(world.clock.nowMs());
   recorder.record({ ...pod, metadata }, { fieldPath: 'spec', ...pulled });
   recorder.record({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'system:node' } }, pulled);
-  await pass(1);
+  await advanceTime(1);
   const [podEvent, nodeEvent] = api.list('events');
   t.hasStrict(podEvent, {
     ...pulled,
@@ -103,10 +103,10 @@ t.test('an Event names its object and its source, and has the time in its name',
 });
 
 t.test('a recorder rate-limits bursts, survives API errors, and writes nothing after stop', async (t) => {
-  const { api, recorder, pass, logged } = setUpRecorder();
+  const { api, recorder, advanceTime, logged } = setUpRecorder();
   api.refuse = () => 500;
   for (let count = 0; count < 1_002; count += 1) recorder.record(pod, pulled);
-  await pass(1);
+  await advanceTime(1);
   t.strictSame([api.writeCount('POST events'), api.writeCount('PATCH events')], [1, 24]);
   api.refuse = undefined;
   const childRecorder = recorder.as('other');
@@ -114,7 +114,7 @@ t.test('a recorder rate-limits bursts, survives API errors, and writes nothing a
   for (const reason of ['Begun', 'Waiting']) recorder.record(pod, { ...pulled, type: 'Warning', reason });
   recorder.stop();
   childRecorder.record(pod, pulled);
-  await pass(1);
+  await advanceTime(1);
   t.strictSame(api.events, [{ reason: 'Begun', name: 'web', message: 'done' }]);
   t.strictSame(logged, ['warn too many events at once; some were dropped']);
 });

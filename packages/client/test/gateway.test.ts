@@ -58,9 +58,9 @@ t.test('the gateway forwards unknown tokens, and rejects requests without a toke
     await transport.request(get);
     t.equal(api.requests[0]?.headers?.authorization, `Bearer ${token}`);
   }
-  const { api, transport, logged, pass } = await connectToGateway(t, {});
+  const { api, transport, logged, advanceTime } = await connectToGateway(t, {});
   for (const pauseMs of [20_000, 20_000, 20_000]) {
-    await pass(pauseMs);
+    await advanceTime(pauseMs);
     t.equal((await transport.request(get)).code, 401);
   }
   t.strictSame([api.requests, logged.length], [[], 2], 'the client warns every 30 s');
@@ -68,7 +68,7 @@ t.test('the gateway forwards unknown tokens, and rejects requests without a toke
 });
 
 t.test('a token file is read again after a minute, and invalid content is ignored', async (t) => {
-  const { api, transport, world, pass, logged } = await connectToGateway(t, {
+  const { api, transport, world, advanceTime, logged } = await connectToGateway(t, {
     token: 'own',
     tokenFile: 'token',
   });
@@ -79,7 +79,7 @@ t.test('a token file is read again after a minute, and invalid content is ignore
     ['', 60_000, 'second'],
   ] as const) {
     await world.disk.writeFileAtomic('/token', fileContent);
-    await pass(pauseMs);
+    await advanceTime(pauseMs);
     await transport.request(get);
     t.equal(api.requests.pop()?.headers?.authorization, `Bearer ${token}`);
   }

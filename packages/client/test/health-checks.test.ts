@@ -7,7 +7,7 @@ const target = (name: string, host = name, port = 1) => ({ name, address: { host
 
 t.test('a paused component is slow, then down, and healthy again when it responds', async (t) => {
   const host = simulatedHost();
-  const { simulation, world, tls, pass, finish } = host;
+  const { simulation, world, tls, advanceTime, finish } = host;
   for (const name of ['ready', 'starting']) {
     const services = [{ unary: { 'debug.ready': () => ({ head: name === 'ready', payload: noBytes }) } }];
     await finish(
@@ -20,7 +20,7 @@ t.test('a paused component is slow, then down, and healthy again when it respond
   // Advances time, then returns the health of the three components in the order of `componentNames`. "well" means
   // healthy.
   const healthAfter = async (durationMs: number) => {
-    await pass(durationMs);
+    await advanceTime(durationMs);
     await finish(new Promise<void>((resolve) => checks.whenFresh(resolve)));
     return componentNames.map((name) => checks.of(name)).join(' ');
   };
@@ -35,7 +35,7 @@ t.test('a paused component is slow, then down, and healthy again when it respond
 t.test(
   'results are refreshed after 500 ms, and callers block only if the results are over 1 s old',
   async (t) => {
-    const { world, pass } = simulatedHost();
+    const { world, advanceTime } = simulatedHost();
     const events: string[] = [];
     const check = async () => {
       events.push('check');
@@ -51,9 +51,9 @@ t.test(
       [200, 'check well result'],
       [1_000, 'check result well'],
     ] as const) {
-      await pass(pauseMs);
+      await advanceTime(pauseMs);
       checks.whenFresh(() => events.push(checks.of('a')));
-      await pass(20);
+      await advanceTime(20);
       t.equal(events.splice(0).join(' '), expected);
     }
   },

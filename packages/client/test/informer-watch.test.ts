@@ -30,7 +30,7 @@ t.test('keys have a namespace only if the object has one', async (t) => {
 });
 
 t.test('a watch resumes after its last event or bookmark, and lists again only after 410', async (t) => {
-  const { transport, informer, pass } = setUpInformer();
+  const { transport, informer, advanceTime } = setUpInformer();
   const streams = [
     streamOf([jsonLine({ type: 'ADDED', object: makePod('a', { resourceVersion: '2' }) })]),
     streamOf([jsonLine({ type: 'DELETED', object: makePod('unknown', { resourceVersion: '3' }) })]),
@@ -48,7 +48,7 @@ t.test('a watch resumes after its last event or bookmark, and lists again only a
     deleted: (old) => changes.push(`-${keyOf(old)}`),
   });
   informer.start();
-  await pass(5_000);
+  await advanceTime(5_000);
   t.equal(
     transport.requests.map(({ query }) => query?.resourceVersion ?? 'list').join(' '),
     'list 1 2 3 7 7 list 1',
@@ -59,10 +59,10 @@ t.test('a watch resumes after its last event or bookmark, and lists again only a
 t.test('a watch reopens within 50 ms if it ends normally, fails after an event, or gets 503', async (t) => {
   const broken = [jsonLine({ type: 'ADDED', object: makePod('a') }), jsonLine(null)];
   for (const stream of [streamOf([]), streamOf(broken), streamOf([], 503)]) {
-    const { transport, informer, pass } = setUpInformer();
+    const { transport, informer, advanceTime } = setUpInformer();
     transport.onStream = () => stream;
     informer.start();
-    await pass(1_000);
+    await advanceTime(1_000);
     // A retry every 25 to 50 ms makes about 20 to 40 requests per second.
     t.ok(transport.requests.length > 20 && transport.requests.length <= 42);
   }
@@ -70,14 +70,14 @@ t.test('a watch reopens within 50 ms if it ends normally, fails after an event, 
 
 t.test('a failed list is retried with backoff; only a persistent 403 resolves whenSettled()', async (t) => {
   for (const code of [403, 404, 503]) {
-    const { transport, informer, pass } = setUpInformer();
+    const { transport, informer, advanceTime } = setUpInformer();
     transport.answer = () => reply('refused', code);
     const settledWithin = (durationMs: number) =>
-      Promise.race([informer.whenSettled().then(() => true), pass(durationMs).then(() => false)]);
-    await pass(60_000);
+      Promise.race([informer.whenSettled().then(() => true), advanceTime(durationMs).then(() => false)]);
+    await advanceTime(60_000);
     informer.start();
     t.equal(await settledWithin(4_900), false);
-    await pass(6_000);
+    await advanceTime(6_000);
     t.ok(transport.requests.length < 13);
     t.strictSame([await settledWithin(1), informer.synced], [code === 403, false]);
   }
@@ -96,7 +96,7 @@ t.test('handlers and indexes added after the sync get the existing objects and l
   const index = informer.index(({ metadata }) => metadata.finalizers ?? []);
   api.put('pods', makePod('a', { finalizers: ['y', 'z'] }));
   api.remove('pods', 'c');
-  await host.pass(1);
+  await host.advanceTime(1);
   t.strictSame(
     [...'xyz'].map((key) => index.get(key).map(keyOf).join()),
     ['b', 'a,b', 'a'],

@@ -34,28 +34,28 @@ function standby() {
       metadata: { name: 'kube-scheduler', namespace: 'kube-system', annotations },
       spec: { holderIdentity, leaseDurationSeconds: 15 },
     });
-  const pass = (durationMs: number) => simulation.run({ untilMs: simulation.nowMs + durationMs });
-  return { elector, renew, pass };
+  const advanceTime = (durationMs: number) => simulation.run({ untilMs: simulation.nowMs + durationMs });
+  return { elector, renew, advanceTime };
 }
 
 t.test('a holder whose process has exited is replaced immediately', async (t) => {
-  const { elector, renew, pass } = standby();
+  const { elector, renew, advanceTime } = standby();
   renew('scheduler-0');
   elector.start();
-  await pass(100);
+  await advanceTime(100);
   t.ok(elector.isLeader);
 });
 
 t.test('a stale address annotation does not cause an early takeover from a client-go holder', async (t) => {
-  const { elector, renew, pass } = standby();
+  const { elector, renew, advanceTime } = standby();
   renew('host_4f2a');
   elector.start();
   for (let renewal = 0; renewal < 20; renewal += 1) {
-    await pass(2_000);
+    await advanceTime(2_000);
     renew('host_4f2a');
   }
-  await pass(14_000);
+  await advanceTime(14_000);
   t.notOk(elector.isLeader);
-  await pass(6_000);
+  await advanceTime(6_000);
   t.ok(elector.isLeader);
 });

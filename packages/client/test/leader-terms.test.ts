@@ -12,7 +12,7 @@ import { reply, ScriptedTransport, simulatedHost, textOf } from './support.js';
 
 class Election {
   readonly host = simulatedHost();
-  readonly pass = this.host.pass;
+  readonly advanceTime = this.host.advanceTime;
   /**
    * The changes of leadership: "+a 0" means that elector a started leading at second 0, and "-a 16" that it
    * stopped at second 16.
@@ -47,7 +47,7 @@ class Election {
       ...options,
     });
     elector.start();
-    await this.pass(100);
+    await this.advanceTime(100);
     // The HTTP methods of the elector's requests so far. "cached" is a GET with resourceVersion=0.
     const requestMethods = () =>
       transport.requests
@@ -81,7 +81,7 @@ t.test('the holder renews without reading, and a standby reads from the cache', 
   let observations = 0;
   const { election, a, b } = await startTwoElectors({ observed: () => observations++ });
   const initialSpec = election.lease?.spec;
-  await election.pass(17_000);
+  await election.advanceTime(17_000);
   t.strictSame(
     [a.requestMethods(), b.requestMethods(), observations],
     ['GET POST PUT PUT PUT', 'GET cached cached cached cached', 9],
@@ -98,9 +98,9 @@ t.test('the holder renews without reading, and a standby reads from the cache', 
 
 t.test('a holder that cannot renew stops before a standby takes over', async (t) => {
   const { election, a, b } = await startTwoElectors();
-  await election.pass(6_000);
+  await election.advanceTime(6_000);
   election.cutOff.add('a');
-  await election.pass(20_000);
+  await election.advanceTime(20_000);
   // Elector a last renews at 5 s, and its attempts fail every 2 s from 10 s on. Elector b sees that renewal
   // at 8 s, and takes over 15 s later.
   t.strictSame(election.terms, ['+a 0', '-a 16', '+b 23']);
@@ -126,9 +126,9 @@ t.test('a holder leads again after an outage if nobody has taken over', async (t
   const election = new Election();
   const { steps } = await election.join('a', { watchable: undefined });
   election.cutOff.add('a');
-  await election.pass(12_000);
+  await election.advanceTime(12_000);
   election.cutOff.clear();
-  await election.pass(2_000);
+  await election.advanceTime(2_000);
   t.strictSame(election.terms, ['+a 0', '-a 11', '+a 13']);
   t.match(steps[1], { kind: 'lease.acquired', causes: [{ kind: 'lease.lost' }] });
 });
@@ -140,7 +140,7 @@ t.test('only the holder releases the Lease when it stops, after its work has fin
   t.equal(election.lease?.spec?.holderIdentity, 'a');
   await election.host.finish(a.elector.stop());
   t.strictSame([election.terms, a.elector.isLeader], [['+a 0', '-a 0'], false]);
-  await election.pass(5_000);
+  await election.advanceTime(5_000);
   t.equal(election.terms.at(-1), '+b 4');
   t.match(b.steps[0], { text: /a has released it/, wait: undefined });
   election.cutOff.add('b');
@@ -154,7 +154,7 @@ t.test('a crashed holder is replaced immediately, a paused one when its Lease ex
   ] as const) {
     const { election, b } = await startTwoElectors();
     election.host.simulation[fault]('a');
-    await election.pass(20_000);
+    await election.advanceTime(20_000);
     t.strictSame(election.terms, ['+a 0', term]);
     t.match(b.steps[0], { text });
   }
@@ -167,13 +167,13 @@ t.test('a holder restores a deleted Lease, keeps an edited one, and yields to an
     election.lease && election.store({ ...election.lease, spec: { holderIdentity } });
   election.lease = undefined;
   for (const holder of ['a', 'other']) {
-    await election.pass(5_000);
+    await election.advanceTime(5_000);
     edit(holder);
   }
-  await election.pass(5_000);
+  await election.advanceTime(5_000);
   t.equal(requestMethods(), 'GET POST PUT GET POST PUT GET PUT PUT GET');
   t.match(steps, [{ text: /another instance holds/, wait: undefined }]);
-  await election.pass(16_000);
+  await election.advanceTime(16_000);
   t.strictSame(election.terms, ['+a 0', '-a 15', '+a 30'], 'a Lease without a duration lasts 15 s');
 });
 
@@ -182,12 +182,12 @@ t.test('with isUrgent, the holder takes a short Lease, and is replaced within fo
   const { election, a, b } = await startTwoElectors({ isUrgent: () => isUrgent });
   isUrgent = true;
   a.elector.hurry();
-  await election.pass(1);
+  await election.advanceTime(1);
   t.equal(election.lease?.spec?.leaseDurationSeconds, 3);
-  await election.pass(8_000);
+  await election.advanceTime(8_000);
   t.notOk(b.elector.isLeader);
   election.cutOff.add('a');
-  await election.pass(4_000);
+  await election.advanceTime(4_000);
   t.ok(b.elector.isLeader);
 });
 
@@ -195,7 +195,7 @@ t.test('in a new cluster, the first attempts to get the Lease use short retry de
   const election = new Election();
   election.cutOff.add('a');
   const { requestMethods } = await election.join('a');
-  await election.pass(300);
+  await election.advanceTime(300);
   t.equal(requestMethods(), 'GET GET GET GET', 'at 0, 50, 150 and 300 ms');
 });
 
@@ -204,6 +204,6 @@ t.test("a standby without a process watch waits until a crashed holder's Lease e
   await election.join('a');
   await election.join('b', { watchable: undefined });
   election.host.simulation.crash('a');
-  await election.pass(20_000);
+  await election.advanceTime(20_000);
   t.strictSame(election.terms, ['+a 0', '+b 15']);
 });

@@ -5,7 +5,7 @@ import { simulatedHost } from './support.js';
 
 t.test('a process watch reports an exit only while nothing listens at its address', async (t) => {
   const host = simulatedHost();
-  const { simulation, tls, pass, finish } = host;
+  const { simulation, tls, advanceTime, finish } = host;
   const address = { host: 'server', port: 1 };
   const listen = () => finish(serveWire(simulatedHost('server', simulation), { address, tls, services: [] }));
   const clientProcess = watchableProcess(host, {
@@ -17,7 +17,7 @@ t.test('a process watch reports an exit only while nothing listens at its addres
   let exitCount = 0;
   const watch = clientProcess.watch({ address, to: 'server', ended: () => exitCount++ });
   const stateLater = async () => {
-    await pass(10_000);
+    await advanceTime(10_000);
     return { ends: exitCount, hasResponded: watch.hasResponded, hasEnded: await finish(watch.confirmExited()) };
   };
   t.strictSame(await stateLater(), { ends: 1, hasResponded: false, hasEnded: true });

@@ -136,7 +136,7 @@ async function hostScript(t: Test, script: string) {
   const api = new ScriptedTransport();
   const program = { path: '/bin/sh', args: ['-c', script], directory: '/tmp', failureMs: 2_000 };
   const address = { host: 'client', port: 1 };
-  await host.pass(10_000);
+  await host.advanceTime(10_000);
   const hosted = await hostProgram({
     ...host,
     tls,
@@ -163,18 +163,18 @@ t.test(
       [400, 'false,false,false'],
       [undefined, 'false,false,true'],
     ] as const) {
-      const { api, hosted, transport, pass } = await hostScript(t, 'exec sleep 600');
+      const { api, hosted, transport, advanceTime } = await hostScript(t, 'exec sleep 600');
       api.answer = () => reply({}, code);
       if (code !== undefined) await transport.request({ method: 'GET', path: '/api' });
       const states: boolean[] = [];
-      for (const pauseMs of [900, 200, 4_000]) states.push(await pass(pauseMs).then(hosted.ready));
+      for (const pauseMs of [900, 200, 4_000]) states.push(await advanceTime(pauseMs).then(hosted.ready));
       t.equal(states.join(), expected);
     }
   },
 );
 
 t.test('a program gets JSON if it accepts that, except for ControllerRevisions', async (t) => {
-  const { api, hosted, transport, pass } = await hostScript(t, 'exec sleep 600');
+  const { api, hosted, transport, advanceTime } = await hostScript(t, 'exec sleep 600');
   const [protobuf, json] = ['application/vnd.kubernetes.protobuf', 'application/json'];
   const both = `${protobuf},${json}`;
   api.onStream = () => streamOf([jsonLine(1)]);
@@ -189,7 +189,7 @@ t.test('a program gets JSON if it accepts that, except for ControllerRevisions',
     );
     t.strictSame([chunks.join(''), api.requests.pop()?.headers?.accept], ['1\n', expected]);
   }
-  await pass(1_100);
+  await advanceTime(1_100);
   t.ok(hosted.ready(), 'a watch counts as a response');
   await hosted.stop();
   t.equal(hosted.program.failure(), '/bin/sh ended by SIGTERM');
@@ -197,13 +197,13 @@ t.test('a program gets JSON if it accepts that, except for ControllerRevisions',
 
 t.test("a program's failure has its last eight lines, without stack frames", async (t) => {
   const script = 'printf "%s\\n" 1 2 3 4 5 6 7 "W0102 odd" "E0102 bad" "  at main"; exit 3';
-  const { hosted, finish, pass, simulation, logged } = await hostScript(t, script);
+  const { hosted, finish, advanceTime, simulation, logged } = await hostScript(t, script);
   while (hosted.program.failure() === undefined) await sleep(5);
   const { message } = await finish(hosted.failed);
   t.equal(message, '/bin/sh ended with exit code 3\n2\n3\n4\n5\n6\n7\nW0102 odd\nE0102 bad');
   t.strictSame(logged, ['warn W0102 odd', 'error E0102 bad']);
   t.equal(Math.floor(simulation.nowMs / 1000), 12, 'the failure stays readable for failureMs');
-  await pass(5_000);
+  await advanceTime(5_000);
   t.notOk(hosted.ready());
 });
 
@@ -231,7 +231,7 @@ t.test("renewals extend a program's term, and reads or dry runs do not start a t
     [0, {}, '', 'standby'],
   ];
   for (const [pauseMs, request, holderIdentity, role] of steps) {
-    await host.pass(pauseMs);
+    await host.advanceTime(pauseMs);
     const spec = { holderIdentity, leaseDurationSeconds: 4 };
     const response = reply({
       apiVersion: 'coordination.k8s.io/v1',
@@ -251,7 +251,7 @@ t.test("renewals extend a program's term, and reads or dry runs do not start a t
 });
 
 t.test("a write continues the latest change's trace, ignoring Leases and own status writes", async (t) => {
-  const { world, telemetry, pass } = simulatedHost();
+  const { world, telemetry, advanceTime } = simulatedHost();
   const traces = new InferredTraces(telemetry.tracer, world.clock, 'mine');
   const event = jsonLine({
     type: 'MODIFIED',
@@ -267,7 +267,7 @@ t.test("a write continues the latest change's trace, ignoring Leases and own sta
     ['nodes', 'e', 'x', 'e'],
   ] as const) {
     traces.received(`/api/v1/${resource}`, event, `00-${change.repeat(32)}-${'1'.repeat(16)}-01`);
-    await pass(1);
+    await advanceTime(1);
     t.equal(traces.of({ method: 'PUT', path: `/api/v1/${resource}/${target}` })?.[3], cause);
   }
 });

@@ -47,7 +47,7 @@ export class ScriptedTransport implements ApiTransport {
 }
 
 /**
- * A host in virtual time that records its incident steps, warnings and errors. `pass` advances the time, and
+ * A host in virtual time that records its incident steps, warnings and errors. `advanceTime` advances the time, and
  * `finish` runs the simulation until a promise settles.
  */
 export function simulatedHost(name = 'client', simulation = createSimulation({ seed: 1 })) {
@@ -69,7 +69,7 @@ export function simulatedHost(name = 'client', simulation = createSimulation({ s
     if (await simulation.run({ untilMs: simulation.nowMs + 700_000, until: () => isSettled })) return work;
     throw new Error('the work did not end in virtual time');
   };
-  const pass = (durationMs: number) => finish(world.timers.sleep(durationMs));
+  const advanceTime = (durationMs: number) => finish(world.timers.sleep(durationMs));
   return {
     simulation,
     world,
@@ -80,6 +80,6 @@ export function simulatedHost(name = 'client', simulation = createSimulation({ s
     steps,
     logged,
     finish,
-    pass,
+    advanceTime,
   };
 }

@@ -80,8 +80,8 @@ t.test('retries are 100 ms apart, and end before the deadline', async (t) => {
 });
 
 t.test('an unanswered request times out at its deadline', async (t) => {
-  const { transport, finish, pass, simulation } = await connected(() => new Promise(() => {}));
-  await pass(1_000);
+  const { transport, finish, advanceTime, simulation } = await connected(() => new Promise(() => {}));
+  await advanceTime(1_000);
   await t.rejects(finish(transport.request({ deadlineMs: 2_000, ...get })), { code: 504 });
   t.equal(Math.round(simulation.nowMs / 1000), 3);
 });

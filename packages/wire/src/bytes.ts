@@ -176,12 +176,12 @@ export class ByteReader {
 
   take(length: number): Uint8Array {
     const start = this.offset;
-    this.pass(length);
+    this.skipBytes(length);
     return this.buffer.subarray(start, this.offset);
   }
 
   /** Skips `length` bytes. */
-  pass(length: number): void {
+  skipBytes(length: number): void {
     if (!(length <= this.end - this.offset)) throw this.error('unexpected end');
     this.offset += length;
   }
@@ -195,7 +195,7 @@ export class ByteReader {
   text(encoding: 'utf8' | 'latin1' = 'utf8'): string {
     const length = this.uint();
     const start = this.buffer.byteOffset + this.offset;
-    this.pass(length);
+    this.skipBytes(length);
     return Buffer.from(this.buffer.buffer, start, length).toString(encoding);
   }
 

@@ -7,7 +7,7 @@ function worldAt(startMs: number) {
   let nowMs = startMs;
   let drawn = 0;
   return {
-    pass: (ms: number) => {
+    advanceTime: (ms: number) => {
       nowMs += ms;
     },
     clock: { nowMs: () => nowMs, monotonicMs: () => nowMs },
@@ -31,7 +31,7 @@ t.test('a sign-in token works once, for its user, within five minutes', async (t
   t.strictSame(sessions.redeem(token), admin);
   t.equal(sessions.redeem(token), undefined, 'a used token is refused');
   const late = sessions.mint(admin);
-  world.pass(5 * 60_000);
+  world.advanceTime(5 * 60_000);
   t.equal(sessions.redeem(late), undefined);
   t.equal(sessions.redeem(''), undefined);
 });
@@ -54,7 +54,7 @@ t.test('a session survives a restart, but not expiry, tampering or a key change'
   t.equal(later.verifySession(`${Buffer.from(forged).toString('base64url')}.${signature}`), undefined);
   t.equal(later.verifySession(`${payload}.`), undefined);
   t.equal(later.verifySession('nonsense'), undefined);
-  world.pass(12 * 3_600_000);
+  world.advanceTime(12 * 3_600_000);
   t.equal(later.verifySession(sealed), undefined);
 });
 

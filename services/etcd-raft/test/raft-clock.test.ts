@@ -26,7 +26,7 @@ function withClock(raft: Raft, lateMs = 0) {
     simulation,
     world,
     wakes: () => wakes,
-    pass: (ms: number) => simulation.run({ untilMs: simulation.nowMs + ms }),
+    advanceTime: (ms: number) => simulation.run({ untilMs: simulation.nowMs + ms }),
     hear: () => {
       clock.catchUp();
       raft.step(heartbeat);
@@ -47,7 +47,7 @@ t.test('a follower that hears from its leader rarely wakes up for timers', async
   const raft = follower();
   const time = withClock(raft);
   for (let beat = 0; beat < 40; beat += 1) {
-    await time.pass(250);
+    await time.advanceTime(250);
     time.hear();
   }
   t.equal(raft.role, 'follower');
@@ -57,18 +57,18 @@ t.test('a follower that hears from its leader rarely wakes up for timers', async
 t.test('a follower gives up on an unresponsive leader within two election timeouts', async (t) => {
   const raft = follower();
   const time = withClock(raft);
-  await time.pass(electionTimeoutMs - tickMs);
+  await time.advanceTime(electionTimeoutMs - tickMs);
   t.equal(raft.role, 'follower');
-  await time.pass(electionTimeoutMs + tickMs);
+  await time.advanceTime(electionTimeoutMs + tickMs);
   t.equal(raft.role, 'preCandidate');
 });
 
 t.test('a member that wakes up late waits longer for its leader, but not forever', async (t) => {
   const raft = follower();
   const time = withClock(raft, 400);
-  await time.pass(2 * electionTimeoutMs);
+  await time.advanceTime(2 * electionTimeoutMs);
   t.equal(raft.role, 'follower', 'the delayed member has extended its election timeout');
-  await time.pass(4 * electionTimeoutMs);
+  await time.advanceTime(4 * electionTimeoutMs);
   t.equal(raft.role, 'preCandidate');
 });
 
@@ -78,9 +78,9 @@ t.test('a resumed member reads waiting messages before it considers its leader u
   time.simulation.pause('host');
   // The message arrives while the host is stopped, after the election would have been due.
   time.world.timers.setTimeout(time.hear, 10 * electionTimeoutMs);
-  await time.pass(60 * electionTimeoutMs);
+  await time.advanceTime(60 * electionTimeoutMs);
   time.simulation.resume('host');
-  await time.pass(electionTimeoutMs - tickMs);
+  await time.advanceTime(electionTimeoutMs - tickMs);
   t.equal(raft.role, 'follower');
   t.equal(raft.leader, 'a');
 });

@@ -15,17 +15,17 @@ async function setUp() {
   const { simulation, startSource, startHistory, queryHistory } = simulatedHistory(componentNames);
   const run = runner(simulation);
   /** Advances simulated time by this many seconds. */
-  const pass = (seconds: number) => simulation.run({ untilMs: simulation.nowMs + seconds * 1_000 });
+  const advanceSeconds = (seconds: number) => simulation.run({ untilMs: simulation.nowMs + seconds * 1_000 });
   const source = await run(startSource('scheduler-0'));
   const { tracer } = await run(startSource('dns-0'));
   tracer.recordStep({ kind: 'component.started', subject: 'component/dns-0', text: 'starts' });
   const history = await run(startHistory());
-  await pass(1);
+  await advanceSeconds(1);
   let written = 0;
   return {
     simulation,
     run,
-    pass,
+    advanceSeconds,
     source,
     history,
     restart: () => run(startHistory()),
@@ -53,31 +53,31 @@ async function setUp() {
 const upTo = (last: number) => Array.from({ length: last }, (_, at) => at + 1);
 
 await t.test('each line is stored once, across a partition and a restart of history-0', async (t) => {
-  const { pass, write, stored, block, history, run, restart, queryHistory } = await setUp();
+  const { advanceSeconds, write, stored, block, history, run, restart, queryHistory } = await setUp();
   write(500);
-  await pass(1);
+  await advanceSeconds(1);
   block(true);
   write(500);
-  await pass(20);
+  await advanceSeconds(20);
   t.strictSame((await queryHistory<HistoryStatus>('status')).unreached, ['scheduler-0']);
   block(false);
-  await pass(10);
+  await advanceSeconds(10);
   await run(history.running.stop());
   write(500);
   await restart();
-  await pass(2);
+  await advanceSeconds(2);
   t.strictSame(await stored(), upTo(1_500));
   t.strictSame((await queryHistory<HistoryStatus>('status')).gaps, []);
 });
 
 await t.test('log lines that overflow a journal are counted as a gap, and no steps are lost', async (t) => {
-  const { pass, write, stored, block, source, queryHistory } = await setUp();
+  const { advanceSeconds, write, stored, block, source, queryHistory } = await setUp();
   block(true);
-  await pass(10);
+  await advanceSeconds(10);
   source.tracer.recordStep({ kind: 'container.crashed', subject: 'pod/default/web', text: 'finds a crash' });
   write(3_000, 'x'.repeat(1_000));
   block(false);
-  await pass(10);
+  await advanceSeconds(10);
   const numbers = await stored();
   t.ok(numbers.length > 500 && numbers.at(-1) === 3_000, 'the newest lines are kept');
   t.match((await queryHistory<HistoryStatus>('status')).gaps, [
@@ -87,11 +87,11 @@ await t.test('log lines that overflow a journal are counted as a gap, and no ste
 });
 
 await t.test('a full disk is reported; incidents are still served, and storing resumes', async (t) => {
-  const { simulation, pass, write, stored, history, queryHistory } = await setUp();
+  const { simulation, advanceSeconds, write, stored, history, queryHistory } = await setUp();
   history.faults.disk = { full: true };
   write(100);
   simulation.crash('dns-0');
-  await pass(20);
+  await advanceSeconds(20);
   t.match((await queryHistory<HistoryStatus>('status')).problem, /^no space is left for /);
   t.equal(history.running.role(), 'not storing');
   t.match(await queryHistory<IncidentList>('incidents'), {
@@ -100,16 +100,16 @@ await t.test('a full disk is reported; incidents are still served, and storing r
   const impact = async () => (await queryHistory<Incident>('incident', { id: 1 })).effect?.noticed;
   t.match(await impact(), /Not fully observed: history-0 cannot write to its disk/);
   history.faults.disk = undefined;
-  await pass(10);
+  await advanceSeconds(10);
   t.notMatch(await impact(), /disk/, 'the components have sent their records again');
   t.strictSame(await stored(), upTo(100));
   t.equal((await queryHistory<HistoryStatus>('status')).problem, undefined);
 });
 
 await t.test('an incident stays readable under the same ID after its steps have expired', async (t) => {
-  const { simulation, pass, source, history, run, restart, startSource, queryHistory } = await setUp();
+  const { simulation, advanceSeconds, source, history, run, restart, startSource, queryHistory } = await setUp();
   simulation.crash('dns-0');
-  await pass(15);
+  await advanceSeconds(15);
   const incidentBefore = await queryHistory<Incident>('incident', { id: 1 });
   for (const batch of upTo(10)) {
     for (const pod of upTo(400))
@@ -118,11 +118,11 @@ await t.test('an incident stays readable under the same ID after its steps have 
         subject: `pod/default/${batch}-${pod}`,
         text: 'x'.repeat(400),
       });
-    await pass(1);
+    await advanceSeconds(1);
   }
   await run(history.running.stop());
   await restart();
-  await pass(15);
+  await advanceSeconds(15);
   const stepsPart = (await queryHistory<HistoryStatus>('status')).parts.find(({ name }) => name === 'steps');
   t.ok((stepsPart?.oldestMs ?? 0) > incidentBefore.startMs, 'its steps are gone');
   const after = await queryHistory<Incident>('incident', { id: 1 });
@@ -136,12 +136,12 @@ await t.test('an incident stays readable under the same ID after its steps have 
 
   const { tracer } = await startSource('dns-0');
   tracer.recordStep({ kind: 'component.started', subject: 'component/dns-0', text: 'starts' });
-  await pass(70);
+  await advanceSeconds(70);
   simulation.crash('history-0');
-  await pass(5);
+  await advanceSeconds(5);
   simulation.crash('dns-0');
   await restart();
-  await pass(5);
+  await advanceSeconds(5);
   t.match(
     await queryHistory('incident', { id: 'last' }),
     { id: 3, title: 'dns-0 went down' },
@@ -153,22 +153,22 @@ for (const isClusterStop of [true, false])
   await t.test(
     `a component that stops together with history-0 is ${isClusterStop ? 'no incident if all stop' : 'an incident if others run on'}`,
     async (t) => {
-      const { simulation, pass, source, history, run, restart, startSource, queryHistory } = await setUp();
+      const { simulation, advanceSeconds, source, history, run, restart, startSource, queryHistory } = await setUp();
       source.tracer.recordStep({
         kind: 'component.stopping',
         subject: 'component/scheduler-0',
         text: 'is told to stop',
       });
-      await pass(1);
+      await advanceSeconds(1);
       simulation.crash('scheduler-0');
-      await pass(1);
+      await advanceSeconds(1);
       await run(history.running.stop());
       if (isClusterStop) {
         simulation.crash('dns-0');
         await startSource('dns-0');
       }
       await restart();
-      await pass(1);
+      await advanceSeconds(1);
       const { incidents } = await queryHistory<IncidentList>('incidents');
       t.strictSame(
         incidents.map(({ title }) => title),
@@ -178,32 +178,32 @@ for (const isClusterStop of [true, false])
   );
 
 await t.test("the last DNS server's exit blocks recovery, even if only the supervisor saw it", async (t) => {
-  const { pass, source, queryHistory } = await setUp();
+  const { advanceSeconds, source, queryHistory } = await setUp();
   const recordStep = (kind: 'component.exited' | 'component.ready') =>
     source.tracer.recordStep({ kind, subject: 'component/dns-0', text: kind });
   recordStep('component.exited');
-  await pass(5);
+  await advanceSeconds(5);
   t.match(await queryHistory('incident', { id: 1 }), {
     state: 'ongoing',
     open: ['dns-0 is down', 'no dns is running'],
   });
   recordStep('component.ready');
-  await pass(1);
+  await advanceSeconds(1);
   const { state, startMs, recoveredMs = 0 } = await queryHistory<Incident>('incident', { id: 1 });
   t.strictSame([state, Math.round((recoveredMs - startMs) / 1_000)], ['resolved', 5]);
 });
 
 await t.test('only a fault that sends signals can be the cause of an exit', async (t) => {
-  const { simulation, pass, source, queryHistory } = await setUp();
+  const { simulation, advanceSeconds, source, queryHistory } = await setUp();
   source.tracer.recordStep({
     kind: 'fault.injected',
     subject: 'fault/f1',
     text: 'injects a slow link',
     targets: ['dns-0'],
   });
-  await pass(1);
+  await advanceSeconds(1);
   simulation.crash('dns-0');
-  await pass(1);
+  await advanceSeconds(1);
   t.match(await queryHistory('incidents'), {
     incidents: [{ title: 'a slow link' }, { title: 'dns-0 went down' }],
   });

@@ -15,7 +15,7 @@ async function setUp() {
   const { simulation, startSource, startHistory, queryHistory } = simulatedHistory(componentNames, { compose });
   const run = runner(simulation);
   /** Advances simulated time by this many seconds. */
-  const pass = (seconds: number) => run(simulation.world('reader').timers.sleep(seconds * 1_000));
+  const advanceSeconds = (seconds: number) => run(simulation.world('reader').timers.sleep(seconds * 1_000));
   const startComponent = async (name: string) => {
     const { tracer } = await run(startSource(name));
     const step = { subject: `component/${name}`, text: 'starts' } as const;
@@ -24,25 +24,25 @@ async function setUp() {
   };
   for (const name of componentNames) await startComponent(name);
   const history = await run(startHistory());
-  await pass(40);
+  await advanceSeconds(40);
   const fromMs = simulation.startMs + simulation.nowMs;
   const restart = async () => {
     await run(startHistory());
-    await pass(5);
+    await advanceSeconds(5);
     return (await run(queryHistory<IncidentList>('incidents'))).incidents;
   };
-  return { simulation, compose, run, pass, start: startComponent, history, fromMs, restart, queryHistory };
+  return { simulation, compose, run, advanceSeconds, start: startComponent, history, fromMs, restart, queryHistory };
 }
 
 await t.test('history-0 determines when it went down, and what else stopped meanwhile', async (t) => {
-  const { simulation, pass, start: startComponent, fromMs, restart } = await setUp();
+  const { simulation, advanceSeconds, start: startComponent, fromMs, restart } = await setUp();
   simulation.crash('history-0');
-  await pass(10);
+  await advanceSeconds(10);
   simulation.crash('dns-1');
   simulation.crash('scheduler-0');
-  await pass(10);
+  await advanceSeconds(10);
   await startComponent('scheduler-0');
-  await pass(10);
+  await advanceSeconds(10);
   const incidents = await restart();
   t.strictSame(
     incidents.map(({ title }) => title),
@@ -53,13 +53,13 @@ await t.test('history-0 determines when it went down, and what else stopped mean
 
 for (const stopCause of ['a kill of everything', 'a restart of Docker', 'down'])
   await t.test(`${stopCause} is ${stopCause === 'down' ? 'no' : 'one'} incident`, async (t) => {
-    const { simulation, compose, run, pass, start: startComponent, history, restart, queryHistory } = await setUp();
+    const { simulation, compose, run, advanceSeconds, start: startComponent, history, restart, queryHistory } = await setUp();
     if (stopCause === 'a kill of everything') simulation.crash('history-0');
     else await run(history.running.stop());
     for (const name of componentNames) simulation.crash(name);
     // `kubelab down` removes the containers, so history-0 restarts with a new container ID.
     if (stopCause === 'down') compose.container = 'second';
-    await pass(30);
+    await advanceSeconds(30);
     for (const name of componentNames) await startComponent(name);
     const incidents = await restart();
     t.strictSame(

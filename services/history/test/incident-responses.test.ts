@@ -9,19 +9,19 @@ async function setUp(ageMaxMs = 3_600_000, bytesMax = 64 * 2 ** 20) {
   const { simulation, startSource, startHistory, queryHistory } = simulatedHistory(['scheduler-0'], options);
   const run = runner(simulation);
   /** Advances simulated time by this many seconds. */
-  const pass = (seconds: number) => run(simulation.world('reader').timers.sleep(seconds * 1_000));
+  const advanceSeconds = (seconds: number) => run(simulation.world('reader').timers.sleep(seconds * 1_000));
   const { tracer } = await run(startSource('scheduler-0'));
   const history = await run(startHistory());
-  await pass(1);
+  await advanceSeconds(1);
   return {
-    pass,
+    advanceSeconds,
     tracer,
     history,
     crashAndRestart: async (dataDirectory = '/data') => {
       simulation.crash('history-0');
       options.dataDirectory = dataDirectory;
       await run(startHistory());
-      await pass(4);
+      await advanceSeconds(4);
     },
     listIncidents: () => run(queryHistory<IncidentList>('incidents')),
     show: (id: number) => run(queryHistory<Incident>('incident', { id })),
@@ -31,9 +31,9 @@ async function setUp(ageMaxMs = 3_600_000, bytesMax = 64 * 2 ** 20) {
 const crash = { kind: 'container.crashed', subject: 'pod/default/web', text: 'finds a crash' } as const;
 
 await t.test('an incident keeps its ID if history-0 crashes right after returning it', async (t) => {
-  const { pass, tracer, show, crashAndRestart } = await setUp();
+  const { advanceSeconds, tracer, show, crashAndRestart } = await setUp();
   tracer.recordStep(crash);
-  await pass(0.1);
+  await advanceSeconds(0.1);
   const { title } = await show(1);
   tracer.recordStep({ ...crash, subject: 'pod/default/earlier', timeMs: tracer.nowMs() - 500 });
   await crashAndRestart();
@@ -41,16 +41,16 @@ await t.test('an incident keeps its ID if history-0 crashes right after returnin
 });
 
 await t.test('incident IDs stay valid across a merge, a history-0 restart and a split', async (t) => {
-  const { pass, tracer, show, listIncidents, crashAndRestart } = await setUp();
+  const { advanceSeconds, tracer, show, listIncidents, crashAndRestart } = await setUp();
   const timeMs = tracer.nowMs();
   tracer.recordStep(crash);
-  await pass(10);
+  await advanceSeconds(10);
   tracer.recordStep({ ...crash, subject: 'pod/default/db' });
-  await pass(120);
+  await advanceSeconds(120);
   t.equal((await listIncidents()).incidents.length, 2);
   const fault = { subject: 'fault/f1', text: 'kills pods' } as const;
   tracer.recordStep({ kind: 'fault.injected', ...fault, pods: ['default/web', 'default/db'], timeMs: timeMs - 1 });
-  await pass(11);
+  await advanceSeconds(11);
   t.strictSame(
     (await listIncidents()).incidents.map(({ id }) => id),
     [1],
@@ -59,7 +59,7 @@ await t.test('incident IDs stay valid across a merge, a history-0 restart and a 
   t.match(await show(2), { id: 1, requestedId: 2, title: 'kills pods' });
   // The fault turns out to have ended before the second crash, so that crash is a separate incident again.
   tracer.recordStep({ kind: 'fault.healed', ...fault, timeMs: timeMs + 1_000 });
-  await pass(1);
+  await advanceSeconds(1);
   t.match(
     [await show(1), await show(2)],
     [{ title: 'kills pods' }, { id: 2, title: 'pod default/db crashed' }],
@@ -67,7 +67,7 @@ await t.test('incident IDs stay valid across a merge, a history-0 restart and a 
 });
 
 await t.test('a withdrawn incident is not listed, but can still be read by its ID', async (t) => {
-  const { pass, tracer, show, listIncidents, crashAndRestart } = await setUp();
+  const { advanceSeconds, tracer, show, listIncidents, crashAndRestart } = await setUp();
   const timeMs = tracer.nowMs() - 100;
   tracer.recordStep({
     kind: 'lease.holderLost',
@@ -75,25 +75,25 @@ await t.test('a withdrawn incident is not listed, but can still be read by its I
     text: 'misses the holder',
     ...suspects('scheduler-1'),
   });
-  await pass(1);
+  await advanceSeconds(1);
   t.equal((await show(1)).state, 'ongoing');
   // This late step shows that the scheduler had just started, when an expired Lease is normal.
   tracer.recordStep({ kind: 'component.started', subject: 'component/scheduler-0', text: 'starts', timeMs });
-  await pass(11);
+  await advanceSeconds(11);
   t.strictSame((await listIncidents()).incidents, []);
   await crashAndRestart();
   t.match(await show(1), { isWithdrawn: true, stepCount: 1, notes: [/was not an incident/] });
 });
 
 await t.test('an expired incident does not return under a new ID', async (t) => {
-  const { pass, tracer, listIncidents, crashAndRestart } = await setUp(100_000);
+  const { advanceSeconds, tracer, listIncidents, crashAndRestart } = await setUp(100_000);
   const fault = { subject: 'fault/f1', text: 'delays a link' } as const;
   tracer.recordStep({ kind: 'fault.injected', ...fault });
-  await pass(1);
+  await advanceSeconds(1);
   tracer.recordStep({ kind: 'fault.healed', ...fault });
-  await pass(80);
+  await advanceSeconds(80);
   tracer.recordStep(crash);
-  await pass(50);
+  await advanceSeconds(50);
   await crashAndRestart();
   t.strictSame(
     (await listIncidents()).incidents.map(({ id, subjects }) => `${id} ${subjects}`),
@@ -102,40 +102,40 @@ await t.test('an expired incident does not return under a new ID', async (t) => 
 });
 
 await t.test('an empty list is marked as incomplete for as long as the disk is full', async (t) => {
-  const { pass, tracer, listIncidents, history } = await setUp();
-  await pass(100);
+  const { advanceSeconds, tracer, listIncidents, history } = await setUp();
+  await advanceSeconds(100);
   t.strictSame(freshnessWarnings((await listIncidents()).freshness), [], 'an idle history is current');
   history.faults.disk = { full: true };
   tracer.recordStep(crash);
   for (let round = 0; round < 10; round += 1) {
-    await pass(7);
+    await advanceSeconds(7);
     t.match(freshnessWarnings((await listIncidents()).freshness), [/^Incomplete: .* disk/]);
   }
   history.faults.disk = undefined;
-  await pass(12);
+  await advanceSeconds(12);
   const { incidents, freshness } = await listIncidents();
   t.strictSame([incidents.length, freshnessWarnings(freshness)], [1, []]);
 });
 
 await t.test('with a slow disk, history-0 responds within a second and reports the data age', async (t) => {
-  const { pass, tracer, listIncidents, history } = await setUp();
+  const { advanceSeconds, tracer, listIncidents, history } = await setUp();
   history.faults.disk = { fsyncDelayMs: 20_000 };
   tracer.recordStep(crash);
-  await pass(15);
+  await advanceSeconds(15);
   tracer.recordStep({ ...crash, subject: 'pod/default/db' });
-  await pass(5);
+  await advanceSeconds(5);
   const requestedMs = tracer.nowMs();
   t.match(freshnessWarnings((await listIncidents()).freshness), [/^This data is \d.* s old/]);
   t.ok(tracer.nowMs() - requestedMs < 1_000);
 });
 
 await t.test('reports that were rebuilt after data loss are marked as partial', async (t) => {
-  const { pass, tracer, listIncidents, show, crashAndRestart } = await setUp();
+  const { advanceSeconds, tracer, listIncidents, show, crashAndRestart } = await setUp();
   tracer.recordStep(crash);
-  await pass(20);
+  await advanceSeconds(20);
   await crashAndRestart('/empty');
   tracer.recordStep({ ...crash, subject: 'pod/default/db' });
-  await pass(1);
+  await advanceSeconds(1);
   await crashAndRestart('/empty');
   t.match(await show(1), { isPartial: true, freshness: { incomplete: [{ reason: 'data-lost' }] } });
   t.strictSame((await show(2)).freshness?.incomplete, []);
@@ -143,16 +143,16 @@ await t.test('reports that were rebuilt after data loss are marked as partial', 
 });
 
 await t.test('an evicted incident does not return under a new ID', async (t) => {
-  const { pass, tracer, listIncidents, crashAndRestart } = await setUp(3_600_000, 2 ** 20);
+  const { advanceSeconds, tracer, listIncidents, crashAndRestart } = await setUp(3_600_000, 2 ** 20);
   tracer.recordStep(crash);
   for (let id = 2; id <= 40; id += 1) {
     const fault = { subject: `fault/${id}`, text: `${id}` } as const;
-    await pass(1);
+    await advanceSeconds(1);
     tracer.recordStep({ kind: 'fault.injected', ...fault });
     tracer.recordStep({ kind: 'fault.healed', ...fault });
   }
   const faults = async () => (await listIncidents()).incidents.filter(({ title }) => /^\d+$/.test(title));
-  await pass(30);
+  await advanceSeconds(30);
   const incidentsBefore = await faults();
   t.ok(incidentsBefore.length > 0 && incidentsBefore.length < 39, 'some were evicted');
   await crashAndRestart();

@@ -14,7 +14,7 @@ async function setUp() {
   const { simulation, startSource, startHistory, queryHistory } = simulatedHistory([], { components });
   const run = runner(simulation);
   /** Advances simulated time by this many seconds. */
-  const pass = (seconds: number) => simulation.run({ untilMs: simulation.nowMs + seconds * 1_000 });
+  const advanceSeconds = (seconds: number) => simulation.run({ untilMs: simulation.nowMs + seconds * 1_000 });
   const startScheduler = async (line: string) => {
     const { tracer, log } = await run(startSource('scheduler-0'));
     const subject = 'component/scheduler-0';
@@ -25,10 +25,10 @@ async function setUp() {
   const supervisor = await run(startSource('supervisor'));
   await startScheduler('first');
   const history = await run(startHistory());
-  await pass(2);
+  await advanceSeconds(2);
   return {
     components,
-    pass,
+    advanceSeconds,
     startScheduler,
     queryHistory: <T>(method: string, head?: object) => run(queryHistory<T>(method, head)),
     announceRemoval: () =>
@@ -50,13 +50,13 @@ async function setUp() {
 
 await t.test("a removal leaves no open incident, and the component's name can be reused", async (t) => {
   const fixture = await setUp();
-  const { components, pass, queryHistory, incidents } = fixture;
+  const { components, advanceSeconds, queryHistory, incidents } = fixture;
   fixture.announceRemoval();
-  await pass(0.1);
+  await advanceSeconds(0.1);
   fixture.crashScheduler();
-  await pass(1);
+  await advanceSeconds(1);
   components.set(addressesOf('supervisor'));
-  await pass(5);
+  await advanceSeconds(5);
   t.strictSame(await incidents(), ['scheduler-0 was removed: resolved']);
   t.strictSame((await queryHistory<HistoryStatus>('status')).unreached, []);
   const readLogMessages = async () =>
@@ -66,15 +66,15 @@ await t.test("a removal leaves no open incident, and the component's name can be
   t.ok((await readLogMessages()).includes('first'));
 
   components.set(addressesOf('supervisor', 'scheduler-0'));
-  await pass(70);
+  await advanceSeconds(70);
   await fixture.startScheduler('second');
-  await pass(10);
+  await advanceSeconds(10);
   t.strictSame(
     (await readLogMessages()).filter((line) => line === 'first' || line === 'second'),
     ['first', 'second'],
   );
   fixture.crashScheduler();
-  await pass(5);
+  await advanceSeconds(5);
   t.strictSame(await incidents(), ['scheduler-0 was removed: resolved', 'scheduler-0 went down: ongoing']);
   const { steps } = await queryHistory<Incident>('incident', { id: 1 });
   t.strictSame(
@@ -84,23 +84,23 @@ await t.test("a removal leaves no open incident, and the component's name can be
 });
 
 await t.test('the incident of a failed component ends when it leaves the cluster', async (t) => {
-  const { components, pass, incidents, crashScheduler } = await setUp();
+  const { components, advanceSeconds, incidents, crashScheduler } = await setUp();
   crashScheduler();
-  await pass(120);
+  await advanceSeconds(120);
   t.strictSame(await incidents(), ['scheduler-0 went down: ongoing']);
   components.set(addressesOf('supervisor'));
-  await pass(5);
+  await advanceSeconds(5);
   t.strictSame(await incidents(), ['scheduler-0 went down: resolved']);
 });
 
 await t.test("a failed component's incident ends if it is removed while history-0 is down", async (t) => {
-  const { components, pass, incidents, crashScheduler, stopHistory, startHistory } = await setUp();
+  const { components, advanceSeconds, incidents, crashScheduler, stopHistory, startHistory } = await setUp();
   crashScheduler();
-  await pass(120);
+  await advanceSeconds(120);
   await stopHistory();
   components.set(addressesOf('supervisor'));
   await startHistory();
-  await pass(5);
+  await advanceSeconds(5);
   t.strictSame(await incidents(), ['scheduler-0 went down: resolved']);
 });
 
@@ -108,13 +108,13 @@ for (const isHistoryRunning of [true, false])
   await t.test(
     `an instance that is added ${isHistoryRunning ? 'later' : 'while history-0 is down'} does not count as running earlier`,
     async (t) => {
-      const { components, pass, queryHistory, crashScheduler, stopHistory, startHistory } = await setUp();
+      const { components, advanceSeconds, queryHistory, crashScheduler, stopHistory, startHistory } = await setUp();
       crashScheduler();
-      await pass(30);
+      await advanceSeconds(30);
       if (!isHistoryRunning) await stopHistory();
       components.set(addressesOf('supervisor', 'scheduler-0', 'scheduler-1'));
       if (!isHistoryRunning) await startHistory();
-      await pass(10);
+      await advanceSeconds(10);
       t.match(await queryHistory('incident', { id: 1 }), {
         open: ['scheduler-0 is down', 'no scheduler is running'],
       });

@@ -154,13 +154,13 @@ t.test('a UDP flow reports a removed endpoint, a missing response, and a partiti
   const rules = (host: string) => [listener(hosts.proxy, port, [{ host, port, name: host }])];
   for (const passes of [true, false]) {
     let datagrams = 0;
-    const passDatagram = () => {
+    const forwardDatagram = () => {
       datagrams += 1;
       if (datagrams === 1) queueMicrotask(() => proxy.apply(rules(hosts.pod)));
       return passes;
     };
     const link = {
-      passDatagram,
+      forwardDatagram,
       isClear: () => false,
       hold: () => () => 0,
       resets: () => false,
@@ -234,7 +234,7 @@ t.test('a connection that a fault resets is counted as failed', async (t) => {
   const outcomes: string[] = [];
   counter.add = (_port, outcome) => void outcomes.push(outcome);
   const link = {
-    passDatagram: () => true,
+    forwardDatagram: () => true,
     isClear: () => false,
     hold: () => () => 0,
     resets: () => true,

@@ -101,7 +101,7 @@ t.test(
         const datagramsMs: number[] = [];
         const startMs = simulation.nowMs + 1_000;
         const arrive = (): void => void datagramsMs.push(Math.round(simulation.nowMs - startMs));
-        const send = (): void => void linkToDb(faults, 'UDP').passDatagram('toBackend', bytes, arrive);
+        const send = (): void => void linkToDb(faults, 'UDP').forwardDatagram('toBackend', bytes, arrive);
         simulation.schedule(1_000, send);
         simulation.schedule(1_000, send);
         await simulation.run({ untilMs: startMs + 5_000 });
@@ -120,7 +120,7 @@ t.test('after a fault is healed, queued data is delayed only by the remaining fa
   await faults.add('f2', { kind: 'podDelay', ...appToDb, delayMs: 50 });
   const startMs = simulation.nowMs;
   const arrivalsMs: number[] = [];
-  linkToDb(faults, 'UDP').passDatagram('toClient', bytes, () => arrivalsMs.push(simulation.nowMs - startMs));
+  linkToDb(faults, 'UDP').forwardDatagram('toClient', bytes, () => arrivalsMs.push(simulation.nowMs - startMs));
   const holdMs = linkToDb(faults, 'TCP').hold('toBackend', bytes);
   t.equal(holdMs(), 100_000);
   await slow.heal();

@@ -81,7 +81,7 @@ const link: Link = {
   },
   hold: () => () => 0,
   resets: () => false,
-  passDatagram: () => false,
+  forwardDatagram: () => false,
   wait: (_waitMs, then) => world.timers.setTimeout(then, 100),
   monotonicMs: () => performance.now(),
 };

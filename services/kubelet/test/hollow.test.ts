@@ -29,7 +29,7 @@ interface Fleet {
   add(name: string, options?: { annotations?: Record<string, string>; node?: number; spec?: object }): void;
   remove(name: string): void;
   /** Advances virtual time. */
-  pass(ms: number): Promise<void>;
+  advanceTime(ms: number): Promise<void>;
   stop(): void;
 }
 
@@ -86,7 +86,7 @@ function startFleet(
       api.putPod({ ...basePod, spec: { nodeName: `hollow-${node}`, containers, ...spec } });
     },
     remove: (name) => api.deletePod(name, world.clock.nowMs()),
-    pass: async (ms) => {
+    advanceTime: async (ms) => {
       // An empty event advances the time even if nothing else is scheduled.
       simulation.schedule(ms, () => {});
       await simulation.run({ untilMs: simulation.nowMs + ms });
@@ -140,7 +140,7 @@ t.test('the timing wheel runs due tasks in order and once, and has no timer when
 
 t.test('nodes are registered, and their lease renewals are spread evenly over time', async (t) => {
   const cluster = startFleet(200);
-  await cluster.pass(minute);
+  await cluster.advanceTime(minute);
   t.ok(cluster.nodes.registered);
   t.equal(cluster.api.list('nodes').length, 200);
   const [firstLease] = cluster.api.list('leases');
@@ -149,7 +149,7 @@ t.test('nodes are registered, and their lease renewals are spread evenly over ti
   const perSecond: number[] = [];
   for (let second = 0; second < 20; second += 1) {
     const writesAtStart = cluster.api.writes.length;
-    await cluster.pass(1_000);
+    await cluster.advanceTime(1_000);
     perSecond.push(cluster.api.writes.length - writesAtStart);
   }
   const total = cluster.api.writes.length - writesBefore;
@@ -160,22 +160,22 @@ t.test('nodes are registered, and their lease renewals are spread evenly over ti
 
 t.test('a hollow node can stop its heartbeats, and resume them', async (t) => {
   const cluster = startFleet(2);
-  await cluster.pass(minute);
+  await cluster.advanceTime(minute);
   const leasesOf = (name: string) =>
     cluster.api.writes.filter(({ request }) => request.path.endsWith(`/leases/${name}`)).length;
   const node = () => cluster.api.get('nodes', 'hollow-1') as Node;
   const annotate = (annotations: Record<string, string>) =>
     cluster.api.put('nodes', { ...node(), metadata: { ...node().metadata, annotations } });
   annotate({ 'hollow.kubelab.dev/heartbeat': 'stop' });
-  await cluster.pass(20_000);
+  await cluster.advanceTime(20_000);
   const [unresponsive, healthyNodeWrites] = [leasesOf('hollow-1'), leasesOf('hollow-0')];
-  await cluster.pass(minute);
+  await cluster.advanceTime(minute);
   t.equal(leasesOf('hollow-1'), unresponsive);
   t.equal(leasesOf('hollow-0'), healthyNodeWrites + 6);
   const unknown = [{ type: 'Ready', status: 'Unknown' }];
   cluster.api.put('nodes', { ...node(), status: { conditions: unknown } });
   annotate({});
-  await cluster.pass(20_000);
+  await cluster.advanceTime(20_000);
   t.ok(leasesOf('hollow-1') > unresponsive);
   const conditions = node().status?.conditions ?? [];
   t.match(
@@ -193,7 +193,7 @@ function liveHeapBytes(): number {
 
 t.test('a hollow kubelet remembers only the deletions of its own nodes', async (t) => {
   const cluster = startFleet(1);
-  await cluster.pass(minute);
+  await cluster.advanceTime(minute);
   // Long names make a leak measurable with few nodes. They are allocated before the first measurement, so
   // that the change log of the fake apiserver does not count as growth.
   const names = Array.from({ length: 200 }, (_, index) => Buffer.alloc(100_000, `${index}-`).toString());
@@ -202,14 +202,14 @@ t.test('a hollow kubelet remembers only the deletions of its own nodes', async (
     const metadata = { name, uid: 'other', labels: { type: 'hollow' } };
     cluster.api.put('nodes', { apiVersion: 'v1', kind: 'Node', metadata });
     cluster.api.remove('nodes', name);
-    await cluster.pass(1);
+    await cluster.advanceTime(1);
   }
   const growthBytes = liveHeapBytes() - beforeBytes;
   t.ok(growthBytes < 8e6, `the heap grew by ${growthBytes} bytes after 20 MB of node names`);
   cluster.api.remove('nodes', 'hollow-0');
-  await cluster.pass(1_000);
+  await cluster.advanceTime(1_000);
   const writeCount = cluster.api.writes.length;
-  await cluster.pass(10 * minute);
+  await cluster.advanceTime(10 * minute);
   t.equal(cluster.api.writes.length, writeCount, 'a deleted node reports no status');
   cluster.stop();
 });
@@ -217,7 +217,7 @@ t.test('a hollow kubelet remembers only the deletions of its own nodes', async (
 t.test('hollow pods run with any RuntimeClass', async (t) => {
   const cluster = startFleet(1);
   cluster.add('confined', { spec: { runtimeClassName: 'gvisor' } });
-  await cluster.pass(1_000);
+  await cluster.advanceTime(1_000);
   t.equal(cluster.pod('confined')?.status?.phase, 'Running');
   cluster.stop();
 });
@@ -225,12 +225,12 @@ t.test('hollow pods run with any RuntimeClass', async (t) => {
 t.test("a pod runs with an IP from its node's CIDR after one status write, then is deleted", async (t) => {
   const cluster = startFleet(3);
   cluster.add('web', { node: 2 });
-  await cluster.pass(1_000);
+  await cluster.advanceTime(1_000);
   t.match(cluster.pod('web')?.status, { phase: 'Running', podIP: /^10\.128\.2\.\d+$/, hostIP: '127.0.0.1' });
   t.equal(readyOf(cluster.pod('web')), 'True', 'probes do not delay a hollow pod');
   t.equal(cluster.api.writeCount('PATCH pods/status'), 1);
   cluster.remove('web');
-  await cluster.pass(1_000);
+  await cluster.advanceTime(1_000);
   t.equal(cluster.pod('web'), undefined);
   cluster.stop();
 });
@@ -245,20 +245,20 @@ t.test('hollow pods follow their start, readiness and stop delays', async (t) =>
   cluster.add('lingers', {
     annotations: { ...annotation('start-delay', '0'), ...annotation('stop-delay', '8s') },
   });
-  await cluster.pass(1_500);
+  await cluster.advanceTime(1_500);
   t.equal(cluster.pod('lingers')?.status?.phase, 'Running');
   t.equal(cluster.pod('default')?.status, undefined);
-  await cluster.pass(1_000);
+  await cluster.advanceTime(1_000);
   t.equal(cluster.pod('default')?.status?.phase, 'Running');
-  await cluster.pass(9_000);
+  await cluster.advanceTime(9_000);
   t.equal(cluster.pod('slow')?.status?.phase, 'Running');
   t.equal(readyOf(cluster.pod('slow')), 'False');
-  await cluster.pass(7_000);
+  await cluster.advanceTime(7_000);
   t.equal(readyOf(cluster.pod('slow')), 'True');
   cluster.remove('lingers');
-  await cluster.pass(7_000);
+  await cluster.advanceTime(7_000);
   t.ok(cluster.pod('lingers'));
-  await cluster.pass(2_000);
+  await cluster.advanceTime(2_000);
   t.notOk(cluster.pod('lingers'));
   cluster.stop();
 });
@@ -271,9 +271,9 @@ t.test('hollow containers complete, fail, and restart with back-off', async (t) 
   cluster.add('twice', { annotations: { 'hollow.kubelab.dev/failures': '3' } });
   const init = [{ name: 'setup', image: 'busybox' }];
   cluster.add('initialized', { spec: { initContainers: init } });
-  await cluster.pass(500);
+  await cluster.advanceTime(500);
   t.equal(cluster.pod('initialized')?.status?.phase, 'Pending');
-  await cluster.pass(3_500);
+  await cluster.advanceTime(3_500);
   t.equal(cluster.pod('job')?.status?.phase, 'Succeeded');
   t.match(cluster.pod('bad')?.status, {
     phase: 'Failed',
@@ -284,13 +284,13 @@ t.test('hollow containers complete, fail, and restart with back-off', async (t) 
   const restarts = () => mainStatus(cluster.pod('twice'))?.restartCount;
   t.equal(restarts(), 1);
   t.match(mainStatus(cluster.pod('twice'))?.state, { waiting: { reason: 'CrashLoopBackOff' } });
-  await cluster.pass(9_000);
+  await cluster.advanceTime(9_000);
   t.equal(restarts(), 2);
-  await cluster.pass(15_000);
+  await cluster.advanceTime(15_000);
   t.equal(restarts(), 2);
-  await cluster.pass(8_000);
+  await cluster.advanceTime(8_000);
   t.equal(restarts(), 3);
-  await cluster.pass(10 * minute);
+  await cluster.advanceTime(10 * minute);
   t.match(mainStatus(cluster.pod('twice')), { restartCount: 3, ready: true });
   cluster.stop();
 });
@@ -298,7 +298,7 @@ t.test('hollow containers complete, fail, and restart with back-off', async (t) 
 t.test('an image with an invalid registry is not pulled', async (t) => {
   const cluster = startFleet(1);
   cluster.add('bad', { spec: { containers: [{ name: 'main', image: 'registry.invalid/web:1' }] } });
-  await cluster.pass(3_000);
+  await cluster.advanceTime(3_000);
   t.match(mainStatus(cluster.pod('bad'))?.state?.waiting?.reason, /^(ErrImagePull|ImagePullBackOff)$/);
   cluster.stop();
 });
@@ -315,7 +315,7 @@ t.test('rules decide how new pods behave', async (t) => {
   });
   for (const name of ['slow', 'crashes', 'greedy', 'missing', 'other']) cluster.add(name);
   cluster.add('job', { spec: { restartPolicy: 'Never', initContainers: [{ name: 'setup', image: 'web' }] } });
-  await cluster.pass(6_000);
+  await cluster.advanceTime(6_000);
   t.match(mainStatus(cluster.pod('slow')), { started: true, ready: false });
   t.match(mainStatus(cluster.pod('crashes')), {
     state: { waiting: { reason: 'CrashLoopBackOff' } },
@@ -330,7 +330,7 @@ t.test('rules decide how new pods behave', async (t) => {
   t.equal(readyOf(cluster.pod('other')), 'True', 'a pod with the same image but no rule is ready');
   t.equal(cluster.pod('job')?.status?.phase, 'Running');
   cluster.setRules({});
-  await cluster.pass(minute);
+  await cluster.advanceTime(minute);
   for (const name of ['slow', 'crashes', 'missing']) t.equal(readyOf(cluster.pod(name)), 'True', name);
   t.equal(cluster.pod('job')?.status?.phase, 'Succeeded');
   cluster.stop();
@@ -339,21 +339,21 @@ t.test('rules decide how new pods behave', async (t) => {
 t.test('rules and annotations change pods that already run', async (t) => {
   const cluster = startFleet(1);
   cluster.add('web');
-  await cluster.pass(minute);
+  await cluster.advanceTime(minute);
   cluster.setRules({ a: '[{ readyDelay: 5s }]' });
-  await cluster.pass(2_000);
+  await cluster.advanceTime(2_000);
   t.equal(
     cluster.api.writeCount('PATCH pods/status'),
     1,
     'a readyDelay that has already elapsed causes no status write',
   );
   cluster.setRules({ b: '[{ ready: false }]', a: '[{ ready: true }]', c: '[{ redy: true }]' });
-  await cluster.pass(2_000);
+  await cluster.advanceTime(2_000);
   t.equal(readyOf(cluster.pod('web')), 'False');
   t.match(cluster.warnings, [/key 'c' .* unknown field 'redy'/]);
   const annotations = { 'hollow.kubelab.dev/ready': 'true', 'hollow.kubelab.dev/failures': '1' };
   cluster.api.changePod('web', (pod) => ({ ...pod, metadata: { ...pod.metadata, annotations } }));
-  await cluster.pass(2_000);
+  await cluster.advanceTime(2_000);
   t.match(mainStatus(cluster.pod('web')), { ready: true, restartCount: 1 });
   cluster.stop();
 });
@@ -362,14 +362,14 @@ t.test('a node cleans up a pod whose same-named replacement is on another node o
   for (const nodeName of ['hollow-1', '']) {
     const cluster = startFleet(2);
     cluster.add('db-0');
-    await cluster.pass(1_000);
+    await cluster.advanceTime(1_000);
     cluster.api.changePod('db-0', ({ status: _status, ...pod }) => ({
       ...pod,
       metadata: { ...pod.metadata, uid: 'successor' },
       spec: { containers: [{ name: 'main', image: 'web' }], nodeName },
     }));
     cluster.setRules({});
-    await cluster.pass(1_000);
+    await cluster.advanceTime(1_000);
     t.equal(cluster.pods.usage().pods.length, nodeName === '' ? 0 : 1);
     cluster.stop();
   }
@@ -379,28 +379,28 @@ t.test('a restarted hollow kubelet keeps the addresses, runs and restarts of its
   const originalCluster = startFleet(2);
   originalCluster.add('web');
   originalCluster.add('ends', { annotations: { 'hollow.kubelab.dev/run-duration': '60s' } });
-  await originalCluster.pass(5_000);
+  await originalCluster.advanceTime(5_000);
   const statusBefore = originalCluster.pod('web')?.status;
   originalCluster.stop();
-  await originalCluster.pass(10_000);
+  await originalCluster.advanceTime(10_000);
   const restartedCluster = startFleet(2, { on: originalCluster });
   restartedCluster.add('new');
-  await restartedCluster.pass(5_000);
+  await restartedCluster.advanceTime(5_000);
   t.strictSame(restartedCluster.pod('web')?.status, statusBefore);
   t.not(restartedCluster.pod('new')?.status?.podIP, statusBefore?.podIP, 'an IP that is in use is not assigned again');
-  await restartedCluster.pass(35_000);
+  await restartedCluster.advanceTime(35_000);
   t.equal(mainStatus(restartedCluster.pod('ends'))?.restartCount, 0);
-  await restartedCluster.pass(10_000);
+  await restartedCluster.advanceTime(10_000);
   t.equal(mainStatus(restartedCluster.pod('ends'))?.restartCount, 1, 'the 60 s count from the original start');
   restartedCluster.stop();
 });
 
 t.test('500 nodes and 2,000 pods: every pod runs after one status write', async (t) => {
   const cluster = startFleet(500);
-  await cluster.pass(20_000);
+  await cluster.advanceTime(20_000);
   const writesBefore = cluster.api.writes.length;
   for (let index = 0; index < 2_000; index += 1) cluster.add(`pod-${index}`, { node: index % 500 });
-  await cluster.pass(5_000);
+  await cluster.advanceTime(5_000);
   const pods = Array.from({ length: 2_000 }, (_, index) => cluster.pod(`pod-${index}`)?.status);
   t.equal(pods.filter((status) => status?.phase === 'Running').length, 2_000);
   const statuses = cluster.api.writes

@@ -17,14 +17,14 @@ t.test(
     kubelet.add('web', {}, stopsAfter('5s'));
     kubelet.add('hasty', { terminationGracePeriodSeconds: 1 }, stopsAfter('60s'));
     kubelet.add('critical', { priority: 2_000_000_000 }, stopsAfter('2s'));
-    await kubelet.pass(1_000);
+    await kubelet.advanceTime(1_000);
     let done = false;
     void kubelet.shutdown.run().then(() => {
       done = true;
     });
-    await kubelet.pass(1_500);
+    await kubelet.advanceTime(1_500);
     kubelet.add('late', {});
-    await kubelet.pass(30_000);
+    await kubelet.advanceTime(30_000);
     t.ok(done);
     for (const name of ['web', 'hasty', 'critical']) {
       const pod = kubelet.pod(name);
@@ -57,13 +57,13 @@ t.test(
 t.test('a pod that ignores SIGTERM is killed after the grace period for regular pods', async (t) => {
   const kubelet = virtualKubelet();
   kubelet.add('deaf', { terminationGracePeriodSeconds: 3600 }, stopsAfter('3600s'));
-  await kubelet.pass(1_000);
+  await kubelet.advanceTime(1_000);
   const startedMs = kubelet.simulation.nowMs;
   let tookMs = 0;
   void kubelet.shutdown.run().then(() => {
     tookMs = kubelet.simulation.nowMs - startedMs;
   });
-  await kubelet.pass(60_000);
+  await kubelet.advanceTime(60_000);
   t.ok(tookMs >= 20_000 && tookMs <= 30_200, `${tookMs} ms`);
   t.match(kubelet.pod('deaf')?.status, {
     phase: 'Failed',

@@ -66,7 +66,7 @@ export interface VirtualKubelet {
   /** Returns the events of all pods as `REASON: message`, in the order in which they were written. */
   events(): string[];
   /** Advances virtual time. */
-  pass(ms: number): Promise<void>;
+  advanceTime(ms: number): Promise<void>;
   /** Simulates a kubelet restart: the pod manager loses its in-memory state, but containers keep running. */
   restart(): void;
   stop(): void;
@@ -140,7 +140,7 @@ export function virtualKubelet(
       if (pod !== undefined) manager.evict(pod, message);
     },
     events: () => api.events.map(({ reason, message }) => `${reason}: ${message}`),
-    pass: async (ms) => {
+    advanceTime: async (ms) => {
       // An empty event advances the time even if nothing else is scheduled.
       simulation.schedule(ms, () => {});
       await simulation.run({ untilMs: simulation.nowMs + ms });

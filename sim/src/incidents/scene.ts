@@ -85,11 +85,11 @@ export class IncidentScene {
       metadata: { name: 'web', namespace: 'default' },
       spec,
     };
-    await scene.pass(2);
+    await scene.advanceSeconds(2);
     await scene.settle(scene.#client.for<KubeObject>(deploymentKind).create(deployment('web', 6, {})));
     await scene.settle(scene.#client.for<KubeObject>(serviceKind).create(service));
     await scene.runUntil(() => scene.#pods.list().filter(isReady).length === 6);
-    await scene.pass(30);
+    await scene.advanceSeconds(30);
     return scene;
   }
 
@@ -134,7 +134,7 @@ export class IncidentScene {
   }
 
   /** Advances virtual time. */
-  async pass(seconds: number): Promise<void> {
+  async advanceSeconds(seconds: number): Promise<void> {
     await this.simulation.run({ untilMs: this.simulation.nowMs + seconds * 1_000 });
   }
 

@@ -48,12 +48,12 @@ export class Trial {
     const trial = new Trial(scene, caller, history);
     const { client } = trial.#admin;
     await scene.runUntil(() => scene.cluster.ready());
-    await scene.pass(2);
+    await scene.advanceSeconds(2);
     for (const name of ['web', ...patchedServices]) {
       await scene.settle(client.for<KubeObject>(deploymentKind).create(workload(name)));
       await scene.settle(client.for<KubeObject>(serviceKind).create(service(name, 'ClusterIP')));
     }
-    await scene.pass(8);
+    await scene.advanceSeconds(8);
     const machines = [...scene.cluster.machines.values()];
     caller.isRunning = (uid) => machines.some((machine) => machine.runningSandboxes().some((pod) => pod.uid === uid));
     caller.services = ['web', ...patchedServices];
@@ -67,13 +67,13 @@ export class Trial {
     const faults: Fault[] = [];
     const earlier: IncidentSummary[] = [];
     const repairs: Promise<void>[] = [];
-    await scene.pass(1);
+    await scene.advanceSeconds(1);
     for (const planned of schedule) {
       // Raise the write rate shortly before each fault, so that the start of an outage is measured precisely.
       const leadMs = faults.length === 0 ? fastWritesMs : Math.min(fastWritesMs, planned.gapMs);
-      await scene.pass(Math.max(0, planned.gapMs - leadMs) / 1_000);
+      await scene.advanceSeconds(Math.max(0, planned.gapMs - leadMs) / 1_000);
       this.#writer.alertUntilMs = scene.nowMs + fastWritesMs;
-      await scene.pass(leadMs / 1_000);
+      await scene.advanceSeconds(leadMs / 1_000);
       if (planned.gapMs > 0) earlier.push(...(await scene.summaries(startedAtMs)));
       const isFree = (name: string) =>
         faults.every(({ victim, toMs }) => victim !== name || toMs < scene.nowMs - 3_000);
@@ -84,13 +84,13 @@ export class Trial {
       repairs.push(this.#injectAndRepair(fault));
     }
     await scene.settle(Promise.all(repairs));
-    await scene.pass(resolveWaitSeconds.first);
+    await scene.advanceSeconds(resolveWaitSeconds.first);
     for (
       let seconds = 0;
       seconds < resolveWaitSeconds.max && !(await this.#hasRecovered(startedAtMs));
       seconds += 3
     )
-      await scene.pass(3);
+      await scene.advanceSeconds(3);
     const truth = {
       faults,
       earlier,
@@ -112,7 +112,7 @@ export class Trial {
     Object.assign(this.#history, await importWith('@kubelab/history-service', planted));
     scene.crash('history-0');
     scene.restart('history-0');
-    await scene.pass(1);
+    await scene.advanceSeconds(1);
     return (await scene.incidents(incidents[0]?.startMs)).filter(
       ({ title }) => title !== 'history-0 went down',
     );

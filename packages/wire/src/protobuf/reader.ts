@@ -40,16 +40,16 @@ export class ProtobufReader extends ByteReader {
   subReader(): ProtobufReader {
     const length = this.uint();
     const start = this.offset;
-    this.pass(length);
+    this.skipBytes(length);
     return new ProtobufReader(this.buffer, start, this.offset, this.#depth + 1);
   }
 
   /** Skips a field's value. */
   skipField(wireType: number): void {
     if (wireType === wireTypes.varint) this.bigUint();
-    else if (wireType === wireTypes.lengthDelimited) this.pass(this.uint());
-    else if (wireType === wireTypes.fixed64) this.pass(8);
-    else if (wireType === wireTypes.fixed32) this.pass(4);
+    else if (wireType === wireTypes.lengthDelimited) this.skipBytes(this.uint());
+    else if (wireType === wireTypes.fixed64) this.skipBytes(8);
+    else if (wireType === wireTypes.fixed32) this.skipBytes(4);
     else throw this.error(`no such wire type: ${wireType}`);
   }
 }

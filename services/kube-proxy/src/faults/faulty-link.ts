@@ -76,7 +76,7 @@ export class FaultyLink implements Link {
     return faults.some(({ segment }) => segment.reset) && !faults.some(({ isBlocking }) => isBlocking);
   }
 
-  passDatagram(direction: TrafficDirection, bytes: number, send: () => void): boolean {
+  forwardDatagram(direction: TrafficDirection, bytes: number, send: () => void): boolean {
     const { world, datagrams } = this.#dependencies;
     const faults = this.#faultsOf(direction);
     if (faults.some(({ isBlocking }) => isBlocking)) return false;

@@ -19,7 +19,7 @@ export interface Link {
   /** Whether data in this direction resets the connection. */
   resets(way: TrafficDirection): boolean;
   /** Calls `send` immediately, later or never. Returns false if a partition drops the datagram. */
-  passDatagram(way: TrafficDirection, bytes: number, send: () => void): boolean;
+  forwardDatagram(way: TrafficDirection, bytes: number, send: () => void): boolean;
   /**
    * Calls `then` once, asynchronously: after `waitMs` (may be Infinity), or earlier if the delay may have
    * changed.

@@ -151,7 +151,7 @@ export class UdpFlow {
   #sendThroughLink(way: TrafficDirection, data: Uint8Array, send: () => void): void {
     if (this.#backend !== undefined) this.#link ??= this.#options.openLink?.(this.client, this.#backend);
     if (this.#link === undefined) send();
-    else if (!this.#link.passDatagram(way, data.byteLength, send)) this.#options.report?.partitioned();
+    else if (!this.#link.forwardDatagram(way, data.byteLength, send)) this.#options.report?.partitioned();
   }
 
   #transmit(data: Uint8Array): void {

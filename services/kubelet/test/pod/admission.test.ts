@@ -27,17 +27,17 @@ t.test('a host port is used by one pod only', async (t) => {
   kubelet.add('one', withHostPort({}));
   kubelet.add('two', withHostPort({ hostIP: '127.0.0.1' }));
   kubelet.add('udp', withHostPort({ protocol: 'UDP' }));
-  await kubelet.pass(1_000);
+  await kubelet.advanceTime(1_000);
   t.strictSame(outcome(kubelet, 'one'), runningStatus);
   t.strictSame(outcome(kubelet, 'two'), rejected('NodePorts', 'Predicate NodePorts failed'));
   t.strictSame(outcome(kubelet, 'udp'), runningStatus);
   t.ok(kubelet.events().includes('NodePorts: Predicate NodePorts failed'));
   t.notOk(kubelet.runtime.calls.some((line) => line.includes('two')));
   kubelet.remove('one', 0);
-  await kubelet.pass(1_000);
+  await kubelet.advanceTime(1_000);
   t.equal(kubelet.pod('two')?.status?.phase, 'Failed', 'a rejected pod stays Failed');
   kubelet.add('next', withHostPort({}));
-  await kubelet.pass(1_000);
+  await kubelet.advanceTime(1_000);
   t.strictSame(outcome(kubelet, 'next'), runningStatus, 'the port is free');
 });
 
@@ -45,11 +45,11 @@ t.test("a pod's requests must fit into the capacity that the other pods leave fr
   const kubelet = virtualKubelet(allocatable);
   t.teardown(() => kubelet.stop());
   kubelet.add('one', withRequests({ cpu: '1500m' }));
-  await kubelet.pass(1_000);
+  await kubelet.advanceTime(1_000);
   kubelet.add('cpu', withRequests({ cpu: '1' }));
   kubelet.add('memory', withRequests({ memory: '2Gi' }));
   kubelet.add('critical', { ...withRequests({ cpu: '1' }), priority: 2_000_000_000 });
-  await kubelet.pass(1_000);
+  await kubelet.advanceTime(1_000);
   const messagePrefix = "Node didn't have enough resource:";
   t.strictSame(
     outcome(kubelet, 'cpu'),
@@ -61,9 +61,9 @@ t.test("a pod's requests must fit into the capacity that the other pods leave fr
   );
   t.strictSame(outcome(kubelet, 'critical'), runningStatus);
   kubelet.add('third', {});
-  await kubelet.pass(1_000);
+  await kubelet.advanceTime(1_000);
   kubelet.add('fourth', {});
-  await kubelet.pass(1_000);
+  await kubelet.advanceTime(1_000);
   t.strictSame(outcome(kubelet, 'third'), runningStatus, 'a pod without requests fits on a full node');
   t.strictSame(
     outcome(kubelet, 'fourth'),
@@ -76,10 +76,10 @@ t.test('the requests of terminated pods do not use up capacity', async (t) => {
   t.teardown(() => kubelet.stop());
   const exitsSoon = { 'main.hollow.kubelab.dev/run-duration': '1s' };
   kubelet.add('one', { ...withRequests({ cpu: '2' }), restartPolicy: 'Never' }, exitsSoon);
-  await kubelet.pass(5_000);
+  await kubelet.advanceTime(5_000);
   t.equal(kubelet.pod('one')?.status?.phase, 'Succeeded');
   kubelet.add('two', withRequests({ cpu: '2' }));
-  await kubelet.pass(1_000);
+  await kubelet.advanceTime(1_000);
   t.strictSame(outcome(kubelet, 'two'), runningStatus);
 });
 
@@ -94,14 +94,14 @@ t.test('the latest labels of the node must match the selector', async (t) => {
     });
   label('slow');
   kubelet.add('one', { nodeSelector: { disk: 'fast' } });
-  await kubelet.pass(1_000);
+  await kubelet.advanceTime(1_000);
   t.strictSame(outcome(kubelet, 'one'), rejected('NodeAffinity', 'Predicate NodeAffinity failed'));
   label('fast');
   kubelet.add('two', { nodeSelector: { disk: 'fast' } });
-  await kubelet.pass(1_000);
+  await kubelet.advanceTime(1_000);
   t.strictSame(outcome(kubelet, 'two'), runningStatus);
   label('slow');
-  await kubelet.pass(60_000);
+  await kubelet.advanceTime(60_000);
   t.strictSame(outcome(kubelet, 'two'), runningStatus, 'a label change does not affect a running pod');
 });
 

@@ -14,7 +14,7 @@ t.test('probes and restarts continue during an API outage', async (t) => {
   const { api, runtime, world, simulation } = kubelet;
   t.teardown(kubelet.stop);
   kubelet.add('web', { containers: [container] });
-  await kubelet.pass(10_000);
+  await kubelet.advanceTime(10_000);
 
   // The API is down until 35 s. As with the real transport, requests wait for the apiserver unless they are
   // cancelled.
@@ -29,10 +29,10 @@ t.test('probes and restarts continue during an API outage', async (t) => {
   const writesBefore = api.writes.length;
   const hasRestarted = () => runtime.calls.some((call) => call.endsWith('start main_1'));
   runtime.commands.set('live', () => ({ exitCode: hasRestarted() ? 0 : 1, output: '', timedOut: false }));
-  await kubelet.pass(7_000);
+  await kubelet.advanceTime(7_000);
   t.ok(hasRestarted(), 'the container restarts with the last known ConfigMaps');
 
-  await kubelet.pass(20_000);
+  await kubelet.advanceTime(20_000);
   const statuses = api.writes.slice(writesBefore).flatMap(({ body }) => body.status ?? []);
   t.match(statuses, [{ containerStatuses: [{ ready: true, restartCount: 1 }] }]);
   t.equal(statuses.length, 1, 'no outdated status is written');

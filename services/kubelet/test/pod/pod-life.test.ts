@@ -34,12 +34,12 @@ t.test('init containers run in sequence and sidecars keep running; then app cont
     ...hollowAnnotation('run-duration', '3s', 'two'),
   };
   kubelet.add('web', { initContainers }, runDurations);
-  await kubelet.pass(1_000);
+  await kubelet.advanceTime(1_000);
   t.match(conditionOf(kubelet.pod('web'), 'Initialized'), {
     status: 'False',
     message: 'containers with incomplete status: [one side two]',
   });
-  await kubelet.pass(20_000);
+  await kubelet.advanceTime(20_000);
   // The fake runtime records each start as `<time in ms> start <container>_<attempt>`.
   const startCalls = kubelet.runtime.calls.filter((line) => line.includes(' start '));
   t.strictSame(
@@ -63,7 +63,7 @@ t.test('a failed init container restarts with back-off; with Never the pod fails
   };
   kubelet.add('again', { initContainers }, fails);
   kubelet.add('never', { initContainers, restartPolicy: 'Never' }, fails);
-  await kubelet.pass(20_000);
+  await kubelet.advanceTime(20_000);
   t.equal(kubelet.pod('never')?.status?.phase, 'Failed');
   t.match(kubelet.pod('again')?.status, {
     phase: 'Pending',
@@ -89,7 +89,7 @@ t.test('restartPolicy and the exit code determine the pod phase and the restart 
       { restartPolicy },
       { ...hollowAnnotation('run-duration', '2s'), ...hollowAnnotation('exit-code', code) },
     );
-    await kubelet.pass(3_000);
+    await kubelet.advanceTime(3_000);
     const name = `${restartPolicy}, exit code ${code}`;
     t.equal(kubelet.pod('p')?.status?.phase, phase, name);
     t.equal(mainStatus(kubelet.pod('p'))?.restartCount, restartCount, name);
@@ -105,11 +105,11 @@ t.test('sidecars stop after the containers in reverse order, within one grace pe
     ...hollowAnnotation('stop-delay', '3s', 'b'),
   };
   kubelet.add('web', { initContainers }, slow);
-  await kubelet.pass(2_000);
+  await kubelet.advanceTime(2_000);
   kubelet.runtime.calls.length = 0;
   const deletedAtMs = kubelet.simulation.nowMs;
   kubelet.remove('web', 10);
-  await kubelet.pass(20_000);
+  await kubelet.advanceTime(20_000);
   t.notOk(kubelet.pod('web'));
   const stops = kubelet.runtime.calls
     .filter((line) => line.includes(' stop '))
@@ -137,7 +137,7 @@ t.test('an exit is recorded even if the first status of the pod is already Faile
   kubelet.runtime.StartContainer = (id) => originalStart(id).then(() => kubelet.world.timers.sleep(2_000));
   const exit = { ...hollowAnnotation('run-duration', '1s'), ...hollowAnnotation('exit-code', '3') };
   kubelet.add('job', { restartPolicy: 'Never', containers: [{ name: 'main', image: 'a' }] }, exit);
-  await kubelet.pass(5_000);
+  await kubelet.advanceTime(5_000);
   t.equal(kubelet.pod('job')?.status?.phase, 'Failed');
   t.equal(recordedSteps().filter(({ args }) => args[0].kind === 'container.crashed').length, 1);
   kubelet.stop();
@@ -151,12 +151,12 @@ t.test('a job with a sidecar is complete when its container has exited', async (
     { initContainers, restartPolicy: 'Never' },
     hollowAnnotation('run-duration', '2s', 'main'),
   );
-  await kubelet.pass(5_000);
+  await kubelet.advanceTime(5_000);
   t.equal(kubelet.pod('job')?.status?.phase, 'Succeeded');
   t.match(kubelet.pod('job')?.status?.initContainerStatuses, [
     { restartCount: 0, state: { terminated: {} } },
   ]);
-  await kubelet.pass(30_000);
+  await kubelet.advanceTime(30_000);
   t.equal(kubelet.runtime.calls.filter((line) => line.includes('start side')).length, 1);
   kubelet.stop();
 });
@@ -175,15 +175,15 @@ t.test('probes honor their thresholds and the probe-level termination grace peri
   };
   const readinessProbe = { ...exec('ready'), periodSeconds: 2, successThreshold: 2 };
   kubelet.add('web', { containers: [container({ livenessProbe, readinessProbe })] });
-  await kubelet.pass(10_000);
+  await kubelet.advanceTime(10_000);
   t.match(conditionOf(kubelet.pod('web'), 'Ready'), { status: 'False', reason: 'ContainersNotReady' });
   ready = true;
-  await kubelet.pass(6_000);
+  await kubelet.advanceTime(6_000);
   t.equal(conditionOf(kubelet.pod('web'), 'Ready')?.status, 'True');
   live = false;
-  await kubelet.pass(5_500);
+  await kubelet.advanceTime(5_500);
   t.equal(mainStatus(kubelet.pod('web'))?.restartCount, 0, 'one failure is below the threshold');
-  await kubelet.pass(6_000);
+  await kubelet.advanceTime(6_000);
   t.equal(mainStatus(kubelet.pod('web'))?.restartCount, 1);
   t.ok(kubelet.runtime.calls.some((line) => line.endsWith('stop main_0 7000')));
   const events = kubelet.events();
@@ -195,7 +195,7 @@ t.test('probes honor their thresholds and the probe-level termination grace peri
 t.test('a pod is Ready only if its readiness gates are true', async (t) => {
   const kubelet = virtualKubelet();
   kubelet.add('web', { readinessGates: [{ conditionType: 'example.com/lb' }] });
-  await kubelet.pass(1_000);
+  await kubelet.advanceTime(1_000);
   t.equal(conditionOf(kubelet.pod('web'), 'ContainersReady')?.status, 'True');
   t.match(conditionOf(kubelet.pod('web'), 'Ready'), {
     status: 'False',
@@ -206,7 +206,7 @@ t.test('a pod is Ready only if its readiness gates are true', async (t) => {
     const conditions = [...(pod.status?.conditions ?? []), { type: 'example.com/lb', status: 'True' }];
     return { ...pod, status: { ...pod.status, conditions } };
   });
-  await kubelet.pass(1_000);
+  await kubelet.advanceTime(1_000);
   t.equal(conditionOf(kubelet.pod('web'), 'Ready')?.status, 'True');
   t.equal(conditionOf(kubelet.pod('web'), 'example.com/lb')?.status, 'True');
   kubelet.stop();
@@ -219,10 +219,10 @@ t.test('preStop uses up the grace period, but at least two seconds are left', as
   });
   kubelet.add('short', withPreStopSleep(3));
   kubelet.add('long', withPreStopSleep(60));
-  await kubelet.pass(1_000);
+  await kubelet.advanceTime(1_000);
   kubelet.remove('short', 10);
   kubelet.remove('long', 10);
-  await kubelet.pass(15_000);
+  await kubelet.advanceTime(15_000);
   const gracePeriods = kubelet.runtime.calls
     .filter((line) => line.includes(' stop '))
     .map((line) => line.split(' ')[3]);
@@ -233,11 +233,11 @@ t.test('preStop uses up the grace period, but at least two seconds are left', as
 t.test('activeDeadlineSeconds terminates a pod permanently', async (t) => {
   const kubelet = virtualKubelet();
   kubelet.add('late', { activeDeadlineSeconds: 5 });
-  await kubelet.pass(4_000);
+  await kubelet.advanceTime(4_000);
   t.equal(kubelet.pod('late')?.status?.phase, 'Running');
-  await kubelet.pass(2_000);
+  await kubelet.advanceTime(2_000);
   t.match(kubelet.pod('late')?.status, { phase: 'Failed', reason: 'DeadlineExceeded' });
-  await kubelet.pass(60_000);
+  await kubelet.advanceTime(60_000);
   t.equal(kubelet.runtime.calls.filter((line) => line.includes(' start ')).length, 1);
   kubelet.stop();
 });
@@ -245,13 +245,13 @@ t.test('activeDeadlineSeconds terminates a pod permanently', async (t) => {
 t.test('an ephemeral container is added to a running pod, and runs once', async (t) => {
   const kubelet = virtualKubelet();
   kubelet.add('web', {}, hollowAnnotation('run-duration', '3s', 'debug'));
-  await kubelet.pass(1_000);
+  await kubelet.advanceTime(1_000);
   kubelet.change('web', { ephemeralContainers: [{ name: 'debug', image: 'busybox' }] });
-  await kubelet.pass(1_000);
+  await kubelet.advanceTime(1_000);
   t.match(kubelet.pod('web')?.status?.ephemeralContainerStatuses, [
     { name: 'debug', state: { running: {} } },
   ]);
-  await kubelet.pass(30_000);
+  await kubelet.advanceTime(30_000);
   t.match(kubelet.pod('web')?.status, {
     phase: 'Running',
     containerStatuses: [{ restartCount: 0, ready: true }],
@@ -263,7 +263,7 @@ t.test('an ephemeral container is added to a running pod, and runs once', async 
 t.test('starting a container records Pulled, Created and Started events in order', async (t) => {
   const kubelet = virtualKubelet();
   kubelet.add('web', {});
-  await kubelet.pass(1_000);
+  await kubelet.advanceTime(1_000);
   t.strictSame(kubelet.events(), [
     'Pulled: Container image "web" already present on machine',
     'Created: Created container: main',
@@ -275,9 +275,9 @@ t.test('starting a container records Pulled, Created and Started events in order
 t.test('an evicted pod fails immediately with reason Evicted, and is not started again', async (t) => {
   const kubelet = virtualKubelet();
   kubelet.add('web', {}, hollowAnnotation('stop-delay', '20s'));
-  await kubelet.pass(1_000);
+  await kubelet.advanceTime(1_000);
   kubelet.evict('web', 'The node was low on resource: memory.');
-  await kubelet.pass(30_000);
+  await kubelet.advanceTime(30_000);
   t.match(kubelet.pod('web')?.status, {
     phase: 'Failed',
     reason: 'Evicted',
@@ -295,7 +295,7 @@ t.test('an evicted pod fails immediately with reason Evicted, and is not started
 t.test('the kubelet restores a Ready condition that another client set to False', async (t) => {
   const kubelet = virtualKubelet();
   kubelet.add('web', {});
-  await kubelet.pass(2_000);
+  await kubelet.advanceTime(2_000);
   t.equal(conditionOf(kubelet.pod('web'), 'Ready')?.status, 'True');
   const conditions = (kubelet.pod('web')?.status?.conditions ?? []).map((condition) =>
     condition.type === 'Ready' ? { ...condition, status: 'False' } : condition,
@@ -307,10 +307,10 @@ t.test('the kubelet restores a Ready condition that another client set to False'
     body: new TextEncoder().encode(JSON.stringify({ status: { conditions } })),
   });
   t.equal(conditionOf(kubelet.pod('web'), 'Ready')?.status, 'False');
-  await kubelet.pass(2_000);
+  await kubelet.advanceTime(2_000);
   t.equal(conditionOf(kubelet.pod('web'), 'Ready')?.status, 'True');
   const writes = kubelet.api.writes.length;
-  await kubelet.pass(60_000);
+  await kubelet.advanceTime(60_000);
   t.equal(kubelet.api.writes.length, writes, 'no further status is written');
   kubelet.stop();
 });
@@ -333,7 +333,7 @@ t.test('RestartAllContainers restarts containers in order, even across a kubelet
       ...hollowAnnotation('run-duration', '100ms', 'short'),
     },
   );
-  await kubelet.pass(4_000);
+  await kubelet.advanceTime(4_000);
   t.match(mainStatus(kubelet.pod('job')), {
     state: { waiting: { reason: 'RestartingAllContainers' } },
     lastState: { terminated: { exitCode: 137 } },
@@ -341,7 +341,7 @@ t.test('RestartAllContainers restarts containers in order, even across a kubelet
   t.equal(kubelet.pod('job')?.status?.phase, 'Running');
   t.match(JSON.stringify(kubelet.api.writes.map(({ body }) => body)), 'RestartAllContainersStarted');
   kubelet.restart();
-  await kubelet.pass(30_000);
+  await kubelet.advanceTime(30_000);
   t.equal(
     kubelet.runtime.calls.map((line) => line.replace(/^\S+ (start )?/, '')).join(', '),
     'init_0, side_0, main_0, short_0, stop main_0 0, init_1, side_1, main_1, short_1, stop side_1 30000',
@@ -360,7 +360,7 @@ t.test('restarts of all containers have a back-off', async (t) => {
     { restartPolicy: 'Never', containers: [container(restartAll('In', 1))] },
     hollowAnnotation('failures', '99'),
   );
-  await kubelet.pass(25_000);
+  await kubelet.advanceTime(25_000);
   t.match(mainStatus(kubelet.pod('job')), {
     restartCount: 2,
     state: { waiting: { reason: 'CrashLoopBackOff' } },
@@ -374,12 +374,12 @@ t.test('a restarted kubelet keeps pods ready until a probe fails, from 1.35 on',
     kubelet.add('web', {
       containers: [container({ readinessProbe: { ...exec('ready'), periodSeconds: 2 } })],
     });
-    await kubelet.pass(1_000);
+    await kubelet.advanceTime(1_000);
     kubelet.runtime.commands.set('ready', () => failedExec);
     kubelet.restart();
-    await kubelet.pass(1_000);
+    await kubelet.advanceTime(1_000);
     t.equal(mainStatus(kubelet.pod('web'))?.ready, version === newestVersion);
-    await kubelet.pass(5_000);
+    await kubelet.advanceTime(5_000);
     t.equal(mainStatus(kubelet.pod('web'))?.ready, false);
     kubelet.stop();
   }
@@ -394,10 +394,10 @@ t.test('the resources of a pod and of an init container are resized if the node 
   for (const amount of ['500m', '1', '3']) {
     kubelet.change('whole', cpu(amount));
     kubelet.change('init', init(amount));
-    await kubelet.pass(1_000);
+    await kubelet.advanceTime(1_000);
   }
   kubelet.restart();
-  await kubelet.pass(1_000);
+  await kubelet.advanceTime(1_000);
   t.strictSame(
     kubelet.runtime.calls
       .join()
@@ -417,9 +417,9 @@ t.test('a pod reports that its image is being unpacked', async (t) => {
   const image = await runtime.PullImage('web');
   runtime.ImageStatus = () => world.timers.sleep(20_000).then(() => image);
   kubelet.add('web', {});
-  await kubelet.pass(3_000);
+  await kubelet.advanceTime(3_000);
   t.equal(mainStatus(kubelet.pod('web'))?.state?.waiting?.reason, 'ContainerCreating');
-  await kubelet.pass(19_000);
+  await kubelet.advanceTime(19_000);
   t.equal(kubelet.pod('web')?.status?.phase, 'Running');
   t.equal(kubelet.events().filter((line) => line.includes('Unpacking image')).length, 1);
 });

@@ -18,13 +18,13 @@ const nodeResources = { cpu: '2', memory: '1Gi' };
 t.test('a resize with enough room is applied without a restart, and the status shows it', async (t) => {
   const kubelet = virtualKubelet(nodeResources);
   kubelet.add('web', withRequests('500m'));
-  await kubelet.pass(1_000);
+  await kubelet.advanceTime(1_000);
   t.match(mainStatus(kubelet.pod('web')), {
     allocatedResources: { cpu: '500m', memory: '64Mi' },
     resources: { requests: { cpu: '500m', memory: '64Mi' }, limits: { memory: '64Mi' } },
   });
   kubelet.change('web', withRequests('1500m', '128Mi'));
-  await kubelet.pass(1_000);
+  await kubelet.advanceTime(1_000);
   const reported = mainStatus(kubelet.pod('web'));
   t.match(reported, {
     restartCount: 0,
@@ -44,9 +44,9 @@ t.test('a resize with enough room is applied without a restart, and the status s
 t.test('a resize beyond the capacity of the node is Infeasible; the pod continues', async (t) => {
   const kubelet = virtualKubelet(nodeResources);
   kubelet.add('web', withRequests('500m'));
-  await kubelet.pass(1_000);
+  await kubelet.advanceTime(1_000);
   kubelet.change('web', withRequests('3'));
-  await kubelet.pass(1_000);
+  await kubelet.advanceTime(1_000);
   t.match(conditionOf(kubelet.pod('web'), 'PodResizePending'), {
     status: 'True',
     reason: 'Infeasible',
@@ -55,7 +55,7 @@ t.test('a resize beyond the capacity of the node is Infeasible; the pod continue
   t.match(mainStatus(kubelet.pod('web')), { allocatedResources: { cpu: '500m' } });
   t.notOk(kubelet.runtime.calls.some((line) => line.includes(' update ')));
   kubelet.change('web', withRequests('600m'));
-  await kubelet.pass(1_000);
+  await kubelet.advanceTime(1_000);
   t.equal(conditionOf(kubelet.pod('web'), 'PodResizePending'), undefined, 'the condition is removed');
   t.match(mainStatus(kubelet.pod('web')), { allocatedResources: { cpu: '600m' } });
   kubelet.stop();
@@ -65,15 +65,15 @@ t.test('a resize is Deferred until another pod frees the required resources', as
   const kubelet = virtualKubelet(nodeResources);
   kubelet.add('web', withRequests('500m'));
   kubelet.add('other', withRequests('1'));
-  await kubelet.pass(1_000);
+  await kubelet.advanceTime(1_000);
   kubelet.change('web', withRequests('1500m'));
-  await kubelet.pass(1_000);
+  await kubelet.advanceTime(1_000);
   t.match(conditionOf(kubelet.pod('web'), 'PodResizePending'), {
     reason: 'Deferred',
     message: "Node didn't have enough resource: cpu, requested: 1500, used: 1000, capacity: 2000",
   });
   kubelet.remove('other', 1);
-  await kubelet.pass(5_000);
+  await kubelet.advanceTime(5_000);
   t.equal(conditionOf(kubelet.pod('web'), 'PodResizePending'), undefined);
   t.match(mainStatus(kubelet.pod('web')), { allocatedResources: { cpu: '1500m' }, restartCount: 0 });
   kubelet.stop();
@@ -86,12 +86,12 @@ t.test(
       const kubelet = virtualKubelet(nodeResources);
       const resizePolicy = [{ resourceName: 'memory', restartPolicy: 'RestartContainer' }];
       kubelet.add('web', { ...withRequests('500m', '64Mi', { resizePolicy }), restartPolicy });
-      await kubelet.pass(1_000);
+      await kubelet.advanceTime(1_000);
       kubelet.change('web', withRequests('700m', '64Mi', { resizePolicy }));
-      await kubelet.pass(1_000);
+      await kubelet.advanceTime(1_000);
       t.equal(mainStatus(kubelet.pod('web'))?.restartCount, 0, 'a CPU change needs no restart');
       kubelet.change('web', withRequests('700m', '96Mi', { resizePolicy }));
-      await kubelet.pass(1_000);
+      await kubelet.advanceTime(1_000);
       t.match(mainStatus(kubelet.pod('web')), {
         restartCount: 1,
         state: { running: {} },
@@ -107,10 +107,10 @@ t.test(
 t.test('if the runtime cannot resize, the resize stays in progress with its error', async (t) => {
   const kubelet = virtualKubelet(nodeResources);
   kubelet.add('web', withRequests('500m'));
-  await kubelet.pass(1_000);
+  await kubelet.advanceTime(1_000);
   kubelet.runtime.refusal = 'no such cgroup';
   kubelet.change('web', withRequests('700m'));
-  await kubelet.pass(1_000);
+  await kubelet.advanceTime(1_000);
   t.match(conditionOf(kubelet.pod('web'), 'PodResizeInProgress'), {
     status: 'True',
     reason: 'Error',
@@ -121,7 +121,7 @@ t.test('if the runtime cannot resize, the resize stays in progress with its erro
     resources: { requests: { cpu: '500m' } },
   });
   kubelet.runtime.refusal = undefined;
-  await kubelet.pass(60_000);
+  await kubelet.advanceTime(60_000);
   t.equal(conditionOf(kubelet.pod('web'), 'PodResizeInProgress'), undefined, 'the retry succeeded');
   kubelet.stop();
 });

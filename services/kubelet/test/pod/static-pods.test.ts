@@ -50,13 +50,13 @@ async function setUp() {
   const write = (name: string, text: string) =>
     awaitDisk(world.disk.writeFileAtomic(`/manifests/${name}`, text));
   const remove = (name: string) => awaitDisk(world.disk.remove(`/manifests/${name}`));
-  return { options, api, pods, statics, changes, pass: advance, write, remove, warnings, disk: world.disk };
+  return { options, api, pods, statics, changes, advance: advance, write, remove, warnings, disk: world.disk };
 }
 
 t.test(
   'a manifest defines a pod even without an apiserver; its mirror pod is created once the API is up',
   async (t) => {
-    const { api, pods, statics, changes, pass: advance, write } = await setUp();
+    const { api, pods, statics, changes, advance: advance, write } = await setUp();
     api.refuse = () => 503;
     pods.start();
     await write('web.yaml', manifest('one'));
@@ -96,7 +96,7 @@ t.test(
 );
 
 t.test('a deleted mirror pod is recreated without restarting the static pod', async (t) => {
-  const { api, pods, statics, changes, pass: advance, write } = await setUp();
+  const { api, pods, statics, changes, advance: advance, write } = await setUp();
   pods.start();
   await write('web.yaml', manifest('one'));
   statics.start();
@@ -116,7 +116,7 @@ t.test('a deleted mirror pod is recreated without restarting the static pod', as
 });
 
 t.test('editing a manifest replaces the pod, and removing it deletes the mirror pod', async (t) => {
-  const { api, pods, statics, changes, pass: advance, write, remove } = await setUp();
+  const { api, pods, statics, changes, advance: advance, write, remove } = await setUp();
   pods.start();
   await write('web.yaml', manifest('one'));
   statics.start();
@@ -146,7 +146,7 @@ t.test('editing a manifest replaces the pod, and removing it deletes the mirror 
 t.test(
   'all files except dotfiles are read; an invalid file is logged once and does not affect the others',
   async (t) => {
-    const { api, pods, statics, changes, pass, write, warnings, disk } = await setUp();
+    const { api, pods, statics, changes, advance, write, warnings, disk } = await setUp();
     const manifestNamed = (pod: string, image = 'nginx') =>
       manifest(image).replace('name: web', `name: ${pod}`);
     void disk.makeDirectory('/manifests/folder');
@@ -161,7 +161,7 @@ t.test(
     api.refuse = (_method, path) => (path.includes('/namespaces/absent/') ? 404 : undefined);
     pods.start();
     statics.start();
-    await pass(10_000);
+    await advance(10_000);
     t.strictSame(
       changes,
       ['absent/refused', 'default/web', 'default/plain', 'default/upper'].map((pod) => `${pod}-node-1`),
@@ -183,10 +183,10 @@ t.test(
 t.test(
   'a static pod waits only briefly for its status write, because the API may depend on the pod',
   async (t) => {
-    const { options, api, statics, pass, write } = await setUp();
+    const { options, api, statics, advance, write } = await setUp();
     await write('web.yaml', manifest('one'));
     statics.start();
-    await pass(3_000);
+    await advance(3_000);
     statics.stop();
     const requests = t.capture(api, 'request', api.request);
     const runtime = { ListContainers: async () => [] };
@@ -205,7 +205,7 @@ t.test(
 t.test(
   'a static pod that references a Secret is refused if the user has chosen a Kubernetes version',
   async (t) => {
-    const { options, write, pass, warnings } = await setUp();
+    const { options, write, advance, warnings } = await setUp();
     await write('web.yaml', manifest('web, envFrom: [{ secretRef: { name: a } }]'));
     for (const [minor, isStrict, pods, warned] of [
       [34, false, 1, 1],
@@ -215,7 +215,7 @@ t.test(
     ] as const) {
       const world = { ...options.world, kubernetesVersion: { minor, isStrict } };
       const pendingRead = new StaticPodFolder({ ...options, world }).read('/manifests');
-      await pass(1_000);
+      await advance(1_000);
       t.strictSame([(await pendingRead).size, warnings.length], [pods, warned]);
     }
     t.match(warnings[1], 'static pods may not reference secrets');

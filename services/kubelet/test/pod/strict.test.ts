@@ -17,7 +17,7 @@ t.test("probes follow Kubernetes' schedule in a strict cluster", async (t) => {
     { name: 'b', image: 'web', readinessProbe: probe('delayed', 15) },
   ];
   kubelet.add('web', { containers });
-  await kubelet.pass(25_000);
+  await kubelet.advanceTime(25_000);
   const timesMs = (text: string) =>
     kubelet.runtime.calls.filter((call) => call.endsWith(text)).map((call) => Number.parseFloat(call));
   const [startMs = 0] = timesMs('start a_0');
@@ -36,14 +36,14 @@ t.test('a liveness probe keeps its schedule when the container restarts', async 
   const livenessProbe = { exec: { command: ['live'] } };
   const lifecycle = { preStop: { sleep: { seconds: 5 } } };
   kubelet.add('web', { containers: [{ name: 'a', image: 'web', livenessProbe, lifecycle }] });
-  await kubelet.pass(62_000);
+  await kubelet.advanceTime(62_000);
   t.equal(kubelet.pod('web')?.status?.containerStatuses?.[0]?.restartCount, 1);
   const probeOffsetsSeconds = probedMs.map((atMs) => Math.round((atMs - (probedMs[0] ?? 0)) / 1_000));
   t.strictSame(probeOffsetsSeconds, [0, 10, 20, 30, 40, 50]);
   const status = () => kubelet.pod('web')?.status?.containerStatuses?.[0];
-  await kubelet.pass(66_000);
+  await kubelet.advanceTime(66_000);
   t.equal(status()?.restartCount, 4, 'no restart delay if the container ran longer than its back-off');
-  await kubelet.pass(60_000);
+  await kubelet.advanceTime(60_000);
   t.strictSame([status()?.restartCount, status()?.state?.waiting?.reason], [4, 'CrashLoopBackOff']);
   kubelet.stop();
 });

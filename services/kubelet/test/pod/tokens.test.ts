@@ -45,14 +45,14 @@ async function setUp() {
   const clock = { nowMs: () => nowMs, monotonicMs: () => nowMs };
   const api = fakeTokenApi(clock.nowMs);
   const tokens = new ServiceAccountTokens({ clock }, api.client);
-  const pass = async (seconds: number) => {
+  const advanceSeconds = async (seconds: number) => {
     nowMs += seconds * 1000;
   };
-  return { api, tokens, pass };
+  return { api, tokens, advanceSeconds };
 }
 
 t.test('a token is requested once, bound to the pod, and renewed after 80% of its lifetime', async (t) => {
-  const { api, tokens, pass: advance } = await setUp();
+  const { api, tokens, advanceSeconds: advance } = await setUp();
   const source = { audience: 'vault', expirationSeconds: 1000 };
   t.equal(tokens.refreshInMs('pod-uid'), Number.POSITIVE_INFINITY, 'no token, nothing to renew');
   t.equal(await tokens.get(pod, source), 'token-1');
@@ -94,7 +94,7 @@ t.test('a long-lived token is renewed after a day', async (t) => {
 });
 
 t.test('a token that cannot be renewed is used until it expires', async (t) => {
-  const { api, tokens, pass: advance } = await setUp();
+  const { api, tokens, advanceSeconds: advance } = await setUp();
   const source = { expirationSeconds: 1000 };
   await tokens.get(pod, source);
   api.break(true);

@@ -37,15 +37,15 @@ t.test('a slow pull reports its progress, and does not delay the deletion of its
   });
   kubelet.add('slow', image('web'));
   kubelet.add('gone', image('other'));
-  await kubelet.pass(20_000);
+  await kubelet.advanceTime(20_000);
   t.strictSame(waitingState(kubelet, 'slow'), {
     reason: 'ContainerCreating',
     message: 'Still pulling image "web": 45.1 of 150.0 MB',
   });
   kubelet.remove('gone');
-  await kubelet.pass(5_000);
+  await kubelet.advanceTime(5_000);
   t.equal(kubelet.pod('gone'), undefined);
-  await kubelet.pass(30_000);
+  await kubelet.advanceTime(30_000);
   t.ok(main(kubelet.pod('slow'))?.ready);
   t.strictSame(
     kubelet.events().filter((event) => /"web"/.test(event)),
@@ -73,7 +73,7 @@ t.test('a built-in stand-in image is used only after a pull was tried, and an ev
   kubelet.add('never', image('busybox:1', { imagePullPolicy: 'Never' }));
   kubelet.add('stored', image('busybox:stored'));
   kubelet.add('none', image('busybox:none'));
-  await kubelet.pass(3_000);
+  await kubelet.advanceTime(3_000);
   t.match(main(kubelet.pod('pinned')), { ready: true, imageID: /^kubelab:..busybox$/ });
   t.ok(main(kubelet.pod('never'))?.ready);
   t.match(waitingState(kubelet, 'none'), { reason: /ErrImagePull|ImagePullBackOff/ });
@@ -104,15 +104,15 @@ t.test('all matching credentials are tried; a missing Secret is reported', async
     });
   const withPullSecrets = (...names: string[]) => ({ imagePullSecrets: names.map((name) => ({ name })) });
   kubelet.add('app', { ...image('r.io/app'), ...withPullSecrets('old', 'new', 'absent') });
-  await kubelet.pass(3_000);
+  await kubelet.advanceTime(3_000);
   t.ok(main(kubelet.pod('app'))?.ready);
   t.strictSame(pulls, ['old', 'new']);
   t.ok(kubelet.events().some((event) => /^FailedToRetrieveImagePullSecret: .*\(absent\)/.test(event)));
   kubelet.add('public', { ...image('other.io/app'), ...withPullSecrets('new') });
-  await kubelet.pass(500);
+  await kubelet.advanceTime(500);
   t.equal(pulls.at(-1), undefined, 'secrets of other registries are not sent');
   kubelet.add('refused', { ...image('r.io/other'), ...withPullSecrets('old', 'old') });
-  await kubelet.pass(500);
+  await kubelet.advanceTime(500);
   t.ok(
     kubelet.events().includes('Failed: Failed to pull image "r.io/other": denied'),
     'identical errors are reported once',
@@ -128,18 +128,18 @@ t.test(
       if (fails) throw new RuntimeError('no such host');
     });
     kubelet.add('a', image('web', { imagePullPolicy: 'Always' }));
-    await kubelet.pass(5_000);
+    await kubelet.advanceTime(5_000);
     t.strictSame(waitingState(kubelet, 'a'), {
       reason: 'ImagePullBackOff',
       message: 'Back-off pulling image "web": ErrImagePull: no such host',
     });
     t.equal(pulls.length, 1);
     fails = false;
-    await kubelet.pass(10_000);
+    await kubelet.advanceTime(10_000);
     t.ok(main(kubelet.pod('a'))?.ready);
     kubelet.add('b', image('web', { imagePullPolicy: 'Always' }));
     kubelet.add('c', image('web', { imagePullPolicy: 'Never' }));
-    await kubelet.pass(1_000);
+    await kubelet.advanceTime(1_000);
     t.equal(pulls.length, 3, 'pod b pulls, pod c does not');
     t.ok(main(kubelet.pod('c'))?.ready);
     kubelet.stop();
@@ -153,7 +153,7 @@ t.test('an invalid image name or a corrupt image is reported without a pull', as
   };
   kubelet.add('name', image('Web:latest'));
   kubelet.add('damaged', image('web'));
-  await kubelet.pass(1_000);
+  await kubelet.advanceTime(1_000);
   t.match(waitingState(kubelet, 'name'), {
     reason: 'InvalidImageName',
     message:
@@ -188,7 +188,7 @@ t.test('a cached private image needs credentials if the user chose Kubernetes 1.
     });
     kubelet.add('owner', { ...image('r.io/app'), imagePullSecrets: [{ name: 'key' }] });
     kubelet.add('other', image('r.io/app'));
-    await kubelet.pass(3_000);
+    await kubelet.advanceTime(3_000);
     const ready = ['owner', 'other'].map((name) => main(kubelet.pod(name))?.ready);
     t.strictSame([...ready, kubelet.api.reasons().includes('NotEnforced')], [true, runsWithoutSecret, warns]);
     kubelet.stop();

@@ -67,7 +67,7 @@ export class PodNetwork {
     // Policies and link faults do not apply to connections from the pod itself or from its node.
     if (policyPlane !== undefined && source.ip !== target.host && source.ip !== nodeIp) {
       if (!policyPlane.permits(source.ip, target)) return dropped();
-      if (this.#isUp(policyPlane.host)) await policyPlane.pass(source.ip, target);
+      if (this.#isUp(policyPlane.host)) await policyPlane.applyLinkFaults(source.ip, target);
     }
     const server = this.serverAt(target);
     if (server !== undefined) return server;

@@ -142,7 +142,7 @@ export class SimulatedDataPlane implements ServicePlane {
   }
 
   /** Applies injected network faults (delay, reset or partition) to a direct connection to a pod IP. */
-  pass(client: string, target: Target): Promise<void> {
+  applyLinkFaults(client: string, target: Target): Promise<void> {
     return awaitLinkDelay(
       this.#options.openLink(() => connectionOf(client, target, target)),
       target,

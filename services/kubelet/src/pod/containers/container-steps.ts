@@ -133,7 +133,7 @@ export function recordReadiness(
   if (!memory.wroteReady) {
     const causes = [{ kind: 'container.crashed', subject, withinMs: 10_000 } as const];
     const text = `reports that pod ${keyOf(pod)} is not ready`;
-    const probePassedMs = tracer && lastPassMs(memory, { tracer, clock });
+    const probePassedMs = tracer && probeLastPassedAtMs(memory, { tracer, clock });
     tracer?.recordStep({ kind: 'pod.notReady', ...commonFields, text, causes, probePassedMs, endsHere: true });
     return;
   }
@@ -144,7 +144,7 @@ export function recordReadiness(
 }
 
 /** Returns when a readiness probe that is failing now last passed, by the tracer's clock. */
-function lastPassMs(
+function probeLastPassedAtMs(
   { containers }: PodMemory,
   { tracer, clock }: { readonly tracer: Tracer; readonly clock: Clock },
 ): number | undefined {

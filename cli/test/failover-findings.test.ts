@@ -49,8 +49,8 @@ t.test('a node fault must hit the application, but not the test client', async (
     objects: [],
     workload: { kind: deploymentKind, namespace: 'shop', name: 'web' },
   };
-  const defect = (node: string, changes = {}) =>
-    faultDefect({ text: '', nodes: [node] }, pods, { ...application, ...changes });
+  const defect = (node: string, overrides = {}) =>
+    faultDefect({ text: '', nodes: [node] }, pods, { ...application, ...overrides });
   t.equal(defect('node-1'), undefined);
   t.match(defect('node-2'), /client's own node/);
   t.match(defect('node-3'), /hit nothing/);

@@ -22,7 +22,7 @@ t.test("a pod's trace prints flow changes, and does not report unobserved flows 
     const pod = { pod: 'default/db-0', uid: '', node: '', addresses: [], listening, timeMs, periodMs: 2_000 };
     const pods: ObservedPod[] = flows === undefined ? [] : [{ ...pod, flows }];
     return traffic
-      .changes({ timeMs, pods, cuts })
+      .takeChanges({ timeMs, pods, cuts })
       .map(({ traffic: { subject, state, detail } }) => `${subject} ${state} ${detail}`.trim());
   };
   const openLine = 'db-1 > db-0:5432 open 1 connection, 40 B/s sent, 300 B/s received';

@@ -6,7 +6,7 @@ import t from 'tap';
 import { healthOf } from '../src/features/lifecycle/health.js';
 import { remediesOf } from '../src/features/lifecycle/remedies.js';
 
-type Changes = Readonly<Record<string, Partial<ComponentStatus>>>;
+type StatusOverrides = Readonly<Record<string, Partial<ComponentStatus>>>;
 
 const members = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
 const componentNames = [...members, 'node-1', 'kube-proxy-1', 'node-2', 'kube-proxy-2'];
@@ -14,32 +14,32 @@ const recreate = 'docker compose up -d --no-deps --force-recreate';
 const lost = { state: 'starting', role: 'lost' } as const;
 
 /**
- * Returns the statuses of all components. Those named in `changes` default to stopped, and the rest are
+ * Returns the statuses of all components. Those named in `overrides` default to stopped, and the rest are
  * healthy.
  */
-function statuses(changes: Changes): ComponentStatus[] {
+function statuses(overrides: StatusOverrides): ComponentStatus[] {
   return componentNames.map((name) => ({
     name,
     kind: parseInstanceName(name)?.description.kind ?? 'etcd-raft',
     pid: null,
     address: '',
-    state: name in changes ? 'stopped' : 'running',
-    role: name in changes ? '' : 'follower',
-    ready: !(name in changes),
+    state: name in overrides ? 'stopped' : 'running',
+    role: name in overrides ? '' : 'follower',
+    ready: !(name in overrides),
     restarts: 0,
     memoryBytes: null,
     lastError: null,
     certificateExpired: null,
-    ...changes[name],
+    ...overrides[name],
   }));
 }
 
-const remedies = (changes: Changes): string[] => remediesOf(statuses(changes));
+const remedies = (overrides: StatusOverrides): string[] => remediesOf(statuses(overrides));
 
-const commands = (changes: Changes): string[][] =>
-  remedies(changes).map((line) => line.match(/docker compose [^']+/g) ?? []);
+const commands = (overrides: StatusOverrides): string[][] =>
+  remedies(overrides).map((line) => line.match(/docker compose [^']+/g) ?? []);
 
-const failedContainers = (how: Parameters<typeof dockerAdvice>[1], ...chosen: string[]): Changes =>
+const failedContainers = (how: Parameters<typeof dockerAdvice>[1], ...chosen: string[]): StatusOverrides =>
   Object.fromEntries(chosen.map((name) => [name, { needsDocker: dockerAdvice(name, how, componentNames) }]));
 
 t.test('the advice for several killed containers is merged into one line', async (t) => {
@@ -61,8 +61,8 @@ t.test("after a node's machine container was recreated, one command repairs ever
 });
 
 t.test('paused containers and unfinished changes get separate lines of advice', async (t) => {
-  const changes = { ...failedContainers('frozen', 'node-1'), 'node-2': { needsDocker: unfinishedChange } };
-  t.strictSame(remedies(changes), [dockerAdvice('node-1', 'frozen', componentNames), unfinishedChange]);
+  const overrides = { ...failedContainers('frozen', 'node-1'), 'node-2': { needsDocker: unfinishedChange } };
+  t.strictSame(remedies(overrides), [dockerAdvice('node-1', 'frozen', componentNames), unfinishedChange]);
 });
 
 t.test('the remedy for lost data depends on the quorum', async (t) => {
@@ -99,7 +99,7 @@ t.test(
 
 t.test('a busy node does not mask a lost quorum, and a busy etcd member counts as present', async (t) => {
   const busy = { state: 'unresponsive', mayBeBusy: true } as const;
-  const health = (changes: Changes) => healthOf({ ready: false, components: statuses(changes) }, false);
+  const health = (overrides: StatusOverrides) => healthOf({ ready: false, components: statuses(overrides) }, false);
   t.equal(health({ 'etcd-raft-0': {}, 'etcd-raft-1': {}, 'node-1': busy }).health, 'noMajority');
   t.match(health({ 'etcd-raft-0': {}, 'etcd-raft-1': busy }).text, 'etcd-raft-1 may only be busy');
 });

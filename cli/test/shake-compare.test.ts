@@ -133,7 +133,7 @@ t.test('a stale list may roll a Deployment back and forth, but no pod may stay m
 t.test('Events and the Leases of elections do not count as activity', async (t) => {
   const activityOf = (resource: string, fields: object) => {
     const recorder = new Recorder(builtInIgnores, () => 0);
-    recorder.change({ ...change(1, a, fields), resource });
+    recorder.recordChange({ ...change(1, a, fields), resource });
     return recorder.activity;
   };
   t.equal(activityOf('events.events.k8s.io', {}), 0);

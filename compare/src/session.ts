@@ -44,7 +44,7 @@ export class RecordingSession implements Session {
   /** Values are masked at the end, when all hashes are known. */
   readonly #records: { readonly label: string; readonly masked: () => unknown }[] = [];
   readonly #stopListening: () => void;
-  #changes = 0;
+  #changeCount = 0;
 
   constructor(context: SessionContext) {
     this.#context = context;
@@ -53,7 +53,7 @@ export class RecordingSession implements Session {
     this.kubelet = context.kubelet;
     this.#stopListening = context.mirror.listen((object) => {
       if (!context.owns(object)) return;
-      this.#changes += 1;
+      this.#changeCount += 1;
       this.#mask.learn(object);
     });
   }
@@ -160,13 +160,13 @@ export class RecordingSession implements Session {
   async settle(): Promise<void> {
     for (let round = 0, quiet = 0; quiet < quietRounds; round += 1) {
       if (round === settleRoundsMax) return this.record('until nothing changes', timedOut);
-      const changesBefore = this.#changes;
+      const changesBefore = this.#changeCount;
       await this.#context.mirror.refresh();
       await sleep(roundMs);
       // This request only serves to make each poll take longer on a busy machine, where the controllers are
       // slower too.
       await this.get('namespaces/default');
-      quiet = this.#changes === changesBefore ? quiet + 1 : 0;
+      quiet = this.#changeCount === changesBefore ? quiet + 1 : 0;
     }
   }
 

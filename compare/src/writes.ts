@@ -29,8 +29,8 @@ export class WriteTracker {
   async send(request: Request): Promise<{ readonly answer: ApiResult; readonly moved?: string[] }> {
     const { method = 'GET', path } = request;
     if (method === 'GET' || path.includes('dryRun=')) return { answer: await this.#api.send(request) };
-    const isChange = method === 'PUT' || method === 'PATCH';
-    const oldObject = isChange ? (await this.#api.send({ path: path.replace(/\?.*/, '') })).body : undefined;
+    const isUpdate = method === 'PUT' || method === 'PATCH';
+    const oldObject = isUpdate ? (await this.#api.send({ path: path.replace(/\?.*/, '') })).body : undefined;
     const answer = await this.#api.send(request);
     const { body: after } = answer;
     if (!isStored(after)) return { answer };

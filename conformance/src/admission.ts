@@ -40,8 +40,8 @@ function clientConfig(lab: Lab, name: string, respond: Hook['answer']): ClientCo
     if ('refuse' in verdict)
       return { ...typeMeta, response: { uid, allowed: false, status: { message: verdict.refuse } } };
     const patch = Buffer.from(JSON.stringify(verdict.patch ?? [])).toString('base64');
-    const changes = verdict.patch === undefined ? {} : { patchType: 'JSONPatch', patch };
-    return { ...typeMeta, response: { uid, allowed: true, ...changes } };
+    const patchFields = verdict.patch === undefined ? {} : { patchType: 'JSONPatch', patch };
+    return { ...typeMeta, response: { uid, allowed: true, ...patchFields } };
   });
 }
 

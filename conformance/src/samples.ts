@@ -73,7 +73,7 @@ const customManifests: Readonly<Record<string, Sample['draft']>> = {
 const statusOnly = { status: conditions, statusTakesMetadata: false };
 
 /** The changes that the checks send, by plural. */
-const changes: Readonly<Record<string, Omit<Sample, 'plural' | 'draft'>>> = {
+const changesByPlural: Readonly<Record<string, Omit<Sample, 'plural' | 'draft'>>> = {
   flowschemas: { change: { spec: { matchingPrecedence: 9_001 } }, ...statusOnly },
   prioritylevelconfigurations: {
     change: { spec: { limited: { nominalConcurrencyShares: 3 } } },
@@ -102,5 +102,5 @@ const changes: Readonly<Record<string, Omit<Sample, 'plural' | 'draft'>>> = {
 export function sample(plural: string): Sample {
   const { apiVersion, kind } = resourceOf(plural);
   const shared = ({ id }: Lab) => ({ ...validObject(`${apiVersion} ${kind}`, id), immutable: undefined });
-  return { plural, draft: customManifests[plural] ?? shared, ...changes[plural] };
+  return { plural, draft: customManifests[plural] ?? shared, ...changesByPlural[plural] };
 }

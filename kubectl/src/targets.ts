@@ -228,9 +228,9 @@ export function reportNoResources(session: Session, isNamespaced = true): void {
 export function splitObjectsAndChanges(
   words: readonly string[],
   changeKind: string,
-  change = /^[^=].*(=|-$)/s,
+  changePattern = /^[^=].*(=|-$)/s,
 ): [objects: string[], changes: string[]] {
-  const objects = words.filter((word) => !change.test(word));
+  const objects = words.filter((word) => !changePattern.test(word));
   const misplaced = objects.find((word, index) => word !== words[index]);
   if (misplaced !== undefined)
     throw new KubectlError(`all resources must be specified before ${changeKind} changes: ${misplaced}`);

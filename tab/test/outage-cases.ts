@@ -26,8 +26,8 @@ const deletePods = 'sleep 2; K delete pods -l app=web --wait=false';
 const labels = { app: 'web' };
 const wrongSelector = patch('service web', { selector: { app: 'wbe' } });
 const wrongImage = 'K set image deployment/web web=missing:2';
-const selectorChange = 'spec.selector: {"app":"web"} -> {"app":"wbe"}';
-const imageChange = 'image: "kubelab/echo" -> "missing:2"';
+const selectorDiff = 'spec.selector: {"app":"web"} -> {"app":"wbe"}';
+const imageDiff = 'image: "kubelab/echo" -> "missing:2"';
 const web = {
   name: 'web',
   image: 'kubelab/echo',
@@ -101,7 +101,7 @@ export const otherKinds = [
 ].join('; ');
 
 export const outageCases: Readonly<Record<string, OutageCase>> = {
-  selector: { change: `${wrongSelector}; K label service web team=a`, tells: [selectorChange] },
+  selector: { change: `${wrongSelector}; K label service web team=a`, tells: [selectorDiff] },
   port: {
     change: patch('service web', { ports: [{ port: 80, targetPort: 8081 }] }),
     tells: ['targetPort: 8080 -> 8081'],
@@ -118,12 +118,12 @@ export const outageCases: Readonly<Record<string, OutageCase>> = {
   },
   image: {
     change: `${wrongImage}; ${patchContainer({ env: [{ name: 'HARMLESS', value: '1' }] })}`,
-    tells: [imageChange],
+    tells: [imageDiff],
   },
   rolling: {
     change: `${patch('deployment web', { strategy: { type: 'RollingUpdate' } })}; ${wrongImage}`,
     ask: 'deploy/web',
-    tells: [imageChange, 'rollout'],
+    tells: [imageDiff, 'rollout'],
   },
   command: {
     change: patchContainer({ command: ['no-such-program'] }),
@@ -191,7 +191,7 @@ export const outageCases: Readonly<Record<string, OutageCase>> = {
     tells: ['spec.replicas: 1 -> 0'],
     needsClient: true,
   },
-  two: { change: `${wrongSelector}; ${wrongImage}`, tells: [selectorChange, imageChange] },
+  two: { change: `${wrongSelector}; ${wrongImage}`, tells: [selectorDiff, imageDiff] },
   good: {
     change: patchContainer({
       readinessProbe: { tcpSocket: { port: 8080 }, initialDelaySeconds: 5, periodSeconds: 1 },

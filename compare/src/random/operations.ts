@@ -15,7 +15,7 @@ export interface Operation {
 interface Subject {
   readonly target: string;
   makeObject(pick: RandomChoice): object;
-  change(pick: RandomChoice): object;
+  makeSpecPatch(pick: RandomChoice): object;
 }
 
 const template = (app: string, image: string, extraSpec: object = {}) => ({
@@ -41,7 +41,7 @@ const workloads: readonly [Subject, ...Subject[]] = [
         replicas: pick(1, 2),
         strategy: { type: pick('Recreate', 'RollingUpdate') },
       }),
-    change: (pick) =>
+    makeSpecPatch: (pick) =>
       pick<object>(
         scaled(pick),
         newImage(pick),
@@ -58,7 +58,7 @@ const workloads: readonly [Subject, ...Subject[]] = [
         serviceName: 'front',
         podManagementPolicy: pick('OrderedReady', 'Parallel'),
       }),
-    change: (pick) =>
+    makeSpecPatch: (pick) =>
       pick<object>(
         scaled(pick),
         newImage(pick),
@@ -76,7 +76,7 @@ const workloads: readonly [Subject, ...Subject[]] = [
           { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
         ),
       }),
-    change: (pick) =>
+    makeSpecPatch: (pick) =>
       pick<object>(newImage(pick), { template: { spec: { nodeSelector: pick(null, { disk: 'fast' }) } } }),
   },
   {
@@ -93,7 +93,7 @@ const workloads: readonly [Subject, ...Subject[]] = [
         template: template('app', 'app:1', { restartPolicy: 'Never' }),
       },
     }),
-    change: (pick) =>
+    makeSpecPatch: (pick) =>
       pick<object>({ suspend: pick(true, false) }, { parallelism: pick(0, 1) }, { completions: 2 }),
   },
 ];
@@ -108,7 +108,7 @@ const companions: readonly [Subject, ...Subject[]] = [
       metadata: { name: 'front' },
       spec: { selector: { app: 'app' }, ports: [{ port: 80 }], clusterIP: pick('', 'None') },
     }),
-    change: (pick) =>
+    makeSpecPatch: (pick) =>
       pick<object>(
         { type: pick('ClusterIP', 'NodePort') },
         { publishNotReadyAddresses: pick(true, false) },
@@ -124,15 +124,15 @@ const companions: readonly [Subject, ...Subject[]] = [
       metadata: { name: 'budget' },
       spec: { selector: { matchLabels: { app: 'app' } }, minAvailable: 1 },
     }),
-    change: (pick) => ({ minAvailable: pick(0, 1, 2) }),
+    makeSpecPatch: (pick) => ({ minAvailable: pick(0, 1, 2) }),
   },
 ];
 
 /** Returns operations on one workload, its pods, and one object that selects them. */
 export function randomOperations(pick: RandomChoice, length: number): Operation[] {
   const [main, companion] = [pick(...workloads), pick(...companions)];
-  const change = (subject: Subject) => () =>
-    patch(subject.target, { spec: subject.change(pick) }, 'strategic');
+  const specChangerFor = (subject: Subject) => () =>
+    patch(subject.target, { spec: subject.makeSpecPatch(pick) }, 'strategic');
   const label = () => {
     const metadata = { [pick('labels', 'annotations')]: { team: pick('a', 'b', null) } };
     return patch(pick(main, companion).target, { metadata }, 'merge');
@@ -145,10 +145,10 @@ export function randomOperations(pick: RandomChoice, length: number): Operation[
   const operations = [create(main.makeObject(pick)), create(companion.makeObject(pick))];
   while (operations.length < length) {
     const makeNextOperation = pick<() => Operation | Operation[]>(
-      change(main),
-      change(main),
-      change(main),
-      change(companion),
+      specChangerFor(main),
+      specChangerFor(main),
+      specChangerFor(main),
+      specChangerFor(companion),
       changePod,
       changePod,
       label,

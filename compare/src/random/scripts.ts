@@ -57,7 +57,7 @@ export function crdScript(pick: RandomChoice): ScriptMaker {
       `size, value: {type: integer, ${pick('', 'maximum: 3', 'default: 2', 'default: 9', 'x-kubernetes-validations: [{rule: self < 3}]')}}`,
       `tags, value: {type: array, items: {type: string}, ${pick('', 'maxItems: 1', 'x-kubernetes-list-type: set')}}`,
     );
-  const change = () =>
+  const pickSchemaChange = () =>
     patchCrd(
       `{op: ${pick('add', 'add', 'add', 'remove')}, path: ${specPointer(pick(0, 1))}/properties/${property()}}`,
     );
@@ -83,7 +83,7 @@ export function crdScript(pick: RandomChoice): ScriptMaker {
     ]),
     nextStep: () =>
       joinSteps([
-        pick(change(), change(), change(), setStorageVersion(pick('v1', 'v2')), pick(write(), migrate)),
+        pick(pickSchemaChange(), pickSchemaChange(), pickSchemaChange(), setStorageVersion(pick('v1', 'v2')), pick(write(), migrate)),
         write(),
         forBothObjects((name) => `GET $NS.io/v2/things/${name}`),
       ]),

@@ -111,8 +111,8 @@ export const quotas: readonly Behaviour[] = [
       [`requests.${dongle}`]: '2',
     });
     await lab.expectRejected(403, /exceeded quota/, lab.create('pods', unscheduledPod('more', resources('300m'))));
-    const change = (pod: object) => ({ ...pod, spec: unscheduledPod('fits', resources('400m')).spec });
-    await lab.expectRejected(422, /./, lab.replace('pods', 'fits', change));
+    const raiseCpuRequest = (pod: object) => ({ ...pod, spec: unscheduledPod('fits', resources('400m')).spec });
+    await lab.expectRejected(422, /./, lab.replace('pods', 'fits', raiseCpuRequest));
     await lab.remove('pods', 'fits');
     await untilUsed(lab, {
       pods: '0',

@@ -112,12 +112,12 @@ function applyOptions(resource: Resource, list: unknown): void {
 export async function applyPatches({ session, resources, pathOf }: Layer, list: unknown): Promise<void> {
   for (const { path, patch, target } of entries(list, 'path patch target')) {
     const text = path === undefined ? String(patch) : await readText(session.context, pathOf(path));
-    for (const change of text
+    for (const patchDocument of text
       .split(/^---\s*$/m)
       .map((document) => parseYaml(document))
       .filter(Boolean)) {
-      const defaultTarget = isKubeObject(change)
-        ? { kind: change.kind, name: change.metadata.name }
+      const defaultTarget = isKubeObject(patchDocument)
+        ? { kind: patchDocument.kind, name: patchDocument.metadata.name }
         : undefined;
       const {
         kind,
@@ -132,18 +132,18 @@ export async function applyPatches({ session, resources, pathOf }: Layer, list: 
         )
         .filter((other) => (!kind || other.object.kind === kind) && (!name || hasName(other, name)));
       if (chosen.length === 0) throw new RefusedError(`a patch for ${kind} ${name}, which matches no object`);
-      for (const resource of chosen) patchResource(resource, change);
+      for (const resource of chosen) patchResource(resource, patchDocument);
     }
   }
 }
 
-function patchResource(resource: Resource, change: unknown): void {
+function patchResource(resource: Resource, patchDocument: unknown): void {
   const { object } = resource;
   const schema = schemaOf(object);
-  const merged = () => (schema ? strategicMergePatch(schema, object, change) : mergePatch(object, change));
-  const result = Array.isArray(change) ? jsonPatch(object, change) : merged();
+  const merged = () => (schema ? strategicMergePatch(schema, object, patchDocument) : mergePatch(object, patchDocument));
+  const result = Array.isArray(patchDocument) ? jsonPatch(object, patchDocument) : merged();
   if (!isKubeObject(result)) throw new RefusedError('a patch that deletes its object');
-  const { name } = (Array.isArray(change) ? result : object).metadata;
+  const { name } = (Array.isArray(patchDocument) ? result : object).metadata;
   resource.object = { ...result, metadata: { ...result.metadata, name } };
   if (name !== object.metadata.name) resource.previousNames.push(object.metadata.name);
 }

@@ -19,14 +19,14 @@ export const diff: Verb = {
   fieldManager: applyManager,
   isDryRun: true,
   async run(session) {
-    const changes = new Map<string, string[]>();
+    const diffsByObject = new Map<string, string[]>();
     const collect = async () => {
       requireOnlyFiles(session);
       await forEachManifest(session, async (manifest, file) => {
         const { apiVersion, kind, metadata } = manifest.object;
         const lines = await diffObject(session, manifest, file);
         if (lines.length > 0)
-          changes.set(
+          diffsByObject.set(
             [apiVersion.replace('/', '.'), kind, metadata.namespace, metadata.name].join('.'),
             lines,
           );
@@ -35,14 +35,14 @@ export const diff: Verb = {
     await collect().catch((error: unknown) => session.errors.push(toKubectlError(error)));
     const [failure] = session.errors.splice(0);
     if (failure !== undefined) throw new KubectlError(failure.text, { prefix: '', exitCode: failureCode });
-    for (const [name, lines] of [...changes].sort())
+    for (const [name, lines] of [...diffsByObject].sort())
       session.print(
         [`diff -u -N LIVE/${name} MERGED/${name}`, `--- LIVE/${name}`, `+++ MERGED/${name}`, ...lines].join(
           '\n',
         ),
       );
     // An empty error sets exit code 1 without printing a message.
-    if (changes.size > 0) throw new KubectlError('', { prefix: '' });
+    if (diffsByObject.size > 0) throw new KubectlError('', { prefix: '' });
   },
 };
 

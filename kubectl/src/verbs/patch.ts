@@ -23,9 +23,9 @@ export const patch: Verb = {
     const patchFile = session.args.text('patch-file');
     if (patchFile && session.args.text('patch'))
       throw new KubectlError('cannot specify --patch and --patch-file together');
-    const change = parsePatch(patchFile ? await readText(session.context, patchFile) : session.args.required('patch'));
+    const patchBody = parsePatch(patchFile ? await readText(session.context, patchFile) : session.args.required('patch'));
     await session.each(await readSelectedObjects(session, { trustsFiles: true }), async (target) => {
-      const after = await session.patch(target, type, change).catch((error: unknown) => {
+      const after = await session.patch(target, type, patchBody).catch((error: unknown) => {
         if (!(error instanceof ApiError) || error.code !== 415) throw error;
         const { apiVersion, kind } = target.object;
         throw new KubectlError(

@@ -113,9 +113,9 @@ export class EventRecorder {
     const now = timestamp(nowMs);
     const options = { trace: input.trace };
     if (record.count > 1) {
-      const change = { count: record.count, lastTimestamp: now, message };
+      const patch = { count: record.count, lastTimestamp: now, message };
       try {
-        await this.#events.patch({ namespace, name: record.name }, 'merge', change, options);
+        await this.#events.patch({ namespace, name: record.name }, 'merge', patch, options);
         return;
       } catch (error) {
         if (!isNotFound(error)) throw error; // The Event has expired or was deleted, so create it again.

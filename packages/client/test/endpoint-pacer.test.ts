@@ -20,11 +20,11 @@ async function syncsOf(
     const captured = version;
     return () => syncs.push(`${captured} at ${((world.clock.monotonicMs() - startedMs) / 1000).toFixed(1)}`);
   });
-  const change = () => {
+  const changeEndpoints = () => {
     version += 1;
     pacer?.changed();
   };
-  for (const atMs of changesMs) world.timers.setTimeout(change, atMs);
+  for (const atMs of changesMs) world.timers.setTimeout(changeEndpoints, atMs);
   world.timers.setTimeout(() => pacer?.stop(), stopMs);
   await simulation.run({ untilMs: 10_000 });
   return syncs;

@@ -259,14 +259,14 @@ t.test("a write continues the latest change's trace, ignoring Leases and own sta
   });
   // Each row has a resource, the trace ID digit of a watch event, the path of the next write, and the digit
   // of the trace that the write must continue.
-  for (const [resource, change, target, cause] of [
+  for (const [resource, eventDigit, target, cause] of [
     ['leases', 'a', 'x', undefined],
     ['nodes', 'b', 'x', 'b'],
     ['nodes', 'c', 'x/status', 'c'],
     ['nodes', 'd', 'x', 'c'],
     ['nodes', 'e', 'x', 'e'],
   ] as const) {
-    traces.received(`/api/v1/${resource}`, event, `00-${change.repeat(32)}-${'1'.repeat(16)}-01`);
+    traces.received(`/api/v1/${resource}`, event, `00-${eventDigit.repeat(32)}-${'1'.repeat(16)}-01`);
     await advanceTime(1);
     t.equal(traces.of({ method: 'PUT', path: `/api/v1/${resource}/${target}` })?.[3], cause);
   }

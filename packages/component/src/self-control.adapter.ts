@@ -108,7 +108,7 @@ async function stop(options: SelfControlOptions, wholeNode: boolean): Promise<vo
   const component = options.getComponent();
   const serialize = createSerialQueue();
   let isPaused = false;
-  const change = async (action: unknown, withPods: boolean): Promise<void> => {
+  const applyAction = async (action: unknown, withPods: boolean): Promise<void> => {
     if (action === 'freezePods' || action === 'resumePods')
       return component?.pauseMachine?.(action === 'freezePods');
     if (action !== 'stop' && action !== 'pause')
@@ -129,7 +129,7 @@ async function stop(options: SelfControlOptions, wholeNode: boolean): Promise<vo
       'debug.process': async ({ head }) => {
         const request = propertiesOf(head);
         if (request.action === (isPaused ? 'resume' : 'start')) exitSoon(options);
-        else await serialize(() => change(request.action, request.wholeNode === true));
+        else await serialize(() => applyAction(request.action, request.wholeNode === true));
         return { head: {}, payload: noBytes };
       },
     },

@@ -44,14 +44,14 @@ export function sampleUsage({ clock, timers }: World, telemetry: Telemetry): { c
       queued: now.sum('workqueue_depth'),
       pending: now.sum('scheduler_pending_pods'),
       openConnections: now.sum('kubelab_proxy_open_connections'),
-      ...changes(previous.totals, totals, (atMs - previous.atMs) / 1_000),
+      ...ratesAndLatencies(previous.totals, totals, (atMs - previous.atMs) / 1_000),
     };
     previous = { atMs, totals };
     journal.add('usage', JSON.stringify(sampleOf({ scope: 'components', timeMs }, [{ name, values }])));
   });
 }
 
-function changes(previous: Totals, now: Totals, seconds: number): UsageValues {
+function ratesAndLatencies(previous: Totals, now: Totals, seconds: number): UsageValues {
   const earlier = new Map(Object.entries(previous.counters));
   const rates = Object.entries(now.counters).map(([name, total]) => [
     name,

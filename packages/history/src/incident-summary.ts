@@ -28,20 +28,20 @@ export function summaryOf(incident: Incident): SummarySection[] {
 function causeTexts({ effect, steps }: Incident): string[] {
   const symptom = steps.find(({ kind }) => kind === 'app.failing');
   const stepsBeforeSymptom = steps.filter(({ number }) => number < (symptom?.number ?? 0));
-  const change = stepsBeforeSymptom.find(({ kind }) => kind === 'app.changed');
+  const changeStep = stepsBeforeSymptom.find(({ kind }) => kind === 'app.changed');
   const finding = stepsBeforeSymptom.find(({ kind }) => kind === 'app.affected');
   const failure = effect === undefined ? [] : [effect.failure];
   const isSymptomFirst = symptom !== undefined && stepsBeforeSymptom.every(({ kind }) => kind.startsWith('app.'));
-  if (change === undefined && !isSymptomFirst) return failure;
+  if (changeStep === undefined && !isSymptomFirst) return failure;
   const isCertain = steps.some(({ causes }) =>
-    causes.some(({ step, inferred }) => step === change?.number && !inferred),
+    causes.some(({ step, inferred }) => step === changeStep?.number && !inferred),
   );
   const texts = [
     ...(isSymptomFirst ? [] : failure),
     ...(finding === undefined ? [] : [`${finding.instance} ${finding.text}.`]),
-    ...(change === undefined
+    ...(changeStep === undefined
       ? []
-      : [`${isCertain ? 'Change' : 'Suspected change (inferred)'}: ${change.instance} ${change.text}`]),
+      : [`${isCertain ? 'Change' : 'Suspected change (inferred)'}: ${changeStep.instance} ${changeStep.text}`]),
   ];
   return texts.length > 0 ? texts : ['Unknown.'];
 }

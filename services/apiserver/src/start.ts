@@ -35,7 +35,7 @@ import { policyStatusController } from './objects/policy-status.js';
 import { ipAddressRepairController } from './objects/strategies/ip-addresses.js';
 import type { NodePortPolicy } from './objects/strategies/node-ports.js';
 import { ServiceAllocator } from './objects/strategies/service.js';
-import { ChangeTraces, tracedChangesPerSecondDefault } from './request/change-traces.js';
+import { WriteTraceSampler, tracedChangesPerSecondDefault } from './request/change-traces.js';
 import type { ApiHandler } from './request/contract.js';
 import { ChangeJournal } from './storage/change-journal.js';
 import { objectKeyText } from './storage/keys.js';
@@ -270,7 +270,7 @@ export async function serveApiserver(
     }),
   });
   const changesMax = config.tracedChangesPerSecond ?? tracedChangesPerSecondDefault;
-  const changes = new ChangeTraces(world.clock, changesMax);
+  const changes = new WriteTraceSampler(world.clock, changesMax);
   const transportOptions = { world, auditor, tracer: telemetry.tracer, changes };
   const identify = (credentials: Credentials) => gates.authenticated(authenticate(tokens, credentials));
   const https = await (config.serveSecure ?? serveHttps)({

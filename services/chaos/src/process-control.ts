@@ -65,7 +65,7 @@ export function supervisorControl(
     return pending;
   };
   /** Returns the state of the process before the action. */
-  const change = async (
+  const sendAction = async (
     action: string,
     request: ProcessRequest & { readonly podsOnly?: true },
   ): Promise<unknown> => {
@@ -77,8 +77,8 @@ export function supervisorControl(
       pending = undefined;
     }
   };
-  const control = async (...request: Parameters<typeof change>): Promise<void> =>
-    void (await change(...request));
+  const control = async (...request: Parameters<typeof sendAction>): Promise<void> =>
+    void (await sendAction(...request));
   /** Concurrent calls for one component share a restart. */
   const renewals = new Map<string, Promise<void>>();
   const statusOf = async (name: string) => {
@@ -104,7 +104,7 @@ export function supervisorControl(
       await control('stop', request);
     },
     asleep: async (request) => {
-      const previousState = request.from === 'down' ? 'stopped' : await change('pause', request);
+      const previousState = request.from === 'down' ? 'stopped' : await sendAction('pause', request);
       // A stopped or restarting component has no process to pause, so it must be started and then paused.
       if (previousState !== 'stopped' && previousState !== 'restarting') return;
       await control('start', { name: request.name, wholeNode: false });

@@ -115,9 +115,9 @@ const cases: readonly (readonly [string, Partial<ClusterObjects>, readonly RegEx
   ],
 ];
 
-for (const [name, change, expectedProblems] of cases)
+for (const [name, overrides, expectedProblems] of cases)
   t.test(`convergence: ${name}`, (t) => {
-    const problems = describeUnconverged({ ...converged, ...change });
+    const problems = describeUnconverged({ ...converged, ...overrides });
     t.equal(problems.length, expectedProblems.length, problems.join('; '));
     for (const [index, pattern] of expectedProblems.entries()) t.match(problems[index], pattern);
     t.end();

@@ -6,7 +6,7 @@ import { missingComponents } from '../src/exercise/set-up.js';
 import { parseScenario } from '../src/scenario/parse.js';
 
 /** Returns the YAML of a troubleshooting exercise, with one line per field. */
-function exerciseWith(changes: Readonly<Record<string, string>>): string {
+function exerciseWith(overrides: Readonly<Record<string, string>>): string {
   const fields = {
     title: 'A test',
     symptom: '"It is\\nbroken.\\n\\nHelp!"',
@@ -15,7 +15,7 @@ function exerciseWith(changes: Readonly<Record<string, string>>): string {
     hints: '[Look.]',
     solution: 'kubectl get pods',
     explanation: 'That is why.',
-    ...changes,
+    ...overrides,
   };
   return Object.entries(fields)
     .map(([name, value]) => `${name}: ${value}\n`)
@@ -68,7 +68,7 @@ t.test('an error is reported with its line', async (t) => {
     [{ steps: applyStep('Node', '{ name: a, namespace: exercise }') }, /line 3: Node a: .* only/],
     [{ cleanUp: '[{ sleep: 1s }]' }, /line 8: a cleanUp step/],
   ];
-  for (const [changes, message] of mistakes) t.throws(() => parseExercise(exerciseWith(changes)), message);
+  for (const [overrides, message] of mistakes) t.throws(() => parseExercise(exerciseWith(overrides)), message);
   t.throws(() => parseScenario(exerciseWith({})), /this is an exercise/);
 });
 

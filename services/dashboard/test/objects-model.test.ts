@@ -301,7 +301,7 @@ t.test('log chunks are reassembled into a bounded list of lines without ANSI cod
 });
 
 t.test('the history merges polls, omits noisy fields and counts changes per bar', async (t) => {
-  const change = (revision: number, name = 'web') =>
+  const buildChange = (revision: number, name = 'web') =>
     ({
       revision,
       name,
@@ -318,7 +318,7 @@ t.test('the history merges polls, omits noisy fields and counts changes per bar'
       verb: 'update',
       subresource: '',
     }) as const;
-  const merged = mergeChanges([change(1), change(2)], [change(2), change(2, 'b'), change(3)], 3);
+  const merged = mergeChanges([buildChange(1), buildChange(2)], [buildChange(2), buildChange(2, 'b'), buildChange(3)], 3);
   t.strictSame(
     merged.map(({ revision, name }) => `${revision} ${name}`),
     ['2 web', '2 b', '3 web'],
@@ -327,20 +327,20 @@ t.test('the history merges polls, omits noisy fields and counts changes per bar'
   t.equal(historyText(object, false), 'kind: Pod\nmetadata:\n  name: a\n');
   t.match(historyText(object, true), 'resourceVersion');
   t.equal(historyText(undefined, true), '');
-  const changes = [change(1), change(2), change(10), change(11), change(12)];
+  const changes = [buildChange(1), buildChange(2), buildChange(10), buildChange(11), buildChange(12)];
   t.strictSame(
     barsOf(changes, 3).map(({ updated }) => updated),
     [2, 0, 3],
     'bars are equal periods',
   );
-  const mixed = [change(1), change(2, 'db'), change(3), change(4)];
+  const mixed = [buildChange(1), buildChange(2, 'db'), buildChange(3), buildChange(4)];
   const rows = (selected: number, isExpanded: boolean) =>
     changeRows(mixed, selected, () => isExpanded).map(({ change, count }) => `${change.revision} x${count}`);
   t.strictSame(rows(3, false), ['4 x3', '2 x1']);
   t.strictSame(rows(0, false), ['4 x3', '2 x1', '1 x1'], 'the selected change stays visible');
   t.equal(rows(3, true).length, 4);
   t.strictSame(searchChanges(mixed, 'ADA pod/d'), [mixed[1]]);
-  t.equal(authorOf({ ...change(1), manager: 'unknown' }), 'ada');
+  t.equal(authorOf({ ...buildChange(1), manager: 'unknown' }), 'ada');
   t.strictSame(
     [0, 1, 5, 11, 99].map((revision) => indexAt(changes, revision)),
     [0, 0, 1, 3, 4],

@@ -167,9 +167,9 @@ t.test('random bytes never throw', async () => {
   };
   fc.assert(fc.property(fc.uint8Array({ maxLength: 600 }), (bytes) => check(Buffer.from(bytes))));
   // Also mutate a valid query, so that the parser gets beyond the header.
-  const changes = fc.array(fc.tuple(fc.nat(validQuery.length - 1), fc.nat(255)), { minLength: 1, maxLength: 4 });
+  const byteEdits = fc.array(fc.tuple(fc.nat(validQuery.length - 1), fc.nat(255)), { minLength: 1, maxLength: 4 });
   fc.assert(
-    fc.property(changes, fc.uint8Array({ maxLength: 100 }), (edits, extraBytes) => {
+    fc.property(byteEdits, fc.uint8Array({ maxLength: 100 }), (edits, extraBytes) => {
       const copy = Buffer.concat([validQuery, extraBytes]);
       for (const [index, value] of edits) copy[index] = value;
       return check(copy);

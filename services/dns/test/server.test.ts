@@ -248,9 +248,9 @@ t.test('a randomly corrupted DNS query never makes the responder throw', async (
     query('3.1.244.10.in-addr.arpa', 'PTR'),
     query('ZONE', 'NS'),
   ];
-  const changes = fc.array(fc.tuple(fc.nat(80), fc.nat(255)), { maxLength: 4 });
+  const byteEdits = fc.array(fc.tuple(fc.nat(80), fc.nat(255)), { maxLength: 4 });
   fc.assert(
-    fc.property(fc.constantFrom(...queries), changes, (message, edits) => {
+    fc.property(fc.constantFrom(...queries), byteEdits, (message, edits) => {
       const copy = Buffer.from(message);
       for (const [index, value] of edits) if (index < copy.length) copy[index] = value;
       const answer = responder.handle(copy, 'udp');

@@ -33,13 +33,13 @@ export async function startUpstream(
   { wrongFirst = false, rcode, damaged = false }: Faults = {},
 ): Promise<{ readonly address: Address; readonly asked: readonly string[] }> {
   const asked: string[] = [];
-  const respond = (message: Buffer, change: { id?: number; address?: string } = {}): Buffer => {
+  const respond = (message: Buffer, forgery: { id?: number; address?: string } = {}): Buffer => {
     const { id = 0, questions = [] } = decode(message);
     const name = questions[0]?.name ?? '';
-    const data = change.address ?? addressesByName[name.toLowerCase()];
+    const data = forgery.address ?? addressesByName[name.toLowerCase()];
     const bytes = encode({
       type: 'response',
-      id: (id + (change.id ?? 0)) % 65_536,
+      id: (id + (forgery.id ?? 0)) % 65_536,
       questions,
       flags: rcode ?? (data === undefined ? 3 : 0),
       answers: data === undefined ? [] : [{ type: 'A', name, ttl: 60, data }],

@@ -78,7 +78,7 @@ async function dumpState({ store, lessor, auth, alarms }: StoreState) {
     revisions.push(store.range({ ...everything, revision }));
   return {
     revisions,
-    history: store.changes(everything, { from: store.compactRevision + 1, eventsMax: 1e9, prevKv: true }),
+    history: store.readChanges(everything, { from: store.compactRevision + 1, eventsMax: 1e9, prevKv: true }),
     hash: await store.hashKv(0),
     compacted: store.compactRevision,
     leases: lessor.ids().map((id) => [lessor.get(id), lessor.keys(id).map(text)]),

@@ -140,9 +140,9 @@ t.test('random buckets survive a round trip', async (t) => {
 t.test('truncated and corrupted files are rejected; one valid meta page is enough', async (t) => {
   const many = Array.from({ length: 400 }, (_, index) => [`${index}`.padStart(17, '0'), 'v'.repeat(50)] as const);
   const good = await writeDatabase(buckets({ many }));
-  const readCorrupted = (change: (bytes: Buffer) => void) => {
+  const readCorrupted = (corrupt: (bytes: Buffer) => void) => {
     const copy = Buffer.from(good);
-    change(copy);
+    corrupt(copy);
     return readDatabase(copy);
   };
   await t.rejects(readDatabase(good.subarray(0, good.byteLength - pageBytes)), /cut off/);

@@ -119,7 +119,7 @@ export const memberById = (rafts: readonly Raft[], id: string): Raft => {
   return match;
 };
 
-export const change = (raft: Raft, ...changes: MembershipChange[]) =>
+export const proposeChange = (raft: Raft, ...changes: MembershipChange[]) =>
   raft.proposeChange(changes, bytes('why'));
 
 /** Like `settle`, but formats each message as text, such as `a -> b commit term=1 commit=3`. */

@@ -4,7 +4,7 @@ import t from 'tap';
 import type { Configuration, MembershipChange } from '../src/contract.js';
 import type { Raft } from '../src/raft/raft.js';
 import { type RaftConfig, raftLimits } from '../src/raft/types.js';
-import { bytes, change, member, processReady, receive, sentBy, tick, votersOf } from './raft-group.js';
+import { bytes, proposeChange, member, processReady, receive, sentBy, tick, votersOf } from './raft-group.js';
 
 const withLearner = { ...votersOf('a', 'b', 'c'), learners: ['d'] };
 const acknowledge = (raft: Raft, from: string, matchIndex: number) =>
@@ -50,23 +50,23 @@ t.test('a membership change is refused if members needed for the new quorum do n
   ];
   for (const [responding, type, id, isAccepted] of cases)
     t.strictSame(
-      change(leader(responding), { type, id }),
+      proposeChange(leader(responding), { type, id }),
       isAccepted ? { first: 2, term: 1 } : 'unhealthy',
       `${type} ${id} with ${responding}`,
     );
   const addE = { type: 'addVoter', id: 'e' } as const;
   t.match(
-    change(leader('b'), addE, { type: 'remove', id: 'c' }),
+    proposeChange(leader('b'), addE, { type: 'remove', id: 'c' }),
     { first: 2 },
     'an unresponsive voter is replaced',
   );
-  t.equal(change(leader('b'), addE, { type: 'remove', id: 'd' }), 'unhealthy');
-  t.equal(change(leader('b'), { type: 'remove', id: 'b' }, { type: 'remove', id: 'd' }), 'unhealthy');
+  t.equal(proposeChange(leader('b'), addE, { type: 'remove', id: 'd' }), 'unhealthy');
+  t.equal(proposeChange(leader('b'), { type: 'remove', id: 'b' }, { type: 'remove', id: 'd' }), 'unhealthy');
 });
 
 t.test('a learner can be promoted when it is at most five entries behind', async (t) => {
   const raft = leader();
-  const promote = () => change(raft, { type: 'promote', id: 'd' }, { type: 'addLearner', id: 'e' });
+  const promote = () => proposeChange(raft, { type: 'promote', id: 'd' }, { type: 'addLearner', id: 'e' });
   propose(raft, 6);
   t.equal(promote(), 'learnerNotReady');
   acknowledge(raft, 'd', 2);
@@ -81,7 +81,7 @@ t.test('leadership goes only to a voter with the whole log (dissertation, 3.10)'
   );
   propose(raft, 2);
   raft.transferLeadership('c');
-  t.equal(change(raft, { type: 'remove', id: 'd' }), 'transferring');
+  t.equal(proposeChange(raft, { type: 'remove', id: 'd' }), 'transferring');
   t.strictSame(acknowledge(raft, 'c', 2), []);
   t.strictSame(acknowledge(raft, 'b', 3), ['a -> b commit term=1 commit=3']);
   t.strictSame(acknowledge(raft, 'b', 3), [], 'a commit index is sent once');

@@ -6,7 +6,7 @@ import { InvalidMembershipChangeError } from '../src/contract.js';
 import { changed } from '../src/raft/configuration.js';
 import { Quorum } from '../src/raft/quorum.js';
 import type { Raft } from '../src/raft/raft.js';
-import { memberById, bytes, change, electedGroup, live, member, votersOf } from './raft-group.js';
+import { memberById, bytes, proposeChange, electedGroup, live, member, votersOf } from './raft-group.js';
 
 const joiner = (id: string) =>
   member(id, { configuration: { voters: [], votersOutgoing: [], learners: [] } });
@@ -70,10 +70,10 @@ t.test('a change that could lose the quorum is refused while a voter does not re
   const rafts = [...electedGroup(), joiner('d')];
   const a = memberById(rafts, 'a');
   live(rafts, 1);
-  change(a, { type: 'addLearner', id: 'd' });
+  proposeChange(a, { type: 'addLearner', id: 'd' });
   const runWithout = (unresponsive: string) =>
     live(rafts, 30, ({ from, to }) => !unresponsive.includes(from) && !unresponsive.includes(to));
-  const propose = (type: 'addVoter' | 'promote' | 'remove', id: string) => change(a, { type, id });
+  const propose = (type: 'addVoter' | 'promote' | 'remove', id: string) => proposeChange(a, { type, id });
   runWithout('c');
   t.equal(propose('addVoter', 'e'), 'unhealthy');
   t.equal(propose('remove', 'b'), 'unhealthy');
@@ -89,15 +89,15 @@ t.test('a leader refuses membership changes until it has committed an entry', as
   live(rafts, 10, ({ type }) => type !== 'appendReply');
   const a = memberById(rafts, 'a');
   t.equal(a.role, 'leader');
-  t.equal(change(a, { type: 'remove', id: 'b' }), 'changing');
+  t.equal(proposeChange(a, { type: 'remove', id: 'b' }), 'changing');
   live(rafts, 1);
-  t.match(change(a, { type: 'remove', id: 'b' }), { term: 1 });
+  t.match(proposeChange(a, { type: 'remove', id: 'b' }), { term: 1 });
 });
 
 t.test('a learner replicates the log, but becomes a voter only when it is promoted', async (t) => {
   const rafts = [...electedGroup(), joiner('d')];
   const a = memberById(rafts, 'a');
-  t.match(change(a, { type: 'addLearner', id: 'd' }), { term: 1 });
+  t.match(proposeChange(a, { type: 'addLearner', id: 'd' }), { term: 1 });
   live(rafts, 3);
   t.strictSame(configurationOf(memberById(rafts, 'd')), { voters: 'abc', outgoing: '', learners: 'd' });
   t.equal(memberById(rafts, 'd').log.commit, a.log.commit);
@@ -106,7 +106,7 @@ t.test('a learner replicates the log, but becomes a voter only when it is promot
   live([a, memberById(rafts, 'd')], 1);
   t.equal(a.log.commit, previousCommit, 'a leader and a learner are not a majority');
   live(rafts, 2);
-  t.match(change(a, { type: 'promote', id: 'd' }), { term: 1 });
+  t.match(proposeChange(a, { type: 'promote', id: 'd' }), { term: 1 });
   live(rafts, 2);
   t.strictSame(configurationOf(a), { voters: 'abcd', outgoing: '', learners: '' });
 });
@@ -114,11 +114,11 @@ t.test('a learner replicates the log, but becomes a voter only when it is promot
 t.test('a learner that is too far behind is not promoted', async (t) => {
   const rafts = [...electedGroup(), joiner('d')];
   const a = memberById(rafts, 'a');
-  change(a, { type: 'addLearner', id: 'd' });
+  proposeChange(a, { type: 'addLearner', id: 'd' });
   live(rafts, 3);
   a.append(Array.from({ length: 9 }, () => bytes('x')));
   live(rafts.slice(0, 3), 1);
-  t.equal(change(a, { type: 'promote', id: 'd' }), 'learnerNotReady');
+  t.equal(proposeChange(a, { type: 'promote', id: 'd' }), 'learnerNotReady');
 });
 
 t.test('a learner never campaigns', async (t) => {
@@ -130,14 +130,14 @@ t.test('a learner never campaigns', async (t) => {
 t.test('a membership change is refused while another is pending', async (t) => {
   const rafts = electedGroup();
   const a = memberById(rafts, 'a');
-  change(a, { type: 'addLearner', id: 'd' });
-  t.equal(change(a, { type: 'addLearner', id: 'e' }), 'changing');
+  proposeChange(a, { type: 'addLearner', id: 'd' });
+  t.equal(proposeChange(a, { type: 'addLearner', id: 'e' }), 'changing');
 });
 
 t.test('a replacement enters a joint configuration, and leaves it automatically', async (t) => {
   const rafts = [...electedGroup(), joiner('d')];
   const a = memberById(rafts, 'a');
-  change(a, { type: 'remove', id: 'c' }, { type: 'addVoter', id: 'd' });
+  proposeChange(a, { type: 'remove', id: 'c' }, { type: 'addVoter', id: 'd' });
   live(rafts, 6);
   for (const id of ['a', 'b', 'd'])
     t.strictSame(configurationOf(memberById(rafts, id)), { voters: 'abd', outgoing: '', learners: '' }, id);
@@ -146,7 +146,7 @@ t.test('a replacement enters a joint configuration, and leaves it automatically'
 t.test('a new leader completes a joint configuration change that its predecessor started', async (t) => {
   const rafts = [...electedGroup(), joiner('d')];
   const a = memberById(rafts, 'a');
-  change(a, { type: 'remove', id: 'c' }, { type: 'addVoter', id: 'd' });
+  proposeChange(a, { type: 'remove', id: 'c' }, { type: 'addVoter', id: 'd' });
   // The leader stops responding as soon as another member has applied the joint configuration.
   for (let tick = 0; tick < 6 && memberById(rafts, 'b').configuration.votersOutgoing.length === 0; tick += 1)
     live(rafts, 1);
@@ -161,7 +161,7 @@ t.test('a new leader completes a joint configuration change that its predecessor
 t.test('a removed leader steps down when its removal is committed, and another is elected', async (t) => {
   const rafts = electedGroup();
   const a = memberById(rafts, 'a');
-  change(a, { type: 'remove', id: 'a' });
+  proposeChange(a, { type: 'remove', id: 'a' });
   live(rafts, 25);
   t.not(a.role, 'leader');
   const otherMembers = rafts.slice(1);
@@ -177,7 +177,7 @@ t.test('a removed leader steps down when its removal is committed, and another i
 t.test('a member with a committed but unapplied configuration does not campaign', async (t) => {
   const rafts = electedGroup();
   const [a, b] = [memberById(rafts, 'a'), memberById(rafts, 'b')];
-  change(a, { type: 'remove', id: 'c' });
+  proposeChange(a, { type: 'remove', id: 'c' });
   live(rafts, 2);
   t.strictSame(configurationOf(b).voters, 'ab');
   const late = member('b', {

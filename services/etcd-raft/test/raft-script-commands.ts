@@ -4,7 +4,7 @@
 import type { MembershipChange } from '../src/contract.js';
 import type { MembershipOutcome } from '../src/raft/leader.js';
 import { raftLimits } from '../src/raft/types.js';
-import { memberById, bytes, change, entry, member, votersOf } from './raft-group.js';
+import { memberById, bytes, proposeChange, entry, member, votersOf } from './raft-group.js';
 import type { ScriptGroup } from './raft-script-group.js';
 import { describeState } from './raft-script-text.js';
 
@@ -71,7 +71,7 @@ const commands: Readonly<Record<string, Command>> = {
 
 function changeOf(type: MembershipChange['type']): Command {
   return (group, [leader = '', id = '']) =>
-    group.act(leader, (raft) => printRefusal(group, change(raft, { type, id })));
+    group.act(leader, (raft) => printRefusal(group, proposeChange(raft, { type, id })));
 }
 
 function printRefusal(group: ScriptGroup, outcome: MembershipOutcome | 'ok' | 'badTransferee'): void {

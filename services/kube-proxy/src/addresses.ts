@@ -29,12 +29,12 @@ export class LocalAddresses {
    * `inUse` are not removed, so that open connections survive the deletion of their Service.
    */
   async sync(desiredAddresses: ReadonlySet<string>, inUse: readonly string[] = []): Promise<ReadonlySet<string>> {
-    this.#work = this.#work.then(() => this.#change(desiredAddresses, new Set([...desiredAddresses, ...inUse])));
+    this.#work = this.#work.then(() => this.#reconcile(desiredAddresses, new Set([...desiredAddresses, ...inUse])));
     await this.#work;
     return new Set([...desiredAddresses].filter((address) => !this.#assigned.has(address)));
   }
 
-  async #change(desiredAddresses: ReadonlySet<string>, retained: ReadonlySet<string>): Promise<void> {
+  async #reconcile(desiredAddresses: ReadonlySet<string>, retained: ReadonlySet<string>): Promise<void> {
     if (desiredAddresses.size === 0 && this.#assigned.size === 0) return;
     this.#device ??= await this.#findDevice();
     const device = this.#device;

@@ -3,7 +3,7 @@
 import type { EndpointSlice, NetworkPolicy, NetworkPolicySpec, Pod } from '@kubelab/api';
 import { PolicyIndex } from '@kubelab/network-policy';
 import t from 'tap';
-import { tableChange } from '../src/nftables/table-change.js';
+import { diffTables } from '../src/nftables/table-change.js';
 import { filterTable } from '../src/policy/filter-table.js';
 
 const table = 'ip kubelab_test';
@@ -50,7 +50,7 @@ t.test('a new pod changes elements of sets, but no rules', async (t) => {
   const [chain = ''] = [...old.chains.keys()].filter((name) => name !== 'forward');
   const [set = ''] = [...old.sets.keys()].filter((name) => name.startsWith('p') && name !== 'pods');
   t.strictSame(old.chains.get(chain), [`ip saddr @${set} tcp dport 5432 return`, 'drop']);
-  t.strictSame(tableChange(table, old, newTable), {
+  t.strictSame(diffTables(table, old, newTable), {
     apply: [
       `add element ${table} ${set} { 10.244.1.105 }`,
       `add element ${table} pods { 10.244.1.4 }`,
@@ -59,14 +59,14 @@ t.test('a new pod changes elements of sets, but no rules', async (t) => {
     ].join('\n'),
     cleanUp: '',
   });
-  t.strictSame(tableChange(table, newTable, newTable), { apply: '', cleanUp: '' });
+  t.strictSame(diffTables(table, newTable, newTable), { apply: '', cleanUp: '' });
 });
 
 t.test('a changed policy gets a new chain, and the old one is deleted afterwards', async (t) => {
   const pods = [createPod('db-0', 2), createPod('web-0', 3)];
   const old = rules([allowWebToDb], pods);
   const newTable = rules([policy('db', { podSelector: {}, ingress: [] })], pods);
-  const { apply, cleanUp } = tableChange(table, old, newTable);
+  const { apply, cleanUp } = diffTables(table, old, newTable);
   t.match(apply, /^add chain ip kubelab_test (c\w+)\nadd rule ip kubelab_test \1 drop\n/);
   t.match(
     apply,
@@ -115,7 +115,7 @@ t.test('IPv6 packets between pods get the same rules', async (t) => {
       nodes: ['10.244.1.1', 'fd00::1'],
       isLocal: ({ spec }: Pod) => spec?.nodeName === 'node-1',
     };
-    return tableChange('TABLE', undefined, filterTable({ ...input, podCidr })).apply;
+    return diffTables('TABLE', undefined, filterTable({ ...input, podCidr })).apply;
   };
   const maskHashes = (text: string) => text.replace(/\b[cpn][0-9a-f]{16}\b/g, 'NAME');
   const ipv4 = commandsFor('10.244.1.0/24')
@@ -129,7 +129,7 @@ t.test('IPv6 packets between pods get the same rules', async (t) => {
 });
 
 t.test('a table whose contents are unknown is deleted and recreated in one transaction', async (t) => {
-  const { apply } = tableChange(table, undefined, rules([allowWebToDb], [createPod('db-0', 2)]));
+  const { apply } = diffTables(table, undefined, rules([allowWebToDb], [createPod('db-0', 2)]));
   t.match(apply, /^add table ip kubelab_test\ndelete table ip kubelab_test\nadd table ip kubelab_test\n/);
   t.match(apply, /\nadd chain ip kubelab_test forward \{ type filter hook forward /);
 });

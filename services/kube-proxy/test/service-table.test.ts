@@ -4,7 +4,7 @@ import { type EndpointSlice, parseCidr, type Service, type ServiceSpec } from '@
 import t from 'tap';
 import { isInKernel, serviceTable } from '../src/nftables/service-table.js';
 import type { NftTable } from '../src/nftables/table.js';
-import { tableChange } from '../src/nftables/table-change.js';
+import { diffTables } from '../src/nftables/table-change.js';
 import { staleFlows } from '../src/nftables/udp-flows.js';
 import { desiredListeners } from '../src/rules/rules.js';
 
@@ -193,7 +193,7 @@ t.test('the IPv6 rules match the IPv4 rules, apart from the addresses', async (t
       insideSources: insideSources.flatMap((text) => parseCidr(text) ?? []),
     }).filter(({ host }) => host.includes(':') === nodeIp.includes(':'));
     const input = { nodeName: 'node-1', nodeIp, ownPods: [localPods], neighbours: new Map(), listeners };
-    return tableChange('TABLE', undefined, serviceTable(input))
+    return diffTables('TABLE', undefined, serviceTable(input))
       .apply.replace(/-[0-9a-f]{16}\b/g, '')
       .replace(/\{ 0 : .*/g, '');
   };
@@ -261,7 +261,7 @@ t.test('a new endpoint changes one element, and adds chains', async (t) => {
     tableWithPods({ '10.244.1.2': 'node-1' }),
     tableWithPods({ '10.244.1.2': 'node-1', '10.244.1.3': 'node-1' }),
   ];
-  const { apply, cleanUp } = tableChange('ip kube-proxy', old, newTable);
+  const { apply, cleanUp } = diffTables('ip kube-proxy', old, newTable);
   const commands = apply.split('\n').map((line) => line.replace(/ ip kube-proxy|-[0-9a-f]{16}/g, ''));
   t.strictSame(
     commands.map((line) =>

@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { serviceTable } from '../src/nftables/service-table.js';
-import { tableChange } from '../src/nftables/table-change.js';
+import { diffTables } from '../src/nftables/table-change.js';
 import { Balancer } from '../src/proxy/balancer.js';
 import type { Backend } from '../src/rules/endpoints.js';
 
@@ -77,9 +77,9 @@ t.test('a retransmitted SYN goes to the same endpoint, even without a conntrack 
         neighbours: new Map(),
         pinsHandshakes,
       });
-    const initialRules = tableChange('ip proxy', undefined, tableTo(dead)).apply;
-    const change = tableChange('ip proxy', tableTo(dead), tableTo(healthy)).apply;
-    const args = [...unshareFlags, 'bash', '-c', handshakeScript, 'bash', initialRules, change];
+    const initialRules = diffTables('ip proxy', undefined, tableTo(dead)).apply;
+    const ruleUpdate = diffTables('ip proxy', tableTo(dead), tableTo(healthy)).apply;
+    const args = [...unshareFlags, 'bash', '-c', handshakeScript, 'bash', initialRules, ruleUpdate];
     const { stdout } = await promisify(execFile)('unshare', args, { env, timeout: 25_000 });
     return stdout.match(/10\.[\d.]+/g)?.sort();
   };

@@ -15,12 +15,12 @@ const records = [`pods/${uid}/sandbox.json`, `pods/${uid}/containers/main_0/cont
 const world = createRealWorld({ host: 'format-1-test' });
 
 /** Copies the folder and adjusts the paths in its records. */
-function copyTo(dataDirectory: string, change = (text: string) => text): void {
+function copyTo(dataDirectory: string, editRecord = (text: string) => text): void {
   cpSync(fixtureDirectory, dataDirectory, { recursive: true });
   for (const file of records) {
     const text = readFileSync(`${fixtureDirectory}/${file}`, 'utf8');
     const moved = text.replaceAll('/tmp/kubelab-format-1/kubelab-wtoIVW/node-1', dataDirectory);
-    writeFileSync(`${dataDirectory}/${file}`, change(moved));
+    writeFileSync(`${dataDirectory}/${file}`, editRecord(moved));
   }
 }
 

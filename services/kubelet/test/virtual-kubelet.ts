@@ -58,7 +58,7 @@ export interface VirtualKubelet {
   pod(name: string): Pod | undefined;
   add(name: string, spec: object, annotations?: Readonly<Record<string, string>>): void;
   /** Overwrites the given fields of the pod's spec. */
-  change(name: string, spec: object): void;
+  updatePod(name: string, spec: object): void;
   remove(name: string, graceSeconds?: number): void;
   evict(name: string, message: string): void;
   /** Stops the pods during a graceful node shutdown (KEP-2000). */
@@ -132,7 +132,7 @@ export function virtualKubelet(
       const body = { nodeName: 'node-1', containers, ...spec };
       api.putPod({ apiVersion: 'v1', kind: 'Pod', metadata, spec: body });
     },
-    change: (name, spec) =>
+    updatePod: (name, spec) =>
       api.changePod(name, (pod) => ({ ...pod, spec: { containers: [], ...pod.spec, ...spec } })),
     remove: (name, graceSeconds = 30) => api.deletePod(name, world.clock.nowMs(), graceSeconds),
     evict: (name, message) => {

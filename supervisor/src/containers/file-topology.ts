@@ -33,10 +33,10 @@ export function pickInstances({ nodes, members = defaultMembers, numbers, own }:
 
 function mapSettings(
   instances: Instances,
-  change: (overrides: InstanceSettings) => InstanceSettings,
+  transform: (overrides: InstanceSettings) => InstanceSettings,
 ): Instances {
   const overrides = Object.entries(instances.own ?? {})
-    .map(([name, settings]) => [name, change(settings)] as const)
+    .map(([name, settings]) => [name, transform(settings)] as const)
     .filter(([, settings]) => Object.keys(settings).length > 0);
   return {
     ...pickInstances(instances),

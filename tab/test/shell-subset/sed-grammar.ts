@@ -41,9 +41,9 @@ function program(choose: Chooser, dialect: RegexDialect): string {
   return choose.many(1, 3, () => command(0));
 }
 
-function invocation(choose: Chooser, change: (script: string) => string): string {
+function invocation(choose: Chooser, transformScript: (script: string) => string): string {
   const isExtended = choose.integer(0, 1) === 0;
-  const script = change(program(choose, isExtended ? 'extended' : 'basic'));
+  const script = transformScript(program(choose, isExtended ? 'extended' : 'basic'));
   const command = `sed ${choose.maybe('-n ')}${isExtended ? '-E ' : ''}-e ${quote(script)}`;
   if (choose.integer(0, 9) === 0) return `cat ${inputName(choose)} > out; ${command} -i out && cat out`;
   return `${command} ${choose.one('< ', '', '', `${inputName(choose)} `)}${inputName(choose)}`;

@@ -82,11 +82,11 @@ class Player {
       ];
     }
     if (this.#hasFilter || this.#options.output === 'json') return [];
-    return this.#changes(entry).map((text) => this.#formatChange(entry.t, text));
+    return this.#describeChanges(entry).map((text) => this.#formatChange(entry.t, text));
   }
 
   /** Returns what has changed since the last printed state. */
-  #changes(entry: Exclude<RecordingEntry, { message: unknown }>): string[] {
+  #describeChanges(entry: Exclude<RecordingEntry, { message: unknown }>): string[] {
     if ('note' in entry) return [entry.note];
     if ('span' in entry) return [];
     if ('fault' in entry) {

@@ -57,8 +57,8 @@ function sourcesText({ pod, owner, node, container, selector, namespace }: LogFi
 }
 
 async function advice(queryLogs: QueryLogs, sources: LogFilter): Promise<string> {
-  const findNames = async (changes: LogFilter, nameOf: (line: LogLine) => string | undefined) => {
-    const { lines } = await queryLogs({ ...sources, ...changes });
+  const findNames = async (overrides: LogFilter, nameOf: (line: LogLine) => string | undefined) => {
+    const { lines } = await queryLogs({ ...sources, ...overrides });
     return [...new Set(lines.flatMap((line) => nameOf(line) ?? []))].reverse();
   };
   const formatNames = (names: readonly string[]) =>

@@ -57,9 +57,9 @@ export function chooseRuntime(requested: RuntimeOptions, previousOptions: Runtim
   const needsContainers = endpoint !== undefined || requested.ociRuntime !== undefined;
   const runtime = requested.runtime ?? (needsContainers ? 'namespace' : undefined);
   const existingRuntime = previousOptions === undefined ? undefined : (previousOptions.runtime ?? 'process');
-  const changes = existingRuntime !== undefined && runtime !== undefined && runtime !== existingRuntime;
+  const changesRuntime = existingRuntime !== undefined && runtime !== undefined && runtime !== existingRuntime;
   if (
-    changes ||
+    changesRuntime ||
     (existingRuntime !== undefined && endpoint !== previousOptions?.containerRuntimeEndpoint && !hasEndpoint(previousOptions))
   )
     throw new UsageError(

@@ -37,7 +37,7 @@ export class Recorder {
   /** Incremented for every entry or request that counts as activity. */
   activity = 0;
   /** The number of changes in this stage. */
-  changes = 0;
+  changeCount = 0;
   readonly #ignores: readonly IgnoreRule[];
   readonly #nowMs: () => number;
   /** The last version of each object, including deleted objects, by key. */
@@ -61,7 +61,7 @@ export class Recorder {
 
   begin(step: number, text: string): void {
     this.step = step;
-    this.changes = 0;
+    this.changeCount = 0;
     this.#repeats.clear();
     this.#repeatsHighest = 0;
     this.add({ is: 'step', text });
@@ -74,7 +74,7 @@ export class Recorder {
     this.#requestsMs.clear();
   }
 
-  change({ type, resource, object, revision }: StoreChange): void {
+  recordChange({ type, resource, object, revision }: StoreChange): void {
     this.#revision = revision;
     const target = this.identityOf(resource, object);
     const ignored = ignoredFieldsOf(this.#ignores, target);
@@ -85,7 +85,7 @@ export class Recorder {
     const paths = type === 'MODIFIED' ? changedPaths(previousObject, object, ignored) : undefined;
     if (paths?.length === 0) return;
     this.add({ is: 'change', type, target, object, revision });
-    this.changes += 1;
+    this.changeCount += 1;
     this.#countRepeat(
       target,
       paths === undefined ? 'is created or deleted' : `changes in ${paths.slice(0, 3).join(', ')}`,

@@ -130,7 +130,7 @@ class ScenarioRun {
     let differences: readonly Difference[] = [];
     try {
       await followStore(internalsOf(this.#cluster).store, this.#stopped.signal, {
-        changed: (change) => this.#recorder.change(change),
+        changed: (change) => this.#recorder.recordChange(change),
         onError: (error) => this.#stopped.abort(error),
       });
       for (const stage of this.#baseline.stages) {
@@ -207,7 +207,7 @@ class ScenarioRun {
       else if (step.do === 'sleep') {
         const endMs = this.#nowMs() + step.ms;
         while (this.#nowMs() < endMs) await this.#tick();
-      } else await this.#change(step);
+      } else await this.#applyStep(step);
     } catch (error) {
       if (error instanceof ApiError || error instanceof ManifestError)
         throw this.#stepFailure(step, error.message);
@@ -215,7 +215,7 @@ class ScenarioRun {
     }
   }
 
-  async #change(step: Step): Promise<void> {
+  async #applyStep(step: Step): Promise<void> {
     const client = this.#client;
     const until = async (description: string, holds: () => Promise<boolean>) => {
       const endMs = this.#nowMs() + this.#settings.timeoutMs;
@@ -324,11 +324,11 @@ class ScenarioRun {
   /** A baseline run has no expected state yet, so its activity is compared with that of the first run. */
   #isAsExpected(): boolean {
     if (this.#injector !== undefined) return this.#differences().length === 0;
-    const { step, changes } = this.#recorder;
+    const { step, changeCount } = this.#recorder;
     const firstRunChanges = this.#baseline.runs[0]?.entries.filter(
       (entry) => entry.step === step && entry.is === 'change',
     );
-    return firstRunChanges !== undefined && changes >= firstRunChanges.length;
+    return firstRunChanges !== undefined && changeCount >= firstRunChanges.length;
   }
 
   #differences(): Difference[] {
@@ -353,8 +353,8 @@ class ScenarioRun {
     if (this.#recorder.isRunaway) throw new Differs([this.#recorder.unrest(this.#baseline.stableNames)]);
     this.#releaseFault();
     await this.#supervise();
-    const { activity, changes, step } = this.#recorder;
-    if (changes !== this.#seen.changes) {
+    const { activity, changeCount, step } = this.#recorder;
+    if (changeCount !== this.#seen.changes) {
       this.#pausesMs.set(step, Math.max(this.#pausesMs.get(step) ?? 0, this.#unchangedMs));
       this.#unchangedMs = 0;
     }
@@ -364,7 +364,7 @@ class ScenarioRun {
       this.#idleMs += elapsedMs;
       this.#unchangedMs += elapsedMs;
     }
-    this.#seen = { activity, changes };
+    this.#seen = { activity, changes: changeCount };
   }
 
   /** Heals a lasting fault once the operator has become idle, or has kept retrying for too long. */

@@ -41,7 +41,7 @@ export class PodTraffic {
     this.#key = key;
   }
 
-  changes(evidence: TrafficEvidence): TrafficRecord[] {
+  takeChanges(evidence: TrafficEvidence): TrafficRecord[] {
     const { timeMs, pods } = evidence;
     const observed = pods.find(({ pod }) => pod === this.#key);
     const currentStates = this.#factsOf(evidence, observed);

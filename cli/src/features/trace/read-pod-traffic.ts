@@ -57,7 +57,7 @@ export async function readPodTraffic(options: PodTrafficOptions): Promise<void> 
     ]);
     if (signal.aborted) return;
     cuts = latestCuts ?? cuts;
-    for (const record of traffic.changes({ timeMs: clock.nowMs(), pods, cuts })) take(record);
+    for (const record of traffic.takeChanges({ timeMs: clock.nowMs(), pods, cuts })) take(record);
     if (!forever) return;
     await timers.sleep(socketSampleMs, signal).catch(() => aborted(signal));
   }

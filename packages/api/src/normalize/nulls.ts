@@ -45,11 +45,11 @@ function planOf(typeName: string): Plan {
   return plan;
 }
 
-function rewrite(plan: Plan, value: unknown, change: Rewrite): unknown {
+function rewrite(plan: Plan, value: unknown, rewriteObject: Rewrite): unknown {
   if (Array.isArray(value)) {
     let items: unknown[] = value;
     for (let at = 0; at < value.length; at += 1) {
-      const item = rewrite(plan, value[at], change);
+      const item = rewrite(plan, value[at], rewriteObject);
       if (item === value[at]) continue;
       if (items === value) items = [...value];
       items[at] = item;
@@ -57,10 +57,10 @@ function rewrite(plan: Plan, value: unknown, change: Rewrite): unknown {
     return items;
   }
   if (!isObject(value)) return value;
-  let result = plan.nullable.length === 0 ? value : change(value, plan.nullable);
+  let result = plan.nullable.length === 0 ? value : rewriteObject(value, plan.nullable);
   for (const { name, plan: nestedPlan } of plan.below) {
     const oldValue = result[name];
-    const after = oldValue === undefined ? oldValue : rewrite(nestedPlan, oldValue, change);
+    const after = oldValue === undefined ? oldValue : rewrite(nestedPlan, oldValue, rewriteObject);
     if (after === oldValue) continue;
     if (result === value) result = { ...value };
     result[name] = after;

@@ -47,8 +47,8 @@ export function managedFieldsFromScale(
     replicaManagersOf(scale, () => scaleReplicasPath).map((entry) => [keyOf(entry), entry]),
   );
   const existing = (object.metadata.managedFields ?? []).map((entry) => {
-    const change = managers.delete(keyOf(entry)) ? union : difference;
-    return { ...entry, fieldsV1: change(fieldsIn(entry), setOf(pathIn(entry.apiVersion))) };
+    const setOperation = managers.delete(keyOf(entry)) ? union : difference;
+    return { ...entry, fieldsV1: setOperation(fieldsIn(entry), setOf(pathIn(entry.apiVersion))) };
   });
   const added = [...managers.values()].map(({ time: _time, ...entry }) => ({
     ...entry,

@@ -160,8 +160,8 @@ t.test('$retainKeys removes the fields that it does not name', async (t) => {
     spec: { strategy: { type: 'Recreate' } },
   });
   const volumes = [{ name: 'v', emptyDir: {} }];
-  const change = [{ name: 'v', $retainKeys: ['name', 'hostPath'], hostPath: { path: '/x' } }];
-  t.strictSame(patchPodSpec({ volumes }, { volumes: change }), {
+  const volumePatch = [{ name: 'v', $retainKeys: ['name', 'hostPath'], hostPath: { path: '/x' } }];
+  t.strictSame(patchPodSpec({ volumes }, { volumes: volumePatch }), {
     volumes: [{ name: 'v', hostPath: { path: '/x' } }],
   });
 });

@@ -82,7 +82,7 @@ function removeWithObservers<State, Operation>(
   const pending = [...removed];
   for (let entry = pending.pop(); entry !== undefined; entry = pending.pop()) {
     const { operation } = entry;
-    if (!model.changes(operation)) continue;
+    if (!model.isWrite(operation)) continue;
     for (const otherEntry of entries) {
       if (removed.has(otherEntry) || !model.observes(otherEntry.operation, operation)) continue;
       removed.add(otherEntry);

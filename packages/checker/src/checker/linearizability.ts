@@ -86,7 +86,7 @@ export function historyUpTo<State, Operation>(
   return history.flatMap((entry) => {
     if (entry.calledAtMs > atMs) return [];
     if (entry.returnedAtMs <= atMs) return [entry];
-    return model.changes(entry.operation) ? [{ ...entry, returnedAtMs: Number.POSITIVE_INFINITY }] : [];
+    return model.isWrite(entry.operation) ? [{ ...entry, returnedAtMs: Number.POSITIVE_INFINITY }] : [];
   });
 }
 
@@ -158,7 +158,7 @@ class Search<State, Operation> {
     const unknown = byCall.filter(
       (entry) =>
         !hasResponse(entry) &&
-        model.changes(entry.operation) &&
+        model.isWrite(entry.operation) &&
         history.some((other) => other !== entry && model.observes(other.operation, entry.operation)),
     );
     this.#entries = [...completed, ...unknown];
@@ -231,7 +231,7 @@ class Search<State, Operation> {
     const isCompleted = entryIndex < this.#completed;
     if (unchanged && !isCompleted) return 'no';
     // A read that fits now can be placed now. A write that changes nothing here may still have to come later.
-    const forced = unchanged && !this.#model.changes(entry.operation);
+    const forced = unchanged && !this.#model.isWrite(entry.operation);
     const frame = { entryIndex, state: this.#state, highest: this.#highest, forced };
     this.#lift(entryIndex);
     const configuration = `${this.#placedKey()}|${key}`;

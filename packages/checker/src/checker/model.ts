@@ -32,7 +32,7 @@ export interface Model<State, Operation> {
    */
   partition(operation: Operation): string;
   /** False for operations that only read. */
-  changes(operation: Operation): boolean;
+  isWrite(operation: Operation): boolean;
   /**
    * Whether the response of `observer`, or the value it compared with, may be an effect of `operation`. An
    * operation that nobody observes can be removed from a linearizable history and the rest stays

@@ -33,7 +33,7 @@ export const registerModel: Model<string | null, RegisterOperation> = {
   step: stepRegister,
   stateKey: (state) => (state === null ? '-' : `+${state}`),
   partition: (operation) => operation.key,
-  changes: (operation) =>
+  isWrite: (operation) =>
     operation.type === 'write' || (operation.type === 'compareAndSwap' && operation.swapped !== false),
   observes: (observer, operation) => {
     if (operation.type === 'read' || observer.key !== operation.key) return false;
@@ -121,7 +121,7 @@ export const setModel: Model<readonly string[], SetOperation> = {
   },
   stateKey: (state) => state.join('\u0000'),
   partition: (operation) => operation.set,
-  changes: (operation) => operation.type !== 'list',
+  isWrite: (operation) => operation.type !== 'list',
   observes: (observer, operation) => {
     if (observer.type !== 'list' || operation.type === 'list' || observer.set !== operation.set) return false;
     return observer.found.includes(operation.element) === (operation.type === 'add');
@@ -181,7 +181,7 @@ export const txnModel: Model<ReadonlyMap<string, string>, TxnOperation> = {
       .sort()
       .join('\u0000'),
   partition: (operation) => operation.group,
-  changes: (operation) => operation.puts.length > 0 && operation.succeeded !== false,
+  isWrite: (operation) => operation.puts.length > 0 && operation.succeeded !== false,
   observes: (observer, operation) => {
     if (observer.group !== operation.group) return false;
     const seen = (key: string, value: Value) =>

@@ -59,7 +59,7 @@ function interactive(
   });
   const resize = async (size: TerminalSize) => {
     const terminalInfo = await report;
-    if (terminalInfo !== undefined) await changeSize(terminalInfo.terminal, size);
+    if (terminalInfo !== undefined) await resizeTerminal(terminalInfo.terminal, size);
   };
   return {
     pid,
@@ -119,7 +119,7 @@ async function readTerminalReport(child: NodeChild, exited: Promise<ExitStatus>)
 }
 
 /** Resolves when the size is set, or the terminal is gone. */
-function changeSize(terminal: string, size: TerminalSize): Promise<void> {
+function resizeTerminal(terminal: string, size: TerminalSize): Promise<void> {
   const [command = '', ...args] = resizeCommand(terminal, size);
   const child = spawn(command, args, { env: { PATH: systemPath }, stdio: 'ignore' });
   return new Promise((resolve) => {

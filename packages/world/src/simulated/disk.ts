@@ -137,7 +137,7 @@ export class SimulatedDisk {
         this.#io(async () => {
           const file = this.#requireFile(from);
           if (from === to) return;
-          this.#change([
+          this.#applyNameChange([
             { path: to, file },
             { path: from, file: undefined },
           ]);
@@ -145,7 +145,7 @@ export class SimulatedDisk {
       remove: (path) =>
         this.#io(async () => {
           for (const name of [...this.#filesByPath.keys()])
-            if (name === path || name.startsWith(`${path}/`)) this.#change([{ path: name, file: undefined }]);
+            if (name === path || name.startsWith(`${path}/`)) this.#applyNameChange([{ path: name, file: undefined }]);
           for (const folder of this.#folders)
             if (folder === path || folder.startsWith(`${path}/`)) this.#folders.delete(folder);
         }),
@@ -202,7 +202,7 @@ export class SimulatedDisk {
     return [...new Set(childNames)].filter((name) => name !== '').sort();
   }
 
-  #change(change: NameChange): void {
+  #applyNameChange(change: NameChange): void {
     applyTo(this.#filesByPath, change);
     this.#nameChanges.push(change);
   }
@@ -222,7 +222,7 @@ export class SimulatedDisk {
     if (!this.#filesByPath.has(path)) {
       if (!create) throw new DiskError('notFound', path, `${path}: no such file`);
       this.#requireWritable(path);
-      this.#change([{ path, file: { content: new Uint8Array(0), synced: new Uint8Array(0), dirty: [] } }]);
+      this.#applyNameChange([{ path, file: { content: new Uint8Array(0), synced: new Uint8Array(0), dirty: [] } }]);
     }
     const file = this.#requireFile(path);
     if (truncate) {

@@ -55,12 +55,12 @@ export function decideNames(
           status: 'False',
           ...lastConflict,
         };
-  const changes = isTrue(definition, 'Established')
+  const newConditions = isTrue(definition, 'Established')
     ? [namesCondition]
     : [namesCondition, establishedCondition(definition, lastConflict === undefined)];
   const approval = approvalCondition(definition);
-  if (approval !== undefined) changes.unshift(approval);
-  const conditions = changes.reduce(
+  if (approval !== undefined) newConditions.unshift(approval);
+  const conditions = newConditions.reduce(
     (list, change) => withCondition(list, change, nowMs),
     definition.status?.conditions ?? [],
   );

@@ -132,7 +132,7 @@ export class ApiObjects {
   ): Promise<{ object: KubeObject; created: boolean }> {
     const expectedVersion = sent.metadata.resourceVersion;
     try {
-      const object = await this.#change(scope, ref, aspect, (old) => {
+      const object = await this.#readModifyWrite(scope, ref, aspect, (old) => {
         checkConditional(ref, sent);
         checkPreconditions(ref, old, { uid: sent.metadata.uid, resourceVersion: expectedVersion });
         const newObject = deepClone(sent);
@@ -164,7 +164,7 @@ export class ApiObjects {
         if (!(error instanceof ApiError) || error.reason !== 'AlreadyExists' || attempt > 2) throw error;
       }
     }
-    const object = await this.#change(scope, ref, aspect, (old) => {
+    const object = await this.#readModifyWrite(scope, ref, aspect, (old) => {
       const changed = patched(ref.kind, old, patch);
       const { object: newObject, unknownFields } = decodePatched(ref.kind, changed, patch, scope.world);
       patch.unknownFields(unknownFields, changed);
@@ -210,7 +210,7 @@ export class ApiObjects {
       };
     }
     const expectedVersion = intent.metadata.resourceVersion;
-    const object = await this.#change(
+    const object = await this.#readModifyWrite(
       scope,
       ref,
       aspect,
@@ -231,7 +231,7 @@ export class ApiObjects {
    * As in Kubernetes, the first attempt starts from the watch cache. That saves the store a read, and the
    * write fails if the object has changed.
    */
-  async #change(
+  async #readModifyWrite(
     scope: RequestScope,
     ref: ObjectRef,
     aspect: Aspect,
@@ -382,7 +382,7 @@ export class ApiObjects {
       await change(newObject);
       return newObject;
     };
-    return this.#change(scope, ref, aspect, changed, tracking);
+    return this.#readModifyWrite(scope, ref, aspect, changed, tracking);
   }
 }
 

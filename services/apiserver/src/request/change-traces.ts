@@ -29,7 +29,7 @@ export interface RequestHead {
  * cluster components. As a result, `kubelab trace KIND/NAME` can explain each apply, scale and delete.
  * `perSecond` limits the cost when clients write a lot.
  */
-export class ChangeTraces {
+export class WriteTraceSampler {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   readonly #perSecond: number;
   #windowStartMs = Number.NEGATIVE_INFINITY;

@@ -2,7 +2,7 @@ import { isObject, type KindInfo } from '@kubelab/api';
 import type { Span, Traceparent, Tracer } from '@kubelab/telemetry';
 import { childTraceparent, isSampled, parseTraceparent, sampledTraceparent } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
-import type { ChangeTraces, RequestHead } from './change-traces.js';
+import type { WriteTraceSampler, RequestHead } from './change-traces.js';
 import type { ApiCall, ApiReply } from './contract.js';
 import type { RequestInfo } from './request-info.js';
 import type { AcceptedWrite } from './scope.js';
@@ -11,7 +11,7 @@ import type { AcceptedWrite } from './scope.js';
 export interface TraceDependencies {
   readonly world: World;
   readonly tracer: Tracer;
-  readonly changes: ChangeTraces;
+  readonly changes: WriteTraceSampler;
 }
 
 /** Derives the trace context of a request from the one that the caller sent. */

@@ -90,7 +90,7 @@ export class Storage {
   readonly #caches = new Map<string, WatchCache>();
   readonly #revision: RevisionCheck;
   readonly #turns: TurnQueue;
-  readonly #changes: ChangeJournal;
+  readonly #changeJournal: ChangeJournal;
   /** Called with the time that each consistent read has waited for its cache. */
   readonly #onReadWait: ((ms: number) => void) | undefined;
   #packTimer: Timer | undefined;
@@ -100,12 +100,12 @@ export class Storage {
     world: World,
     store: Store,
     log: Logger,
-    changes: ChangeJournal,
+    changeJournal: ChangeJournal,
     onReadWait?: (ms: number) => void,
   ) {
     this.#onReadWait = onReadWait;
     this.store = store;
-    this.#changes = changes;
+    this.#changeJournal = changeJournal;
     this.#world = world;
     this.kubernetesVersion = world.kubernetesVersion;
     this.#log = log;
@@ -354,7 +354,7 @@ export class Storage {
       },
     );
     const { scope } = options;
-    this.#changes.add({ kind, scope, revision, timeMs, before: object, object, value: undefined });
+    this.#changeJournal.add({ kind, scope, revision, timeMs, before: object, object, value: undefined });
     return revision;
   }
 
@@ -403,7 +403,7 @@ export class Storage {
         return undefined;
       },
     );
-    this.#changes.add({ kind, scope: options.scope, revision, timeMs, before, object, value });
+    this.#changeJournal.add({ kind, scope: options.scope, revision, timeMs, before, object, value });
     // Respond with the object as a GET would return it: converted back, and with a defaulted status.
     if (stored !== object || (kind.custom !== undefined && kind.hasStatus && object.status === undefined))
       return readBack(kind, value, revision);
@@ -429,7 +429,7 @@ export class Storage {
     let mayBeDone = false;
     let timeMs = 0;
     for (let attempt = 1; ; attempt += 1) {
-      const sentMs = this.#changes.nowMs();
+      const sentMs = this.#changeJournal.nowMs();
       let conditionFailed = false;
       try {
         const { succeeded, header } = await this.store.txn({ compare, success, failure: [] }, { trace });

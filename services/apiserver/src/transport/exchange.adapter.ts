@@ -13,7 +13,7 @@ import { type Address, requestUrl, type TlsMaterial, type World } from '@kubelab
 import type { Auditor } from '../audit/auditor.js';
 import { type Credentials, userOf } from '../auth/authenticate.js';
 import type { BodyShare } from '../request/body-memory.js';
-import type { ChangeTraces } from '../request/change-traces.js';
+import type { WriteTraceSampler } from '../request/change-traces.js';
 import type { ApiCall, ApiHandler, ApiReply, StreamChunk } from '../request/contract.js';
 import type { Method } from '../request/request-info.js';
 import { requestTimeoutMs, withRequestTimeout } from '../request/request-timeout.js';
@@ -47,7 +47,7 @@ export interface HttpsOptions {
   readonly name: string;
   readonly messages: MessageCollector;
   readonly tracer: Tracer;
-  readonly changes: ChangeTraces;
+  readonly changes: WriteTraceSampler;
   /** Returns undefined (401) if the credentials are invalid. */
   readonly authenticate: (credentials: Credentials) => Promise<UserInfo | undefined>;
   readonly log: Logger;

@@ -6,7 +6,7 @@ import t from 'tap';
 import { anonymous, authenticate, bearerToken, type Credentials } from '../../src/auth/authenticate.js';
 import { defaultTokenConfig } from '../../src/auth/tokens/index.js';
 import { readStaticTokens } from '../../src/auth/tokens/static-tokens.js';
-import { ChangeTraces } from '../../src/request/change-traces.js';
+import { WriteTraceSampler } from '../../src/request/change-traces.js';
 import type { ApiCall } from '../../src/request/contract.js';
 import { serveHttps } from '../../src/transport/https.adapter.js';
 import { readyServer } from '../harness.js';
@@ -82,7 +82,7 @@ t.test('the request handler never sees the bearer token', async (t) => {
     name: 'apiserver-9',
     messages,
     tracer,
-    changes: new ChangeTraces(server.world.clock, 0),
+    changes: new WriteTraceSampler(server.world.clock, 0),
     log,
     authenticate: async () => anonymous,
     handler: async (call) => {

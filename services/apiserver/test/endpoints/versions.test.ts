@@ -89,13 +89,13 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
       { suspend: true, template: { spec: { containers, restartPolicy: 'Never' } } },
       code,
     );
-    const change = (overrides: object) =>
+    const patchJobContainer = (overrides: object) =>
       requestAll('PATCH', `${jobs}/a`, code, {
         headers: merge,
         body: { spec: { template: { spec: { containers: [{ ...containers[0], ...overrides }] } } } },
       });
-    t.strictSame(await change({ resources: { requests: { cpu: '1' } } }), [422, 200, 200]);
-    t.strictSame(await change({ image: 'j' }), [422, 422, 422]);
+    t.strictSame(await patchJobContainer({ resources: { requests: { cpu: '1' } } }), [422, 200, 200]);
+    t.strictSame(await patchJobContainer({ image: 'j' }), [422, 422, 422]);
   });
 
   t.test('a pod gets the zone of its node', async (t) => {

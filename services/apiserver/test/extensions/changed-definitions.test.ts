@@ -15,17 +15,17 @@ t.test('changing a CRD that has stored objects', async (t) => {
   const create = (name: string, spec: object) => call('POST', collection, { body: cronTab(name, spec) });
   const applyAs = (fieldManager: string, path: string, body: object) =>
     call('PATCH', path, { headers: apply, query: { fieldManager }, body });
-  let changes = 0;
+  let changeCount = 0;
   /**
    * Applies the CRD with a new schema and a uniquely named extra version. Once that version is served, the
    * new schema is in effect too.
    */
   const applyCrd = async (properties: object) => {
-    changes += 1;
+    changeCount += 1;
     const schema = {
       openAPIV3Schema: { type: 'object', properties: { spec: { type: 'object', properties } } },
     };
-    const marker = `v2alpha${changes}`;
+    const marker = `v2alpha${changeCount}`;
     const body = crdOf(
       cronTabs,
       ['v1', marker].map((name) => ({ name, served: true, storage: name === 'v1', schema })),

@@ -277,7 +277,7 @@ t.test('a conversion webhook cannot change metadata except labels and annotation
   await call('POST', v1, {
     body: { ...v1Type, metadata: { name: 'a', labels: { is: 'old' } }, spec: { host: 'x' } },
   });
-  const change = (edit: (object: Item) => unknown) => {
+  const editConvertedObjects = (edit: (object: Item) => unknown) => {
     state.respond = ({ objects, desiredAPIVersion }) => ({
       result: { status: 'Success' },
       convertedObjects: objects.map((object) => edit(convertObject(object, desiredAPIVersion))),
@@ -285,7 +285,7 @@ t.test('a conversion webhook cannot change metadata except labels and annotation
   };
   const get = () => call('GET', `${beta}/a`);
   const metadata = { labels: { is: 'new' }, annotations: { a: 'b' }, finalizers: ['x/y'], generation: 9 };
-  change((object) => ({ ...object, metadata: { ...object.metadata, ...metadata } }));
+  editConvertedObjects((object) => ({ ...object, metadata: { ...object.metadata, ...metadata } }));
   const convertedObject = await get();
   t.match(convertedObject.json, { metadata: { labels: { is: 'new' }, annotations: { a: 'b' }, generation: 1 } });
   t.equal(convertedObject.at('metadata.finalizers'), undefined);
@@ -310,7 +310,7 @@ t.test('a conversion webhook cannot change metadata except labels and annotation
     ],
   ];
   for (const [edit, message] of wrong) {
-    change(edit);
+    editConvertedObjects(edit);
     t.equal(outcome(await get()), `${errorPrefix} ${message}`);
   }
   const responses: [object, string][] = [

@@ -56,7 +56,7 @@ const seeds = kinds.flatMap((kind) => {
 });
 
 /** Changes like those from faulty transfers or clients: flipped, missing, repeated and inserted bytes. */
-const change = fc.record({
+const mutation = fc.record({
   what: fc.constantFrom('flip', 'cut', 'double', 'insert', 'zero', 'end'),
   at: fc.nat(),
   length: fc.nat({ max: 24 }),
@@ -66,10 +66,10 @@ const change = fc.record({
 
 function mutated(
   bytes: Uint8Array,
-  changes: readonly { what: string; at: number; length: number; by: Uint8Array; bit: number }[],
+  mutations: readonly { what: string; at: number; length: number; by: Uint8Array; bit: number }[],
 ): Uint8Array {
   let out = Buffer.from(bytes);
-  for (const { what: operation, at, length, by, bit } of changes) {
+  for (const { what: operation, at, length, by, bit } of mutations) {
     const offset = out.length === 0 ? 0 : at % out.length;
     const piece = out.subarray(offset, offset + length);
     if (operation === 'flip' && out.length > 0) out.writeUInt8((out[offset] ?? 0) ^ (1 << bit), offset);
@@ -85,10 +85,10 @@ function mutated(
 t.test('mutated bodies cause no unexpected server error', async (t) => {
   const property = fc.asyncProperty(
     fc.constantFrom(...seeds),
-    fc.array(change, { minLength: 1, maxLength: 4 }),
+    fc.array(mutation, { minLength: 1, maxLength: 4 }),
     fc.constantFrom('Strict', 'Warn', 'Ignore'),
-    async ({ path, type, bytes }, changes, fieldValidation) => {
-      const body = mutated(bytes, changes);
+    async ({ path, type, bytes }, mutations, fieldValidation) => {
+      const body = mutated(bytes, mutations);
       await send(server, {
         method: 'POST',
         path,
@@ -105,10 +105,10 @@ t.test('protobuf bytes result in an object or a ProtobufError', async (t) => {
   const protobufSeeds = seeds.filter(({ type }) => type.includes('protobuf'));
   const property = fc.asyncProperty(
     fc.constantFrom(...protobufSeeds),
-    fc.array(change, { minLength: 1, maxLength: 6 }),
-    async ({ bytes }, changes) => {
+    fc.array(mutation, { minLength: 1, maxLength: 6 }),
+    async ({ bytes }, mutations) => {
       try {
-        decodeProtobuf(mutated(bytes, changes));
+        decodeProtobuf(mutated(bytes, mutations));
       } catch (error) {
         if (!(error instanceof ProtobufError)) throw error;
       }

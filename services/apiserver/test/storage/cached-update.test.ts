@@ -41,15 +41,15 @@ t.test('writes through an apiserver with a stale cache apply to the latest store
   const firstVersion = await create(stale, 'shared');
   await stale.call('GET', configMapsPath);
   stale.store.watchDelayMs = 4_000;
-  const change = (server: TestServer, data: object) =>
+  const patchData = (server: TestServer, data: object) =>
     server.call('PATCH', `${configMapsPath}/shared`, { body: { data }, headers: merge });
-  const secondVersion = (await change(otherServer, { b: '2' })).at('metadata.resourceVersion');
+  const secondVersion = (await patchData(otherServer, { b: '2' })).at('metadata.resourceVersion');
   t.strictSame(
-    (await change(stale, { a: '1' })).at('data'),
+    (await patchData(stale, { a: '1' })).at('data'),
     { a: '1', b: '2' },
     'a no-op returns fresh data',
   );
-  t.strictSame((await change(stale, { c: '3' })).at('data'), { a: '1', b: '2', c: '3' });
+  t.strictSame((await patchData(stale, { c: '3' })).at('data'), { a: '1', b: '2', c: '3' });
   const put = (resourceVersion: unknown) => {
     const metadata = { name: 'shared', resourceVersion };
     return stale.call('PUT', `${configMapsPath}/shared`, { body: { apiVersion: 'v1', kind: 'ConfigMap', metadata } });
@@ -67,7 +67,7 @@ t.test('writes through an apiserver with a stale cache apply to the latest store
     'a PUT with the latest resourceVersion succeeds, although the cache is behind',
   );
   await otherServer.call('DELETE', `${configMapsPath}/shared`);
-  t.equal((await change(stale, { d: '4' })).code, 404);
+  t.equal((await patchData(stale, { d: '4' })).code, 404);
 });
 
 t.test('a retried apply owns only the fields that it sent', async (t) => {

@@ -1,16 +1,16 @@
-// `ChangeTraces` decides which write requests get a recorded trace.
+// `WriteTraceSampler` decides which write requests get a recorded trace.
 
 import t from 'tap';
-import { ChangeTraces, type RequestHead } from '../../src/request/change-traces.js';
+import { WriteTraceSampler, type RequestHead } from '../../src/request/change-traces.js';
 import { admin } from '../harness.js';
 
 const deployments = '/apis/apps/v1/namespaces/default/deployments';
 const user = (name: string, ...groups: string[]) => ({ name, groups });
 
 t.test('user writes are traced; reads, dry runs, Leases, Events and system components are not', async (t) => {
-  const changes = new ChangeTraces({ monotonicMs: () => 0 }, 1_000);
+  const sampler = new WriteTraceSampler({ monotonicMs: () => 0 }, 1_000);
   const isTraced = (overrides: Partial<RequestHead>) =>
-    changes.keeps({
+    sampler.keeps({
       method: 'PATCH',
       path: `${deployments}/web`,
       query: {},
@@ -35,10 +35,10 @@ t.test('user writes are traced; reads, dry runs, Leases, Events and system compo
 
 t.test('the number of traced changes each second is limited', async (t) => {
   let nowMs = 5_000;
-  const changes = new ChangeTraces({ monotonicMs: () => nowMs }, 3);
+  const sampler = new WriteTraceSampler({ monotonicMs: () => nowMs }, 3);
   const countTraced = () => {
     const request = { method: 'POST', path: deployments, query: {}, headers: {}, user: admin };
-    return Array.from({ length: 10 }, () => changes.keeps(request)).filter(Boolean).length;
+    return Array.from({ length: 10 }, () => sampler.keeps(request)).filter(Boolean).length;
   };
   t.equal(countTraced(), 3);
   nowMs += 999;

@@ -8,7 +8,7 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { ChangeTraces } from '../../src/request/change-traces.js';
+import { WriteTraceSampler } from '../../src/request/change-traces.js';
 import { wireService } from '../../src/transport/wire.js';
 import { commonName, organization, createCsr, tlv } from '../auth/certificate-requests.js';
 import { pick, readyServer } from '../harness.js';
@@ -77,7 +77,7 @@ t.test('wire clients authenticate by certificate or token, and group names may c
 t.test('the summary of a watch message names its object, even after long annotations', async (t) => {
   const world = createSimulation({ seed: 1 }).world('apiserver-0');
   const { tracer } = silentTelemetry(world, 'apiserver', 'apiserver-0');
-  const transportOptions = { world, tracer, changes: new ChangeTraces(world.clock, 0) };
+  const transportOptions = { world, tracer, changes: new WriteTraceSampler(world.clock, 0) };
   const service = wireService(
     transportOptions,
     () => Promise.reject(new Error('nothing is asked')),

@@ -34,9 +34,9 @@ export class OperationLog {
       this.#responses.push({ atMs: returnedAtMs, calledAtMs, isWrite: changed });
     const [registerOffset = 0, setOffset = 0, txnOffset = 0] = offsets.histories;
     const unknown = [
-      ...unknownWrites(registers, registerOffset, registerModel.changes),
-      ...unknownWrites(sets, setOffset, setModel.changes),
-      ...unknownWrites(txns, txnOffset, txnModel.changes),
+      ...unknownWrites(registers, registerOffset, registerModel.isWrite),
+      ...unknownWrites(sets, setOffset, setModel.isWrite),
+      ...unknownWrites(txns, txnOffset, txnModel.isWrite),
     ];
     this.#ambiguous.push(...unknown);
     this.#readOffsets.set(recorder, {
@@ -93,11 +93,11 @@ export class OperationLog {
 function unknownWrites<Operation>(
   history: readonly HistoryEntry<Operation>[],
   startIndex: number,
-  changes: (operation: Operation) => boolean,
+  isWrite: (operation: Operation) => boolean,
 ): Moment[] {
   return history
     .slice(startIndex)
-    .filter(({ operation, returnedAtMs }) => returnedAtMs === Number.POSITIVE_INFINITY && changes(operation))
+    .filter(({ operation, returnedAtMs }) => returnedAtMs === Number.POSITIVE_INFINITY && isWrite(operation))
     .map(({ calledAtMs }) => calledAtMs);
 }
 

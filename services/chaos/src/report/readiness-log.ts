@@ -1,7 +1,7 @@
 /** Limit of recorded changes. */
 const changesMax = 5_000;
 
-interface Change {
+interface ReadinessChange {
   readonly atMs: number;
   readonly owner: string;
   readonly ready: number;
@@ -23,7 +23,7 @@ export interface Loss {
  */
 export class ReadinessLog {
   readonly #readyByOwner = new Map<string, number>();
-  #changes: Change[] = [];
+  #changes: ReadinessChange[] = [];
 
   /** Sets the current counts of all owners. Owners that are missing from the map have no ready pods. */
   set(atMs: number, counts: ReadonlyMap<string, number>): void {

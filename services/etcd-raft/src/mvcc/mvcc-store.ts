@@ -223,7 +223,7 @@ export class MvccStore {
    * Returns the range's events from revision `from` on, in whole revisions, up to about `eventsMax`. All
    * events up to revision `through` are included.
    */
-  changes(
+  readChanges(
     range: KeyRange,
     options: { readonly from: number; readonly eventsMax: number; readonly prevKv: boolean },
   ): { readonly events: readonly StoreEvent[]; readonly through: number } | StoreError {

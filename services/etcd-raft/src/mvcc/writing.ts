@@ -60,7 +60,7 @@ export class Transaction {
   readonly #baseRevision: number;
   readonly #target: TxnTarget;
   readonly #trace: Uint8Array;
-  #changes = 0;
+  #changeCount = 0;
 
   constructor(baseRevision: number, trace: Traceparent | undefined, target: TxnTarget) {
     this.#baseRevision = baseRevision;
@@ -71,7 +71,7 @@ export class Transaction {
 
   /** The store's revision after the transaction. */
   get revision(): number {
-    return this.#changes > 0 ? this.#baseRevision + 1 : this.#baseRevision;
+    return this.#changeCount > 0 ? this.#baseRevision + 1 : this.#baseRevision;
   }
 
   put(put: PutOperation): KeyValue | undefined {
@@ -89,7 +89,7 @@ export class Transaction {
     const version = new Version({
       name: previousVersion?.name ?? name,
       main,
-      sub: this.#changes,
+      sub: this.#changeCount,
       createRevision: previousVersion?.createRevision ?? main,
       version: (previousVersion?.version ?? 0) + 1,
       lease,
@@ -159,7 +159,7 @@ export class Transaction {
     const version = new Version({
       name,
       main: this.#baseRevision + 1,
-      sub: this.#changes,
+      sub: this.#changeCount,
       createRevision: 0,
       version: 0,
       lease: noLease,
@@ -172,7 +172,7 @@ export class Transaction {
 
   #write(version: Version, parts: readonly Uint8Array[]): void {
     this.#target.write(version, parts);
-    this.#changes += 1;
+    this.#changeCount += 1;
   }
 }
 

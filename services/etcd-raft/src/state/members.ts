@@ -150,14 +150,14 @@ export class MemberTable {
 
   /** Returns false if there is no such member. */
   publish(id: MemberId, name: string, clientUrls: readonly string[]): boolean {
-    return this.#change(id, { name, clientUrls });
+    return this.#patchMember(id, { name, clientUrls });
   }
 
   update(id: MemberId, peerUrls: readonly string[]): boolean {
-    return this.#change(id, { peerUrls });
+    return this.#patchMember(id, { peerUrls });
   }
 
-  #change(id: MemberId, change: Partial<StoredMember>): boolean {
+  #patchMember(id: MemberId, change: Partial<StoredMember>): boolean {
     const member = this.#members.get(id);
     if (member !== undefined) this.#save({ ...member, ...change });
     return member !== undefined;

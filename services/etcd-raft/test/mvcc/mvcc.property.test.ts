@@ -62,7 +62,7 @@ function assertSameHistory({ store, leases }: TestStore, model: Model): void {
     const fullRange = { ...everything, revision };
     assertSame(readRange(store, fullRange), model.range(fullRange), `state at ${revision}`);
   }
-  const changes = store.changes(everything, { from, eventsMax: 1e6, prevKv: false });
+  const changes = store.readChanges(everything, { from, eventsMax: 1e6, prevKv: false });
   if (changes instanceof StoreError) throw changes;
   const reported = changes.events.map(
     ({ type, kv }) => `${type} ${text(kv.key)}=${text(kv.value)} ${kv.modRevision}`,

@@ -108,7 +108,7 @@ t.test('one transaction can delete all keys and put them again, in one revision'
   store.txn(txnRequest(put('a', '1'), put('b', '1')), undefined);
   const result = store.txn(txnRequest(remove('\0', '\0'), put('b', '2')), undefined);
   t.match(result, { revision: 3, responses: [{ deleted: 2 }, { type: 'put' }] });
-  const changes = store.changes(everything, { from: 3, eventsMax: 10, prevKv: true });
+  const changes = store.readChanges(everything, { from: 3, eventsMax: 10, prevKv: true });
   if (changes instanceof StoreError) throw changes;
   t.strictSame(
     changes.events.map(({ type, kv, prevKv }) => [type, text(kv.key), text(prevKv?.value ?? bytes(''))]),
@@ -136,7 +136,7 @@ t.test('each revision keeps the trace context of its write', async (t) => {
     opened.store.deleteKeys([bytes('a')], trace);
     opened.store.commit(1);
     if (kind.isDurable) opened = await opened.reopen();
-    const changes = opened.store.changes(everything, { from: 1, eventsMax: 10, prevKv: false });
+    const changes = opened.store.readChanges(everything, { from: 1, eventsMax: 10, prevKv: false });
     if (changes instanceof StoreError) throw changes;
     t.strictSame(
       changes.events.map(({ type, kv }) => [type, kv.trace]),

@@ -99,7 +99,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
    */
   async add(id: string, fault: PodNetworkFault): Promise<PodFaultHandle> {
     const active = new ActivePodFault({ id, fault });
-    await this.#change({ added: [active], healed: [] });
+    await this.#applyChange({ added: [active], healed: [] });
     return this.#handleOf(active);
   }
 
@@ -108,7 +108,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
     this.#desired = faults.map(
       (desired) => previousFaults.find(({ id }) => id === desired.id) ?? new ActivePodFault(desired),
     );
-    return this.#change({
+    return this.#applyChange({
       added: this.#desired.filter((active) => !previousFaults.includes(active)),
       healed: previousFaults.filter((active) => !this.#desired.includes(active)),
     });
@@ -128,14 +128,14 @@ export class PodFaults implements FaultList<PodNetworkFault> {
 
   /** Heals all faults, because they cannot be healed while this process is down. */
   async stop(): Promise<void> {
-    const healed = this.#change({ added: [], healed: this.#faults });
+    const healed = this.#applyChange({ added: [], healed: this.#faults });
     this.#isStopped = true;
     this.#syncTimer?.cancel();
     this.#resync?.cancel();
     await Promise.all([healed, this.#work]);
   }
 
-  #change({ added, healed }: Readonly<Record<'added' | 'healed', readonly ActivePodFault[]>>): Promise<void> {
+  #applyChange({ added, healed }: Readonly<Record<'added' | 'healed', readonly ActivePodFault[]>>): Promise<void> {
     if (this.#isStopped || added.length + healed.length === 0) return this.#changeApplied;
     for (const active of healed) {
       active.isHealed = true;
@@ -239,7 +239,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
       get warnings() {
         return warnings();
       },
-      heal: () => this.#change({ added: [], healed: [active] }),
+      heal: () => this.#applyChange({ added: [], healed: [active] }),
     };
   }
 

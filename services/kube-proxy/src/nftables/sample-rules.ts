@@ -2,7 +2,7 @@ import type { World } from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
 import { networkCommand } from './command.js';
 import { serviceTable } from './service-table.js';
-import { tableChange } from './table-change.js';
+import { diffTables } from './table-change.js';
 
 /** Returns input for `nft -f` that needs the same kernel features as the rules of a real Service. */
 export function sampleServiceRules(isStrict: boolean): string {
@@ -24,7 +24,7 @@ export function sampleServiceRules(isStrict: boolean): string {
     neighbours: new Map(),
     pinsHandshakes: isStrict,
   });
-  return `${tableChange('ip kubelab-check', undefined, table).apply}\n`;
+  return `${diffTables('ip kubelab-check', undefined, table).apply}\n`;
 }
 
 /** Rejects if the kernel would refuse the rules, which would break every Service. Changes no rule. */

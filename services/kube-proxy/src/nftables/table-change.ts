@@ -18,7 +18,7 @@ export interface TableChange {
 }
 
 /** Returns the commands that change a table. If `old` is undefined, the whole table is replaced. Pure. */
-export function tableChange(table: string, old: NftTable | undefined, newTable: NftTable): TableChange {
+export function diffTables(table: string, old: NftTable | undefined, newTable: NftTable): TableChange {
   const baseTable = old ?? emptyTable;
   const commands: string[] =
     old === undefined ? [`add table ${table}`, `delete table ${table}`, `add table ${table}`] : [];

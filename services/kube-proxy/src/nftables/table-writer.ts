@@ -2,7 +2,7 @@ import type { TableWatch } from '@kubelab/component';
 import type { World } from '@kubelab/world';
 import { networkCommand } from './command.js';
 import type { NftTable } from './table.js';
-import { tableChange } from './table-change.js';
+import { diffTables } from './table-change.js';
 
 /**
  * Notifies the owner of a table when another program has removed it. The next write() recreates the whole
@@ -38,7 +38,7 @@ export class TableWriter {
   async write(desiredTable: NftTable | undefined): Promise<void> {
     try {
       if (desiredTable === undefined) await this.#remove();
-      else await this.#change(desiredTable);
+      else await this.#update(desiredTable);
     } catch (error) {
       this.#applied = undefined;
       this.#isAbsent = false;
@@ -54,10 +54,10 @@ export class TableWriter {
     this.#isAbsent = true;
   }
 
-  async #change(desiredTable: NftTable): Promise<void> {
+  async #update(desiredTable: NftTable): Promise<void> {
     if (this.#wasRemoved) this.#applied = undefined;
     this.#wasRemoved = false;
-    const { apply, cleanUp } = tableChange(this.#table, this.#applied, desiredTable);
+    const { apply, cleanUp } = diffTables(this.#table, this.#applied, desiredTable);
     if (apply !== '') await this.#nft(apply);
     this.#isAbsent = false;
     if (cleanUp !== '') await this.#nft(cleanUp);

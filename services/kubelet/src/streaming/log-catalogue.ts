@@ -36,10 +36,10 @@ export class LogCatalogue {
   readonly #removed: RemovedLogs;
   readonly #listeners = new Set<(log: ContainerLog) => void>();
   /**
-   * `#changes` serializes changes of the catalogue, and `#trimming` serializes the deletion of retained logs
+   * `#changeQueue` serializes changes of the catalogue, and `#trimming` serializes the deletion of retained logs
    * that exceed the limits.
    */
-  #changes: Promise<void> = Promise.resolve();
+  #changeQueue: Promise<void> = Promise.resolve();
   #trimming: Promise<void> = Promise.resolve();
 
   constructor(options: LogCatalogueOptions) {
@@ -101,7 +101,7 @@ export class LogCatalogue {
 
   /** Resolves when the work in progress has finished. */
   async close(): Promise<void> {
-    await this.#changes;
+    await this.#changeQueue;
     await this.#trimming;
   }
 
@@ -185,8 +185,8 @@ export class LogCatalogue {
   }
 
   #enqueue(work: () => Promise<void>): Promise<void> {
-    this.#changes = this.#changes.then(() => this.#warnOnError(work));
-    return this.#changes;
+    this.#changeQueue = this.#changeQueue.then(() => this.#warnOnError(work));
+    return this.#changeQueue;
   }
 
   /** Logs errors instead of throwing, because a full disk must not prevent the removal of pods. */

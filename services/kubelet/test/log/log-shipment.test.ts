@@ -230,15 +230,15 @@ t.test('a watch reports the first write to a real log, but no reads', async (t) 
     undefined,
   );
   if (process.platform !== 'linux') return void t.pass(t.name, { skip: 'needs Linux' });
-  let changes = 0;
-  t.ok(watchOnce(folder, () => (changes += 1)));
+  let changeCount = 0;
+  t.ok(watchOnce(folder, () => (changeCount += 1)));
   await readLogChunk(world, folder, new LineJoiner());
   await world.timers.sleep(20);
-  t.equal(changes, 0);
+  t.equal(changeCount, 0);
   appendFileSync(`${folder}/0`, 'a');
   writeFileSync(`${folder}/1`, 'b');
-  await eventually('the write is reported', () => changes > 0);
-  t.equal(changes, 1);
+  await eventually('the write is reported', () => changeCount > 0);
+  t.equal(changeCount, 1);
 });
 
 t.test('only operators may read the logs', (t) => {

@@ -246,7 +246,7 @@ t.test('an ephemeral container is added to a running pod, and runs once', async 
   const kubelet = virtualKubelet();
   kubelet.add('web', {}, hollowAnnotation('run-duration', '3s', 'debug'));
   await kubelet.advanceTime(1_000);
-  kubelet.change('web', { ephemeralContainers: [{ name: 'debug', image: 'busybox' }] });
+  kubelet.updatePod('web', { ephemeralContainers: [{ name: 'debug', image: 'busybox' }] });
   await kubelet.advanceTime(1_000);
   t.match(kubelet.pod('web')?.status?.ephemeralContainerStatuses, [
     { name: 'debug', state: { running: {} } },
@@ -392,8 +392,8 @@ t.test('the resources of a pod and of an init container are resized if the node 
   kubelet.add('whole', cpu('500m'));
   kubelet.add('init', init('500m'));
   for (const amount of ['500m', '1', '3']) {
-    kubelet.change('whole', cpu(amount));
-    kubelet.change('init', init(amount));
+    kubelet.updatePod('whole', cpu(amount));
+    kubelet.updatePod('init', init(amount));
     await kubelet.advanceTime(1_000);
   }
   kubelet.restart();

@@ -23,7 +23,7 @@ t.test('a resize with enough room is applied without a restart, and the status s
     allocatedResources: { cpu: '500m', memory: '64Mi' },
     resources: { requests: { cpu: '500m', memory: '64Mi' }, limits: { memory: '64Mi' } },
   });
-  kubelet.change('web', withRequests('1500m', '128Mi'));
+  kubelet.updatePod('web', withRequests('1500m', '128Mi'));
   await kubelet.advanceTime(1_000);
   const reported = mainStatus(kubelet.pod('web'));
   t.match(reported, {
@@ -45,7 +45,7 @@ t.test('a resize beyond the capacity of the node is Infeasible; the pod continue
   const kubelet = virtualKubelet(nodeResources);
   kubelet.add('web', withRequests('500m'));
   await kubelet.advanceTime(1_000);
-  kubelet.change('web', withRequests('3'));
+  kubelet.updatePod('web', withRequests('3'));
   await kubelet.advanceTime(1_000);
   t.match(conditionOf(kubelet.pod('web'), 'PodResizePending'), {
     status: 'True',
@@ -54,7 +54,7 @@ t.test('a resize beyond the capacity of the node is Infeasible; the pod continue
   });
   t.match(mainStatus(kubelet.pod('web')), { allocatedResources: { cpu: '500m' } });
   t.notOk(kubelet.runtime.calls.some((line) => line.includes(' update ')));
-  kubelet.change('web', withRequests('600m'));
+  kubelet.updatePod('web', withRequests('600m'));
   await kubelet.advanceTime(1_000);
   t.equal(conditionOf(kubelet.pod('web'), 'PodResizePending'), undefined, 'the condition is removed');
   t.match(mainStatus(kubelet.pod('web')), { allocatedResources: { cpu: '600m' } });
@@ -66,7 +66,7 @@ t.test('a resize is Deferred until another pod frees the required resources', as
   kubelet.add('web', withRequests('500m'));
   kubelet.add('other', withRequests('1'));
   await kubelet.advanceTime(1_000);
-  kubelet.change('web', withRequests('1500m'));
+  kubelet.updatePod('web', withRequests('1500m'));
   await kubelet.advanceTime(1_000);
   t.match(conditionOf(kubelet.pod('web'), 'PodResizePending'), {
     reason: 'Deferred',
@@ -87,10 +87,10 @@ t.test(
       const resizePolicy = [{ resourceName: 'memory', restartPolicy: 'RestartContainer' }];
       kubelet.add('web', { ...withRequests('500m', '64Mi', { resizePolicy }), restartPolicy });
       await kubelet.advanceTime(1_000);
-      kubelet.change('web', withRequests('700m', '64Mi', { resizePolicy }));
+      kubelet.updatePod('web', withRequests('700m', '64Mi', { resizePolicy }));
       await kubelet.advanceTime(1_000);
       t.equal(mainStatus(kubelet.pod('web'))?.restartCount, 0, 'a CPU change needs no restart');
-      kubelet.change('web', withRequests('700m', '96Mi', { resizePolicy }));
+      kubelet.updatePod('web', withRequests('700m', '96Mi', { resizePolicy }));
       await kubelet.advanceTime(1_000);
       t.match(mainStatus(kubelet.pod('web')), {
         restartCount: 1,
@@ -109,7 +109,7 @@ t.test('if the runtime cannot resize, the resize stays in progress with its erro
   kubelet.add('web', withRequests('500m'));
   await kubelet.advanceTime(1_000);
   kubelet.runtime.refusal = 'no such cgroup';
-  kubelet.change('web', withRequests('700m'));
+  kubelet.updatePod('web', withRequests('700m'));
   await kubelet.advanceTime(1_000);
   t.match(conditionOf(kubelet.pod('web'), 'PodResizeInProgress'), {
     status: 'True',

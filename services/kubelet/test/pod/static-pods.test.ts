@@ -33,8 +33,8 @@ async function setUp() {
   log.warn = (fields: object) => void warnings.push(String(propertiesOf(fields).error));
   const client = new Client(api);
   const pods = new Informer<Pod>(client, podKind, { world, log });
-  const changes: string[] = [];
-  const changed = (podKey: string) => void changes.push(podKey);
+  const changedKeys: string[] = [];
+  const changed = (podKey: string) => void changedKeys.push(podKey);
   const options = { world, log, client, nodeName: 'node-1', directory: '/manifests', pods, changed };
   const statics = new StaticPods(options);
   const advance = async (ms: number) => {
@@ -50,20 +50,20 @@ async function setUp() {
   const write = (name: string, text: string) =>
     awaitDisk(world.disk.writeFileAtomic(`/manifests/${name}`, text));
   const remove = (name: string) => awaitDisk(world.disk.remove(`/manifests/${name}`));
-  return { options, api, pods, statics, changes, advance: advance, write, remove, warnings, disk: world.disk };
+  return { options, api, pods, statics, changedKeys, advance: advance, write, remove, warnings, disk: world.disk };
 }
 
 t.test(
   'a manifest defines a pod even without an apiserver; its mirror pod is created once the API is up',
   async (t) => {
-    const { api, pods, statics, changes, advance: advance, write } = await setUp();
+    const { api, pods, statics, changedKeys, advance: advance, write } = await setUp();
     api.refuse = () => 503;
     pods.start();
     await write('web.yaml', manifest('one'));
     await write('notes.txt', 'not for us');
     statics.start();
     await advance(3_000);
-    t.strictSame(changes, [key]);
+    t.strictSame(changedKeys, [key]);
     const pod = statics.get(key);
     t.match(pod, {
       metadata: { name: 'web-node-1', namespace: 'default', labels: { app: 'web' } },
@@ -96,7 +96,7 @@ t.test(
 );
 
 t.test('a deleted mirror pod is recreated without restarting the static pod', async (t) => {
-  const { api, pods, statics, changes, advance: advance, write } = await setUp();
+  const { api, pods, statics, changedKeys, advance: advance, write } = await setUp();
   pods.start();
   await write('web.yaml', manifest('one'));
   statics.start();
@@ -110,13 +110,13 @@ t.test('a deleted mirror pod is recreated without restarting the static pod', as
   await advance(5_000);
   t.ok(api.pod(mirrorPodName));
   t.equal(api.pod(mirrorPodName)?.metadata.deletionTimestamp, undefined);
-  t.strictSame(changes, [key], 'the static pod has not changed');
+  t.strictSame(changedKeys, [key], 'the static pod has not changed');
   statics.stop();
   pods.stop();
 });
 
 t.test('editing a manifest replaces the pod, and removing it deletes the mirror pod', async (t) => {
-  const { api, pods, statics, changes, advance: advance, write, remove } = await setUp();
+  const { api, pods, statics, changedKeys, advance: advance, write, remove } = await setUp();
   pods.start();
   await write('web.yaml', manifest('one'));
   statics.start();
@@ -138,7 +138,7 @@ t.test('editing a manifest replaces the pod, and removing it deletes the mirror 
   t.equal(statics.get(key), undefined);
   await advance(3_000);
   t.equal(api.pod(mirrorPodName), undefined);
-  t.equal(changes.length, 5);
+  t.equal(changedKeys.length, 5);
   statics.stop();
   pods.stop();
 });
@@ -146,7 +146,7 @@ t.test('editing a manifest replaces the pod, and removing it deletes the mirror 
 t.test(
   'all files except dotfiles are read; an invalid file is logged once and does not affect the others',
   async (t) => {
-    const { api, pods, statics, changes, advance, write, warnings, disk } = await setUp();
+    const { api, pods, statics, changedKeys, advance, write, warnings, disk } = await setUp();
     const manifestNamed = (pod: string, image = 'nginx') =>
       manifest(image).replace('name: web', `name: ${pod}`);
     void disk.makeDirectory('/manifests/folder');
@@ -163,7 +163,7 @@ t.test(
     statics.start();
     await advance(10_000);
     t.strictSame(
-      changes,
+      changedKeys,
       ['absent/refused', 'default/web', 'default/plain', 'default/upper'].map((pod) => `${pod}-node-1`),
     );
     t.equal(api.pod(mirrorPodName)?.spec?.containers[0]?.image, 'new');

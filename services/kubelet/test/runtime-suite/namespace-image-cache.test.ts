@@ -119,7 +119,7 @@ test('a tree that a process has modified, or that CI has restored badly, is repl
   trees,
 }) => {
   await loadImage();
-  const changes = {
+  const tamperScripts = {
     content: 'printf owe >app; touch -r large app',
     owner: 'chown 0 data/owned',
     mode: 'chmod u+s app',
@@ -128,9 +128,9 @@ test('a tree that a process has modified, or that CI has restored badly, is repl
       'touch -r data ../time; cp -p data/owned ../copy; mv ../copy data/owned; touch -r ../time data',
     record: ': >../tree.json',
   };
-  for (const [name, change] of Object.entries(changes)) {
+  for (const [name, tamperScript] of Object.entries(tamperScripts)) {
     const entry = readdirSync(trees).find((key) => existsSync(`${trees}/${key}/rootfs/app`));
-    execFileSync('sh', ['-ec', change], { cwd: `${trees}/${entry}/rootfs` });
+    execFileSync('sh', ['-ec', tamperScript], { cwd: `${trees}/${entry}/rootfs` });
     const { root, warning } = await loadImage();
     t.match(warning, /discarded: its files, owners or attributes have changed/, name);
     t.strictSame(inspectRootfs(root), ['one', 70, false]);

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import type { Namespace, NetworkPolicy, NetworkPolicySpec, Pod } from '@kubelab/api';
-import { type FilterTable, filterTable, tableChange } from '@kubelab/kube-proxy';
+import { type FilterTable, filterTable, diffTables } from '@kubelab/kube-proxy';
 import { allowed, filterTableName, PolicyIndex } from '@kubelab/network-policy';
 import t from 'tap';
 import { missingForNamespaces } from '../../src/runtime/namespace/host/preflight.js';
@@ -196,7 +196,7 @@ t.test('nftables rules enforce NetworkPolicies between pods', async (t) => {
       const isLocal = (pod: Pod) => pod.spec?.nodeName === name && isKnown(pod);
       const { podCidr } = network;
       const desiredTable = filterTable({ index, podCidr, nodes: nodes.map(({ ip }) => ip), isLocal });
-      const { apply: change, cleanUp } = tableChange(table, applied.get(name), desiredTable);
+      const { apply: change, cleanUp } = diffTables(table, applied.get(name), desiredTable);
       if (change !== '') await nft(change);
       if (cleanUp !== '') await nft(cleanUp);
       applied.set(name, desiredTable);

@@ -3,7 +3,7 @@
 
 import type { NetworkPolicy, Pod, Service } from '@kubelab/api';
 import { TableWatch } from '@kubelab/component';
-import { filterTable, NodeServices, tableChange } from '@kubelab/kube-proxy';
+import { filterTable, NodeServices, diffTables } from '@kubelab/kube-proxy';
 import { filterTableName, PolicyIndex } from '@kubelab/network-policy';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { missingPrograms } from '@kubelab/world/needs';
@@ -292,7 +292,7 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
       isLocal: ({ spec }) => spec?.nodeName === 'node-1',
     });
     const table = `${family === 'IPv6' ? 'ip6' : 'ip'} ${filterTableName('10.94.1.0')}`;
-    const { apply: commands } = tableChange(table, undefined, desiredTable);
+    const { apply: commands } = diffTables(table, undefined, desiredTable);
     await runScript(machine.world, 'printf "%s\\n" "$1" | nft -f -', [commands]);
     t.equal(await c.request(serviceAddress), `${ipA} ${of(ipC)}`);
     t.equal(await b.request(serviceAddress, shortWait), 'no answer');
@@ -380,7 +380,7 @@ async function testConnectionsFromNode(t: Test, host: Host): Promise<void> {
       checksOtherNodes: true,
       isLocal: () => false,
     });
-    const { apply: commands } = tableChange('ip kubelab_10.94.1.0', undefined, desiredTable);
+    const { apply: commands } = diffTables('ip kubelab_10.94.1.0', undefined, desiredTable);
     await runScript(host.world, 'printf "%s\\n" "$1" | nft -f -', [commands]);
   };
   t.equal(await host.request('10.95.0.1:80'), `${ipC} 198.18.0.1`);

@@ -30,7 +30,7 @@ export class Snapshot {
   readonly #imageNodes = new Map<string, number>();
   #nodes: NodeInfo[] = [];
   /** The names of changed nodes, oldest first. The first entry has the position `#changesStart`. */
-  #changes: string[] = [];
+  #changeLog: string[] = [];
   #changesStart = 0;
   readonly terms = new TermIndex();
 
@@ -66,12 +66,12 @@ export class Snapshot {
       if (after !== undefined && index !== undefined && zoneOf(oldNode?.node) === zoneOf(after.node))
         this.#nodes[index] = after;
       else reorder = true;
-      this.#changes.push(name);
+      this.#changeLog.push(name);
     }
     if (reorder) this.#interleaveZones();
-    if (this.#changes.length > changesMax) {
-      this.#changesStart += this.#changes.length;
-      this.#changes = [];
+    if (this.#changeLog.length > changesMax) {
+      this.#changesStart += this.#changeLog.length;
+      this.#changeLog = [];
     }
     return copied;
   }
@@ -79,13 +79,13 @@ export class Snapshot {
   /** Returns the number of matching pods per domain, updated by the changes since the last call. */
   countByDomain(query: DomainQuery): DomainCounts {
     let cached = this.#countsByQuery.get(query.key);
-    const logEnd = this.#changesStart + this.#changes.length;
+    const logEnd = this.#changesStart + this.#changeLog.length;
     if (cached === undefined || cached.position < this.#changesStart) {
       cached = { counts: new DomainCounts(query), position: logEnd };
       for (const node of this.#nodes) cached.counts.take(node.name, node);
     }
     for (let index = cached.position; index < logEnd; index += 1) {
-      const name = this.#changes[index - this.#changesStart] ?? '';
+      const name = this.#changeLog[index - this.#changesStart] ?? '';
       cached.counts.take(name, this.#byName.get(name));
     }
     cached.position = logEnd;

@@ -114,9 +114,9 @@ const envsubst: Program = async (task, [shellFormat]) => {
 };
 
 const lineFilter =
-  (change: (lines: string[]) => string[]): Program =>
+  (transform: (lines: string[]) => string[]): Program =>
   async (task, args) =>
-    printLines(task, change(await allLines(task, new Options(args, '').positionals)));
+    printLines(task, transform(await allLines(task, new Options(args, '').positionals)));
 
 const checksum =
   (hash: (bytes: Uint8Array) => Uint8Array): Program =>

@@ -13,12 +13,12 @@ const exitSeconds = 10;
 
 export type Remedy = Pick<Cause, 'advice' | 'changes'>;
 
-export function change({ kind, namespace, name }: ObjectId, spec: Change['spec']): Change {
+export function specChange({ kind, namespace, name }: ObjectId, spec: Change['spec']): Change {
   return { target: { kind, namespace, name }, spec };
 }
 
 function podChange(workload: ObjectId, spec: object): Change {
-  return change(workload, { template: { spec } });
+  return specChange(workload, { template: { spec } });
 }
 
 export function containerChange(workload: ObjectId, { name }: Container, fields: object): Change {
@@ -149,6 +149,6 @@ export function addReplica(row: Row, workload: WorkloadRecord): Remedy {
   if (workload.kind === 'DaemonSet') return { advice: 'Let the DaemonSet run on more nodes.', changes: [] };
   return {
     advice: 'Run two replicas on different nodes, unless the server keeps state in memory.',
-    changes: [change(workload, { replicas: 2 }), ...spreadReplicas(workload, hostnameKey)],
+    changes: [specChange(workload, { replicas: 2 }), ...spreadReplicas(workload, hostnameKey)],
   };
 }

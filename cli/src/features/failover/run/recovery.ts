@@ -109,7 +109,7 @@ export async function observePods(session: Session, durationMs: number): Promise
         'stays-up',
         `pod ${gone.metadata.name} was replaced after the application had recovered`,
       );
-    for (const { pod, restarts } of changesSince(baselinePods, pods)) {
+    for (const { pod, restarts } of restartsSince(baselinePods, pods)) {
       if (pod.metadata.deletionTimestamp !== undefined || (restarts === 0 && isReady(pod))) continue;
       const event = restarts > 0 ? 'restarted' : `stopped being ready (${podState(pod)})`;
       throw new RuleFailure(
@@ -124,7 +124,7 @@ export async function observePods(session: Session, durationMs: number): Promise
 }
 
 export async function isCrashLooping(session: Session, baselinePods: readonly Pod[]): Promise<boolean> {
-  return changesSince(baselinePods, await applicationPods(session)).some(
+  return restartsSince(baselinePods, await applicationPods(session)).some(
     ({ pod, restarts }) =>
       !isReady(pod) && restarts >= crashLoopRestarts * (pod.spec?.containers.length ?? 1),
   );
@@ -134,7 +134,7 @@ function missingIn(pods: readonly Pod[], expectedPods: readonly Pod[]): Pod[] {
   return expectedPods.filter(({ metadata }) => !pods.some((pod) => pod.metadata.uid === metadata.uid));
 }
 
-function changesSince(baselinePods: readonly Pod[], pods: readonly Pod[]): { pod: Pod; restarts: number }[] {
+function restartsSince(baselinePods: readonly Pod[], pods: readonly Pod[]): { pod: Pod; restarts: number }[] {
   return pods.flatMap((pod) => {
     const baselinePod = baselinePods.find(({ metadata }) => metadata.uid === pod.metadata.uid);
     return baselinePod === undefined ? [] : { pod, restarts: restartsOf(pod) - restartsOf(baselinePod) };

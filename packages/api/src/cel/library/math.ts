@@ -32,10 +32,10 @@ function round(value: number): number {
 
 const sign = (value: number | bigint) => (value > 0 ? 1 : value < 0 ? -1 : 0);
 
-function shift(name: string, change: (value: bigint, by: bigint) => bigint) {
+function shift(name: string, applyShift: (value: bigint, by: bigint) => bigint) {
   return (value: bigint, by: bigint) => {
     if (by < 0n) throw new EvaluationError(`math.${name}() negative offset: ${by}`);
-    return by >= 64n ? 0n : change(BigInt.asUintN(64, value), by);
+    return by >= 64n ? 0n : applyShift(BigInt.asUintN(64, value), by);
   };
 }
 const shiftLeft = shift('bitShiftLeft', (value, by) => value << by);

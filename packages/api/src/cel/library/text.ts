@@ -90,8 +90,8 @@ function trim(text: string): string {
   return text.slice(from, to);
 }
 
-const ascii = (pattern: RegExp, change: (text: string) => string) => (text: string) =>
-  text.replace(pattern, change);
+const ascii = (pattern: RegExp, convertCase: (text: string) => string) => (text: string) =>
+  text.replace(pattern, convertCase);
 
 const escapes: Readonly<Record<string, string>> = {
   '\u0007': '\\a',

@@ -64,7 +64,7 @@ export async function scale(request: ObjectCall, customPaths: CustomPaths): Prom
 function writeScale(request: ObjectCall, paths: ScalePaths, customPaths: CustomPaths): Promise<KubeObject> {
   const { apiObjects, scope, kind } = request;
   const pathIn = (apiVersion = '') => (customPaths(kind.custom?.version?.(apiVersion) ?? kind) ?? paths).spec;
-  const change = async (object: KubeObject) => {
+  const applyScale = async (object: KubeObject) => {
     const old = scaleOf(object, paths);
     old.metadata.managedFields = managedFieldsOfScale(object, pathIn);
     if (getAt(object, paths.spec) === undefined) old.spec = { replicas: noReplicas };
@@ -82,7 +82,7 @@ function writeScale(request: ObjectCall, paths: ScalePaths, customPaths: CustomP
     setAt(object, paths.spec, replicas);
     object.metadata.managedFields = managedFields.length === 0 ? undefined : managedFields;
   };
-  return apiObjects.mutate({ ...scope, isReviewed: true }, request, 'scale', change, { tracked: true });
+  return apiObjects.mutate({ ...scope, isReviewed: true }, request, 'scale', applyScale, { tracked: true });
 }
 
 /** Returns the requested Scale, with its managedFields. */

@@ -266,7 +266,7 @@ class Reconciliation {
 
   async #scale(target: ScaleTarget, { replicas, reason }: Size): Promise<void> {
     if (replicas !== target.replicas) {
-      const change = `New size: ${replicas}; reason: ${reason}`;
+      const rescaleMessage = `New size: ${replicas}; reason: ${reason}`;
       const task = 'to update the target scale';
       if (replicas === 0) {
         // Store the condition first. If it were lost in a crash, the workload would stay at zero permanently.
@@ -282,7 +282,7 @@ class Reconciliation {
       } catch (error) {
         if (!(error instanceof ApiError) || isConflict(error)) throw error;
         if (replicas === 0) this.#setScaledToZero(false);
-        this.#recordEvent('Warning', 'FailedRescale', `${change}; error: ${error.message}`);
+        this.#recordEvent('Warning', 'FailedRescale', `${rescaleMessage}; error: ${error.message}`);
         this.#setCondition(
           'AbleToScale',
           'False',
@@ -299,7 +299,7 @@ class Reconciliation {
         'SucceededRescale',
         `the HPA controller was able ${task} to ${replicas}`,
       );
-      this.#recordEvent('Normal', 'SuccessfulRescale', change);
+      this.#recordEvent('Normal', 'SuccessfulRescale', rescaleMessage);
       this.#status.lastScaleTime = timestamp(this.#nowMs);
     }
     this.#status.desiredReplicas = replicas;

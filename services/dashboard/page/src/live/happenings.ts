@@ -13,8 +13,8 @@ export const activityEntries = signal<readonly ActivityEntry[]>([]);
 
 let activity = new ActivityLog();
 
-export function updateActivity(change: (activity: ActivityLog) => void): void {
-  change(activity);
+export function updateActivity(applyChange: (activity: ActivityLog) => void): void {
+  applyChange(activity);
   activityEntries.value = activity.entries;
 }
 

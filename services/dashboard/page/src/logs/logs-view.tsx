@@ -19,7 +19,7 @@ const followsLog = ({ paused, untilMs }: LogViewState) => paused === undefined &
  * Applies filter changes by navigating to a new URL, so the browser's Back button undoes them. Reads
  * location.hash instead of the route, because two changes may happen before the view is redrawn.
  */
-function change(changes: LogViewState): void {
+function updateViewState(changes: LogViewState): void {
   go(logsLink(changed(parseLogViewState(new URLSearchParams(location.hash.split('?')[1])), changes)));
 }
 
@@ -31,20 +31,20 @@ export default function LogsView() {
       <header class="view-head">
         <h1>Logs</h1>
         <CollapsibleFilters values={Object.values(address)}>
-          <Search address={address} onChange={change} />
+          <Search address={address} onChange={updateViewState} />
           <span class="spacer" />
-          <Periods onChange={change} />
+          <Periods onChange={updateViewState} />
           <label class="o-inline o-check">
             <input
               type="checkbox"
               checked={followsLog(address)}
               onChange={({ currentTarget: { checked } }) =>
-                change(checked ? { paused: undefined, untilMs: undefined } : { paused: true })
+                updateViewState(checked ? { paused: undefined, untilMs: undefined } : { paused: true })
               }
             />
             <span>Follow</span>
           </label>
-          <Sources address={address} onChange={change} />
+          <Sources address={address} onChange={updateViewState} />
         </CollapsibleFilters>
       </header>
       <Results key={logsLink({ ...address, paused: undefined })} address={address} />
@@ -61,7 +61,7 @@ function Results({ address }: { readonly address: LogViewState }) {
   const showOlder = async () => {
     // The row limit has been reached, so switch to the time range before the first line instead of adding
     // rows.
-    if (log.olderCursor === undefined) return change({ untilMs: log.firstLineMs });
+    if (log.olderCursor === undefined) return updateViewState({ untilMs: log.firstLineMs });
     setReading(true);
     await readOlder();
     setReading(false);
@@ -73,7 +73,7 @@ function Results({ address }: { readonly address: LogViewState }) {
       {histogram === undefined ? (
         <div class="l-histogram" />
       ) : (
-        <Histogram histogram={histogram} onSelect={change} />
+        <Histogram histogram={histogram} onSelect={updateViewState} />
       )}
       <div class="l-state">
         {log.hasOlder ? (

@@ -43,16 +43,16 @@ export function Editor() {
 }
 
 /** Unsaved text of `kubectl edit` and the like. Kept outside the component to survive a change of pane. */
-const changes = new WeakMap<object, string>();
+const unsavedEdits = new WeakMap<object, string>();
 
 function CommandEditor(props: {
   readonly id: number;
   readonly line: string;
   readonly edit: { readonly text: string };
 }) {
-  const [text, setText] = useState(changes.get(props.edit) ?? props.edit.text);
-  const change = (newText: string) => {
-    changes.set(props.edit, newText);
+  const [text, setText] = useState(unsavedEdits.get(props.edit) ?? props.edit.text);
+  const updateText = (newText: string) => {
+    unsavedEdits.set(props.edit, newText);
     setText(newText);
   };
   const finish = (result: string | null) => attempt(cluster().finishEdit(props.id, result));
@@ -67,7 +67,7 @@ function CommandEditor(props: {
           Save and close
         </button>
       </div>
-      <CodeField text={text} onText={change} save={() => finish(text)} />
+      <CodeField text={text} onText={updateText} save={() => finish(text)} />
     </>
   );
 }

@@ -13,7 +13,7 @@ export function raftMetrics(metrics: Metrics, node: Pick<RaftNode, 'status' | 'o
   const counter = (name: string, help: string) => metrics.counter(name, help);
   const hasLeader = gauge('etcd_server_has_leader', '1 if this member knows a leader.');
   const isLeader = gauge('etcd_server_is_leader', '1 if this member is the leader.');
-  const changes = counter(
+  const leaderChanges = counter(
     'etcd_server_leader_changes_seen_total',
     'Number of leader changes that this member has seen.',
   );
@@ -27,9 +27,9 @@ export function raftMetrics(metrics: Metrics, node: Pick<RaftNode, 'status' | 'o
     ['follower'],
   );
   let leader: RaftStatus['leader'];
-  changes.add({}, 0);
+  leaderChanges.add({}, 0);
   node.onStatusChange((status) => {
-    if (status.leader !== undefined && status.leader !== leader) changes.add({});
+    if (status.leader !== undefined && status.leader !== leader) leaderChanges.add({});
     leader = status.leader ?? leader;
   });
   metrics.collect(() => {

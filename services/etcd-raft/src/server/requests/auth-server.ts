@@ -13,36 +13,36 @@ const saltBytes = 16;
  */
 export function createAuthServer(dependencies: ServerDependencies, hasher: PasswordHasher): AuthServer {
   const { random } = dependencies.world;
-  const change = (operation: AuthOperation, caller: Caller): Promise<ResponseHeader> =>
+  const submitChange = (operation: AuthOperation, caller: Caller): Promise<ResponseHeader> =>
     submitCommand(dependencies, { type: 'auth', operation }, caller);
   const hashOf = (password: string) => hasher.hash(password, random.bytes(saltBytes));
   return {
-    enable: (caller) => change({ type: 'enable', tokenKey: random.bytes(tokenKeyBytes) }, caller),
-    disable: (caller) => change({ type: 'disable' }, caller),
+    enable: (caller) => submitChange({ type: 'enable', tokenKey: random.bytes(tokenKeyBytes) }, caller),
+    disable: (caller) => submitChange({ type: 'disable' }, caller),
     authenticate: (name, password, { signal }) =>
       authenticate(dependencies, hasher, { name, password, signal }),
     userAdd: async ({ name, password, noPassword }, caller) => {
       if (name === '') throw storeError('userEmpty');
       await authorizeAdmin(dependencies, caller);
       const passwordHash = noPassword ? '' : await hashOf(password);
-      return change({ type: 'userAdd', user: name, passwordHash }, caller);
+      return submitChange({ type: 'userAdd', user: name, passwordHash }, caller);
     },
     userChangePassword: async (user, password, caller) => {
       await authorizeAdmin(dependencies, caller);
       // A user without a password is identified by its certificate only, and cannot be given a password.
       const hasNoPassword = dependencies.state.auth.user(user)?.passwordHash === '';
       const passwordHash = hasNoPassword ? '' : await hashOf(password);
-      return change({ type: 'userChangePassword', user, passwordHash }, caller);
+      return submitChange({ type: 'userChangePassword', user, passwordHash }, caller);
     },
-    userDelete: (user, caller) => change({ type: 'userDelete', user }, caller),
-    userGrantRole: (user, role, caller) => change({ type: 'userGrantRole', user, role }, caller),
-    userRevokeRole: (user, role, caller) => change({ type: 'userRevokeRole', user, role }, caller),
-    roleAdd: (role, caller) => change({ type: 'roleAdd', role }, caller),
-    roleDelete: (role, caller) => change({ type: 'roleDelete', role }, caller),
+    userDelete: (user, caller) => submitChange({ type: 'userDelete', user }, caller),
+    userGrantRole: (user, role, caller) => submitChange({ type: 'userGrantRole', user, role }, caller),
+    userRevokeRole: (user, role, caller) => submitChange({ type: 'userRevokeRole', user, role }, caller),
+    roleAdd: (role, caller) => submitChange({ type: 'roleAdd', role }, caller),
+    roleDelete: (role, caller) => submitChange({ type: 'roleDelete', role }, caller),
     roleGrantPermission: (role, permission, caller) =>
-      change({ type: 'roleGrantPermission', role, permission }, caller),
+      submitChange({ type: 'roleGrantPermission', role, permission }, caller),
     roleRevokePermission: (role, range, caller) =>
-      change({ type: 'roleRevokePermission', role, ...range }, caller),
+      submitChange({ type: 'roleRevokePermission', role, ...range }, caller),
     ...readMethods(dependencies),
   };
 }

@@ -23,7 +23,7 @@ export function createClusterServer(dependencies: ServerDependencies): ClusterAp
     await readBarrier(dependencies);
     throwIf(dependencies.state.auth.checkAdmin(originOf(dependencies, caller)));
   };
-  const change = async (
+  const applyChanges = async (
     changes: readonly MembershipChange[],
     context: Uint8Array = new Uint8Array(0),
   ): Promise<MembersResponse> => {
@@ -48,7 +48,7 @@ export function createClusterServer(dependencies: ServerDependencies): ClusterAp
       const id = addedMemberId(dependencies.clusterId, peerUrls, dependencies.world.random.id(nonceLength));
       const info = { id, name: '', peerUrls };
       const added = { type: isLearner ? 'addLearner' : 'addVoter', id } as const;
-      const response = await change([added], encodeMemberInfo([info]));
+      const response = await applyChanges([added], encodeMemberInfo([info]));
       const member = members.get(id) ?? { ...info, clientUrls: [], isLearner };
       return { ...response, member };
     },
@@ -58,7 +58,7 @@ export function createClusterServer(dependencies: ServerDependencies): ClusterAp
       // The change in the number of started members. A member has no name until it first starts.
       const started = member.name === '' ? 0 : -1;
       if (!member.isLearner && started < 0) checkStarted(members.list, { voters: -1, started });
-      return change([{ type: 'remove', id }]);
+      return applyChanges([{ type: 'remove', id }]);
     },
     memberUpdate: async ({ id, peerUrls }, caller) => {
       checkUrls(peerUrls);
@@ -77,7 +77,7 @@ export function createClusterServer(dependencies: ServerDependencies): ClusterAp
       // Promoting a learner that never started would add a voter that cannot vote, however few entries it
       // lacks.
       if (name === '') throw storeError('learnerNotReady');
-      return change([{ type: 'promote', id }]);
+      return applyChanges([{ type: 'promote', id }]);
     },
   };
 }

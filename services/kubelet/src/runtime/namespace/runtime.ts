@@ -318,7 +318,7 @@ export class NamespaceRuntime implements ContainerRuntime {
     });
     this.#events.started(containerId, child);
     const process = await world.processes.reference(child.pid);
-    await waitUntilStarted(world, { directory, shim: process, change: () => notices.waitFor('ok', child) });
+    await waitUntilStarted(world, { directory, shim: process, waitForChange: () => notices.waitFor('ok', child) });
     await this.#inventory.save(containerId, { ...file, startedAtMs: world.clock.nowMs(), process, imageRef });
   }
 

@@ -12,7 +12,7 @@ const startWaitMs = 30_000;
 const logLinesMax = 10;
 
 /**
- * Waits until a container runs its command. Rejects with RuntimeError if it exits before that. `change`
+ * Waits until a container runs its command. Rejects with RuntimeError if it exits before that. `waitForChange`
  * resolves when the state may have changed.
  */
 export async function waitUntilStarted(
@@ -20,13 +20,13 @@ export async function waitUntilStarted(
   container: {
     readonly directory: string;
     readonly shim: ProcessReference | undefined;
-    readonly change: () => Promise<void>;
+    readonly waitForChange: () => Promise<void>;
   },
 ): Promise<void> {
-  const { directory, shim, change } = container;
+  const { directory, shim, waitForChange } = container;
   const startedMs = world.clock.monotonicMs();
   for (;;) {
-    await change();
+    await waitForChange();
     const hasExited =
       shim === undefined ||
       (await world.disk.exists(`${directory}/exit`)) ||

@@ -3,7 +3,7 @@
  * `row` is the failed test case.
  */
 import type { BudgetRecord, WorkloadRecord } from '../../evidence/contract.js';
-import { addReplica, change, hostnameKey, spreadReplicas } from '../remedies.js';
+import { addReplica, specChange, hostnameKey, spreadReplicas } from '../remedies.js';
 import { type Finding, type Row, symptomsIn, violates } from '../row.js';
 import { budgetsOf, hasPersistentVolume, resolveIntOrPercent } from '../settings.js';
 import { stateAt, eventsOf, isHit, isInUse, nameOf, outagesOf, periodsWhere, podsOf } from '../timeline.js';
@@ -31,7 +31,7 @@ export function blockedDrain(row: Row, workload: WorkloadRecord): Finding[] {
         ...base,
         evidence: `${stayed} PodDisruptionBudget ${budget.name} has ${budgetText(budget)}, and replicas is ${workload.replicas}.`,
         advice: `Set maxUnavailable: 1 in the budget. ${replica?.advice ?? ''}`.trim(),
-        changes: [change(budget, { minAvailable: null, maxUnavailable: 1 }), ...(replica?.changes ?? [])],
+        changes: [specChange(budget, { minAvailable: null, maxUnavailable: 1 }), ...(replica?.changes ?? [])],
       };
     });
 }
@@ -75,7 +75,7 @@ export function blockedRollout(row: Row, workload: WorkloadRecord): Finding[] {
       workload,
       evidence: `With maxUnavailable: ${maxUnavailable}, no old pod stops before a new one is ready. The new pod could not start: "${withoutPreemption(obstacle)}"`,
       advice: `Set maxSurge: 0 and maxUnavailable: 1, or ${alternative}.`,
-      changes: [change(workload, { strategy: { rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } } })],
+      changes: [specChange(workload, { strategy: { rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } } })],
     },
   ];
 }

@@ -6,7 +6,7 @@ import type { FaultPeriod, Period } from '../../contract.js';
 import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
 import {
   addReplica,
-  change,
+  specChange,
   hostnameKey,
   knownRequest,
   setReadinessProbe,
@@ -185,7 +185,7 @@ function rolloutReasons(row: Row, { workload, summary }: Outage): Reason[] {
       id: 'rollout-stops-all',
       evidence: `${summary} With ${setting}, all old pods stopped before a new one was ready.`,
       advice: sign ? `${advice}, but only if old and new pods can run together: ${sign}.` : `${advice}.`,
-      changes: sign ? [] : [change(workload, { strategy })],
+      changes: sign ? [] : [specChange(workload, { strategy })],
     },
   ];
 }
@@ -198,7 +198,7 @@ function budgetReason(row: Row, { workload, summary }: Outage): Reason {
       id: 'no-disruption-budget',
       evidence: `${evicted} PodDisruptionBudget ${budget.name} has ${budgetText(budget)}.`,
       advice: 'Set maxUnavailable: 1 in the budget.',
-      changes: [change(budget, { minAvailable: null, maxUnavailable: 1 })],
+      changes: [specChange(budget, { minAvailable: null, maxUnavailable: 1 })],
     };
   const unused = row.budgets.find(
     (item) => !row.workloads.some((other) => budgetsOf(row, other).includes(item)),

@@ -8,7 +8,7 @@ import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
 import {
   addReadinessProbe,
   awaitStartup,
-  change,
+  specChange,
   containerChange,
   knownRequest,
   setReadinessProbe,
@@ -54,7 +54,7 @@ export function unreadyEndpoint(row: Row, workload: WorkloadRecord): Finding[] {
           changes: service.isHeadless
             ? []
             : [
-                change(
+                specChange(
                   { ...workload, kind: 'Service', name: nameOf(service) },
                   { publishNotReadyAddresses: false },
                 ),

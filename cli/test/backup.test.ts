@@ -367,7 +367,7 @@ t.test('only a Compose cluster that replaces a lost cluster adopts the version o
   const cluster = { port: 6443, nodes: 1, hollowNodes: 0, dataDirectory: t.testdir(), fromMachine: true };
   const minorAfterRestore = (version: string, caPem: string, containers = true) =>
     restoredMinorVersions(keys, { ...cluster, containers, kubernetesVersion: parseVersion(version) }, caPem)
-      .after;
+      .newMinor;
   t.equal(minorAfterRestore('1.36-lenient', 'new'), 34);
   t.equal(minorAfterRestore('1.36-lenient', 'old'), 36, 'its own backup from before an upgrade');
   t.equal(minorAfterRestore('1.36', 'new'), 36, 'an explicitly chosen version is kept');

@@ -165,9 +165,9 @@ t.test('a kill counts as a restart, and the next action waits for the new proces
   t.match(await statusOf('node-1'), { state: 'paused', needsDocker: undefined });
   t.strictSame(await control('resume', 'node-1'), ['node-1 paused']);
   await supervisor.untilReady();
-  const after = await statusOf('node-1');
-  t.match(after, { state: 'running', restarts: 1 });
-  t.not(after?.startTime, statusBefore?.startTime);
+  const statusAfter = await statusOf('node-1');
+  t.match(statusAfter, { state: 'running', restarts: 1 });
+  t.not(statusAfter?.startTime, statusBefore?.startTime);
 });
 
 t.test('`kubelab stop` leaves pods running, and --whole-node stops them even after a stop', async (t) => {

@@ -29,16 +29,16 @@ function roundTrip(text: string, assertSame: (actual: unknown, expected: unknown
     contexts: [...contexts, { name, context: { cluster: name, user: name } }],
     'current-context': name,
   });
-  const after = withoutContext(merged);
-  assertSame(parseConfig(after), {
+  const restoredText = withoutContext(merged);
+  assertSame(parseConfig(restoredText), {
     ...originalConfig,
     clusters,
     users,
     contexts,
     'current-context': originalConfig['current-context'] ?? '',
   });
-  assertSame(commentsOf(after), commentsOf(text));
-  return after;
+  assertSame(commentsOf(restoredText), commentsOf(text));
+  return restoredText;
 }
 
 t.test('adding and removing a context restores the file byte for byte', async (t) => {

@@ -32,13 +32,13 @@ export class WriteTracker {
     const isUpdate = method === 'PUT' || method === 'PATCH';
     const oldObject = isUpdate ? (await this.#api.send({ path: path.replace(/\?.*/, '') })).body : undefined;
     const answer = await this.#api.send(request);
-    const { body: after } = answer;
-    if (!isStored(after)) return { answer };
-    if (!volatileKinds.includes(after.kind))
-      this.#written.set(`${after.kind} ${after.metadata.namespace ?? ''}/${after.metadata.name}`, after);
+    const { body: newObject } = answer;
+    if (!isStored(newObject)) return { answer };
+    if (!volatileKinds.includes(newObject.kind))
+      this.#written.set(`${newObject.kind} ${newObject.metadata.namespace ?? ''}/${newObject.metadata.name}`, newObject);
     if (!isStored(oldObject)) return { answer };
     const counters = ['resourceVersion', 'generation'] as const;
-    return { answer, moved: counters.filter((name) => oldObject.metadata[name] !== after.metadata[name]) };
+    return { answer, moved: counters.filter((name) => oldObject.metadata[name] !== newObject.metadata[name]) };
   }
 
   /**
@@ -69,9 +69,9 @@ function isStored(body: unknown): body is KubeObject {
 }
 
 /** Ignores metadata and status, which controllers also write. Snapshots compare those fields. */
-function changedFields(oldObject: KubeObject, after: KubeObject): object {
+function changedFields(oldObject: KubeObject, newObject: KubeObject): object {
   const content = ({ metadata: _metadata, status: _status, ...rest }: KubeObject) => rest;
-  return differences(content(oldObject), content(after))
+  return differences(content(oldObject), content(newObject))
     .map(({ path, actual }) => ({ path: path.join('.'), [path.at(-1) ?? '']: actual ?? null }))
     .sort((a, b) => String(a.path).localeCompare(String(b.path)));
 }

@@ -39,7 +39,7 @@ export async function runBehaviours(
   const runAttempt = async (behaviour: Behaviour) => {
     attemptCount += 1;
     const latest = await runOne(servers, facts, behaviour, `conformance-${runId}-${attemptCount}`);
-    const outcome = afterRetry(outcomes.get(behaviour), latest);
+    const outcome = mergeAttempts(outcomes.get(behaviour), latest);
     outcomes.set(behaviour, outcome);
     return outcome;
   };
@@ -61,7 +61,7 @@ export async function runBehaviours(
 }
 
 /** A check that passes only when it is repeated keeps the reason of its first failure. */
-export function afterRetry(firstOutcome: Outcome | undefined, latest: Outcome): Outcome {
+export function mergeAttempts(firstOutcome: Outcome | undefined, latest: Outcome): Outcome {
   if (firstOutcome === undefined || latest.state !== 'passes') return latest;
   return { ...latest, state: 'second try', note: firstOutcome.note };
 }

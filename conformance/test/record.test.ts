@@ -2,7 +2,7 @@ import t from 'tap';
 import type { Outcome } from '../src/contract.js';
 import { absent, difference, including } from '../src/match.js';
 import { countsByArea, parseRecord, recordJson, recordText, regressions } from '../src/record.js';
-import { afterRetry } from '../src/run.js';
+import { mergeAttempts } from '../src/run.js';
 
 const outcome = (title: string, state: Outcome['state'], note = ''): Outcome => ({
   area: 'apps',
@@ -36,9 +36,9 @@ t.test('a behaviour that passed before and fails now is a regression', async (t)
 
 t.test('a check that passes only when it is repeated is recorded with its first failure', async (t) => {
   const failure = outcome('a', 'fails', 'too slow');
-  const repeated = afterRetry(failure, outcome('a', 'passes'));
+  const repeated = mergeAttempts(failure, outcome('a', 'passes'));
   t.strictSame(parseRecord(recordJson([repeated])), [outcome('a', 'second try', 'too slow')]);
-  t.strictSame(afterRetry(failure, failure), failure);
+  t.strictSame(mergeAttempts(failure, failure), failure);
   t.strictSame(regressions([repeated], [failure]), [failure]);
 });
 

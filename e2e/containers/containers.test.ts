@@ -193,11 +193,11 @@ t.test('the state is the same after all containers have exited and started', asy
     const readLossRecords = () => nodeLossRecords(cluster, loss?.id ?? 0);
     const traces = await until('history-0 has read its archive', readLossRecords, { timeoutMs: waitTimeoutMs });
     t.has(traces, loss?.traces, 'the history of the lost node is kept');
-    const after = await lastIncident();
+    const incidentAfter = await lastIncident();
     t.equal(
-      after,
+      incidentAfter,
       stopCommand === 'down' ? incident : 'the whole cluster stopped unexpectedly',
-      `stop is an incident, and down is none (the last incident: ${after})`,
+      `stop is an incident, and down is none (the last incident: ${incidentAfter})`,
     );
   }
 });

@@ -68,8 +68,8 @@ export function writeLoad(create: (name: string) => Promise<void>, prefix: strin
 
 /** Returns the time from `sinceMs` to the end of the first successful attempt that started later. */
 export function outageMs(load: Load, sinceMs: number): number {
-  const after = load.attempts.filter((attempt) => attempt.startedMs >= sinceMs && attempt.ok);
-  const [firstSuccess] = after;
+  const laterSuccesses = load.attempts.filter((attempt) => attempt.startedMs >= sinceMs && attempt.ok);
+  const [firstSuccess] = laterSuccesses;
   return firstSuccess === undefined ? Number.POSITIVE_INFINITY : firstSuccess.endedMs - sinceMs;
 }
 

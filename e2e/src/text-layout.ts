@@ -7,12 +7,12 @@ const script = await readFile(new URL('../../src/text-faults.browser.mjs', impor
  * Waits for three animation frames, because a resize reaches a diagram in three steps: the layout, its
  * ResizeObserver, and the next render.
  */
-const afterLayout = `(async () => {
+const waitForLayoutScript = `(async () => {
   for (let frame = 0; frame < 3; frame += 1) await new Promise(requestAnimationFrame);
 })()`;
 
 /** Describes each text on the page that overlaps another, is cut off, leaves its box or is too small. */
 export async function textLayoutProblems(page: Page): Promise<string[]> {
-  await page.evaluate(afterLayout);
+  await page.evaluate(waitForLayoutScript);
   return page.evaluate(`(() => { ${script}; return findTextFaults(); })()`);
 }

@@ -79,7 +79,7 @@ async function expectRefused(t: Test, command: string, reason: RegExp): Promise<
 }
 
 /** Mistakes that a learner might make, keyed by the guide command after which the test makes them. */
-const mistakesAfter = new Map<string, (t: Test) => Promise<void>>([
+const mistakesByCommand = new Map<string, (t: Test) => Promise<void>>([
   [
     'kubelab by-hand certificates --port 10443',
     async (t) => {
@@ -113,10 +113,10 @@ t.test('docs/start/by-hand.md works as written, for an ordinary user with either
     if (/^kubectl (get|logs|exec) /.test(step.command))
       await runGuideStep(shell, step, `PATH=${stock}:$PATH ${step.command}`);
     t.pass(`${step.command} (${((performance.now() - startedMs) / 1_000).toFixed(1)} s)`);
-    await mistakesAfter.get(step.command)?.(t);
-    mistakesAfter.delete(step.command);
+    await mistakesByCommand.get(step.command)?.(t);
+    mistakesByCommand.delete(step.command);
   }
-  t.strictSame([...mistakesAfter.keys()], [], 'each mistake follows a command of the guide');
+  t.strictSame([...mistakesByCommand.keys()], [], 'each mistake follows a command of the guide');
   const left = await run('find', ['/proc', '-maxdepth', '2', '-name', 'cwd', '-lname', `${copy}*`]);
   t.equal(left.stdout.trim().split('\n').length, 1, `only the shell is left:\n${left.stdout}`);
 });

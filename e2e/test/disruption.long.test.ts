@@ -137,9 +137,9 @@ t.test('pods of a dead node start elsewhere, with a short interruption for clien
   );
   await kubectl('wait', '--for=condition=Ready=Unknown', 'node/node-1', '--timeout=30s');
   const failures = load.failures();
-  const afterMs = failures.map(({ endedMs }) => Math.round(endedMs - killedAtMs));
-  const timeline = failures.map(({ what }, index) => `${afterMs[index]} ms: ${what}`).join('\n');
-  t.ok(Math.max(0, ...afterMs) < outageMsMax, `failed after the kill:\n${timeline}`);
+  const msSinceKill = failures.map(({ endedMs }) => Math.round(endedMs - killedAtMs));
+  const timeline = failures.map(({ what }, index) => `${msSinceKill[index]} ms: ${what}`).join('\n');
+  t.ok(Math.max(0, ...msSinceKill) < outageMsMax, `failed after the kill:\n${timeline}`);
   const failuresBefore = failures.length;
 
   await cluster.kubelab('start', 'node-1', '--whole-node');

@@ -129,8 +129,8 @@ async function verifyTestData(
   );
   t.match(await etcdctl('role', 'get', 'reads'), /KV Write:\s+\[open\/, open0\)/);
   t.match(await etcdctl('user', 'get', 'reader'), /Roles: reads/);
-  const after: { header: { revision: number } } = JSON.parse(await etcdctl('put', 'new', '1', '-w', 'json'));
-  t.equal(after.header.revision, revision + 1);
+  const putResponse: { header: { revision: number } } = JSON.parse(await etcdctl('put', 'new', '1', '-w', 'json'));
+  t.equal(putResponse.header.revision, revision + 1);
   t.match(await etcdctl('lease', 'revoke', lease), /revoked/);
   t.equal(await etcdctl('get', 'leased'), '');
   t.match(await etcdctl('del', 'many/', '--prefix'), /^1000\n/);

@@ -103,8 +103,8 @@ t.test('pods keep running when their kubelet is killed, and the restarted kubele
   t.ok((await podsBehind(echoUrl, 9)).size === 3, 'all pods respond while their kubelet is gone');
   await cluster.untilReady();
   await sleep(2_000);
-  const after = await kubectl.json('get', 'pods', '-l', 'app=echo');
-  const restarts = after.items().map((pod) => Number(pod.at('status.containerStatuses.0.restartCount')));
+  const podsAfter = await kubectl.json('get', 'pods', '-l', 'app=echo');
+  const restarts = podsAfter.items().map((pod) => Number(pod.at('status.containerStatuses.0.restartCount')));
   t.strictSame(
     restarts,
     restarts.map(() => 0),

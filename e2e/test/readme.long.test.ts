@@ -31,7 +31,7 @@ t.test("the README's Node.js quick start and the tour work as written", async (t
   await reserveEchoPort();
   await untilSubnetIsFree(6443);
   // A shortened test run stops after the first kill, because the Docker Compose test covers the whole tour.
-  const afterFirstKill = tour.findIndex(({ command }) => command.endsWith('kill leader')) + 1;
-  const steps = isBrief ? tour.slice(0, afterFirstKill) : tour;
+  const briefStepCount = tour.findIndex(({ command }) => command.endsWith('kill leader')) + 1;
+  const steps = isBrief ? tour.slice(0, briefStepCount) : tour;
   await takeSteps(t, [...npmStartSteps, ...steps], { cwd: copy, env });
 });

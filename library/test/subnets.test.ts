@@ -46,6 +46,6 @@ t.test('an embedded cluster claims its subnet until it stops', async (t) => {
   const taken = freeBefore.filter((host) => !during.includes(host));
   t.ok(taken.length > 0);
   await cluster.stop();
-  const after = await unclaimedAddresses();
-  t.ok(taken.some((host) => after.includes(host)));
+  const freeAfter = await unclaimedAddresses();
+  t.ok(taken.some((host) => freeAfter.includes(host)));
 });

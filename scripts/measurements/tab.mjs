@@ -36,7 +36,7 @@ async function measure(browser) {
   const bytes = site.requests.reduce((sum, request) => sum + request.bytes, 0);
   const usageBefore = await cpuTimesMs(system);
   await page.waitForTimeout(idleMs);
-  const after = await cpuTimesMs(system);
+  const usageAfter = await cpuTimesMs(system);
   const { moment } = JSON.parse(
     await page.evaluate(() => sessionStorage.getItem(`kubelab-moment:${location.pathname}`)),
   );
@@ -50,8 +50,8 @@ async function measure(browser) {
     'kB for the first view, with gzip': bytes / 1_000,
     's until the cluster is ready': readyMs / 1_000,
     "s of the worker's thread until then": started.worker / 1_000,
-    "% of a core when idle: the worker's thread": (100 * (after.worker - usageBefore.worker)) / idleMs,
-    '% of a core when idle: the whole tab, without animations': (100 * (after.all - usageBefore.all)) / idleMs,
+    "% of a core when idle: the worker's thread": (100 * (usageAfter.worker - usageBefore.worker)) / idleMs,
+    '% of a core when idle: the whole tab, without animations': (100 * (usageAfter.all - usageBefore.all)) / idleMs,
     [`s to open a link to minute ${replayedMinutes}`]: replay.readyMs / 1_000,
     "s of the worker's thread for that link": replayed.worker / 1_000,
     's to reload the page then': reloadMs / 1_000,

@@ -89,12 +89,12 @@ async function measureRow(row: ApiRow, cluster: ApiCluster, seconds: number): Pr
   })();
   const cpuBefore = cpuTimes(cluster);
   const measurement = await row.measure(cluster, seconds);
-  const after = cpuTimes(cluster);
+  const cpuAfter = cpuTimes(cluster);
   isFinished = true;
   await pings;
   const { lagMs, residentMiB } = await cluster.vitals();
   const usPerOperation = (process: keyof CpuMetrics) =>
-    ((after[process] - cpuBefore[process]) * 1_000) / measurement.count;
+    ((cpuAfter[process] - cpuBefore[process]) * 1_000) / measurement.count;
   const cpuUs = {
     store: usPerOperation('store'),
     apiserver: usPerOperation('apiserver'),

@@ -52,11 +52,11 @@ async function idlePercent(project: BenchProject): Promise<{
   const cpuBefore = engineSeconds(ids);
   const startedMs = performance.now();
   await sleep(idleMs);
-  const after = engineSeconds(ids);
+  const cpuAfter = engineSeconds(ids);
   const percent = (seconds: number) => (100_000 * seconds) / (performance.now() - startedMs);
   return {
-    containersPercent: percent(after.containers - cpuBefore.containers),
-    enginePercent: percent(after.engine - cpuBefore.engine),
+    containersPercent: percent(cpuAfter.containers - cpuBefore.containers),
+    enginePercent: percent(cpuAfter.engine - cpuBefore.engine),
   };
 }
 

@@ -193,13 +193,13 @@ async function readyPods(api: Api): Promise<Pod[]> {
 
 async function countFalseAlarms(api: Api, podsBefore: readonly Pod[]) {
   const { items: events } = (await api.call('GET', '/api/v1/events')) as { items: Event[] };
-  const { items: after } = (await api.call('GET', podsPath)) as { items: Pod[] };
+  const { items: podsAfter } = (await api.call('GET', podsPath)) as { items: Pod[] };
   const countEvents = (reason: string, kind: string) =>
     events
       .filter((event) => event.reason === reason && event.involvedObject?.kind === kind)
       .reduce((sum, event) => sum + (event.count ?? 1), 0);
-  const remainingUids = new Set(after.map(({ metadata }) => metadata.uid));
-  const containerStatuses = after.flatMap(({ status }) => status?.containerStatuses ?? []);
+  const remainingUids = new Set(podsAfter.map(({ metadata }) => metadata.uid));
+  const containerStatuses = podsAfter.flatMap(({ status }) => status?.containerStatuses ?? []);
   return {
     nodesNotReady: countEvents('NodeNotReady', 'Node'),
     evictions: countEvents('TaintManagerEviction', 'Pod'),

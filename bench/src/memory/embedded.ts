@@ -9,7 +9,7 @@ import { churnCrds, churnTitle } from './churn.js';
  * How long measuring continues after the last deletion, so that old revisions are compacted. An embedded
  * cluster keeps them for up to two compaction intervals of 5 minutes.
  */
-const minutesAfter = 11;
+const cooldownMinutes = 11;
 const settleMs = 5_000;
 
 interface Row {
@@ -43,7 +43,7 @@ export async function benchEmbeddedMemory({ root, json }: { root: string; json: 
     await sleep(settleMs);
     measure('start');
     await churnCrds({ call }, measure);
-    for (let minute = 1; minute <= minutesAfter; minute += 1) {
+    for (let minute = 1; minute <= cooldownMinutes; minute += 1) {
       await sleep(60_000);
       measure(`${minute} min later`);
     }

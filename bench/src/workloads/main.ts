@@ -117,9 +117,9 @@ export async function measureComponents(cluster: BenchCluster, work: () => Promi
   const seconds = (performance.now() - startedMs) / 1000;
   return new Map(
     runningComponents.map(({ name, kind, pid }) => {
-      const after = processMetrics(pid);
-      const usedSeconds = after.cpuSeconds - (cpuSecondsBefore.get(name) ?? 0);
-      return [name, { ...after, kind, usedSeconds, cpuPercent: (100 * usedSeconds) / seconds }];
+      const metricsAfter = processMetrics(pid);
+      const usedSeconds = metricsAfter.cpuSeconds - (cpuSecondsBefore.get(name) ?? 0);
+      return [name, { ...metricsAfter, kind, usedSeconds, cpuPercent: (100 * usedSeconds) / seconds }];
     }),
   );
 }

@@ -40,14 +40,14 @@ async function measure(testBed: TestBed, fault: FaultName): Promise<Row[]> {
   const readyMs = Date.now();
   const statesBefore = await Promise.all(applications.map(replicaStates));
   await sleep(observationMs[faultKinds[fault] === 'planned' ? 'planned' : 'failure']);
-  const after = await Promise.all(applications.map(replicaStates));
+  const statesAfter = await Promise.all(applications.map(replicaStates));
   return applications.map(({ name }, index) => ({
     application: name,
     fault,
     rounds: rounds[index] ?? [],
     readyMs,
     endMs: Date.now(),
-    isStable: statesBefore[index] === after[index],
+    isStable: statesBefore[index] === statesAfter[index],
     load: loadavg()[0] ?? 0,
   }));
 }

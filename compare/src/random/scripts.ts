@@ -27,15 +27,15 @@ import type { RandomChoice } from './pick.js';
 export interface ScriptMaker {
   readonly setupSteps?: string;
   nextStep(): string;
-  readonly after?: string;
+  readonly cleanupSteps?: string;
   /** The handler of the test webhook. In a script, $CLIENT expands to this webhook's clientConfig. */
   readonly respond?: Parameters<typeof withWebhook>[1];
 }
 
 export function scenarioOfScript(name: string, maker: ScriptMaker, steps: readonly string[]): Scenario {
-  const { setupSteps = [], after = [], respond = () => ({}) } = maker;
+  const { setupSteps = [], cleanupSteps = [], respond = () => ({}) } = maker;
   const numbered = steps.flatMap((step, index) => [step, `step ${index + 1}`]);
-  return withWebhook(name, respond, joinSteps(['', setupSteps, numbered, after].flat()));
+  return withWebhook(name, respond, joinSteps(['', setupSteps, numbered, cleanupSteps].flat()));
 }
 
 /** Changes a CRD that has two custom resources: its rules, defaults, storage version and versions. */
@@ -87,7 +87,7 @@ export function crdScript(pick: RandomChoice): ScriptMaker {
         write(),
         forBothObjects((name) => `GET $NS.io/v2/things/${name}`),
       ]),
-    after: deleteCrd,
+    cleanupSteps: deleteCrd,
   };
 }
 
@@ -139,7 +139,7 @@ export function webhookScript(pick: RandomChoice): ScriptMaker {
       };
       return responses[answer] ?? { allowed: true, warnings: ['seen'] };
     },
-    after: 'DELETE v1/secrets/a',
+    cleanupSteps: 'DELETE v1/secrets/a',
   };
 }
 

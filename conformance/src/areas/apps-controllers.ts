@@ -339,10 +339,10 @@ export const daemonSets: readonly Behaviour[] = [
       await lab.untilList('pods', 'app=web', including({ spec: missingImage }));
       await setTemplate(lab, 'daemonsets', { containers: [idleContainer] });
       await untilOnEveryNode(lab, { observedGeneration: 3 });
-      const after = (await lab.list('pods')).items.filter(
+      const podsAfter = (await lab.list('pods')).items.filter(
         (pod) => fieldAt(pod, 'metadata.deletionTimestamp') === undefined,
       );
-      const retained = after.filter(({ metadata }) =>
+      const retained = podsAfter.filter(({ metadata }) =>
         podsBefore.some((earlier) => earlier.metadata.uid === metadata.uid),
       );
       expect(retained.length, podsBefore.length - 1, 'pods that stayed');

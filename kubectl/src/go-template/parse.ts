@@ -60,10 +60,10 @@ export function parseTemplate(text: string): TemplateNode[] {
   return top;
 }
 
-function applyTrimMarkers(text: string, previousAction = '', after = ''): string {
+function applyTrimMarkers(text: string, previousAction = '', nextAction = ''): string {
   if (text.includes('{{')) throw badTemplate('an action is not closed');
   const trimmedText = /\s-$/.test(previousAction) ? text.trimStart() : text;
-  return /^-\s/.test(after) ? trimmedText.trimEnd() : trimmedText;
+  return /^-\s/.test(nextAction) ? trimmedText.trimEnd() : trimmedText;
 }
 
 function parseAction(tokens: string[]): Action {

@@ -25,17 +25,17 @@ export const patch: Verb = {
       throw new KubectlError('cannot specify --patch and --patch-file together');
     const patchBody = parsePatch(patchFile ? await readText(session.context, patchFile) : session.args.required('patch'));
     await session.each(await readSelectedObjects(session, { trustsFiles: true }), async (target) => {
-      const after = await session.patch(target, type, patchBody).catch((error: unknown) => {
+      const patchResult = await session.patch(target, type, patchBody).catch((error: unknown) => {
         if (!(error instanceof ApiError) || error.code !== 415) throw error;
         const { apiVersion, kind } = target.object;
         throw new KubectlError(
           `application/strategic-merge-patch+json is not supported by ${apiVersion}, Kind=${kind}: ${error.message}`,
         );
       });
-      const isSame = deepEqual(after.object, target.object);
+      const isSame = deepEqual(patchResult.object, target.object);
       const kind =
-        after.object.kind === 'Scale' ? { ...target.kind, kind: 'Scale', group: 'autoscaling' } : target.kind;
-      session.reportWithoutDryRunNote({ ...after, kind }, isSame ? 'patched (no change)' : 'patched');
+        patchResult.object.kind === 'Scale' ? { ...target.kind, kind: 'Scale', group: 'autoscaling' } : target.kind;
+      session.reportWithoutDryRunNote({ ...patchResult, kind }, isSame ? 'patched (no change)' : 'patched');
     });
   },
 };

@@ -46,14 +46,14 @@ export class EndpointPacer {
 
   #sync(): void {
     this.#state = 'waiting';
-    this.#after(this.#world.endpointDelayMs ?? 0, this.#capture());
-    this.#after(this.#world.isStrict ? minSyncPeriodMs : batchMs, () => {
+    this.#schedule(this.#world.endpointDelayMs ?? 0, this.#capture());
+    this.#schedule(this.#world.isStrict ? minSyncPeriodMs : batchMs, () => {
       if (this.#state === 'requested') this.#sync();
       else this.#state = 'idle';
     });
   }
 
-  #after(delayMs: number, action: () => void): void {
+  #schedule(delayMs: number, action: () => void): void {
     const timer = this.#world.timers.setTimeout(() => {
       this.#timers.delete(timer);
       action();

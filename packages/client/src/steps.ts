@@ -25,15 +25,15 @@ export interface EndpointChange {
 export function endpointChanges(
   { namespace, service }: { readonly namespace: string | undefined; readonly service: string },
   oldEndpoints: readonly Endpoint[],
-  after: readonly Endpoint[],
+  newEndpoints: readonly Endpoint[],
 ): EndpointChange[] {
   const podsOf = (endpoints: readonly Endpoint[], matches: (conditions: Endpoint['conditions']) => boolean) =>
     new Set(
       endpoints.flatMap(({ targetRef, conditions }) => (matches(conditions) ? (targetRef?.name ?? []) : [])),
     );
   const isReady = (conditions: Endpoint['conditions']) => conditions?.ready !== false;
-  const [readyBefore, readyAfter] = [podsOf(oldEndpoints, isReady), podsOf(after, isReady)];
-  const staying = podsOf(after, (conditions) => conditions?.terminating !== true);
+  const [readyBefore, readyAfter] = [podsOf(oldEndpoints, isReady), podsOf(newEndpoints, isReady)];
+  const staying = podsOf(newEndpoints, (conditions) => conditions?.terminating !== true);
   const changed = [
     ...[...readyBefore].filter((pod) => !readyAfter.has(pod)),
     ...[...readyAfter].filter((pod) => !readyBefore.has(pod)),

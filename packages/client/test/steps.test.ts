@@ -4,7 +4,7 @@ import { endpointChanges } from '../src/steps.js';
 t.test("a Service's endpoint changes list only pods that became ready or stopped being ready", async (t) => {
   const endpoint = (name: string, conditions = {}) => ({ addresses: [], targetRef: { name }, conditions });
   const oldEndpoints = ['same', 'sick', 'ending', 'gone'].map((name) => endpoint(name));
-  const after = [
+  const newEndpoints = [
     endpoint('same', { ready: true }),
     endpoint('sick', { ready: false }),
     endpoint('ending', { ready: false, terminating: true }),
@@ -13,7 +13,7 @@ t.test("a Service's endpoint changes list only pods that became ready or stopped
   // "+" marks a pod that became ready, "-" a pod that is no longer ready, and "leaves" a terminating or
   // deleted pod.
   t.strictSame(
-    endpointChanges({ namespace: 'shop', service: 'web' }, oldEndpoints, after).map(
+    endpointChanges({ namespace: 'shop', service: 'web' }, oldEndpoints, newEndpoints).map(
       ({ pod, isAdded, isLeaving }) => `${isAdded ? '+' : '-'}${pod}${isLeaving ? ' leaves' : ''}`,
     ),
     ['-sick', '-ending leaves', '-gone leaves', '+new'],

@@ -26,7 +26,7 @@ t.test("shrinkHeap compacts a fragmented heap without invalidating V8's code cac
     young !== undefined && young.physical_space_size < 4 * 2 ** 20,
     "the young generation's memory is released",
   );
-  const after = gapBytes();
-  t.ok(after < unusedBefore / 2, `from ${unusedBefore} to ${after} bytes, among ${objects.length} objects`);
+  const unusedAfter = gapBytes();
+  t.ok(unusedAfter < unusedBefore / 2, `from ${unusedBefore} to ${unusedAfter} bytes, among ${objects.length} objects`);
   t.equal(cachedDataVersionTag(), tag);
 });

@@ -23,7 +23,7 @@ const cases = [
   ['its own work', { ranMs: 4_900, waitedMs: 0 }, []],
 ] as const;
 
-for (const [reason, after, kinds] of cases)
+for (const [reason, cpuTimesAfterStall, kinds] of cases)
   t.test(`a stall is classified correctly when its cause is ${reason}`, async (t) => {
     const simulation = createSimulation({ seed: 1 });
     const world = simulation.world('dns-0');
@@ -35,7 +35,7 @@ for (const [reason, after, kinds] of cases)
       destination,
       keepsJournal: true,
     });
-    watchOwnStalls(world, telemetry, () => (simulation.nowMs === 0 ? { ranMs: 0, waitedMs: 0 } : after));
+    watchOwnStalls(world, telemetry, () => (simulation.nowMs === 0 ? { ranMs: 0, waitedMs: 0 } : cpuTimesAfterStall));
     simulation.pause('dns-0');
     simulation.world('other').timers.setTimeout(() => simulation.resume('dns-0'), 5_000);
     await simulation.run({ untilMs: 20_000 });

@@ -42,7 +42,7 @@ export interface Handover {
 /**
  * Finds the handover after one step from `exitStepsOf`. A component can exit several times in an incident.
  */
-export function handoverAfter({ steps }: Incident, exit: IncidentStep): Handover {
+export function findHandover({ steps }: Incident, exit: IncidentStep): Handover {
   const victim = componentOf(exit.subject) ?? exit.instance;
   const command = causesOf(exit, stepsByNumber(steps)).find(({ kind }) => kind === 'command.given');
   const fromMs = (command ?? exit).timeMs;

@@ -8,16 +8,16 @@ type StepInput = Pick<IncidentStep, 'instance' | 'kind' | 'subject' | 'text'> &
   Partial<Pick<IncidentStep, 'isMain' | 'inferred' | 'wait' | 'traceId'>> & {
     readonly atMs: number;
     /** The steps that caused this one. */
-    readonly after?: readonly StepInput[];
+    readonly causedBy?: readonly StepInput[];
   };
 
 /** Builds an incident from the given steps, which are sorted by time and numbered. */
 export function incidentOf(inputs: readonly StepInput[], fields: Partial<Incident> = {}): Incident {
   const sorted = inputs.toSorted((a, b) => a.atMs - b.atMs);
-  const steps = sorted.map(({ atMs, after = [], ...step }, index) => ({
+  const steps = sorted.map(({ atMs, causedBy = [], ...step }, index) => ({
     number: index + 1,
     timeMs: startMs + atMs,
-    causes: after.map((cause) => ({ step: sorted.indexOf(cause) + 1, inferred: cause.inferred === true })),
+    causes: causedBy.map((cause) => ({ step: sorted.indexOf(cause) + 1, inferred: cause.inferred === true })),
     inferred: false,
     isMain: false,
     ...step,
@@ -50,7 +50,7 @@ export function lostNode(podCount: number): Incident {
     kind: 'node.notReady',
     subject: 'node/node-1',
     text: 'marks node-1 NotReady',
-    after: [ended],
+    causedBy: [ended],
     isMain: true,
     wait: { setting: '--node-monitor-grace-period-ms', value: '5 s', kubernetes: '50 s' },
   });
@@ -70,7 +70,7 @@ export function lostNode(podCount: number): Incident {
         kind,
         subject: `pod/shop/${name}`,
         text: `${verb} pod shop/${name}`,
-        after: [cause],
+        causedBy: [cause],
         isMain: podIndex === podCount - 1,
         ...(kind === 'pod.evicted' ? { wait } : {}),
       });
@@ -79,6 +79,6 @@ export function lostNode(podCount: number): Incident {
     const bound = addPodStep(created, 100, 'scheduler-1', 'pod.bound', 'binds', `new-${podIndex}`);
     addPodStep(bound, 200, 'node-2', 'pod.ready', 'finds ready', `new-${podIndex}`);
   }
-  add({ ...nodeFields, atMs: 3_600_000, kind: 'component.ready', text: 'is ready', after: [ended] });
+  add({ ...nodeFields, atMs: 3_600_000, kind: 'component.ready', text: 'is ready', causedBy: [ended] });
   return incidentOf(steps, { recoveredMs: startMs + 10_400 });
 }

@@ -309,9 +309,9 @@ function mayRetry({ status, headers }: HttpResponse): boolean {
 
 /** Follows Retry-After (seconds or a date), else doubles the pause with each attempt. */
 function retryDelayMs(response: HttpResponse | undefined, attempt: number, { clock, random }: World): number {
-  const after = response?.headers['retry-after'];
-  if (after === undefined) return initialBackoffMs * 2 ** (attempt - 1) * (1 + random.next());
-  const requestedMs = /^\d+$/.test(after) ? Number(after) * 1000 : Date.parse(after) - clock.nowMs();
+  const retryAfter = response?.headers['retry-after'];
+  if (retryAfter === undefined) return initialBackoffMs * 2 ** (attempt - 1) * (1 + random.next());
+  const requestedMs = /^\d+$/.test(retryAfter) ? Number(retryAfter) * 1000 : Date.parse(retryAfter) - clock.nowMs();
   if (requestedMs > retryAfterMsMax)
     throw new RegistryError(
       'unavailable',

@@ -61,8 +61,8 @@ export interface Journal {
   add(lane: Lane, line: string): void;
   /** Like add(), but the line is only built when it is read. `bytes` estimates the memory until then. */
   defer(lane: Lane, line: () => string, bytes: number): void;
-  /** Returns about `bytesMax` of the lines after the number `after`, or undefined if there are none. */
-  read(lane: Lane, after: number, bytesMax: number): JournalBatch | undefined;
+  /** Returns about `bytesMax` of the lines after the number `afterLineNumber`, or undefined if there are none. */
+  read(lane: Lane, afterLineNumber: number, bytesMax: number): JournalBatch | undefined;
   /** Forgets the lines up to this number, which have been stored. */
   acknowledge(lane: Lane, lastLineNumber: number): void;
   /** Tells readers to send their pending lines, because the process is about to exit. */
@@ -93,7 +93,7 @@ export function createJournal(clock: Pick<Clock, 'nowMs'>, isKept: boolean): Jou
     run: clock.nowMs(),
     add: (lane, line) => defer(lane, line, line.length),
     defer,
-    read: (lane, after, bytesMax) => queues.get(lane)?.read(after, bytesMax),
+    read: (lane, afterLineNumber, bytesMax) => queues.get(lane)?.read(afterLineNumber, bytesMax),
     acknowledge: (lane, lastLineNumber) => queues.get(lane)?.acknowledge(lastLineNumber),
     flush: () => notify('flush'),
     follow: (reader) => {
@@ -123,8 +123,8 @@ class LaneQueue {
     while (this.#bytes > this.#bytesMax && this.#entries.size > 1) this.#dropOldest();
   }
 
-  read(after: number, bytesMax: number): JournalBatch | undefined {
-    const startNumber = Math.max(after + 1, this.#firstNumber);
+  read(afterLineNumber: number, bytesMax: number): JournalBatch | undefined {
+    const startNumber = Math.max(afterLineNumber + 1, this.#firstNumber);
     const entries: Entry[] = [];
     for (let bytes = 0; bytes < bytesMax; ) {
       const entry = this.#entries.get(startNumber + entries.length);
@@ -136,7 +136,7 @@ class LaneQueue {
     return {
       lines: entries.map(({ line }) => (typeof line === 'string' ? line : line())),
       last: startNumber + entries.length - 1,
-      dropped: startNumber - 1 - Math.max(after, this.#acknowledged),
+      dropped: startNumber - 1 - Math.max(afterLineNumber, this.#acknowledged),
       fromMs: entries[0]?.timeMs ?? 0,
       toMs: entries.at(-1)?.timeMs ?? 0,
     };

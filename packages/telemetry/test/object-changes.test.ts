@@ -8,7 +8,7 @@ t.test(
       metadata: { name: 'web', resourceVersion: '5', managedFields: [1] },
       spec: { replicas: 1, containers: [{ name: 'a', image: 'x' }] },
     };
-    const after = {
+    const newObject = {
       metadata: {
         name: 'web',
         resourceVersion: '6',
@@ -27,7 +27,7 @@ t.test(
         conditions: [{ type: 'Ready', status: 'False', reason: 'Starting', lastTransitionTime: 'now' }],
       },
     };
-    t.strictSame(changesOf(oldObject, after), [
+    t.strictSame(changesOf(oldObject, newObject), [
       'metadata.labels.tier = front',
       'metadata.labels[example.com/of] = us',
       'spec.replicas 1 -> 3',
@@ -37,9 +37,9 @@ t.test(
       'status.podIP = 127.64.1.2',
       'condition Ready = False',
     ]);
-    const ready = { ...after, status: { conditions: [{ type: 'Ready', status: 'True' }] } };
-    t.strictSame(changesOf(after, ready), ['status.podIP removed', 'condition Ready False -> True']);
-    t.strictSame(changesOf(after, after), []);
+    const ready = { ...newObject, status: { conditions: [{ type: 'Ready', status: 'True' }] } };
+    t.strictSame(changesOf(newObject, ready), ['status.podIP removed', 'condition Ready False -> True']);
+    t.strictSame(changesOf(newObject, newObject), []);
   },
 );
 

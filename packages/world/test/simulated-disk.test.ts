@@ -17,7 +17,7 @@ async function drive<T>(simulation: Simulation, body: (disk: Disk) => Promise<T>
 }
 
 /** For each seed: runs `prepare`, cuts the power, and returns what `inspect` finds. */
-async function afterCrash<T>(prepare: (disk: Disk) => Promise<unknown>, inspect: (disk: Disk) => Promise<T>) {
+async function collectCrashOutcomes<T>(prepare: (disk: Disk) => Promise<unknown>, inspect: (disk: Disk) => Promise<T>) {
   const outcomes: T[] = [];
   for (const seed of seeds) {
     const simulation = createSimulation({ seed });
@@ -39,14 +39,14 @@ async function createSynced(disk: Disk, content: string) {
 }
 
 t.test('synced data survive a power cut', async (t) => {
-  const outcomes = await afterCrash((disk) => createSynced(disk, 'safe'), readTestFile);
+  const outcomes = await collectCrashOutcomes((disk) => createSynced(disk, 'safe'), readTestFile);
   t.strictSame(new Set(outcomes), new Set(['safe']));
 });
 
 t.test('a power cut may keep, lose or tear unsynced writes, but never changes synced data', async (t) => {
   const tail = `${'x'.repeat(512)}${'y'.repeat(512)}`;
   const syncedText = 'h'.repeat(512);
-  const outcomes = await afterCrash(async (disk) => {
+  const outcomes = await collectCrashOutcomes(async (disk) => {
     const file = await createSynced(disk, syncedText);
     await file.write(512, [bytes(tail)]);
   }, readTestFile);
@@ -60,7 +60,7 @@ t.test('a power cut may keep, lose or tear unsynced writes, but never changes sy
 });
 
 t.test('a file name that was not synced may be lost', async (t) => {
-  const outcomes = await afterCrash(
+  const outcomes = await collectCrashOutcomes(
     async (disk) => (await disk.open('d/file', { create: true })).sync(),
     (disk) => disk.exists('d/file'),
   );
@@ -68,7 +68,7 @@ t.test('a file name that was not synced may be lost', async (t) => {
 });
 
 t.test('after a crash during a rename, the file has exactly one of the names', async (t) => {
-  const outcomes = await afterCrash(
+  const outcomes = await collectCrashOutcomes(
     async (disk) => {
       await createSynced(disk, 'content');
       await disk.rename('d/file', 'd/renamed');
@@ -93,7 +93,7 @@ t.test('after a power cut, an atomic write is there completely or not at all', a
 });
 
 t.test('truncating shortens or pads with zeros, and removed bytes stay removed', async (t) => {
-  const outcomes = await afterCrash(
+  const outcomes = await collectCrashOutcomes(
     async (disk) => {
       const file = await createSynced(disk, 'abcdef');
       await file.write(6, [bytes('ghi')]);

@@ -190,6 +190,6 @@ export function finish(
   const warning = warningHeader(warnings);
   if (warning !== undefined) headers.warning = warning;
   const complete = { served: { call, writes: state.writes }, ...response, headers };
-  if (audit === undefined) return faulty?.after(complete) ?? complete;
-  return audit.answered(call, complete, long).then((audited) => faulty?.after(audited) ?? audited);
+  if (audit === undefined) return faulty?.beforeResponse(complete) ?? complete;
+  return audit.answered(call, complete, long).then((audited) => faulty?.beforeResponse(audited) ?? audited);
 }

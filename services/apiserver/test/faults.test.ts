@@ -241,14 +241,14 @@ async function testStaleLists(t: Test): Promise<void> {
   const revisionBefore = await revision();
   const fault = inject(t, { effect: 'staleList', resource: 'configmaps' });
   await server.call('DELETE', `${configMaps}/old`);
-  const after = await revision();
+  const revisionAfter = await revision();
   const fieldSelector = 'metadata.name=old';
   const countListed = async (query: Record<string, string>) =>
     (await server.call('GET', configMaps, { query: { ...query, fieldSelector } })).at('items.length');
   const resourceVersionMatch = 'NotOlderThan';
   t.equal(await countListed({ resourceVersion: '0', limit: '500' }), 1);
   t.equal(await countListed({ resourceVersion: revisionBefore, resourceVersionMatch }), 1);
-  t.equal(await countListed({ resourceVersion: after, resourceVersionMatch }), 0, 'never older than requested');
+  t.equal(await countListed({ resourceVersion: revisionAfter, resourceVersionMatch }), 0, 'never older than requested');
   t.equal(await countListed({}), 0, 'a consistent list is current');
   t.match(fault.warnings, [/without a resourceVersion/]);
   t.match(inject(t, { effect: 'staleList', revision: 1e9 }).warnings, [/^lists are current until/]);
@@ -263,6 +263,6 @@ async function testStaleLists(t: Test): Promise<void> {
   await eventually('the events', () => stale.events.length === 3 && consistent.events.length > 0);
   for (const watch of [stale, consistent]) watch.stop();
   t.strictSame(stale.summaries(), ['ADDED old', 'BOOKMARK undefined', 'DELETED old']);
-  t.ok(Number(pick(stale.events[1]?.object, 'metadata.resourceVersion')) < Number(after));
+  t.ok(Number(pick(stale.events[1]?.object, 'metadata.resourceVersion')) < Number(revisionAfter));
   t.strictSame(consistent.summaries(), ['BOOKMARK undefined']);
 }

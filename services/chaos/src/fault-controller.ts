@@ -211,7 +211,7 @@ export class FaultController {
         refusal = error;
       }
     }
-    const { status, afterMs, inject: stillDue } = planObject(planInput());
+    const { status, recheckAfterMs, inject: stillDue } = planObject(planInput());
     if (refusal !== undefined && stillDue !== undefined) {
       // The engine rejected the fault without recording it. Retry if the reason is temporary.
       const isTemporary = refusal.code === 'unavailable';
@@ -231,7 +231,7 @@ export class FaultController {
       ...(record === undefined ? {} : this.#statusOf(record)),
     });
     if (stillDue !== undefined) return { requeueAfterMs: 0 };
-    return afterMs === undefined ? undefined : { requeueAfterMs: afterMs };
+    return recheckAfterMs === undefined ? undefined : { requeueAfterMs: recheckAfterMs };
   }
 
   #statusOf(record: FaultRecord): FaultObjectStatus {

@@ -20,7 +20,7 @@ export interface ObjectPlan {
   /** The zero-based index of the injection that is due now (a schedule can repeat a fault), or undefined. */
   readonly inject: number | undefined;
   /** The delay until the next check. */
-  readonly afterMs: number | undefined;
+  readonly recheckAfterMs: number | undefined;
   readonly status: {
     readonly phase: FaultPhase;
     readonly message: string;
@@ -46,7 +46,7 @@ export function planObject({ uid, createdAtMs, schedule, status, records, nowMs 
   const record = records.find(({ object }) => object === injectionKey(uid, injections - 1));
   const currentPhase = phaseOf(record, status);
   const active = record?.state === 'active' || record?.state === 'injecting';
-  const wait = { inject: undefined, afterMs: undefined, status: { ...currentPhase, record } };
+  const wait = { inject: undefined, recheckAfterMs: undefined, status: { ...currentPhase, record } };
   if (active || injections >= schedule.times) return wait;
   const lastAtMs = record?.injectedAtMs ?? Date.parse(status.injectedAt ?? '');
   const dueAtMs =
@@ -55,9 +55,9 @@ export function planObject({ uid, createdAtMs, schedule, status, records, nowMs 
       : (Number.isNaN(lastAtMs) ? nowMs : lastAtMs) + schedule.everyMs;
   if (dueAtMs <= nowMs) return { ...wait, inject: injections };
   const leftMs = dueAtMs - nowMs;
-  if (injections > 0) return { ...wait, afterMs: leftMs };
+  if (injections > 0) return { ...wait, recheckAfterMs: leftMs };
   const message = `will be injected ${formatDuration(schedule.startAfterMs)} after the object is created`;
-  return { inject: undefined, afterMs: leftMs, status: { phase: 'Pending', message, record } };
+  return { inject: undefined, recheckAfterMs: leftMs, status: { phase: 'Pending', message, record } };
 }
 
 function phaseOf(

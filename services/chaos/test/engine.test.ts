@@ -182,17 +182,17 @@ t.test('a restarted engine continues active faults, and ends those that expired 
 });
 
 t.test('after a crash at any point of an injection, the restarted engine can heal everything', async (t) => {
-  for (let afterMs = 0; afterMs <= 60; afterMs += 3) {
+  for (let crashAfterMs = 0; crashAfterMs <= 60; crashAfterMs += 3) {
     await inCluster(async (cluster) => {
       const groups = [['etcd-raft-0'], ['etcd-raft-1', 'etcd-raft-2']];
       cluster.engine.inject({ kind: 'partition', groups }, fromCommand).catch(() => undefined);
-      await cluster.wait(afterMs);
+      await cluster.wait(crashAfterMs);
       cluster.crashEngine();
       await cluster.startEngine();
       await cluster.wait(5_000);
       await cluster.engine.heal();
-      if (!isHealthy(cluster)) t.fail(`killed after ${afterMs} ms: something stays broken`);
-    }, afterMs + 1);
+      if (!isHealthy(cluster)) t.fail(`killed after ${crashAfterMs} ms: something stays broken`);
+    }, crashAfterMs + 1);
   }
   t.pass('nothing stays broken, whenever the engine is killed');
 });
@@ -297,22 +297,22 @@ t.test('a fault of the API survives restarts, reaches a new apiserver, and adds 
   await inCluster(async (cluster) => {
     const record = await cluster.engine.inject({ ...conflicts, duration: '1m' }, fromCommand);
     t.match(record, { state: 'active', hits: 0, targets: ['apiserver-0'] });
-    const totalAfter = async (name: string, hits: number) => {
+    const setHitsAndReadTotal = async (name: string, hits: number) => {
       await cluster.waitUntil(() => cluster.of(name).hits.has(record.id));
       cluster.of(name).hits.set(record.id, hits);
       await cluster.wait(2_000);
       return cluster.engine.find(record.id)?.hits;
     };
-    t.equal(await totalAfter('apiserver-0', 2), 2);
+    t.equal(await setHitsAndReadTotal('apiserver-0', 2), 2);
     cluster.crash('apiserver-0');
     await cluster.startComponent('apiserver-0');
-    t.equal(await totalAfter('apiserver-0', 3), 5, 'a restarted apiserver counts from 0');
+    t.equal(await setHitsAndReadTotal('apiserver-0', 3), 5, 'a restarted apiserver counts from 0');
     cluster.crashEngine();
     await cluster.startEngine();
-    t.equal(await totalAfter('apiserver-0', 4), 6, 'a restarted engine counts nothing twice');
+    t.equal(await setHitsAndReadTotal('apiserver-0', 4), 6, 'a restarted engine counts nothing twice');
     await cluster.startComponent('apiserver-1');
     cluster.setNames([...componentNames, 'apiserver-1']);
-    t.equal(await totalAfter('apiserver-1', 1), 7);
+    t.equal(await setHitsAndReadTotal('apiserver-1', 1), 7);
     await cluster.waitUntil(() => stateOf(cluster, record) === 'healed');
     t.strictSame([...cluster.of('apiserver-0').hits, ...cluster.of('apiserver-1').hits], []);
   });

@@ -71,7 +71,7 @@ t.test('scheduled faults are injected when they are due, once each time', async 
       1_000,
     ],
   ];
-  for (const [name, situation, inject, afterMs] of rows) t.match(plan(situation), { inject, afterMs }, name);
+  for (const [name, situation, inject, recheckAfterMs] of rows) t.match(plan(situation), { inject, recheckAfterMs }, name);
 });
 
 t.test('the phase shows the result of the last injection', async (t) => {

@@ -42,21 +42,21 @@ t.test(
   'after the first response of a Service, a request without a Ready node counts as failed',
   async (t) => {
     const { simulation, nodes, failures, verdict } = createVerdict();
-    const statusAfter = async (ms: number) => {
+    const advanceAndGetStatus = async (ms: number) => {
       await simulation.run({ untilMs: simulation.nowMs + ms });
       const { requests, failed, isWell } = verdict.status();
       return { asked: requests > 0, failed: failed > 0, isWell };
     };
     await verdict.start();
     t.strictSame(
-      await statusAfter(1_000),
+      await advanceAndGetStatus(1_000),
       { asked: false, failed: false, isWell: false },
       'nothing is counted before the first successful request',
     );
     nodes.add('10.0.0.1');
-    t.strictSame(await statusAfter(1_000), { asked: true, failed: false, isWell: true });
+    t.strictSame(await advanceAndGetStatus(1_000), { asked: true, failed: false, isWell: true });
     nodes.clear();
-    t.strictSame(await statusAfter(1_000), { asked: true, failed: true, isWell: false });
+    t.strictSame(await advanceAndGetStatus(1_000), { asked: true, failed: true, isWell: false });
     t.ok(failures.count(2_000, 3_000) > 0);
     t.equal(verdict.status().lastFailure, 'no node is Ready');
     await verdict.stop();
@@ -71,28 +71,28 @@ t.test('ten seconds without a response are a violation if the Service has ready 
     readyEndpoints: () => readyEndpoints,
   });
   for (const node of ['10.0.0.1', '10.0.0.2']) nodes.add(node);
-  const outageAfter = async (ms: number) => {
+  const advanceAndGetOutage = async (ms: number) => {
     await simulation.run({ untilMs: simulation.nowMs + ms });
     return verdict.status().outageMs;
   };
   await verdict.start();
   down.add('10.0.0.1');
   t.equal(
-    await outageAfter(60_000),
+    await advanceAndGetOutage(60_000),
     undefined,
     'one of two proxies is killed: every second request succeeds',
   );
   t.ok(verdict.status().failed > 500);
   down.add('10.0.0.2');
-  t.equal(await outageAfter(9_000), undefined, 'an outage below 10 s is not a violation');
+  t.equal(await advanceAndGetOutage(9_000), undefined, 'an outage below 10 s is not a violation');
   down.delete('10.0.0.2');
-  await outageAfter(1_000);
+  await advanceAndGetOutage(1_000);
   down.add('10.0.0.2');
   readyEndpoints = 0;
-  t.equal(await outageAfter(60_000), undefined, 'no pod is ready');
+  t.equal(await advanceAndGetOutage(60_000), undefined, 'no pod is ready');
   readyEndpoints = 2;
-  t.ok(((await outageAfter(12_000)) ?? 0) > 10_000, 'both proxies are stopped');
+  t.ok(((await advanceAndGetOutage(12_000)) ?? 0) > 10_000, 'both proxies are stopped');
   down.clear();
-  t.ok(((await outageAfter(5_000)) ?? 0) > 10_000, 'the violation is still reported after the recovery');
+  t.ok(((await advanceAndGetOutage(5_000)) ?? 0) > 10_000, 'the violation is still reported after the recovery');
   await verdict.stop();
 });

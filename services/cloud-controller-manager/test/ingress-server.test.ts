@@ -26,7 +26,7 @@ const echoRequest: RequestListener = async (request, response) => {
  * backend refuses connections.
  */
 async function startIngress(
-  t: { teardown(after: () => void): void },
+  t: { teardown(cleanUp: () => void): void },
   serve = echoRequest,
   isStrict = false,
 ): Promise<number> {

@@ -30,8 +30,8 @@ const table: readonly (readonly [schedule: string, zone: string, after: string, 
   ['15 10 * * *', 'Asia/Kolkata', '2026-01-01T00:00', '2026-01-01T04:45'],
 ];
 t.test('schedules are parsed as in crontab(5) and Kubernetes', async (t) => {
-  for (const [schedule, zone, after, expectedNextRun] of table)
-    t.equal(iso(parseSchedule(schedule, zone).next(Date.parse(`${after}Z`))), expectedNextRun, `${schedule} ${zone}`);
+  for (const [schedule, zone, startTime, expectedNextRun] of table)
+    t.equal(iso(parseSchedule(schedule, zone).next(Date.parse(`${startTime}Z`))), expectedNextRun, `${schedule} ${zone}`);
   for (const bad of [
     '* * * *',
     '60 * * * *',

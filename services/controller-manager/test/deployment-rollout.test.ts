@@ -150,7 +150,7 @@ t.test('a broken image leads to ProgressDeadlineExceeded, and a rollback recover
 });
 
 t.test('revisions are exact 64-bit integers; an invalid one counts as 0', async (t) => {
-  for (const [oldRevision, after] of [
+  for (const [oldRevision, expectedRevision] of [
     ['9007199254740993', '9007199254740994'],
     ['1234567890123456789', '1234567890123456790'],
     ['many', '1'],
@@ -166,7 +166,7 @@ t.test('revisions are exact 64-bit integers; an invalid one counts as 0', async 
     await cluster.patch(replicaSetKind, old?.metadata.name ?? '', { metadata: { annotations } });
     await cluster.patch(deploymentKind, 'web', { spec: { paused: false } });
     await cluster.waitUntil('rolled', () => isDone(cluster));
-    t.equal((await get(cluster)).metadata.annotations?.['deployment.kubernetes.io/revision'], after, oldRevision);
+    t.equal((await get(cluster)).metadata.annotations?.['deployment.kubernetes.io/revision'], expectedRevision, oldRevision);
   }
 });
 
@@ -247,10 +247,10 @@ t.test('scaling during a stuck rollout changes both sets in proportion', async (
   t.strictSame(await sizes(), [8, 4]);
   await cluster.patch(deploymentKind, 'web', { spec: { replicas: 20 } });
   await cluster.advance(20_000);
-  const after = await sizes();
+  const scaledSizes = await sizes();
   // The total of 20 + 2 is distributed 8 : 4, then the rollout continues as far as availability allows.
-  t.equal(after.reduce((sum, size) => sum + size, 0) <= 22, true, String(after));
-  t.ok((after[0] ?? 0) >= 14 && (after[1] ?? 0) >= 4, String(after));
+  t.equal(scaledSizes.reduce((sum, size) => sum + size, 0) <= 22, true, String(scaledSizes));
+  t.ok((scaledSizes[0] ?? 0) >= 14 && (scaledSizes[1] ?? 0) >= 4, String(scaledSizes));
 });
 
 t.test('a Deployment adopts matching ReplicaSets without an owner', async (t) => {

@@ -203,7 +203,7 @@ t.test('a log of another format is refused with instructions', async (t) => {
 });
 
 t.test('a log of a newer version is not reported as damaged, and stays unchanged', async (t) => {
-  const { openError, bytesBefore, after } = await simulated(1, async (world) => {
+  const { openError, bytesBefore, bytesAfter } = await simulated(1, async (world) => {
     const { wal } = await openWal(world);
     await wal.append({ entries: [entry(1)] });
     await wal.close();
@@ -219,8 +219,8 @@ t.test('a log of a newer version is not reported as damaged, and stays unchanged
       () => undefined,
       (error: unknown) => error,
     );
-    return { openError, bytesBefore: bytes, after: await world.disk.readFile(segment) };
+    return { openError, bytesBefore: bytes, bytesAfter: await world.disk.readFile(segment) };
   });
   t.match(openError, { name: 'NewerFormatError', message: /wal was written by a newer version .*format 3; / });
-  t.strictSame(Buffer.from(after), bytesBefore);
+  t.strictSame(Buffer.from(bytesAfter), bytesBefore);
 });

@@ -125,10 +125,10 @@ await t.test('an incident stays readable under the same ID after its steps have 
   await advanceSeconds(15);
   const stepsPart = (await queryHistory<HistoryStatus>('status')).parts.find(({ name }) => name === 'steps');
   t.ok((stepsPart?.oldestMs ?? 0) > incidentBefore.startMs, 'its steps are gone');
-  const after = await queryHistory<Incident>('incident', { id: 1 });
+  const incidentAfter = await queryHistory<Incident>('incident', { id: 1 });
   // The duration of its outage kept growing until the steps expired.
-  t.strictSame(after, { ...incidentBefore, state: 'unknown', effect: after.effect, freshness: after.freshness });
-  t.strictSame(after.effect?.timelines, incidentBefore.effect?.timelines);
+  t.strictSame(incidentAfter, { ...incidentBefore, state: 'unknown', effect: incidentAfter.effect, freshness: incidentAfter.freshness });
+  t.strictSame(incidentAfter.effect?.timelines, incidentBefore.effect?.timelines);
   await t.rejects(queryHistory('incident', { id: 2 }), {
     code: 'notFound',
     message: 'there is no incident 2',

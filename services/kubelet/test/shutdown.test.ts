@@ -6,7 +6,7 @@ import { virtualKubelet } from './virtual-kubelet.js';
  * Tests graceful node shutdown (KEP-2000) with a grace period of 30 s, of which the last 10 s are for
  * critical pods.
  */
-const stopsAfter = (value: string) => ({ 'hollow.kubelab.dev/stop-delay': value });
+const stopDelayAnnotation = (value: string) => ({ 'hollow.kubelab.dev/stop-delay': value });
 const conditionOf = (pod: Pod | undefined, type: string) =>
   pod?.status?.conditions?.find((condition) => condition.type === type);
 
@@ -14,9 +14,9 @@ t.test(
   'shutdown marks the node NotReady, stops critical pods last, and sets the reason on each pod',
   async (t) => {
     const kubelet = virtualKubelet();
-    kubelet.add('web', {}, stopsAfter('5s'));
-    kubelet.add('hasty', { terminationGracePeriodSeconds: 1 }, stopsAfter('60s'));
-    kubelet.add('critical', { priority: 2_000_000_000 }, stopsAfter('2s'));
+    kubelet.add('web', {}, stopDelayAnnotation('5s'));
+    kubelet.add('hasty', { terminationGracePeriodSeconds: 1 }, stopDelayAnnotation('60s'));
+    kubelet.add('critical', { priority: 2_000_000_000 }, stopDelayAnnotation('2s'));
     await kubelet.advanceTime(1_000);
     let done = false;
     void kubelet.shutdown.run().then(() => {
@@ -56,7 +56,7 @@ t.test(
 
 t.test('a pod that ignores SIGTERM is killed after the grace period for regular pods', async (t) => {
   const kubelet = virtualKubelet();
-  kubelet.add('deaf', { terminationGracePeriodSeconds: 3600 }, stopsAfter('3600s'));
+  kubelet.add('deaf', { terminationGracePeriodSeconds: 3600 }, stopDelayAnnotation('3600s'));
   await kubelet.advanceTime(1_000);
   const startedMs = kubelet.simulation.nowMs;
   let tookMs = 0;

@@ -81,9 +81,9 @@ function parseInputs(pairs: unknown, endUs: number): TimedInput[] {
   if (pairs.length > limits.inputsMax) throw tooLarge(`${limits.inputsMax} inputs`);
   let atUs = 0;
   return pairs.map((pair: unknown) => {
-    const [afterUs, input]: unknown[] = Array.isArray(pair) ? pair : [];
-    if (!isCount(afterUs) || !isInput(input) || atUs + afterUs > endUs) throw damaged();
-    atUs += afterUs;
+    const [delayUs, input]: unknown[] = Array.isArray(pair) ? pair : [];
+    if (!isCount(delayUs) || !isInput(input) || atUs + delayUs > endUs) throw damaged();
+    atUs += delayUs;
     return { atUs, input };
   });
 }

@@ -53,7 +53,7 @@ export function adaptServices(keys: BackupKeys, { network }: RestoreTarget): str
     if (spec === undefined || parseIp(spec.clusterIP ?? '') === undefined) return undefined;
     const serviceKey = `${metadata.namespace}/${metadata.name}`;
     const oldIps = spec.clusterIPs ?? [spec.clusterIP ?? ''];
-    const after = oldIps.map((address) => {
+    const newIps = oldIps.map((address) => {
       const newIp = isStillValid(address) ? address : remapAddress(ranges, address);
       if (newIp === undefined)
         throw new UsageError(
@@ -67,8 +67,8 @@ export function adaptServices(keys: BackupKeys, { network }: RestoreTarget): str
     if (oldIps.every(isStillValid)) return undefined;
     movedCount += 1;
     for (const address of oldIps) keys.delete(`${allocationPrefix}${address}`);
-    for (const address of after) keys.put(`${allocationPrefix}${address}`, serviceKey);
-    Object.assign(spec, { clusterIP: after[0], clusterIPs: after });
+    for (const address of newIps) keys.put(`${allocationPrefix}${address}`, serviceKey);
+    Object.assign(spec, { clusterIP: newIps[0], clusterIPs: newIps });
     moveLoadBalancer(service, balancers);
     return undefined;
   });

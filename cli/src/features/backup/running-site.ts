@@ -132,7 +132,7 @@ export class RunningClusterDriver implements RestoreDriver {
     // A backup of another version also restarts the apiservers, which create their built-in objects at start.
     const { isOfThisVersion, minors } = this.#backup;
     const restarted =
-      isOfThisVersion && minors.saved === minors.after ? elected : [...apiservers, ...elected];
+      isOfThisVersion && minors.saved === minors.newMinor ? elected : [...apiservers, ...elected];
     this.#awaited = [...apiservers, ...elected, ...(killsPods ? this.#nodes : [])];
     await Promise.all([
       this.#control('restart', restarted, {
@@ -147,8 +147,8 @@ export class RunningClusterDriver implements RestoreDriver {
   }
 
   async resume(revision: number): Promise<void> {
-    const { oldMinor, after } = this.#backup.minors;
-    if (after !== oldMinor) await this.#changeVersion(after);
+    const { oldMinor, newMinor } = this.#backup.minors;
+    if (newMinor !== oldMinor) await this.#changeVersion(newMinor);
     const members = Object.keys(storeMembers(this.#knownCluster.cluster));
     await this.#control(this.#hasContainers ? 'restart' : 'start', members, {
       text: 'starts the restored etcd members',

@@ -15,7 +15,7 @@ import type { BackupKeys } from './stored-objects.js';
 export interface MinorVersions {
   readonly saved: number;
   readonly oldMinor: number;
-  readonly after: number;
+  readonly newMinor: number;
 }
 
 /**
@@ -37,12 +37,12 @@ export function restoredMinorVersions(
   }
   // `isStrict` is false if the user has not chosen a version explicitly.
   const mayAdoptVersion = cluster.containers === true && cluster.kubernetesVersion?.isStrict === false;
-  return { saved, oldMinor, after: mayAdoptVersion && isFromOtherCluster(keys, caPem) ? saved : oldMinor };
+  return { saved, oldMinor, newMinor: mayAdoptVersion && isFromOtherCluster(keys, caPem) ? saved : oldMinor };
 }
 
-export function versionNotes({ saved, oldMinor, after }: MinorVersions): string[] {
-  if (saved < after) return [`the objects are upgraded from Kubernetes 1.${saved} to 1.${after}`];
-  if (after === oldMinor) return [];
+export function versionNotes({ saved, oldMinor, newMinor }: MinorVersions): string[] {
+  if (saved < newMinor) return [`the objects are upgraded from Kubernetes 1.${saved} to 1.${newMinor}`];
+  if (newMinor === oldMinor) return [];
   return [
     `this cluster switches to the backup's Kubernetes 1.${saved}; ` +
       `to upgrade it later, set ${versionVariable}=1.${oldMinor}`,

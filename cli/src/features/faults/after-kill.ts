@@ -22,7 +22,7 @@ const waitMaxMs = 15_000;
  * which gives less exact times.
  */
 const historyTimeout = { timeoutMs: 3_000 };
-const afterTakeoverMs = 300;
+const extraProbeMs = 300;
 
 /**
  * Reports what happens when a component is killed: who takes over its role, whether writes to etcd fail, and
@@ -60,7 +60,7 @@ export async function prepareReport(
       };
       if (hasSuccessor) await pollUntil(({ succession }) => succession !== undefined);
       // Keeps probing for a moment, so that writes to the new leader are measured too.
-      if (probe !== undefined) await world.timers.sleep(afterTakeoverMs);
+      if (probe !== undefined) await world.timers.sleep(extraProbeMs);
       writes ??= await probe?.stop();
       return pollUntil(({ back }) => back !== undefined);
     };

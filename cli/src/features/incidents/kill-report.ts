@@ -1,7 +1,7 @@
 import type { FailoverReport } from '@kubelab/chaos';
 import {
   exitStepsOf,
-  handoverAfter,
+  findHandover,
   type QueryHistory,
   referenceText,
   formatSeconds,
@@ -47,7 +47,7 @@ function reportOf(incident: Incident, kill: IncidentStep): KillReport {
   const handovers = incident.subjects.flatMap((subject) => {
     const exits = exitStepsOf(incident, componentOf(subject) ?? '');
     const exit = exits.find(({ causes }) => causes.some(({ step }) => step === kill.number));
-    return exit === undefined ? [] : [handoverAfter(incident, exit)];
+    return exit === undefined ? [] : [findHandover(incident, exit)];
   });
   const takeovers = [...new Set(handovers.flatMap(({ succession }) => succession ?? []))];
   const election = takeovers.find(({ kind }) => kind === 'raft.elected');

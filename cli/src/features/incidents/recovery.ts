@@ -1,7 +1,7 @@
 import {
   exitStepsOf,
   findLatestIncident,
-  handoverAfter,
+  findHandover,
   type QueryHistory,
   referenceText,
   formatSeconds,
@@ -34,8 +34,8 @@ export async function lastExitMs(queryHistory: QueryHistory, victim: string): Pr
   return (incident && exitStepsOf(incident, victim).at(-1)?.timeMs) ?? 0;
 }
 
-export function restartText(victim: string, after: string): string {
-  return `${victim} was started again and is ready after ${after}`;
+export function restartText(victim: string, elapsedText: string): string {
+  return `${victim} was started again and is ready after ${elapsedText}`;
 }
 
 /** Reads the incident of the victim's first exit after `earlierMs`. Throws NoHistoryError if none appears. */
@@ -52,7 +52,7 @@ export function recoveryFromIncident(
       return { source: 'history-0 has not recorded the kill yet' };
     }
     if (incident.isStale) throw new NoHistoryError('history-0 cannot store new steps');
-    const { fromMs, succession, back } = handoverAfter(incident, exit);
+    const { fromMs, succession, back } = findHandover(incident, exit);
     return {
       succession: succession && successionText(succession, fromMs),
       back: back && restartText(victim, formatSeconds(back.timeMs - fromMs)),
@@ -77,12 +77,12 @@ export function recoveryFromStatus(
       ? "history-0 could not report the exact times; 'kubelab status' shows its state"
       : 'these times come from polling the components';
     const otherProcesses = components.filter(isNew);
-    const after = `at most ${formatSeconds(elapsedMs())}`;
+    const elapsedText = `at most ${formatSeconds(elapsedMs())}`;
     const successor = otherProcesses.find(({ kind, role }) => kind === victim.kind && role === victim.role);
     const verb = victim.role === 'leader' ? 'leads' : 'is active';
-    if (successor !== undefined) succession ??= `${successor.name} ${verb} after ${after}`;
+    if (successor !== undefined) succession ??= `${successor.name} ${verb} after ${elapsedText}`;
     if (otherProcesses.some(({ name, ready }) => name === victim.name && ready))
-      back ??= restartText(victim.name, after);
+      back ??= restartText(victim.name, elapsedText);
     return { succession, back, source };
   };
 }

@@ -27,14 +27,14 @@ export async function changeKubeconfig(
     await takeLock(lock, timers);
     try {
       const oldText = await readText(disk, target);
-      const after = applyChange(path, oldText ?? '', change);
+      const newText = applyChange(path, oldText ?? '', change);
       const old = oldText === undefined ? undefined : await stat(target);
       const mode = old === undefined ? privateMode : old.mode & 0o777;
       const isPublic = (mode & readableByOthers) !== 0;
-      if (after === undefined || after === oldText) return { isPublic };
+      if (newText === undefined || newText === oldText) return { isPublic };
       if (backup && oldText !== undefined)
         await disk.writeFileAtomic(`${target}.before-kubelab`, oldText, { mode: privateMode });
-      await disk.writeFileAtomic(target, after, { mode });
+      await disk.writeFileAtomic(target, newText, { mode });
       // Keeps the owner. Under sudo the file would otherwise belong to root, and be unreadable to the user.
       if (old !== undefined && process.getuid?.() === 0) await chown(target, old.uid, old.gid);
       return { isPublic };

@@ -56,7 +56,7 @@ export async function* newPages(
   position: string,
   { timers, note }: FollowOptions,
 ): AsyncGenerator<LogResponse> {
-  let after = position;
+  let cursor = position;
   let isWaiting = false;
   const startWaiting = (reason: string) => {
     if (!isWaiting) note(`${reason}. Waiting for it.`);
@@ -65,7 +65,7 @@ export async function* newPages(
   for (;;) {
     // A timer reports an outage early, because a request waits long for a connection before it fails.
     const noticeTimer = timers.setTimeout(() => startWaiting('history-0 is not responding'), noticeDelayMs);
-    const response = await queryLogs({ ...filter, after, limit: pageLinesMax })
+    const response = await queryLogs({ ...filter, after: cursor, limit: pageLinesMax })
       .finally(() => noticeTimer.cancel())
       .catch((error: unknown) => {
         if (!isOutage(error)) throw error;
@@ -75,7 +75,7 @@ export async function* newPages(
     if (isWaiting && response !== undefined) note('history-0 is responding again');
     isWaiting = response === undefined;
     if (response !== undefined) {
-      after = response.position;
+      cursor = response.position;
       yield response;
     }
     if ((response?.lines.length ?? 0) < busyLines) await timers.sleep(pollMs);

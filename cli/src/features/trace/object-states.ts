@@ -108,13 +108,13 @@ export async function statesOf(sources: Sources): Promise<ObjectStates> {
     followsGap = false;
   }
   const isDeletionMissing = sources.currentEntry === null && states.at(-1)?.change?.type !== 'deleted';
-  const after = followsGap ? 'later writes are missing' : undefined;
+  const trailingGapNote = followsGap ? 'later writes are missing' : undefined;
   return {
     states,
     before: states[0]?.version === 1 ? undefined : missingHistoryReason(sources),
     after: isDeletionMissing
       ? 'the object no longer exists, but no apiserver has reported its deletion'
-      : after,
+      : trailingGapNote,
   };
 }
 

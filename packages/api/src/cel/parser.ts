@@ -139,11 +139,11 @@ class Parser {
   #unary(): Expr {
     const firstToken = this.#token;
     if (!this.#is('!') && !this.#is('-')) return this.#member(this.#primary());
-    const after = this.#tokens[this.#tokenIndex + 1];
-    if (firstToken.text === '-' && after?.type === 'literal' && isNumber(after.value)) {
+    const nextToken = this.#tokens[this.#tokenIndex + 1];
+    if (firstToken.text === '-' && nextToken?.type === 'literal' && isNumber(nextToken.value)) {
       this.#take();
       this.#take();
-      const value = after.value;
+      const value = nextToken.value;
       return this.#member({ node: 'const', at: firstToken.at, value: -value });
     }
     let operatorCount = 0;

@@ -18,20 +18,20 @@ interface Span {
  * Obershelp). Common diff libraries would produce different hunks than Kubernetes.
  */
 export function goDifference(old: unknown, current: unknown): string {
-  const [oldLines = [], after = []] = [old, current].map((value) =>
+  const [oldLines = [], newLines = []] = [old, current].map((value) =>
     escapedLikeGo(JSON.stringify(value, null, 1)).split('\n'),
   );
   const hunks: Span[][] = [];
-  for (const change of changedSpans(oldLines, after)) {
+  for (const change of changedSpans(oldLines, newLines)) {
     const previous = hunks.at(-1)?.at(-1);
     if (previous !== undefined && change.oldFrom - previous.oldTo <= 2 * contextLines)
       hunks.at(-1)?.push(change);
     else hunks.push([change]);
   }
-  return hunks.map((changes) => formatHunk(changes, oldLines, after)).join('');
+  return hunks.map((changes) => formatHunk(changes, oldLines, newLines)).join('');
 }
 
-function formatHunk(changes: readonly Span[], oldLines: readonly string[], after: readonly string[]): string {
+function formatHunk(changes: readonly Span[], oldLines: readonly string[], newLines: readonly string[]): string {
   const marked = (mark: string, lines: readonly string[]) => lines.map((line) => `${mark}${line}\n`).join('');
   const { oldFrom = 0, newFrom = 0 } = changes[0] ?? {};
   const { oldTo = 0, newTo = 0 } = changes.at(-1) ?? {};
@@ -42,22 +42,22 @@ function formatHunk(changes: readonly Span[], oldLines: readonly string[], after
   for (const change of changes) {
     text += marked(' ', oldLines.slice(at, change.oldFrom));
     text += marked('-', oldLines.slice(change.oldFrom, change.oldTo));
-    text += marked('+', after.slice(change.newFrom, change.newTo));
+    text += marked('+', newLines.slice(change.newFrom, change.newTo));
     at = change.oldTo;
   }
   return text + marked(' ', oldLines.slice(at, at + trail));
 }
 
-function changedSpans(oldLines: readonly string[], after: readonly string[]): Span[] {
+function changedSpans(oldLines: readonly string[], newLines: readonly string[]): Span[] {
   const changes: Span[] = [];
-  const pending: Span[] = [{ oldFrom: 0, oldTo: oldLines.length, newFrom: 0, newTo: after.length }];
+  const pending: Span[] = [{ oldFrom: 0, oldTo: oldLines.length, newFrom: 0, newTo: newLines.length }];
   let comparisons = 0;
   for (let span = pending.pop(); span !== undefined; span = pending.pop()) {
     if (span.oldFrom === span.oldTo && span.newFrom === span.newTo) continue;
     const cost = (span.oldTo - span.oldFrom) * (span.newTo - span.newFrom);
     const isAffordable = comparisons + cost <= comparisonsMax;
     if (isAffordable) comparisons += cost;
-    const common = (isAffordable ? longestBlock : outerBlock)(oldLines, after, span);
+    const common = (isAffordable ? longestBlock : outerBlock)(oldLines, newLines, span);
     if (common === undefined) changes.push(span);
     else
       pending.push(
@@ -69,14 +69,14 @@ function changedSpans(oldLines: readonly string[], after: readonly string[]): Sp
 }
 
 /** Returns the longest block of common lines, or the first such block if there is a tie. */
-function longestBlock(oldLines: readonly string[], after: readonly string[], span: Span): Span | undefined {
+function longestBlock(oldLines: readonly string[], newLines: readonly string[], span: Span): Span | undefined {
   let [best, bestLength]: [Span | undefined, number] = [undefined, 0];
   // The lengths of the blocks that end in the previous line, by their diagonal.
   const lengths = new Int32Array(span.oldTo - span.oldFrom + span.newTo - span.newFrom);
   for (let oldAt = span.oldFrom; oldAt < span.oldTo; oldAt += 1)
     for (let newAt = span.newFrom; newAt < span.newTo; newAt += 1) {
       const diagonal = newAt - span.newFrom + span.oldTo - oldAt;
-      const length = oldLines[oldAt] === after[newAt] ? (lengths[diagonal] ?? 0) + 1 : 0;
+      const length = oldLines[oldAt] === newLines[newAt] ? (lengths[diagonal] ?? 0) + 1 : 0;
       lengths[diagonal] = length;
       if (length <= bestLength) continue;
       bestLength = length;
@@ -86,12 +86,12 @@ function longestBlock(oldLines: readonly string[], after: readonly string[], spa
 }
 
 /** Returns the common lines at the start or else at the end, which takes linear time. */
-function outerBlock(oldLines: readonly string[], after: readonly string[], span: Span): Span | undefined {
+function outerBlock(oldLines: readonly string[], newLines: readonly string[], span: Span): Span | undefined {
   const { oldFrom, oldTo, newFrom, newTo } = span;
   const lengthMax = Math.min(oldTo - oldFrom, newTo - newFrom);
   let length = 0;
-  while (length < lengthMax && oldLines[oldFrom + length] === after[newFrom + length]) length += 1;
+  while (length < lengthMax && oldLines[oldFrom + length] === newLines[newFrom + length]) length += 1;
   if (length > 0) return { ...span, oldTo: oldFrom + length, newTo: newFrom + length };
-  while (length < lengthMax && oldLines[oldTo - length - 1] === after[newTo - length - 1]) length += 1;
+  while (length < lengthMax && oldLines[oldTo - length - 1] === newLines[newTo - length - 1]) length += 1;
   return length > 0 ? { ...span, oldFrom: oldTo - length, newFrom: newTo - length } : undefined;
 }

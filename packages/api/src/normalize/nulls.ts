@@ -60,10 +60,10 @@ function rewrite(plan: Plan, value: unknown, rewriteObject: Rewrite): unknown {
   let result = plan.nullable.length === 0 ? value : rewriteObject(value, plan.nullable);
   for (const { name, plan: nestedPlan } of plan.below) {
     const oldValue = result[name];
-    const after = oldValue === undefined ? oldValue : rewrite(nestedPlan, oldValue, rewriteObject);
-    if (after === oldValue) continue;
+    const newValue = oldValue === undefined ? oldValue : rewrite(nestedPlan, oldValue, rewriteObject);
+    if (newValue === oldValue) continue;
     if (result === value) result = { ...value };
-    result[name] = after;
+    result[name] = newValue;
   }
   return result;
 }

@@ -59,8 +59,8 @@ function withoutAtomicParts(type: FieldType, field: Field | undefined, set: Fiel
   for (const [element, oldSubset] of Object.entries(set)) {
     const childField = type.is === 'object' ? objectType(type.name).get(element.slice(2)) : undefined;
     const childType = type.is === 'object' ? childField?.type : type.of;
-    const after = childType === undefined ? oldSubset : withoutAtomicParts(childType, childField, oldSubset);
-    if (after !== oldSubset) result = { ...result, [element]: after };
+    const newSubset = childType === undefined ? oldSubset : withoutAtomicParts(childType, childField, oldSubset);
+    if (newSubset !== oldSubset) result = { ...result, [element]: newSubset };
   }
   return result;
 }

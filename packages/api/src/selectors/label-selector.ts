@@ -49,10 +49,10 @@ export function parseLabelSelector(text: string): Requirement[] {
     if (nextToken.type !== 'identifier' && nextToken.type !== '!')
       throw statusErrors.badRequest(`${foundText(nextToken)}, expected: !, identifier, or 'end of string'`);
     requirements.push(parser.requirement());
-    const after = parser.take();
-    if (after.type === 'end') return requirements;
-    if (after.type !== ',')
-      throw statusErrors.badRequest(`${foundText(after)}, expected: ',' or 'end of string'`);
+    const separator = parser.take();
+    if (separator.type === 'end') return requirements;
+    if (separator.type !== ',')
+      throw statusErrors.badRequest(`${foundText(separator)}, expected: ',' or 'end of string'`);
     const following = parser.peek();
     if (following.type !== 'identifier' && following.type !== '!')
       throw statusErrors.badRequest(`${foundText(following)}, expected: identifier after ','`);
@@ -132,9 +132,9 @@ class Parser {
       else if (nextToken.type !== ',' && !(nextToken.type === ')' && mayClose))
         throw parseError(`${foundText(nextToken)}, expected: ',', or identifier`);
       values.add(nextToken.type === 'identifier' ? this.take().text : '');
-      const after = this.take();
-      if (after.type === ')') return [...values];
-      if (after.type !== ',') throw parseError(`${foundText(after)}, expected: ',' or ')'`);
+      const separator = this.take();
+      if (separator.type === ')') return [...values];
+      if (separator.type !== ',') throw parseError(`${foundText(separator)}, expected: ',' or ')'`);
     }
   }
 }

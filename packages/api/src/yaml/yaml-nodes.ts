@@ -123,9 +123,9 @@ class NodeReader {
     this.#scalarIndex += 1;
     const spelling = typeof value === 'string' ? '' : getScalarValue(this.#text, event);
     const isAmbiguous = /^(y|yes|n|no|on|off)$/i.test(spelling) || /_|^[-+]?0[bBOX]|^[-+]0[ox]/.test(spelling);
-    const afterValue = /[ \t]+#(.*)/y;
-    afterValue.lastIndex = style === SCALAR_STYLE_PLAIN ? valueEnd : valueEnd + 1;
-    const comment = isBlock || valueEnd < 0 ? undefined : afterValue.exec(this.#text)?.[1];
+    const commentPattern = /[ \t]+#(.*)/y;
+    commentPattern.lastIndex = style === SCALAR_STYLE_PLAIN ? valueEnd : valueEnd + 1;
+    const comment = isBlock || valueEnd < 0 ? undefined : commentPattern.exec(this.#text)?.[1];
     return { is: 'scalar', line, value, word: isAmbiguous ? spelling : undefined, comment };
   }
 

@@ -160,12 +160,12 @@ const updates: readonly (readonly [kind: string, before: object, after: object, 
   ];
 
 t.test('immutable fields', async (t) => {
-  for (const [kindName, oldObject, after, expectedErrors] of updates) {
+  for (const [kindName, oldObject, newObject, expectedErrors] of updates) {
     const actualErrors = findings(
       kindOf(kindName),
-      { metadata: { name: 'x' }, ...after },
+      { metadata: { name: 'x' }, ...newObject },
       { metadata: { name: 'x' }, ...oldObject },
     );
-    t.strictSame(actualErrors.sort(), [...expectedErrors].sort(), `${kindName} ${JSON.stringify(after).slice(0, 100)}`);
+    t.strictSame(actualErrors.sort(), [...expectedErrors].sort(), `${kindName} ${JSON.stringify(newObject).slice(0, 100)}`);
   }
 });

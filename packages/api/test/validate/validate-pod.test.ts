@@ -320,8 +320,8 @@ t.test('validation of tolerations', async (t) => {
 });
 
 /** Validates an update of a pod's spec. Cuts the long list of mutable fields from the error messages. */
-const updateErrors = (oldSpec: object, after: object) =>
-  findings(podKind, podWith(after), podWith(oldSpec)).map((text) => text.replace(/ than `spec.*/, ''));
+const updateErrors = (oldSpec: object, newSpec: object) =>
+  findings(podKind, podWith(newSpec), podWith(oldSpec)).map((text) => text.replace(/ than `spec.*/, ''));
 const immutableError = 'spec: Forbidden: pod updates may not change fields other';
 
 t.test('a pod update may add tolerations or change tolerationSeconds, but not remove any', async (t) => {

@@ -152,12 +152,12 @@ const rows: readonly Row[] = [
   ],
 ];
 
-for (const [name, resource, oldObject, after, ...expectedErrors] of rows)
+for (const [name, resource, oldObject, newObject, ...expectedErrors] of rows)
   t.test(name, async (t) => {
     const kind = findResourceByName(resource);
     if (kind === undefined) throw new Error(`no kind ${resource}`);
     // A row that expects a status error is validated as an update of the status subresource.
-    const errorPrefixes = findings(kind, after, oldObject, expectedErrors[0]?.startsWith('status.') ? 'status' : '').map(
+    const errorPrefixes = findings(kind, newObject, oldObject, expectedErrors[0]?.startsWith('status.') ? 'status' : '').map(
       (text, index) => text.slice(0, expectedErrors[index]?.length),
     );
     t.strictSame(errorPrefixes, expectedErrors);

@@ -224,9 +224,9 @@ class Search<State, Operation> {
   #place(entryIndex: number): 'yes' | 'no' | 'dead' {
     const entry = this.#entries[entryIndex];
     if (entry === undefined) throw new Error(`no entry ${entryIndex}`);
-    const after = this.#model.step(this.#state, entry.operation);
-    if (after === undefined) return 'no';
-    const key = this.#model.stateKey(after);
+    const nextState = this.#model.step(this.#state, entry.operation);
+    if (nextState === undefined) return 'no';
+    const key = this.#model.stateKey(nextState);
     const unchanged = key === this.#model.stateKey(this.#state);
     const isCompleted = entryIndex < this.#completed;
     if (unchanged && !isCompleted) return 'no';
@@ -241,7 +241,7 @@ class Search<State, Operation> {
     }
     this.#seen.add(configuration);
     this.#frames.push(frame);
-    this.#state = after;
+    this.#state = nextState;
     return 'yes';
   }
 

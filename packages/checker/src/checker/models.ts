@@ -168,12 +168,12 @@ export const txnModel: Model<ReadonlyMap<string, string>, TxnOperation> = {
     if (operation.succeeded !== undefined && operation.succeeded !== matches) return undefined;
     if (operation.found.some(([key, value]) => state.get(key) !== value)) return undefined;
     if (!matches || operation.puts.length === 0) return state;
-    const after = new Map(state);
+    const nextState = new Map(state);
     for (const [key, value] of operation.puts) {
-      if (value === undefined) after.delete(key);
-      else after.set(key, value);
+      if (value === undefined) nextState.delete(key);
+      else nextState.set(key, value);
     }
-    return after;
+    return nextState;
   },
   stateKey: (state) =>
     [...state]

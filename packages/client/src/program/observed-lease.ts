@@ -93,12 +93,12 @@ export class ObservedLease {
     void lead?.(this.#term.ending.signal);
   }
 
-  #loseLease(afterMs: number | undefined): void {
+  #loseLease(expiredAfterMs: number | undefined): void {
     const { telemetry, lease, name } = this.#options;
     telemetry.log.info({ lease }, 'stopped leading');
     // A released Lease is not recorded as lost: the program releases it on a normal shutdown.
     if (this.#lease?.spec?.holderIdentity)
-      recordLeaseLost({ tracer: telemetry.tracer, name: lease, identity: name }, afterMs);
+      recordLeaseLost({ tracer: telemetry.tracer, name: lease, identity: name }, expiredAfterMs);
     this.stop();
   }
 

@@ -77,9 +77,9 @@ export class ConnectionJoiner {
     if (previousHop === undefined || !hasNextHop(previousHop) || roles.indexOf(previousHop.role) <= roles.indexOf(hop.role))
       return [hop];
     // Source ports are reused, so the two hops must also overlap in time.
-    const afterMs = hop.startMs - previousHop.startMs;
+    const startOffsetMs = hop.startMs - previousHop.startMs;
     const isDuring =
-      afterMs > -clockSkewMs && (previousHop.outcome === 'open' || afterMs < previousHop.durationMs + clockSkewMs);
+      startOffsetMs > -clockSkewMs && (previousHop.outcome === 'open' || startOffsetMs < previousHop.durationMs + clockSkewMs);
     if (!isDuring) return [hop];
     // An immediate reset looks like a refusal to the sender, but this hop proves that the attempt arrived.
     const attempts = previousHop.attempts.map((attempt) =>

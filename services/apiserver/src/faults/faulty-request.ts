@@ -72,7 +72,7 @@ export class FaultyRequest {
   }
 
   /** Called with the response before it is sent. Returns the reply for the transport. */
-  async after(response: ApiReply): Promise<ApiReply> {
+  async beforeResponse(response: ApiReply): Promise<ApiReply> {
     let isLost = false;
     for (const observer of this.#observers)
       if ((await observer.answer?.(this.request, observedResponse(this.#call, response))) === 'lose')

@@ -44,7 +44,7 @@ export class EventWindow {
     return this.#events;
   }
 
-  after(revision: number): readonly CacheEvent[] {
+  eventsAfter(revision: number): readonly CacheEvent[] {
     // Search from the end, because most lists request a recent revision.
     let firstIndex = this.#events.length;
     while ((this.#events[firstIndex - 1]?.revision ?? 0) > revision) firstIndex -= 1;

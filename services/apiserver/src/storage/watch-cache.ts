@@ -170,7 +170,7 @@ export class WatchCache implements FeedListener {
     if (!isInWindow || this.#undecodable.size > 0) return undefined;
     const scope = namespace === '' ? undefined : namespace;
     const prefix = collectionPrefixText(this.kind, scope);
-    return undoEvents(this.#objects.slice(prefix, after), this.#window.after(revision), { prefix, after });
+    return undoEvents(this.#objects.slice(prefix, after), this.#window.eventsAfter(revision), { prefix, after });
   }
 
   /**

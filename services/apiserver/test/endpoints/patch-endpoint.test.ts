@@ -266,8 +266,8 @@ for (const row of rows) {
     t.equal(response.code, row.code, response.text);
     if (row.message !== undefined) t.match(response.at('message'), row.message);
     if (row.code >= 400) t.equal(response.at('code'), row.code);
-    const after = await call('GET', `${configMapsPath}/a`);
-    t.strictSame(after.at('data') ?? {}, row.data ?? { k: '1' }, 'the stored data');
+    const storedConfigMap = await call('GET', `${configMapsPath}/a`);
+    t.strictSame(storedConfigMap.at('data') ?? {}, row.data ?? { k: '1' }, 'the stored data');
   });
 }
 

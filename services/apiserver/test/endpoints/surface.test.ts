@@ -108,8 +108,8 @@ t.test('the API surface', async (t) => {
       headers: merge,
     });
     t.match(patched.json, { apiVersion: 'autoscaling/v1', spec: { ...spec, maxReplicas: 4 } });
-    const after = await call('GET', `${autoscalers('v2')}/h`);
-    t.match(after.at('spec'), { maxReplicas: 4, behavior }, 'fields that v1 lacks are kept');
+    const updatedHpa = await call('GET', `${autoscalers('v2')}/h`);
+    t.match(updatedHpa.at('spec'), { maxReplicas: 4, behavior }, 'fields that v1 lacks are kept');
     t.equal((await call('GET', autoscalers('v1'))).at('apiVersion'), 'autoscaling/v1');
     const wrong = await call('PATCH', `${autoscalers('v1')}/h`, {
       body: { apiVersion: 'autoscaling/v2', kind: 'HorizontalPodAutoscaler', metadata: { name: 'h' } },

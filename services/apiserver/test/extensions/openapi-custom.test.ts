@@ -104,11 +104,11 @@ t.test('a CRD appears in the v2 document, as JSON and protobuf, until the CRD is
     'the built-in paths stay',
   );
 
-  const after = await binary();
-  t.ok(Buffer.from(after.bytes).subarray(0, documentBefore.bytes.length).equals(Buffer.from(documentBefore.bytes)));
-  t.ok(Buffer.from(after.bytes).subarray(documentBefore.bytes.length).includes(schemaName));
-  t.not(after.headers.etag, documentBefore.headers.etag);
-  t.equal((await binary()).headers.etag, after.headers.etag, 'the ETag is stable');
+  const documentAfter = await binary();
+  t.ok(Buffer.from(documentAfter.bytes).subarray(0, documentBefore.bytes.length).equals(Buffer.from(documentBefore.bytes)));
+  t.ok(Buffer.from(documentAfter.bytes).subarray(documentBefore.bytes.length).includes(schemaName));
+  t.not(documentAfter.headers.etag, documentBefore.headers.etag);
+  t.equal((await binary()).headers.etag, documentAfter.headers.etag, 'the ETag is stable');
 
   await call('DELETE', `${definitions}/${name}`);
   await eventually('the definition is removed', async () => (await definitionOf(schemaName)) === undefined);

@@ -121,11 +121,11 @@ async function patchAndVerify(
   const bytes = new TextEncoder().encode(JSON.stringify(body));
   const headers = { 'content-type': type };
   const response = await send(server, { method: 'PATCH', path, body: bytes, headers, query });
-  const after = await send(server, { method: 'GET', path });
+  const storedAfter = await send(server, { method: 'GET', path });
   const expectedState = response.code < 300 && query.dryRun === undefined ? response : storedBefore;
-  if (!deepEqual(after.json, expectedState.json))
+  if (!deepEqual(storedAfter.json, expectedState.json))
     throw new Error(
-      `answered ${response.code} ${response.text}\n stored ${after.text}\n before ${storedBefore.text}`,
+      `answered ${response.code} ${response.text}\n stored ${storedAfter.text}\n before ${storedBefore.text}`,
     );
 }
 

@@ -170,8 +170,8 @@ function podMetrics(
   return { rescheduleMs: null, text: ['there are still fewer ready pods than before', ...text] };
 }
 
-function leaderText(before: string | undefined, after: readonly string[]): string {
-  const newLeaders = after.filter((name, index) => index > 0 || name !== before);
+function leaderText(before: string | undefined, laterLeaders: readonly string[]): string {
+  const newLeaders = laterLeaders.filter((name, index) => index > 0 || name !== before);
   if (newLeaders.length === 0) return before === undefined ? '' : `; ${before} is still the leader`;
   return `; leaders: ${[before ?? 'none', ...newLeaders].join(', then ')}`;
 }

@@ -246,9 +246,9 @@ class UpstreamPool {
     return upstream;
   }
 
-  #nextAddress(after: Address): Address {
+  #nextAddress(currentAddress: Address): Address {
     const addresses = this.#apiservers;
-    return addresses[addresses.findIndex((address) => isSameAddress(address, after)) + 1] ?? addresses[0] ?? after;
+    return addresses[addresses.findIndex((address) => isSameAddress(address, currentAddress)) + 1] ?? addresses[0] ?? currentAddress;
   }
 
   #nextAttempt(target: Target): Target {

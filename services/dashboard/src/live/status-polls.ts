@@ -75,10 +75,10 @@ export function pollStatus(
     clock.nowMs() - (addedAtMs.get(name) ?? Number.NEGATIVE_INFINITY) < startingMs;
   const states = new Map<string, ComponentState>();
   const stateOf = (name: string) => states.get(name) ?? unknownState(name);
-  const set = (after: ComponentState) => {
-    const previousState = stateOf(after.name);
-    states.set(after.name, after);
-    if (JSON.stringify(urgentFields(previousState)) !== JSON.stringify(urgentFields(after))) listener.changed();
+  const set = (newState: ComponentState) => {
+    const previousState = stateOf(newState.name);
+    states.set(newState.name, newState);
+    if (JSON.stringify(urgentFields(previousState)) !== JSON.stringify(urgentFields(newState))) listener.changed();
   };
   const poll = async (name: string) => {
     const requestedAtMs = clock.nowMs();

@@ -42,9 +42,9 @@ t.test("followers serve lease requests; an expired lease's keys are deleted in o
     const renewedMs = group.simulation.nowMs;
     const goneMs = await waitForDeletion(group, 'x');
     t.ok(goneMs - renewedMs >= 4_000 && goneMs - renewedMs < 4_000 + revokeDelayMs, `${goneMs - renewedMs}`);
-    const { kvs, header: after } = await server.range({ key: Buffer.from('z') }, caller());
+    const { kvs, header: laterHeader } = await server.range({ key: Buffer.from('z') }, caller());
     t.equal(kvs.length, 1);
-    t.equal(after.revision, header.revision + 1);
+    t.equal(laterHeader.revision, header.revision + 1);
     t.equal((await server.leaseKeepAlive(id, caller())).ttl, 0);
     t.match(await server.leaseTimeToLive({ id, keys: true }, caller()), {
       ttl: -1,

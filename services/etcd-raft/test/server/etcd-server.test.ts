@@ -268,16 +268,16 @@ t.test('acknowledged writes survive a crash of all members', async (t) => {
     for (const name of memberNames) group.crash(name);
     await group.startAll(memberNames);
     await group.waitUntil(hasConverged(group));
-    const after = group.follower();
-    t.equal(await get(after, 'k3'), '59');
-    t.strictSame((await after.memberList({ linearizable: true }, caller())).members, members);
-    t.strictSame((await after.auth.roleList(caller())).roles, ['reader']);
-    t.equal((await after.status(caller())).header.revision, statusBeforeCrash.header.revision);
-    const left = await after.leaseTimeToLive({ id, keys: true }, caller());
+    const restartedServer = group.follower();
+    t.equal(await get(restartedServer, 'k3'), '59');
+    t.strictSame((await restartedServer.memberList({ linearizable: true }, caller())).members, members);
+    t.strictSame((await restartedServer.auth.roleList(caller())).roles, ['reader']);
+    t.equal((await restartedServer.status(caller())).header.revision, statusBeforeCrash.header.revision);
+    const left = await restartedServer.leaseTimeToLive({ id, keys: true }, caller());
     t.strictSame(left.keys.map(text), ['leased']);
     t.ok(left.ttl > 590);
-    await after.leaseRevoke(id, caller());
-    t.equal(await get(after, 'leased'), undefined);
+    await restartedServer.leaseRevoke(id, caller());
+    t.equal(await get(restartedServer, 'leased'), undefined);
   });
 });
 
@@ -321,8 +321,8 @@ t.test('all members have the same hash, and a snapshot can be restored into a ne
       t.strictSame((await server.auth.roleList(caller())).roles, ['reader']);
       const { members } = await server.memberList({ linearizable: true }, caller());
       t.strictSame(members.map(({ name }) => name).sort(), newMemberNames);
-      const after = await server.txn(txnOf(put('c', '3')), caller());
-      t.equal(after.header.revision, header.revision + 1);
+      const laterWrite = await server.txn(txnOf(put('c', '3')), caller());
+      t.equal(laterWrite.header.revision, header.revision + 1);
       for (const name of newMemberNames) restored.crash(name);
       await restored.startAll(newMemberNames);
       t.equal(await get(restored.leader(), 'c'), '3');

@@ -32,17 +32,17 @@ t.test('leases and checkpoints survive a restart, and only the leader expires le
   originalLessor.grant(0x7fffffffffffffffn, 600, 0);
   originalLessor.grant(2n, 5, 0);
   originalLessor.checkpoint([{ id: 0x7fffffffffffffffn, remainingTtl: 200 }], 0);
-  const after = createLessor(meta);
-  t.strictSame(after.ids(), [2n, 0x7fffffffffffffffn]);
-  t.match(after.get(0x7fffffffffffffffn), { ttl: 600, remainingTtl: 200 });
-  t.strictSame(after.takeExpired(1e12), []);
-  after.promote(1_000, 500);
-  t.equal(after.remainingMs(2n, 1_000), 5_500, 'the lease is extended by one election timeout');
-  t.strictSame(after.takeExpired(6_499), []);
-  t.strictSame(after.takeExpired(6_500), [2n]);
-  t.strictSame(after.takeExpired(6_500 + leaseLimits.revokeRetryMs - 1), [], 'no early retry');
-  t.strictSame(after.takeExpired(6_500 + leaseLimits.revokeRetryMs), [2n], 'the revocation is retried');
-  t.strictSame(after.takeExpired(201_500), [2n, 0x7fffffffffffffffn]);
+  const restartedLessor = createLessor(meta);
+  t.strictSame(restartedLessor.ids(), [2n, 0x7fffffffffffffffn]);
+  t.match(restartedLessor.get(0x7fffffffffffffffn), { ttl: 600, remainingTtl: 200 });
+  t.strictSame(restartedLessor.takeExpired(1e12), []);
+  restartedLessor.promote(1_000, 500);
+  t.equal(restartedLessor.remainingMs(2n, 1_000), 5_500, 'the lease is extended by one election timeout');
+  t.strictSame(restartedLessor.takeExpired(6_499), []);
+  t.strictSame(restartedLessor.takeExpired(6_500), [2n]);
+  t.strictSame(restartedLessor.takeExpired(6_500 + leaseLimits.revokeRetryMs - 1), [], 'no early retry');
+  t.strictSame(restartedLessor.takeExpired(6_500 + leaseLimits.revokeRetryMs), [2n], 'the revocation is retried');
+  t.strictSame(restartedLessor.takeExpired(201_500), [2n, 0x7fffffffffffffffn]);
 });
 
 t.test('a renewal restarts the TTL, but is refused for an expired or checkpointed lease', async (t) => {

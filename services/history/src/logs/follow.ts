@@ -24,11 +24,11 @@ interface PlacedBlock {
 export async function follow(
   store: LogStore,
   scanner: Scanner,
-  after: readonly LogOffset[],
+  afterOffsets: readonly LogOffset[],
   { linesMax, bytesMax }: PageLimits,
 ): Promise<FollowResult> {
   const endOffsets = store.endOffsets();
-  const readers = store.parts.map((part, index) => blocksOf(part, scanner, after[index], endOffsets[index]));
+  const readers = store.parts.map((part, index) => blocksOf(part, scanner, afterOffsets[index], endOffsets[index]));
   const nextBlocks: (PlacedBlock | undefined)[] = [];
   for (const reader of readers) nextBlocks.push((await reader.next()).value);
   const lines: FollowResult['lines'][number][] = [];
@@ -55,12 +55,12 @@ export async function follow(
 async function* blocksOf(
   { of, log }: LogPart,
   { selection }: Scanner,
-  after: LogOffset | undefined,
+  afterOffset: LogOffset | undefined,
   endOffset: LogOffset | undefined,
 ): AsyncGenerator<PlacedBlock, undefined> {
-  if (after === undefined || endOffset === undefined || (selection.of ?? of) !== of) return;
+  if (afterOffset === undefined || endOffset === undefined || (selection.of ?? of) !== of) return;
   // Segment numbering starts over after a part has been emptied.
-  const startOffset = after.segment > endOffset.segment ? { segment: 0, block: 0, line: 0 } : after;
+  const startOffset = afterOffset.segment > endOffset.segment ? { segment: 0, block: 0, line: 0 } : afterOffset;
   for (const segment of log.segments(selection)) {
     const { number } = segment;
     if (number < startOffset.segment || number > endOffset.segment) continue;

@@ -22,8 +22,8 @@ export const dataGapWarning = (path: string, problem: string): BackupWarning => 
   text: `${quoteTarName(path)} ${problem}`,
 });
 
-const isUnchanged = (statsBefore: Stats, after: Stats) =>
-  statsBefore.size === after.size && statsBefore.mtimeMs === after.mtimeMs;
+const isUnchanged = (statsBefore: Stats, statsAfter: Stats) =>
+  statsBefore.size === statsAfter.size && statsBefore.mtimeMs === statsAfter.mtimeMs;
 
 /**
  * Yields the tar entry of one file in a volume backup, and then a warning if the file changed while it was
@@ -72,14 +72,14 @@ async function* streamFile(
       missingBytes += chunk.length - (await readFully(handle, chunk, at + done));
       yield chunk;
     }
-  const after = await handle.stat();
+  const statsAfter = await handle.stat();
   yield padding(storedBytes);
   if (missingBytes > 0)
     yield dataGapWarning(
       path,
       `shrank while it was read; its copy has ${missingBytes} zero bytes in place of the missing data`,
     );
-  else if (!isUnchanged(stats, after)) yield dataGapWarning(path, 'changed while it was read');
+  else if (!isUnchanged(stats, statsAfter)) yield dataGapWarning(path, 'changed while it was read');
 }
 
 /** Reads the whole file to find the parts that are not zeros, because Node.js cannot seek to a hole. */

@@ -257,11 +257,11 @@ t.test(
     for (const name of ['0', '1', '2']) writeFileSync(`${directory}/large/log/${name}`, part);
     const logsBeforeRestart = new RemovedLogs(world, log, `${directory}/removed`);
     for (const pod of ['small', 'large']) await logsBeforeRestart.add(logOf(pod, `${directory}/${pod}/log`));
-    const after = new RemovedLogs(world, log, `${directory}/removed`);
-    await after.load();
-    await after.trim();
+    const logsAfterRestart = new RemovedLogs(world, log, `${directory}/removed`);
+    await logsAfterRestart.load();
+    await logsAfterRestart.trim();
     t.strictSame(
-      after.list().map(({ origin }) => origin.pod),
+      logsAfterRestart.list().map(({ origin }) => origin.pod),
       ['large', 'small'],
     );
     t.strictSame(readdirSync(`${directory}/removed/large/log`), ['1', '2']);

@@ -41,8 +41,8 @@ const formatAction = (action: PodAction): string => {
   const prefix = `${action.do} ${action.container.name}`;
   if (action.do === 'remove') return `${prefix} ${action.run.attempt}`;
   if (action.do !== 'start') return prefix;
-  const after = action.after === undefined ? '' : ` after ${action.after.attempt}`;
-  return `${prefix} ${action.attempt}${after}`;
+  const afterSuffix = action.after === undefined ? '' : ` after ${action.after.attempt}`;
+  return `${prefix} ${action.attempt}${afterSuffix}`;
 };
 
 /**

@@ -44,8 +44,8 @@ t.test('a restarted kubelet finds running containers, and reports exits that it 
   t.match(finished, { exitCode: 3, reason: 'Error' });
   t.equal(api.pod('ends')?.status?.phase, 'Failed');
   t.equal(main(api.pod('ends'))?.restartCount, 0);
-  const after = await restartedKubelet.runtime.ListContainers('uid-lives');
-  t.strictSame(after, containersBefore, 'the container was not restarted');
+  const containersAfter = await restartedKubelet.runtime.ListContainers('uid-lives');
+  t.strictSame(containersAfter, containersBefore, 'the container was not restarted');
   t.equal(main(api.pod('lives'))?.restartCount, 0);
   t.strictSame(main(api.pod('lives'))?.state?.running, started);
 });

@@ -56,15 +56,15 @@ export class Snapshot {
       const oldNode = this.#byName.get(name);
       if (oldNode === undefined && node === undefined) continue;
       if (oldNode !== undefined && oldNode.generation === node?.generation) continue;
-      const after = node?.clone();
+      const newNode = node?.clone();
       copied += 1;
-      this.terms.replace(oldNode, after);
-      this.#countImages(oldNode, after);
-      if (after === undefined) this.#byName.delete(name);
-      else this.#byName.set(name, after);
+      this.terms.replace(oldNode, newNode);
+      this.#countImages(oldNode, newNode);
+      if (newNode === undefined) this.#byName.delete(name);
+      else this.#byName.set(name, newNode);
       const index = this.#indexByName.get(name);
-      if (after !== undefined && index !== undefined && zoneOf(oldNode?.node) === zoneOf(after.node))
-        this.#nodes[index] = after;
+      if (newNode !== undefined && index !== undefined && zoneOf(oldNode?.node) === zoneOf(newNode.node))
+        this.#nodes[index] = newNode;
       else reorder = true;
       this.#changeLog.push(name);
     }
@@ -98,14 +98,14 @@ export class Snapshot {
     return cached.counts;
   }
 
-  #countImages(oldNode: NodeInfo | undefined, after: NodeInfo | undefined): void {
-    if (oldNode?.images === after?.images) return;
+  #countImages(oldNode: NodeInfo | undefined, newNode: NodeInfo | undefined): void {
+    if (oldNode?.images === newNode?.images) return;
     for (const name of oldNode?.images.keys() ?? []) {
       const nodes = this.imageNodes(name) - 1;
       if (nodes > 0) this.#imageNodes.set(name, nodes);
       else this.#imageNodes.delete(name);
     }
-    for (const name of after?.images.keys() ?? []) this.#imageNodes.set(name, this.imageNodes(name) + 1);
+    for (const name of newNode?.images.keys() ?? []) this.#imageNodes.set(name, this.imageNodes(name) + 1);
   }
 
   /** Orders the nodes by taking one of each zone in turn. */

@@ -27,14 +27,14 @@ export class TermIndex {
     preferredAnti: new Map(),
   };
 
-  replace(oldNode: NodeInfo | undefined, after: NodeInfo | undefined): void {
+  replace(oldNode: NodeInfo | undefined, newNode: NodeInfo | undefined): void {
     const countBefore = oldNode?.podsWithAffinity ?? 0;
-    const countAfter = after?.podsWithAffinity ?? 0;
+    const countAfter = newNode?.podsWithAffinity ?? 0;
     if (countBefore === 0 && countAfter === 0) return;
-    const sameLabels = oldNode?.labels === after?.labels;
-    const retained = sameLabels ? commonPrefixLength(oldNode?.pods ?? [], after?.pods ?? []) : 0;
+    const sameLabels = oldNode?.labels === newNode?.labels;
+    const retained = sameLabels ? commonPrefixLength(oldNode?.pods ?? [], newNode?.pods ?? []) : 0;
     if (oldNode !== undefined) this.#adjustCounts(oldNode, retained, -1);
-    if (after !== undefined) this.#adjustCounts(after, retained, 1);
+    if (newNode !== undefined) this.#adjustCounts(newNode, retained, 1);
   }
 
   #adjustCounts(node: NodeInfo, startIndex: number, sign: 1 | -1): void {

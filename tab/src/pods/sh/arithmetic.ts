@@ -140,8 +140,8 @@ class Parser {
     return () => {
       const oldValue = this.#readVariable(token);
       if (stepOperator === undefined) return oldValue;
-      const after = this.#write(token, apply(stepOperator.charAt(0), oldValue, 1n));
-      return prefix === undefined ? oldValue : after;
+      const newValue = this.#write(token, apply(stepOperator.charAt(0), oldValue, 1n));
+      return prefix === undefined ? oldValue : newValue;
     };
   }
 

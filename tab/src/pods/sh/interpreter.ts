@@ -72,14 +72,14 @@ export class Interpreter implements RunningShell {
   runScript(task: Task, script: string): Promise<number> {
     return this.#runReporting(task, script).catch((error: unknown) => {
       this.hasExited ||= error instanceof Jump && error.kind === 'exit';
-      return exitCodeAfter(error);
+      return exitCodeOfError(error);
     });
   }
 
   runTrap(task: Task, script: string): void {
     void this.#runReporting(task, script)
       .catch(exitCodeIfKilled(task.signal, 0))
-      .catch((error: unknown) => containerOf(task).exit(exitCodeAfter(error)));
+      .catch((error: unknown) => containerOf(task).exit(exitCodeOfError(error)));
   }
 
   evaluate(task: Task, script: string, { canReturn } = { canReturn: false }): Promise<number> {
@@ -163,7 +163,7 @@ export class Interpreter implements RunningShell {
       case 'background':
         // A ProgramError arrives here if the job could not print it, for example to a full disk.
         this.state.jobs.start(task, command.text, (job) =>
-          this.#subshell(job, command.command).catch(exitCodeAfter),
+          this.#subshell(job, command.command).catch(exitCodeOfError),
         );
         return 0;
       case 'function':
@@ -428,7 +428,7 @@ async function expandCommand(words: readonly Word[], expansions: Expansions): Pr
   return fields;
 }
 
-function exitCodeAfter(error: unknown): number {
+function exitCodeOfError(error: unknown): number {
   if (error instanceof Jump) return error.argument;
   if (error instanceof ProgramError) return error.exitCode;
   throw error;

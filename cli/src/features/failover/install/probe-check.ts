@@ -47,11 +47,11 @@ export function probeObstacle(
   if (firstRequest === undefined || lastRequest === undefined) return 'the probe has reported nothing';
   if (operations.some(({ outcome }) => outcome === 'ok')) return undefined;
   const obstacle = `every request to ${url} fails: ${lastRequest.message}`;
-  if (lastRequest.timeMs - firstRequest.timeMs < waitMsAfter(test, lastRequest.message)) return obstacle;
+  if (lastRequest.timeMs - firstRequest.timeMs < waitMsForError(test, lastRequest.message)) return obstacle;
   throw new UsageError(`${obstacle}. ${adviceFor(test, new URL(url), lastRequest.message)}`);
 }
 
-function waitMsAfter({ objects, setupTimeoutMs }: FailoverTest, error: string): number {
+function waitMsForError({ objects, setupTimeoutMs }: FailoverTest, error: string): number {
   if (setupTimeoutMs !== undefined) return setupTimeoutMs;
   if (wrongRequest.test(error)) return waitMs.wrongRequest;
   const hasProbes = objects

@@ -101,11 +101,11 @@ export function comparisonTable({ cases, fixes }: TestReport): string[][] {
   const shown = (cells: readonly string[]): string[] =>
     cells.filter((_cell, index) => !['Fault', 'Replicas', 'p99'].includes(headings[index] ?? ''));
   const rows = cases.flatMap((originalRow) => {
-    const after = fixes?.reruns.find(({ id }) => id === originalRow.id);
-    if (after === undefined) return [];
-    const afterCells = shown(cellsOf(after));
+    const rerunRow = fixes?.reruns.find(({ id }) => id === originalRow.id);
+    if (rerunRow === undefined) return [];
+    const rerunCells = shown(cellsOf(rerunRow));
     const cells = shown(cellsOf(originalRow)).map((old, index) =>
-      old === '-' && afterCells[index] === '-' ? old : `${old} -> ${afterCells[index]}`,
+      old === '-' && rerunCells[index] === '-' ? old : `${old} -> ${rerunCells[index]}`,
     );
     return [[originalRow.id, ...cells.map((cell) => cell.replace(/ \(\S+%\)/g, ''))]];
   });

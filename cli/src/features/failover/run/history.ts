@@ -62,13 +62,13 @@ export async function settledIncidents<T extends { readonly incidents: readonly 
   row: { readonly toMs: number; readonly faults: readonly { readonly toMs: number }[] },
   read: () => Promise<T>,
 ): Promise<T> {
-  const delayAfter = (timeMs: number): number =>
+  const remainingDelayMs = (timeMs: number): number =>
     Math.max(0, historyDelayMs - Math.max(0, world.clock.nowMs() - timeMs));
-  if (row.faults.length === 0 || delayAfter(row.toMs) === 0) return read();
-  await world.timers.sleep(delayAfter(Math.max(...row.faults.map(({ toMs }) => toMs))), signal);
+  if (row.faults.length === 0 || remainingDelayMs(row.toMs) === 0) return read();
+  await world.timers.sleep(remainingDelayMs(Math.max(...row.faults.map(({ toMs }) => toMs))), signal);
   const early = await read();
   if (early.incidents.length > 0 && early.incidents.every(({ state }) => state === 'resolved')) return early;
-  await world.timers.sleep(delayAfter(row.toMs), signal);
+  await world.timers.sleep(remainingDelayMs(row.toMs), signal);
   return read();
 }
 

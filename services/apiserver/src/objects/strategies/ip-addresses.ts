@@ -33,11 +33,11 @@ const isAbsent = (address: string): Compare => ({
 export function addressCompanions(
   world: World,
   oldService: Service | undefined,
-  after: Service | undefined,
+  newService: Service | undefined,
 ): Companions {
-  const [old, now] = [clusterAddresses(oldService), clusterAddresses(after)];
+  const [old, now] = [clusterAddresses(oldService), clusterAddresses(newService)];
   const added = now.filter((address) => !old.includes(address));
-  const puts = after === undefined ? [] : added.map((address) => putIpAddress(world, after, address));
+  const puts = newService === undefined ? [] : added.map((address) => putIpAddress(world, newService, address));
   const deletes = old
     .filter((address) => !now.includes(address))
     .map((address): Operation => ({ type: 'deleteRange', key: keyOf(address) }));

@@ -99,18 +99,18 @@ export class ServiceAllocator {
 
   async companions(
     oldService: KubeObject | undefined,
-    after: KubeObject | undefined,
+    newService: KubeObject | undefined,
     scope?: { readonly dryRun: boolean },
   ): Promise<Companions> {
     const old = allocationKeys(oldService as Service | undefined);
     // As in Kubernetes, a dry run accepts a taken address, and a NodePort outside of the range.
     const unchecked = scope?.dryRun
-      ? [...allocationKeys(after)].filter((key) => key.startsWith(ipPrefix) || this.#isOutOfRange(key))
+      ? [...allocationKeys(newService)].filter((key) => key.startsWith(ipPrefix) || this.#isOutOfRange(key))
       : [];
-    if (scope?.dryRun && after !== undefined) await this.#checkDryRun(after, old);
-    if (after !== undefined) await this.#allocate(after as Service, new Set([...old, ...unchecked]));
-    const now = allocationKeys(after as Service | undefined);
-    const owner = bytesOf(`${after?.metadata.namespace ?? ''}/${after?.metadata.name ?? ''}`);
+    if (scope?.dryRun && newService !== undefined) await this.#checkDryRun(newService, old);
+    if (newService !== undefined) await this.#allocate(newService as Service, new Set([...old, ...unchecked]));
+    const now = allocationKeys(newService as Service | undefined);
+    const owner = bytesOf(`${newService?.metadata.namespace ?? ''}/${newService?.metadata.name ?? ''}`);
     const added = [...now].filter((key) => !old.has(key)).map(bytesOf);
     const dropped = [...old].filter((key) => !now.has(key)).map(bytesOf);
     const compare = added.map((key): Compare => ({ key, target: 'version', result: 'equal', number: 0 }));
@@ -118,7 +118,7 @@ export class ServiceAllocator {
     const deletes = dropped.map((key): Operation => ({ type: 'deleteRange', key }));
     return mergeCompanions(
       { compare, operations: [...puts, ...deletes] },
-      addressCompanions(this.#world, oldService, after),
+      addressCompanions(this.#world, oldService, newService),
     );
   }
 

@@ -164,11 +164,11 @@ function updateProgressing(
   return counted;
 }
 
-function hasProgressed(oldStatus: DeploymentStatus, after: DeploymentStatus): boolean {
+function hasProgressed(oldStatus: DeploymentStatus, newStatus: DeploymentStatus): boolean {
   const outdated = ({ replicas = 0, updatedReplicas = 0 }: DeploymentStatus) => replicas - updatedReplicas;
   const growing = ['updatedReplicas', 'readyReplicas', 'availableReplicas'] as const;
   return (
-    outdated(after) < outdated(oldStatus) || growing.some((field) => (after[field] ?? 0) > (oldStatus[field] ?? 0))
+    outdated(newStatus) < outdated(oldStatus) || growing.some((field) => (newStatus[field] ?? 0) > (oldStatus[field] ?? 0))
   );
 }
 

@@ -16,7 +16,7 @@ export function CodeField(props: {
     if ((ctrlKey || metaKey) && key === 's') props.save();
     else if (key === 'Escape') document.getElementById('main')?.focus();
     else if (key === 'Tab' && field.selectionStart === field.selectionEnd) insert('  ');
-    else if (key === 'Enter') insert(`\n${indentAfter(field.value.slice(0, field.selectionStart))}`);
+    else if (key === 'Enter') insert(`\n${nextLineIndent(field.value.slice(0, field.selectionStart))}`);
     else return;
     event.preventDefault();
   };
@@ -51,7 +51,7 @@ function insert(text: string): void {
   document.execCommand('insertText', false, text);
 }
 
-function indentAfter(text: string): string {
+function nextLineIndent(text: string): string {
   const line = text.slice(text.lastIndexOf('\n') + 1);
   const depth = /^ *(- )?/.exec(line)?.[0].length ?? 0;
   return ' '.repeat(line.endsWith(':') ? depth + 2 : depth);

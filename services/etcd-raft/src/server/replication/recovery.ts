@@ -128,8 +128,8 @@ function recoverWholeLog(
 }
 
 function logAfterSnapshot({ hardState, entries }: WalContents, { index, term }: SnapshotMetadata): RaftLog {
-  const after: Entry[] = entries.filter((entry) => entry.index > index);
-  return new RaftLog({ index, term }, after, hardState.commit);
+  const laterEntries: Entry[] = entries.filter((entry) => entry.index > index);
+  return new RaftLog({ index, term }, laterEntries, hardState.commit);
 }
 
 /** Restarts the log after a snapshot, and adopts the term of the snapshot's last entry if it is newer. */

@@ -36,11 +36,11 @@ export function withShorterCrashLoops(evidence: Evidence, context: Context): Evi
   if (trial.length !== tracked.length) return unchanged;
   const omissions: Omission[] = [];
   for (const [index, originalIncident] of tracked.entries()) {
-    const after = trial[index];
-    if (after === undefined || statusOf(after) !== statusOf(originalIncident)) return unchanged;
-    const { omission } = after.assessment.graph;
-    const removed = originalIncident.incident.stepCount - after.incident.stepCount;
-    const hidesImpact = `${originalIncident.incident.effect?.impact}` !== `${after.incident.effect?.impact}`;
+    const trialIncident = trial[index];
+    if (trialIncident === undefined || statusOf(trialIncident) !== statusOf(originalIncident)) return unchanged;
+    const { omission } = trialIncident.assessment.graph;
+    const removed = originalIncident.incident.stepCount - trialIncident.incident.stepCount;
+    const hidesImpact = `${originalIncident.incident.effect?.impact}` !== `${trialIncident.incident.effect?.impact}`;
     if (omission !== undefined) {
       omissions.push({
         ...omission,

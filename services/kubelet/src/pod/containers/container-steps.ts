@@ -88,15 +88,15 @@ export class ContainerSteps {
     });
   }
 
-  /** Records a container start. `after` is the container's previous run. */
-  started(target: Target, after: ContainerStatus | undefined, verb: 'starts' | 'tries to start'): void {
+  /** Records a container start. `previousRun` is the container's previous run. */
+  started(target: Target, previousRun: ContainerStatus | undefined, verb: 'starts' | 'tries to start'): void {
     const { pod, container, own, memory } = target;
     if (pod.spec?.ephemeralContainers?.some(({ name }) => name === container.name)) return;
     const { backOffMs } = own;
     own.backOffMs = undefined;
     const subject = podSubject(pod);
-    const kind = after === undefined ? 'pod.started' : 'container.restarted';
-    own.hasCrashLoop = after !== undefined && own.crashedRun === after.id;
+    const kind = previousRun === undefined ? 'pod.started' : 'container.restarted';
+    own.hasCrashLoop = previousRun !== undefined && own.crashedRun === previousRun.id;
     const nodeSubject = `component/${pod.spec?.nodeName}` as const;
     const restartCause: StepCause = own.hasCrashLoop
       ? { kind: 'container.crashed', subject }
@@ -105,8 +105,8 @@ export class ContainerSteps {
     this.#tracer?.recordStep({
       kind,
       subject,
-      text: `${verb} container ${container.name} of pod ${keyOf(pod)}${after === undefined ? '' : ' again'}`,
-      causes: [after === undefined ? { kind: 'pod.bound', subject } : restartCause],
+      text: `${verb} container ${container.name} of pod ${keyOf(pod)}${previousRun === undefined ? '' : ' again'}`,
+      causes: [previousRun === undefined ? { kind: 'pod.bound', subject } : restartCause],
       wait: backOffMs === undefined ? undefined : backOffWait(backOffMs),
       timeMs: own.startMs,
       trace: memory.trace,

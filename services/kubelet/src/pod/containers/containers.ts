@@ -184,7 +184,7 @@ export class ContainerManager {
   }
 
   /** Pulls the image, then creates and starts the container. Returns the delay until the next check. */
-  async #startContainer(target: Target, attempt: number, after: ContainerStatus | undefined): Promise<number> {
+  async #startContainer(target: Target, attempt: number, previousRun: ContainerStatus | undefined): Promise<number> {
     const { runtime, pendingOperations } = this.#dependencies;
     const { pod, container, own, sandbox } = target;
     const event = (...args: [type: 'Normal' | 'Warning', reason: string, message: string]) =>
@@ -221,7 +221,7 @@ export class ContainerManager {
       own.actuated = container.resources ?? {};
       own.actuatedOfPod = pod.spec?.resources ?? {};
       span?.end();
-      this.#steps.started(target, after, 'starts');
+      this.#steps.started(target, previousRun, 'starts');
       event('Normal', 'Started', `Started container ${container.name}`);
       own.waiting = undefined;
       return (await this.#postStart(target, id)) ?? (await this.#startProbes(target, id));
@@ -229,7 +229,7 @@ export class ContainerManager {
       if (!(error instanceof ConfigError) && !(error instanceof RuntimeError)) throw error;
       span?.end(error);
       const reason = error instanceof ConfigError ? 'CreateContainerConfigError' : error.reason;
-      if (reason === 'RunContainerError') this.#steps.started(target, after, 'tries to start');
+      if (reason === 'RunContainerError') this.#steps.started(target, previousRun, 'tries to start');
       const isFinalFailure =
         reason === 'RunContainerError' && !restarts(pod, container, { exitCode: startErrorExitCode });
       own.waiting = isFinalFailure ? undefined : { reason, message: error.message };

@@ -135,7 +135,7 @@ export function prematureEndpoint(row: Row, workload: WorkloadRecord): Finding[]
   const probe = container.readinessProbe;
   return podsOf(row, workload).flatMap((pod) =>
     firstReadyTimes(row, pod).flatMap((readyMs): Finding[] => {
-      const burst = burstAfter(row, readyMs);
+      const burst = findErrorBurst(row, readyMs);
       const firstOpenSample = pod.sockets.find(
         ({ timeMs, listening }) => timeMs > readyMs && listening.includes(port ?? 0),
       );
@@ -182,7 +182,7 @@ function firstReadyTimes({ startMs }: Row, { changes }: PodRecord): number[] {
 }
 
 /** Returns the uninterrupted series of errors that follows `startMs`. */
-function burstAfter({ symptoms }: Row, startMs: number): Attempt[] {
+function findErrorBurst({ symptoms }: Row, startMs: number): Attempt[] {
   const burst: Attempt[] = [];
   for (const symptom of symptoms.filter(({ fromMs }) => fromMs >= startMs - 200)) {
     if (symptom.fromMs > (burst.at(-1)?.toMs ?? startMs) + propagationMs) break;

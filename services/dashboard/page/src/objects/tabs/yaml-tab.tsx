@@ -80,7 +80,7 @@ export function YamlTab(props: {
 
 type SaveResult =
   | { readonly kind: 'none' }
-  | { readonly kind: 'checked'; readonly text: string; readonly after: JsonObject }
+  | { readonly kind: 'checked'; readonly text: string; readonly dryRunResult: JsonObject }
   | { readonly kind: 'conflict'; readonly message: string }
   | { readonly kind: 'refused'; readonly message: string };
 
@@ -99,7 +99,7 @@ function Editor(props: {
     setBusy(true);
     const trace = sampledTraceparent();
     try {
-      const after = await json<JsonObject>(pathOf(place.kind, place), {
+      const dryRunResult = await json<JsonObject>(pathOf(place.kind, place), {
         method: 'PUT',
         body: edit.text,
         contentType: 'application/yaml',
@@ -110,7 +110,7 @@ function Editor(props: {
         },
         ...(dryRun ? {} : { traceparent: trace.traceparent }),
       });
-      if (dryRun) setResponse({ kind: 'checked', text: edit.text, after });
+      if (dryRun) setResponse({ kind: 'checked', text: edit.text, dryRunResult });
       else props.onClose(trace.traceId);
     } catch (error) {
       if (!(error instanceof Error)) throw error;
@@ -163,7 +163,7 @@ function Editor(props: {
                   ? 'The apiserver accepts the change. The difference:'
                   : 'You edited the YAML after the last check. Check it again.'}
               </p>
-              <DiffText before={comparable(latest)} after={comparable(response.after)} />
+              <DiffText before={comparable(latest)} after={comparable(response.dryRunResult)} />
             </>
           ) : null}
           {response.kind === 'refused' ? (

@@ -39,11 +39,11 @@ export function createProgram(baseHost: CommandHost, exit: (code: number) => voi
 
   const sections = commandGroups(exit).map(({ title, commands }) => {
     const previousCount = program.commands.length;
-    for (const add of commands) add(program, host, data, withCode);
+    for (const addCommand of commands) addCommand(program, host, data, withCode);
     const added = program.commands.slice(previousCount);
     return { title, rows: added.map((command) => [command.name(), command.description()] as const) };
   });
-  for (const add of hiddenCommands) add(program, host, data, withCode);
+  for (const addCommand of hiddenCommands) addCommand(program, host, data, withCode);
   addHelp(program, host, sections);
   refuseTestsInContainer(program, host);
   pointToHelp(program, program.name());

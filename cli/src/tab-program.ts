@@ -111,7 +111,7 @@ function createTabProgram(tabHost: TabHost, withCode: (work: Promise<number>) =>
     addChaos,
     exerciseCommands(),
   ];
-  for (const add of groups) add(program, host, () => host.dataDirectory, withCode);
+  for (const addCommand of groups) addCommand(program, host, () => host.dataDirectory, withCode);
   pointToHelp(program, program.name());
   return program;
 }

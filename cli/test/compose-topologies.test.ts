@@ -41,7 +41,7 @@ const defaults: ClusterOptions = {
   published,
 };
 
-const add = (kind: string, own = {}): Change => ({ action: 'add', kind, own });
+const addChange = (kind: string, own = {}): Change => ({ action: 'add', kind, own });
 const remove = (name: string): Change => ({ action: 'remove', name, force: false });
 
 function applyChanges(cluster: ClusterOptions, ...changes: readonly Change[]): ClusterOptions {
@@ -57,7 +57,7 @@ t.test('no change alters a service that stays, so Compose recreates none', async
   const servicesOf = (cluster: ClusterOptions) =>
     new Map(componentServices(topologyOfFile(cluster)).map(({ name, fields }) => [name, fields]));
   const changes = [
-    ...['kubelet', 'etcd-raft', 'apiserver', 'scheduler', 'controller-manager'].map((kind) => add(kind)),
+    ...['kubelet', 'etcd-raft', 'apiserver', 'scheduler', 'controller-manager'].map((kind) => addChange(kind)),
     ...['node-1', 'etcd-raft-0', 'apiserver-0', 'scheduler-0', 'node-2'].map(remove),
   ];
   let cluster = defaults;
@@ -75,7 +75,7 @@ t.test('no change alters a service that stays, so Compose recreates none', async
 });
 
 t.test('the topology file adds services, and keeps removed ones for Docker to delete', async (t) => {
-  const grown = applyChanges(defaults, add('kubelet', { cpu: '1' }), add('etcd-raft'));
+  const grown = applyChanges(defaults, addChange('kubelet', { cpu: '1' }), addChange('etcd-raft'));
   const grownFileText = topologyFile(baseTopology, grown, parseTopologyServices(baseTopology, ''));
   const { services, volumes } = parseCompose(grownFileText);
   t.strictSame(Object.keys(services), [
@@ -90,7 +90,7 @@ t.test('the topology file adds services, and keeps removed ones for Docker to de
   t.ok(services.supervisor.volumes.includes('pki-node-3:/identities/node-3'));
   t.hasProps(volumes, ['node-3', 'pki-node-3', 'etcd-raft-3']);
 
-  const shrunk = applyChanges(grown, remove('node-1'), remove('etcd-raft-3'), add('kubelet', { cpu: '2' }));
+  const shrunk = applyChanges(grown, remove('node-1'), remove('etcd-raft-3'), addChange('kubelet', { cpu: '2' }));
   const shrunkServices = parseCompose(topologyFile(baseTopology, shrunk, parseTopologyServices(baseTopology, grownFileText))).services;
   t.match(shrunkServices['etcd-raft-3'], { profiles: ['removed'], image: String });
   t.strictSame(shrunkServices.supervisor, services.supervisor, 'the supervisor service is unchanged');
@@ -99,7 +99,7 @@ t.test('the topology file adds services, and keeps removed ones for Docker to de
 
 t.test('a custom program is mounted, even if its service is in the compose file', async (t) => {
   const program = { path: 'bin/kube-scheduler', args: ['$(KUBECONFIG)'] };
-  const cluster = applyChanges(defaults, remove('scheduler-1'), add('scheduler', { program }));
+  const cluster = applyChanges(defaults, remove('scheduler-1'), addChange('scheduler', { program }));
   const { command, volumes } = parseCompose(topologyFile(baseTopology, cluster, parseTopologyServices(baseTopology, '')))
     .services['scheduler-1'];
   t.ok(volumes.includes('./bin/kube-scheduler:/program/kube-scheduler:ro'));
@@ -171,7 +171,7 @@ t.test('the supervisor delays and erases a joining etcd member, and set-up keeps
   };
   const small = { ...defaults, nodes: 1, members: 1, dataDirectory: folder };
   await writeCluster(world, small);
-  await machinery.apply(beginChange(small, add('etcd-raft')).cluster);
+  await machinery.apply(beginChange(small, addChange('etcd-raft')).cluster);
   t.match(readFileSync(`${keys}/etcd-raft-1.peers.json`, 'utf8'), 'etcd-raft-0:2380');
   await startsOnlyAfter(() => machinery.start('etcd-raft-1'));
   writeFileSync(`${data}/wal`, 'new');
@@ -181,7 +181,7 @@ t.test('the supervisor delays and erases a joining etcd member, and set-up keeps
   await machinery.stop('etcd-raft-1');
   await machinery.erase('etcd-raft-1');
   await startsOnlyAfter(() => machinery.start('etcd-raft-1'));
-  await machinery.apply(applyChanges(small, add('etcd-raft'), remove('etcd-raft-0')));
+  await machinery.apply(applyChanges(small, addChange('etcd-raft'), remove('etcd-raft-0')));
   t.strictSame(readdirSync(`${identities}/etcd-raft-0`), [], 'a removed member loses its keys');
   t.notOk(existsSync(`${keys}/erase`));
   t.strictSame((await chooseInstances({ world, env: {} }, folder, baseTopology)).numbers, { 'etcd-raft': [1] });
@@ -191,7 +191,7 @@ t.test('new volumes start with the last topology; a file cannot change existing 
   const state = t.testdir({ old: {} });
   const text = topologyFile(
     baseTopology,
-    applyChanges(defaults, add('etcd-raft'), remove('etcd-raft-0')),
+    applyChanges(defaults, addChange('etcd-raft'), remove('etcd-raft-0')),
     parseTopologyServices(baseTopology, ''),
   );
   const env = parseCompose(text).services['set-up'].environment;
@@ -264,7 +264,7 @@ t.test('the steps for Docker are repeated until the wrapper has run them', async
   await t.rejects(docker.noting(() => Promise.reject(new Error('refused'))));
   t.strictSame(readdirSync(places.machineCopy), ['pki'], 'a refused change leaves no file of pending work');
 
-  await writeCluster(world, applyChanges(cluster, add('kubelet'), remove('node-1')));
+  await writeCluster(world, applyChanges(cluster, addChange('kubelet'), remove('node-1')));
   for (const attempt of ['first', 'second']) {
     t.ok(await (await openDockerSteps()).accepted(attempt));
     t.strictSame(readCheckoutFile('.compose/steps').split('\n'), [
@@ -288,7 +288,7 @@ t.test('the steps for Docker are repeated until the wrapper has run them', async
 t.test('a change continues if the response of the supervisor is lost', async (t) => {
   const { cluster, openDockerSteps } = await mockCliContainer(t);
   const request = async () => {
-    await writeCluster(world, beginChange(cluster, add('etcd-raft')).cluster);
+    await writeCluster(world, beginChange(cluster, addChange('etcd-raft')).cluster);
     throw new NoSupervisor(cluster);
   };
   t.strictSame(await (await openDockerSteps()).noting(request), ['etcd-raft-3']);
@@ -296,7 +296,7 @@ t.test('a change continues if the response of the supervisor is lost', async (t)
 
 t.test('a node that Docker has failed to start can be removed without another attempt', async (t) => {
   const { cluster, openDockerSteps } = await mockCliContainer(t);
-  const joining = beginChange(cluster, add('kubelet')).cluster;
+  const joining = beginChange(cluster, addChange('kubelet')).cluster;
   await writeCluster(world, joining);
   t.ok(await (await openDockerSteps()).accepted('add'));
   await writeCluster(world, beginChange(joining, remove('node-3')).cluster);
@@ -320,7 +320,7 @@ t.test('a COMPOSE_FILE set in the shell is extended for the steps, and .env is u
     KUBELAB_COMPOSE_FILE: 'C:/lab/a.yml;b.yml',
     KUBELAB_HOST_DIRECTORY: 'C:/lab',
   });
-  await writeCluster(world, beginChange(cluster, add('scheduler')).cluster);
+  await writeCluster(world, beginChange(cluster, addChange('scheduler')).cluster);
   await (await openDockerSteps()).accepted('x');
   t.match(
     readCheckoutFile('.compose/steps'),

@@ -61,12 +61,12 @@ function setUpCommand(texts: readonly (string | Partial<LogLine>)[]) {
   const world = simulation.world('cli');
   const startMs = world.clock.nowMs();
   const stored: LogLine[] = [];
-  const add = (textOrFields: string | Partial<LogLine>) => {
+  const addLine = (textOrFields: string | Partial<LogLine>) => {
     const source = { namespace: 'shop', pod: 'web-1', container: 'main' };
     const fields = typeof textOrFields === 'string' ? { text: textOrFields } : textOrFields;
     stored.push({ timeMs: startMs + stored.length, text: '', ...source, ...fields });
   };
-  texts.forEach(add);
+  texts.forEach(addLine);
   const history = { gaps: [] as Gap[], failure: undefined as Error | undefined, delayMs: 0 };
   const queryLogs = async (query: LogQuery): Promise<LogResponse> => {
     if (history.delayMs > 0) await world.timers.sleep(history.delayMs);
@@ -101,7 +101,7 @@ function setUpCommand(texts: readonly (string | Partial<LogLine>)[]) {
   // lines.
   const gap = (lineIndex: number) =>
     history.gaps.push({ source: 'node-1', lane: 'logs', count: lineIndex, timeMs: startMs + lineIndex });
-  return { simulation, world, history, printed, add, gap, start, run };
+  return { simulation, world, history, printed, addLine, gap, start, run };
 }
 
 t.test('several pages of lines are printed in order, with each gap in its place', async (t) => {
@@ -117,12 +117,12 @@ t.test('several pages of lines are printed in order, with each gap in its place'
 });
 
 t.test('--follow prints every line and gap once, even after history-0 was down', async (t) => {
-  const { simulation, world, history, printed, add, gap, start } = setUpCommand([...'ab']);
+  const { simulation, world, history, printed, addLine, gap, start } = setUpCommand([...'ab']);
   const work = async () => {
     const finished = t.rejects(start({}, { follow: true, tail: 1 }), /refused/);
     await world.timers.sleep(2_000);
     history.failure = new NoHistoryError('history-0 is not responding');
-    [...'cdefg'].forEach(add);
+    [...'cdefg'].forEach(addLine);
     gap(2);
     await world.timers.sleep(5_000);
     history.failure = undefined;

@@ -114,15 +114,15 @@ case $* in
   'compose fails') exit 7 ;;
 esac`;
   writeFileSync(join(home, 'bin/docker'), docker, { mode: 0o755 });
-  const add = (plan: string) => run(join(home, 'bin'), ['../kubelab', 'add', 'node'], { plan });
-  t.match(add('files a.yml:my b.yml\ncompose up node-3\nvolume rm x\nresume add.node-3\n'), { status: 0 });
+  const addNode = (plan: string) => run(join(home, 'bin'), ['../kubelab', 'add', 'node'], { plan });
+  t.match(addNode('files a.yml:my b.yml\ncompose up node-3\nvolume rm x\nresume add.node-3\n'), { status: 0 });
   t.match(recorded(), [
     `--volume ${home}:/work --workdir /work -e`,
     'a.yml:my b.yml|compose up node-3',
     'a.yml:my b.yml|volume rm x',
     /KUBELAB_RESUME=add.node-3 .* kubelab finish$/,
   ]);
-  t.match(add('compose fails\ncompose never\n'), { status: 7, stderr: "'../kubelab finish' completes" });
+  t.match(addNode('compose fails\ncompose never\n'), { status: 7, stderr: "'../kubelab finish' completes" });
   t.equal(recorded().at(-1), '|compose fails');
   t.strictSame(readdirSync(join(home, '.compose')), []);
 });

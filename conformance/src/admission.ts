@@ -29,7 +29,7 @@ export interface Hook {
 export type HookKind = 'mutating' | 'validating';
 
 export const refuse = (message = 'the lab refuses this'): Verdict => ({ refuse: message });
-export const add = (path: string, value: unknown): Verdict => ({ patch: [{ op: 'add', path, value }] });
+export const patchAdding = (path: string, value: unknown): Verdict => ({ patch: [{ op: 'add', path, value }] });
 
 function clientConfig(lab: Lab, name: string, respond: Hook['answer']): ClientConfig {
   return lab.webhooks.serve(lab, name, async (review) => {

@@ -73,13 +73,13 @@ function layerOfFiles({ files = {}, links = {} }: MachineImage): Buffer {
 export function writeLayout(folder: string, images: Readonly<Record<string, MachineImage>>): void {
   const blobs = join(folder, 'blobs/sha256');
   mkdirSync(blobs, { recursive: true });
-  const add = (kind: string, bytes: Buffer) => {
+  const addBlob = (kind: string, bytes: Buffer) => {
     const digest = createHash('sha256').update(bytes).digest('hex');
     writeFileSync(join(blobs, digest), bytes);
     const mediaType = `application/vnd.oci.image.${kind}`;
     return { mediaType, digest: `sha256:${digest}`, size: bytes.length };
   };
-  const addJson = (kind: string, value: object) => add(kind, Buffer.from(JSON.stringify(value)));
+  const addJson = (kind: string, value: object) => addBlob(kind, Buffer.from(JSON.stringify(value)));
   const manifests = Object.entries(images).map(([name, image]) => {
     const layers = [layerOfPrograms(...image.programs), layerOfFiles(image)];
     if (image.folders !== undefined) layers.push(layerOfPaths(image.folders));
@@ -90,7 +90,7 @@ export function writeLayout(folder: string, images: Readonly<Record<string, Mach
     const manifest = addJson('manifest.v1+json', {
       schemaVersion: 2,
       config: addJson('config.v1+json', { config: image.config, rootfs }),
-      layers: layers.map((layer) => add('layer.v1.tar+gzip', layer)),
+      layers: layers.map((layer) => addBlob('layer.v1.tar+gzip', layer)),
     });
     return { ...manifest, annotations: { 'org.opencontainers.image.ref.name': name } };
   });

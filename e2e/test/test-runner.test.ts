@@ -45,10 +45,10 @@ const project = {
 t.test('a changed file selects the tests that depend on it', async (t) => {
   const root = t.testdir(project);
   const select = (path: string) => testsForChange(new FileGraph(root, [path]), [path]);
-  const [add, samples] = ['add', 'samples'].map((name) => `packages/sums/test/${name}.test.ts`);
+  const [addTest, samples] = ['add', 'samples'].map((name) => `packages/sums/test/${name}.test.ts`);
   const [program, up] = ['services/shop/test/program.test.ts', 'e2e/test/up.test.ts'];
   t.strictSame(select('packages/sums/src/add.ts'), {
-    near: [add, program],
+    near: [addTest, program],
     clusters: [up],
     long: ['services/shop/test/load.long.test.ts'],
     steps: ['check', 'test', 'long', 'swarm'],
@@ -62,7 +62,7 @@ t.test('a changed file selects the tests that depend on it', async (t) => {
     "an unreferenced data file selects its package's tests",
   );
   t.strictSame(select(up).near, [up], 'a changed cluster test selects itself');
-  t.strictSame(select('tsconfig.base.json').near, [up, add, samples, program], 'common settings');
+  t.strictSame(select('tsconfig.base.json').near, [up, addTest, samples, program], 'common settings');
 });
 
 t.test('changes include new files, and both names of a moved file', async (t) => {

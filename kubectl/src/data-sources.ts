@@ -34,7 +34,7 @@ export async function readData(
   sources: Readonly<Record<'files' | 'literals' | 'envFiles', readonly string[]>>,
 ): Promise<[key: string, bytes: Uint8Array][]> {
   const data = new Map<string, Uint8Array>();
-  const add = (key: string, bytes: Uint8Array) => {
+  const addEntry = (key: string, bytes: Uint8Array) => {
     if (!/^[\w.-]+$/.test(key))
       throw new KubectlError(
         `"${key}" is not ${kind === 'Secret' ? 'valid key name for a Secret' : 'a valid key name for a ConfigMap:'} a valid config key must consist of alphanumeric characters, '-', '_' or '.' (e.g. 'key.name',  or 'KEY_NAME',  or 'key-name', regex used for validation is '[-._a-zA-Z0-9]+')`,
@@ -54,13 +54,13 @@ export async function readData(
     for (const file of files) {
       if (key !== undefined && file.path !== path)
         throw new KubectlError('cannot give a key name for a directory path');
-      add(key ?? file.path.replace(/.*[\\/]/s, ''), file.bytes);
+      addEntry(key ?? file.path.replace(/.*[\\/]/s, ''), file.bytes);
     }
   }
   const assignments = await Promise.all(sources.envFiles.map((path) => readEnvFile(context, path)));
   for (const literal of [...sources.literals, ...assignments.flat()]) {
     const [key, value] = splitKeyValue(literal, 'literal source');
-    add(key, encoder.encode(value));
+    addEntry(key, encoder.encode(value));
   }
   return [...data];
 }

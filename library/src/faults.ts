@@ -48,7 +48,7 @@ export class FaultInjector implements ClusterFaults {
     this.#injections += 1;
     const id = `injected-${this.#injections}`;
     try {
-      const injected = this.#add(id, checkFault(faultSpec));
+      const injected = this.#activate(id, checkFault(faultSpec));
       this.#active.set(id, injected);
       return await injected;
     } catch (error) {
@@ -63,7 +63,7 @@ export class FaultInjector implements ClusterFaults {
       if (result.status === 'fulfilled') await result.value.heal();
   }
 
-  async #add(id: string, fault: ApiFault | PodNetworkFault): Promise<InjectedFault> {
+  async #activate(id: string, fault: ApiFault | PodNetworkFault): Promise<InjectedFault> {
     const { api, proxies } = this.#targets;
     if (fault.kind !== 'api' && proxies.length === 0)
       throw new FaultError(

@@ -34,12 +34,12 @@ export function readSources(folder, commits) {
     const readGitOutput = (...args) => git(join(folder, name), ...args).toString();
     for (const path of readGitOutput('ls-tree', '-r', '--name-only', commit).split('\n'))
       if (typeFile.test(path))
-        addFile(sources, dotted(`k8s.io/${name}/${dirname(path)}`), readGitOutput('show', `${commit}:${path}`));
+        parseGoFile(sources, dotted(`k8s.io/${name}/${dirname(path)}`), readGitOutput('show', `${commit}:${path}`));
   }
   return sources;
 }
 
-function addFile({ structs, aliases, groups }, packagePath, text) {
+function parseGoFile({ structs, aliases, groups }, packagePath, text) {
   const group = /^const GroupName = "(.*)"/m.exec(text)?.[1];
   if (group !== undefined) groups.set(packagePath, group);
   const qualify = qualifier(packagePath, text);

@@ -41,11 +41,11 @@ export class FileGraph {
     const exported = exportedFiles([...this.files], read);
     const knownFiles = new Set([...this.files, ...deleted]);
     for (const file of this.files) {
-      if (bundledEntry.test(file) || bundledData.test(file)) this.#add(file, bundles);
+      if (bundledEntry.test(file) || bundledData.test(file)) this.#addDependency(file, bundles);
       if (!isCode(file)) continue;
       const text = read(file);
       for (const path of [...importedPaths(file, text, exported), ...pathsInStrings(file, text)])
-        this.#add(sourcesOf(path).find((source) => knownFiles.has(source)) ?? path, file);
+        this.#addDependency(sourcesOf(path).find((source) => knownFiles.has(source)) ?? path, file);
     }
   }
 
@@ -63,7 +63,7 @@ export class FileGraph {
   }
 
   /** @type {(used: string, user: string) => void} */
-  #add(used, user) {
+  #addDependency(used, user) {
     if (!this.#users.has(used)) this.#users.set(used, []);
     this.#users.get(used)?.push(user);
   }

@@ -45,7 +45,7 @@ export class EtcdAdmin {
     this.#startChange(async () => {
       const possibleNames = Array.from({ length: membersMax }, (_, index) => memberNameOf(index));
       const name = possibleNames.find((candidate) => !this.#store.members().includes(candidate));
-      if (name !== undefined) await this.#add(name);
+      if (name !== undefined) await this.#addMember(name);
     });
   }
 
@@ -57,7 +57,7 @@ export class EtcdAdmin {
 
   replace(name: string): void {
     this.#startChange(async () => {
-      if (this.#store.canSpare(name) && (await this.#remove(name))) await this.#add(name);
+      if (this.#store.canSpare(name) && (await this.#remove(name))) await this.#addMember(name);
     });
   }
 
@@ -81,7 +81,7 @@ export class EtcdAdmin {
     return true;
   }
 
-  async #add(name: string): Promise<void> {
+  async #addMember(name: string): Promise<void> {
     const request = { peerUrls: [peerUrlOf(name)], isLearner: true };
     await this.#requestFromLeader(async (server, caller) => {
       const { members } = await server.memberList({ linearizable: true }, caller);

@@ -52,13 +52,13 @@ export class SimulationRecorder {
   /** Records all messages and spans of a component from now on. */
   follow({ messages, tracer }: Telemetry): void {
     messages.follow((message) => {
-      if (message.direction === 'send') this.#add({ t: this.#simulation.nowMs, message });
+      if (message.direction === 'send') this.#addEntry({ t: this.#simulation.nowMs, message });
     });
-    tracer.onEnd((span) => this.#add({ t: this.#simulation.nowMs, span }));
+    tracer.onEnd((span) => this.#addEntry({ t: this.#simulation.nowMs, span }));
   }
 
   note(note: string): void {
-    this.#add({ t: this.#simulation.nowMs, note });
+    this.#addEntry({ t: this.#simulation.nowMs, note });
   }
 
   /** Records an injected fault. If `forMs` is undefined, the fault lasts until everything is repaired. */
@@ -70,7 +70,7 @@ export class SimulationRecorder {
       origin: 'scenario',
       injectedAtMs: this.#wallMs(this.#simulation.nowMs),
     };
-    this.#add({ t: this.#simulation.nowMs, fault: { ...record, state: 'active' } });
+    this.#addEntry({ t: this.#simulation.nowMs, fault: { ...record, state: 'active' } });
     this.#activeFaults.set(record.id, {
       record,
       untilMs: this.#simulation.nowMs + (forMs ?? Number.POSITIVE_INFINITY),
@@ -103,7 +103,7 @@ export class SimulationRecorder {
       lastError: null,
     };
     this.#status.set(name, status);
-    this.#add({ t: this.#simulation.nowMs, status: [status] });
+    this.#addEntry({ t: this.#simulation.nowMs, status: [status] });
   }
 
   /** Records an etcd member's Raft state if it has changed. Called after each step of the member. */
@@ -128,11 +128,11 @@ export class SimulationRecorder {
     const isTransition = previous === undefined || electionStateChanged(previous.record, record);
     if (!isTransition && (nowMs - previous.atMs < raftEveryMs || hasSameIndexes(previous.record, record))) return;
     this.#raft.set(name, { record, atMs: nowMs });
-    this.#add({ t: nowMs, raft: [record] });
+    this.#addEntry({ t: nowMs, raft: [record] });
     if (isTransition) this.status(name, { up: true, role, ready: true });
   }
 
-  #add(entry: RecordingEntry): void {
+  #addEntry(entry: RecordingEntry): void {
     for (const [id, { untilMs }] of this.#activeFaults) if (untilMs <= entry.t) this.#heal(id, untilMs);
     this.#writer.add(entry);
   }

@@ -6,7 +6,7 @@ import t from 'tap';
 import type { Change } from '../src/control/reconfigure-contract.js';
 import { SimulatedStore } from './reconfigure-store.js';
 
-const add: Change = { action: 'add', kind: 'etcd-raft', own: {} };
+const addMember: Change = { action: 'add', kind: 'etcd-raft', own: {} };
 const remove = (number: number): Change => ({ action: 'remove', name: `etcd-raft-${number}`, force: false });
 const replace = (number: number): Change => ({ action: 'replace', name: `etcd-raft-${number}` });
 const memberNames = (...numbers: number[]) => numbers.map((number) => `etcd-raft-${number}`);
@@ -52,13 +52,13 @@ t.test(
       const store = await startStore(seed);
       const finishWriting = keepWriting(store);
       const { random } = store.simulation.world('killer');
-      for (const change of [add, add, remove(0), replace(1), remove(2), replace(4)]) {
+      for (const change of [addMember, addMember, remove(0), replace(1), remove(2), replace(4)]) {
         await store.run(store.reconfigurer.accept(change));
         // Mix short and long delays, so that kills happen both during steps (milliseconds) and between them
         // (up to a second).
         for (let kills = 0; kills < 3; kills += 1) {
           await store.advanceTime(
-            (change === add || kills > 0 ? 0 : 500) + random.int(random.int(2) === 0 ? 40 : 1_500),
+            (change === addMember || kills > 0 ? 0 : 500) + random.int(random.int(2) === 0 ? 40 : 1_500),
           );
           for (const name of ['supervisor', ...(random.int(3) === 0 ? store.memberNames : [])]) store.kill(name);
           store.up();
@@ -95,7 +95,7 @@ t.test('a removal that would lose the quorum is refused, but the dead member can
   }
   t.strictSame(await store.members(), memberNames(1));
   await t.rejects(store.run(store.reconfigurer.accept(remove(1))), /etcd-raft-1 is the last member/);
-  await store.run(store.reconfigurer.accept(add));
+  await store.run(store.reconfigurer.accept(addMember));
   await store.waitForChanges();
   t.strictSame(await store.members(), memberNames(0, 1));
 });
@@ -116,17 +116,17 @@ t.test('without a quorum, all membership changes are refused', async (t) => {
   const store = await startStore(3);
   for (const name of memberNames(1, 2)) store.kill(name);
   await store.advanceTime(5_000);
-  for (const change of [add, remove(1), replace(1)])
+  for (const change of [addMember, remove(1), replace(1)])
     await t.rejects(store.run(store.reconfigurer.accept(change)), /change only while there is a quorum/);
 });
 
 t.test('a member that cannot start stays a learner, blocks further joins, and can be removed', async (t) => {
   const store = await startStore(4);
   store.broken.add('etcd-raft-3');
-  await store.run(store.reconfigurer.accept(add));
+  await store.run(store.reconfigurer.accept(addMember));
   await store.advanceTime(10_000);
   t.strictSame(await store.members(), [...memberNames(0, 1, 2), 'etcd-raft-3?']);
-  await t.rejects(store.run(store.reconfigurer.accept(add)), /etcd-raft-3 is still joining/);
+  await t.rejects(store.run(store.reconfigurer.accept(addMember)), /etcd-raft-3 is still joining/);
   await store.run(store.reconfigurer.accept(remove(3)));
   await store.waitForChanges();
   t.strictSame(await store.members(), memberNames(0, 1, 2));

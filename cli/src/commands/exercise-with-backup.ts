@@ -7,9 +7,9 @@ import { exerciseCommands } from './exercise.js';
  * backups.
  */
 export const addExercise: AddCommand = (program, host, getDataDirectory, withExitCode) => {
-  const add = exerciseCommands(async (file) => {
+  const addCommand = exerciseCommands(async (file) => {
     const { backup } = await import('../actions/backup/backup.js');
     await backup(host, getDataDirectory(), file, { volumes: false });
   });
-  add(program, host, getDataDirectory, withExitCode);
+  addCommand(program, host, getDataDirectory, withExitCode);
 };

@@ -7,9 +7,9 @@ import { scenarioCommands } from './scenario.js';
  * tests need.
  */
 export const addScenario: AddCommand = (program, host, getDataDirectory, withExitCode) => {
-  const add = scenarioCommands(async (options) => {
+  const addCommand = scenarioCommands(async (options) => {
     const { runScenarioOrTest } = await import('../actions/failover/in-running-cluster.js');
     return runScenarioOrTest(host, getDataDirectory(), options);
   });
-  add(program, host, getDataDirectory, withExitCode);
+  addCommand(program, host, getDataDirectory, withExitCode);
 };

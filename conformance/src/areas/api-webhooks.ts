@@ -4,7 +4,7 @@
 import { listOf, messageOf, propertiesOf } from '@kubelab/world/helpers';
 import {
   type AdmissionRequest,
-  add,
+  patchAdding,
   configMap,
   type HookKind,
   install,
@@ -24,7 +24,7 @@ const needs = ['webhooks'] as const;
 const area = areaOf('api-machinery');
 const check = (title: string, run: (lab: Lab) => Promise<void>) => area(title, run, { needs });
 
-const responseByKind = { mutating: () => add('/data/hooked', 'yes'), validating: () => refuse() } as const;
+const responseByKind = { mutating: () => patchAdding('/data/hooked', 'yes'), validating: () => refuse() } as const;
 
 /** Waits until the webhook starts or stops (`isOn`) mutating or denying new ConfigMaps. */
 async function untilWebhookApplies(lab: Lab, kind: HookKind, isOn: boolean): Promise<void> {
@@ -227,9 +227,9 @@ const string = { type: 'string' };
 const mutationChecks: readonly Behaviour[] = [
   check('a second webhook sees the changes of the first', async (lab) => {
     const respondSecond = ({ object: sent }: AdmissionRequest): Verdict =>
-      propertiesOf(sent?.data).first === 'yes' ? add('/data/second', 'yes') : {};
+      propertiesOf(sent?.data).first === 'yes' ? patchAdding('/data/second', 'yes') : {};
     await install(lab, 'mutating', [
-      { name: 'first', answer: () => add('/data/first', 'yes') },
+      { name: 'first', answer: () => patchAdding('/data/first', 'yes') },
       { name: 'second', answer: respondSecond },
     ]);
     await untilAdmittedWith(lab, { first: 'yes', second: 'yes' });
@@ -237,7 +237,7 @@ const mutationChecks: readonly Behaviour[] = [
   check('webhooks change custom resources', async (lab) => {
     await define(lab, [{ name: 'v1' }]);
     const resources = [`${groupOf(lab)}/v1/labs`];
-    await install(lab, 'mutating', [{ answer: () => add('/hooked', 'yes'), resources }]);
+    await install(lab, 'mutating', [{ answer: () => patchAdding('/hooked', 'yes'), resources }]);
     expect(await lab.create('labs', {}), { hooked: 'yes' });
   }),
   check('webhooks change custom resources of an older storage version', async (lab) => {
@@ -245,7 +245,7 @@ const mutationChecks: readonly Behaviour[] = [
     await lab.create('labs', { metadata: { name: 'old' } });
     const resources = [`${groupOf(lab)}/v1/labs`, `${groupOf(lab)}/v2/labs`];
     const operations = ['CREATE', 'UPDATE'];
-    await install(lab, 'mutating', [{ answer: () => add('/hooked', 'yes'), resources, operations }]);
+    await install(lab, 'mutating', [{ answer: () => patchAdding('/hooked', 'yes'), resources, operations }]);
     const storage = (index: number, value: boolean) => ({
       op: 'replace',
       path: `/spec/versions/${index}/storage`,
@@ -261,8 +261,8 @@ const mutationChecks: readonly Behaviour[] = [
     await define(lab, [{ name: 'v1', schema: objectSchema({ known: string }) }]);
     const resources = [`${groupOf(lab)}/v1/labs`];
     await install(lab, 'mutating', [
-      { name: 'first', answer: () => add('/known', 'yes'), resources },
-      { name: 'second', answer: () => add('/unknown', 'yes'), resources },
+      { name: 'first', answer: () => patchAdding('/known', 'yes'), resources },
+      { name: 'second', answer: () => patchAdding('/unknown', 'yes'), resources },
     ]);
     expect(await lab.create('labs', {}), { known: 'yes', unknown: absent });
   }),
@@ -273,7 +273,7 @@ const mutationChecks: readonly Behaviour[] = [
     expect(await configMap(lab, 'skip-me'), { data: { hooked: absent } });
   }),
   check('containers that webhooks add get their defaults', async (lab) => {
-    const answer = () => add('/spec/initContainers', [{ name: 'added', image: 'busybox' }]);
+    const answer = () => patchAdding('/spec/initContainers', [{ name: 'added', image: 'busybox' }]);
     await install(lab, 'mutating', [{ answer, resources: ['/v1/pods'] }]);
     const added = {
       name: 'added',

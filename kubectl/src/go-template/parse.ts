@@ -37,14 +37,14 @@ export function parseTemplate(text: string): TemplateNode[] {
   if (text.length > lengthMax) throw badTemplate(`it has more than ${lengthMax} characters`);
   const top: TemplateNode[] = [];
   const openBlocks: { action: Action; pieces: TemplateNode[] }[] = [];
-  const add = (piece: TemplateNode) => {
+  const addNode = (piece: TemplateNode) => {
     (openBlocks.at(-1)?.pieces ?? top).push(piece);
     if (typeof piece === 'string' || piece.keyword === '') return;
     if (openBlocks.push({ action: piece, pieces: piece.body }) > depthMax)
       throw badTemplate('it is nested too deeply');
   };
   const handleAction = (tokens: string[]) => {
-    if (tokens[0] !== 'end' && tokens[0] !== 'else') return add(parseAction(tokens));
+    if (tokens[0] !== 'end' && tokens[0] !== 'else') return addNode(parseAction(tokens));
     const block = openBlocks.pop();
     if (block === undefined) throw badTemplate(`unexpected {{${tokens[0]}}}`);
     if (tokens[0] === 'end') return;
@@ -54,7 +54,7 @@ export function parseTemplate(text: string): TemplateNode[] {
   };
   const parts = text.split(action);
   for (const [index, part] of parts.entries())
-    if (index % 2 === 0) add(applyTrimMarkers(part, parts[index - 1], parts[index + 1]));
+    if (index % 2 === 0) addNode(applyTrimMarkers(part, parts[index - 1], parts[index + 1]));
     else if (!/^(-\s)?\/\*/.test(part)) handleAction(part.replace(/^-\s|\s-$/g, '').match(token) ?? []);
   if (openBlocks.length > 0) throw badTemplate('an {{end}} is missing');
   return top;

@@ -33,9 +33,9 @@ export function incidentOf(inputs: readonly StepInput[], fields: Partial<Inciden
  */
 export function lostNode(podCount: number): Incident {
   const steps: StepInput[] = [];
-  const add = (step: StepInput) => steps[steps.push(step) - 1] ?? step;
+  const addStep = (step: StepInput) => steps[steps.push(step) - 1] ?? step;
   const nodeFields = { instance: 'node-1', subject: 'component/node-1' };
-  const ended = add({
+  const ended = addStep({
     ...nodeFields,
     atMs: 0,
     kind: 'component.ended',
@@ -44,7 +44,7 @@ export function lostNode(podCount: number): Incident {
     inferred: true,
   });
   const instance = 'controller-manager-0';
-  const notReady = add({
+  const notReady = addStep({
     atMs: 5_000,
     instance,
     kind: 'node.notReady',
@@ -64,7 +64,7 @@ export function lostNode(podCount: number): Incident {
       verb: string,
       name: string,
     ) =>
-      add({
+      addStep({
         atMs: cause.atMs + ms,
         instance: actor,
         kind,
@@ -79,6 +79,6 @@ export function lostNode(podCount: number): Incident {
     const bound = addPodStep(created, 100, 'scheduler-1', 'pod.bound', 'binds', `new-${podIndex}`);
     addPodStep(bound, 200, 'node-2', 'pod.ready', 'finds ready', `new-${podIndex}`);
   }
-  add({ ...nodeFields, atMs: 3_600_000, kind: 'component.ready', text: 'is ready', causedBy: [ended] });
+  addStep({ ...nodeFields, atMs: 3_600_000, kind: 'component.ready', text: 'is ready', causedBy: [ended] });
   return incidentOf(steps, { recoveredMs: startMs + 10_400 });
 }

@@ -177,15 +177,15 @@ function compileArchitecture({ syscalls }: SyscallTable, profile: SeccompProfile
   const defaultResult = resultOf(profile.defaultAction, profile.defaultErrnoRet);
   const lastNumber = Math.max(...syscalls.values());
   const ranges: SyscallRange[] = [];
-  const add = (firstNumber: number, program: readonly Instruction[]) => {
+  const addRange = (firstNumber: number, program: readonly Instruction[]) => {
     if (String(ranges.at(-1)?.program) !== String(program)) ranges.push({ firstNumber, program });
   };
   for (let number = 0; number <= lastNumber; number += 1)
-    add(number, compileSyscall(rules.get(number) ?? [], defaultResult));
+    addRange(number, compileSyscall(rules.get(number) ?? [], defaultResult));
   // Programs probe for newer calls. They fall back on ENOSYS, but treat EPERM as a failure.
   const isStrict = profile.defaultAction !== 'SCMP_ACT_ALLOW' && profile.defaultAction !== 'SCMP_ACT_LOG';
-  add(lastNumber + 1, returnWith(isStrict ? resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall) : defaultResult));
-  add(x32Bit, returnWith(resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall)));
+  addRange(lastNumber + 1, returnWith(isStrict ? resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall) : defaultResult));
+  addRange(x32Bit, returnWith(resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall)));
   return [[code.load, 0, 0, offsets.number], ...emitBinarySearch(ranges)];
 }
 

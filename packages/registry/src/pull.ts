@@ -154,15 +154,15 @@ async function fetchDocument(
   return descriptor;
 }
 
-/** Returns this machine's manifest, also from an index inside the index. `add` stores a document. */
+/** Returns this machine's manifest, also from an index inside the index. `storeDocument` stores a document. */
 export async function resolveManifest(
   { store, architecture }: Pick<PullOptions, 'store' | 'architecture'>,
   outermost: ImageIndex,
-  add: (document: Descriptor) => Promise<Descriptor>,
+  storeDocument: (document: Descriptor) => Promise<Descriptor>,
 ): Promise<Descriptor> {
   let index = outermost;
   for (let depth = 0; depth < indexesMax; depth += 1) {
-    const document = await add(requirePlatform(index, architecture));
+    const document = await storeDocument(requirePlatform(index, architecture));
     index = await store.json<ImageIndex>(document.digest);
     if (!Array.isArray(index.manifests)) return document;
   }
@@ -213,7 +213,7 @@ async function fetchBlobs(
       const { digest } = blob;
       const descriptor = blob;
       try {
-        await store.add(descriptor, (offset) => client.blob(descriptor, offset), combinedSignal);
+        await store.addBlob(descriptor, (offset) => client.blob(descriptor, offset), combinedSignal);
         arrived.get(digest)?.resolve();
       } catch (error) {
         abortOnFailure.abort(new RegistryError('unavailable', 'another layer of the image failed'));

@@ -139,7 +139,7 @@ export class ImageStore {
    * Ensures that a blob is in the store. If another process is already downloading the blob, waits for that
    * download. Rejects with RegistryError if the data does not match the descriptor.
    */
-  add(descriptor: Descriptor, open: OpenBlob, signal?: AbortSignal): Promise<void> {
+  addBlob(descriptor: Descriptor, open: OpenBlob, signal?: AbortSignal): Promise<void> {
     return this.#addIfMissing(descriptor, () => this.#restoreOrFetch({ descriptor, open, signal }), signal);
   }
 

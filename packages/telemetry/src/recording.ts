@@ -171,13 +171,13 @@ export class RecordingWriter {
 
   /** Returns false if the entry was omitted, because the recording is full or the line too long. */
   add(entry: RecordingEntry): boolean {
-    const isAdded = !this.#full && this.#add(entry);
+    const isAdded = !this.#full && this.#tryWriteEntry(entry);
     if (isAdded) this.#entries += 1;
     else this.#omitted += 1;
     return isAdded;
   }
 
-  #add(entry: RecordingEntry): boolean {
+  #tryWriteEntry(entry: RecordingEntry): boolean {
     const line = lineOf({ ...entry, t: Math.round(entry.t * 1_000) / 1_000 });
     const bytes = this.#encoder.encode(line).byteLength;
     if (bytes > lineBytesMax) return false;

@@ -5,7 +5,7 @@ import { SavedMessages } from '../src/saved-messages.js';
 function setUp() {
   const journal = createJournal({ nowMs: () => 0 }, true);
   const saved = new SavedMessages(journal);
-  const add = (kind: string, timeMs: number) =>
+  const addMessage = (kind: string, timeMs: number) =>
     saved.add({
       kind,
       timeMs,
@@ -20,20 +20,20 @@ function setUp() {
     (journal.read(lane, 0, 2 ** 20)?.lines ?? [])
       .map((line) => JSON.parse(line).timeMs)
       .sort((a, b) => a - b);
-  return { saved, add, times };
+  return { saved, addMessage, times };
 }
 
 t.test('only the first three and the last of many repeated pre-votes are saved', async (t) => {
-  const { add, times } = setUp();
-  for (let time = 1; time <= 1_000; time += 1) add('PreVote', time);
-  add('RequestVote', 1_001);
-  add('Heartbeat', 1_002);
+  const { addMessage, times } = setUp();
+  for (let time = 1; time <= 1_000; time += 1) addMessage('PreVote', time);
+  addMessage('RequestVote', 1_001);
+  addMessage('Heartbeat', 1_002);
   t.strictSame(times('elections'), [1, 2, 3, 1_000, 1_001]);
 });
 
 t.test('when a connection is lost, its last 48 messages and its last 2 heartbeats are saved', async (t) => {
-  const { saved, add, times } = setUp();
-  for (let time = 1; time <= 500; time += 1) add(time <= 100 ? 'AppendEntries' : 'Heartbeat', time);
+  const { saved, addMessage, times } = setUp();
+  for (let time = 1; time <= 500; time += 1) addMessage(time <= 100 ? 'AppendEntries' : 'Heartbeat', time);
   t.strictSame(times('lastMessages'), []);
   saved.connectionLost();
   t.strictSame(times('lastMessages'), [...Array.from({ length: 48 }, (_, at) => 53 + at), 499, 500]);

@@ -107,7 +107,7 @@ t.test('the linearizability check continues while all etcd members are replaced'
       }
     }
   };
-  const add = async (name: string) => {
+  const addMember = async (name: string) => {
     memberNames = [...memberNames, name];
     components.set(addressesOf(memberNames));
     await callLeader('store.memberAddLearner', { url: `https://${name}:2380` });
@@ -125,9 +125,9 @@ t.test('the linearizability check continues while all etcd members are replaced'
   await cluster.run(async () => {
     await Promise.all(memberNames.map((name) => startMember(simulation, name, memberNames, false)));
     verdict.start();
-    for (const name of ['etcd-raft-3', 'etcd-raft-4']) await add(name);
+    for (const name of ['etcd-raft-3', 'etcd-raft-4']) await addMember(name);
     for (const name of ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2']) await remove(name);
-    await add('etcd-raft-0');
+    await addMember('etcd-raft-0');
     const { clock } = world;
     const [endMs, monotonicMs] = [clock.nowMs(), clock.monotonicMs()];
     await cluster.waitUntil(() => verdict.status().store.checkedTo > endMs && verdict.wroteAfter(monotonicMs));

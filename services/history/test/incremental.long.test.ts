@@ -88,7 +88,7 @@ function crashLoop(seconds: number, pods: readonly string[], becomesReady: boole
   for (let start = 0; start < seconds; start += 30) {
     for (const [index, pod] of pods.entries()) {
       const subject = `pod/default/${pod}` as const;
-      const add = (delay: number, kind: StepKind, cause: StepKind, overrides = {}) =>
+      const addStep = (delay: number, kind: StepKind, cause: StepKind, overrides = {}) =>
         records.push(
           createStep(start + index + delay, 'node-1', kind, {
             subject,
@@ -97,12 +97,12 @@ function crashLoop(seconds: number, pods: readonly string[], becomesReady: boole
           }),
         );
       const endpoint = { subject: `endpoint/default/web/${pod}` };
-      add(0, 'container.crashed', 'container.restarted', { group: 'default/web' });
-      if (becomesReady || start === 0) add(0.1, 'endpoint.removed', 'container.crashed', endpoint);
-      add(20, 'container.restarted', 'container.crashed');
+      addStep(0, 'container.crashed', 'container.restarted', { group: 'default/web' });
+      if (becomesReady || start === 0) addStep(0.1, 'endpoint.removed', 'container.crashed', endpoint);
+      addStep(20, 'container.restarted', 'container.crashed');
       if (!becomesReady) continue;
-      add(21, 'pod.ready', 'container.restarted');
-      add(21.1, 'endpoint.added', 'pod.ready', endpoint);
+      addStep(21, 'pod.ready', 'container.restarted');
+      addStep(21.1, 'endpoint.added', 'pod.ready', endpoint);
     }
     if (becomesReady || start === 0) endpoints.push({ timeMs: atSecond(start + 1), ready: 0 });
     if (becomesReady) endpoints.push({ timeMs: atSecond(start + 21), ready: 1 });

@@ -59,7 +59,7 @@ export async function simulatedStore(bytesMax = 16 * 2 ** 20) {
     number += 1;
     const cursor = { position: `at ${number}`, number };
     const message = { type: 'lines', id: origin.uid, origin, cursor, fromMs, toMs, dropped: 0 } as const;
-    return run(store.addContainer(node, message, lines));
+    return run(store.appendContainerLines(node, message, lines));
   };
   const queryHistory = (
     query: LogQuery | Record<string, unknown> = {},

@@ -60,7 +60,7 @@ async function openRecorder(bytesMax = 64 * 2 ** 20) {
     required,
     partStatuses: () => opened.folder.status(),
     /** Adds a sample of the time `atMs` after the start. */
-    add: async (atMs: number, pods: readonly Measurement[], node = 'node-1') => {
+    addSample: async (atMs: number, pods: readonly Measurement[], node = 'node-1') => {
       const timeMs = startMs + atMs;
       nowMs = Math.max(nowMs, timeMs);
       const body = Buffer.from(`${JSON.stringify(sampleOf({ scope: 'pods', timeMs, node }, pods))}\n`);
@@ -93,10 +93,10 @@ const curves = ({ series }: UsageResponse, metric: 'cpu' | 'restarts' = 'cpu') =
 const present = (curve: readonly (number | null)[] = []) => curve.filter((value) => value !== null);
 
 t.test('queries filter and sum pods, and return null for times without samples', async (t) => {
-  const { add, queryHistory } = await openRecorder();
+  const { addSample, queryHistory } = await openRecorder();
   for (const atMs of [0, 10_000, 40_000]) {
-    await add(atMs, [podMeasurement('web-1', { cpu: 1 }), podMeasurement('db', { cpu: 4 }), podMeasurement('other', { cpu: 8 }, 'lab')]);
-    await add(atMs, [podMeasurement('web-2', { cpu: 2 })], 'node-2');
+    await addSample(atMs, [podMeasurement('web-1', { cpu: 1 }), podMeasurement('db', { cpu: 4 }), podMeasurement('other', { cpu: 8 }, 'lab')]);
+    await addSample(atMs, [podMeasurement('web-2', { cpu: 2 })], 'node-2');
   }
   const curveWithGap = (value: number) => [value, value, null, null, value];
   t.strictSame(curves(await queryHistory({ node: 'node-2' })), { 'web-2': curveWithGap(2) });
@@ -114,14 +114,14 @@ t.test('queries filter and sum pods, and return null for times without samples',
 });
 
 t.test('downsampling counts each sample once, even with late samples and a restart', async (t) => {
-  const { add, queryHistory, restart, startMs } = await openRecorder();
+  const { addSample, queryHistory, restart, startMs } = await openRecorder();
   for (let atMs = 0; atMs < 25 * minuteMs; atMs += 10_000) {
     // One pod replaces the other in the middle of a step.
-    await add(atMs, [podMeasurement(atMs < 330_000 ? 'web-1' : 'web-2', { cpu: 2, restarts: 1 })]);
+    await addSample(atMs, [podMeasurement(atMs < 330_000 ? 'web-1' : 'web-2', { cpu: 2, restarts: 1 })]);
     if (atMs === 12 * minuteMs) await restart();
   }
   for (let atMs = 0; atMs < 10 * minuteMs; atMs += 10_000)
-    await add(atMs, [podMeasurement('web-3', { cpu: 1, restarts: 1 })], 'node-2');
+    await addSample(atMs, [podMeasurement('web-3', { cpu: 1, restarts: 1 })], 'node-2');
   // Each of the 210 samples above has one restart, so the total must be 210 at every resolution.
   const check = async (lengthMs: number, stepMs: number) => {
     const response = await queryHistory({ by: 'workload', untilMs: startMs + lengthMs });
@@ -136,28 +136,28 @@ t.test('downsampling counts each sample once, even with late samples and a resta
   };
   t.strictSame(await check(6 * hourMs, minuteMs), [...Array(10).fill(3), ...Array(15).fill(2)]);
   t.strictSame(await check(24 * hourMs, 10 * minuteMs), [3, 2, 2]);
-  await add(31 * minuteMs, []);
+  await addSample(31 * minuteMs, []);
   t.strictSame(await check(24 * hourMs, 10 * minuteMs), [3, 2, 2], 'the summaries give the same values');
   await check(168 * hourMs, 20 * minuteMs);
   t.ok((await queryHistory({ sinceMs: 0, untilMs: Number.MAX_SAFE_INTEGER })).points <= 720);
 });
 
 t.test('if the raw samples are lost, queries fall back to the summaries', async (t) => {
-  const { add, queryHistory, restart } = await openRecorder();
-  for (const minute of [0, 1, 2, 3]) await add(minute * minuteMs, [podMeasurement('db', { cpu: 1 })]);
+  const { addSample, queryHistory, restart } = await openRecorder();
+  for (const minute of [0, 1, 2, 3]) await addSample(minute * minuteMs, [podMeasurement('db', { cpu: 1 })]);
   await restart('/data/usage');
-  for (const minute of [4, 5, 6]) await add(minute * minuteMs, [podMeasurement('db', { cpu: 2 })]);
+  for (const minute of [4, 5, 6]) await addSample(minute * minuteMs, [podMeasurement('db', { cpu: 2 })]);
   t.strictSame(curves(await queryHistory({})), { db: [1, 1, 1, null, 2, 2, 2] });
 });
 
 t.test('with 200 pods, the default size keeps samples for a day and summaries for a week', async (t) => {
-  const { add, partStatuses } = await openRecorder(1_024 * 2 ** 20);
+  const { addSample, partStatuses } = await openRecorder(1_024 * 2 ** 20);
   const { random } = createSimulation({ seed: 2 }).world('pods');
   const noise = (size: number) => (Number.parseInt(random.id(8), 36) % 1e6) * 1e-6 * size;
   const podNames = Array.from({ length: 200 }, () => `web-6d4cf56db6-${random.id(5)}`);
   const values = () => ({ cpu: noise(1), memory: noise(1e8), received: noise(1e5), sent: noise(1e5) });
   for (let atMs = 0; atMs <= 10 * minuteMs; atMs += 10_000)
-    await add(
+    await addSample(
       atMs,
       podNames.map((name) => podMeasurement(name, { restarts: 0, pods: 1, ...values() })),
     );

@@ -24,10 +24,10 @@ t.test('addresses held by another kube-proxy are retried every 10 s, and bound o
     if (inUse) throw Object.assign(new Error('in use'), { code: 'EADDRINUSE' });
   };
   const runUntil = (untilMs: number) => simulation.run({ untilMs, until: () => false });
-  const add = () =>
+  const addBinding = () =>
     bindings.push(new Binding({ world, log, neighbours, listen, address: 'a', service: 's' }));
   for (let index = 0; index < 10; index += 1) {
-    add();
+    addBinding();
     await runUntil(simulation.nowMs + 700);
   }
   await runUntil(30_000);

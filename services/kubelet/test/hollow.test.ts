@@ -26,7 +26,7 @@ interface Fleet {
   readonly warnings: readonly string[];
   setRules(data: Record<string, string>): void;
   pod(name: string): Pod | undefined;
-  add(name: string, options?: { annotations?: Record<string, string>; node?: number; spec?: object }): void;
+  addPod(name: string, options?: { annotations?: Record<string, string>; node?: number; spec?: object }): void;
   remove(name: string): void;
   /** Advances virtual time. */
   advanceTime(ms: number): Promise<void>;
@@ -78,7 +78,7 @@ function startFleet(
       api.put('configmaps', configMap);
     },
     pod: (name) => api.pod(name),
-    add: (name, { annotations = {}, node = 0, spec = {} } = {}) => {
+    addPod: (name, { annotations = {}, node = 0, spec = {} } = {}) => {
       const creationTimestamp = new Date(world.clock.nowMs()).toISOString();
       const metadata = { name, namespace: 'default', uid: `uid-${name}`, annotations, creationTimestamp };
       const containers = [{ name: 'main', image: 'web', livenessProbe: { tcpSocket: { port: 80 } } }];
@@ -216,7 +216,7 @@ t.test('a hollow kubelet remembers only the deletions of its own nodes', async (
 
 t.test('hollow pods run with any RuntimeClass', async (t) => {
   const cluster = startFleet(1);
-  cluster.add('confined', { spec: { runtimeClassName: 'gvisor' } });
+  cluster.addPod('confined', { spec: { runtimeClassName: 'gvisor' } });
   await cluster.advanceTime(1_000);
   t.equal(cluster.pod('confined')?.status?.phase, 'Running');
   cluster.stop();
@@ -224,7 +224,7 @@ t.test('hollow pods run with any RuntimeClass', async (t) => {
 
 t.test("a pod runs with an IP from its node's CIDR after one status write, then is deleted", async (t) => {
   const cluster = startFleet(3);
-  cluster.add('web', { node: 2 });
+  cluster.addPod('web', { node: 2 });
   await cluster.advanceTime(1_000);
   t.match(cluster.pod('web')?.status, { phase: 'Running', podIP: /^10\.128\.2\.\d+$/, hostIP: '127.0.0.1' });
   t.equal(readyOf(cluster.pod('web')), 'True', 'probes do not delay a hollow pod');
@@ -238,11 +238,11 @@ t.test("a pod runs with an IP from its node's CIDR after one status write, then 
 t.test('hollow pods follow their start, readiness and stop delays', async (t) => {
   const cluster = startFleet(1, { startDelayMs: 2_000 });
   const annotation = (key: string, value: string) => ({ [`hollow.kubelab.dev/${key}`]: value });
-  cluster.add('default');
-  cluster.add('slow', {
+  cluster.addPod('default');
+  cluster.addPod('slow', {
     annotations: { ...annotation('start-delay', '10s'), ...annotation('ready-delay', '5s') },
   });
-  cluster.add('lingers', {
+  cluster.addPod('lingers', {
     annotations: { ...annotation('start-delay', '0'), ...annotation('stop-delay', '8s') },
   });
   await cluster.advanceTime(1_500);
@@ -265,12 +265,12 @@ t.test('hollow pods follow their start, readiness and stop delays', async (t) =>
 
 t.test('hollow containers complete, fail, and restart with back-off', async (t) => {
   const cluster = startFleet(1);
-  cluster.add('job', { spec: { restartPolicy: 'Never' } });
+  cluster.addPod('job', { spec: { restartPolicy: 'Never' } });
   const failing = { 'hollow.kubelab.dev/exit-code': '3' };
-  cluster.add('bad', { spec: { restartPolicy: 'Never' }, annotations: failing });
-  cluster.add('twice', { annotations: { 'hollow.kubelab.dev/failures': '3' } });
+  cluster.addPod('bad', { spec: { restartPolicy: 'Never' }, annotations: failing });
+  cluster.addPod('twice', { annotations: { 'hollow.kubelab.dev/failures': '3' } });
   const init = [{ name: 'setup', image: 'busybox' }];
-  cluster.add('initialized', { spec: { initContainers: init } });
+  cluster.addPod('initialized', { spec: { initContainers: init } });
   await cluster.advanceTime(500);
   t.equal(cluster.pod('initialized')?.status?.phase, 'Pending');
   await cluster.advanceTime(3_500);
@@ -297,7 +297,7 @@ t.test('hollow containers complete, fail, and restart with back-off', async (t) 
 
 t.test('an image with an invalid registry is not pulled', async (t) => {
   const cluster = startFleet(1);
-  cluster.add('bad', { spec: { containers: [{ name: 'main', image: 'registry.invalid/web:1' }] } });
+  cluster.addPod('bad', { spec: { containers: [{ name: 'main', image: 'registry.invalid/web:1' }] } });
   await cluster.advanceTime(3_000);
   t.match(mainStatus(cluster.pod('bad'))?.state?.waiting?.reason, /^(ErrImagePull|ImagePullBackOff)$/);
   cluster.stop();
@@ -313,8 +313,8 @@ t.test('rules decide how new pods behave', async (t) => {
       - { match: { name: missing }, imagePullFails: true }
       - { match: { name: job }, runDuration: forever }`,
   });
-  for (const name of ['slow', 'crashes', 'greedy', 'missing', 'other']) cluster.add(name);
-  cluster.add('job', { spec: { restartPolicy: 'Never', initContainers: [{ name: 'setup', image: 'web' }] } });
+  for (const name of ['slow', 'crashes', 'greedy', 'missing', 'other']) cluster.addPod(name);
+  cluster.addPod('job', { spec: { restartPolicy: 'Never', initContainers: [{ name: 'setup', image: 'web' }] } });
   await cluster.advanceTime(6_000);
   t.match(mainStatus(cluster.pod('slow')), { started: true, ready: false });
   t.match(mainStatus(cluster.pod('crashes')), {
@@ -338,7 +338,7 @@ t.test('rules decide how new pods behave', async (t) => {
 
 t.test('rules and annotations change pods that already run', async (t) => {
   const cluster = startFleet(1);
-  cluster.add('web');
+  cluster.addPod('web');
   await cluster.advanceTime(minute);
   cluster.setRules({ a: '[{ readyDelay: 5s }]' });
   await cluster.advanceTime(2_000);
@@ -361,7 +361,7 @@ t.test('rules and annotations change pods that already run', async (t) => {
 t.test('a node cleans up a pod whose same-named replacement is on another node or unscheduled', async (t) => {
   for (const nodeName of ['hollow-1', '']) {
     const cluster = startFleet(2);
-    cluster.add('db-0');
+    cluster.addPod('db-0');
     await cluster.advanceTime(1_000);
     cluster.api.changePod('db-0', ({ status: _status, ...pod }) => ({
       ...pod,
@@ -377,14 +377,14 @@ t.test('a node cleans up a pod whose same-named replacement is on another node o
 
 t.test('a restarted hollow kubelet keeps the addresses, runs and restarts of its pods', async (t) => {
   const originalCluster = startFleet(2);
-  originalCluster.add('web');
-  originalCluster.add('ends', { annotations: { 'hollow.kubelab.dev/run-duration': '60s' } });
+  originalCluster.addPod('web');
+  originalCluster.addPod('ends', { annotations: { 'hollow.kubelab.dev/run-duration': '60s' } });
   await originalCluster.advanceTime(5_000);
   const statusBefore = originalCluster.pod('web')?.status;
   originalCluster.stop();
   await originalCluster.advanceTime(10_000);
   const restartedCluster = startFleet(2, { on: originalCluster });
-  restartedCluster.add('new');
+  restartedCluster.addPod('new');
   await restartedCluster.advanceTime(5_000);
   t.strictSame(restartedCluster.pod('web')?.status, statusBefore);
   t.not(restartedCluster.pod('new')?.status?.podIP, statusBefore?.podIP, 'an IP that is in use is not assigned again');
@@ -399,7 +399,7 @@ t.test('500 nodes and 2,000 pods: every pod runs after one status write', async 
   const cluster = startFleet(500);
   await cluster.advanceTime(20_000);
   const writesBefore = cluster.api.writes.length;
-  for (let index = 0; index < 2_000; index += 1) cluster.add(`pod-${index}`, { node: index % 500 });
+  for (let index = 0; index < 2_000; index += 1) cluster.addPod(`pod-${index}`, { node: index % 500 });
   await cluster.advanceTime(5_000);
   const pods = Array.from({ length: 2_000 }, (_, index) => cluster.pod(`pod-${index}`)?.status);
   t.equal(pods.filter((status) => status?.phase === 'Running').length, 2_000);

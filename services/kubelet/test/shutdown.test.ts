@@ -14,16 +14,16 @@ t.test(
   'shutdown marks the node NotReady, stops critical pods last, and sets the reason on each pod',
   async (t) => {
     const kubelet = virtualKubelet();
-    kubelet.add('web', {}, stopDelayAnnotation('5s'));
-    kubelet.add('hasty', { terminationGracePeriodSeconds: 1 }, stopDelayAnnotation('60s'));
-    kubelet.add('critical', { priority: 2_000_000_000 }, stopDelayAnnotation('2s'));
+    kubelet.addPod('web', {}, stopDelayAnnotation('5s'));
+    kubelet.addPod('hasty', { terminationGracePeriodSeconds: 1 }, stopDelayAnnotation('60s'));
+    kubelet.addPod('critical', { priority: 2_000_000_000 }, stopDelayAnnotation('2s'));
     await kubelet.advanceTime(1_000);
     let done = false;
     void kubelet.shutdown.run().then(() => {
       done = true;
     });
     await kubelet.advanceTime(1_500);
-    kubelet.add('late', {});
+    kubelet.addPod('late', {});
     await kubelet.advanceTime(30_000);
     t.ok(done);
     for (const name of ['web', 'hasty', 'critical']) {
@@ -56,7 +56,7 @@ t.test(
 
 t.test('a pod that ignores SIGTERM is killed after the grace period for regular pods', async (t) => {
   const kubelet = virtualKubelet();
-  kubelet.add('deaf', { terminationGracePeriodSeconds: 3600 }, stopDelayAnnotation('3600s'));
+  kubelet.addPod('deaf', { terminationGracePeriodSeconds: 3600 }, stopDelayAnnotation('3600s'));
   await kubelet.advanceTime(1_000);
   const startedMs = kubelet.simulation.nowMs;
   let tookMs = 0;

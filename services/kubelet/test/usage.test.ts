@@ -156,7 +156,7 @@ t.test('a pod that terminates between two samples still gets a data point', asyn
   const ids = (await runtime.ListContainers()).map(({ id }) => id);
   await sampler.started(ids);
   for (const id of ids) await runtime.StopContainer(id, 0);
-  await sampler.add(10_000, await new StatsCollector(dependencies).snapshot());
+  await sampler.recordSnapshot(10_000, await new StatsCollector(dependencies).snapshot());
   const [, pods] = (journal.read('usage', 0, 1e6)?.lines ?? []).map((line): UsageSample => JSON.parse(line));
   t.has(pods, { node: 'n', figures: ['memory'], rows: [['brief', 'default']] });
   t.ok(Number(pods?.rows[0]?.[3]) > 100_000);

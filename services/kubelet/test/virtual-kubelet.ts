@@ -56,7 +56,7 @@ export interface VirtualKubelet {
   readonly api: PodApi;
   readonly runtime: ScriptedRuntime;
   pod(name: string): Pod | undefined;
-  add(name: string, spec: object, annotations?: Readonly<Record<string, string>>): void;
+  addPod(name: string, spec: object, annotations?: Readonly<Record<string, string>>): void;
   /** Overwrites the given fields of the pod's spec. */
   updatePod(name: string, spec: object): void;
   remove(name: string, graceSeconds?: number): void;
@@ -126,7 +126,7 @@ export function virtualKubelet(
     runtime,
     shutdown,
     pod: (name) => api.pod(name),
-    add: (name, spec, annotations = {}) => {
+    addPod: (name, spec, annotations = {}) => {
       const metadata = { name, namespace: 'default', uid: `uid-${name}`, annotations };
       const containers = [{ name: 'main', image: 'web' }];
       const body = { nodeName: 'node-1', containers, ...spec };

@@ -25,7 +25,7 @@ function setUp(extraPlugins: readonly Plugin[] = []) {
     gated: ({ key }) => gated.push(key),
   });
   queue.start();
-  const add = (pending: Pod) => queue.add(createPodInfo(pending));
+  const addPod = (pending: Pod) => queue.add(createPodInfo(pending));
   /**
    * Takes the next pod and fails its attempt: as rejected by `plugin`, or with an error if no plugin is
    * given.
@@ -37,7 +37,7 @@ function setUp(extraPlugins: readonly Plugin[] = []) {
     return queued;
   };
   const advanceTo = (untilMs: number) => simulation.run({ untilMs });
-  return { queue, add, refuse, advanceTo, gated };
+  return { queue, addPod, refuse, advanceTo, gated };
 }
 
 const podDeleted: ClusterEvent = { kind: 'AssignedPod/Delete', pod: { before: makePod('x', { on: 'a' }) } };
@@ -47,19 +47,19 @@ const nodeAdded = (...shape: Parameters<typeof node>): ClusterEvent => ({
 });
 
 t.test('pods are sorted by priority, then by age', async (t) => {
-  const { queue, add, advanceTo } = setUp();
-  add(makePod('a'));
+  const { queue, addPod, advanceTo } = setUp();
+  addPod(makePod('a'));
   await advanceTo(1);
-  add(makePod('b', { priority: 10 }));
-  add(makePod('c', { priority: 10 }));
+  addPod(makePod('b', { priority: 10 }));
+  addPod(makePod('c', { priority: 10 }));
   const names = [1, 2, 3].map(() => queue.tryTake()?.info.pod.metadata.name);
   t.strictSame(names, ['b', 'c', 'a']);
   t.equal(queue.tryTake(), undefined);
 });
 
 t.test('backoff is 1 s, 2 s, 4 s, 8 s, then 10 s', async (t) => {
-  const { queue, add, refuse, advanceTo: advanceTo } = setUp();
-  add(makePod('p'));
+  const { queue, addPod, refuse, advanceTo: advanceTo } = setUp();
+  addPod(makePod('p'));
   let nowMs = 0;
   for (const backoffMs of [1_000, 2_000, 4_000, 8_000, 10_000, 10_000]) {
     refuse();
@@ -73,8 +73,8 @@ t.test('backoff is 1 s, 2 s, 4 s, 8 s, then 10 s', async (t) => {
 });
 
 t.test('after an event, a pod waits for the rest of its backoff, if there is any', async (t) => {
-  const { queue, add, refuse: rejectNext, advanceTo: advanceTo } = setUp();
-  add(makePod('p'));
+  const { queue, addPod, refuse: rejectNext, advanceTo: advanceTo } = setUp();
+  addPod(makePod('p'));
   rejectNext('NodeResourcesFit');
   queue.event(podDeleted);
   t.strictSame(queue.sizes, { active: 0, backoff: 1, unschedulable: 0, gated: 0 });
@@ -86,13 +86,13 @@ t.test('after an event, a pod waits for the rest of its backoff, if there is any
 });
 
 t.test('a backoff ends early if no pod is active, except after an error', async (t) => {
-  const { queue, add, refuse: rejectNext } = setUp();
-  add(makePod('failed'));
+  const { queue, addPod, refuse: rejectNext } = setUp();
+  addPod(makePod('failed'));
   rejectNext();
-  add(makePod('refused', { priority: 10 }));
+  addPod(makePod('refused', { priority: 10 }));
   rejectNext('NodeResourcesFit');
   queue.event(podDeleted);
-  add(makePod('new'));
+  addPod(makePod('new'));
   t.strictSame(
     [1, 2, 3].map(() => queue.tryTake()?.info.pod.metadata.name),
     ['new', 'refused', undefined],
@@ -100,8 +100,8 @@ t.test('a backoff ends early if no pod is active, except after an error', async 
 });
 
 t.test('unschedulable pods that no event requeues are retried after five minutes', async (t) => {
-  const { queue, add, refuse, advanceTo: advanceTo } = setUp();
-  add(makePod('p'));
+  const { queue, addPod, refuse, advanceTo: advanceTo } = setUp();
+  addPod(makePod('p'));
   refuse('NodeResourcesFit');
   await advanceTo(299_000);
   t.equal(queue.sizes.unschedulable, 1);
@@ -110,8 +110,8 @@ t.test('unschedulable pods that no event requeues are retried after five minutes
 });
 
 t.test('events that arrive while a pod is being scheduled are not missed', async (t) => {
-  const { queue, add } = setUp();
-  add(makePod('p'));
+  const { queue, addPod } = setUp();
+  addPod(makePod('p'));
   const queued = queue.tryTake();
   if (queued === undefined) throw new Error('nothing to take');
   queue.event(podDeleted);
@@ -120,8 +120,8 @@ t.test('events that arrive while a pod is being scheduled are not missed', async
 });
 
 t.test('a pod that is deleted while it is scheduled is not added again', async (t) => {
-  const { queue, add } = setUp();
-  add(makePod('p'));
+  const { queue, addPod } = setUp();
+  addPod(makePod('p'));
   const queued = queue.tryTake();
   if (queued === undefined) throw new Error('nothing to take');
   queue.remove('default/p');
@@ -130,12 +130,12 @@ t.test('a pod that is deleted while it is scheduled is not added again', async (
 });
 
 t.test('finishing the attempt for a deleted pod does not affect a later pod of that name', async (t) => {
-  const { queue, add } = setUp();
-  add(makePod('db-0'));
+  const { queue, addPod } = setUp();
+  addPod(makePod('db-0'));
   const oldPod = queue.tryTake();
   queue.remove('default/db-0');
   const { metadata, ...rest } = makePod('db-0');
-  add({ ...rest, metadata: { ...metadata, uid: 'another' } });
+  addPod({ ...rest, metadata: { ...metadata, uid: 'another' } });
   const recreatedPod = queue.tryTake();
   if (oldPod === undefined || recreatedPod === undefined) throw new Error('nothing to take');
   queue.done(oldPod.info);
@@ -145,9 +145,9 @@ t.test('finishing the attempt for a deleted pod does not affect a later pod of t
 });
 
 t.test('a pod is scheduled after its last gate was removed', async (t) => {
-  const { queue, add, gated } = setUp();
+  const { queue, addPod, gated } = setUp();
   const before = makePod('p', { schedulingGates: [{ name: 'g' }] });
-  add(before);
+  addPod(before);
   t.strictSame(gated, ['default/p']);
   t.equal(queue.tryTake(), undefined);
   queue.event(podDeleted);
@@ -158,17 +158,17 @@ t.test('a pod is scheduled after its last gate was removed', async (t) => {
 });
 
 t.test('activate ends the backoff', async (t) => {
-  const { queue, add, refuse } = setUp();
-  add(makePod('p'));
+  const { queue, addPod, refuse } = setUp();
+  addPod(makePod('p'));
   refuse('NodeResourcesFit');
   queue.activate('default/p');
   t.equal(queue.sizes.active, 1);
 });
 
 t.test('take() waits for a pod, and returns undefined once the queue is closed', async (t) => {
-  const { queue, add } = setUp();
+  const { queue, addPod } = setUp();
   const firstTake = queue.take();
-  add(makePod('p'));
+  addPod(makePod('p'));
   t.equal((await firstTake)?.info.key, 'default/p');
   const secondTake = queue.take();
   queue.close();
@@ -411,8 +411,8 @@ const hints: readonly { plugin: string; pendingPod: Pod; event: ClusterEvent; ti
 
 for (const { plugin, pendingPod, event, title, helps } of hints) {
   t.test(`hint of ${plugin}: ${title}: ${helps ? 'try again' : 'wait on'}`, async (t) => {
-    const { queue, add, refuse } = setUp();
-    add(pendingPod);
+    const { queue, addPod, refuse } = setUp();
+    addPod(pendingPod);
     refuse(plugin);
     queue.event(event);
     t.equal(queue.sizes.backoff, helps ? 1 : 0);

@@ -209,21 +209,21 @@ t.test('a preemption that failed is repeated after a backoff', async (t) => {
 
 t.test('pods that arrive together get different devices, also after a failed write', async (t) => {
   const { api, advance: advance, on, put } = await setUp(t);
-  const add = (resource: string, kind: string, metadata: Pod['metadata'], spec: object) =>
+  const putDraObject = (resource: string, kind: string, metadata: Pod['metadata'], spec: object) =>
     api.put(resource, { apiVersion: 'resource.k8s.io/v1', kind, metadata, spec });
   const pool = { name: 'a', generation: 1, resourceSliceCount: 1 };
   const requests = [{ name: 'gpu', exactly: { deviceClassName: 'gpu' } }];
   const podNames = ['p', 'q', 'r'];
   api.put('nodes', node('a'));
-  add('deviceclasses', 'DeviceClass', { name: 'gpu' }, {});
-  add(
+  putDraObject('deviceclasses', 'DeviceClass', { name: 'gpu' }, {});
+  putDraObject(
     'resourceslices',
     'ResourceSlice',
     { name: 'a' },
     { driver: 'gpu', nodeName: 'a', pool, devices: [{ name: 'x' }, { name: 'y' }] },
   );
   for (const name of podNames)
-    add('resourceclaims', 'ResourceClaim', { name, namespace: 'default' }, { devices: { requests } });
+    putDraObject('resourceclaims', 'ResourceClaim', { name, namespace: 'default' }, { devices: { requests } });
   await advance(100);
   api.refuse = (_method, path) => (path.endsWith('resourceclaims/p/status') ? 500 : undefined);
   for (const name of podNames) put(makePod(name, { resourceClaims: [{ name: 'gpu', resourceClaimName: name }] }));

@@ -74,22 +74,22 @@ export class SimulatedCluster {
       recorder: options.recorder,
     });
     for (const index of [0, 1]) {
-      this.#add(`apiserver-${index}`, 'apiserver', (...args) => this.#startApiserver(...args));
-      this.#add(`controller-manager-${index}`, 'controller-manager', (...args) =>
+      this.#addHost(`apiserver-${index}`, 'apiserver', (...args) => this.#startApiserver(...args));
+      this.#addHost(`controller-manager-${index}`, 'controller-manager', (...args) =>
         this.#startControllerManager(...args),
       );
-      this.#add(`scheduler-${index}`, 'scheduler', (...args) => this.#startScheduler(...args));
+      this.#addHost(`scheduler-${index}`, 'scheduler', (...args) => this.#startScheduler(...args));
     }
     for (const [index, name] of this.nodeNames.entries()) {
       const machine = new Machine(simulation, name, index + 1);
       const tls = tlsOf(`system:node:${name}`, ['system:nodes']);
       this.machines.set(name, machine);
-      this.#add(name, 'kubelet', (world, dependencies) =>
+      this.#addHost(name, 'kubelet', (world, dependencies) =>
         machine.startKubelet(world, configOf(dependencies, tls)),
       );
     }
-    if (options.startProxy !== undefined) this.#add('kube-proxy-3', 'kube-proxy', options.startProxy);
-    if (withHistory === true) this.#add('history-0', 'history', (...args) => this.#startHistory(...args));
+    if (options.startProxy !== undefined) this.#addHost('kube-proxy-3', 'kube-proxy', options.startProxy);
+    if (withHistory === true) this.#addHost('history-0', 'history', (...args) => this.#startHistory(...args));
   }
 
   get nodeNames(): string[] {
@@ -173,7 +173,7 @@ export class SimulatedCluster {
     return { world, client: this.#client(world, tls, apiservers) };
   }
 
-  #add(name: string, component: string, start: StartComponent): void {
+  #addHost(name: string, component: string, start: StartComponent): void {
     this.#hosts.set(name, { component, start, startCount: 0, runningComponent: undefined });
   }
 

@@ -41,18 +41,18 @@ export function targetsByJob(
   addressOf: (instance: Instance) => Address,
 ): Record<string, TargetGroup[]> {
   const jobs: Record<string, TargetGroup[]> = {};
-  const add = (job: string, group: TargetGroup) => {
+  const addGroup = (job: string, group: TargetGroup) => {
     jobs[job] = [...(jobs[job] ?? []), group];
   };
   for (const instance of instancesOf(topology)) {
     const { name, description } = instance;
     const targets = [addressText(addressOf(instance))];
-    add(mainJob, { labels: { component: description.kind, instance: name }, targets });
+    addGroup(mainJob, { labels: { component: description.kind, instance: name }, targets });
     const sourceLabels: Record<string, string> = description.perNode
       ? { node: `node-${instance.index}` }
       : { instance: name };
     for (const [job, path] of Object.entries(description.metrics ?? {}))
-      add(job, { labels: { ...sourceLabels, __metrics_path__: path }, targets });
+      addGroup(job, { labels: { ...sourceLabels, __metrics_path__: path }, targets });
   }
   return jobs;
 }

@@ -114,7 +114,7 @@ export interface StartedChange {
 /** Returns the topology at the beginning of a change. Throws UsageError if the topology does not allow it. */
 export function beginChange(cluster: ClusterOptions, change: Change): StartedChange {
   const kind = change.action === 'add' ? change.kind : kindOf(cluster, change.name);
-  const started = change.action === 'add' ? add(cluster, kind, change.own) : remove(cluster, kind, change);
+  const started = change.action === 'add' ? beginAddition(cluster, kind, change.own) : remove(cluster, kind, change);
   if (kind !== 'etcd-raft') return started;
   // Removals are always allowed, because an unfinished change may be blocked until a member is removed.
   const changingMember = namesIn(cluster, kind).find((name) => cluster.own?.[name]?.phase !== undefined);
@@ -135,7 +135,7 @@ function kindOf(cluster: TopologyOptions, name: string): ComponentKind {
   throw new UsageError(`unknown component '${name}'; these can be removed: ${names.join(', ')}`);
 }
 
-function add(cluster: ClusterOptions, kind: string, settings: InstanceSettings): StartedChange {
+function beginAddition(cluster: ClusterOptions, kind: string, settings: InstanceSettings): StartedChange {
   const currentNumbers = instanceNumbers(cluster, kind);
   const scaling = findScalableKind(kind);
   if (scaling === undefined) return addOmittedKind(cluster, kind);

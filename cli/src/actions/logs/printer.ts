@@ -32,7 +32,7 @@ export class LogPrinter {
   async print(entries: readonly LogEntry[]): Promise<void> {
     for (const entry of entries) {
       if ('gap' in entry) this.note(`${timeOfDay(entry.gap.timeMs)} ${gapText(entry.gap)}`);
-      else this.#add(entry.line);
+      else this.#bufferLine(entry.line);
     }
     this.#flush();
     await this.#terminal.drained?.();
@@ -43,7 +43,7 @@ export class LogPrinter {
     this.#terminal.progress(`-- ${text}`);
   }
 
-  #add(line: LogLine): void {
+  #bufferLine(line: LogLine): void {
     const day = this.#format === 'text' ? dayOf(line.timeMs) : this.#day;
     if (day !== this.#day) this.note(`${day} (UTC)`);
     this.#day = day;

@@ -4,7 +4,7 @@ import type { ContainerOptions } from '../../features/compose/set-up-files.js';
 import type { AddCommand } from '../../flags/add-command.js';
 import { wholeNumber } from '../../host/option-values.js';
 
-function addPort(text: string, mappings: Readonly<Record<string, number>>): Record<string, number> {
+function collectPortMapping(text: string, mappings: Readonly<Record<string, number>>): Record<string, number> {
   const [defaultPort = '', port = ''] = text.split('=');
   return { ...mappings, [wholeNumber(defaultPort)]: wholeNumber(port) };
 }
@@ -17,7 +17,7 @@ export const addSetUpContainers: AddCommand = (program, host, getDataDirectory) 
     .requiredOption('--net <a.b.c>', 'first three octets of the container network')
     .requiredOption('--port <port>', 'port of the API endpoint on this machine', wholeNumber)
     .option('--port-prefix <digit>', 'the first digit of all ports on this machine', '')
-    .option('--published <default=port>', 'the number of a port on this machine', addPort, {})
+    .option('--published <default=port>', 'the number of a port on this machine', collectPortMapping, {})
     .requiredOption('--kubeconfig <file>', 'where to write the kubeconfig')
     .option('--folder <path>', "host path of the kubeconfig's directory")
     .option('--owner-of <file>', 'a file whose owner becomes the owner of the kubeconfig and its folder')

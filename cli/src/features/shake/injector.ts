@@ -64,7 +64,7 @@ export class Injector {
       await operator.kill();
     } else if (plan.kind === 'lag') {
       this.#beginLasting(`the watch of ${plan.resource} falls behind`);
-      this.#add({ effect: 'lagWatch', resource: plan.resource, delayMs: untilHealedMs });
+      this.#addApiFault({ effect: 'lagWatch', resource: plan.resource, delayMs: untilHealedMs });
     }
   }
 
@@ -81,8 +81,8 @@ export class Injector {
       if (change?.is !== 'change') return false;
       const moment = `${side} ${change.type} ${keyOf(change.target)} in step ${from}`;
       this.#beginLasting(`the operator is killed; its next list shows ${resource} as they were ${moment}`);
-      this.#add({ effect: 'staleList', resource, revision: change.revision - (side === 'before' ? 1 : 0) });
-      this.#add({ effect: 'lagWatch', resource, delayMs: untilHealedMs });
+      this.#addApiFault({ effect: 'staleList', resource, revision: change.revision - (side === 'before' ? 1 : 0) });
+      this.#addApiFault({ effect: 'lagWatch', resource, delayMs: untilHealedMs });
     } else this.#begin('the operator is killed while idle');
     await operator.kill();
     return true;
@@ -95,7 +95,7 @@ export class Injector {
     this.#begin('the apiserver refuses the next write');
     const resource =
       request.subresource === '' ? target.resource : `${target.resource}/${request.subresource}`;
-    this.#add({ effect: 'fail', code: 500, resource, count: 1 });
+    this.#addApiFault({ effect: 'fail', code: 500, resource, count: 1 });
     this.#dependencies.awaited.add(anyRequest);
   }
 
@@ -116,7 +116,7 @@ export class Injector {
     if (this.plan.kind !== 'miss' || !this.#reachesTrigger(type, target)) return;
     this.#heldResource = target.resource;
     this.#beginLasting(`the watch misses ${type} ${keyOf(target)} and all that follows`);
-    this.#add({ effect: 'holdWatch', resource: target.resource });
+    this.#addApiFault({ effect: 'holdWatch', resource: target.resource });
   }
 
   release(): void {
@@ -159,7 +159,7 @@ export class Injector {
     this.#begin(text);
   }
 
-  #add(fault: Omit<ApiFault, 'kind'>): void {
+  #addApiFault(fault: Omit<ApiFault, 'kind'>): void {
     const { faults, user } = this.#dependencies;
     this.#handles.push(faults.add(`shake-${fault.effect}`, { kind: 'api', user, ...fault }));
   }

@@ -25,18 +25,18 @@ export const nodeScenarios: readonly Scenario[] = [
           `${name} has a CIDR`,
           async () => (await session.get<Node>(`nodes/${name}`))?.spec?.podCIDR,
         );
-      const add = async (name: string, spec: object = {}) => {
+      const addNode = async (name: string, spec: object = {}) => {
         await session.kubelet.addNode(name, { spec });
         await waitForPodCidr(name);
         await session.settle();
       };
-      await add('a');
+      await addNode('a');
       await session.request({ path: '/api/v1/nodes/a' });
-      await add('own', { podCIDR: '10.244.1.0/24' });
-      await add('b');
+      await addNode('own', { podCIDR: '10.244.1.0/24' });
+      await addNode('b');
       await session.delete('nodes/a');
-      await add('c');
-      await add('d');
+      await addNode('c');
+      await addNode('d');
       await session.kubelet.addNode('waiting');
       await session.settle();
       await session.delete('nodes/b');

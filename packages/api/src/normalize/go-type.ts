@@ -20,10 +20,10 @@ export interface GoType {
 const types = new Map<string, GoType>();
 
 export function goType(typeName: string): GoType {
-  return types.get(typeName) ?? addType(typeName);
+  return types.get(typeName) ?? buildAndCacheType(typeName);
 }
 
-function addType(typeName: string): GoType {
+function buildAndCacheType(typeName: string): GoType {
   const marked = new Set(goFields[typeName]?.split(' '));
   const fields = [...objectType(typeName).values()].map((field) => goField(field, marked));
   const type = {

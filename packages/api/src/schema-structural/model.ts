@@ -72,13 +72,13 @@ function keyText(schema: Schema, item: JsonObject): string {
 /** Returns the direct subschemas of a schema, each with its relative path. */
 export function childSchemas(schema: Schema): [string, Schema][] {
   const schemas: [string, Schema][] = [];
-  const add = (relativePath: string, subschema: Schema | undefined) => subschema && schemas.push([relativePath, subschema]);
-  add('additionalProperties', additionalOf(schema));
-  for (const [name, property] of propertiesOf(schema)) add(`properties[${name}]`, property);
-  add('not', schema.not);
+  const addChild = (relativePath: string, subschema: Schema | undefined) => subschema && schemas.push([relativePath, subschema]);
+  addChild('additionalProperties', additionalOf(schema));
+  for (const [name, property] of propertiesOf(schema)) addChild(`properties[${name}]`, property);
+  addChild('not', schema.not);
   for (const name of ['allOf', 'oneOf', 'anyOf'] as const)
-    for (const [at, branch] of schema[name]?.entries() ?? []) add(`${name}[${at}]`, branch);
-  add('items', itemsOf(schema));
+    for (const [at, branch] of schema[name]?.entries() ?? []) addChild(`${name}[${at}]`, branch);
+  addChild('items', itemsOf(schema));
   return schemas;
 }
 

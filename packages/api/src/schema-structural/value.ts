@@ -110,7 +110,7 @@ function compositeError(path: string, detail: string): FieldError {
   return { reason: 'FieldValueInvalid', field: noPath, message: `Invalid value: "": "${path}" ${detail}` };
 }
 
-function add(result: Result, nestedResult: Result): void {
+function mergeResult(result: Result, nestedResult: Result): void {
   result.errors.push(...nestedResult.errors);
   result.matches += nestedResult.matches;
 }
@@ -125,7 +125,7 @@ function checkAlternatives(schema: Schema, value: unknown, path: string, result:
     const results = anyOf.map((branch) => check(branch, value, path, undefined));
     const firstValid = results.find((outcome) => outcome.errors.length === 0);
     if (firstValid === undefined) errors.push(compositeError(path, 'must validate at least one schema (anyOf)'));
-    add(result, firstValid ?? bestMatch(results));
+    mergeResult(result, firstValid ?? bestMatch(results));
   }
   if (oneOf.length > 0) {
     const results = oneOf.map((branch) => check(branch, value, path, undefined));
@@ -135,12 +135,12 @@ function checkAlternatives(schema: Schema, value: unknown, path: string, result:
       const many = valid.length === 0 ? 'Found none valid' : `Found ${valid.length} valid alternatives`;
       errors.push(compositeError(path, `must validate one and only one schema (oneOf). ${many}`));
     }
-    if (firstValid === undefined) add(result, bestMatch(results));
-    else if (valid.length === 1) add(result, firstValid);
+    if (firstValid === undefined) mergeResult(result, bestMatch(results));
+    else if (valid.length === 1) mergeResult(result, firstValid);
   }
   if (allOf.length > 0) {
     const results = allOf.map((branch) => check(branch, value, path, undefined));
-    for (const outcome of results) add(result, outcome);
+    for (const outcome of results) mergeResult(result, outcome);
     const failures = results.filter((outcome) => outcome.errors.length > 0).length;
     const none = failures === results.length ? '. None validated' : '';
     if (failures > 0) errors.push(compositeError(path, `must validate all the schemas (allOf)${none}`));
@@ -207,7 +207,7 @@ function checkList(
   const items = itemsOf(schema);
   if (items !== undefined)
     for (const [at, item] of list.entries())
-      add(result, check(items, item, `${path}[${at}]`, oldItem(schema, old, item)));
+      mergeResult(result, check(items, item, `${path}[${at}]`, oldItem(schema, old, item)));
   const { minItems, maxItems } = schema;
   if (minItems !== undefined && list.length < minItems)
     result.errors.push(invalid(path, list.length, `should have at least ${minItems} items`));
@@ -240,10 +240,10 @@ function checkObject(schema: Schema, object: JsonObject, path: string, old: unkn
           fieldErrors.invalid(displayPath(path), name, `${fieldPath(name)} in body is a forbidden property`),
         );
   for (const [name, property] of propertiesOf(schema))
-    if (Object.hasOwn(object, name)) add(result, check(property, object[name], fieldPath(name), oldObject[name]));
+    if (Object.hasOwn(object, name)) mergeResult(result, check(property, object[name], fieldPath(name), oldObject[name]));
   if (additional !== undefined)
     for (const [name, value] of Object.entries(object))
       if (propertyOf(schema, name) === undefined)
-        add(result, check(additional, value, fieldPath(name), oldObject[name]));
+        mergeResult(result, check(additional, value, fieldPath(name), oldObject[name]));
   for (const name of required) if (!Object.hasOwn(object, name)) errors.push(fieldErrors.required(fieldPath(name)));
 }

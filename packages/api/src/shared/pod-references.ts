@@ -4,11 +4,11 @@ import type { Pod } from '../generated/types.js';
 export function referencedObjects({ metadata, spec }: Pod): string[] {
   if (spec === undefined) return [];
   const references: string[] = [];
-  const add = (resource: string, name: string | undefined) => {
+  const addReference = (resource: string, name: string | undefined) => {
     if (name !== undefined && name !== '') references.push(`${resource}/${metadata.namespace ?? ''}/${name}`);
   };
-  add('serviceaccounts', spec.serviceAccountName);
-  for (const secret of spec.imagePullSecrets ?? []) add('secrets', secret.name);
+  addReference('serviceaccounts', spec.serviceAccountName);
+  for (const secret of spec.imagePullSecrets ?? []) addReference('secrets', secret.name);
   for (const container of [
     ...(spec.initContainers ?? []),
     // A pod that is not validated yet may lack `containers`.
@@ -16,31 +16,31 @@ export function referencedObjects({ metadata, spec }: Pod): string[] {
     ...(spec.ephemeralContainers ?? []),
   ]) {
     for (const { valueFrom } of container.env ?? []) {
-      add('secrets', valueFrom?.secretKeyRef?.name);
-      add('configmaps', valueFrom?.configMapKeyRef?.name);
+      addReference('secrets', valueFrom?.secretKeyRef?.name);
+      addReference('configmaps', valueFrom?.configMapKeyRef?.name);
     }
     for (const source of container.envFrom ?? []) {
-      add('secrets', source.secretRef?.name);
-      add('configmaps', source.configMapRef?.name);
+      addReference('secrets', source.secretRef?.name);
+      addReference('configmaps', source.configMapRef?.name);
     }
   }
   for (const volume of spec.volumes ?? []) {
-    add('configmaps', volume.configMap?.name);
-    add('persistentvolumeclaims', volume.persistentVolumeClaim?.claimName);
+    addReference('configmaps', volume.configMap?.name);
+    addReference('persistentvolumeclaims', volume.persistentVolumeClaim?.claimName);
     // The ephemeral-volume controller names the PVC after the pod and the volume.
-    if (volume.ephemeral !== undefined) add('persistentvolumeclaims', `${metadata.name}-${volume.name}`);
+    if (volume.ephemeral !== undefined) addReference('persistentvolumeclaims', `${metadata.name}-${volume.name}`);
     for (const source of volume.projected?.sources ?? []) {
-      add('secrets', source.secret?.name);
-      add('configmaps', source.configMap?.name);
+      addReference('secrets', source.secret?.name);
+      addReference('configmaps', source.configMap?.name);
     }
-    add('secrets', volume.secret?.secretName);
+    addReference('secrets', volume.secret?.secretName);
     const { azureFile, cephfs, cinder, csi, flexVolume, iscsi, rbd, scaleIO, storageos } = volume;
-    add('secrets', azureFile?.secretName);
-    add('secrets', csi?.nodePublishSecretRef?.name);
+    addReference('secrets', azureFile?.secretName);
+    addReference('secrets', csi?.nodePublishSecretRef?.name);
     for (const source of [cephfs, cinder, flexVolume, iscsi, rbd, scaleIO, storageos])
-      add('secrets', source?.secretRef?.name);
+      addReference('secrets', source?.secretRef?.name);
   }
-  for (const claim of spec.resourceClaims ?? []) add('resourceclaims', claim.resourceClaimName);
+  for (const claim of spec.resourceClaims ?? []) addReference('resourceclaims', claim.resourceClaimName);
   return references;
 }
 

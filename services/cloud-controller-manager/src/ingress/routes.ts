@@ -37,7 +37,7 @@ export class RouteTable {
   readonly #hosts = new Map<string, Host>();
 
   constructor(ingresses: readonly Ingress[]) {
-    for (const ingress of [...ingresses].sort(byAge)) this.#add(ingress);
+    for (const ingress of [...ingresses].sort(byAge)) this.#addIngress(ingress);
     for (const { paths } of this.#hosts.values()) paths.sort(bySpecificity);
   }
 
@@ -51,7 +51,7 @@ export class RouteTable {
     return rule?.target ?? hostRules?.fallback ?? anyHost?.fallback;
   }
 
-  #add(ingress: Ingress): void {
+  #addIngress(ingress: Ingress): void {
     const { rules = [], defaultBackend } = ingress.spec ?? {};
     for (const { host = '', http } of rules) {
       const { paths } = this.#host(host.toLowerCase());

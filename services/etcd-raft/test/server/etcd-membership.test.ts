@@ -141,16 +141,16 @@ t.test('while a member is down, no voter is added, and only that member can be r
     const [down = '', up = ''] = memberNames.filter((name) => name !== group.leaderName());
     const ids = { down: await idOf(group, down), up: await idOf(group, up) };
     group.crash(down);
-    const add = (host: string, isLearner: boolean) =>
+    const tryAddMember = (host: string, isLearner: boolean) =>
       rejectionMessage(group.leader().memberAdd({ peerUrls: urlOf(host), isLearner }, caller()));
     // The leader notices an unresponsive member after two election timeouts.
     await group.wait(1_000);
     const unhealthy = 'etcdserver: unhealthy cluster';
-    t.equal(await add('d', false), unhealthy);
+    t.equal(await tryAddMember('d', false), unhealthy);
     t.equal(await rejectionMessage(group.leader().memberRemove(ids.up, caller())), unhealthy);
-    t.equal(await add('d', true), 'it was not refused');
+    t.equal(await tryAddMember('d', true), 'it was not refused');
     t.equal(await rejectionMessage(group.leader().memberRemove(ids.down, caller())), 'it was not refused');
-    t.equal(await add('e', false), 'it was not refused');
+    t.equal(await tryAddMember('e', false), 'it was not refused');
   });
 });
 

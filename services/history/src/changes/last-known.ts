@@ -89,7 +89,7 @@ async function replay(
   const versions = new Map<string, Version>();
   const objects = new Map<string, KubeObject>();
   let bytes = 0;
-  const add = (object: KubeObject) => {
+  const addObject = (object: KubeObject) => {
     objects.set(keyOf(object), object);
     bytes += Buffer.byteLength(JSON.stringify(object));
     if (bytes > responseBytesMax)
@@ -106,7 +106,7 @@ async function replay(
     objects.delete(key);
     const object = change.type === 'deleted' ? undefined : recordOf(storedChange).object;
     if (!isKubeObject(object)) continue;
-    add(
+    addObject(
       withoutFieldSets({
         ...object,
         metadata: { ...object.metadata, resourceVersion: `${change.revision}` },
@@ -114,7 +114,7 @@ async function replay(
     );
   }
   for (const object of snapshot ? decodeObjects(snapshot) : []) {
-    if (!versions.has(keyOf(object)) && (!namespace || object.metadata.namespace === namespace)) add(object);
+    if (!versions.has(keyOf(object)) && (!namespace || object.metadata.namespace === namespace)) addObject(object);
   }
   return [...objects].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, object]) => object);
 }

@@ -47,7 +47,7 @@ async function receive({ folder, gaps }: RecorderContext, store: LogStore, node:
     if (message.type === 'end') respond({ type: 'stored', id });
     if (message.type !== 'lines') continue;
     const isStored = await folder.attempt(async () => {
-      await store.addContainer(node, message, payload);
+      await store.appendContainerLines(node, message, payload);
       const { origin, dropped: count, fromMs: timeMs } = message;
       if (count === 0) return;
       const source = `${origin.namespace}/${origin.pod}/${origin.container}`;

@@ -64,7 +64,7 @@ export class LogStore {
     ];
     this.components = {
       cursor: (source) => components.cursor(source),
-      append: (head, body) => this.#addJournal(components, { head, body }),
+      append: (head, body) => this.#appendComponentLines(components, { head, body }),
     };
     this.#budgets = new Budgets(
       podLogs.flatMap((log, index) => {
@@ -102,7 +102,7 @@ export class LogStore {
     return latest === undefined ? undefined : { position: String(latest.run), number: latest.last };
   }
 
-  async addContainer(node: string, message: LinesMessage, lines: Uint8Array): Promise<void> {
+  async appendContainerLines(node: string, message: LinesMessage, lines: Uint8Array): Promise<void> {
     const { id, origin, fromMs, toMs } = message;
     const body = bodyOf({ node, ...origin }, lines);
     const log = this.#podLogs[this.#budgets.charge(`${node}/${origin.uid}`, headBytes + body.length, toMs)];
@@ -111,7 +111,7 @@ export class LogStore {
     await this.#append(log, { fromMs, toMs, cursor }, body);
   }
 
-  async #addJournal(log: SegmentLog<LinesHead>, { head, body }: Batch): Promise<void> {
+  async #appendComponentLines(log: SegmentLog<LinesHead>, { head, body }: Batch): Promise<void> {
     let { fromMs, toMs } = head;
     let lines = '';
     for (const text of new TextDecoder().decode(body).split('\n')) {

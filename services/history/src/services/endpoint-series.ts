@@ -41,7 +41,7 @@ export class EndpointSeries {
   noteService(service: string, timeMs: number, isDeleted: boolean): void {
     const entry = this.#entry(service);
     entry.isDeleted = isDeleted;
-    if (isDeleted) this.#add(service, { timeMs, ready: 0, isDeleted });
+    if (isDeleted) this.#addPoint(service, { timeMs, ready: 0, isDeleted });
   }
 
   noteSlice(slice: EndpointSlice, timeMs: number, isDeleted: boolean): void {
@@ -50,7 +50,7 @@ export class EndpointSeries {
     if (isDeleted) entry.slices.delete(slice.metadata.name);
     else entry.slices.set(slice.metadata.name, readyEndpointNames(slice));
     if (!entry.isDeleted)
-      this.#add(service, { timeMs, ready: new Set([...entry.slices.values()].flat()).size });
+      this.#addPoint(service, { timeMs, ready: new Set([...entry.slices.values()].flat()).size });
   }
 
   /** Returns the Services that exist. */
@@ -76,7 +76,7 @@ export class EndpointSeries {
     return pointsByService;
   }
 
-  #add(service: string, point: Point): void {
+  #addPoint(service: string, point: Point): void {
     const lastPoint = this.#entry(service).points.at(-1);
     if (lastPoint?.ready === point.ready && lastPoint.isDeleted === point.isDeleted) return;
     const record = { service, ...point, timeMs: Math.max(point.timeMs, lastPoint?.timeMs ?? 0) };

@@ -65,7 +65,7 @@ export class FailedConnections {
         for (const { hop, timeMs } of head as MessageRecord[]) {
           this.#readToMs.set(proxy, Math.min(timeMs, nowMs));
           if (!hop) continue;
-          this.#add(hop);
+          this.#recordOutcome(hop);
           this.#addDependency(hop);
         }
       }
@@ -87,7 +87,7 @@ export class FailedConnections {
     });
   }
 
-  #add(hop: Hop): void {
+  #recordOutcome(hop: Hop): void {
     const clientPod = hop.clientPod ?? undefined;
     const key = `${clientPod} ${hop.service}`;
     const lastAttempt = hop.attempts.at(-1);

@@ -224,13 +224,13 @@ function listedPortMatches({ index, family, pod, rule, name, sets }: RuleInput):
   const from = index.factsOf(pod).namespace;
   const isPeer = (peerPod: Pod) => peers?.some((peer) => index.isPeer(peer, from, { pod: peerPod })) !== false;
   const elements = new Map<string, string>();
-  const add = (peerPod: Pod, protocol: string, port: number) => {
+  const addTarget = (peerPod: Pod, protocol: string, port: number) => {
     for (const address of index.factsOf(peerPod)[family.addresses])
       elements.set(`${address} . ${protocol.toLowerCase()} . ${port}`, '');
   };
   for (const peerPod of namedPorts.length === 0 ? [] : index.pods)
     for (const entry of isPeer(peerPod) ? namedPorts : [])
-      for (const number of resolveNamedPort(index.factsOf(peerPod), entry)) add(peerPod, entry.protocol, number);
+      for (const number of resolveNamedPort(index.factsOf(peerPod), entry)) addTarget(peerPod, entry.protocol, number);
   for (const server of servers)
     for (const { protocol, port, policyPort } of isPeer(server.pod) ? server.ports : []) {
       const requested = { protocol, port: policyPort };
@@ -238,7 +238,7 @@ function listedPortMatches({ index, family, pod, rule, name, sets }: RuleInput):
         ports === undefined ||
         ports.some((allowed) => includesPort(allowed, index.factsOf(server.pod), requested))
       )
-        add(server.pod, protocol, port);
+        addTarget(server.pod, protocol, port);
     }
   if (namedPorts.length === 0 && elements.size === 0) return [];
   sets.set(set, { type: `${family.type} . inet_proto . inet_service`, elements });

@@ -50,9 +50,9 @@ export class NodeRoutes {
     this.#options = options;
     this.#queue = new WorkQueue(world);
     this.#nodeInformer = new Informer<Node>(client, nodeKind, { world, log });
-    const add: InformerHandlers<Node>['deleted'] = ({ metadata }, trace) =>
+    const enqueueNode: InformerHandlers<Node>['deleted'] = ({ metadata }, trace) =>
       this.#queue.add(metadata.name, trace);
-    this.#nodeInformer.handle({ changed: (node, _old, trace) => add(node, trace), deleted: add });
+    this.#nodeInformer.handle({ changed: (node, _old, trace) => enqueueNode(node, trace), deleted: enqueueNode });
   }
 
   start(): void {

@@ -52,7 +52,7 @@ export function nodeStats(
       sockets.start();
       collector.start(
         () => tracer.nowMs(),
-        (timeMs, snapshot) => sampler.add(timeMs, snapshot),
+        (timeMs, snapshot) => sampler.recordSnapshot(timeMs, snapshot),
       );
     },
     stop: () => {

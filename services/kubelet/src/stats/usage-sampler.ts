@@ -55,7 +55,7 @@ export class UsageSampler {
     }
   }
 
-  async add(timeMs: number, snapshot: StatsSnapshot): Promise<void> {
+  async recordSnapshot(timeMs: number, snapshot: StatsSnapshot): Promise<void> {
     const { world, journal, runtime, pods, allocatable, nodeInterface } = this.#dependencies;
     if (!journal.isKept) return;
     const initialSamples = this.#initialSamples.splice(0);

@@ -112,14 +112,14 @@ export class LogCatalogue {
       log.state = 'ended';
       this.#notify(log);
     }
-    if (containers.some((container) => this.#isNew(container))) void this.#enqueue(() => this.#add(containers));
+    if (containers.some((container) => this.#isNew(container))) void this.#enqueue(() => this.#addNewLogs(containers));
   }
 
   #isNew({ id, state, logPath }: ContainerStatus): boolean {
     return state !== 'CONTAINER_CREATED' && logPath !== '' && !this.#logsByContainerId.has(id);
   }
 
-  async #add(containers: readonly ContainerStatus[]): Promise<void> {
+  async #addNewLogs(containers: readonly ContainerStatus[]): Promise<void> {
     const { world, runtime, nodeName } = this.#options;
     const added = containers.filter((container) => this.#isNew(container));
     const sandboxes = added.length === 0 ? [] : await runtime.ListPodSandbox();
@@ -163,7 +163,7 @@ export class LogCatalogue {
   ): Promise<void> {
     const removed = () => [...this.#logsByContainerId].filter(([id]) => isRemoved(id));
     await this.#enqueue(async () => {
-      await this.#add(containers);
+      await this.#addNewLogs(containers);
       for (const [, log] of removed()) if (log.state !== 'removed') await this.#removed.add(log);
     });
     for (const [, log] of removed()) {

@@ -24,9 +24,9 @@ const rejected = (reason: string, why: string) => ['Failed', reason, `Pod was re
 t.test('a host port is used by one pod only', async (t) => {
   const kubelet = virtualKubelet(allocatable);
   t.teardown(() => kubelet.stop());
-  kubelet.add('one', withHostPort({}));
-  kubelet.add('two', withHostPort({ hostIP: '127.0.0.1' }));
-  kubelet.add('udp', withHostPort({ protocol: 'UDP' }));
+  kubelet.addPod('one', withHostPort({}));
+  kubelet.addPod('two', withHostPort({ hostIP: '127.0.0.1' }));
+  kubelet.addPod('udp', withHostPort({ protocol: 'UDP' }));
   await kubelet.advanceTime(1_000);
   t.strictSame(outcome(kubelet, 'one'), runningStatus);
   t.strictSame(outcome(kubelet, 'two'), rejected('NodePorts', 'Predicate NodePorts failed'));
@@ -36,7 +36,7 @@ t.test('a host port is used by one pod only', async (t) => {
   kubelet.remove('one', 0);
   await kubelet.advanceTime(1_000);
   t.equal(kubelet.pod('two')?.status?.phase, 'Failed', 'a rejected pod stays Failed');
-  kubelet.add('next', withHostPort({}));
+  kubelet.addPod('next', withHostPort({}));
   await kubelet.advanceTime(1_000);
   t.strictSame(outcome(kubelet, 'next'), runningStatus, 'the port is free');
 });
@@ -44,11 +44,11 @@ t.test('a host port is used by one pod only', async (t) => {
 t.test("a pod's requests must fit into the capacity that the other pods leave free", async (t) => {
   const kubelet = virtualKubelet(allocatable);
   t.teardown(() => kubelet.stop());
-  kubelet.add('one', withRequests({ cpu: '1500m' }));
+  kubelet.addPod('one', withRequests({ cpu: '1500m' }));
   await kubelet.advanceTime(1_000);
-  kubelet.add('cpu', withRequests({ cpu: '1' }));
-  kubelet.add('memory', withRequests({ memory: '2Gi' }));
-  kubelet.add('critical', { ...withRequests({ cpu: '1' }), priority: 2_000_000_000 });
+  kubelet.addPod('cpu', withRequests({ cpu: '1' }));
+  kubelet.addPod('memory', withRequests({ memory: '2Gi' }));
+  kubelet.addPod('critical', { ...withRequests({ cpu: '1' }), priority: 2_000_000_000 });
   await kubelet.advanceTime(1_000);
   const messagePrefix = "Node didn't have enough resource:";
   t.strictSame(
@@ -60,9 +60,9 @@ t.test("a pod's requests must fit into the capacity that the other pods leave fr
     rejected('OutOfmemory', `${messagePrefix} memory, requested: ${2 ** 31}, used: 0, capacity: ${2 ** 30}`),
   );
   t.strictSame(outcome(kubelet, 'critical'), runningStatus);
-  kubelet.add('third', {});
+  kubelet.addPod('third', {});
   await kubelet.advanceTime(1_000);
-  kubelet.add('fourth', {});
+  kubelet.addPod('fourth', {});
   await kubelet.advanceTime(1_000);
   t.strictSame(outcome(kubelet, 'third'), runningStatus, 'a pod without requests fits on a full node');
   t.strictSame(
@@ -75,10 +75,10 @@ t.test('the requests of terminated pods do not use up capacity', async (t) => {
   const kubelet = virtualKubelet(allocatable);
   t.teardown(() => kubelet.stop());
   const exitsSoon = { 'main.hollow.kubelab.dev/run-duration': '1s' };
-  kubelet.add('one', { ...withRequests({ cpu: '2' }), restartPolicy: 'Never' }, exitsSoon);
+  kubelet.addPod('one', { ...withRequests({ cpu: '2' }), restartPolicy: 'Never' }, exitsSoon);
   await kubelet.advanceTime(5_000);
   t.equal(kubelet.pod('one')?.status?.phase, 'Succeeded');
-  kubelet.add('two', withRequests({ cpu: '2' }));
+  kubelet.addPod('two', withRequests({ cpu: '2' }));
   await kubelet.advanceTime(1_000);
   t.strictSame(outcome(kubelet, 'two'), runningStatus);
 });
@@ -93,11 +93,11 @@ t.test('the latest labels of the node must match the selector', async (t) => {
       metadata: { name: 'node-1', labels: { disk } },
     });
   label('slow');
-  kubelet.add('one', { nodeSelector: { disk: 'fast' } });
+  kubelet.addPod('one', { nodeSelector: { disk: 'fast' } });
   await kubelet.advanceTime(1_000);
   t.strictSame(outcome(kubelet, 'one'), rejected('NodeAffinity', 'Predicate NodeAffinity failed'));
   label('fast');
-  kubelet.add('two', { nodeSelector: { disk: 'fast' } });
+  kubelet.addPod('two', { nodeSelector: { disk: 'fast' } });
   await kubelet.advanceTime(1_000);
   t.strictSame(outcome(kubelet, 'two'), runningStatus);
   label('slow');

@@ -13,7 +13,7 @@ t.test('probes and restarts continue during an API outage', async (t) => {
   const kubelet = virtualKubelet();
   const { api, runtime, world, simulation } = kubelet;
   t.teardown(kubelet.stop);
-  kubelet.add('web', { containers: [container] });
+  kubelet.addPod('web', { containers: [container] });
   await kubelet.advanceTime(10_000);
 
   // The API is down until 35 s. As with the real transport, requests wait for the apiserver unless they are

@@ -33,7 +33,7 @@ t.test('init containers run in sequence and sidecars keep running; then app cont
     ...hollowAnnotation('run-duration', '2s', 'one'),
     ...hollowAnnotation('run-duration', '3s', 'two'),
   };
-  kubelet.add('web', { initContainers }, runDurations);
+  kubelet.addPod('web', { initContainers }, runDurations);
   await kubelet.advanceTime(1_000);
   t.match(conditionOf(kubelet.pod('web'), 'Initialized'), {
     status: 'False',
@@ -61,8 +61,8 @@ t.test('a failed init container restarts with back-off; with Never the pod fails
     ...hollowAnnotation('run-duration', '1s', 'setup'),
     ...hollowAnnotation('exit-code', '1', 'setup'),
   };
-  kubelet.add('again', { initContainers }, fails);
-  kubelet.add('never', { initContainers, restartPolicy: 'Never' }, fails);
+  kubelet.addPod('again', { initContainers }, fails);
+  kubelet.addPod('never', { initContainers, restartPolicy: 'Never' }, fails);
   await kubelet.advanceTime(20_000);
   t.equal(kubelet.pod('never')?.status?.phase, 'Failed');
   t.match(kubelet.pod('again')?.status, {
@@ -84,7 +84,7 @@ t.test('restartPolicy and the exit code determine the pod phase and the restart 
   ] as const;
   for (const [restartPolicy, code, phase, restartCount] of cases) {
     const kubelet = virtualKubelet();
-    kubelet.add(
+    kubelet.addPod(
       'p',
       { restartPolicy },
       { ...hollowAnnotation('run-duration', '2s'), ...hollowAnnotation('exit-code', code) },
@@ -104,7 +104,7 @@ t.test('sidecars stop after the containers in reverse order, within one grace pe
     ...hollowAnnotation('stop-delay', '4s', 'main'),
     ...hollowAnnotation('stop-delay', '3s', 'b'),
   };
-  kubelet.add('web', { initContainers }, slow);
+  kubelet.addPod('web', { initContainers }, slow);
   await kubelet.advanceTime(2_000);
   kubelet.runtime.calls.length = 0;
   const deletedAtMs = kubelet.simulation.nowMs;
@@ -136,7 +136,7 @@ t.test('an exit is recorded even if the first status of the pod is already Faile
   // Delay the start call, so that the container exits before the first status write.
   kubelet.runtime.StartContainer = (id) => originalStart(id).then(() => kubelet.world.timers.sleep(2_000));
   const exit = { ...hollowAnnotation('run-duration', '1s'), ...hollowAnnotation('exit-code', '3') };
-  kubelet.add('job', { restartPolicy: 'Never', containers: [{ name: 'main', image: 'a' }] }, exit);
+  kubelet.addPod('job', { restartPolicy: 'Never', containers: [{ name: 'main', image: 'a' }] }, exit);
   await kubelet.advanceTime(5_000);
   t.equal(kubelet.pod('job')?.status?.phase, 'Failed');
   t.equal(recordedSteps().filter(({ args }) => args[0].kind === 'container.crashed').length, 1);
@@ -146,7 +146,7 @@ t.test('an exit is recorded even if the first status of the pod is already Faile
 t.test('a job with a sidecar is complete when its container has exited', async (t) => {
   const kubelet = virtualKubelet();
   const initContainers = [{ name: 'side', image: 'x', restartPolicy: 'Always' }];
-  kubelet.add(
+  kubelet.addPod(
     'job',
     { initContainers, restartPolicy: 'Never' },
     hollowAnnotation('run-duration', '2s', 'main'),
@@ -174,7 +174,7 @@ t.test('probes honor their thresholds and the probe-level termination grace peri
     terminationGracePeriodSeconds: 7,
   };
   const readinessProbe = { ...exec('ready'), periodSeconds: 2, successThreshold: 2 };
-  kubelet.add('web', { containers: [container({ livenessProbe, readinessProbe })] });
+  kubelet.addPod('web', { containers: [container({ livenessProbe, readinessProbe })] });
   await kubelet.advanceTime(10_000);
   t.match(conditionOf(kubelet.pod('web'), 'Ready'), { status: 'False', reason: 'ContainersNotReady' });
   ready = true;
@@ -194,7 +194,7 @@ t.test('probes honor their thresholds and the probe-level termination grace peri
 
 t.test('a pod is Ready only if its readiness gates are true', async (t) => {
   const kubelet = virtualKubelet();
-  kubelet.add('web', { readinessGates: [{ conditionType: 'example.com/lb' }] });
+  kubelet.addPod('web', { readinessGates: [{ conditionType: 'example.com/lb' }] });
   await kubelet.advanceTime(1_000);
   t.equal(conditionOf(kubelet.pod('web'), 'ContainersReady')?.status, 'True');
   t.match(conditionOf(kubelet.pod('web'), 'Ready'), {
@@ -217,8 +217,8 @@ t.test('preStop uses up the grace period, but at least two seconds are left', as
   const withPreStopSleep = (seconds: number) => ({
     containers: [container({ lifecycle: { preStop: { sleep: { seconds } } } })],
   });
-  kubelet.add('short', withPreStopSleep(3));
-  kubelet.add('long', withPreStopSleep(60));
+  kubelet.addPod('short', withPreStopSleep(3));
+  kubelet.addPod('long', withPreStopSleep(60));
   await kubelet.advanceTime(1_000);
   kubelet.remove('short', 10);
   kubelet.remove('long', 10);
@@ -232,7 +232,7 @@ t.test('preStop uses up the grace period, but at least two seconds are left', as
 
 t.test('activeDeadlineSeconds terminates a pod permanently', async (t) => {
   const kubelet = virtualKubelet();
-  kubelet.add('late', { activeDeadlineSeconds: 5 });
+  kubelet.addPod('late', { activeDeadlineSeconds: 5 });
   await kubelet.advanceTime(4_000);
   t.equal(kubelet.pod('late')?.status?.phase, 'Running');
   await kubelet.advanceTime(2_000);
@@ -244,7 +244,7 @@ t.test('activeDeadlineSeconds terminates a pod permanently', async (t) => {
 
 t.test('an ephemeral container is added to a running pod, and runs once', async (t) => {
   const kubelet = virtualKubelet();
-  kubelet.add('web', {}, hollowAnnotation('run-duration', '3s', 'debug'));
+  kubelet.addPod('web', {}, hollowAnnotation('run-duration', '3s', 'debug'));
   await kubelet.advanceTime(1_000);
   kubelet.updatePod('web', { ephemeralContainers: [{ name: 'debug', image: 'busybox' }] });
   await kubelet.advanceTime(1_000);
@@ -262,7 +262,7 @@ t.test('an ephemeral container is added to a running pod, and runs once', async 
 
 t.test('starting a container records Pulled, Created and Started events in order', async (t) => {
   const kubelet = virtualKubelet();
-  kubelet.add('web', {});
+  kubelet.addPod('web', {});
   await kubelet.advanceTime(1_000);
   t.strictSame(kubelet.events(), [
     'Pulled: Container image "web" already present on machine',
@@ -274,7 +274,7 @@ t.test('starting a container records Pulled, Created and Started events in order
 
 t.test('an evicted pod fails immediately with reason Evicted, and is not started again', async (t) => {
   const kubelet = virtualKubelet();
-  kubelet.add('web', {}, hollowAnnotation('stop-delay', '20s'));
+  kubelet.addPod('web', {}, hollowAnnotation('stop-delay', '20s'));
   await kubelet.advanceTime(1_000);
   kubelet.evict('web', 'The node was low on resource: memory.');
   await kubelet.advanceTime(30_000);
@@ -294,7 +294,7 @@ t.test('an evicted pod fails immediately with reason Evicted, and is not started
 
 t.test('the kubelet restores a Ready condition that another client set to False', async (t) => {
   const kubelet = virtualKubelet();
-  kubelet.add('web', {});
+  kubelet.addPod('web', {});
   await kubelet.advanceTime(2_000);
   t.equal(conditionOf(kubelet.pod('web'), 'Ready')?.status, 'True');
   const conditions = (kubelet.pod('web')?.status?.conditions ?? []).map((condition) =>
@@ -323,7 +323,7 @@ t.test('RestartAllContainers restarts containers in order, even across a kubelet
   const kubelet = virtualKubelet();
   const sidecar = container({ name: 'side', restartPolicy: 'Always', ...restartAll('NotIn', 7) });
   const containers = [container({ lifecycle: { preStop: exec('bye') } }), container({ name: 'short' })];
-  kubelet.add(
+  kubelet.addPod(
     'job',
     { restartPolicy: 'Never', initContainers: [container({ name: 'init' }), sidecar], containers },
     {
@@ -355,7 +355,7 @@ t.test('RestartAllContainers restarts containers in order, even across a kubelet
 
 t.test('restarts of all containers have a back-off', async (t) => {
   const kubelet = virtualKubelet();
-  kubelet.add(
+  kubelet.addPod(
     'job',
     { restartPolicy: 'Never', containers: [container(restartAll('In', 1))] },
     hollowAnnotation('failures', '99'),
@@ -371,7 +371,7 @@ t.test('restarts of all containers have a back-off', async (t) => {
 t.test('a restarted kubelet keeps pods ready until a probe fails, from 1.35 on', async (t) => {
   for (const version of [oldestVersion, newestVersion]) {
     const kubelet = virtualKubelet(undefined, version);
-    kubelet.add('web', {
+    kubelet.addPod('web', {
       containers: [container({ readinessProbe: { ...exec('ready'), periodSeconds: 2 } })],
     });
     await kubelet.advanceTime(1_000);
@@ -389,8 +389,8 @@ t.test('the resources of a pod and of an init container are resized if the node 
   const kubelet = virtualKubelet({ cpu: '2' }, newestVersion);
   const cpu = (amount: string) => ({ resources: { requests: { cpu: amount }, limits: { cpu: amount } } });
   const init = (amount: string) => ({ initContainers: [container({ name: 'init', ...cpu(amount) })] });
-  kubelet.add('whole', cpu('500m'));
-  kubelet.add('init', init('500m'));
+  kubelet.addPod('whole', cpu('500m'));
+  kubelet.addPod('init', init('500m'));
   for (const amount of ['500m', '1', '3']) {
     kubelet.updatePod('whole', cpu(amount));
     kubelet.updatePod('init', init(amount));
@@ -416,7 +416,7 @@ t.test('a pod reports that its image is being unpacked', async (t) => {
   const { runtime, world } = kubelet;
   const image = await runtime.PullImage('web');
   runtime.ImageStatus = () => world.timers.sleep(20_000).then(() => image);
-  kubelet.add('web', {});
+  kubelet.addPod('web', {});
   await kubelet.advanceTime(3_000);
   t.equal(mainStatus(kubelet.pod('web'))?.state?.waiting?.reason, 'ContainerCreating');
   await kubelet.advanceTime(19_000);

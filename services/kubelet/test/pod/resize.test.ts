@@ -17,7 +17,7 @@ const nodeResources = { cpu: '2', memory: '1Gi' };
 
 t.test('a resize with enough room is applied without a restart, and the status shows it', async (t) => {
   const kubelet = virtualKubelet(nodeResources);
-  kubelet.add('web', withRequests('500m'));
+  kubelet.addPod('web', withRequests('500m'));
   await kubelet.advanceTime(1_000);
   t.match(mainStatus(kubelet.pod('web')), {
     allocatedResources: { cpu: '500m', memory: '64Mi' },
@@ -43,7 +43,7 @@ t.test('a resize with enough room is applied without a restart, and the status s
 
 t.test('a resize beyond the capacity of the node is Infeasible; the pod continues', async (t) => {
   const kubelet = virtualKubelet(nodeResources);
-  kubelet.add('web', withRequests('500m'));
+  kubelet.addPod('web', withRequests('500m'));
   await kubelet.advanceTime(1_000);
   kubelet.updatePod('web', withRequests('3'));
   await kubelet.advanceTime(1_000);
@@ -63,8 +63,8 @@ t.test('a resize beyond the capacity of the node is Infeasible; the pod continue
 
 t.test('a resize is Deferred until another pod frees the required resources', async (t) => {
   const kubelet = virtualKubelet(nodeResources);
-  kubelet.add('web', withRequests('500m'));
-  kubelet.add('other', withRequests('1'));
+  kubelet.addPod('web', withRequests('500m'));
+  kubelet.addPod('other', withRequests('1'));
   await kubelet.advanceTime(1_000);
   kubelet.updatePod('web', withRequests('1500m'));
   await kubelet.advanceTime(1_000);
@@ -85,7 +85,7 @@ t.test(
     for (const restartPolicy of ['Always', 'OnFailure']) {
       const kubelet = virtualKubelet(nodeResources);
       const resizePolicy = [{ resourceName: 'memory', restartPolicy: 'RestartContainer' }];
-      kubelet.add('web', { ...withRequests('500m', '64Mi', { resizePolicy }), restartPolicy });
+      kubelet.addPod('web', { ...withRequests('500m', '64Mi', { resizePolicy }), restartPolicy });
       await kubelet.advanceTime(1_000);
       kubelet.updatePod('web', withRequests('700m', '64Mi', { resizePolicy }));
       await kubelet.advanceTime(1_000);
@@ -106,7 +106,7 @@ t.test(
 
 t.test('if the runtime cannot resize, the resize stays in progress with its error', async (t) => {
   const kubelet = virtualKubelet(nodeResources);
-  kubelet.add('web', withRequests('500m'));
+  kubelet.addPod('web', withRequests('500m'));
   await kubelet.advanceTime(1_000);
   kubelet.runtime.refusal = 'no such cgroup';
   kubelet.updatePod('web', withRequests('700m'));

@@ -16,7 +16,7 @@ t.test("probes follow Kubernetes' schedule in a strict cluster", async (t) => {
     { name: 'a', image: 'web', readinessProbe: probe('ready'), livenessProbe: probe('live') },
     { name: 'b', image: 'web', readinessProbe: probe('delayed', 15) },
   ];
-  kubelet.add('web', { containers });
+  kubelet.addPod('web', { containers });
   await kubelet.advanceTime(25_000);
   const timesMs = (text: string) =>
     kubelet.runtime.calls.filter((call) => call.endsWith(text)).map((call) => Number.parseFloat(call));
@@ -35,7 +35,7 @@ t.test('a liveness probe keeps its schedule when the container restarts', async 
   };
   const livenessProbe = { exec: { command: ['live'] } };
   const lifecycle = { preStop: { sleep: { seconds: 5 } } };
-  kubelet.add('web', { containers: [{ name: 'a', image: 'web', livenessProbe, lifecycle }] });
+  kubelet.addPod('web', { containers: [{ name: 'a', image: 'web', livenessProbe, lifecycle }] });
   await kubelet.advanceTime(62_000);
   t.equal(kubelet.pod('web')?.status?.containerStatuses?.[0]?.restartCount, 1);
   const probeOffsetsSeconds = probedMs.map((atMs) => Math.round((atMs - (probedMs[0] ?? 0)) / 1_000));

@@ -35,8 +35,8 @@ t.test('a slow pull reports its progress, and does not delay the deletion of its
   Object.assign(kubelet.runtime, {
     PullProgress: async () => ({ doneBytes: 45_100_000, totalBytes: 150_000_000 }),
   });
-  kubelet.add('slow', image('web'));
-  kubelet.add('gone', image('other'));
+  kubelet.addPod('slow', image('web'));
+  kubelet.addPod('gone', image('other'));
   await kubelet.advanceTime(20_000);
   t.strictSame(waitingState(kubelet, 'slow'), {
     reason: 'ContainerCreating',
@@ -69,10 +69,10 @@ t.test('a built-in stand-in image is used only after a pull was tried, and an ev
     },
   });
   const pinned = `busybox@sha256:${'0'.repeat(64)}`;
-  kubelet.add('pinned', image(pinned));
-  kubelet.add('never', image('busybox:1', { imagePullPolicy: 'Never' }));
-  kubelet.add('stored', image('busybox:stored'));
-  kubelet.add('none', image('busybox:none'));
+  kubelet.addPod('pinned', image(pinned));
+  kubelet.addPod('never', image('busybox:1', { imagePullPolicy: 'Never' }));
+  kubelet.addPod('stored', image('busybox:stored'));
+  kubelet.addPod('none', image('busybox:none'));
   await kubelet.advanceTime(3_000);
   t.match(main(kubelet.pod('pinned')), { ready: true, imageID: /^kubelab:..busybox$/ });
   t.ok(main(kubelet.pod('never'))?.ready);
@@ -103,15 +103,15 @@ t.test('all matching credentials are tried; a missing Secret is reported', async
       data: secret(name),
     });
   const withPullSecrets = (...names: string[]) => ({ imagePullSecrets: names.map((name) => ({ name })) });
-  kubelet.add('app', { ...image('r.io/app'), ...withPullSecrets('old', 'new', 'absent') });
+  kubelet.addPod('app', { ...image('r.io/app'), ...withPullSecrets('old', 'new', 'absent') });
   await kubelet.advanceTime(3_000);
   t.ok(main(kubelet.pod('app'))?.ready);
   t.strictSame(pulls, ['old', 'new']);
   t.ok(kubelet.events().some((event) => /^FailedToRetrieveImagePullSecret: .*\(absent\)/.test(event)));
-  kubelet.add('public', { ...image('other.io/app'), ...withPullSecrets('new') });
+  kubelet.addPod('public', { ...image('other.io/app'), ...withPullSecrets('new') });
   await kubelet.advanceTime(500);
   t.equal(pulls.at(-1), undefined, 'secrets of other registries are not sent');
-  kubelet.add('refused', { ...image('r.io/other'), ...withPullSecrets('old', 'old') });
+  kubelet.addPod('refused', { ...image('r.io/other'), ...withPullSecrets('old', 'old') });
   await kubelet.advanceTime(500);
   t.ok(
     kubelet.events().includes('Failed: Failed to pull image "r.io/other": denied'),
@@ -127,7 +127,7 @@ t.test(
     const { kubelet, pulls } = setUp(async () => {
       if (fails) throw new RuntimeError('no such host');
     });
-    kubelet.add('a', image('web', { imagePullPolicy: 'Always' }));
+    kubelet.addPod('a', image('web', { imagePullPolicy: 'Always' }));
     await kubelet.advanceTime(5_000);
     t.strictSame(waitingState(kubelet, 'a'), {
       reason: 'ImagePullBackOff',
@@ -137,8 +137,8 @@ t.test(
     fails = false;
     await kubelet.advanceTime(10_000);
     t.ok(main(kubelet.pod('a'))?.ready);
-    kubelet.add('b', image('web', { imagePullPolicy: 'Always' }));
-    kubelet.add('c', image('web', { imagePullPolicy: 'Never' }));
+    kubelet.addPod('b', image('web', { imagePullPolicy: 'Always' }));
+    kubelet.addPod('c', image('web', { imagePullPolicy: 'Never' }));
     await kubelet.advanceTime(1_000);
     t.equal(pulls.length, 3, 'pod b pulls, pod c does not');
     t.ok(main(kubelet.pod('c'))?.ready);
@@ -151,8 +151,8 @@ t.test('an invalid image name or a corrupt image is reported without a pull', as
   kubelet.runtime.ImageStatus = async () => {
     throw new RuntimeError('blob sha256:12 is damaged');
   };
-  kubelet.add('name', image('Web:latest'));
-  kubelet.add('damaged', image('web'));
+  kubelet.addPod('name', image('Web:latest'));
+  kubelet.addPod('damaged', image('web'));
   await kubelet.advanceTime(1_000);
   t.match(waitingState(kubelet, 'name'), {
     reason: 'InvalidImageName',
@@ -186,8 +186,8 @@ t.test('a cached private image needs credentials if the user chose Kubernetes 1.
       metadata: { name: 'key', namespace: 'default' },
       data,
     });
-    kubelet.add('owner', { ...image('r.io/app'), imagePullSecrets: [{ name: 'key' }] });
-    kubelet.add('other', image('r.io/app'));
+    kubelet.addPod('owner', { ...image('r.io/app'), imagePullSecrets: [{ name: 'key' }] });
+    kubelet.addPod('other', image('r.io/app'));
     await kubelet.advanceTime(3_000);
     const ready = ['owner', 'other'].map((name) => main(kubelet.pod(name))?.ready);
     t.strictSame([...ready, kubelet.api.reasons().includes('NotEnforced')], [true, runsWithoutSecret, warns]);

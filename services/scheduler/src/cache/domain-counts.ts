@@ -46,11 +46,11 @@ export class DomainCounts {
     if (counted && previousCount?.value === value && previousCount.totalPods === totalPods) return;
     this.#minima = undefined;
     if (previousCount !== undefined) {
-      this.#add(previousCount.value, -previousCount.totalPods, -1);
+      this.#adjustDomain(previousCount.value, -previousCount.totalPods, -1);
       this.#countsByNode.delete(name);
     }
     if (!counted) return;
-    this.#add(value, totalPods, 1);
+    this.#adjustDomain(value, totalPods, 1);
     this.#countsByNode.set(name, { value, totalPods });
   }
 
@@ -100,7 +100,7 @@ export class DomainCounts {
     return { value, lowest: lowest === Number.POSITIVE_INFINITY ? 0 : lowest, secondLowest };
   }
 
-  #add(value: string, totalPods: number, nodes: number): void {
+  #adjustDomain(value: string, totalPods: number, nodes: number): void {
     const domain = this.#domains.get(value);
     this.#totalPods += totalPods;
     if (domain === undefined) this.#domains.set(value, { totalPods, nodes });

@@ -42,12 +42,12 @@ export class TermIndex {
       const info = node.pods[index];
       if (info === undefined) continue;
       for (const kind of termKinds) {
-        for (const term of info.affinities[kind]) this.#add(this.held[kind], term, node, sign);
+        for (const term of info.affinities[kind]) this.#adjustTerm(this.held[kind], term, node, sign);
       }
     }
   }
 
-  #add(terms: TermsByText, term: AffinityTerm, { node }: NodeInfo, sign: 1 | -1): void {
+  #adjustTerm(terms: TermsByText, term: AffinityTerm, { node }: NodeInfo, sign: 1 | -1): void {
     const domain = getField(node.metadata.labels, term.topologyKey);
     if (domain === undefined) return;
     let entry = terms.get(term.text);

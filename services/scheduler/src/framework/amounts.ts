@@ -48,7 +48,7 @@ function quantityOf(name: string, text: string): number {
   return name === 'cpu' ? millisOf(text) : unitsOf(text);
 }
 
-function add(sum: ResourceTotals, quantities: Quantities): void {
+function addQuantities(sum: ResourceTotals, quantities: Quantities): void {
   for (const name in quantities)
     sum.set(name, (sum.get(name) ?? 0) + quantityOf(name, quantities[name] ?? '0'));
 }
@@ -87,10 +87,10 @@ function containerRequests(pod: Pod, container: Container, withDefaults: boolean
   const sum: ResourceTotals = new Map();
   const statuses = [...(pod.status?.containerStatuses ?? []), ...(pod.status?.initContainerStatuses ?? [])];
   const status = statuses.find(({ name }) => name === container.name);
-  if (status?.allocatedResources === undefined || !isInfeasible(pod)) add(sum, container.resources?.requests);
+  if (status?.allocatedResources === undefined || !isInfeasible(pod)) addQuantities(sum, container.resources?.requests);
   for (const statusRequests of [status?.allocatedResources, status?.resources?.requests]) {
     const statusTotals: ResourceTotals = new Map();
-    add(statusTotals, statusRequests);
+    addQuantities(statusTotals, statusRequests);
     raiseToMax(sum, statusTotals);
   }
   if (withDefaults) {
@@ -133,14 +133,14 @@ export function podRequests(pod: Pod, options: { readonly withDefaults: boolean 
     const desired = currentQuantity !== undefined && isInfeasible(pod) ? currentQuantity : podLevel[name];
     total.set(name, Math.max(quantityOf(name, desired ?? '0'), quantityOf(name, currentQuantity ?? '0')));
   }
-  add(total, spec?.overhead);
+  addQuantities(total, spec?.overhead);
   return toAmounts(total);
 }
 
 /** Returns a node's allocatable resources and its maximum number of pods. */
 export function nodeAmounts(node: Node): { readonly amounts: Amounts; readonly podsMax: number } {
   const sum: ResourceTotals = new Map();
-  add(sum, node.status?.allocatable);
+  addQuantities(sum, node.status?.allocatable);
   return { amounts: toAmounts(sum), podsMax: sum.get('pods') ?? 0 };
 }
 

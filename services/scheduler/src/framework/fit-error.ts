@@ -21,12 +21,12 @@ export function fitMessage(diagnosis: Diagnosis): string {
   const prefix = `0/${diagnosis.nodes} nodes are available:`;
   if (diagnosis.preFilterRejection !== undefined) return `${prefix} ${diagnosis.preFilterRejection.reasons.join(', ')}.`;
   const nodeCountByReason = new Map<string, number>();
-  const add = (status: Status, nodes: number) => {
+  const countReasons = (status: Status, nodes: number) => {
     for (const reason of status.reasons) nodeCountByReason.set(reason, (nodeCountByReason.get(reason) ?? 0) + nodes);
   };
-  for (const [status, nodes] of countStatuses(diagnosis.refusals)) add(status, nodes);
+  for (const [status, nodes] of countStatuses(diagnosis.refusals)) countReasons(status, nodes);
   const absent = diagnosis.nodes - diagnosis.refusals.length;
-  if (absent > 0 && diagnosis.absent !== undefined) add(diagnosis.absent, absent);
+  if (absent > 0 && diagnosis.absent !== undefined) countReasons(diagnosis.absent, absent);
   // Sorts as text, like Kubernetes: `10 x` is before `2 y`.
   const reasons = [...nodeCountByReason].map(([reason, count]) => `${count} ${reason}`).sort();
   return reasons.length === 0 ? prefix : `${prefix} ${reasons.join(', ')}.`;

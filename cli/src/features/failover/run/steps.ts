@@ -51,7 +51,7 @@ export async function runSteps(
   for await (const message of stream) {
     const event = parseScenarioEvent(message.head);
     if ('done' in event)
-      return addFaults(
+      return recordFaults(
         session,
         event.faults,
         { steps: scenario.steps, initialPods, podsAtFaults, endsMs },
@@ -115,7 +115,7 @@ interface StepHistory {
   readonly endsMs: readonly number[];
 }
 
-function addFaults(
+function recordFaults(
   session: Session,
   records: readonly FaultRecord[],
   { steps, initialPods, podsAtFaults, endsMs }: StepHistory,

@@ -29,8 +29,8 @@ export const serviceAccountTokenController: Controller = {
   start: (context, queue) => {
     const secrets = context.informer<Secret>(secretKind);
     const accounts = context.informer<ServiceAccount>(serviceAccountKind);
-    const add = (secret: Secret) => secret.type === tokenType && queue.add(keyOf(secret));
-    secrets.handle({ changed: add, deleted: add });
+    const enqueueIfToken = (secret: Secret) => secret.type === tokenType && queue.add(keyOf(secret));
+    secrets.handle({ changed: enqueueIfToken, deleted: enqueueIfToken });
     const enqueueSecretsOf = ({ metadata }: ServiceAccount) => {
       for (const secret of secrets.list())
         if (secret.type === tokenType && secret.metadata.namespace === metadata.namespace)

@@ -27,24 +27,24 @@ export const resourceClaimController: Controller = {
     const pods = context.informer<Pod>(podKind);
     const claims = context.informer<ResourceClaim>(resourceClaimKind);
     const podsByClaim = pods.index(claimKeysOf);
-    const addPods = (some: readonly Pod[]) => {
+    const enqueuePods = (some: readonly Pod[]) => {
       for (const pod of some) if (pod.spec?.resourceClaims !== undefined) queue.add(`pod ${keyOf(pod)}`);
     };
-    const addClaimsOf = (pod: Pod) => {
+    const enqueueClaimsOf = (pod: Pod) => {
       for (const key of claimKeysOf(pod)) queue.add(`claim ${key}`);
     };
     const claimChanged = (claim: ResourceClaim) => {
       queue.add(`claim ${keyOf(claim)}`);
-      addPods(podsByClaim.get(keyOf(claim)));
+      enqueuePods(podsByClaim.get(keyOf(claim)));
     };
     pods.handle({
-      changed: (pod) => (isDone(pod) ? addClaimsOf(pod) : addPods([pod])),
-      deleted: addClaimsOf,
+      changed: (pod) => (isDone(pod) ? enqueueClaimsOf(pod) : enqueuePods([pod])),
+      deleted: enqueueClaimsOf,
     });
     claims.handle({ changed: claimChanged, deleted: claimChanged });
     context
       .informer(claimTemplateKind)
-      .handle({ changed: ({ metadata }) => addPods(pods.inNamespace(metadata.namespace)) });
+      .handle({ changed: ({ metadata }) => enqueuePods(pods.inNamespace(metadata.namespace)) });
     return async (key, callContext) => {
       const [kind, name = ''] = key.split(' ');
       const pod = kind === 'pod' ? pods.get(name) : undefined;

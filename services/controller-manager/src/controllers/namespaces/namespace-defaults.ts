@@ -29,10 +29,10 @@ async function ignoreExpectedErrors(create: Promise<unknown>): Promise<undefined
   return undefined;
 }
 
-function onActiveNamespace(context: ControllerContext, add: (name: string) => void): void {
+function onActiveNamespace(context: ControllerContext, enqueue: (name: string) => void): void {
   context.informer<Namespace>(namespaceKind).handle({
     changed: (namespace) =>
-      namespace.metadata.deletionTimestamp === undefined && add(namespace.metadata.name),
+      namespace.metadata.deletionTimestamp === undefined && enqueue(namespace.metadata.name),
   });
 }
 

@@ -86,10 +86,10 @@ export const endpointSliceController: Controller = {
 };
 
 /** Enqueues the Services with topology-aware routing when a node's zone, CPU or readiness changes. */
-function watchTopology(context: ControllerContext, add: (key: string) => void): void {
+function watchTopology(context: ControllerContext, enqueue: (key: string) => void): void {
   const services = context.informer<Service>(serviceKind);
   const enqueueTopologyAware = () => {
-    for (const service of services.list()) if (isTopologyAware(service)) add(keyOf(service));
+    for (const service of services.list()) if (isTopologyAware(service)) enqueue(keyOf(service));
   };
   context.informer<Node>(nodeKind).handle({
     changed: (node, old) => {

@@ -26,9 +26,9 @@ export const endpointSliceMirroringController: Controller = {
   start: (context, queue) => {
     const services = context.informer<Service>(serviceKind);
     const endpoints = context.informer<Endpoints>(endpointsKind);
-    const add = (object: KubeObject) => queue.add(keyOf(object));
-    services.handle({ changed: add, deleted: add });
-    endpoints.handle({ changed: add, deleted: add });
+    const enqueue = (object: KubeObject) => queue.add(keyOf(object));
+    services.handle({ changed: enqueue, deleted: enqueue });
+    endpoints.handle({ changed: enqueue, deleted: enqueue });
     const writer = new SliceWriter(context, queue, { manager, endpointsMax, ownerKind: endpointsKind });
     return async (key, callContext) => {
       if (writer.isBehind(key, callContext)) return undefined;

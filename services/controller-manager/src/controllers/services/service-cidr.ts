@@ -30,11 +30,11 @@ export const serviceCidrController: Controller = {
   workers: 1,
   start: (context, queue) => {
     const ranges = context.informer<ServiceCIDR>(kind);
-    const addAll = () => {
+    const enqueueAll = () => {
       for (const { metadata } of ranges.list()) queue.add(metadata.name);
     };
-    ranges.handle({ changed: addAll });
-    context.informer(addressKind).handle({ deleted: addAll });
+    ranges.handle({ changed: enqueueAll });
+    context.informer(addressKind).handle({ deleted: enqueueAll });
     const isInUse = async (range: ServiceCIDR, callContext: CallContext) => {
       if (isNeeded(context, range)) {
         await report(context, range, terminating, callContext);

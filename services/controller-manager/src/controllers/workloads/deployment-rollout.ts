@@ -91,19 +91,19 @@ export function scaleProportionally(
       .map((set) => ({ set, replicas: 0 }));
   if (deployment.spec?.strategy?.type === 'Recreate') return [];
   const allowed = desired > 0 ? desired + surgeOf(deployment) : 0;
-  const toAdd = allowed - total(used);
+  const totalDelta = allowed - total(used);
   // When growing, prefer larger, then newer sets. When shrinking, prefer larger, then older ones.
-  const tie = toAdd > 0 ? (a: ReplicaSet, b: ReplicaSet) => byAge(b, a) : byAge;
+  const tie = totalDelta > 0 ? (a: ReplicaSet, b: ReplicaSet) => byAge(b, a) : byAge;
   const sorted = [...used].sort((a, b) => sizeOf(b) - sizeOf(a) || tie(a, b));
   let added = 0;
   const steps = sorted.map((set) => {
-    const share = toAdd === added ? 0 : proportion(deployment, set, toAdd, added);
+    const share = totalDelta === added ? 0 : proportion(deployment, set, totalDelta, added);
     added += share;
     return { set, replicas: sizeOf(set) + share };
   });
   return steps.map(({ set, replicas }, index) => ({
     set,
-    replicas: Math.max(0, index === 0 ? replicas + toAdd - added : replicas),
+    replicas: Math.max(0, index === 0 ? replicas + totalDelta - added : replicas),
   }));
 }
 
@@ -118,7 +118,7 @@ function isSaturated(deployment: Deployment, currentSet: ReplicaSet): boolean {
  * Returns a set's share of the replicas to add (or to remove, if negative), in proportion to
  * its previous part of the total.
  */
-function proportion(deployment: Deployment, set: ReplicaSet, toAdd: number, added: number): number {
+function proportion(deployment: Deployment, set: ReplicaSet, totalDelta: number, added: number): number {
   const desired = deployment.spec?.replicas ?? 1;
   const previousMax = Number(set.metadata.annotations?.[maxAnnotation] ?? 0) || (deployment.status?.replicas ?? 0);
   const share =
@@ -127,6 +127,6 @@ function proportion(deployment: Deployment, set: ReplicaSet, toAdd: number, adde
       : previousMax === 0
         ? 0
         : Math.round((sizeOf(set) * (desired + surgeOf(deployment))) / previousMax) - sizeOf(set);
-  const left = toAdd - added;
-  return toAdd > 0 ? Math.min(share, left) : Math.max(share, left);
+  const left = totalDelta - added;
+  return totalDelta > 0 ? Math.min(share, left) : Math.max(share, left);
 }

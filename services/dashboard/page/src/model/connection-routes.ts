@@ -49,7 +49,7 @@ export function connectionRoutes(connection: Connection, chart: Chart): Connecti
   ];
   const routes: ConnectionRoute[] = [];
   const isBroken = hasFailed(connection) || resultOf(connection) === 'stalled';
-  const add = (end: Stop | undefined, isFailed: boolean) => {
+  const addRoute = (end: Stop | undefined, isFailed: boolean) => {
     const shown = [...stops, end].filter((stop) => stop !== undefined);
     const legs = shown.map((stop, index) =>
       detourAround(chart.downMachines, cornersBetween(shown[index - 1], stop, chart)),
@@ -71,10 +71,10 @@ export function connectionRoutes(connection: Connection, chart: Chart): Connecti
       const end = backendStop(chart, hop, attempt);
       // If the pod is no longer drawn, a failed attempt ends at the Service's card, and a successful attempt
       // gets no line.
-      if (isFailed) add(end ?? (stops.includes(head) ? undefined : head), true);
-      else if (isLast && (end !== undefined || (head && attempt.node === undefined))) add(end ?? head, false);
+      if (isFailed) addRoute(end ?? (stops.includes(head) ? undefined : head), true);
+      else if (isLast && (end !== undefined || (head && attempt.node === undefined))) addRoute(end ?? head, false);
     }
-    if (hop.attempts.length === 0 && hasFailed(hop)) add(stops.includes(head) ? undefined : head, true);
+    if (hop.attempts.length === 0 && hasFailed(hop)) addRoute(stops.includes(head) ? undefined : head, true);
   }
   return routes;
 }

@@ -25,7 +25,7 @@ export function sampleUsage(
   const sampler = new UsageSampler({ ...shared, journal, pods, allocatable: capacity });
   collector.start(
     () => tracer.nowMs(),
-    (timeMs, snapshot) => sampler.add(timeMs, snapshot),
+    (timeMs, snapshot) => sampler.recordSnapshot(timeMs, snapshot),
   );
   return collector;
 }

@@ -140,10 +140,10 @@ async function addCertificates(
   { clusterTrustBundle, podCertificate }: VolumeProjection,
   context: SourceContext,
 ): Promise<void> {
-  const add = (path: string, text: string) => files.set(path, credentialFile(text, context));
+  const addFile = (path: string, text: string) => files.set(path, credentialFile(text, context));
   try {
-    if (clusterTrustBundle) add(clusterTrustBundle.path, await trustAnchors(clusterTrustBundle, context));
-    if (podCertificate) for (const file of await credentialFiles(slot, podCertificate, context)) add(...file);
+    if (clusterTrustBundle) addFile(clusterTrustBundle.path, await trustAnchors(clusterTrustBundle, context));
+    if (podCertificate) for (const file of await credentialFiles(slot, podCertificate, context)) addFile(...file);
   } catch (error) {
     throw error instanceof ApiError ? context.fail(error.message) : error;
   }

@@ -116,10 +116,10 @@ export function ociSpec(input: SpecInput): Spec {
  */
 export function capabilitiesOf(context: SecurityContext | undefined, available: readonly string[]): string[] {
   if (context?.privileged === true) return [...available];
-  const add = (context?.addCapabilities ?? []).map(normalizeCapability);
+  const addedNames = (context?.addCapabilities ?? []).map(normalizeCapability);
   const drop = (context?.dropCapabilities ?? []).map(normalizeCapability);
-  const baseSet = drop.includes('CAP_ALL') ? [] : add.includes('CAP_ALL') ? available : defaultCapabilities;
-  return available.filter((name) => (baseSet.includes(name) || add.includes(name)) && !drop.includes(name));
+  const baseSet = drop.includes('CAP_ALL') ? [] : addedNames.includes('CAP_ALL') ? available : defaultCapabilities;
+  return available.filter((name) => (baseSet.includes(name) || addedNames.includes(name)) && !drop.includes(name));
 }
 
 /** Returns the capabilities that a container adds by name and that the kubelet cannot grant. Pure. */

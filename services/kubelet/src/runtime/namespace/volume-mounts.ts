@@ -65,7 +65,7 @@ export function volumeMounts(options: VolumeMountsOptions): {
           mapsIds,
         }));
   const mounts = new Map<string, OciMount>();
-  const add = (path: string, source: () => string, mountOptions: readonly string[] = ['rprivate', 'rw']) => {
+  const addMount = (path: string, source: () => string, mountOptions: readonly string[] = ['rprivate', 'rw']) => {
     const destination = posix.resolve('/', path);
     if (!mounts.has(destination))
       mounts.set(destination, {
@@ -82,17 +82,17 @@ export function volumeMounts(options: VolumeMountsOptions): {
     return `${directory}/${at}`;
   };
   for (const mount of options.mounts)
-    add(mount.containerPath, () => (mount.image ? imageSourceOf(mount) : sourceOf(mount)), optionsOf(mount));
+    addMount(mount.containerPath, () => (mount.image ? imageSourceOf(mount) : sourceOf(mount)), optionsOf(mount));
   for (const [path, name] of Object.entries(podFiles))
-    add(path, () => sourceOf({ hostPath: `${sandboxDirectory}/${name}` }));
+    addMount(path, () => sourceOf({ hostPath: `${sandboxDirectory}/${name}` }));
   if (!mounts.has('/dev'))
-    add('/dev/shm', () =>
+    addMount('/dev/shm', () =>
       shm === undefined ? '/dev/shm' : staged((at) => ({ type: 'borrow', at, ...shm })),
     );
   // containerd copies the image's files to such a volume. Here a bind mount of the folder in the container's
   // own root filesystem has the same effect.
   for (const { path, content } of options.imageVolumes)
-    add(path, () =>
+    addMount(path, () =>
       staged((at) =>
         content === undefined
           ? { type: 'folder', at }

@@ -55,13 +55,13 @@ export const confinement: readonly Behaviour[] = [
     not: { process: 'the process runtime sets no filters' },
     run: async (node) => {
       const inspection = 'grep -w Seccomp /proc/self/status; unshare --uts true && echo unshared; true';
-      const withSeccomp = (type: string, add: readonly string[]) => ({
-        securityContext: { seccompProfile: { type }, capabilities: { add: [...add] } },
+      const withSeccomp = (type: string, addedCapabilities: readonly string[]) => ({
+        securityContext: { seccompProfile: { type }, capabilities: { add: [...addedCapabilities] } },
       });
-      const runCheckScript = (name: string, type: string, add: readonly string[]) =>
+      const runCheckScript = (name: string, type: string, addedCapabilities: readonly string[]) =>
         create(node, name, {
           ...neverRestart,
-          containers: [script(inspection, withSeccomp(type, add))],
+          containers: [script(inspection, withSeccomp(type, addedCapabilities))],
         }).output();
       const [filtered, admin, unconfined] = await Promise.all([
         runCheckScript('filtered', 'RuntimeDefault', []),

@@ -11,7 +11,7 @@ export function brokenLinks(
   instanceNames: readonly string[],
 ): ReadonlySet<string> {
   const broken = new Set<string>();
-  const add = (senders: readonly string[], receivers: readonly string[]) => {
+  const markBroken = (senders: readonly string[], receivers: readonly string[]) => {
     for (const from of senders) for (const to of receivers) if (from !== to) broken.add(linkKey(from, to));
   };
   for (const { fault, targets = [] } of faults) {
@@ -19,9 +19,9 @@ export function brokenLinks(
     if (fault.kind === 'link') {
       // Leave out faults that affect all links of a component: so many dashed lines would clutter the
       // diagram.
-      if (fault.from !== '*' && fault.to !== '*') add(matching(fault.from), matching(fault.to));
+      if (fault.from !== '*' && fault.to !== '*') markBroken(matching(fault.from), matching(fault.to));
     } else if (fault.kind === 'isolate') {
-      add(
+      markBroken(
         targets.filter((name) => instanceNames.includes(name)),
         matching('apiserver'),
       );
@@ -30,7 +30,7 @@ export function brokenLinks(
       const earlier: string[] = [];
       for (const group of fault.groups) {
         const members = group.flatMap(matching).filter((name) => !earlier.includes(name));
-        add(earlier, members);
+        markBroken(earlier, members);
         earlier.push(...members);
       }
     }

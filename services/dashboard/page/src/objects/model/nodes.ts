@@ -1,6 +1,6 @@
 import type { Node, NodeCondition, Taint } from '@kubelab/api';
 import { quantityValue } from '@kubelab/api/quantity';
-import { type Amounts, add, bytesText, cpuText, type PodCell, zeroAmounts } from './pods.js';
+import { type Amounts, addAmounts, bytesText, cpuText, type PodCell, zeroAmounts } from './pods.js';
 
 /** The data that the Nodes view stores per node. */
 export interface NodeCard {
@@ -107,8 +107,8 @@ export function nodeLoads(
     return {
       node,
       pods: nodePods,
-      requests: requesting.reduce((sum, pod) => add(sum, pod.requests), zeroAmounts),
-      limits: requesting.reduce((sum, pod) => add(sum, pod.limits), zeroAmounts),
+      requests: requesting.reduce((sum, pod) => addAmounts(sum, pod.requests), zeroAmounts),
+      limits: requesting.reduce((sum, pod) => addAmounts(sum, pod.limits), zeroAmounts),
       used: used.get(node.name),
     };
   });

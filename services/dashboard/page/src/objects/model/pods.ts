@@ -110,23 +110,23 @@ export function podAmounts({ spec }: Pod, of: 'requests' | 'limits'): Amounts {
   let initial = zeroAmounts;
   for (const { resources, restartPolicy } of spec?.initContainers ?? []) {
     const containerAmounts = amounts(resources);
-    if (restartPolicy === 'Always') sidecars = add(sidecars, containerAmounts);
-    initial = maxAmounts(initial, restartPolicy === 'Always' ? sidecars : add(sidecars, containerAmounts));
+    if (restartPolicy === 'Always') sidecars = addAmounts(sidecars, containerAmounts);
+    initial = maxAmounts(initial, restartPolicy === 'Always' ? sidecars : addAmounts(sidecars, containerAmounts));
   }
   const runningTotal = (spec?.containers ?? []).reduce(
-    (sum, { resources }) => add(sum, amounts(resources)),
+    (sum, { resources }) => addAmounts(sum, amounts(resources)),
     sidecars,
   );
   const overhead = {
     cpu: quantityValue(spec?.overhead?.cpu),
     memoryBytes: quantityValue(spec?.overhead?.memory),
   };
-  return add(maxAmounts(runningTotal, initial), overhead);
+  return addAmounts(maxAmounts(runningTotal, initial), overhead);
 }
 
 type StringMap = Readonly<Record<string, string>>;
 
-export function add(a: Amounts, b: Amounts): Amounts {
+export function addAmounts(a: Amounts, b: Amounts): Amounts {
   return { cpu: a.cpu + b.cpu, memoryBytes: a.memoryBytes + b.memoryBytes };
 }
 
